@@ -1,7 +1,7 @@
 /* Questions that one certain peer alone can answer: the next part of a result whose first
  * one it gave. They have streams of their own, which outlive the route. */
 #include "base/alloc.h"
-#include "inner.h"
+#include "internal.h"
 
 #define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 

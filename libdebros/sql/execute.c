@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/exhaustion.h"
-#include "inner.h"
+#include "internal.h"
 
 #define IN_FLIGHT_MAX 8u   /* batches that are proposed and not committed */
 #define SHORT_MS      500u /* after a shortage */

@@ -2,7 +2,7 @@
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/failpoint.h"
-#include "inner.h"
+#include "internal.h"
 #include "sql/reason.h"
 #include "sql/upstream.h"
 

@@ -4,7 +4,7 @@
 #include "base/buf.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
-#include "inner.h"
+#include "internal.h"
 
 /* After this node has led, the next leader commits its entries so soon, or never. */
 #define COMMIT_MS 500

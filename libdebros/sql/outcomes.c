@@ -1,5 +1,5 @@
 /* Answers of writes that are applied: for those who wait, and for those who ask again. */
-#include "inner.h"
+#include "internal.h"
 #include "sql/token.h"
 
 /* The request that waits for `key`, in the batches up to `applied`. */

@@ -1,6 +1,6 @@
 /* Writes that the leader refuses before they run. */
 #include "base/exhaustion.h"
-#include "inner.h"
+#include "internal.h"
 
 const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction)
 {

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "inner.h"
+#include "internal.h"
 #include "sql/upstream.h"
 
 static void limits_default(struct dbr_sql_limits *limits)

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "inner.h"
+#include "internal.h"
 
 void dbr_watch_log_init(struct dbr_watch_log *log)
 {

@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "core/frame.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 #include "store/store_private.h"
 
 #define TOKEN 123456789 /* nobody's ticket: the answer is looked at here */

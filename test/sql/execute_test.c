@@ -5,7 +5,7 @@
 #include "core/jobs.h"
 #include "core/operations.h"
 #include "core/request.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 #include "store/store_private.h"
 
 #define IN_FLIGHT 8

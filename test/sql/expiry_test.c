@@ -3,7 +3,7 @@
 
 #include "core/frame.h"
 #include "core/request.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 #include "sql/sql.h"
 
 static struct fixture f;

@@ -5,7 +5,7 @@
 #include "core/request.h"
 #include "membership/membership.h"
 #include "sql/codec.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 #include "sql/sql.h"
 #include "sql/upstream.h"
 

@@ -3,7 +3,7 @@
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/request.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 
 static struct fixture f;
 

@@ -1,7 +1,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "fixture.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 
 static struct fixture f;
 

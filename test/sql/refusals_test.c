@@ -4,7 +4,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "fixture.h"
-#include "sql/inner.h"
+#include "sql/internal.h"
 
 #define NOW      1000
 #define CLOCK_MS 5000

@@ -3,8 +3,8 @@
  * writes), expiry.c (the cluster's clock, what ends by it), watch.c (who waits for
  * changes of keys), forward.c (peers), direct.c (one certain peer, and results that are
  * read in parts). */
-#ifndef DBR_SQL_INNER_H
-#define DBR_SQL_INNER_H
+#ifndef DBR_SQL_INTERNAL_H
+#define DBR_SQL_INTERNAL_H
 
 #include "sql/answers.h"
 #include "sql/pending.h"
