@@ -8,7 +8,7 @@
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
-#include "log_private.h"
+#include "internal.h"
 #include "record.h"
 
 #define SEGMENT_MAX UINT32_MAX /* offsets in records have 32 bits */

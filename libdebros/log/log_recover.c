@@ -8,7 +8,7 @@
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "base/reader.h"
-#include "log_private.h"
+#include "internal.h"
 #include "segment.h"
 
 /* ---- Entries found --------------------------------------------------------------- */

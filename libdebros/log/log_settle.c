@@ -7,7 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "log_private.h"
+#include "internal.h"
 #include "record.h"
 
 #define STEP 65536u /* bytes of one write */

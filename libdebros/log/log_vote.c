@@ -4,7 +4,7 @@
 
 #include "base/detail.h"
 #include "base/failpoint.h"
-#include "log_private.h"
+#include "internal.h"
 
 #define VOTE_PATH DBR_LOG_FOLDER "/vote"
 

@@ -1,7 +1,7 @@
 /* Shared by log.c (writing), log_recover.c (opening), log_settle.c (makes durable what
  * was found), log_spare.c (the next segment), log_vote.c (term and vote once more). */
-#ifndef DBR_LOG_LOG_PRIVATE_H
-#define DBR_LOG_LOG_PRIVATE_H
+#ifndef DBR_LOG_INTERNAL_H
+#define DBR_LOG_INTERNAL_H
 
 #include "files/path.h"
 #include "log.h"
