@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "crypto/hash.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 /* 0: this SQLite has no mathematical functions. */
 static uint32_t math_checksum(void)

@@ -58,7 +58,7 @@ int dbr_changes_add_function(struct dbr_db *db)
 
 int dbr_changes_begin(struct dbr_db *db)
 {
-    return dbr_internal_exec(db, triggers);
+    return dbr_builtin_exec(db, triggers);
 }
 
 void dbr_changes_take(struct dbr_db *db, struct dbr_changes *out)

@@ -137,11 +137,11 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
         rc = dbr_dates_add(sql, vfs, db->dates, &db->proposes);
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_exec(db, db->kind == DBR_DB_APPLIER ? applier : reader);
+        rc = dbr_builtin_exec(db, db->kind == DBR_DB_APPLIER ? applier : reader);
     }
     /* Members must find each other after a power cut, before the log can come again. */
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER && system) {
-        rc = dbr_internal_exec(db, "PRAGMA synchronous = FULL");
+        rc = dbr_builtin_exec(db, "PRAGMA synchronous = FULL");
     }
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER) {
         dbr_leader_file_join(db);
@@ -364,12 +364,12 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     return rc;
 }
 
-static int count_pages(struct dbr_db *db, enum dbr_internal which, uint64_t *out)
+static int count_pages(struct dbr_db *db, enum dbr_builtin which, uint64_t *out)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, which, &stmt);
+    int rc = dbr_builtin_get(db, which, &stmt);
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
     }
     if (rc == SQLITE_ROW) {
         *out = (uint64_t)sqlite3_column_int64(stmt, 0);
@@ -383,9 +383,9 @@ int dbr_db_size(struct dbr_db *db, uint64_t *out)
 {
     uint64_t all = 0;
     uint64_t unused = 0;
-    int rc = count_pages(db, DBR_INTERNAL_PAGES, &all);
+    int rc = count_pages(db, DBR_BUILTIN_PAGES, &all);
     if (rc == SQLITE_OK) {
-        rc = count_pages(db, DBR_INTERNAL_FREE_PAGES, &unused);
+        rc = count_pages(db, DBR_BUILTIN_FREE_PAGES, &unused);
     }
     if (rc == SQLITE_OK) {
         *out = (all - unused) * DBR_PAGE_SIZE;

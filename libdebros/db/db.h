@@ -8,7 +8,7 @@
 
 #include "base/rng.h"
 #include "dates.h"
-#include "internal.h"
+#include "builtin.h"
 #include "kv.h"
 #include "rows.h"
 #include "script.h"
@@ -52,7 +52,7 @@ struct dbr_db {
     struct dbr_db_cached cache[DBR_DB_STATEMENTS];
     uint64_t uses;
     uint64_t used_at; /* a reader: number of the store's query */
-    sqlite3_stmt *internal[DBR_INTERNAL_COUNT];
+    sqlite3_stmt *internal[DBR_BUILTIN_COUNT];
     /* authorizer.c */
     bool trusted;        /* our own statement */
     bool is_pragma;      /* the user's statement begins with PRAGMA or EXPLAIN */

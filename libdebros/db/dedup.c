@@ -41,23 +41,23 @@ int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
         return dbr_detail_set(detail, DEBROS_ENOMEM, "%s: out of memory",
                               sqlite3_db_filename(db->sql, "main"));
     }
-    int rc = dbr_internal_get(db, DBR_INTERNAL_META_GET, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, &stmt);
     if (rc == SQLITE_ERROR) {
-        rc = dbr_internal_exec(db, schema);
+        rc = dbr_builtin_exec(db, schema);
         if (rc == SQLITE_OK && applied > 0) {
             rc = dbr_dedup_set_applied(db, applied, false);
         }
         if (rc != SQLITE_OK && sqlite3_get_autocommit(db->sql) == 0) {
-            (void)dbr_internal_exec(db, "ROLLBACK");
+            (void)dbr_builtin_exec(db, "ROLLBACK");
         }
         if (rc == SQLITE_OK) {
-            rc = dbr_internal_get(db, DBR_INTERNAL_META_GET, &stmt);
+            rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, &stmt);
         }
     }
     if (rc != SQLITE_OK) {
         return report_trouble(db, rc, detail);
     }
-    rc = dbr_internal_step(db, stmt);
+    rc = dbr_builtin_step(db, stmt);
     int64_t format = rc == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
     *out = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(stmt, 1) : 0;
     (void)sqlite3_reset(stmt);
@@ -73,11 +73,11 @@ int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
 
 int dbr_dedup_applied(struct dbr_db *db, sqlite3_stmt **stmt, uint64_t *out)
 {
-    int rc = dbr_internal_get(db, DBR_INTERNAL_META_GET, stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, stmt);
     if (rc != SQLITE_OK) {
         return rc;
     }
-    rc = dbr_internal_step(db, *stmt);
+    rc = dbr_builtin_step(db, *stmt);
     *out = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(*stmt, 1) : 0;
     return rc == SQLITE_ROW ? SQLITE_OK : rc == SQLITE_DONE ? SQLITE_CORRUPT : rc;
 }
@@ -90,11 +90,11 @@ int dbr_dedup_set_applied(struct dbr_db *db, uint64_t applied, bool partly)
     if (!partly && dedup->says_it_all && newest->is_known && newest->index == applied) {
         return SQLITE_OK;
     }
-    int rc = dbr_internal_get(db, DBR_INTERNAL_META_SET, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_META_SET, &stmt);
     if (rc == SQLITE_OK) {
         int64_t index = (int64_t)applied;
         (void)sqlite3_bind_int64(stmt, 1, partly ? -1 - index : index);
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }
     dedup->says_it_all = rc == SQLITE_DONE && !partly;
@@ -107,8 +107,8 @@ int dbr_dedup_is_paged(struct dbr_db *db, bool *out)
     sqlite3_stmt *stmt = NULL;
     int rc = SQLITE_OK;
     if (!dedup->knows_paged) {
-        rc = dbr_internal_get(db, DBR_INTERNAL_PAGED_GET, &stmt);
-        rc = rc == SQLITE_OK ? dbr_internal_step(db, stmt) : rc;
+        rc = dbr_builtin_get(db, DBR_BUILTIN_PAGED_GET, &stmt);
+        rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;
         dedup->filled_by = rc == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
         (void)sqlite3_reset(stmt);
         dedup->knows_paged = rc == SQLITE_ROW || rc == SQLITE_DONE;
@@ -127,8 +127,7 @@ int dbr_dedup_set_paged(struct dbr_db *db, bool is_paged, bool *changed)
     if (rc != SQLITE_OK || was_paged == is_paged) {
         return rc;
     }
-    rc = dbr_internal_run(db,
-                          is_paged ? DBR_INTERNAL_PAGED_SET : DBR_INTERNAL_PAGED_CLEAR);
+    rc = dbr_builtin_run(db, is_paged ? DBR_BUILTIN_PAGED_SET : DBR_BUILTIN_PAGED_CLEAR);
     *changed = rc == SQLITE_OK;
     dedup->is_paged = rc == SQLITE_OK ? is_paged : dedup->is_paged;
     dedup->filled_by = 0;
@@ -146,10 +145,10 @@ int dbr_dedup_is_filled_by(struct dbr_db *db, int64_t build, bool *out)
 int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_FILLED_SET, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_FILLED_SET, &stmt);
     if (rc == SQLITE_OK) {
         (void)sqlite3_bind_int64(stmt, 1, build);
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }
     db->dedup->filled_by = rc == SQLITE_DONE ? build : db->dedup->filled_by;
@@ -182,12 +181,12 @@ void dbr_dedup_destroy(struct dbr_dedup *dedup)
 static int load_client(struct dbr_db *db, struct dbr_dedup_client *client)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_LAST, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_LAST, &stmt);
     if (rc != SQLITE_OK) {
         return rc;
     }
     (void)sqlite3_bind_blob(stmt, 1, client->client, DBR_SQL_CLIENT_SIZE, SQLITE_STATIC);
-    rc = dbr_internal_step(db, stmt);
+    rc = dbr_builtin_step(db, stmt);
     client->any = rc == SQLITE_ROW;
     client->last = client->any ? sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_reset(stmt);
@@ -304,7 +303,7 @@ int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t mi
         return SQLITE_DONE;
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_FIND, stmt);
+        rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_FIND, stmt);
     }
     if (rc != SQLITE_OK) {
         return rc;
@@ -313,7 +312,7 @@ int dbr_dedup_find(struct dbr_db *db, const struct dbr_sql_key *key, uint64_t mi
     (void)sqlite3_bind_int64(*stmt, 2, (sqlite3_int64)key->seq);
     /* A request that was made again long after may have a row inside another's run. */
     bool missed = true;
-    while (missed && (rc = dbr_internal_step(db, *stmt)) == SQLITE_ROW) {
+    while (missed && (rc = dbr_builtin_step(db, *stmt)) == SQLITE_ROW) {
         rc = find_in_row(*stmt, (int64_t)key->seq, out);
         missed = rc == SQLITE_DONE;
     }
@@ -366,11 +365,11 @@ int dbr_dedup_add(struct dbr_db *db, const struct dbr_sql_key *key,
 static int prune(struct dbr_db *db, uint64_t oldest)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_PRUNE, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_PRUNE, &stmt);
     if (rc == SQLITE_OK) {
         (void)sqlite3_bind_int64(stmt, 1, PRUNE_COUNT);
         (void)sqlite3_bind_int64(stmt, 2, (sqlite3_int64)oldest);
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }
     return rc == SQLITE_DONE ? SQLITE_OK : rc;

@@ -17,11 +17,11 @@ int dbr_dedup_row_load(struct dbr_db *db)
     if (row->is_known) {
         return SQLITE_OK;
     }
-    int rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_NEWEST, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_NEWEST, &stmt);
     if (rc != SQLITE_OK) {
         return rc;
     }
-    rc = dbr_internal_step(db, stmt);
+    rc = dbr_builtin_step(db, stmt);
     if (rc == SQLITE_ROW && sqlite3_column_bytes(stmt, 1) == DBR_SQL_CLIENT_SIZE) {
         row->id = sqlite3_column_int64(stmt, 0);
         memcpy(row->client, sqlite3_column_blob(stmt, 1), DBR_SQL_CLIENT_SIZE);
@@ -64,7 +64,7 @@ static int step_row(struct dbr_db *db, sqlite3_stmt *stmt, int rc)
         rc = SQLITE_NOMEM;
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
@@ -74,7 +74,7 @@ int dbr_dedup_row_grow(struct dbr_db *db)
 {
     struct dbr_dedup_row *row = &db->dedup->newest;
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_GROW, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_GROW, &stmt);
     if (rc != SQLITE_OK) {
         return rc;
     }
@@ -92,7 +92,7 @@ int dbr_dedup_row_add(struct dbr_db *db)
     struct dbr_dedup *dedup = db->dedup;
     struct dbr_dedup_row *row = &dedup->newest;
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_REQUEST_ADD, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_REQUEST_ADD, &stmt);
     if (rc != SQLITE_OK) {
         return rc;
     }

@@ -12,7 +12,7 @@
 #include "page_sum.h"
 #include "pages.h"
 #include "sql/types.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define OLD_PAGES (DBR_PAGE_NEAR + 1)
 

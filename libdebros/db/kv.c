@@ -180,7 +180,7 @@ int dbr_kv_make(struct dbr_db *db)
     } else if (!expires && may_expire) {
         text = "ALTER TABLE _debros_kv ADD COLUMN deadline INTEGER;" DEADLINES;
     }
-    int rc = text == NULL ? SQLITE_OK : dbr_internal_exec(db, text);
+    int rc = text == NULL ? SQLITE_OK : dbr_builtin_exec(db, text);
     if (rc == SQLITE_OK && text != NULL) {
         dbr_db_clear_cache(db);
         db->schema_changed = true;
@@ -200,12 +200,12 @@ int dbr_kv_make(struct dbr_db *db)
 int dbr_kv_open(struct dbr_db *db)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(db, DBR_INTERNAL_KV_DUE, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_KV_DUE, &stmt);
     if (rc == SQLITE_ERROR) {
         return SQLITE_OK; /* there is no such table */
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
     }
     if (rc == SQLITE_ROW) {
         db->kv.newest_ms = (uint64_t)sqlite3_column_int64(stmt, 0);
@@ -222,14 +222,14 @@ int dbr_kv_commit(struct dbr_db *db)
     if (db->kv.used_ms == 0) {
         return SQLITE_OK;
     }
-    int rc = dbr_internal_get(db, DBR_INTERNAL_KV_CLOCK, &stmt);
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_KV_CLOCK, &stmt);
     if (rc == SQLITE_ERROR) {
         db->kv.used_ms = 0; /* the table went with the statement that failed */
         return SQLITE_OK;
     }
     if (rc == SQLITE_OK) {
         (void)sqlite3_bind_int64(stmt, 1, (sqlite3_int64)db->kv.used_ms);
-        rc = dbr_internal_step(db, stmt);
+        rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }
     if (rc != SQLITE_DONE) {

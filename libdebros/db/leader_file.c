@@ -10,7 +10,7 @@
 #include "page_set.h"
 #include "pages.h"
 #include "proposals.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define SECTOR_SIZE   512 /* what a journal's header takes */
 #define PAGE1_VERSION 18  /* of the file format, for writers and for readers */

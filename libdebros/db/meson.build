@@ -12,7 +12,7 @@ lib_db = static_library('dbr_db', files(
   'fork.c',
   'functions.c',
   'incoming.c',
-  'internal.c',
+  'builtin.c',
   'kv.c',
   'leader_file.c',
   'page.c',

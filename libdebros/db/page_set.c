@@ -1,7 +1,7 @@
 #include "page_set.h"
 
 #include "base/alloc.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 void dbr_page_set_init(struct dbr_page_set *set, struct vfs_side *side)
 {

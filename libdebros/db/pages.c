@@ -7,7 +7,7 @@
 #include "db.h"
 #include "page_set.h"
 #include "proposals.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define FREE_PAGES 36 /* in page 1: be32, how many */
 

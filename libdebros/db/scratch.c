@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define IN_MEMORY ((uint64_t)DBR_SCRATCH_CHUNK * DBR_SCRATCH_CHUNKS)
 

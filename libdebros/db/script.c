@@ -230,7 +230,7 @@ static int go_back(struct dbr_db *db)
 {
     db->schema_changed = true;
     dbr_changes_lose(db);
-    int rc = dbr_internal_exec(db, "ROLLBACK TO " SAVEPOINT "; RELEASE " SAVEPOINT);
+    int rc = dbr_builtin_exec(db, "ROLLBACK TO " SAVEPOINT "; RELEASE " SAVEPOINT);
     dbr_db_clear_cache(db);
     return rc;
 }
@@ -249,10 +249,10 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
     switch (script->word) {
     case DBR_SCRIPT_BEGIN:
         script->has_begun = true;
-        return dbr_internal_exec(db, "SAVEPOINT " SAVEPOINT);
+        return dbr_builtin_exec(db, "SAVEPOINT " SAVEPOINT);
     case DBR_SCRIPT_COMMIT:
         script->has_begun = false;
-        return dbr_internal_exec(db, "RELEASE " SAVEPOINT);
+        return dbr_builtin_exec(db, "RELEASE " SAVEPOINT);
     case DBR_SCRIPT_ROLLBACK:
         script->has_begun = false;
         return go_back(db);
@@ -264,8 +264,8 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
     case DBR_SCRIPT_DEFER_FOREIGN_KEYS:
         /* Switched off, it forgets which references are open. */
         script->unchecked = true;
-        return dbr_internal_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
-                                                   : "PRAGMA defer_foreign_keys = OFF");
+        return dbr_builtin_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
+                                                  : "PRAGMA defer_foreign_keys = OFF");
     case DBR_SCRIPT_LEGACY_ALTER_TABLE:
         set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, script->is_on);
         return SQLITE_OK;
@@ -283,7 +283,7 @@ static int check_table(struct dbr_db *db, sqlite3_stmt *check, const char *table
                        char *words, int size)
 {
     (void)sqlite3_bind_text(check, 1, table, -1, SQLITE_TRANSIENT);
-    int rc = dbr_internal_step(db, check);
+    int rc = dbr_builtin_step(db, check);
     if (rc == SQLITE_ROW) {
         bool has_id = sqlite3_column_type(check, 0) != SQLITE_NULL;
         (void)snprintf(
@@ -314,7 +314,7 @@ static int check_references(struct dbr_db *db, char *words, int size)
             &check, NULL);
     }
     db->trusted = false;
-    while (rc == SQLITE_OK && (rc = dbr_internal_step(db, tables)) == SQLITE_ROW) {
+    while (rc == SQLITE_OK && (rc = dbr_builtin_step(db, tables)) == SQLITE_ROW) {
         const char *table = (const char *)sqlite3_column_text(tables, 0);
         rc = table == NULL ? SQLITE_NOMEM : check_table(db, check, table, words, size);
         rc = rc == SQLITE_DONE ? SQLITE_OK : rc;

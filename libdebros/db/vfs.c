@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "leader_file.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define JULIAN_UNIX_MS 210866760000000 /* of 1970-01-01 */
 

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define SECTOR_SIZE     4096
 #define TEMPORARY_TRIES 100

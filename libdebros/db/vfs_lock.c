@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 static struct vfs_file *self(sqlite3_file *base)
 {

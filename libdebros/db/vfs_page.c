@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 static struct dbr_fs *fs_of(const struct vfs_file *file)
 {

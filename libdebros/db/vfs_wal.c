@@ -12,7 +12,7 @@
 #include "base/alloc.h"
 #include "base/reader.h"
 #include "crypto/hash.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 #define HEAD_SUM  24 /* where the file's head has its sum */
 #define FRAME_SUM 16 /* and a frame's head */

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/reader.h"
-#include "vfs_private.h"
+#include "vfs_internal.h"
 
 /* SQLite's locks of a WAL index, in the order of its slots. */
 #define WRITE_LOCK   0

@@ -58,10 +58,10 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     ns->proposed_at = a->proposes != 0 ? a->proposes : ns->proposed_at;
     int rc = SQLITE_OK;
     if (sqlite3_get_autocommit(ns->db->sql) == 0) { /* a rollback had no memory */
-        rc = dbr_internal_run(ns->db, DBR_INTERNAL_ROLLBACK);
+        rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK);
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_run(ns->db, DBR_INTERNAL_BEGIN);
+        rc = dbr_builtin_run(ns->db, DBR_BUILTIN_BEGIN);
     }
     if (rc == SQLITE_OK) {
         rc = dbr_dedup_set_paged(ns->db, a->proposes != 0, &changed);
@@ -94,7 +94,7 @@ static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
         rc = dbr_db_size(ns->db, &size);
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_run(ns->db, DBR_INTERNAL_COMMIT);
+        rc = dbr_builtin_run(ns->db, DBR_BUILTIN_COMMIT);
     }
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);
@@ -133,7 +133,7 @@ void dbr_apply_rollback(struct dbr_apply *a)
     struct dbr_namespace *ns = NULL;
     for (ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
         if (sqlite3_get_autocommit(ns->db->sql) == 0) {
-            (void)dbr_internal_run(ns->db, DBR_INTERNAL_ROLLBACK);
+            (void)dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK);
         }
         if (ns->begun) {
             dbr_db_clear_cache(ns->db);

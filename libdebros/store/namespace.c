@@ -274,12 +274,12 @@ static int reload_row(struct dbr_store *store, sqlite3_stmt *stmt, debros_detail
 static int reload_rules(struct dbr_store *store)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_internal_get(store->system->db, DBR_INTERNAL_RULES, &stmt);
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_RULES, &stmt);
     if (rc == SQLITE_ERROR) {
         return SQLITE_DONE; /* the table does not exist yet */
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_internal_step(store->system->db, stmt);
+        rc = dbr_builtin_step(store->system->db, stmt);
     }
     if (rc == SQLITE_ROW || rc == SQLITE_DONE) {
         bool is_there = rc == SQLITE_ROW;
@@ -301,13 +301,13 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     if (err != 0) {
         return err;
     }
-    int rc = dbr_internal_get(store->system->db, DBR_INTERNAL_NAMESPACES, &stmt);
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_NAMESPACES, &stmt);
     if (rc == SQLITE_ERROR) {
         store->registry_stale = false; /* the table does not exist yet */
         return 0;
     }
     while (rc == SQLITE_OK &&
-           (rc = dbr_internal_step(store->system->db, stmt)) == SQLITE_ROW) {
+           (rc = dbr_builtin_step(store->system->db, stmt)) == SQLITE_ROW) {
         err = reload_row(store, stmt, detail);
         rc = err == 0 ? SQLITE_OK : SQLITE_DONE;
     }

@@ -196,7 +196,7 @@ static int undo(struct attempt *t)
         return DBR_APPLY_ALONE;
     }
     if (is_whole && !t->undone) {
-        int rc = dbr_internal_run(ns->db, DBR_INTERNAL_ROLLBACK);
+        int rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK);
         if (rc != SQLITE_OK) {
             return dbr_apply_trouble(t->a, ns, rc);
         }
@@ -210,7 +210,7 @@ static int undo(struct attempt *t)
         bool changed = sqlite3_total_changes64(ns->db->sql) != ns->db->changes_base;
         return changed ? DBR_APPLY_CAREFUL : 0;
     }
-    int rc = dbr_internal_run(ns->db, DBR_INTERNAL_ROLLBACK_TO);
+    int rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK_TO);
     return rc == SQLITE_OK ? 0 : dbr_apply_trouble(t->a, ns, rc);
 }
 
@@ -230,7 +230,7 @@ static int settle(struct attempt *t)
     }
     int rc = SQLITE_OK;
     if (t->saved && !t->undone) {
-        rc = dbr_internal_run(ns->db, DBR_INTERNAL_RELEASE);
+        rc = dbr_builtin_run(ns->db, DBR_BUILTIN_RELEASE);
     }
     if (t->err != 0 && ns->db->schema_changed) {
         dbr_db_clear_cache(ns->db);
@@ -369,7 +369,7 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     }
     dbr_buf_init(&t.pairs);
     t.saved = needs_savepoint(a, item->transaction);
-    int rc = t.saved ? dbr_internal_run(ns->db, DBR_INTERNAL_SAVEPOINT) : SQLITE_OK;
+    int rc = t.saved ? dbr_builtin_run(ns->db, DBR_BUILTIN_SAVEPOINT) : SQLITE_OK;
     if (rc != SQLITE_OK) {
         err = dbr_apply_trouble(a, ns, rc);
     } else {

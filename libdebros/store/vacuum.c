@@ -34,7 +34,7 @@ int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     dbr_db_clear_cache(ns->db);
     (void)sqlite3_limit(ns->db->sql, SQLITE_LIMIT_ATTACHED, 1); /* the new file */
-    int rc = dbr_internal_exec(ns->db, "VACUUM");
+    int rc = dbr_builtin_exec(ns->db, "VACUUM");
     (void)sqlite3_limit(ns->db->sql, SQLITE_LIMIT_ATTACHED, 0);
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);

@@ -47,7 +47,7 @@ static void change_behind_its_back(int node, const char *sql)
     sim_disk_revive(disk);
     assert_int_equal(dbr_vfs_create(&vfs, sim_disk_fs(disk), &clock), 0);
     assert_int_equal(dbr_db_open(&db, vfs, DBR_DB_APPLIER, DATABASE, false, NULL), 0);
-    if (dbr_internal_exec(db, sql) != SQLITE_OK) {
+    if (dbr_builtin_exec(db, sql) != SQLITE_OK) {
         fail_msg("%s", sqlite3_errmsg(db->sql));
     }
     dbr_db_close(db);

@@ -35,7 +35,7 @@ static void it_says_what_it_could_not_move(void **state)
     char words[DBR_VFS_DAMAGE];
     const char *why = NULL;
     db_open(&f);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
     int frames = f.db->wal_pages;
     sim_disk_fail_after(f.disk, 0, DEBROS_ENOSPC);
     assert_int_equal(dbr_db_checkpoint(f.db, &why, words), SQLITE_FULL);

@@ -45,9 +45,9 @@ static void a_row_that_was_rolled_back_has_not_grown(void **state)
     struct db_fixture f;
     dedup_begin(&f);
     dedup_add_alone(f.db, dedup_one, 1);
-    assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_BEGIN), SQLITE_OK);
+    assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_BEGIN), SQLITE_OK);
     dedup_add_alone(f.db, dedup_one, 2);
-    assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_ROLLBACK), SQLITE_OK);
+    assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_ROLLBACK), SQLITE_OK);
     dbr_dedup_drop(f.db);
     dedup_add_alone(f.db, dedup_one, 2);
     dedup_add_alone(f.db, dedup_one, 3);

@@ -224,7 +224,7 @@ static void another_format_is_refused(void **state)
     debros_detail detail = {{0}};
     db_open(&f);
     assert_int_equal(dbr_dedup_open(f.db, 0, &applied, NULL), 0);
-    assert_int_equal(dbr_internal_exec(f.db, "UPDATE _debros_meta SET format = 1"),
+    assert_int_equal(dbr_builtin_exec(f.db, "UPDATE _debros_meta SET format = 1"),
                      SQLITE_OK);
     assert_int_equal(dbr_dedup_open(f.db, 0, &applied, &detail), DEBROS_EIO);
     assert_string_equal(detail.text, "db/x.db: made by another version (format 1)");

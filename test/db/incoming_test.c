@@ -170,7 +170,7 @@ static void an_image_fits_any_database(void **state)
         "DROP TABLE t"};
     for (size_t i = 0; i < DBR_COUNT(others); i++) {
         pair_open("CREATE TABLE t(a); INSERT INTO t VALUES(randomblob(30000))");
-        assert_int_equal(dbr_internal_exec(p.replica.db, others[i]), SQLITE_OK);
+        assert_int_equal(dbr_builtin_exec(p.replica.db, others[i]), SQLITE_OK);
         lead("INSERT INTO t VALUES('one')", true, 5000);
         assert_true(p.entry.n_parts > 4);
         follow();
@@ -195,7 +195,7 @@ static void another_database_is_left_alone(void **state)
 {
     (void)state;
     pair_open("CREATE TABLE t(a); INSERT INTO t VALUES(1)");
-    assert_int_equal(dbr_internal_exec(p.replica.db, "UPDATE t SET a = 2"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(p.replica.db, "UPDATE t SET a = 2"), SQLITE_OK);
     uint64_t sum = pages_sum(p.to, 1);
     lead("INSERT INTO t VALUES('one')", false, SIZE_MAX);
     refuse(0);

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 #include "lib/look.h"
 
@@ -35,7 +35,7 @@ static void pair_close(struct pair *p)
 /* The same for both, with the same result. */
 static int run(struct pair *p, const char *text)
 {
-    int rc = dbr_internal_exec(p->f.db, text);
+    int rc = dbr_builtin_exec(p->f.db, text);
     assert_int_equal(sqlite3_exec(p->twin, text, NULL, NULL, NULL), rc);
     return rc;
 }
@@ -80,7 +80,7 @@ static void transactions_are_as_in_memory(void **state)
     (void)state;
     struct pair p;
     pair_open(&p, 1);
-    assert_int_equal(dbr_internal_exec(p.f.db, "PRAGMA cache_size = 10"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(p.f.db, "PRAGMA cache_size = 10"), SQLITE_OK);
     (void)sqlite3_limit(p.f.db->sql, SQLITE_LIMIT_ATTACHED, 1); /* for VACUUM */
     assert_int_equal(run(&p, "CREATE TABLE t(a INTEGER PRIMARY KEY, b TEXT);"
                              "INSERT INTO t(b) VALUES('1'), ('2'), ('3')"),
@@ -122,12 +122,12 @@ static void a_full_disk_undoes_a_transaction(void **state)
     unsigned failures = 0;
     db_open(&f);
     db_open_reader(&f);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a, b);"
-                                             "INSERT INTO t(a) VALUES(1), (2), (3)"),
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a, b);"
+                                            "INSERT INTO t(a) VALUES(1), (2), (3)"),
                      SQLITE_OK);
     for (uint64_t n = 0;; n = n < 3 ? n + 1 : n * 2) {
         sim_disk_fail_after(f.disk, n, DEBROS_ENOSPC);
-        int rc = dbr_internal_exec(f.db, grow);
+        int rc = dbr_builtin_exec(f.db, grow);
         sim_disk_fail_after(f.disk, UINT64_MAX, 0);
         if (rc == SQLITE_OK) {
             break;
@@ -153,17 +153,16 @@ static void a_commit_writes_each_page_once(void **state)
     (void)state;
     struct db_fixture f;
     db_open(&f);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a); CREATE TABLE u(a)"),
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a); CREATE TABLE u(a)"),
                      SQLITE_OK);
     int before = f.db->wal_pages;
-    assert_int_equal(dbr_internal_exec(f.db, "BEGIN; INSERT INTO t VALUES(1);"
-                                             "INSERT INTO u VALUES(1); DELETE FROM t;"
-                                             "INSERT INTO t VALUES(2); COMMIT"),
+    assert_int_equal(dbr_builtin_exec(f.db, "BEGIN; INSERT INTO t VALUES(1);"
+                                            "INSERT INTO u VALUES(1); DELETE FROM t;"
+                                            "INSERT INTO t VALUES(2); COMMIT"),
                      SQLITE_OK);
     assert_int_equal(f.db->wal_pages, before + 2);
-    assert_int_equal(dbr_internal_exec(f.db, "BEGIN IMMEDIATE; COMMIT"), SQLITE_OK);
-    assert_int_equal(dbr_internal_exec(f.db, "BEGIN; DELETE FROM u; ROLLBACK"),
-                     SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "BEGIN IMMEDIATE; COMMIT"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "BEGIN; DELETE FROM u; ROLLBACK"), SQLITE_OK);
     assert_int_equal(f.db->wal_pages, before + 2);
     db_close(&f);
 }

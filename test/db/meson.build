@@ -1,7 +1,7 @@
 # Some of them by whole entries, as the store applies them.
 test_programs += {'db_tests': {
   'files': ['authorizer', 'build', 'changes', 'checkpointer', 'copy', 'dates', 'dates_needed',
-            'db', 'dedup', 'dedup_row', 'fork', 'functions', 'incoming', 'internal', 'kv',
+            'db', 'dedup', 'dedup_row', 'fork', 'functions', 'incoming', 'builtin', 'kv',
             'leader_file', 'page', 'page_delta', 'page_encoder', 'page_set', 'page_sum', 'pages',
             'pragma', 'proposals', 'reindex', 'rows', 'run', 'saved_answers', 'schema_dates', 'scratch', 'script',
             'tokenizers', 'unload', 'vfs', 'vfs_file', 'vfs_lock', 'vfs_page', 'vfs_wal',

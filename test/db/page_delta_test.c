@@ -1,6 +1,6 @@
 #include "db/page_delta.h"
 
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 
 /* There and back, in at most `max` bytes. */
@@ -78,10 +78,10 @@ static void a_row_costs_little_more_than_its_bytes(void **state)
     uint8_t next[DBR_PAGE_SIZE];
     db_open(&f);
     assert_int_equal(
-        dbr_internal_exec(f.db, "CREATE TABLE t(a INTEGER PRIMARY KEY, b);"
-                                "WITH r(i) AS (SELECT 2 UNION ALL SELECT i + 2 FROM r "
-                                "WHERE i < 100) INSERT INTO t SELECT i, 'row ' || i || "
-                                "' of fifty' FROM r"),
+        dbr_builtin_exec(f.db, "CREATE TABLE t(a INTEGER PRIMARY KEY, b);"
+                               "WITH r(i) AS (SELECT 2 UNION ALL SELECT i + 2 FROM r "
+                               "WHERE i < 100) INSERT INTO t SELECT i, 'row ' || i || "
+                               "' of fifty' FROM r"),
         SQLITE_OK);
     assert_int_equal(
         sqlite3_file_control(f.db->sql, "main", SQLITE_FCNTL_FILE_POINTER, &file),
@@ -90,7 +90,7 @@ static void a_row_costs_little_more_than_its_bytes(void **state)
         assert_int_equal(
             file->base.pMethods->xRead(&file->base, old, DBR_PAGE_SIZE, DBR_PAGE_SIZE),
             SQLITE_OK);
-        assert_int_equal(dbr_internal_exec(f.db, works[i]), SQLITE_OK);
+        assert_int_equal(dbr_builtin_exec(f.db, works[i]), SQLITE_OK);
         assert_int_equal(
             file->base.pMethods->xRead(&file->base, next, DBR_PAGE_SIZE, DBR_PAGE_SIZE),
             SQLITE_OK);

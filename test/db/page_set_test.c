@@ -1,6 +1,6 @@
 #include "db/page_set.h"
 
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 
 static void pages_are_kept_by_number(void **state)

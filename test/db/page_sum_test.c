@@ -44,7 +44,7 @@ static void changes_lead_to_the_sum_of_all_pages(void **state)
         assert_int_equal(pages_sum_anew(pages), sums[i]);
     }
     /* A transaction that is no entry's: it is counted again. */
-    assert_int_equal(dbr_internal_exec(f.db, "DELETE FROM t"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "DELETE FROM t"), SQLITE_OK);
     assert_false(node->has_sum);
     assert_int_equal(pages_sum(pages, DBR_PAGES_NEWEST), pages_sum_anew(pages));
     assert_true(node->has_sum && node->sum != sums[DBR_COUNT(works) - 1]);

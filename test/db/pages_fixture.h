@@ -7,7 +7,7 @@
 #include "db/page_sum.h"
 #include "db/pages.h"
 #include "db/proposals.h"
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 #include "sql/types.h"
 
@@ -26,7 +26,7 @@ static inline void pages_open(struct db_fixture *f, const char *schema)
     dbr_rng_seed(&f->db->rng, 1);
     f->db->units_left = 100000;
     (void)sqlite3_limit(f->db->sql, SQLITE_LIMIT_ATTACHED, 1); /* for VACUUM */
-    assert_int_equal(dbr_internal_exec(f->db, schema), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f->db, schema), SQLITE_OK);
 }
 
 /* What the text commits belongs to the entry `index`. SQLite's code. */
@@ -34,7 +34,7 @@ static inline int pages_propose(struct db_fixture *f, uint64_t index, const char
 {
     f->db->proposes = index;
     f->db->units_left = 100000;
-    int rc = dbr_internal_exec(f->db, text);
+    int rc = dbr_builtin_exec(f->db, text);
     f->db->proposes = 0;
     return rc;
 }

@@ -64,11 +64,11 @@ static void free_pages_are_not_used(void **state)
     struct dbr_pages *pages = dbr_pages_of(f.db);
     assert_int_equal(dbr_pages_used(pages, &before), SQLITE_OK);
     assert_int_equal(before, (uint64_t)pages_count(pages, 0) * DBR_PAGE_SIZE);
-    assert_int_equal(dbr_internal_exec(f.db, "INSERT INTO t VALUES(zeroblob(90000))"),
+    assert_int_equal(dbr_builtin_exec(f.db, "INSERT INTO t VALUES(zeroblob(90000))"),
                      SQLITE_OK);
     assert_int_equal(dbr_pages_used(pages, &used), SQLITE_OK);
     assert_in_range(used, before + 90000, before + 100000);
-    assert_int_equal(dbr_internal_exec(f.db, "DELETE FROM t"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "DELETE FROM t"), SQLITE_OK);
     assert_int_equal(dbr_pages_used(pages, &used), SQLITE_OK);
     assert_int_equal(used, before);
     assert_true(pages_count(pages, 0) > 20);
@@ -91,7 +91,7 @@ static void a_set_is_seen_when_it_is_shown(void **state)
         assert_int_equal(dbr_pages_get(pages, 0, i, data), SQLITE_OK);
         assert_int_equal(dbr_page_set_write(&set, i, data), SQLITE_OK);
     }
-    assert_int_equal(dbr_internal_exec(f.db, "UPDATE t SET a = 'new'"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "UPDATE t SET a = 'new'"), SQLITE_OK);
     db_open_reader(&f);
     assert_true(pages_sum(pages, 1) == pages_sum_anew(pages));
     int frames = f.db->wal_pages;

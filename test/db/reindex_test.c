@@ -22,7 +22,7 @@ static void shift(sqlite3_context *context, int n, sqlite3_value **values)
 static void must(struct reindex_fixture *r, const char *text)
 {
     r->f.db->units_left = 1000;
-    assert_int_equal(dbr_internal_exec(r->f.db, text), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(r->f.db, text), SQLITE_OK);
 }
 
 /* The database is paged, and another machine has filled its indexes. */

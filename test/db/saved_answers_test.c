@@ -51,10 +51,10 @@ static void a_transaction_that_is_undone_takes_it_along(void **state)
     struct db_fixture f;
     db_open(&f);
     for (uint64_t i = 1; i <= 2; i++) { /* the first one also takes the table */
-        assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_BEGIN), SQLITE_OK);
+        assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_BEGIN), SQLITE_OK);
         save(f.db, dedup_one, i, 0);
         assert_true(has(f.db, dedup_one, i));
-        assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_ROLLBACK), SQLITE_OK);
+        assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_ROLLBACK), SQLITE_OK);
         assert_false(has(f.db, dedup_one, i));
         save(f.db, dedup_one, 9, 0);
     }
@@ -85,7 +85,7 @@ static void the_oldest_make_room(void **state)
     struct db_fixture f;
     char n[64];
     db_open(&f);
-    assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_BEGIN), SQLITE_OK);
+    assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_BEGIN), SQLITE_OK);
     for (uint64_t i = 1; i <= DBR_SAVED_ANSWERS_MAX + 3; i++) {
         save(f.db, i % 2 == 0 ? dedup_one : other, i, 0);
     }
@@ -94,7 +94,7 @@ static void the_oldest_make_room(void **state)
     f.db->trusted = false;
     assert_false(has(f.db, other, 3));
     assert_true(has(f.db, dedup_one, 4));
-    assert_int_equal(dbr_internal_run(f.db, DBR_INTERNAL_COMMIT), SQLITE_OK);
+    assert_int_equal(dbr_builtin_run(f.db, DBR_BUILTIN_COMMIT), SQLITE_OK);
     db_close(&f);
 }
 

@@ -1,6 +1,6 @@
 #include "db/scratch.h"
 
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 
 #define IN_MEMORY ((uint64_t)DBR_SCRATCH_CHUNK * DBR_SCRATCH_CHUNKS)

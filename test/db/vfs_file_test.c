@@ -7,11 +7,11 @@ static void errors_of_files_are_noted(void **state)
     db_open(&f);
     assert_int_equal(dbr_vfs_error(f.vfs, true), 0);
     sim_disk_fail_after(f.disk, 0, DEBROS_ENOSPC);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a)"), SQLITE_FULL);
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a)"), SQLITE_FULL);
     assert_int_equal(dbr_vfs_error(f.vfs, false), DEBROS_ENOSPC);
     assert_int_equal(dbr_vfs_error(f.vfs, true), DEBROS_ENOSPC);
     assert_int_equal(dbr_vfs_error(f.vfs, true), 0);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
     db_close(&f);
 }
 
@@ -31,8 +31,8 @@ static void a_size_that_cannot_be_had_destroys_nothing(void **state)
     struct db_fixture f;
     char text[64];
     db_open(&f);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t AS SELECT 5 AS a, "
-                                             "zeroblob(100000)"),
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t AS SELECT 5 AS a, "
+                                            "zeroblob(100000)"),
                      SQLITE_OK);
     struct dbr_fs *fs = sim_disk_fs(f.disk);
     whole = fs->ops;
@@ -44,7 +44,7 @@ static void a_size_that_cannot_be_had_destroys_nothing(void **state)
         fs->ops = &ops;
         if (dbr_db_open(&f.db, f.vfs, DBR_DB_APPLIER, "db/x.db", false, NULL) == 0) {
             f.db->max_steps = 100;
-            int rc = dbr_internal_exec(f.db, "INSERT INTO t(a) VALUES(0)");
+            int rc = dbr_builtin_exec(f.db, "INSERT INTO t(a) VALUES(0)");
             assert_true(rc == SQLITE_OK || sizes_left < 0);
             opened = sizes_left >= 0;
             dbr_db_close(f.db); /* and copies the WAL into the database */
@@ -67,10 +67,10 @@ static void a_frame_is_one_write(void **state)
     struct db_fixture f;
     char text[64];
     db_open(&f);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
-    assert_int_equal(dbr_internal_exec(f.db, "INSERT INTO t VALUES(1)"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t(a)"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "INSERT INTO t VALUES(1)"), SQLITE_OK);
     uint64_t before = sim_disk_ops(f.disk);
-    assert_int_equal(dbr_internal_exec(f.db, "INSERT INTO t VALUES(2)"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, "INSERT INTO t VALUES(2)"), SQLITE_OK);
     assert_int_equal(sim_disk_ops(f.disk), before + 1);
     assert_string_equal(db_ask(f.db, "SELECT group_concat(a) FROM t", text), "1,2");
     db_close(&f);
@@ -96,11 +96,11 @@ static void what_outgrows_memory_goes_to_files(void **state)
     db_open(&f);
     struct dbr_fs *fs = sim_disk_fs(f.disk);
     dbr_db_begin_transaction(f.db, 1, 1);
-    assert_int_equal(dbr_internal_exec(f.db, rows), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(f.db, rows), SQLITE_OK);
     for (size_t i = 0; i < DBR_COUNT(texts); i++) {
         (void)sqlite3_memory_highwater(1);
         sqlite3_int64 before = sqlite3_memory_used();
-        assert_int_equal(dbr_internal_exec(f.db, texts[i]), SQLITE_OK);
+        assert_int_equal(dbr_builtin_exec(f.db, texts[i]), SQLITE_OK);
         assert_in_range(sqlite3_memory_highwater(0) - before, 0, 4000000);
     }
     (void)sim_disk_data(f.disk, "db/x.db-wal", &wal);

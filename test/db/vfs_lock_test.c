@@ -1,4 +1,4 @@
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 
 #define LOCK_SHARED      (SQLITE_SHM_LOCK | SQLITE_SHM_SHARED)

@@ -18,10 +18,10 @@ static int count_of(struct dbr_db *db, const char *sql)
 static void fill(struct db_fixture *f)
 {
     assert_int_equal(
-        dbr_internal_exec(f->db, "CREATE TABLE t(a INTEGER PRIMARY KEY, b);"
-                                 "WITH r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r "
-                                 "WHERE i < 200) INSERT INTO t SELECT i, "
-                                 "zeroblob(100) FROM r"),
+        dbr_builtin_exec(f->db, "CREATE TABLE t(a INTEGER PRIMARY KEY, b);"
+                                "WITH r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r "
+                                "WHERE i < 200) INSERT INTO t SELECT i, "
+                                "zeroblob(100) FROM r"),
         SQLITE_OK);
 }
 
@@ -59,11 +59,11 @@ static void the_file_has_no_holes(void **state)
     fill(&f);
     checkpoint(&f);
     assert_int_equal(
-        dbr_internal_exec(f.db, "BEGIN; CREATE TABLE u(a);"
-                                "INSERT INTO u VALUES(zeroblob(200000));"
-                                "DROP TABLE u; CREATE TABLE v(a);"
-                                "INSERT INTO v SELECT zeroblob(3000) FROM t LIMIT 60;"
-                                "DELETE FROM v WHERE rowid < 55; COMMIT"),
+        dbr_builtin_exec(f.db, "BEGIN; CREATE TABLE u(a);"
+                               "INSERT INTO u VALUES(zeroblob(200000));"
+                               "DROP TABLE u; CREATE TABLE v(a);"
+                               "INSERT INTO v SELECT zeroblob(3000) FROM t LIMIT 60;"
+                               "DELETE FROM v WHERE rowid < 55; COMMIT"),
         SQLITE_OK);
     checkpoint(&f);
     const uint8_t *data = sim_disk_data(f.disk, "db/x.db", &len);

@@ -30,7 +30,7 @@ static void a_sync_covers_what_was_written_and_its_names(void **state)
         struct dbr_vfs_clock clock = {0};
         char text[64];
         db_open(&f);
-        assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t AS SELECT 5 AS a"),
+        assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t AS SELECT 5 AS a"),
                          SQLITE_OK);
         assert_int_equal(dbr_vfs_sync(f.vfs), 0);
         uint64_t before = sim_disk_ops(f.disk);
@@ -54,7 +54,7 @@ static void sizes_are_counted(void **state)
     struct db_fixture f;
     db_open(&f);
     uint64_t before = dbr_vfs_size(f.vfs);
-    assert_int_equal(dbr_internal_exec(f.db, "CREATE TABLE t AS SELECT zeroblob(100000)"),
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t AS SELECT zeroblob(100000)"),
                      SQLITE_OK);
     assert_true(dbr_vfs_size(f.vfs) > before + 100000);
     db_close(&f);

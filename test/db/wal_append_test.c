@@ -1,7 +1,7 @@
 /* Pages that are appended by hand, as SQLite reads them. */
 #include "db/wal_append.h"
 
-#include "db/vfs_private.h"
+#include "db/vfs_internal.h"
 #include "db_fixture.h"
 #include "lib/look.h"
 
@@ -46,8 +46,8 @@ static void wal_open(struct wal_fixture *w)
 {
     memset(w, 0, sizeof(*w));
     db_open(&w->f);
-    assert_int_equal(dbr_internal_exec(w->f.db, "CREATE TABLE t(a);"
-                                                "INSERT INTO t VALUES('" OLD "')"),
+    assert_int_equal(dbr_builtin_exec(w->f.db, "CREATE TABLE t(a);"
+                                               "INSERT INTO t VALUES('" OLD "')"),
                      SQLITE_OK);
     w->wal.database = find_open(w->f.vfs, VFS_DATABASE);
     w->wal.file = find_open(w->f.vfs, VFS_WAL);
@@ -133,14 +133,14 @@ static void it_begins_anew_when_nobody_reads_it(void **state)
     assert_int_equal(append(&w, 1, 1), 0);
     dbr_wal_show(&w.wal);
     uint32_t frames = dbr_wal_count_frames(&w.wal);
-    assert_int_equal(dbr_internal_exec(w.f.reader, "BEGIN; SELECT a FROM t"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(w.f.reader, "BEGIN; SELECT a FROM t"), SQLITE_OK);
     checkpoint(&w, 0);
     assert_int_equal(append(&w, 1, 2), 0);
     dbr_wal_show(&w.wal);
     assert_int_equal(dbr_wal_count_frames(&w.wal), frames + 1);
     checkpoint(&w, (int)frames + 1);
     assert_int_equal(seen(&w), '1');
-    assert_int_equal(dbr_internal_exec(w.f.reader, "COMMIT"), SQLITE_OK);
+    assert_int_equal(dbr_builtin_exec(w.f.reader, "COMMIT"), SQLITE_OK);
     checkpoint(&w, 0);
     assert_int_equal(append(&w, 1, 3), 0);
     dbr_wal_show(&w.wal);

@@ -19,7 +19,7 @@ static void look_at(struct dbr_db *db)
                                         "PRAGMA integrity_check(1)",
                                         "SELECT applied FROM _debros_meta"};
     for (size_t i = 0; i < DBR_COUNT(texts); i++) {
-        (void)dbr_internal_exec(db, texts[i]);
+        (void)dbr_builtin_exec(db, texts[i]);
     }
 }
 

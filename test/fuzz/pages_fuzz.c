@@ -128,8 +128,8 @@ static void open_once(void)
     }
     dbr_assert(dbr_vfs_create(&vfs, sim_disk_fs(sim_disk_create(1)), &clock) == 0);
     dbr_assert(dbr_db_open(&db, vfs, DBR_DB_APPLIER, "db/x.db", false, NULL) == 0);
-    dbr_assert(dbr_internal_exec(db, "CREATE TABLE t(a); INSERT INTO t VALUES('a row'),"
-                                     "(zeroblob(9000))") == SQLITE_OK);
+    dbr_assert(dbr_builtin_exec(db, "CREATE TABLE t(a); INSERT INTO t VALUES('a row'),"
+                                    "(zeroblob(9000))") == SQLITE_OK);
     pages = dbr_pages_of(db);
     load(&first);
 }

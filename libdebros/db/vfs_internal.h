@@ -1,8 +1,8 @@
 /* Shared by vfs.c (the folder and the clock), vfs_file.c (an open file), vfs_lock.c
  * (locks and shared memory), vfs_page.c (databases), vfs_wal.c, and what the applier's
  * connection writes to: leader_file.c, page_set.c, scratch.c and wal_append.c. */
-#ifndef DBR_DB_VFS_PRIVATE_H
-#define DBR_DB_VFS_PRIVATE_H
+#ifndef DBR_DB_VFS_INTERNAL_H
+#define DBR_DB_VFS_INTERNAL_H
 
 #include <pthread.h>
 #include <sqlite3.h>

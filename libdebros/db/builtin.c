@@ -1,0 +1,97 @@
+#include "builtin.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "db.h"
+
+static const char *const texts[DBR_BUILTIN_COUNT] = {
+    [DBR_BUILTIN_BEGIN] = "BEGIN IMMEDIATE",
+    [DBR_BUILTIN_COMMIT] = "COMMIT",
+    [DBR_BUILTIN_ROLLBACK] = "ROLLBACK",
+    [DBR_BUILTIN_SAVEPOINT] = "SAVEPOINT debros",
+    [DBR_BUILTIN_RELEASE] = "RELEASE debros",
+    [DBR_BUILTIN_ROLLBACK_TO] = "ROLLBACK TO debros",
+    [DBR_BUILTIN_META_GET] =
+        "SELECT format, CASE WHEN applied < 0 THEN -1 - applied ELSE max(applied, ifnull("
+        "(SELECT idx FROM _debros_requests ORDER BY id DESC LIMIT 1), 0)) END"
+        " FROM _debros_meta WHERE id = 1",
+    [DBR_BUILTIN_META_SET] = "UPDATE _debros_meta SET applied = ?1 WHERE id = 1",
+    [DBR_BUILTIN_PAGED_GET] = "SELECT applied FROM _debros_meta WHERE id = 2",
+    [DBR_BUILTIN_PAGED_SET] = "INSERT INTO _debros_meta VALUES(2, 3, 0)",
+    [DBR_BUILTIN_FILLED_SET] = "UPDATE _debros_meta SET applied = ?1 WHERE id = 2",
+    [DBR_BUILTIN_PAGED_CLEAR] = "DELETE FROM _debros_meta WHERE id = 2",
+    [DBR_BUILTIN_REQUEST_LAST] = "SELECT seq + count - 1 FROM _debros_requests WHERE "
+                                 "client = ?1 ORDER BY seq DESC LIMIT 1",
+    [DBR_BUILTIN_REQUEST_FIND] =
+        "SELECT seq, count, idx, outcomes FROM _debros_requests"
+        " WHERE client = ?1 AND seq <= ?2 ORDER BY seq DESC LIMIT 8",
+    [DBR_BUILTIN_REQUEST_ADD] = "INSERT OR REPLACE INTO _debros_requests(client, seq, "
+                                "count, idx, outcomes) VALUES(?1, ?2, ?3, ?4, ?5)",
+    [DBR_BUILTIN_REQUEST_GROW] =
+        "UPDATE _debros_requests SET count = ?2, idx = ?3, outcomes = ?4 WHERE id = ?1",
+    [DBR_BUILTIN_REQUEST_NEWEST] =
+        "SELECT id, client, seq, count, idx, outcomes FROM _debros_requests"
+        " ORDER BY id DESC LIMIT 1",
+    [DBR_BUILTIN_REQUEST_PRUNE] =
+        "DELETE FROM _debros_requests WHERE id IN"
+        " (SELECT id FROM _debros_requests ORDER BY id LIMIT ?1) AND idx < ?2",
+    [DBR_BUILTIN_ANSWER_CONFIRM] =
+        "DELETE FROM _debros_answers WHERE client = ?1 AND seq < ?2",
+    [DBR_BUILTIN_ANSWER_ADD] =
+        "INSERT OR REPLACE INTO _debros_answers(client, seq, reply) VALUES(?1, ?2, ?3)",
+    [DBR_BUILTIN_ANSWER_PRUNE] = "DELETE FROM _debros_answers WHERE rowid <= ?1",
+    [DBR_BUILTIN_ANSWER_FIND] =
+        "SELECT reply FROM _debros_answers WHERE client = ?1 AND seq = ?2",
+    [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces",
+    [DBR_BUILTIN_RULES] = "SELECT value FROM cluster WHERE key = 'rules'",
+    [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",
+    [DBR_BUILTIN_KV_DUE] =
+        "SELECT ms, (SELECT deadline FROM _debros_kv WHERE deadline IS NOT NULL ORDER BY "
+        "deadline LIMIT 1) FROM _debros_kv_clock",
+    [DBR_BUILTIN_PAGES] = "PRAGMA page_count",
+    [DBR_BUILTIN_FREE_PAGES] = "PRAGMA freelist_count",
+};
+
+int dbr_builtin_get(struct dbr_db *db, enum dbr_builtin which, struct sqlite3_stmt **out)
+{
+    dbr_assert(which < DBR_BUILTIN_COUNT);
+    int rc = SQLITE_OK;
+    if (db->internal[which] == NULL) {
+        db->trusted = true;
+        rc = sqlite3_prepare_v3(db->sql, texts[which], -1, SQLITE_PREPARE_PERSISTENT,
+                                &db->internal[which], NULL);
+        db->trusted = false;
+    }
+    *out = db->internal[which];
+    return rc;
+}
+
+int dbr_builtin_step(struct dbr_db *db, struct sqlite3_stmt *stmt)
+{
+    /* A step prepares anew when the schema has changed. */
+    db->trusted = true;
+    int rc = sqlite3_step(stmt);
+    db->trusted = false;
+    return rc;
+}
+
+int dbr_builtin_run(struct dbr_db *db, enum dbr_builtin which)
+{
+    struct sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(db, which, &stmt);
+    if (rc != SQLITE_OK) {
+        return rc;
+    }
+    rc = dbr_builtin_step(db, stmt);
+    (void)sqlite3_reset(stmt);
+    return rc == SQLITE_DONE || rc == SQLITE_ROW ? SQLITE_OK : rc;
+}
+
+int dbr_builtin_exec(struct dbr_db *db, const char *text)
+{
+    db->trusted = true;
+    int rc = sqlite3_exec(db->sql, text, NULL, NULL, NULL);
+    db->trusted = false;
+    return rc;
+}
