@@ -1,6 +1,6 @@
 #include "consensus/absence.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* Heartbeats after a connection has closed. A member dials again within a quarter of a
  * second, which is less than three of them by default. */

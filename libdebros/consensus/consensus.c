@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 #define SETTLE_MAX 64 /* rounds of calls that one fact may lead to */
 

@@ -39,7 +39,7 @@ struct dbr_server {
 
 /* Another server's log differs from this one's at `index`, or before it: one of the two
  * went back to an older state. */
-struct dbr_difference {
+struct dbr_divergence {
     uint64_t server;
     uint64_t index;
 };
@@ -198,8 +198,8 @@ struct dbr_consensus_status {
     const struct dbr_server *servers; /* the newest configuration */
     size_t n_servers;
     bool changing; /* a configuration change is under way */
-    const struct dbr_difference *differences; /* with the leader; a leader's: with all */
-    size_t n_differences;
+    const struct dbr_divergence *divergences; /* with the leader; a leader's: with all */
+    size_t n_divergences;
 };
 /* Views are valid until the next call. */
 void dbr_consensus_status(const struct dbr_consensus *c,

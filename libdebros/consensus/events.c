@@ -1,7 +1,7 @@
 /* Events on their way out, in the order in which they came about: a queue, then the news
  * of the role, then messages that no disk holds back, then the end of it all. */
 #include "base/check.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 static void push_item(struct dbr_consensus *c, const struct dbr_event_item *item)
 {

@@ -2,7 +2,7 @@
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 static void free_install(struct dbr_inbox_install *install)
 {
@@ -139,10 +139,10 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *m)
         refuse_old(c, m);
         return;
     }
-    if (dbr_differences_take(c, m)) {
+    if (dbr_divergence_take(c, m)) {
         return;
     }
-    dbr_differences_note(c, m, 0);
+    dbr_divergence_note(c, m, 0);
     dbr_repair_append(c, m);
     if (v->role == DBR_CONSENSUS_FOLLOWER && v->term == m->term &&
         v->leader == m->server) {
@@ -196,13 +196,13 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         break;
     case DBR_MESSAGE_INSTALL:
         /* Where the logs differ it would replace our state. */
-        if (dbr_differences_with(c, m->server) == 0) {
+        if (dbr_divergence_with(c, m->server) == 0) {
             keep_install(c, m);
         }
         break;
     case DBR_MESSAGE_APPEND_RESULT:
         if (dbr_consensus_leads(c) && m->term == c->view.term) {
-            dbr_differences_note(c, m, m->append_result.differs);
+            dbr_divergence_note(c, m, m->append_result.differs);
         }
         if (!dbr_repair_is_late(c, m)) {
             dbr_post_result(c, m);

@@ -1,6 +1,6 @@
 #include "consensus/log_bytes.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 #define ENTRY_BYTES 64u /* of an entry beside its data, on disk and in memory */
 

@@ -2,7 +2,7 @@ consensus_sources = files(
   'absence.c',
   'configuration.c',
   'consensus.c',
-  'differences.c',
+  'divergence.c',
   'entries.c',
   'events.c',
   'inbox.c',

@@ -42,7 +42,7 @@ struct dbr_message {
         struct {
             uint64_t rejected; /* index, 0: accepted */
             uint64_t last_index;
-            uint64_t differs; /* see differences.h; 0: not, as far as is known */
+            uint64_t differs; /* see divergence.h; 0: not, as far as is known */
         } append_result;
         struct {
             uint64_t last_index;

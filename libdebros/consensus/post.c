@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 static const char *address_of(const struct dbr_consensus *c, uint64_t id)
 {

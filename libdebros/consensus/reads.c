@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 void dbr_reads_init(struct dbr_consensus *c)
 {

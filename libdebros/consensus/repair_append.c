@@ -1,4 +1,4 @@
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* Entries at or below the own snapshot are committed, so they are the same as ours; but
  * libraft does not know their terms any more, and would append them again. */

@@ -1,5 +1,5 @@
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* A change of the members before an entry of the own term has committed can commit beside
  * another leader's change. libraft writes such an entry only when it finds old ones that

@@ -1,6 +1,6 @@
 /* The repairs of elections: who may stand, who votes, and in which term. */
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* ---- A sole voter -----------------------------------------------------------
  * It elects itself again without a new term: the same index and term with another content

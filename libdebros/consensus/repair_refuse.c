@@ -1,5 +1,5 @@
 /* Beyond the repairs: messages that libraft must not see. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* A vote is granted in the term that was asked for: a pre-vote in the one that comes. */
 static bool refuses_vote_result(const struct dbr_consensus *c,
@@ -19,12 +19,12 @@ bool dbr_repair_refuses(struct dbr_consensus *c, const struct dbr_message *messa
     }
     switch (message->type) {
     case DBR_MESSAGE_APPEND:
-        refuses = second; /* what contradicts the log: differences.h */
+        refuses = second; /* what contradicts the log: divergence.h */
         break;
     case DBR_MESSAGE_INSTALL:
         refuses = second || (message->term >= c->view.term &&
-                             dbr_differences_contradicts(c, message->install.last_index,
-                                                         message->install.last_term));
+                             dbr_divergence_contradicts(c, message->install.last_index,
+                                                        message->install.last_term));
         break;
     case DBR_MESSAGE_VOTE_RESULT:
         refuses = refuses_vote_result(c, message);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 int dbr_requests_submit(struct dbr_consensus *c, enum dbr_entry_type type,
                         debros_bytes data)

@@ -1,7 +1,7 @@
 #include "consensus/snapshot.h"
 
 #include "base/check.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* ---- Own snapshots ---------------------------------------------------------- */
 

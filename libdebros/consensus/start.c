@@ -1,7 +1,7 @@
 /* How the machine begins, from a configuration and what the disk holds, and ends. */
 #include "base/alloc.h"
 #include "consensus/log_state.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 #define EVENTS_MAX    (1024 * 1024)
 #define OUTBOX_FACTOR 4 /* full messages that may wait */

@@ -1,5 +1,5 @@
 /* What the machine tells of itself: its role, its term, its members. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 static bool is_changing(const struct dbr_consensus *c)
 {
@@ -28,7 +28,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
 {
     const struct dbr_step_view *v = &c->view;
     const struct dbr_configuration *members = dbr_history_newest(&c->members);
-    const struct dbr_differences *differences = &c->differences;
+    const struct dbr_divergences *divergences = &c->divergences;
     *out = (struct dbr_consensus_status){
         .role = c->failed != 0 ? DBR_CONSENSUS_UNAVAILABLE : v->role,
         .ready = c->failed == 0 && dbr_repair_is_ready(c) && c->requests.transferee == 0,
@@ -45,8 +45,8 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .servers = members->servers,
         .n_servers = members->n,
         .changing = is_changing(c),
-        .differences = differences->items,
-        .n_differences = differences->n};
+        .divergences = divergences->items,
+        .n_divergences = divergences->n};
 }
 
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id)

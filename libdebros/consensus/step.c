@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 #define VOTE_VERSION 2 /* of a result that says whether it is about a pre-vote */
 

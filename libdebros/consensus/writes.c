@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 void dbr_writes_tell(struct dbr_consensus *c, struct dbr_log_item *item)
 {

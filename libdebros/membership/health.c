@@ -378,8 +378,8 @@ static void check_copies(struct view *v)
     char id[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_raft_link *link;
     struct dbr_raft_link *tmp;
-    for (size_t i = 0; i < raft->n_differences; i++) {
-        const struct dbr_server *s = dbr_group_find(raft, raft->differences[i].server);
+    for (size_t i = 0; i < raft->n_divergences; i++) {
+        const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
         name(&others, s != NULL ? s->address : "a former member");
     }
     HASH_ITER(hh, v->core->raft->links, link, tmp)
@@ -399,7 +399,7 @@ static void check_copies(struct view *v)
               "the logs of this node, %s, and of %s differ at entry %" PRIu64
               ": one side was restored to an older state; compare their rows, and let "
               "the wrong side join again with new folders",
-              self.text, names_end(&others), raft->differences[0].index);
+              self.text, names_end(&others), raft->divergences[0].index);
     }
 }
 

@@ -1,5 +1,5 @@
 /* One node of the simulation: its databases, what it puts on the wire, its life. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "consensus_sim_inner.h"
 #include "rig.h"
 
@@ -308,9 +308,9 @@ void sim_finish_fetch(struct sim *s, int i, debros_bytes descriptor)
 static void check_members(struct sim *s, int i)
 {
     const struct dbr_consensus *c = s->nodes[i].c;
-    if (c->differences.n > 0) {
+    if (c->divergences.n > 0) {
         sim_fail(s, "node %d says that its log differs from that of server %llu", i + 1,
-                 (unsigned long long)c->differences.items[0].server);
+                 (unsigned long long)c->divergences.items[0].server);
     }
     if (c->failed == 0 && !c->view.installing && !rig_members_agree(c)) {
         sim_fail(s, "node %d: libraft has other members than the log at %llu", i + 1,

@@ -1,5 +1,5 @@
 /* The order in which things are told. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void a_failed_machine_says_so_once_and_answers_all(void **state)

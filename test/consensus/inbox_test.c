@@ -1,7 +1,7 @@
 /* Which messages reach libraft, and when. */
 #include "consensus/inbox.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void malformed_and_own_messages_are_refused(void **state)

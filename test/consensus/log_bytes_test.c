@@ -1,7 +1,7 @@
 /* Snapshots that bytes ask for. */
 #include "consensus/log_bytes.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "consensus_sim.h"
 #include "rig.h"
 

@@ -1,5 +1,5 @@
 /* What goes to the others, and how it is cut. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "consensus_sim.h"
 #include "rig.h"
 

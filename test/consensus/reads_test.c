@@ -1,7 +1,7 @@
 /* Linearizable reads by rounds of probes, and strong ones through the log. */
 #include "consensus/reads.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static uint64_t propose(struct rig *rig)

@@ -1,5 +1,5 @@
 /* The repairs of a follower's entries. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void success_is_told_only_up_to_what_was_compared(void **state)

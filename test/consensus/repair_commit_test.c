@@ -1,5 +1,5 @@
 /* The repairs of a leader: its first entry, and what its followers answer. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void a_leader_begins_with_an_entry_of_its_own(void **state)

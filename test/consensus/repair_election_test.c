@@ -1,5 +1,5 @@
 /* The repairs of elections. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void no_election_while_entries_are_under_way(void **state)

@@ -1,5 +1,5 @@
 /* What no honest server sends. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 static void what_contradicts_the_log_is_refused(void **state)

@@ -1,7 +1,7 @@
 /* Commands, changes of the members, transfers. */
 #include "consensus/requests.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "consensus_sim.h"
 #include "rig.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 void rig_init(struct rig *rig, unsigned voters, unsigned standbys)
 {

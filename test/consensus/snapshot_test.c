@@ -1,7 +1,7 @@
 /* Checkpoints, offers, fetches, installs. */
 #include "consensus/snapshot.h"
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "consensus_sim.h"
 #include "rig.h"
 

@@ -5,7 +5,7 @@
 #include <raft.h>
 #include <stdlib.h>
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "fault.h"
 #include "rig.h"
 

@@ -1,5 +1,5 @@
 /* What goes to the disk and in which order, and who waits for it. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "fault.h"
 #include "rig.h"
 

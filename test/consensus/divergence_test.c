@@ -1,5 +1,5 @@
 /* Logs that differ where they must be the same. */
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 #include "rig.h"
 
 /* Server 1 of three has "mine" as entry 2 of term 1, and hears server 2, the leader. */
@@ -35,9 +35,9 @@ static void expect_difference(struct rig *rig)
 {
     struct dbr_consensus_status status = rig_status(rig);
     const struct dbr_message result = rig_sent(rig, DBR_MESSAGE_APPEND_RESULT)->message;
-    assert_int_equal(status.n_differences, 1);
-    assert_int_equal(status.differences[0].server, 2);
-    assert_int_equal(status.differences[0].index, 2);
+    assert_int_equal(status.n_divergences, 1);
+    assert_int_equal(status.divergences[0].server, 2);
+    assert_int_equal(status.divergences[0].index, 2);
     assert_int_equal(status.last_index, 2);
     /* It does not follow, acknowledges nothing, and says why. */
     assert_int_equal(status.leader, 0);
@@ -57,7 +57,7 @@ static void another_entry_of_the_same_term_is_noticed(void **state)
     assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 0);
     recv(&rig, 1, 1, "mine"); /* the leader's side was mended */
-    assert_int_equal(rig_status(&rig).n_differences, 0);
+    assert_int_equal(rig_status(&rig).n_divergences, 0);
     assert_int_equal(rig_status(&rig).last_index, 3);
     rig_finish(&rig);
 }
@@ -94,7 +94,7 @@ static void an_older_member_sends_no_sum(void **state)
     struct rig rig;
     follow(&rig);
     assert_int_equal(rig_append(&rig, 2, 1, 2, 1, 2, 1, 1), 0);
-    assert_int_equal(rig_status(&rig).n_differences, 0);
+    assert_int_equal(rig_status(&rig).n_divergences, 0);
     assert_int_equal(rig_status(&rig).last_index, 3);
     rig_finish(&rig);
 }
@@ -108,11 +108,11 @@ static void the_leader_hears_of_it(void **state)
                             .term = rig_status(&rig).term,
                             .append_result = {.differs = 2}};
     assert_int_equal(rig_recv(&rig, 3, &m), 0);
-    assert_int_equal(rig_status(&rig).n_differences, 1);
-    assert_int_equal(rig_status(&rig).differences[0].server, 3);
+    assert_int_equal(rig_status(&rig).n_divergences, 1);
+    assert_int_equal(rig_status(&rig).divergences[0].server, 3);
     m.append_result.differs = 0;
     assert_int_equal(rig_recv(&rig, 3, &m), 0);
-    assert_int_equal(rig_status(&rig).n_differences, 0);
+    assert_int_equal(rig_status(&rig).n_divergences, 0);
     assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
     rig_finish(&rig);
 }

@@ -1,12 +1,12 @@
-#include "consensus/differences.h"
+#include "consensus/divergence.h"
 
 #include <inttypes.h>
 
-#include "consensus/machine.h"
+#include "consensus/internal.h"
 
 /* What the databases hold was committed, also when libraft has yet to hear of it. */
-bool dbr_differences_contradicts(const struct dbr_consensus *c, uint64_t index,
-                                 uint64_t term)
+bool dbr_divergence_contradicts(const struct dbr_consensus *c, uint64_t index,
+                                uint64_t term)
 {
     uint64_t committed =
         c->view.commit > c->config.committed ? c->view.commit : c->config.committed;
@@ -17,7 +17,7 @@ bool dbr_differences_contradicts(const struct dbr_consensus *c, uint64_t index,
 /* Is there another entry at `index`, which should be this one? `sum` 0: not known. */
 static bool is_other(struct dbr_consensus *c, uint64_t index, uint64_t term, uint32_t sum)
 {
-    if (dbr_differences_contradicts(c, index, term)) {
+    if (dbr_divergence_contradicts(c, index, term)) {
         return true;
     }
     uint32_t own = sum != 0 ? dbr_entries_sum(&c->entries, index) : 0;
@@ -43,7 +43,7 @@ static uint64_t find_difference(struct dbr_consensus *c,
 }
 
 /* The answer promises nothing, and is in the leader's term so that it is heard. */
-bool dbr_differences_take(struct dbr_consensus *c, const struct dbr_message *append)
+bool dbr_divergence_take(struct dbr_consensus *c, const struct dbr_message *append)
 {
     uint64_t index = c->config.bare ? 0 : find_difference(c, &append->append);
     const struct dbr_message answer = {.type = DBR_MESSAGE_APPEND_RESULT,
@@ -52,7 +52,7 @@ bool dbr_differences_take(struct dbr_consensus *c, const struct dbr_message *app
                                        .term = append->term,
                                        .append_result = {.differs = index}};
     if (index != 0) {
-        dbr_differences_note(c, append, index);
+        dbr_divergence_note(c, append, index);
         dbr_post(c, &answer);
     }
     return index != 0;
@@ -71,7 +71,7 @@ static void tell_difference(const struct dbr_consensus *c, uint64_t id, uint64_t
 }
 
 /* The place of server `id` in the list, or its end. */
-static size_t place_of(const struct dbr_differences *d, uint64_t id)
+static size_t place_of(const struct dbr_divergences *d, uint64_t id)
 {
     size_t i = 0;
     while (i < d->n && d->items[i].server != id) {
@@ -80,10 +80,10 @@ static size_t place_of(const struct dbr_differences *d, uint64_t id)
     return i;
 }
 
-void dbr_differences_note(struct dbr_consensus *c, const struct dbr_message *message,
-                          uint64_t index)
+void dbr_divergence_note(struct dbr_consensus *c, const struct dbr_message *message,
+                         uint64_t index)
 {
-    struct dbr_differences *d = &c->differences;
+    struct dbr_divergences *d = &c->divergences;
     if (d->term != message->term) {
         d->term = message->term;
         d->n = 0;
@@ -92,14 +92,14 @@ void dbr_differences_note(struct dbr_consensus *c, const struct dbr_message *mes
     if (index == 0 && i < d->n) {
         d->items[i] = d->items[--d->n];
     } else if (index != 0 && i == d->n && i < DBR_CONFIGURATION_SERVERS_MAX) {
-        d->items[d->n++] = (struct dbr_difference){message->server, index};
+        d->items[d->n++] = (struct dbr_divergence){message->server, index};
         tell_difference(c, message->server, index);
     }
 }
 
-uint64_t dbr_differences_with(const struct dbr_consensus *c, uint64_t id)
+uint64_t dbr_divergence_with(const struct dbr_consensus *c, uint64_t id)
 {
-    const struct dbr_differences *d = &c->differences;
+    const struct dbr_divergences *d = &c->divergences;
     size_t i = place_of(d, id);
     return i < d->n ? d->items[i].index : 0;
 }

@@ -1,6 +1,6 @@
 /* The inside of the consensus machine, shared by the files of this folder. */
-#ifndef DBR_CONSENSUS_MACHINE_H
-#define DBR_CONSENSUS_MACHINE_H
+#ifndef DBR_CONSENSUS_INTERNAL_H
+#define DBR_CONSENSUS_INTERNAL_H
 
 #include "base/logger.h"
 #include "base/ring.h"
@@ -8,7 +8,7 @@
 #include "consensus/absence.h"
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
-#include "consensus/differences.h"
+#include "consensus/divergence.h"
 #include "consensus/entries.h"
 #include "consensus/inbox.h"
 #include "consensus/log_bytes.h"
@@ -83,7 +83,7 @@ struct dbr_consensus {
     struct dbr_inbox inbox;
     struct dbr_repairs repairs;
     struct dbr_absence absence;
-    struct dbr_differences differences;
+    struct dbr_divergences divergences;
     struct dbr_snapshots snapshots;
     struct dbr_requests requests;
     struct dbr_reads reads;
