@@ -224,11 +224,11 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.committed = dbr_store_committed(node->store);
     config.rules = dbr_store_rules(node->store);
     config.expiry = dbr_store_expiry(node->store);
-    config.network = dbr_store_network(node->store);
+    config.network = dbr_store_peer_cache(node->store);
     int err = create_core(node, &config, detail);
     if (err == 0) {
         dbr_store_forget_log_state(node->store);
-        dbr_store_forget_network(node->store);
+        dbr_store_forget_peer_cache(node->store);
         dbr_core_full(node->core, dbr_store_full(node->store));
         err = dbr_workers_start(node);
     }

@@ -83,7 +83,7 @@ static void run_network(void *data, struct dbr_worker *worker, size_t thread, vo
     debros_node *node = data;
     (void)worker;
     (void)thread;
-    dbr_store_write_network(node->store, jobs);
+    dbr_store_write_peer_cache(node->store, jobs);
 }
 
 static void network_done(void *data, void *jobs)

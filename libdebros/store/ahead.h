@@ -9,7 +9,7 @@
 #ifndef DBR_STORE_AHEAD_H
 #define DBR_STORE_AHEAD_H
 
-#include "apply_private.h"
+#include "apply_internal.h"
 
 struct dbr_ahead {
     struct dbr_apply apply;

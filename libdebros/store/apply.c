@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "apply_private.h"
+#include "apply_internal.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"

@@ -1,7 +1,7 @@
 /* What a job answers: only once the request's namespace has committed. */
 #include <string.h>
 
-#include "apply_private.h"
+#include "apply_internal.h"
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "db/saved_answers.h"

@@ -10,7 +10,7 @@
 #include "db/dedup.h"
 #include "db/page.h"
 #include "db/run.h"
-#include "store_private.h"
+#include "internal.h"
 
 struct dbr_backup {
     struct dbr_backup *next;

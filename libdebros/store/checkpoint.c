@@ -6,7 +6,7 @@
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "crypto/hash.h"
-#include "store_private.h"
+#include "internal.h"
 
 #define MAGIC      "DBCHECK1"
 #define MAGIC_SIZE 8u

@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "db/run.h"
-#include "store_private.h"
+#include "internal.h"
 
 struct dbr_cursor {
     struct dbr_cursor *next;

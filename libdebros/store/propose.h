@@ -5,7 +5,7 @@
 #ifndef DBR_STORE_PROPOSE_H
 #define DBR_STORE_PROPOSE_H
 
-#include "apply_private.h"
+#include "apply_internal.h"
 
 /* An entry that was run here. */
 struct dbr_proposed {

@@ -5,7 +5,7 @@
 #include "base/detail.h"
 #include "db/dedup.h"
 #include "db/run.h"
-#include "store_private.h"
+#include "internal.h"
 
 #define REST_MS           100  /* queries wait so long for a WAL's new beginning */
 #define REST_PAUSE_MS     1000 /* until the next time; twice that after each in vain */

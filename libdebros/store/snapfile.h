@@ -13,7 +13,7 @@
 #define DBR_STORE_SNAPFILE_H
 
 #include "files/path.h"
-#include "store_private.h"
+#include "internal.h"
 #include "transfer/descriptor.h"
 
 #define DBR_SWAP_PATH DBR_IMAGE_FOLDER "/swap"

@@ -12,7 +12,7 @@
 #include "freeze.h"
 #include "propose.h"
 #include "stage.h"
-#include "store_private.h"
+#include "internal.h"
 
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
 #define DEFAULT_READERS      2u
@@ -133,8 +133,8 @@ static int open_all(struct dbr_store *store, debros_detail *detail)
         err = open_databases(store, detail);
     }
     if (err == 0) {
-        err = dbr_network_open(&store->network, store->fs, store->config.logger,
-                               &store->known);
+        err = dbr_peer_cache_db_open(&store->network, store->fs, store->config.logger,
+                                     &store->known);
         if (err != 0) {
             dbr_detail_set(detail, err, "%s", store->network.detail.text);
         }
@@ -206,7 +206,7 @@ void dbr_store_close(struct dbr_store *store)
     dbr_cursors_finish(store);
     dbr_stage_finish(store);
     dbr_free(store->bulk_buffer);
-    dbr_network_close(&store->network);
+    dbr_peer_cache_db_close(&store->network);
     dbr_peer_cache_batch_finish(&store->known);
     dbr_namespaces_close(store);
     dbr_vfs_destroy(store->vfs);
@@ -227,12 +227,12 @@ void dbr_store_forget_log_state(struct dbr_store *store)
     dbr_log_forget_state(store->log);
 }
 
-const struct dbr_peer_cache_batch *dbr_store_network(const struct dbr_store *store)
+const struct dbr_peer_cache_batch *dbr_store_peer_cache(const struct dbr_store *store)
 {
     return &store->known;
 }
 
-void dbr_store_forget_network(struct dbr_store *store)
+void dbr_store_forget_peer_cache(struct dbr_store *store)
 {
     dbr_peer_cache_batch_finish(&store->known);
 }
@@ -419,9 +419,9 @@ void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
     }
 }
 
-void dbr_store_write_network(struct dbr_store *store, struct dbr_peer_cache_job *job)
+void dbr_store_write_peer_cache(struct dbr_store *store, struct dbr_peer_cache_job *job)
 {
-    dbr_network_write(&store->network, job);
+    dbr_peer_cache_db_write(&store->network, job);
 }
 
 static uint64_t first_index(const struct dbr_apply_job *job)

@@ -71,9 +71,9 @@ uint32_t dbr_store_rules(const struct dbr_store *store);
 struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
 struct dbr_full *dbr_store_full(const struct dbr_store *store);
-/* What the node knew of the network before; valid until dbr_store_forget_network(). */
-const struct dbr_peer_cache_batch *dbr_store_network(const struct dbr_store *store);
-void dbr_store_forget_network(struct dbr_store *store);
+/* What the node knew of the network before; valid until dbr_store_forget_peer_cache(). */
+const struct dbr_peer_cache_batch *dbr_store_peer_cache(const struct dbr_store *store);
+void dbr_store_forget_peer_cache(struct dbr_store *store);
 
 /* Log thread: makes all ops of the list durable with one sync. 0; a shortage
  * (base/exhaustion.h): nothing was lost, call again with the same list later; EIO: the
@@ -112,6 +112,6 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
 void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job);
 
 /* Network thread: fills the job's outputs. */
-void dbr_store_write_network(struct dbr_store *store, struct dbr_peer_cache_job *job);
+void dbr_store_write_peer_cache(struct dbr_store *store, struct dbr_peer_cache_job *job);
 
 #endif

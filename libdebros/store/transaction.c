@@ -2,7 +2,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "apply_private.h"
+#include "apply_internal.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"

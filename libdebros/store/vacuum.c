@@ -4,7 +4,7 @@
  */
 #include <strings.h>
 
-#include "apply_private.h"
+#include "apply_internal.h"
 
 bool dbr_vacuum_is(const struct dbr_apply_item *item)
 {

@@ -3,7 +3,7 @@
 
 #include "api/internal.h"
 #include "harness.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 static struct harness_pair pair;
 static debros_node *node;

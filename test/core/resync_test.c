@@ -9,7 +9,7 @@
 #include "db/page_sum.h"
 #include "db/pages.h"
 #include "look.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define DATABASE "db/default.db"
 #define KEPT     "differed/default.db"

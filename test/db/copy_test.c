@@ -1,7 +1,7 @@
 #include "db/copy.h"
 
 #include "store/fixture.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 /* Copies the namespace "default" into a file; SQLite's code of the step that ended it. */
 static int copy(struct fixture *f, size_t *steps)

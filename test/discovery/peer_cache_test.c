@@ -14,7 +14,7 @@
 #include "dht/values.h"
 #include "discovery/dht_part.h"
 #include "discovery/peer_cache.h"
-#include "store/network.h"
+#include "store/peer_cache.h"
 #include "swarm/internal.h"
 #include "swarm/peer_store.h"
 
@@ -291,18 +291,18 @@ static void a_damaged_file_is_begun_anew(void **state)
     let(1000);
     kill_node(0);
     struct sim_disk *disk = f.world.nodes[0].disk;
-    uint8_t *bytes = sim_disk_data(disk, DBR_NETWORK_FILE, &len);
+    uint8_t *bytes = sim_disk_data(disk, DBR_PEER_CACHE_DB_FILE, &len);
     assert_true(bytes != NULL && len > 4096);
     bytes[5000] ^= 0x11;
     sim_start_node(&f.world, 0);
     assert_string_not_equal(f.result.why, ""); /* the world does not expect that */
     f.result.why[0] = '\0';
-    assert_non_null(sim_disk_data(disk, DBR_NETWORK_OLD, &len));
+    assert_non_null(sim_disk_data(disk, DBR_PEER_CACHE_DB_OLD, &len));
     assert_false(has(0, 0, "/one"));
     put(0, "/two", "2");
     let(3000);
-    assert_int_equal(sim_disk_fs(disk)->ops->remove(sim_disk_fs(disk), DBR_NETWORK_OLD),
-                     0);
+    assert_int_equal(
+        sim_disk_fs(disk)->ops->remove(sim_disk_fs(disk), DBR_PEER_CACHE_DB_OLD), 0);
     kill_node(0);
     sim_start_node(&f.world, 0);
     assert_true(has(0, 0, "/two"));

@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "core/frame.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define MEMBERS 3
 #define FEED    7

@@ -171,13 +171,13 @@ static void start_member(struct sim_world *w, int i)
     config.committed = dbr_store_committed(node->store);
     config.rules = dbr_store_rules(node->store);
     config.expiry = dbr_store_expiry(node->store);
-    config.network = dbr_store_network(node->store);
+    config.network = dbr_store_peer_cache(node->store);
     sim_network_opened(w, i);
     if (create_core(w, i, &config) != 0) {
         return;
     }
     dbr_store_forget_log_state(node->store);
-    dbr_store_forget_network(node->store);
+    dbr_store_forget_peer_cache(node->store);
     dbr_core_full(node->core, dbr_store_full(node->store));
     struct dbr_multiaddr listen = node->addr;
     dbr_multiaddr_cut_peer(&listen);

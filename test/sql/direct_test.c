@@ -3,7 +3,7 @@
 
 #include "core/frame.h"
 #include "sql/internal.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define TOKEN 123456789 /* nobody's ticket: the answer is looked at here */
 

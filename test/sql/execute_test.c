@@ -6,7 +6,7 @@
 #include "core/operations.h"
 #include "core/request.h"
 #include "sql/internal.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define IN_FLIGHT 8
 #define WRITES    20

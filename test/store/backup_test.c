@@ -5,7 +5,7 @@
 
 #include "db/page.h"
 #include "leading.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 /* One step with numbers; its first answer's cells, or NULL: f->query->reply says why. */
 static const debros_value *step(struct fixture *f, const char *ns, const char *text,

@@ -2,7 +2,7 @@
 #include "store/cursor.h"
 
 #include "fixture.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 static void up(struct fixture *f)
 {

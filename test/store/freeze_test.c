@@ -1,7 +1,7 @@
 #include "store/freeze.h"
 
 #include "fixture.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 #include "transfer/descriptor.h"
 
 static void a_copy_is_the_state_of_one_index(void **state)

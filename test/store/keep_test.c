@@ -1,7 +1,7 @@
 #include "leading.h"
 #include "lib/look.h"
 #include "store/replicate.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define KEPT DBR_KEPT_FOLDER "/default.db"
 

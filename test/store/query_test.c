@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "fixture.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 static void what_writes_is_refused(void **state)
 {

@@ -1,5 +1,5 @@
 #include "fixture.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #include <pthread.h>
 #include <sched.h>

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "store/store_private.h"
+#include "store/internal.h"
 
 #define DOOMED_TERM_BIT 1 /* terms of entries that are taken back are odd */
 

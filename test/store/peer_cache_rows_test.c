@@ -1,8 +1,8 @@
 #include <sqlite3.h>
 
-#include "network_fixture.h"
+#include "peer_cache_fixture.h"
 
-static struct network_fixture f;
+static struct peer_cache_fixture f;
 
 /* Each of SQLite's codes is somebody's fault. */
 static void codes_are_told_apart(void **state)
@@ -25,9 +25,9 @@ static void codes_are_told_apart(void **state)
                  {SQLITE_CONSTRAINT, DEBROS_EPROTO, "is damaged"}};
     network_up(&f);
     for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
-        assert_int_equal(dbr_network_failed(&f.network, codes[i].rc), codes[i].err);
+        assert_int_equal(dbr_peer_cache_db_failed(&f.network, codes[i].rc), codes[i].err);
         assert_non_null(strstr(f.network.detail.text, codes[i].words));
-        assert_non_null(strstr(f.network.detail.text, "/" DBR_NETWORK_FILE));
+        assert_non_null(strstr(f.network.detail.text, "/" DBR_PEER_CACHE_DB_FILE));
     }
     network_down(&f);
 }
@@ -47,7 +47,7 @@ static void a_batch_is_whole(void **state)
     network_put(&f, "key", "newer");
     network_provide(&f, "thing", 3);
     network_peer_store(&f, "newer");
-    int err = dbr_network_change(&f.network, &f.job->changes);
+    int err = dbr_peer_cache_db_change(&f.network, &f.job->changes);
     assert_int_equal(err, DEBROS_EPROTO);
     network_reopen(&f);
     assert_string_equal(network_text(&f.found), NETWORK_FILLED);

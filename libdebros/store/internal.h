@@ -1,6 +1,6 @@
 /* The store's inside, for apply.c, query.c, image.c, namespace.c and store.c. */
-#ifndef DBR_STORE_STORE_PRIVATE_H
-#define DBR_STORE_STORE_PRIVATE_H
+#ifndef DBR_STORE_INTERNAL_H
+#define DBR_STORE_INTERNAL_H
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -12,7 +12,7 @@
 #include "db/page_encoder.h"
 #include "files/path.h"
 #include "log/log.h"
-#include "network.h"
+#include "peer_cache.h"
 #include "sql/codec.h"
 #include "store.h"
 #include "transfer/descriptor.h"
@@ -121,7 +121,7 @@ struct dbr_store {
     } installs[DBR_STORE_INSTALLS_MAX]; /* that wait for RESTORE; guarded by lock */
     struct dbr_stage *stage;            /* the bulk thread's */
     uint8_t *bulk_buffer;               /* the same; NULL until it is needed */
-    struct dbr_network network;         /* the network thread's */
+    struct dbr_peer_cache_db network;   /* the network thread's */
     struct dbr_peer_cache_batch known;  /* what it held at open */
 };
 

@@ -1,4 +1,4 @@
-#include "network.h"
+#include "peer_cache.h"
 
 #include <sqlite3.h>
 
@@ -12,9 +12,9 @@
 
 /* ---- The connection ---------------------------------------------------------------- */
 
-static void disconnect(struct dbr_network *network)
+static void disconnect(struct dbr_peer_cache_db *network)
 {
-    for (size_t i = 0; i < DBR_NETWORK_STATEMENTS; i++) {
+    for (size_t i = 0; i < DBR_PEER_CACHE_DB_STATEMENTS; i++) {
         (void)sqlite3_finalize(network->statements[i]);
         network->statements[i] = NULL;
     }
@@ -26,7 +26,7 @@ static void disconnect(struct dbr_network *network)
 }
 
 /* A file system of its own for SQLite: its errors are never taken for the databases'. */
-static int connect_file(struct dbr_network *network)
+static int connect_file(struct dbr_peer_cache_db *network)
 {
     struct dbr_vfs_clock clock = {.wall_ms = NULL};
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_READWRITE |
@@ -36,7 +36,7 @@ static int connect_file(struct dbr_network *network)
     if (err != 0) {
         return dbr_detail_set(&network->detail, err, "out of memory");
     }
-    int rc = sqlite3_open_v2(DBR_NETWORK_FILE, &network->sql, flags,
+    int rc = sqlite3_open_v2(DBR_PEER_CACHE_DB_FILE, &network->sql, flags,
                              dbr_vfs_applier(network->vfs));
     if (rc == SQLITE_OK) {
         (void)sqlite3_extended_result_codes(network->sql, 1);
@@ -46,16 +46,17 @@ static int connect_file(struct dbr_network *network)
         (void)sqlite3_db_config(network->sql, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0,
                                 NULL);
         (void)sqlite3_limit(network->sql, SQLITE_LIMIT_ATTACHED, 0);
-        (void)sqlite3_limit(network->sql, SQLITE_LIMIT_LENGTH, DBR_NETWORK_READ_BYTES);
+        (void)sqlite3_limit(network->sql, SQLITE_LIMIT_LENGTH,
+                            DBR_PEER_CACHE_DB_READ_BYTES);
         /* Room for the checksum of each page: counts when the file is made. */
         rc = sqlite3_file_control(network->sql, "main", SQLITE_FCNTL_RESERVE_BYTES,
                                   &reserved);
     }
-    return rc == SQLITE_OK ? dbr_network_prepare(network)
-                           : dbr_network_failed(network, rc);
+    return rc == SQLITE_OK ? dbr_peer_cache_db_prepare(network)
+                           : dbr_peer_cache_db_failed(network, rc);
 }
 
-static int connect_or_close(struct dbr_network *network)
+static int connect_or_close(struct dbr_peer_cache_db *network)
 {
     int err = connect_file(network);
     if (err != 0) {
@@ -66,25 +67,25 @@ static int connect_or_close(struct dbr_network *network)
 
 /* ---- A file that is of no use ------------------------------------------------------ */
 
-static int set_aside(struct dbr_network *network)
+static int set_aside(struct dbr_peer_cache_db *network)
 {
     const struct dbr_fs_ops *ops = network->fs->ops;
     disconnect(network);
     network->is_known = false;
-    int err = ops->remove(network->fs, DBR_NETWORK_FILE "-wal");
+    int err = ops->remove(network->fs, DBR_PEER_CACHE_DB_FILE "-wal");
     if (err == 0 || err == DEBROS_ENOTFOUND) {
-        err = ops->remove(network->fs, DBR_NETWORK_FILE "-journal");
+        err = ops->remove(network->fs, DBR_PEER_CACHE_DB_FILE "-journal");
     }
     if (err == 0 || err == DEBROS_ENOTFOUND) {
-        err = ops->rename(network->fs, DBR_NETWORK_FILE, DBR_NETWORK_OLD);
+        err = ops->rename(network->fs, DBR_PEER_CACHE_DB_FILE, DBR_PEER_CACHE_DB_OLD);
     }
     if (err != 0) {
         return dbr_detail_set(&network->detail, err,
-                              DBR_NETWORK_FILE " cannot be moved aside: %s",
+                              DBR_PEER_CACHE_DB_FILE " cannot be moved aside: %s",
                               debros_strerror(err));
     }
     dbr_log(network->logger, DEBROS_LOG_WARN, MODULE,
-            "%s: begins anew, the old file is " DBR_NETWORK_OLD
+            "%s: begins anew, the old file is " DBR_PEER_CACHE_DB_OLD
             " (no data of the cluster is lost)",
             network->detail.text);
     return 0;
@@ -92,11 +93,12 @@ static int set_aside(struct dbr_network *network)
 
 /* ---- Life -------------------------------------------------------------------------- */
 
-static int read_file(struct dbr_network *network, struct dbr_peer_cache_batch *found)
+static int read_file(struct dbr_peer_cache_db *network,
+                     struct dbr_peer_cache_batch *found)
 {
     int err = connect_or_close(network);
     if (err == 0) {
-        err = dbr_network_read(network, found);
+        err = dbr_peer_cache_db_read(network, found);
     }
     if (err != 0) { /* part of it is of no use: the rest would be deleted */
         dbr_peer_cache_batch_finish(found);
@@ -111,11 +113,12 @@ static int read_file(struct dbr_network *network, struct dbr_peer_cache_batch *f
     return err;
 }
 
-int dbr_network_open(struct dbr_network *network, struct dbr_fs *fs,
-                     const struct dbr_logger *logger, struct dbr_peer_cache_batch *found)
+int dbr_peer_cache_db_open(struct dbr_peer_cache_db *network, struct dbr_fs *fs,
+                           const struct dbr_logger *logger,
+                           struct dbr_peer_cache_batch *found)
 {
-    *network = (struct dbr_network){.fs = fs, .logger = logger, .is_known = true};
-    if (!fs->ops->exists(fs, DBR_NETWORK_FILE)) {
+    *network = (struct dbr_peer_cache_db){.fs = fs, .logger = logger, .is_known = true};
+    if (!fs->ops->exists(fs, DBR_PEER_CACHE_DB_FILE)) {
         return 0;
     }
     int err = read_file(network, found);
@@ -131,7 +134,7 @@ int dbr_network_open(struct dbr_network *network, struct dbr_fs *fs,
     return 0;
 }
 
-void dbr_network_close(struct dbr_network *network)
+void dbr_peer_cache_db_close(struct dbr_peer_cache_db *network)
 {
     if (network->fs != NULL) {
         disconnect(network); /* which moves the WAL's pages to the file */
@@ -140,13 +143,14 @@ void dbr_network_close(struct dbr_network *network)
 
 /* ---- Jobs -------------------------------------------------------------------------- */
 
-static int change(struct dbr_network *network, const struct dbr_peer_cache_job *job)
+static int change(struct dbr_peer_cache_db *network, const struct dbr_peer_cache_job *job)
 {
     int err = network->sql != NULL ? 0 : connect_or_close(network);
-    return err != 0 ? err : dbr_network_change(network, &job->changes);
+    return err != 0 ? err : dbr_peer_cache_db_change(network, &job->changes);
 }
 
-void dbr_network_write(struct dbr_network *network, struct dbr_peer_cache_job *job)
+void dbr_peer_cache_db_write(struct dbr_peer_cache_db *network,
+                             struct dbr_peer_cache_job *job)
 {
     DBR_FAILPOINT("store.network.write");
     int err = change(network, job);

@@ -1,11 +1,11 @@
 /* Shared by apply.c (batches), ahead.c (an entry before its time) and transaction.c (one
  * request of one entry). */
-#ifndef DBR_STORE_APPLY_PRIVATE_H
-#define DBR_STORE_APPLY_PRIVATE_H
+#ifndef DBR_STORE_APPLY_INTERNAL_H
+#define DBR_STORE_APPLY_INTERNAL_H
 
 #include "db/dedup.h"
 #include "db/run.h"
-#include "store_private.h"
+#include "internal.h"
 
 /* A statement has rolled back the whole batch: run it again, each request alone. */
 #define DBR_APPLY_ALONE 1

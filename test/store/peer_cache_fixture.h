@@ -1,16 +1,16 @@
 /* network.db on a simulated disk. */
-#ifndef DBR_TEST_STORE_NETWORK_FIXTURE_H
-#define DBR_TEST_STORE_NETWORK_FIXTURE_H
+#ifndef DBR_TEST_STORE_PEER_CACHE_FIXTURE_H
+#define DBR_TEST_STORE_PEER_CACHE_FIXTURE_H
 
 #include <stdio.h>
 
 #include "lib/sim_disk.h"
 #include "lib/test.h"
-#include "store/network.h"
+#include "store/peer_cache.h"
 
-struct network_fixture {
+struct peer_cache_fixture {
     struct sim_disk *disk;
-    struct dbr_network network;
+    struct dbr_peer_cache_db network;
     struct dbr_peer_cache_batch found; /* by the last open */
     struct dbr_peer_cache_job *job;    /* the one to be written next */
     struct dbr_logger logger;
@@ -21,41 +21,41 @@ struct network_fixture {
 static inline void network_warned(void *data, const debros_log_record *record,
                                   const char *site)
 {
-    struct network_fixture *f = data;
+    struct peer_cache_fixture *f = data;
     (void)site;
     f->warnings += record->level == DEBROS_LOG_WARN;
     snprintf(f->warning, sizeof(f->warning), "%s", record->message);
 }
 
-static inline void network_open(struct network_fixture *f)
+static inline void network_open(struct peer_cache_fixture *f)
 {
     f->warnings = 0;
     f->warning[0] = '\0';
     f->logger = (struct dbr_logger){DEBROS_LOG_INFO, network_warned, f};
-    dbr_network_open(&f->network, sim_disk_fs(f->disk), &f->logger, &f->found);
+    dbr_peer_cache_db_open(&f->network, sim_disk_fs(f->disk), &f->logger, &f->found);
 }
 
-static inline void network_close(struct network_fixture *f)
+static inline void network_close(struct peer_cache_fixture *f)
 {
-    dbr_network_close(&f->network);
+    dbr_peer_cache_db_close(&f->network);
     dbr_peer_cache_batch_finish(&f->found);
     dbr_peer_cache_job_destroy(f->job);
     f->job = NULL;
 }
 
-static inline void network_reopen(struct network_fixture *f)
+static inline void network_reopen(struct peer_cache_fixture *f)
 {
     network_close(f);
     network_open(f);
 }
 
-static inline void network_up(struct network_fixture *f)
+static inline void network_up(struct peer_cache_fixture *f)
 {
-    *f = (struct network_fixture){.disk = sim_disk_create(1)};
+    *f = (struct peer_cache_fixture){.disk = sim_disk_create(1)};
     network_open(f);
 }
 
-static inline void network_down(struct network_fixture *f)
+static inline void network_down(struct peer_cache_fixture *f)
 {
     network_close(f);
     sim_disk_destroy(f->disk);
@@ -63,7 +63,8 @@ static inline void network_down(struct network_fixture *f)
 
 /* ---- Jobs -------------------------------------------------------------------------- */
 
-static inline void network_add(struct network_fixture *f, enum dbr_peer_cache_table table,
+static inline void network_add(struct peer_cache_fixture *f,
+                               enum dbr_peer_cache_table table,
                                enum dbr_dht_row_type type, const char *key,
                                const char *value, uint8_t peer)
 {
@@ -82,28 +83,29 @@ static inline void network_add(struct network_fixture *f, enum dbr_peer_cache_ta
     assert_int_equal(dbr_peer_cache_batch_add(&f->job->changes, table, &row), 0);
 }
 
-static inline void network_put(struct network_fixture *f, const char *key,
+static inline void network_put(struct peer_cache_fixture *f, const char *key,
                                const char *value)
 {
     network_add(f, DBR_PEER_CACHE_VALUES, DBR_DHT_ROW_PUT, key, value, 0);
 }
 
-static inline void network_provide(struct network_fixture *f, const char *key,
+static inline void network_provide(struct peer_cache_fixture *f, const char *key,
                                    uint8_t peer)
 {
     network_add(f, DBR_PEER_CACHE_PROVIDERS, DBR_DHT_ROW_PUT, key, "", peer);
 }
 
-static inline void network_peer_store(struct network_fixture *f, const char *peer_store)
+static inline void network_peer_store(struct peer_cache_fixture *f,
+                                      const char *peer_store)
 {
     f->job = f->job != NULL ? f->job : dbr_peer_cache_job_create();
     dbr_buf_str(&f->job->changes.peer_store, peer_store);
 }
 
 /* Writes the job; when it succeeds, it is done with. */
-static inline int network_write(struct network_fixture *f)
+static inline int network_write(struct peer_cache_fixture *f)
 {
-    dbr_network_write(&f->network, f->job);
+    dbr_peer_cache_db_write(&f->network, f->job);
     int err = f->job->status;
     assert_true((err != 0) == (f->job->detail.text[0] != '\0'));
     if (err == 0) {
@@ -114,7 +116,7 @@ static inline int network_write(struct network_fixture *f)
 }
 
 /* A value, a provider, a peer store. */
-static inline void network_fill(struct network_fixture *f)
+static inline void network_fill(struct peer_cache_fixture *f)
 {
     network_put(f, "own key", "value");
     network_put(f, "key", "another value");

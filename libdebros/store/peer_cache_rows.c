@@ -4,32 +4,33 @@
 
 #include "base/detail.h"
 #include "db/vfs.h"
-#include "network.h"
+#include "peer_cache.h"
 
 #define APPLICATION 1145196119 /* "DBNW" */
 #define FORMAT      1
 #define PAGES_MAX   "24576" /* of the file: 96 MiB */
 
-static const char *const texts[DBR_NETWORK_STATEMENTS] = {
-    [DBR_NETWORK_BEGIN] = "BEGIN IMMEDIATE",
-    [DBR_NETWORK_COMMIT] = "COMMIT",
-    [DBR_NETWORK_ROLLBACK] = "ROLLBACK",
-    [DBR_NETWORK_PUT_VALUE] = "INSERT OR REPLACE INTO dht_values(key, envelope, "
-                              "received_ms, own) VALUES(?1, ?3, ?4, ?5)",
-    [DBR_NETWORK_PUT_PROVIDER] = "INSERT OR REPLACE INTO dht_providers(key, peer, "
-                                 "received_ms, own) VALUES(?1, ?2, ?4, ?5)",
-    [DBR_NETWORK_DELETE_VALUE] = "DELETE FROM dht_values WHERE key = ?1",
-    [DBR_NETWORK_DELETE_PROVIDER] = "DELETE FROM dht_providers WHERE key = ?1 AND peer = "
-                                    "?2",
-    [DBR_NETWORK_CLEAR_VALUES] = "DELETE FROM dht_values",
-    [DBR_NETWORK_CLEAR_PROVIDERS] = "DELETE FROM dht_providers",
-    [DBR_NETWORK_PUT_PEER_STORE] =
+static const char *const texts[DBR_PEER_CACHE_DB_STATEMENTS] = {
+    [DBR_PEER_CACHE_DB_BEGIN] = "BEGIN IMMEDIATE",
+    [DBR_PEER_CACHE_DB_COMMIT] = "COMMIT",
+    [DBR_PEER_CACHE_DB_ROLLBACK] = "ROLLBACK",
+    [DBR_PEER_CACHE_DB_PUT_VALUE] = "INSERT OR REPLACE INTO dht_values(key, envelope, "
+                                    "received_ms, own) VALUES(?1, ?3, ?4, ?5)",
+    [DBR_PEER_CACHE_DB_PUT_PROVIDER] = "INSERT OR REPLACE INTO dht_providers(key, peer, "
+                                       "received_ms, own) VALUES(?1, ?2, ?4, ?5)",
+    [DBR_PEER_CACHE_DB_DELETE_VALUE] = "DELETE FROM dht_values WHERE key = ?1",
+    [DBR_PEER_CACHE_DB_DELETE_PROVIDER] =
+        "DELETE FROM dht_providers WHERE key = ?1 AND peer = "
+        "?2",
+    [DBR_PEER_CACHE_DB_CLEAR_VALUES] = "DELETE FROM dht_values",
+    [DBR_PEER_CACHE_DB_CLEAR_PROVIDERS] = "DELETE FROM dht_providers",
+    [DBR_PEER_CACHE_DB_PUT_PEER_STORE] =
         "INSERT OR REPLACE INTO peer_book(id, bytes) VALUES(1, ?3)",
-    [DBR_NETWORK_READ_VALUES] =
+    [DBR_PEER_CACHE_DB_READ_VALUES] =
         "SELECT key, x'', envelope, received_ms, own FROM dht_values",
-    [DBR_NETWORK_READ_PROVIDERS] =
+    [DBR_PEER_CACHE_DB_READ_PROVIDERS] =
         "SELECT key, peer, x'', received_ms, own FROM dht_providers",
-    [DBR_NETWORK_READ_PEER_STORE] = "SELECT bytes FROM peer_book WHERE id = 1",
+    [DBR_PEER_CACHE_DB_READ_PEER_STORE] = "SELECT bytes FROM peer_book WHERE id = 1",
 };
 
 /* ---- Errors ------------------------------------------------------------------------ */
@@ -59,7 +60,7 @@ static int error_of(int rc)
     }
 }
 
-int dbr_network_failed(struct dbr_network *network, int rc)
+int dbr_peer_cache_db_failed(struct dbr_peer_cache_db *network, int rc)
 {
     int err = error_of(rc);
     /* Which of them, SQLite does not always say: the file system knows. */
@@ -72,14 +73,14 @@ int dbr_network_failed(struct dbr_network *network, int rc)
                       : err == DEBROS_EBUSY && network->vfs != NULL
                           ? dbr_vfs_damage(network->vfs, holder)
                           : sqlite3_errstr(rc);
-    return dbr_detail_set(&network->detail, err, "%s/" DBR_NETWORK_FILE " %s: %s",
+    return dbr_detail_set(&network->detail, err, "%s/" DBR_PEER_CACHE_DB_FILE " %s: %s",
                           network->fs->root,
                           err == DEBROS_EPROTO ? "is damaged" : "cannot be used", why);
 }
 
 /* ---- The file's format ------------------------------------------------------------- */
 
-static int read_number(struct dbr_network *network, const char *text, int64_t *out)
+static int read_number(struct dbr_peer_cache_db *network, const char *text, int64_t *out)
 {
     sqlite3_stmt *stmt = NULL;
     int rc = sqlite3_prepare_v2(network->sql, text, -1, &stmt, NULL);
@@ -89,11 +90,11 @@ static int read_number(struct dbr_network *network, const char *text, int64_t *o
         rc = rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
     }
     (void)sqlite3_finalize(stmt);
-    return rc == SQLITE_OK ? 0 : dbr_network_failed(network, rc);
+    return rc == SQLITE_OK ? 0 : dbr_peer_cache_db_failed(network, rc);
 }
 
 /* *is_empty: there is nothing in it yet. */
-static int check_format(struct dbr_network *network, bool *is_empty)
+static int check_format(struct dbr_peer_cache_db *network, bool *is_empty)
 {
     int64_t application = 0;
     int64_t format = 0;
@@ -114,22 +115,24 @@ static int check_format(struct dbr_network *network, bool *is_empty)
     }
     if (application != APPLICATION) {
         return dbr_detail_set(&network->detail, DEBROS_EPROTO,
-                              "%s/" DBR_NETWORK_FILE " is a database of something else",
+                              "%s/" DBR_PEER_CACHE_DB_FILE
+                              " is a database of something else",
                               network->fs->root);
     }
     return dbr_detail_set(&network->detail, DEBROS_EPROTO,
-                          "%s/" DBR_NETWORK_FILE " has format %lld, this version of "
+                          "%s/" DBR_PEER_CACHE_DB_FILE
+                          " has format %lld, this version of "
                           "debros knows %d",
                           network->fs->root, (long long)format, FORMAT);
 }
 
-static int exec(struct dbr_network *network, const char *text)
+static int exec(struct dbr_peer_cache_db *network, const char *text)
 {
     int rc = sqlite3_exec(network->sql, text, NULL, NULL, NULL);
-    return rc == SQLITE_OK ? 0 : dbr_network_failed(network, rc);
+    return rc == SQLITE_OK ? 0 : dbr_peer_cache_db_failed(network, rc);
 }
 
-int dbr_network_prepare(struct dbr_network *network)
+int dbr_peer_cache_db_prepare(struct dbr_peer_cache_db *network)
 {
     static const char settings[] =
         "PRAGMA page_size = 4096; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;"
@@ -149,10 +152,10 @@ int dbr_network_prepare(struct dbr_network *network)
     int err = check_format(network, &is_empty);
     err = err != 0 ? err : exec(network, settings);
     err = err != 0 || !is_empty ? err : exec(network, schema);
-    for (size_t i = 0; err == 0 && i < DBR_NETWORK_STATEMENTS; i++) {
+    for (size_t i = 0; err == 0 && i < DBR_PEER_CACHE_DB_STATEMENTS; i++) {
         int rc = sqlite3_prepare_v3(network->sql, texts[i], -1, SQLITE_PREPARE_PERSISTENT,
                                     &network->statements[i], NULL);
-        err = rc == SQLITE_OK ? 0 : dbr_network_failed(network, rc);
+        err = rc == SQLITE_OK ? 0 : dbr_peer_cache_db_failed(network, rc);
     }
     return err;
 }
@@ -165,7 +168,7 @@ static debros_bytes column(sqlite3_stmt *stmt, int i)
     return dbr_bytes(data, data == NULL ? 0 : (size_t)sqlite3_column_bytes(stmt, i));
 }
 
-static int add_row(struct dbr_network *network, sqlite3_stmt *stmt,
+static int add_row(struct dbr_peer_cache_db *network, sqlite3_stmt *stmt,
                    enum dbr_peer_cache_table table, struct dbr_peer_cache_batch *out)
 {
     debros_bytes peer = column(stmt, 1);
@@ -175,7 +178,7 @@ static int add_row(struct dbr_network *network, sqlite3_stmt *stmt,
                               .received_ms = (uint64_t)sqlite3_column_int64(stmt, 3),
                               .own = sqlite3_column_int(stmt, 4) != 0};
     if (peer.len > sizeof(row.peer.bytes)) {
-        return dbr_network_failed(network, SQLITE_CORRUPT);
+        return dbr_peer_cache_db_failed(network, SQLITE_CORRUPT);
     }
     row.peer.len = (uint8_t)peer.len;
     if (peer.len > 0) {
@@ -183,15 +186,17 @@ static int add_row(struct dbr_network *network, sqlite3_stmt *stmt,
     }
     return dbr_peer_cache_batch_add(out, table, &row) == 0
                ? 0
-               : dbr_network_failed(network, SQLITE_NOMEM);
+               : dbr_peer_cache_db_failed(network, SQLITE_NOMEM);
 }
 
 static bool is_enough(const struct dbr_peer_cache_batch *batch)
 {
-    return batch->n >= DBR_NETWORK_READ_ROWS || batch->bytes >= DBR_NETWORK_READ_BYTES;
+    return batch->n >= DBR_PEER_CACHE_DB_READ_ROWS ||
+           batch->bytes >= DBR_PEER_CACHE_DB_READ_BYTES;
 }
 
-static int read_table(struct dbr_network *network, enum dbr_network_statement which,
+static int read_table(struct dbr_peer_cache_db *network,
+                      enum dbr_peer_cache_db_statement which,
                       enum dbr_peer_cache_table table, struct dbr_peer_cache_batch *out)
 {
     sqlite3_stmt *stmt = network->statements[which];
@@ -206,43 +211,47 @@ static int read_table(struct dbr_network *network, enum dbr_network_statement wh
         err = add_row(network, stmt, table, out);
     }
     if (err == 0 && rc != SQLITE_DONE) {
-        err = dbr_network_failed(network, rc);
+        err = dbr_peer_cache_db_failed(network, rc);
     }
     (void)sqlite3_reset(stmt);
     return err;
 }
 
-static int read_peer_store(struct dbr_network *network, struct dbr_peer_cache_batch *out)
+static int read_peer_store(struct dbr_peer_cache_db *network,
+                           struct dbr_peer_cache_batch *out)
 {
-    sqlite3_stmt *stmt = network->statements[DBR_NETWORK_READ_PEER_STORE];
+    sqlite3_stmt *stmt = network->statements[DBR_PEER_CACHE_DB_READ_PEER_STORE];
     int rc = sqlite3_step(stmt);
     if (rc == SQLITE_ROW) {
         debros_bytes bytes = column(stmt, 0);
         dbr_buf_add(&out->peer_store, bytes.data, bytes.len);
         rc = out->peer_store.failed ? SQLITE_NOMEM : SQLITE_DONE;
     }
-    int err = rc == SQLITE_DONE ? 0 : dbr_network_failed(network, rc);
+    int err = rc == SQLITE_DONE ? 0 : dbr_peer_cache_db_failed(network, rc);
     (void)sqlite3_reset(stmt);
     return err;
 }
 
-int dbr_network_read(struct dbr_network *network, struct dbr_peer_cache_batch *out)
+int dbr_peer_cache_db_read(struct dbr_peer_cache_db *network,
+                           struct dbr_peer_cache_batch *out)
 {
-    int err = read_table(network, DBR_NETWORK_READ_VALUES, DBR_PEER_CACHE_VALUES, out);
+    int err =
+        read_table(network, DBR_PEER_CACHE_DB_READ_VALUES, DBR_PEER_CACHE_VALUES, out);
     if (err == 0) {
-        err = read_table(network, DBR_NETWORK_READ_PROVIDERS, DBR_PEER_CACHE_PROVIDERS,
-                         out);
+        err = read_table(network, DBR_PEER_CACHE_DB_READ_PROVIDERS,
+                         DBR_PEER_CACHE_PROVIDERS, out);
     }
     return err == 0 ? read_peer_store(network, out) : err;
 }
 
 /* ---- Writing ----------------------------------------------------------------------- */
 
-static int run_statement(struct dbr_network *network, enum dbr_network_statement which)
+static int run_statement(struct dbr_peer_cache_db *network,
+                         enum dbr_peer_cache_db_statement which)
 {
     int rc = sqlite3_step(network->statements[which]);
     (void)sqlite3_reset(network->statements[which]);
-    return rc == SQLITE_DONE ? 0 : dbr_network_failed(network, rc);
+    return rc == SQLITE_DONE ? 0 : dbr_peer_cache_db_failed(network, rc);
 }
 
 /* Parameters that the statement has not are ignored. */
@@ -255,23 +264,26 @@ static void bind_bytes(sqlite3_stmt *stmt, int at, debros_bytes bytes)
     }
 }
 
-static enum dbr_network_statement statement_of(const struct dbr_peer_cache_row *change)
+static enum dbr_peer_cache_db_statement
+statement_of(const struct dbr_peer_cache_row *change)
 {
-    static const enum dbr_network_statement which[DBR_PEER_CACHE_TABLES][3] = {
-        [DBR_PEER_CACHE_VALUES] = {[DBR_DHT_ROW_CLEAR] = DBR_NETWORK_CLEAR_VALUES,
-                                   [DBR_DHT_ROW_DELETE] = DBR_NETWORK_DELETE_VALUE,
-                                   [DBR_DHT_ROW_PUT] = DBR_NETWORK_PUT_VALUE},
-        [DBR_PEER_CACHE_PROVIDERS] = {[DBR_DHT_ROW_CLEAR] = DBR_NETWORK_CLEAR_PROVIDERS,
-                                      [DBR_DHT_ROW_DELETE] = DBR_NETWORK_DELETE_PROVIDER,
-                                      [DBR_DHT_ROW_PUT] = DBR_NETWORK_PUT_PROVIDER},
+    static const enum dbr_peer_cache_db_statement which[DBR_PEER_CACHE_TABLES][3] = {
+        [DBR_PEER_CACHE_VALUES] = {[DBR_DHT_ROW_CLEAR] = DBR_PEER_CACHE_DB_CLEAR_VALUES,
+                                   [DBR_DHT_ROW_DELETE] = DBR_PEER_CACHE_DB_DELETE_VALUE,
+                                   [DBR_DHT_ROW_PUT] = DBR_PEER_CACHE_DB_PUT_VALUE},
+        [DBR_PEER_CACHE_PROVIDERS] = {[DBR_DHT_ROW_CLEAR] =
+                                          DBR_PEER_CACHE_DB_CLEAR_PROVIDERS,
+                                      [DBR_DHT_ROW_DELETE] =
+                                          DBR_PEER_CACHE_DB_DELETE_PROVIDER,
+                                      [DBR_DHT_ROW_PUT] = DBR_PEER_CACHE_DB_PUT_PROVIDER},
     };
     return which[change->table][change->row.type];
 }
 
-static int change_row(struct dbr_network *network,
+static int change_row(struct dbr_peer_cache_db *network,
                       const struct dbr_peer_cache_row *change)
 {
-    enum dbr_network_statement which = statement_of(change);
+    enum dbr_peer_cache_db_statement which = statement_of(change);
     sqlite3_stmt *stmt = network->statements[which];
     const struct dbr_dht_row *row = &change->row;
     bind_bytes(stmt, 1, row->key);
@@ -284,22 +296,22 @@ static int change_row(struct dbr_network *network,
     return err;
 }
 
-static int change_peer_store(struct dbr_network *network, debros_bytes peer_store)
+static int change_peer_store(struct dbr_peer_cache_db *network, debros_bytes peer_store)
 {
-    sqlite3_stmt *stmt = network->statements[DBR_NETWORK_PUT_PEER_STORE];
+    sqlite3_stmt *stmt = network->statements[DBR_PEER_CACHE_DB_PUT_PEER_STORE];
     if (peer_store.len == 0) {
         return 0;
     }
     bind_bytes(stmt, 3, peer_store);
-    int err = run_statement(network, DBR_NETWORK_PUT_PEER_STORE);
+    int err = run_statement(network, DBR_PEER_CACHE_DB_PUT_PEER_STORE);
     (void)sqlite3_clear_bindings(stmt);
     return err;
 }
 
-int dbr_network_change(struct dbr_network *network,
-                       const struct dbr_peer_cache_batch *changes)
+int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
+                             const struct dbr_peer_cache_batch *changes)
 {
-    int err = run_statement(network, DBR_NETWORK_BEGIN);
+    int err = run_statement(network, DBR_PEER_CACHE_DB_BEGIN);
     for (const struct dbr_peer_cache_row *row = changes->first; err == 0 && row != NULL;
          row = row->next) {
         err = change_row(network, row);
@@ -309,11 +321,11 @@ int dbr_network_change(struct dbr_network *network,
             network, dbr_bytes(changes->peer_store.data, changes->peer_store.len));
     }
     if (err == 0) {
-        err = run_statement(network, DBR_NETWORK_COMMIT);
+        err = run_statement(network, DBR_PEER_CACHE_DB_COMMIT);
     }
     if (err != 0 && sqlite3_get_autocommit(network->sql) == 0) {
         debros_detail why = network->detail;
-        (void)run_statement(network, DBR_NETWORK_ROLLBACK);
+        (void)run_statement(network, DBR_PEER_CACHE_DB_ROLLBACK);
         network->detail = why;
     }
     return err;

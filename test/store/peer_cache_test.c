@@ -1,12 +1,12 @@
-#include "store/network.h"
+#include "store/peer_cache.h"
 
 #include <sqlite3.h>
 #include <stdlib.h>
 
 #include "lib/fault_heap.h"
-#include "network_fixture.h"
+#include "peer_cache_fixture.h"
 
-static struct network_fixture f;
+static struct peer_cache_fixture f;
 
 /* ---- In peace ---------------------------------------------------------------------- */
 
@@ -40,7 +40,7 @@ static void a_start_makes_no_file(void **state)
     assert_int_equal(f.found.n, 0);
     assert_false(f.found.is_partial);
     network_close(&f);
-    assert_false(exists(DBR_NETWORK_FILE));
+    assert_false(exists(DBR_PEER_CACHE_DB_FILE));
     network_down(&f);
 }
 
@@ -91,13 +91,13 @@ static void what_is_read_is_bounded(void **state)
     (void)state;
     char key[16];
     network_up(&f);
-    for (size_t i = 0; i <= DBR_NETWORK_READ_ROWS; i++) {
+    for (size_t i = 0; i <= DBR_PEER_CACHE_DB_READ_ROWS; i++) {
         snprintf(key, sizeof(key), "k%zu", i);
         network_provide(&f, key, 1);
     }
     assert_int_equal(network_write(&f), 0);
     network_reopen(&f);
-    assert_int_equal(f.found.n, DBR_NETWORK_READ_ROWS);
+    assert_int_equal(f.found.n, DBR_PEER_CACHE_DB_READ_ROWS);
     assert_true(f.found.is_partial);
     network_down(&f);
 }
@@ -117,13 +117,13 @@ static bool begins_anew(size_t where)
     network_put(&f, "own key", "a");
     network_put(&f, "key", "b");
     network_provide(&f, "other", 9);
-    dbr_network_write(&f.network, f.job);
+    dbr_peer_cache_db_write(&f.network, f.job);
     if (f.job->status != 0 || f.warnings > 1) {
         fail_msg("%zu: %s, %d warnings", where, f.job->detail.text, f.warnings);
     }
     is_lost = is_lost || f.job->is_lost;
     assert_true(is_lost == (f.warnings == 1));
-    assert_true(is_lost == exists(DBR_NETWORK_OLD));
+    assert_true(is_lost == exists(DBR_PEER_CACHE_DB_OLD));
     network_reopen(&f);
     const char *now = is_lost ? "own key=a;key=b;other:9;"
                               : "own key=a;key=b;other:9;thing:1;thing:2;[a peer store]";
@@ -152,11 +152,11 @@ static void each_byte_may_turn(void **state)
     size_t n = 0;
     size_t n_lost = 0;
     size_t step = getenv("DEBROS_LONG") != NULL ? 1 : 5;
-    assert_non_null(sim_disk_data(disk, DBR_NETWORK_FILE, &len));
+    assert_non_null(sim_disk_data(disk, DBR_PEER_CACHE_DB_FILE, &len));
     assert_in_range(len, 5 * 4096, 8 * 4096);
     for (size_t i = 0; i < len; i += i < 512 ? 1 : step) {
         f.disk = sim_disk_clone(disk, 1);
-        sim_disk_data(f.disk, DBR_NETWORK_FILE, &len)[i] ^= (uint8_t)(1 + i % 255);
+        sim_disk_data(f.disk, DBR_PEER_CACHE_DB_FILE, &len)[i] ^= (uint8_t)(1 + i % 255);
         n_lost += begins_anew(i);
         n++;
         sim_disk_destroy(f.disk);
@@ -170,12 +170,12 @@ static void any_of_it_may_be_missing(void **state)
     (void)state;
     struct sim_disk *disk = filled_disk();
     size_t len = 0;
-    assert_non_null(sim_disk_data(disk, DBR_NETWORK_FILE, &len));
+    assert_non_null(sim_disk_data(disk, DBR_PEER_CACHE_DB_FILE, &len));
     for (size_t size = 1; size < len; size += size < 600 ? 1 : 61) {
         struct dbr_file *file;
         f.disk = sim_disk_clone(disk, 1);
         struct dbr_fs *fs = sim_disk_fs(f.disk);
-        assert_int_equal(fs->ops->open(fs, &file, DBR_NETWORK_FILE, 0), 0);
+        assert_int_equal(fs->ops->open(fs, &file, DBR_PEER_CACHE_DB_FILE, 0), 0);
         assert_int_equal(fs->ops->truncate(fs, file, size), 0);
         fs->ops->close(fs, file);
         assert_true(begins_anew(size));
@@ -205,10 +205,10 @@ static void other_formats_are_set_aside(void **state)
         assert_true(f.found.is_partial);
         assert_int_equal(f.warnings, 1);
         assert_non_null(strstr(f.warning, changes[i][1]));
-        assert_non_null(strstr(f.warning, DBR_NETWORK_OLD));
+        assert_non_null(strstr(f.warning, DBR_PEER_CACHE_DB_OLD));
         network_close(&f);
-        assert_true(exists(DBR_NETWORK_OLD));
-        assert_false(exists(DBR_NETWORK_FILE));
+        assert_true(exists(DBR_PEER_CACHE_DB_OLD));
+        assert_false(exists(DBR_PEER_CACHE_DB_FILE));
         network_open(&f); /* at the next start all is well */
         assert_int_equal(f.warnings, 0);
         network_fill(&f);
@@ -282,7 +282,7 @@ static void fail_each_operation(int err)
         assert_string_equal(
             network_text(&f.found),
             "own key=value;key=newer;thing:1;thing:2;thing:3;[a peer store]");
-        assert_false(exists(DBR_NETWORK_OLD));
+        assert_false(exists(DBR_PEER_CACHE_DB_OLD));
         network_down(&f);
     }
     assert_true(n > 50 && partial > 0);
@@ -309,7 +309,7 @@ static void write_number(int i)
 /* The power goes at the n-th operation. False: it did not. */
 static bool cut_at(uint64_t n, bool is_new)
 {
-    f = (struct network_fixture){.disk = sim_disk_create(n + 1)};
+    f = (struct peer_cache_fixture){.disk = sim_disk_create(n + 1)};
     if (!is_new) {
         write_number(1);
     }
@@ -389,7 +389,7 @@ static void fail_each_allocation(enum fault_heap heap, uint64_t least)
         n_left = UINT64_MAX;
         assert_true(was_partial == (f.warnings > 0));
         network_reopen(&f);
-        assert_false(exists(DBR_NETWORK_OLD));
+        assert_false(exists(DBR_PEER_CACHE_DB_OLD));
         assert_string_equal(network_text(&f.found),
                             "own key=value;key=newer;thing:1;thing:2;[a peer store]");
         network_down(&f);
