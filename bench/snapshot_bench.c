@@ -66,7 +66,7 @@ static void apply(struct dbr_store *store, uint64_t index, const char *ns,
         .ns = ns, .statements = &statement, .n_statements = 1};
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_ENTRIES);
     t.key.seq = index;
-    dbr_sql_entry_head(&buf, DBR_RULES_KNOWN, 1700000000000, index);
+    dbr_sql_entry_head(&buf, DBR_FEATURE_KNOWN, 1700000000000, index);
     dbr_sql_entry_add(&buf, &t);
     job->entries = dbr_apply_entry_create(index, 1, false, dbr_bytes(buf.data, buf.len));
     dbr_store_apply(store, job);

@@ -125,7 +125,7 @@ static struct dbr_apply_entry *make_entry(struct rows_bench *b, const char *ns,
                                           size_t n_transactions, size_t n_statements)
 {
     struct dbr_buf buf = {0};
-    dbr_sql_entry_head(&buf, DBR_RULES_KNOWN, 1700000000000, b->index);
+    dbr_sql_entry_head(&buf, DBR_FEATURE_KNOWN, 1700000000000, b->index);
     for (size_t i = 0; i < n_transactions; i++) {
         struct dbr_sql_transaction t = {.key = {.client = "a client", .seq = ++b->seq},
                                         .ns = ns,

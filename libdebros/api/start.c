@@ -222,7 +222,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.log_state = dbr_store_log_state(node->store);
     config.applied = dbr_store_applied(node->store);
     config.committed = dbr_store_committed(node->store);
-    config.rules = dbr_store_rules(node->store);
+    config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
     config.network = dbr_store_peer_cache(node->store);
     int err = create_core(node, &config, detail);

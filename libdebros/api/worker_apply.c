@@ -32,7 +32,7 @@ void dbr_workers_split(struct dbr_apply_job *first, struct dbr_apply_job *last)
         job->status = first->status;
         job->detail = first->detail;
         job->applied = first->applied;
-        job->rules = first->rules;
+        job->feature_level = first->feature_level;
         job->expiry = first->expiry;
         job->database_size = first->database_size;
     }

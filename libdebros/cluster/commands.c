@@ -85,7 +85,7 @@ void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16]
     debros_value id[] = {blob(cluster_id, 16)};
     add_statement(c, EXPECT_ANY, "INSERT INTO cluster(key, value) VALUES('id', ?)", id,
                   1);
-    dbr_commands_rules(c, DBR_RULES_KNOWN);
+    dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
     add_peer(c, add_member, node);
     add_operator(c, node, operator_id);
     dbr_commands_ns_create(c, "default");
@@ -101,7 +101,7 @@ void dbr_commands_recover(struct dbr_commands *c, const uint8_t cluster_id[16],
     add_statement(c, EXPECT_ANY, "DELETE FROM invites", NULL, 0);
     add_statement(c, EXPECT_ANY, "DELETE FROM cluster WHERE key LIKE 'operator:%'", NULL,
                   0);
-    dbr_commands_rules(c, DBR_RULES_KNOWN);
+    dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
     add_peer(c, add_member, node);
     add_operator(c, node, operator_id);
 }
@@ -173,9 +173,9 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
     dbr_buf_finish(&lines);
 }
 
-void dbr_commands_rules(struct dbr_commands *c, uint32_t rules)
+void dbr_commands_feature_level(struct dbr_commands *c, uint32_t feature_level)
 {
-    debros_value params[] = {integer(rules)};
+    debros_value params[] = {integer(feature_level)};
     add_statement(
         c, EXPECT_ANY,
         "INSERT INTO cluster(key, value) VALUES('rules', ?1) ON CONFLICT(key) DO UPDATE "

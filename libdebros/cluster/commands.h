@@ -45,8 +45,8 @@ void dbr_commands_remove(struct dbr_commands *commands, const struct dbr_peer_id
 /* Stores the current addresses of `node`. */
 void dbr_commands_announce(struct dbr_commands *commands, const struct dbr_peer_id *node,
                            const struct dbr_multiaddr *addrs, size_t n_addrs);
-/* Raises the cluster's feature level to `rules`. It never goes down. */
-void dbr_commands_rules(struct dbr_commands *commands, uint32_t rules);
+/* Raises the cluster's feature level to `feature_level`. It never goes down. */
+void dbr_commands_feature_level(struct dbr_commands *commands, uint32_t feature_level);
 /* ECONFLICT: the namespace exists. */
 void dbr_commands_ns_create(struct dbr_commands *commands, const char *name);
 extern const char dbr_commands_ns_list[];

@@ -67,7 +67,7 @@ static int build_command(struct dbr_buf *out, const struct beginning *b)
     transaction.statements = commands.statements;
     transaction.n_statements = commands.n;
     transaction.expect = commands.expect;
-    dbr_sql_entry_head(out, DBR_RULES_KNOWN, b->wall_ms, dbr_rng_u64(b->rng));
+    dbr_sql_entry_head(out, DBR_FEATURE_KNOWN, b->wall_ms, dbr_rng_u64(b->rng));
     dbr_sql_entry_add(out, &transaction);
     return commands.failed ? DEBROS_ENOMEM : 0;
 }

@@ -78,7 +78,7 @@ struct dbr_core_config {
     const struct dbr_log_state *log_state;
     uint64_t applied;
     uint64_t committed; /* the newest entry that any database holds */
-    uint32_t rules;    /* feature level of the cluster, from the databases */
+    uint32_t feature_level;   /* feature level of the cluster, from the databases */
     struct dbr_expiry expiry; /* expiry of keys, from the databases */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */

@@ -17,7 +17,7 @@
 #include "core/parts.h"
 #include "core/raft_link.h"
 #include "core/resync.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "dht/dht.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
@@ -154,7 +154,7 @@ struct node {
     struct dbr_group group;
     struct dbr_learner learner;
     struct dbr_voters voters;
-    struct dbr_rules rules;
+    struct dbr_feature_level feature_level;
     struct dbr_membership membership;
     struct dbr_advertised_addrs advertised;
     struct dbr_discovery discovery;
@@ -183,7 +183,7 @@ static struct dbr_core *allocate(void)
     core->group = &node->group;
     core->learner = &node->learner;
     core->voters = &node->voters;
-    core->rules = &node->rules;
+    core->feature_level = &node->feature_level;
     core->membership = &node->membership;
     core->advertised = &node->advertised;
     core->discovery = &node->discovery;
@@ -269,7 +269,7 @@ int dbr_core_create(struct dbr_core **out, const struct dbr_core_config *config,
     dbr_swarm_wall(core->swarm, wall_ms);
     if (core->sql != NULL) {
         dbr_sql_wall(core->sql, wall_ms);
-        dbr_rules_set(core, config->rules);
+        dbr_feature_level_set(core, config->feature_level);
         dbr_sql_set_expiry(core->sql, &config->expiry);
         dbr_sql_begin(core->sql, core->applier->applied);
         dbr_sql_applied(core->sql, NULL, core->applier->applied, now);

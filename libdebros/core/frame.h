@@ -50,7 +50,7 @@ struct dbr_core {
     struct dbr_applier *applier;
     struct dbr_resync *resync;
     struct dbr_group *group;
-    struct dbr_rules *rules;
+    struct dbr_feature_level *feature_level;
 
     /* membership/ */
     struct dbr_membership *membership;

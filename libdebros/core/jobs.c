@@ -9,7 +9,7 @@
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/resync.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "dht/job.h"
 #include "discovery/peer_cache.h"
 #include "membership/event_log.h"
@@ -39,7 +39,7 @@ static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
     core->applier->applied = job->applied;
     core->applier->moved_at = now;
     core->applier->database_size = job->database_size;
-    dbr_rules_set(core, job->rules);
+    dbr_feature_level_set(core, job->feature_level);
     dbr_resync_look(core, job, now);
     memcpy(core->applier->bad_index, job->bad_index, sizeof(core->applier->bad_index));
     dbr_sql_set_expiry(core->sql, &job->expiry);

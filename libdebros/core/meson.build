@@ -16,7 +16,7 @@ core_sources = files(
   'request_kinds.c',
   'requests.c',
   'resync.c',
-  'rules.c',
+  'feature_level.c',
   'snapshots.c',
   'sql_part.c',
 )

@@ -19,21 +19,21 @@ struct dbr_request_kind;
 
 /* What an operation is for. */
 enum dbr_operation_kind {
-    DBR_OPERATION_REQUEST,   /* a request of the API, or of a peer (`stream` is set) */
-    DBR_OPERATION_MEMBERS,   /* reads the table of members */
-    DBR_OPERATION_ANNOUNCE,  /* announces the addresses of this node */
-    DBR_OPERATION_RULES,     /* raises the feature level of the cluster */
-    DBR_OPERATION_RESYNC,    /* asks the leader for all pages of a database */
-    DBR_OPERATION_JOIN,      /* a node joins with an invite */
-    DBR_OPERATION_HELLO,     /* an unauthenticated peer has sent hello: it may be in
-                                entries that are not applied here yet */
-    DBR_OPERATION_REACH,     /* the first dial of a member, by a client or joiner */
-    DBR_OPERATION_DISCOVERY, /* a dial of discovery.c */
-    DBR_OPERATION_SEARCH,    /* a lookup of a lost peer in the DHT */
-    DBR_OPERATION_BOOTSTRAP, /* a dial of other_clusters.c */
-    DBR_OPERATION_SERVICE,   /* registers a service in the DHT */
-    DBR_OPERATION_WATCH,     /* checks whether a key has changed */
-    DBR_OPERATION_STREAM     /* reads or closes a part of a result */
+    DBR_OPERATION_REQUEST,  /* a request of the API, or of a peer (`stream` is set) */
+    DBR_OPERATION_MEMBERS,  /* reads the table of members */
+    DBR_OPERATION_ANNOUNCE, /* announces the addresses of this node */
+    DBR_OPERATION_FEATURE_LEVEL, /* raises the feature level of the cluster */
+    DBR_OPERATION_RESYNC,        /* asks the leader for all pages of a database */
+    DBR_OPERATION_JOIN,          /* a node joins with an invite */
+    DBR_OPERATION_HELLO,         /* an unauthenticated peer has sent hello: it may be in
+                                    entries that are not applied here yet */
+    DBR_OPERATION_REACH,         /* the first dial of a member, by a client or joiner */
+    DBR_OPERATION_DISCOVERY,     /* a dial of discovery.c */
+    DBR_OPERATION_SEARCH,        /* a lookup of a lost peer in the DHT */
+    DBR_OPERATION_BOOTSTRAP,     /* a dial of other_clusters.c */
+    DBR_OPERATION_SERVICE,       /* registers a service in the DHT */
+    DBR_OPERATION_WATCH,         /* checks whether a key has changed */
+    DBR_OPERATION_STREAM         /* reads or closes a part of a result */
 };
 
 enum dbr_operation_state {

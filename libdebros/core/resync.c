@@ -5,7 +5,7 @@
 #include "core/frame.h"
 #include "core/group.h"
 #include "core/operations.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "sql/sql.h"
 
 #define PAUSE_MS 500u /* between two questions */
@@ -31,7 +31,8 @@ void dbr_resync_answered(struct dbr_core *core, dbr_time now)
 dbr_time dbr_resync_deadline(const struct dbr_core *core)
 {
     const struct dbr_resync *resync = core->resync;
-    bool is_needed = resync->ns[0] != '\0' && core->rules->used >= DBR_RULES_PAGES &&
+    bool is_needed = resync->ns[0] != '\0' &&
+                     core->feature_level->used >= DBR_FEATURE_PAGES &&
                      (resync->why[0] != '\0' || dbr_group_leads(core));
     return is_needed && !resync->is_asking && !core->is_stopping ? resync->ask_at
                                                                  : DBR_TIME_NEVER;

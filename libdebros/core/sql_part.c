@@ -12,7 +12,7 @@
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/resync.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/joins.h"
@@ -169,8 +169,9 @@ static void sql_done(struct dbr_core *core, const struct dbr_sql_event *event,
     case DBR_OPERATION_MEMBERS:
         dbr_membership_loaded(core, reply, now);
         break;
-    case DBR_OPERATION_RULES:
-        core->rules->is_raising = false; /* the next look sees what has become of it */
+    case DBR_OPERATION_FEATURE_LEVEL:
+        core->feature_level->is_raising =
+            false; /* the next look sees what has become of it */
         break;
     case DBR_OPERATION_RESYNC:
         dbr_resync_answered(core, now);

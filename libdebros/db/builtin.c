@@ -44,7 +44,7 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_ANSWER_FIND] =
         "SELECT reply FROM _debros_answers WHERE client = ?1 AND seq = ?2",
     [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces",
-    [DBR_BUILTIN_RULES] = "SELECT value FROM cluster WHERE key = 'rules'",
+    [DBR_BUILTIN_FEATURE_LEVEL] = "SELECT value FROM cluster WHERE key = 'rules'",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",
     [DBR_BUILTIN_KV_DUE] =
         "SELECT ms, (SELECT deadline FROM _debros_kv WHERE deadline IS NOT NULL ORDER BY "

@@ -22,9 +22,9 @@ int dbr_dates_add(sqlite3 *sql, const char *vfs, enum dbr_dates_mode mode,
 struct dbr_db;
 struct dbr_sql_transaction;
 
-/* The functions that a transaction needs by `rules`: for the schema as it is, and for
- * what its statements bring. SQLite's code. */
-int dbr_dates_needed(struct dbr_db *db, uint32_t rules,
+/* The functions that a transaction needs by `feature_level`: for the schema as it is, and
+ * for what its statements bring. SQLite's code. */
+int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
                      const struct dbr_sql_transaction *transaction,
                      enum dbr_dates_mode *out);
 /* Why a statement may not change the schema; NULL: it may, as far as dates go. */

@@ -1,4 +1,4 @@
-/* Which date functions a connection has: those that its schema needs, by the rules of the
+/* Which date functions a connection has: those that its schema needs, at the level of the
  * entry that runs. */
 #include <stdio.h>
 #include <string.h>
@@ -53,12 +53,12 @@ static bool changes_schema(const char *sql)
     return strncasecmp(word, "CREATE", 6) == 0 || strncasecmp(word, "ALTER", 5) == 0;
 }
 
-int dbr_dates_needed(struct dbr_db *db, uint32_t rules,
+int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
                      const struct dbr_sql_transaction *transaction,
                      enum dbr_dates_mode *out)
 {
     *out = DBR_DATES_OURS;
-    if (rules < DBR_RULES_DATES) {
+    if (feature_level < DBR_FEATURE_DATES) {
         return SQLITE_OK;
     }
     int rc = db->dates_known ? SQLITE_OK : look_at_schema(db);
@@ -71,7 +71,7 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t rules,
             *out = found.mode > *out ? found.mode : *out;
         }
     }
-    if (*out == DBR_DATES_MODIFIED && rules >= DBR_RULES_PAGES) {
+    if (*out == DBR_DATES_MODIFIED && feature_level >= DBR_FEATURE_PAGES) {
         *out = DBR_DATES_SQLITE;
     }
     return rc;
@@ -80,7 +80,7 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t rules,
 const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
 {
     struct dbr_schema_dates found;
-    if (db->rules < DBR_RULES_DATES || !changes_schema(sql)) {
+    if (db->feature_level < DBR_FEATURE_DATES || !changes_schema(sql)) {
         return NULL;
     }
     dbr_schema_dates(sql, &found);

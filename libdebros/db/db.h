@@ -63,7 +63,7 @@ struct dbr_db {
     struct dbr_script script;
     char refusal[192]; /* "" or why the last statement was denied */
     /* dates_needed.c */
-    uint32_t rules;                   /* of the entry that runs */
+    uint32_t feature_level;           /* of the entry that runs */
     enum dbr_dates_mode dates;        /* the functions that the connection has; set at
                                          open */
     bool dates_known;                 /* the next two are as the schema is */
@@ -115,7 +115,7 @@ int dbr_db_below(struct dbr_db *db, int rc);
  * *out is NULL for a text without a statement, and where script.word says what it is;
  * *more: another one follows, and *out is NULL. */
 int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool *more);
-/* From now on: see DBR_RULES_SCRIPTS. */
+/* From now on: see DBR_FEATURE_SCRIPTS. */
 void dbr_db_trust_schema(struct dbr_db *db, bool trusted);
 /* The text was run before, in fewer than DBR_DB_STEP_UNIT steps. */
 bool dbr_db_was_quick(struct dbr_db *db, const char *text);

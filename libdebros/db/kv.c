@@ -51,7 +51,7 @@ static const struct {
      "SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key IN "
      "(" KEYS ")",
      "SELECT key, value, version FROM _debros_kv WHERE key IN (" KEYS ")"},
-    /* Since DBR_RULES_CLOCK. */
+    /* Since DBR_FEATURE_CLOCK. */
     {"@kv/put", WRITE_FOR REPLACE ", deadline = excluded.deadline RETURNING version",
      NULL},
     {"@kv/create", WRITE_FOR "ON CONFLICT(key) DO NOTHING RETURNING version", NULL},
@@ -135,9 +135,10 @@ const char *dbr_kv_statement(const struct dbr_db *db, const char *text)
 void dbr_kv_begin(struct dbr_db *db, const char *text)
 {
     bool is_clocked = strncmp(text, DBR_SQL_CLOCKED, sizeof(DBR_SQL_CLOCKED) - 1) == 0;
-    bool has_names = db->kind == DBR_DB_READER
-                         ? !is_clocked
-                         : db->rules >= (is_clocked ? DBR_RULES_CLOCK : DBR_RULES_DATES);
+    bool has_names =
+        db->kind == DBR_DB_READER
+            ? !is_clocked
+            : db->feature_level >= (is_clocked ? DBR_FEATURE_CLOCK : DBR_FEATURE_DATES);
     db->kv.is_named = has_names && dbr_kv_statement(db, text) != NULL &&
                       (!is_clocked || db->kv.clock_ms != 0);
     db->kv.given = 0;
@@ -162,7 +163,7 @@ static bool has_column(const struct dbr_db *db, const char *name)
 
 int dbr_kv_make(struct dbr_db *db)
 {
-    bool may_expire = db->rules >= DBR_RULES_CLOCK;
+    bool may_expire = db->feature_level >= DBR_FEATURE_CLOCK;
     const char *text = NULL;
     if (db->kv.table == DBR_KV_EXPIRING ||
         (db->kv.table == DBR_KV_PLAIN && !may_expire)) {

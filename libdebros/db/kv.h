@@ -36,7 +36,7 @@ struct dbr_kv {
 const char *dbr_kv_statement(const struct dbr_db *db, const char *text);
 /* The name of the same for a reader of a table of 0.2; NULL: there is no other. */
 const char *dbr_kv_plain(const char *name);
-/* Notes whether `text` names one here: entries by older rules know fewer, or none. */
+/* Notes whether `text` names one here: entries of a lower level know fewer, or none. */
 void dbr_kv_begin(struct dbr_db *db, const char *text);
 /* The applier's: makes the table, or gives it what it lacks. SQLite's code. */
 int dbr_kv_make(struct dbr_db *db);

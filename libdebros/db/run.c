@@ -254,7 +254,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }
-    bool gives_version = db->kv.is_named && db->rules >= DBR_RULES_CLOCK;
+    bool gives_version = db->kv.is_named && db->feature_level >= DBR_FEATURE_CLOCK;
     out->last_insert_id =
         gives_version ? db->kv.given : sqlite3_last_insert_rowid(db->sql);
     (void)sqlite3_reset(stmt);

@@ -1,7 +1,8 @@
 /* Answers of writes that returned rows, for requests that come again: the request's row
  * in _debros_requests (dedup.h) has only the numbers. The leader saves the answer in the
- * transaction of the write, so each later leader has it. Entries by rules before
- * DBR_RULES_PAGES save none: every member runs them, and only the leader has the answer.
+ * transaction of the write, so each later leader has it. Entries of a level below
+ * DBR_FEATURE_PAGES save none: every member runs them, and only the leader has the
+ * answer.
  *
  *   _debros_answers(client BLOB, seq INTEGER, reply BLOB, PRIMARY KEY(client, seq))
  *

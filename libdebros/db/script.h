@@ -30,7 +30,7 @@ enum dbr_script_word {
 
 /* A connection's, for the transaction that it runs. */
 struct dbr_script {
-    bool is_known;             /* the entry's rules have scripts; readers always do */
+    bool is_known;             /* the entry's level has scripts; readers always do */
     bool is_one;               /* the transaction has several statements */
     enum dbr_script_word word; /* of the text that was prepared last, */
     bool is_on;                /* and the value of that setting */

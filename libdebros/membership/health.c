@@ -16,7 +16,7 @@
 #include "core/raft_link.h"
 #include "core/request.h"
 #include "core/resync.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "membership/advertised.h"
 #include "membership/duplicate_identity.h"
 #include "membership/learner.h"
@@ -343,7 +343,7 @@ static void check_sqlite(struct view *v)
     uint32_t n_silent = 0;
     dbr_sqlite_builds(v->core, &b, &n_silent);
     add(v, "sqlite", "members", n_silent, 0);
-    if (v->core->rules->used < DBR_RULES_PAGES &&
+    if (v->core->feature_level->used < DBR_FEATURE_PAGES &&
         (b.oldest != b.newest || b.math_differs)) {
         judge(v, DEBROS_DEGRADED,
               "the members run SQLite %u.%u.%u to %u.%u.%u%s: writes with functions "

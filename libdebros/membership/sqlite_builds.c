@@ -4,7 +4,7 @@
 
 #include "consensus/consensus.h"
 #include "core/frame.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "membership/voters.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
@@ -125,7 +125,8 @@ void dbr_sqlite_builds_look(struct dbr_core *core)
 void dbr_sqlite_builds_hand_over(struct dbr_core *core,
                                  const struct dbr_consensus_status *status, dbr_time now)
 {
-    if (core->rules->used < DBR_RULES_PAGES || core->voters->hand_over_at > now) {
+    if (core->feature_level->used < DBR_FEATURE_PAGES ||
+        core->voters->hand_over_at > now) {
         return;
     }
     uint64_t older = find_older(core, status);

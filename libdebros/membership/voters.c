@@ -11,7 +11,7 @@
 #include "core/frame.h"
 #include "core/group.h"
 #include "core/raft_link.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "membership/membership.h"
 #include "membership/sqlite_builds.h"
 
@@ -55,7 +55,8 @@ static size_t candidates(struct dbr_core *core, const struct dbr_consensus_statu
         c->suffrage = place_of(server);
         c->is_removed = dbr_members_find(&core->membership->members, &c->peer) == NULL;
         c->is_lost = is_lost(core, server->id, now);
-        c->is_online = !c->is_removed && dbr_rules_fit(core, &c->peer, now);
+        c->is_online =
+            !c->is_removed && dbr_feature_level_is_supported(core, &c->peer, now);
         c->is_current = match + LAG_MAX >= status->last_index;
         n++;
     }
@@ -65,7 +66,7 @@ static size_t candidates(struct dbr_core *core, const struct dbr_consensus_statu
             dbr_group_find(status, dbr_server_id(&member->peer)) == NULL) {
             out[n++] = (struct dbr_group_member){
                 .peer = member->peer,
-                .is_online = dbr_rules_fit(core, &member->peer, now)};
+                .is_online = dbr_feature_level_is_supported(core, &member->peer, now)};
         }
     }
     return n;
@@ -153,7 +154,7 @@ static void look(struct dbr_core *core, dbr_time now)
     if (!status.ready || core->is_stopping) {
         return;
     }
-    dbr_rules_look(core, &status, now);
+    dbr_feature_level_raise(core, &status, now);
     dbr_sqlite_builds_look(core);
     dbr_sqlite_builds_hand_over(core, &status, now);
     if (!knows_members(core, status.term) || status.changing) {

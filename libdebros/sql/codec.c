@@ -22,11 +22,11 @@ static void pack(struct dbr_buf *out, const void *message)
     }
 }
 
-void dbr_sql_entry_head(struct dbr_buf *out, uint32_t rules, int64_t time_ms,
+void dbr_sql_entry_head(struct dbr_buf *out, uint32_t feature_level, int64_t time_ms,
                         uint64_t seed)
 {
     DbrPb__Entry entry = DBR_PB__ENTRY__INIT;
-    entry.rules = rules;
+    entry.feature_level = feature_level;
     entry.time_ms = time_ms;
     entry.seed = seed;
     pack(out, &entry);
@@ -104,7 +104,7 @@ static bool knows_statement(const DbrPb__Statement *statement)
 /* A field that is skipped is a change that only some replicas make. */
 static bool knows_entry(const DbrPb__Entry *entry)
 {
-    if (entry->rules > DBR_RULES_KNOWN || !is_known(entry)) {
+    if (entry->feature_level > DBR_FEATURE_KNOWN || !is_known(entry)) {
         return false;
     }
     for (size_t i = 0; i < entry->n_transactions; i++) {
@@ -198,7 +198,7 @@ int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
         return err;
     }
     const DbrPb__Entry *entry = unpacked;
-    *out = (struct dbr_sql_entry){.rules = entry->rules,
+    *out = (struct dbr_sql_entry){.feature_level = entry->feature_level,
                                   .time_ms = entry->time_ms,
                                   .clock_ms = entry->clock_ms,
                                   .seed = entry->seed,

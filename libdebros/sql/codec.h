@@ -15,7 +15,7 @@
 /* Appends one transaction as the `transactions` field of an entry; an entry begins with
  * the head and then holds as many of these as were added. `confirmed` is to be 0 in what
  * the log gets: earlier versions do not know it there. */
-void dbr_sql_entry_head(struct dbr_buf *out, uint32_t rules, int64_t time_ms,
+void dbr_sql_entry_head(struct dbr_buf *out, uint32_t feature_level, int64_t time_ms,
                         uint64_t seed);
 /* Adds the cluster's clock: statements that need it (types.h) need it here. */
 void dbr_sql_entry_clock(struct dbr_buf *out, uint64_t clock_ms);
@@ -25,9 +25,9 @@ void dbr_sql_entry_add_pages(struct dbr_buf *out, const struct dbr_sql_pages *pa
 void dbr_sql_entry_more(struct dbr_buf *out); /* sets has_more */
 /* Whether a request may be as large. */
 bool dbr_sql_entry_fits(const struct dbr_sql_transaction *transaction);
-/* 0, EPROTO malformed, ENOMEM, ESTATE: it has rules or fields that this program does not
- * know, then out->rules alone is there. Texts are checked to be free of NUL, counts
- * against the limits above and of types.h, the client to be 16 bytes. */
+/* 0, EPROTO malformed, ENOMEM, ESTATE: it has a feature level or fields that this program
+ * does not know, then out->feature_level alone is there. Texts are checked to be free of
+ * NUL, counts against the limits above and of types.h, the client to be 16 bytes. */
 int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
                          debros_bytes bytes);
 

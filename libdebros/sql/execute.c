@@ -1,4 +1,4 @@
-/* Writes since DBR_RULES_PAGES: the leader runs a batch of them before the log has it,
+/* Writes since DBR_FEATURE_PAGES: the leader runs a batch of them before the log has it,
  * and proposes the pages that they have changed. One batch runs at a time, on top of
  * those that wait for their commit. The databases know each entry by its index, so that
  * nothing else may take its place: then the batch runs again. */
@@ -41,7 +41,7 @@ bool dbr_sql_is_executing(const struct dbr_sql *sql)
 
 /* ---- Running ---------------------------------------------------------------------- */
 
-/* Entries of before DBR_RULES_PAGES run when they are committed: nothing may run before
+/* Entries of before DBR_FEATURE_PAGES run when they are committed: nothing may run before
  * them. */
 static bool has_room(const struct dbr_sql *sql)
 {
@@ -165,7 +165,8 @@ void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
 
 bool dbr_sql_can_execute(const struct dbr_sql *sql)
 {
-    return sql->rules < DBR_RULES_PAGES || (!dbr_sql_is_executing(sql) && has_room(sql));
+    return sql->feature_level < DBR_FEATURE_PAGES ||
+           (!dbr_sql_is_executing(sql) && has_room(sql));
 }
 
 void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now)

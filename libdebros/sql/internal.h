@@ -59,7 +59,7 @@ struct dbr_sql {
     uint64_t next_id;
     uint64_t next_read;
     int64_t wall_ms;
-    uint32_t rules;
+    uint32_t feature_level;
     struct dbr_sql_clock clock;
     struct dbr_expiry expiry; /* as the databases say */
     enum dbr_sql_route route;
@@ -150,7 +150,7 @@ dbr_time dbr_sql_log_deadline(const struct dbr_sql *sql);
 void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now);
 
 /* execute.c */
-/* The same, since DBR_RULES_PAGES. */
+/* The same, since DBR_FEATURE_PAGES. */
 void dbr_sql_execute(struct dbr_sql *sql, dbr_time now);
 bool dbr_sql_is_executing(const struct dbr_sql *sql);
 /* Whether the leader can run writes now, or has to hear of others first. */

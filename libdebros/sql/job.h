@@ -77,7 +77,7 @@ struct dbr_apply_job {
     uint64_t changes_from;      /* those of entries up to this one are not known here */
     uint64_t applied;           /* index of the last entry that the databases hold */
     bool system_changed;        /* _system was written */
-    uint32_t rules;             /* that the cluster uses now, as _system says */
+    uint32_t feature_level;     /* that the cluster uses now, as _system says */
     struct dbr_expiry expiry;
     uint64_t database_size; /* bytes of all namespaces on disk */
     bool tells_full;

@@ -40,7 +40,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
     uint32_t count = 0;
     /* What runs first goes into the log as pages, in as many entries as they need. */
     unsigned max_bytes =
-        sql->rules >= DBR_RULES_PAGES ? DBR_SQL_MAX_REQUEST : DBR_SQL_MAX_ENTRY;
+        sql->feature_level >= DBR_FEATURE_PAGES ? DBR_SQL_MAX_REQUEST : DBR_SQL_MAX_ENTRY;
     struct dbr_list *item;
     struct dbr_list *tmp;
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
@@ -56,7 +56,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         size_t before = entry->len;
         struct dbr_sql_transaction transaction = p->transaction;
         transaction.confirmed =
-            sql->rules >= DBR_RULES_PAGES ? dbr_sql_confirmed(sql, p) : 0;
+            sql->feature_level >= DBR_FEATURE_PAGES ? dbr_sql_confirmed(sql, p) : 0;
         dbr_sql_entry_add(entry, &transaction);
         if (entry->len > max_bytes) {
             entry->len = before;
@@ -80,8 +80,9 @@ void dbr_sql_gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
                     struct dbr_buf *entry, uint32_t max, dbr_time now)
 {
     uint64_t clock_ms = dbr_sql_clock(sql, now);
-    dbr_sql_entry_head(entry, sql->rules, sql->wall_ms, dbr_rng_u64(sql->config.rng));
-    if (sql->rules >= DBR_RULES_CLOCK) {
+    dbr_sql_entry_head(entry, sql->feature_level, sql->wall_ms,
+                       dbr_rng_u64(sql->config.rng));
+    if (sql->feature_level >= DBR_FEATURE_CLOCK) {
         dbr_sql_entry_clock(entry, clock_ms);
     }
     gather(sql, batch, entry, clock_ms, max, now);
@@ -136,12 +137,12 @@ bool dbr_sql_has_write(const struct dbr_sql *sql, dbr_time now)
 
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
 {
-    if (sql->rules >= DBR_RULES_PAGES) {
+    if (sql->feature_level >= DBR_FEATURE_PAGES) {
         dbr_sql_execute(sql, now);
         return;
     }
     if (!dbr_sql_has_caught_up(sql)) {
-        return; /* newer rules may come yet */
+        return; /* the feature level may still rise */
     }
     while (dbr_sql_has_write(sql, now) && propose_one(sql, now)) {
     }

@@ -30,7 +30,7 @@ bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t cl
         p->retry_at = dbr_time_add(now, sql->config.limits.retry_ms / 10);
         return true;
     }
-    if (sql->rules < DBR_RULES_CLOCK) {
+    if (sql->feature_level < DBR_FEATURE_CLOCK) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          "the cluster cannot do that yet: every member that holds a "
                          "replica must run libdebros 0.3 or later");
@@ -42,7 +42,7 @@ bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t cl
 /* Older members would skip the whole entry. */
 static bool has_too_many(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return sql->rules < DBR_RULES_SCRIPTS &&
+    return sql->feature_level < DBR_FEATURE_SCRIPTS &&
            p->transaction.n_statements > DBR_SQL_OLD_STATEMENTS;
 }
 
@@ -82,7 +82,7 @@ static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_t
 {
     const struct dbr_sql_builds *b = &sql->builds;
     char name[DBR_SQL_FUNCTION_MAX];
-    if (p->internal || sql->rules >= DBR_RULES_PAGES ||
+    if (p->internal || sql->feature_level >= DBR_FEATURE_PAGES ||
         !dbr_sql_finds_unequal(&p->transaction, b, name)) {
         return false;
     }
@@ -104,7 +104,7 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     }
     if (has_too_many(sql, p)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
-                         "more than %u statements need libdebros " DBR_RULES_VERSION
+                         "more than %u statements need libdebros " DBR_FEATURE_VERSION
                          " on all members that hold a replica",
                          DBR_SQL_OLD_STATEMENTS);
         return true;

@@ -403,9 +403,9 @@ void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds
     sql->builds = *builds;
 }
 
-void dbr_sql_set_rules(struct dbr_sql *sql, uint32_t rules)
+void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level)
 {
-    sql->rules = rules;
+    sql->feature_level = feature_level;
 }
 
 void dbr_sql_wall(struct dbr_sql *sql, int64_t wall_ms)

@@ -83,8 +83,8 @@ void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);
 /* How the members' SQLite versions differ. As the leader it refuses functions that would
  * give unequal results. */
 void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);
-/* The rules that the cluster uses: entries to come name them. */
-void dbr_sql_set_rules(struct dbr_sql *sql, uint32_t rules);
+/* Sets the feature level that new entries name. */
+void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
 /* What expires next, as the databases say; before dbr_sql_applied() of the same job. */
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry);
 /* Unix milliseconds for the entries to come. */

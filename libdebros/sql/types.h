@@ -16,7 +16,7 @@
 #define DBR_SQL_MAX_NAME         63u                  /* bytes of a namespace's name */
 #define DBR_SQL_MAX_TEXT         (1u << 20)           /* bytes of one statement's text */
 #define DBR_SQL_MAX_STATEMENTS   250000u              /* of one transaction, */
-#define DBR_SQL_OLD_STATEMENTS   1000u                /* before DBR_RULES_SCRIPTS */
+#define DBR_SQL_OLD_STATEMENTS   1000u                /* before DBR_FEATURE_SCRIPTS */
 #define DBR_SQL_MAX_ENTRY        (4u << 20)           /* bytes of one log entry, */
 #define DBR_SQL_MAX_REQUEST      ((16u << 20) - 1024) /* and of a request on its way */
 #define DBR_SQL_MAX_REPLY        (16u << 20)          /* bytes of one reply's results */
@@ -48,23 +48,22 @@ struct dbr_sql_transaction {
     const int32_t *expect;
 };
 
-/* What an entry does to the databases never changes, for every member runs it by the same
- * rules, and a member that lags runs it later. Whatever would change it is a new set of
- * rules, each with all that came before. The leader uses new ones once all that hold a
- * replica know them: see core/rules.c. */
-enum dbr_sql_rules {
-    DBR_RULES_FIRST,   /* of libdebros 0.1 */
-    DBR_RULES_DATES,   /* 0.2: no index on the current time; VACUUM */
-    DBR_RULES_CLOCK,   /* 0.3: the cluster's clock; keys that expire */
-    DBR_RULES_SCRIPTS, /* 0.4: BEGIN, COMMIT, settings, more statements; a schema may use
-                          full text search */
-    DBR_RULES_PAGES,   /* 0.6: changed pages in the place of transactions */
-    DBR_RULES_KNOWN = DBR_RULES_PAGES /* the newest of this program */
+/* The effect of an entry on the databases never changes, because a member that lags
+ * applies the entry later. Each change of the effect is a new feature level, which
+ * includes all lower ones. See core/feature_level.c. */
+enum dbr_sql_feature_level {
+    DBR_FEATURE_FIRST,   /* of libdebros 0.1 */
+    DBR_FEATURE_DATES,   /* 0.2: no index on the current time; VACUUM */
+    DBR_FEATURE_CLOCK,   /* 0.3: the cluster's clock; keys that expire */
+    DBR_FEATURE_SCRIPTS, /* 0.4: BEGIN, COMMIT, settings, more statements; a schema may
+                          use full text search */
+    DBR_FEATURE_PAGES,   /* 0.6: changed pages in the place of transactions */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_PAGES /* the newest of this program */
 };
-/* The libdebros that knows DBR_RULES_KNOWN. */
-#define DBR_RULES_VERSION "0.6"
+/* The libdebros that knows DBR_FEATURE_KNOWN. */
+#define DBR_FEATURE_VERSION "0.6"
 
-/* How the names of statements begin that exist since DBR_RULES_CLOCK. Their entry has
+/* How the names of statements begin that exist since DBR_FEATURE_CLOCK. Their entry has
  * the clock. */
 #define DBR_SQL_CLOCKED "@kv/"
 
@@ -96,7 +95,7 @@ struct dbr_sql_pages {
 /* One log entry. time_ms and seed answer SQLite's time and random functions: the seed of
  * transaction i is seed + i. */
 struct dbr_sql_entry {
-    uint32_t rules;  /* enum dbr_sql_rules, or of a newer program */
+    uint32_t feature_level; /* enum dbr_sql_feature_level, or of a newer program */
     int64_t time_ms; /* unix time of the leader */
     /* Milliseconds that leaders have counted, each by its monotonic clock: see expiry.c.
      * 0: this one did not count yet. */
@@ -105,7 +104,7 @@ struct dbr_sql_entry {
     struct dbr_sql_transaction *transactions;
     size_t n_transactions;
     struct dbr_sql_pages *pages; /* what transactions have changed, where the leader ran
-                                    them: since DBR_RULES_PAGES, in their place */
+                                    them: since DBR_FEATURE_PAGES, in their place */
     size_t n_pages;
     bool has_more; /* the next command goes on: it is the next part of the same change */
 };

@@ -189,7 +189,7 @@ static int apply_transactions(struct dbr_apply *a, const struct dbr_apply_entry 
     dbr_store_set_clock(a->store, decoded->clock_ms);
     for (size_t i = 0; i < decoded->n_transactions; i++) {
         struct dbr_apply_item item = {.index = entry->index,
-                                      .rules = decoded->rules,
+                                      .feature_level = decoded->feature_level,
                                       .number = (uint16_t)i,
                                       .seed = decoded->seed + i,
                                       .clock_ms = decoded->clock_ms,
@@ -234,11 +234,11 @@ static int apply_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry)
     } else if (err == DEBROS_ESTATE) {
         dbr_detail_set(
             &a->job->detail, err,
-            "entry %llu was written by a newer libdebros than this %s (its rules "
-            "are %u, those known here go up to %u): install the version that the "
+            "entry %llu was written by a newer libdebros than this %s (its level "
+            "is %u, this program supports up to %u): install the version that the "
             "other members run, and start the node again; nothing is lost",
-            (unsigned long long)entry->index, DEBROS_VERSION, decoded.rules,
-            (unsigned)DBR_RULES_KNOWN);
+            (unsigned long long)entry->index, DEBROS_VERSION, decoded.feature_level,
+            (unsigned)DBR_FEATURE_KNOWN);
     } else if (err == DEBROS_EPROTO) {
         /* The same for every replica: it does nothing. */
         dbr_log(a->store->config.logger, DEBROS_LOG_ERROR, "store",

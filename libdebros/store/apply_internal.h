@@ -37,7 +37,7 @@ struct dbr_apply {
 
 struct dbr_apply_item {
     uint64_t index;
-    uint32_t rules;
+    uint32_t feature_level;
     uint16_t number; /* in the entry, from 0 */
     uint64_t seed;
     uint64_t clock_ms;
@@ -48,7 +48,7 @@ struct dbr_apply_item {
 /* 0, DBR_APPLY_ALONE, DBR_APPLY_CAREFUL, DBR_APPLY_LATER, or a trouble of the disk or
  * memory with the job's detail. */
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item);
-/* vacuum.c: the transaction is VACUUM and nothing else, by rules that have it. */
+/* vacuum.c: the transaction is VACUUM and nothing else, at a level that has it. */
 bool dbr_vacuum_is(const struct dbr_apply_item *item);
 /* Commits what came before and runs it; then the namespace has a transaction again. */
 int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns);

@@ -33,7 +33,7 @@ int dbr_encode_begin(struct dbr_apply *a, struct dbr_proposed *proposed,
     *e = (struct dbr_encoding){.proposed = proposed,
                                .time_ms = entry->time_ms,
                                .clock_ms = entry->clock_ms,
-                               .rules = entry->rules};
+                               .feature_level = entry->feature_level};
     e->ns = find_changed(e, a->store->namespaces);
     return dbr_encode_run(a);
 }
@@ -104,7 +104,7 @@ static int add_part(struct dbr_apply *a, struct dbr_apply_part *part)
 {
     struct dbr_encoding *e = &a->store->encoding;
     int err = 0;
-    dbr_sql_entry_head(&part->data, e->rules, e->time_ms, 0);
+    dbr_sql_entry_head(&part->data, e->feature_level, e->time_ms, 0);
     dbr_sql_entry_clock(&part->data, e->clock_ms);
     while (err == 0 && e->ns != NULL && part->data.len < a->store->config.part_size) {
         err = add_pages(a, &part->data);

@@ -63,7 +63,7 @@ struct dbr_encoding {
     struct dbr_proposed *proposed; /* NULL: there is none */
     int64_t time_ms;
     uint64_t clock_ms;
-    uint32_t rules;
+    uint32_t feature_level;
     struct dbr_namespace *ns; /* whose pages come next, or go on; NULL: that was all */
     bool is_begun;            /* a part of them is out */
     struct dbr_page_encoder pages;
@@ -100,11 +100,12 @@ struct dbr_store {
         partial; /* an entry in parts whose end is missing: its first part; 0: none */
     struct dbr_namespace *system;
     uint64_t changes_from; /* changes of keys up to this entry are known to nobody */
-    bool registry_stale;   /* _system was written since `created` and `rules` were read */
-    uint32_t rules;        /* that the cluster uses */
+    bool registry_stale;   /* _system was written since `created` and `feature_level` were
+                              read */
+    uint32_t feature_level;         /* that the cluster uses */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
     char differs[DBR_DIFFERS];      /* the last namespace that did */
-    char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_RULES_DATES;
+    char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;
                                        "": none is known */
     /* No answer of an entry behind it says that there is no such namespace: requests need
      * not be looked for in _system's file, too. 0: none says so. */

@@ -270,11 +270,11 @@ static int reload_row(struct dbr_store *store, sqlite3_stmt *stmt, debros_detail
     return err;
 }
 
-/* The same for the rules, of which a cluster of libdebros 0.1 has no row. */
-static int reload_rules(struct dbr_store *store)
+/* Reads the feature level. A cluster of libdebros 0.1 has no row for it. */
+static int reload_feature_level(struct dbr_store *store)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_RULES, &stmt);
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_FEATURE_LEVEL, &stmt);
     if (rc == SQLITE_ERROR) {
         return SQLITE_DONE; /* the table does not exist yet */
     }
@@ -283,7 +283,7 @@ static int reload_rules(struct dbr_store *store)
     }
     if (rc == SQLITE_ROW || rc == SQLITE_DONE) {
         bool is_there = rc == SQLITE_ROW;
-        store->rules = is_there ? (uint32_t)sqlite3_column_int64(stmt, 0) : 0;
+        store->feature_level = is_there ? (uint32_t)sqlite3_column_int64(stmt, 0) : 0;
         rc = SQLITE_DONE;
     }
     (void)sqlite3_reset(stmt);
@@ -313,7 +313,7 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     }
     (void)sqlite3_reset(stmt);
     if (err == 0 && rc == SQLITE_DONE) {
-        rc = reload_rules(store);
+        rc = reload_feature_level(store);
     }
     if (err == 0 && rc != SQLITE_DONE) {
         char words[DBR_VFS_DAMAGE];

@@ -247,9 +247,9 @@ uint64_t dbr_store_committed(const struct dbr_store *store)
     return store->committed_at_open;
 }
 
-uint32_t dbr_store_rules(const struct dbr_store *store)
+uint32_t dbr_store_feature_level(const struct dbr_store *store)
 {
-    return store->rules;
+    return store->feature_level;
 }
 
 /* ---- The cluster's clock --------------------------------------------------------- */
@@ -475,7 +475,7 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
 static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
 {
     job->applied = atomic_load(&store->applied);
-    job->rules = store->rules;
+    job->feature_level = store->feature_level;
     job->expiry = dbr_store_expiry(store);
     if (job->type == DBR_APPLY_RESTORE) {
         dbr_store_set_clock(store, job->expiry.clock_ms);

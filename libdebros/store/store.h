@@ -65,8 +65,8 @@ void dbr_store_forget_log_state(struct dbr_store *store);
 uint64_t dbr_store_applied(const struct dbr_store *store);
 /* The newest entry that any of them holds, at open: all up to it were committed. */
 uint64_t dbr_store_committed(const struct dbr_store *store);
-/* The rules that the cluster uses, as _system said at open; see sql/types.h. */
-uint32_t dbr_store_rules(const struct dbr_store *store);
+/* The feature level that the cluster uses, as _system said at open; see sql/types.h. */
+uint32_t dbr_store_feature_level(const struct dbr_store *store);
 /* What expires next, as the databases said at open. */
 struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */

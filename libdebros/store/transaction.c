@@ -290,7 +290,7 @@ static int use_dates(struct dbr_apply *a, const struct dbr_apply_item *item,
 {
     enum dbr_dates_mode mode = DBR_DATES_OURS;
     bool is_known = ns->db->dates_known;
-    int rc = dbr_dates_needed(ns->db, item->rules, item->transaction, &mode);
+    int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &mode);
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);
     }
@@ -312,10 +312,10 @@ static int use_dates(struct dbr_apply *a, const struct dbr_apply_item *item,
             return err;
         }
     }
-    ns->db->rules = item->rules;
+    ns->db->feature_level = item->feature_level;
     ns->db->number = item->number;
     ns->db->kv.clock_ms = item->clock_ms;
-    dbr_db_trust_schema(ns->db, item->rules >= DBR_RULES_SCRIPTS);
+    dbr_db_trust_schema(ns->db, item->feature_level >= DBR_FEATURE_SCRIPTS);
     return 0;
 }
 
@@ -356,8 +356,8 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     struct attempt t = {.a = a, .item = item, .ns = ns};
     bool is_vacuum = dbr_vacuum_is(item);
     int err = is_vacuum ? dbr_vacuum_run(a, ns) : use_dates(a, item, ns);
-    bool is_alone =
-        item->rules >= DBR_RULES_SCRIPTS && dbr_script_is_alone(item->transaction);
+    bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&
+                    dbr_script_is_alone(item->transaction);
     if (err == 0 && is_alone) {
         err = stand_alone(a, ns);
     }

@@ -9,7 +9,7 @@
 bool dbr_vacuum_is(const struct dbr_apply_item *item)
 {
     const struct dbr_sql_transaction *t = item->transaction;
-    if (item->rules < DBR_RULES_DATES || t->n_statements != 1) {
+    if (item->feature_level < DBR_FEATURE_DATES || t->n_statements != 1) {
         return false;
     }
     const char *word = dbr_sql_first_word(t->statements[0].sql);
@@ -17,7 +17,7 @@ bool dbr_vacuum_is(const struct dbr_apply_item *item)
         return false;
     }
     const char *rest = dbr_sql_first_word(word + 6);
-    if (item->rules >= DBR_RULES_PAGES && strncasecmp(rest, "main", 4) == 0) {
+    if (item->feature_level >= DBR_FEATURE_PAGES && strncasecmp(rest, "main", 4) == 0) {
         rest = dbr_sql_first_word(rest + 4);
     }
     return *rest == '\0';

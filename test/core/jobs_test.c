@@ -3,7 +3,7 @@
 #include "core/applier.h"
 #include "core/frame.h"
 #include "core/jobs.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 
 static struct fixture f;
 
@@ -15,7 +15,7 @@ static bool goes_on_after(enum dbr_apply_job_type type, int status)
     struct dbr_apply_job *job = dbr_apply_job_create(type);
     job->status = status;
     job->applied = core->applier->applied;
-    job->rules = core->rules->used;
+    job->feature_level = core->feature_level->used;
     dbr_core_job_done(core, DBR_JOB_APPLY, job, f.world.now);
     bool goes_on = !core->is_fatal;
     fixture_down(&f);

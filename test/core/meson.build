@@ -2,5 +2,5 @@
 test_programs += {'core_tests': {
   'files': ['applier', 'bootstrap', 'cluster_link', 'core', 'create', 'effects', 'group', 'jobs',
             'operations', 'parts', 'pump', 'raft_link', 'raft_part', 'remote_requests', 'request_kinds',
-            'requests', 'resync', 'rules', 'snapshots', 'sql_part'],
+            'requests', 'resync', 'feature_level', 'snapshots', 'sql_part'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

@@ -98,12 +98,12 @@ static void old_rules_stay_for_old_entries(void **state)
     (void)state;
     struct fixture f;
     fixture_init_default(&f);
-    f.rules = DBR_RULES_FIRST;
+    f.feature_level = DBR_FEATURE_FIRST;
     fixture_must(&f, "default", "CREATE TABLE t(at TEXT)");
     fixture_must(&f, "default", "CREATE INDEX old ON t(datetime('now'))");
     fixture_must(&f, "default", "INSERT INTO t VALUES('x')");
     refused(&f, "VACUUM", DEBROS_EACCES, "VACUUM is not allowed");
-    f.rules = DBR_RULES_KNOWN;
+    f.feature_level = DBR_FEATURE_KNOWN;
     refused(&f, "INSERT INTO t VALUES('y')", DEBROS_ESQL, "non-deterministic use");
     assert_string_equal(f.job->bad_index, "index old of the namespace default");
     fixture_reopen(&f);
@@ -121,7 +121,7 @@ static void an_entry_of_a_newer_program_stops_the_applier(void **state)
     fixture_init_default(&f);
     struct dbr_sql_transaction t = fixture_transaction(&f, "default", &one, 1);
     assert_int_equal(
-        fixture_apply(&f, fixture_entry_by(DBR_RULES_KNOWN + 1, f.index + 1, &t, 1)),
+        fixture_apply(&f, fixture_entry_by(DBR_FEATURE_KNOWN + 1, f.index + 1, &t, 1)),
         DEBROS_ESTATE);
     assert_non_null(strstr(f.job->detail.text, "newer libdebros"));
     fixture_finish(&f);

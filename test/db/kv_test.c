@@ -53,9 +53,9 @@ static void old_rules_know_no_names(void **state)
     const debros_statement put = {"@kv.put", params, 2};
     struct fixture f;
     fixture_init_default(&f);
-    f.rules = DBR_RULES_FIRST;
+    f.feature_level = DBR_FEATURE_FIRST;
     assert_int_equal(fixture_exec_list(&f, "default", &put, 1)->status, DEBROS_ESQL);
-    f.rules = DBR_RULES_KNOWN;
+    f.feature_level = DBR_FEATURE_KNOWN;
     assert_int_equal(fixture_exec_list(&f, "default", &put, 1)->status, 0);
     fixture_finish(&f);
 }
@@ -170,15 +170,15 @@ static void an_older_table_is_extended(void **state)
     (void)state;
     struct fixture f;
     fixture_init_default(&f);
-    f.rules = DBR_RULES_DATES;
+    f.feature_level = DBR_FEATURE_DATES;
     assert_int_equal(put(&f, "old"), 0);
     assert_string_equal(list(&f), "old -1;");
     assert_int_equal(put_for(&f, "new", 10000), DEBROS_ESQL);
-    f.rules = DBR_RULES_KNOWN;
+    f.feature_level = DBR_FEATURE_KNOWN;
     assert_int_equal(put_for(&f, "new", 10000), 0);
     assert_int_equal(put_for(&f, "old", 10000), 0);
     assert_string_equal(list(&f), "new 9;old 10;");
-    f.rules = DBR_RULES_DATES;
+    f.feature_level = DBR_FEATURE_DATES;
     assert_int_equal(put(&f, "old"), 0);
     assert_string_equal(list(&f), "new 9;old -1;");
     fixture_reopen(&f);

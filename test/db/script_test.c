@@ -253,7 +253,7 @@ static void references_of_loaded_rows_count_at_the_end(void **state)
 static void older_rules_know_none_of_it(void **state)
 {
     (void)state;
-    f.rules = DBR_RULES_DATES;
+    f.feature_level = DBR_FEATURE_DATES;
     assert_reply(script("PRAGMA foreign_keys=OFF", REBUILD), DEBROS_EACCES,
                  "statement 1: PRAGMA foreign_keys is not allowed: the store decides its "
                  "settings");

@@ -8,7 +8,7 @@
 
 static void add_entry(struct dbr_buf *out, const struct dbr_sql_entry *entry)
 {
-    dbr_sql_entry_head(out, entry->rules, entry->time_ms, entry->seed);
+    dbr_sql_entry_head(out, entry->feature_level, entry->time_ms, entry->seed);
     dbr_sql_entry_clock(out, entry->clock_ms);
     for (size_t i = 0; i < entry->n_transactions; i++) {
         dbr_sql_entry_add(out, &entry->transactions[i]);

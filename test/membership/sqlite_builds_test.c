@@ -34,7 +34,7 @@ static void use_old_rules(void)
         .sql = "UPDATE cluster SET value = 3 WHERE key = 'rules'"};
     struct dbr_core *core = f.world.nodes[fixture_leader(&f)].core;
     struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_RULES, DBR_TIME_NEVER);
+        dbr_operation_create(core, DBR_OPERATION_FEATURE_LEVEL, DBR_TIME_NEVER);
     assert_int_equal(dbr_sql_exec(core->sql, op->token, DBR_SQL_SYSTEM_NAMESPACE,
                                   &statement, 1, NULL, DBR_SQL_OF_NODE,
                                   f.world.now + 5000, f.world.now),

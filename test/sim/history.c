@@ -93,7 +93,7 @@ struct check {
     struct key *keys;
     int64_t *reads;  /* numbers of the reads, by index */
     bool has_writes; /* of the workload, as statements */
-    uint32_t rules;  /* of the entry */
+    uint32_t feature_level; /* of the entry */
     size_t n_reads, next_read;
 };
 
@@ -121,7 +121,7 @@ static void check_lost_row(const struct check *c, int64_t id, int status)
                  "write %lld is said to be done without its rows: the model says %s",
                  (long long)id, debros_err_name(status));
     }
-    if (c->rules >= DBR_RULES_PAGES && r->status != DEBROS_ENOMEM) {
+    if (c->feature_level >= DBR_FEATURE_PAGES && r->status != DEBROS_ENOMEM) {
         sim_fail(c->w, "write %lld lost its row, which the leader has saved",
                  (long long)id);
     }
@@ -173,7 +173,7 @@ static void check_transaction(struct check *c, uint64_t index,
                    t->statements[0].params[0].type == DEBROS_INTEGER;
     int64_t id = is_load ? t->statements[0].params[0].as.integer : 0;
     bool is_known = id > 0 && id < c->w->next_id;
-    if (c->rules < DBR_RULES_PAGES && t->confirmed != 0) {
+    if (c->feature_level < DBR_FEATURE_PAGES && t->confirmed != 0) {
         sim_fail(c->w, "entry %llu has a field that members of 0.4 do not know",
                  (unsigned long long)index);
     }
@@ -262,7 +262,7 @@ static void check_entry(struct check *c, uint64_t index)
     if (decode_entry(c, index, &entry, &arena) != 0) {
         sim_fail(c->w, "entry %llu is malformed", (unsigned long long)index);
     } else {
-        c->rules = entry.rules;
+        c->feature_level = entry.feature_level;
         if (entry.n_transactions > 1) {
             sim_seen(c->w, SIM_SEEN_BATCHED);
         }

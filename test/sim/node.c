@@ -169,7 +169,7 @@ static void start_member(struct sim_world *w, int i)
     config.log_state = dbr_store_log_state(node->store);
     config.applied = dbr_store_applied(node->store);
     config.committed = dbr_store_committed(node->store);
-    config.rules = dbr_store_rules(node->store);
+    config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
     config.network = dbr_store_peer_cache(node->store);
     sim_network_opened(w, i);

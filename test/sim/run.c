@@ -4,7 +4,7 @@
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/operations.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "crypto/system.h"
 #include "sql/sql.h"
 #include "world.h"
@@ -163,12 +163,12 @@ static void begin_old(struct sim_world *w)
     sim_step_until(w, w->now + 2000);
     struct dbr_core *core = w->nodes[0].core;
     struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_RULES, DBR_TIME_NEVER);
+        dbr_operation_create(core, DBR_OPERATION_FEATURE_LEVEL, DBR_TIME_NEVER);
     int err = dbr_sql_exec(core->sql, op->token, DBR_SQL_SYSTEM_NAMESPACE, &statement, 1,
                            NULL, DBR_SQL_OF_NODE, w->now + 5000, w->now);
     sim_drain(w, 0);
     sim_step_until(w, w->now + 500);
-    if (err != 0 || core->rules->used != DBR_RULES_SCRIPTS) {
+    if (err != 0 || core->feature_level->used != DBR_FEATURE_SCRIPTS) {
         sim_fail(w, "the cluster does not begin as one of 0.4");
     }
 }

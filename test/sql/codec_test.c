@@ -68,7 +68,7 @@ static void entries_are_put_together(void **state)
     struct dbr_sql_entry entry;
     struct dbr_sql_transaction t = sample();
     dbr_arena_init(&arena, 0);
-    dbr_sql_entry_head(&buf, DBR_RULES_KNOWN, -5, UINT64_MAX);
+    dbr_sql_entry_head(&buf, DBR_FEATURE_KNOWN, -5, UINT64_MAX);
     dbr_sql_entry_clock(&buf, 77);
     dbr_sql_entry_add(&buf, &t);
     t.expect = NULL;
@@ -99,11 +99,11 @@ static void what_is_not_known_is_said(void **state)
     struct dbr_sql_entry entry;
     struct dbr_sql_transaction t = sample();
     dbr_arena_init(&arena, 0);
-    dbr_sql_entry_head(&newer, DBR_RULES_KNOWN + 1, 1, 2);
+    dbr_sql_entry_head(&newer, DBR_FEATURE_KNOWN + 1, 1, 2);
     dbr_sql_entry_add(&newer, &t);
     assert_int_equal(dbr_sql_entry_decode(&entry, &arena, test_view(newer)),
                      DEBROS_ESTATE);
-    assert_int_equal(entry.rules, DBR_RULES_KNOWN + 1);
+    assert_int_equal(entry.feature_level, DBR_FEATURE_KNOWN + 1);
     /* Field 100 of the entry, a number. */
     dbr_sql_entry_head(&field, 0, 1, 2);
     dbr_sql_entry_add(&field, &t);
@@ -256,7 +256,7 @@ static void what_fits_into_an_entry(void **state)
     for (size_t less = 0; less < 100; less++) {
         struct dbr_buf entry = {0};
         value.as.bytes.len = DBR_SQL_MAX_REQUEST - less;
-        dbr_sql_entry_head(&entry, DBR_RULES_KNOWN, INT64_C(1800000000000), 1);
+        dbr_sql_entry_head(&entry, DBR_FEATURE_KNOWN, INT64_C(1800000000000), 1);
         dbr_sql_entry_clock(&entry, UINT64_C(1) << 41);
         dbr_sql_entry_add(&entry, &transaction);
         bool fits = entry.len <= DBR_SQL_MAX_REQUEST;

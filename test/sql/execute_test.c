@@ -159,7 +159,7 @@ static void what_a_node_wants_itself_is_tried_again(void **state)
     sim_step_until(&f.world, f.world.now + 1000);
     struct dbr_core *core = core_of(0);
     struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_RULES, DBR_TIME_NEVER);
+        dbr_operation_create(core, DBR_OPERATION_FEATURE_LEVEL, DBR_TIME_NEVER);
     assert_int_equal(dbr_sql_exec(core->sql, op->token, "default", &statement, 1, NULL,
                                   DBR_SQL_OF_NODE, f.world.now + 10000, f.world.now),
                      0);

@@ -117,7 +117,7 @@ static void an_old_cluster_says_why_not(void **state)
 {
     (void)state;
     fixture_up(&f, 1);
-    dbr_sql_set_rules(f.world.nodes[0].core->sql, DBR_RULES_DATES);
+    dbr_sql_set_feature_level(f.world.nodes[0].core->sql, DBR_FEATURE_DATES);
     assert_int_equal(put_for(f.client, 'a', 1000), DEBROS_ESTATE);
     fixture_down(&f);
 }

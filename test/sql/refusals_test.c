@@ -20,7 +20,7 @@ static int open_sql(void **state)
     dbr_rng_seed(&rng, 1);
     const struct dbr_sql_config config = {.rng = &rng};
     assert_int_equal(dbr_sql_create(&sql, &config), 0);
-    dbr_sql_set_rules(sql, DBR_RULES_KNOWN);
+    dbr_sql_set_feature_level(sql, DBR_FEATURE_KNOWN);
     return 0;
 }
 
@@ -92,7 +92,7 @@ static void a_calm_leader_refuses_nothing(void **state)
 static void old_rules_take_short_transactions(void **state)
 {
     (void)state;
-    dbr_sql_set_rules(sql, DBR_RULES_CLOCK);
+    dbr_sql_set_feature_level(sql, DBR_FEATURE_CLOCK);
     assert_taken(admit_many("default", insert, DBR_SQL_OLD_STATEMENTS));
     assert_refused(admit_many("default", insert, DBR_SQL_OLD_STATEMENTS + 1),
                    DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION, "more than 1000 statements");
@@ -146,7 +146,7 @@ static void unequal_functions_are_refused_by_old_rules(void **state)
     (void)state;
     dbr_sql_set_builds(sql, &builds);
     assert_taken(admit(text));
-    dbr_sql_set_rules(sql, DBR_RULES_SCRIPTS);
+    dbr_sql_set_feature_level(sql, DBR_FEATURE_SCRIPTS);
     assert_refused(admit(text), DEBROS_ESTATE, 0,
                    "round() gives unequal results on the members of this cluster, which "
                    "run SQLite 3.40.1 to 3.46.1:");
@@ -170,7 +170,7 @@ static void keys_that_expire_need_the_clusters_clock(void **state)
     assert_in_range(p->retry_at, NOW + 1, NOW + 100);
     assert_int_equal(p->state, DBR_PENDING_WAITING);
     assert_false(dbr_sql_lacks_clock(sql, admit(insert), 0, NOW));
-    dbr_sql_set_rules(sql, DBR_RULES_DATES);
+    dbr_sql_set_feature_level(sql, DBR_FEATURE_DATES);
     assert_true(dbr_sql_lacks_clock(sql, p, CLOCK_MS, NOW));
     assert_told(DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION, "libdebros 0.3 or later");
 }

@@ -14,7 +14,7 @@ void fixture_init(struct fixture *f)
     f->config.max_steps = 2;
     f->config.bulk_step = 16384;
     f->config.bulk_sync = 8192;
-    f->rules = DBR_RULES_SCRIPTS;
+    f->feature_level = DBR_FEATURE_SCRIPTS;
     fixture_open(f);
 }
 
@@ -98,7 +98,7 @@ struct dbr_sql_transaction fixture_transaction(struct fixture *f, const char *ns
 struct dbr_apply_entry *
 fixture_entry(uint64_t index, const struct dbr_sql_transaction *list, size_t count)
 {
-    return fixture_entry_by(DBR_RULES_SCRIPTS, index, list, count);
+    return fixture_entry_by(DBR_FEATURE_SCRIPTS, index, list, count);
 }
 
 struct dbr_apply_entry *fixture_statement(struct fixture *f, uint64_t index,
@@ -109,14 +109,15 @@ struct dbr_apply_entry *fixture_statement(struct fixture *f, uint64_t index,
     return fixture_entry(index, &t, 1);
 }
 
-struct dbr_apply_entry *fixture_entry_by(uint32_t rules, uint64_t index,
+struct dbr_apply_entry *fixture_entry_by(uint32_t feature_level, uint64_t index,
                                          const struct dbr_sql_transaction *list,
                                          size_t count)
 {
     struct dbr_buf buf;
     dbr_buf_init(&buf);
-    dbr_sql_entry_head(&buf, rules, FIXTURE_TIME + (int64_t)index, FIXTURE_SEED + index);
-    if (rules >= DBR_RULES_CLOCK) {
+    dbr_sql_entry_head(&buf, feature_level, FIXTURE_TIME + (int64_t)index,
+                       FIXTURE_SEED + index);
+    if (feature_level >= DBR_FEATURE_CLOCK) {
         dbr_sql_entry_clock(&buf, FIXTURE_CLOCK * index);
     }
     for (size_t i = 0; i < count; i++) {
@@ -204,7 +205,7 @@ const struct dbr_sql_reply *fixture_exec_list(struct fixture *f, const char *ns,
                                               const debros_statement *list, size_t count)
 {
     struct dbr_sql_transaction t = fixture_transaction(f, ns, list, count);
-    int err = fixture_apply(f, fixture_entry_by(f->rules, ++f->index, &t, 1));
+    int err = fixture_apply(f, fixture_entry_by(f->feature_level, ++f->index, &t, 1));
     if (err != 0) {
         fail_msg("apply: %s", f->job->detail.text);
     }

@@ -16,7 +16,7 @@ struct fixture {
     struct dbr_store_config config;
     struct dbr_store *store;
     debros_detail detail;
-    uint32_t rules; /* of the entries to come; the newest that have statements */
+    uint32_t feature_level; /* of the entries to come; the newest that have statements */
     uint64_t index; /* of the last entry */
     uint64_t seq;   /* of the last request */
     uint64_t log_seq;
@@ -48,7 +48,7 @@ fixture_entry(uint64_t index, const struct dbr_sql_transaction *list, size_t cou
 /* The same with one statement as its only transaction. */
 struct dbr_apply_entry *fixture_statement(struct fixture *f, uint64_t index,
                                           const char *ns, const char *sql);
-struct dbr_apply_entry *fixture_entry_by(uint32_t rules, uint64_t index,
+struct dbr_apply_entry *fixture_entry_by(uint32_t feature_level, uint64_t index,
                                          const struct dbr_sql_transaction *list,
                                          size_t count);
 struct dbr_sql_transaction fixture_transaction(struct fixture *f, const char *ns,

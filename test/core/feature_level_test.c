@@ -6,7 +6,7 @@
 #include "core/group.h"
 #include "core/operations.h"
 #include "core/request.h"
-#include "core/rules.h"
+#include "core/feature_level.h"
 #include "sql/sql.h"
 
 #define OLD "debros/0.1.0"
@@ -25,9 +25,9 @@ static void run(uint32_t ms)
     sim_step_until(&f.world, f.world.now + ms);
 }
 
-static uint32_t rules(void)
+static uint32_t feature_level(void)
 {
-    return f.world.nodes[fixture_leader(&f)].core->rules->used;
+    return f.world.nodes[fixture_leader(&f)].core->feature_level->used;
 }
 
 /* As the tables of a cluster that 0.1 has begun. */
@@ -35,7 +35,7 @@ static void forget_rules(void)
 {
     struct dbr_core *core = f.world.nodes[fixture_leader(&f)].core;
     struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_RULES, DBR_TIME_NEVER);
+        dbr_operation_create(core, DBR_OPERATION_FEATURE_LEVEL, DBR_TIME_NEVER);
     debros_statement statement = {.sql = "DELETE FROM cluster WHERE key = 'rules'"};
     assert_int_equal(dbr_sql_exec(core->sql, op->token, DBR_SQL_SYSTEM_NAMESPACE,
                                   &statement, 1, NULL, DBR_SQL_OF_NODE,
@@ -47,7 +47,7 @@ static void a_new_cluster_has_the_newest(void **state)
 {
     (void)state;
     fixture_up(&f, 1);
-    assert_int_equal(rules(), DBR_RULES_KNOWN);
+    assert_int_equal(feature_level(), DBR_FEATURE_KNOWN);
     fixture_down(&f);
 }
 
@@ -61,14 +61,14 @@ static void newer_rules_wait_for_the_last_replica(void **state)
     run(3000);
     forget_rules();
     run(10000);
-    assert_int_equal(rules(), DBR_RULES_FIRST);
+    assert_int_equal(feature_level(), DBR_FEATURE_FIRST);
     sim_crash_node(&f.world, old, false); /* who is away may still be old */
     run(5000);
-    assert_int_equal(rules(), DBR_RULES_FIRST);
+    assert_int_equal(feature_level(), DBR_FEATURE_FIRST);
     f.world.nodes[old].agent = NULL;
     sim_start_node(&f.world, old);
     run(5000);
-    assert_int_equal(rules(), DBR_RULES_KNOWN);
+    assert_int_equal(feature_level(), DBR_FEATURE_KNOWN);
     fixture_down(&f);
 }
 

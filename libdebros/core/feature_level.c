@@ -1,8 +1,8 @@
-/* Which rules the cluster's entries follow (sql/types.h). The members' programs say what
- * they know by their version, in identify; the cluster's table says what is used. That
- * only grows: once all that hold a replica know newer rules, the leader writes them
- * there, and from then on whoever does not know them gets no replica. */
-#include "core/rules.h"
+/* The feature level of the cluster (sql/types.h). The version of a member, which it sends
+ * in identify, says which level it supports. A row of _system says which level is in use.
+ * The leader raises the level when all members with a replica support a higher one. After
+ * that, a member with an older program gets no replica. */
+#include "core/feature_level.h"
 
 #include "cluster/commands.h"
 #include "consensus/consensus.h"
@@ -13,16 +13,16 @@
 #include "swarm/swarm.h"
 
 #define VERSION_MAX 10000
-#define TELL_MS     3600000 /* between two words on a member whose program is too old */
+#define TELL_MS     3600000 /* between two warnings about an old program */
 
 static const struct {
     unsigned major;
     unsigned minor;
-    uint32_t rules;
-} versions[] = {{0, 2, DBR_RULES_DATES},
-                {0, 3, DBR_RULES_CLOCK},
-                {0, 4, DBR_RULES_SCRIPTS},
-                {0, 6, DBR_RULES_PAGES}};
+    uint32_t feature_level;
+} versions[] = {{0, 2, DBR_FEATURE_DATES},
+                {0, 3, DBR_FEATURE_CLOCK},
+                {0, 4, DBR_FEATURE_SCRIPTS},
+                {0, 6, DBR_FEATURE_PAGES}};
 
 /* The number at *text, which moves behind it and the character that follows. */
 static unsigned take_number(const char **text)
@@ -39,9 +39,9 @@ static unsigned take_number(const char **text)
 static uint32_t known_by(const char *agent)
 {
     static const char name[] = "debros/";
-    uint32_t rules = DBR_RULES_FIRST;
+    uint32_t feature_level = DBR_FEATURE_FIRST;
     if (agent == NULL || strncmp(agent, name, sizeof(name) - 1) != 0) {
-        return rules;
+        return feature_level;
     }
     const char *at = agent + sizeof(name) - 1;
     unsigned major = take_number(&at);
@@ -49,85 +49,87 @@ static uint32_t known_by(const char *agent)
     for (size_t i = 0; i < DBR_COUNT(versions); i++) {
         if (major > versions[i].major ||
             (major == versions[i].major && minor >= versions[i].minor)) {
-            rules = versions[i].rules;
+            feature_level = versions[i].feature_level;
         }
     }
-    return rules;
+    return feature_level;
 }
 
 /* False: it has not said yet what it knows. */
 static bool find_known(const struct dbr_core *core, const struct dbr_peer_id *peer,
-                       uint32_t *rules)
+                       uint32_t *feature_level)
 {
     struct dbr_peer_info info;
     if (dbr_peer_id_equal(peer, &core->self)) {
-        *rules = known_by(core->config.agent);
+        *feature_level = known_by(core->config.agent);
         return true;
     }
     if (!dbr_swarm_peer_info(core->swarm, peer, &info) || !info.connected ||
         info.agent == NULL || info.agent[0] == '\0') {
         return false;
     }
-    *rules = known_by(info.agent);
+    *feature_level = known_by(info.agent);
     return true;
 }
 
-bool dbr_rules_fit(struct dbr_core *core, const struct dbr_peer_id *peer, dbr_time now)
+bool dbr_feature_level_is_supported(struct dbr_core *core, const struct dbr_peer_id *peer,
+                                    dbr_time now)
 {
-    uint32_t rules = 0;
+    uint32_t feature_level = 0;
     char id[DBR_PEER_ID_TEXT_SIZE];
-    if (!find_known(core, peer, &rules)) {
+    if (!find_known(core, peer, &feature_level)) {
         return false;
     }
-    if (rules < core->rules->used && core->rules->told_at <= now) {
-        core->rules->told_at = dbr_time_add(now, TELL_MS);
+    if (feature_level < core->feature_level->used &&
+        core->feature_level->told_at <= now) {
+        core->feature_level->told_at = dbr_time_add(now, TELL_MS);
         dbr_log_peer(
             core->config.logger, DEBROS_LOG_WARN, "cluster", dbr_peer_id_text(peer, id),
             "%s gets no replica: its libdebros is too old for the entries of this "
-            "cluster; it needs " DBR_RULES_VERSION " or later",
+            "cluster; it needs " DBR_FEATURE_VERSION " or later",
             id);
     }
-    return rules >= core->rules->used;
+    return feature_level >= core->feature_level->used;
 }
 
 static uint32_t known_by_all(const struct dbr_core *core,
                              const struct dbr_consensus_status *status)
 {
-    uint32_t all = DBR_RULES_KNOWN;
+    uint32_t all = DBR_FEATURE_KNOWN;
     for (size_t i = 0; i < status->n_servers; i++) {
         struct dbr_peer_id peer;
-        uint32_t rules = 0;
+        uint32_t feature_level = 0;
         const char *address = status->servers[i].address;
         if (dbr_peer_id_parse(&peer, address, strlen(address)) != 0 ||
-            !find_known(core, &peer, &rules)) {
-            return DBR_RULES_FIRST;
+            !find_known(core, &peer, &feature_level)) {
+            return DBR_FEATURE_FIRST;
         }
-        all = rules < all ? rules : all;
+        all = feature_level < all ? feature_level : all;
     }
     return all;
 }
 
-void dbr_rules_look(struct dbr_core *core, const struct dbr_consensus_status *status,
-                    dbr_time now)
+void dbr_feature_level_raise(struct dbr_core *core,
+                             const struct dbr_consensus_status *status, dbr_time now)
 {
-    uint32_t rules = known_by_all(core, status);
-    if (core->rules->is_raising || rules <= core->rules->used) {
+    uint32_t feature_level = known_by_all(core, status);
+    if (core->feature_level->is_raising || feature_level <= core->feature_level->used) {
         return;
     }
     struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_RULES, DBR_TIME_NEVER);
+        dbr_operation_create(core, DBR_OPERATION_FEATURE_LEVEL, DBR_TIME_NEVER);
     struct dbr_commands commands;
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_rules(&commands, rules);
+    dbr_commands_feature_level(&commands, feature_level);
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
-    core->rules->is_raising = err == 0;
+    core->feature_level->is_raising = err == 0;
 }
 
-void dbr_rules_set(struct dbr_core *core, uint32_t rules)
+void dbr_feature_level_set(struct dbr_core *core, uint32_t feature_level)
 {
-    core->rules->used = rules;
-    dbr_sql_set_rules(core->sql, rules);
+    core->feature_level->used = feature_level;
+    dbr_sql_set_feature_level(core->sql, feature_level);
 }
