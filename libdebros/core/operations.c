@@ -167,7 +167,7 @@ int dbr_operation_propose(struct dbr_core *core, struct dbr_operation *op,
     }
     bool is_request = op->kind == DBR_OPERATION_REQUEST;
     dbr_time deadline =
-        is_request ? op->deadline : dbr_time_add(now, DBR_BUILTIN_TIMEOUT_MS);
+        is_request ? op->deadline : dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     op->state = DBR_OPERATION_IN_SQL;
     int err = commands->failed
                   ? DEBROS_ENOMEM

@@ -14,7 +14,7 @@ struct dbr_commands;
 struct dbr_request;
 struct dbr_request_kind;
 
-#define DBR_BUILTIN_TIMEOUT_MS  10000u /* for operations of the node itself */
+#define DBR_INTERNAL_TIMEOUT_MS 10000u /* for operations of the node itself */
 #define DBR_OPERATION_TOO_MANY  "too many requests are pending: try again later"
 
 /* What an operation is for. */

@@ -58,7 +58,7 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
     }
     uint32_t timeout = frame->timeout_ms != 0 && frame->timeout_ms < TIMEOUT_MAX_MS
                            ? frame->timeout_ms
-                           : DBR_BUILTIN_TIMEOUT_MS;
+                           : DBR_INTERNAL_TIMEOUT_MS;
     struct dbr_request *request = dbr_calloc(1, sizeof(*request));
     struct dbr_operation *op = dbr_operation_create(core, DBR_OPERATION_REQUEST,
                                                     dbr_time_to_answer(now, timeout));

@@ -65,7 +65,7 @@ void dbr_resync_expire(struct dbr_core *core, dbr_time now)
     int err = op == NULL ? DEBROS_ENOMEM
                          : dbr_sql_exec(core->sql, op->token, resync->ns, &statement, 1,
                                         NULL, DBR_SQL_OF_NODE,
-                                        dbr_time_add(now, DBR_BUILTIN_TIMEOUT_MS), now);
+                                        dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now);
     resync->is_asking = err == 0;
     resync->ask_at = dbr_time_add(now, PAUSE_MS);
     if (err != 0) {

@@ -130,7 +130,7 @@ static void look(struct dbr_core *core, dbr_time now)
                                 .level = is_local ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     int err = op == NULL ? DEBROS_ENOMEM
                          : dbr_sql_query(core->sql, op->token, &read, true,
-                                         dbr_time_add(now, DBR_BUILTIN_TIMEOUT_MS), now);
+                                         dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now);
     core->membership->is_looking = err == 0;
     core->membership->look_at = err == 0 ? DBR_TIME_NEVER : dbr_time_add(now, RETRY_MS);
     if (err != 0) {
