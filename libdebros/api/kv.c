@@ -131,7 +131,7 @@ bool dbr_kv_build_list(struct dbr_arena *arena, const debros_kv *req, size_t lim
                                    dbr_kv_blob(end), dbr_kv_number((int64_t)limit + 1),
                                    dbr_kv_number(req->with_values)};
     return end.data != NULL &&
-           dbr_kv_set(arena, out, "@kv.list", params, DBR_COUNT(params));
+           dbr_kv_set(arena, out, DBR_OP_LIST, params, DBR_COUNT(params));
 }
 
 static bool build_clear(struct dbr_arena *arena, const debros_kv *req, size_t limit,
@@ -141,7 +141,7 @@ static bool build_clear(struct dbr_arena *arena, const debros_kv *req, size_t li
     const debros_value params[] = {dbr_kv_blob(req->key), dbr_kv_blob(end),
                                    dbr_kv_number((int64_t)limit)};
     return end.data != NULL &&
-           dbr_kv_set(arena, out, "@kv/clear", params, DBR_COUNT(params));
+           dbr_kv_set(arena, out, DBR_OP_CLEAR, params, DBR_COUNT(params));
 }
 
 /* Lists the keys from this one up to the next possible key. */
@@ -155,7 +155,7 @@ bool dbr_kv_build_exists(struct dbr_arena *arena, debros_bytes key, debros_state
     const debros_value params[] = {dbr_kv_blob(key), dbr_kv_blob(dbr_bytes(NULL, 0)),
                                    dbr_kv_blob(dbr_bytes(next, key.len + 1)),
                                    dbr_kv_number(1), dbr_kv_number(0)};
-    return dbr_kv_set(arena, out, "@kv.list", params, DBR_COUNT(params));
+    return dbr_kv_set(arena, out, DBR_OP_LIST, params, DBR_COUNT(params));
 }
 
 bool dbr_kv_build_get_many(struct dbr_arena *arena, const debros_kv_op *ops, size_t n,
@@ -166,7 +166,7 @@ bool dbr_kv_build_get_many(struct dbr_arena *arena, const debros_kv_op *ops, siz
     for (size_t i = 0; i < n; i++) {
         params[i] = dbr_kv_blob(ops[i].key);
     }
-    return dbr_kv_set(arena, out, "@kv.many", params, OPS_MAX);
+    return dbr_kv_set(arena, out, DBR_OP_MANY, params, OPS_MAX);
 }
 
 static bool build_commit(struct dbr_request *request, const debros_kv *req,
@@ -212,7 +212,7 @@ static bool build(struct dbr_call *call, const debros_kv *req, enum dbr_kv_op op
     }
     debros_kv_op one = as_op(req, op);
     bool ok = dbr_kv_build(arena, &one, out);
-    out->sql = op == DBR_KV_TAKE ? "@kv.take" : out->sql;
+    out->sql = op == DBR_KV_TAKE ? dbr_opcode_name(DBR_OP_TAKE) : out->sql;
     return ok;
 }
 

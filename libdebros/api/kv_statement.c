@@ -46,11 +46,11 @@ int32_t dbr_kv_expected(const debros_kv_op *op)
     return op->type == DEBROS_KV_GET || op->type == DEBROS_KV_DELETE ? -1 : 1;
 }
 
-bool dbr_kv_set(struct dbr_arena *arena, debros_statement *out, const char *name,
+bool dbr_kv_set(struct dbr_arena *arena, debros_statement *out, enum dbr_opcode op,
                 const debros_value *params, size_t n)
 {
-    *out = (debros_statement){
-        name, dbr_arena_memdup(arena, params, n * sizeof(*params)), n};
+    *out = (debros_statement){dbr_opcode_name(op),
+                              dbr_arena_memdup(arena, params, n * sizeof(*params)), n};
     return out->params != NULL;
 }
 
@@ -59,12 +59,12 @@ static const debros_value none = {.type = DEBROS_NULL};
 static bool build_write(struct dbr_arena *arena, const debros_kv_op *op,
                         debros_statement *out)
 {
-    static const char *const lasting[] = {[DEBROS_KV_PUT] = "@kv.put",
-                                          [DEBROS_KV_CREATE] = "@kv.create",
-                                          [DEBROS_KV_CAS] = "@kv.cas"};
-    static const char *const ending[] = {[DEBROS_KV_PUT] = "@kv/put",
-                                         [DEBROS_KV_CREATE] = "@kv/create",
-                                         [DEBROS_KV_CAS] = "@kv/cas"};
+    static const enum dbr_opcode lasting[] = {[DEBROS_KV_PUT] = DBR_OP_PUT,
+                                              [DEBROS_KV_CREATE] = DBR_OP_CREATE,
+                                              [DEBROS_KV_CAS] = DBR_OP_CAS};
+    static const enum dbr_opcode ending[] = {[DEBROS_KV_PUT] = DBR_OP_PUT_TTL,
+                                             [DEBROS_KV_CREATE] = DBR_OP_CREATE_TTL,
+                                             [DEBROS_KV_CAS] = DBR_OP_CAS_TTL};
     debros_value params[4] = {dbr_kv_blob(op->key), dbr_kv_blob(op->value)};
     bool ends = op->ttl_ms != 0;
     size_t n = 2;
@@ -87,20 +87,20 @@ bool dbr_kv_build(struct dbr_arena *arena, const debros_kv_op *op, debros_statem
     case DEBROS_KV_CAS:
         return build_write(arena, op, out);
     case DEBROS_KV_DELETE:
-        return dbr_kv_set(arena, out, "@kv.delete", params, 1);
+        return dbr_kv_set(arena, out, DBR_OP_DELETE, params, 1);
     case DEBROS_KV_ADD:
         params[1] = dbr_kv_number(op->delta);
-        return dbr_kv_set(arena, out, "@kv/add", params, 2);
+        return dbr_kv_set(arena, out, DBR_OP_ADD, params, 2);
     case DEBROS_KV_TOUCH:
         params[1] = op->ttl_ms == 0 ? none : dbr_kv_number((int64_t)op->ttl_ms);
         params[2] = has_version ? dbr_kv_blob(op->version) : none;
-        return dbr_kv_set(arena, out, "@kv/touch", params, 3);
+        return dbr_kv_set(arena, out, DBR_OP_TOUCH, params, 3);
     case DEBROS_KV_CHECK:
         params[1] = dbr_kv_blob(op->version);
-        return dbr_kv_set(arena, out, has_version ? "@kv/check" : "@kv/absent", params,
+        return dbr_kv_set(arena, out, has_version ? DBR_OP_CHECK : DBR_OP_ABSENT, params,
                           has_version ? 2 : 1);
     case DEBROS_KV_GET:
     default:
-        return dbr_kv_set(arena, out, "@kv.get", params, 1);
+        return dbr_kv_set(arena, out, DBR_OP_GET, params, 1);
     }
 }

@@ -5,6 +5,7 @@
 
 #include "base/arena.h"
 #include "debros.h"
+#include "sql/opcode.h"
 
 #define DBR_KV_VERSION_SIZE 12u
 
@@ -15,7 +16,7 @@ int32_t dbr_kv_expected(const debros_kv_op *op);
 /* False: out of memory. The statement borrows from `op`. */
 bool dbr_kv_build(struct dbr_arena *arena, const debros_kv_op *op,
                   debros_statement *out);
-bool dbr_kv_set(struct dbr_arena *arena, debros_statement *out, const char *name,
+bool dbr_kv_set(struct dbr_arena *arena, debros_statement *out, enum dbr_opcode op,
                 const debros_value *params, size_t n);
 
 static inline debros_value dbr_kv_blob(debros_bytes bytes)

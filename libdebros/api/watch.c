@@ -3,6 +3,7 @@
 #include "api/internal.h"
 #include "base/check.h"
 #include "sql/change.h"
+#include "sql/opcode.h"
 
 #define KEY_MAX    1024u
 #define DEFAULT_NS "default"
@@ -46,7 +47,7 @@ static bool fill(struct dbr_call *call)
     debros_statement *look =
         dbr_arena_calloc(&call->request.arena, 1, sizeof(*look));
     if (look != NULL) {
-        *look = (debros_statement){"@kv.get", &first_key, 1};
+        *look = (debros_statement){dbr_opcode_name(DBR_OP_GET), &first_key, 1};
     }
     call->request.statements = look;
     call->request.n_statements = 1;

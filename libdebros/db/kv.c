@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "changes.h"
 #include "db.h"
+#include "sql/opcode.h"
 #include "sql/types.h"
 
 #define WRITE                                                                            \
@@ -25,78 +26,81 @@
 #define KEYS    KEYS_32 ", " KEYS_32 ", " KEYS_32 ", " KEYS_32
 
 static const struct {
-    const char *name;
     const char *sql;
     const char *plain; /* where it differs for a table of 0.2 */
-} statements[] = {
-    {"@kv.put", WRITE REPLACE ", deadline = NULL RETURNING version",
-     WRITE REPLACE " RETURNING version"},
-    {"@kv.create", WRITE "ON CONFLICT(key) DO NOTHING RETURNING version", NULL},
-    {"@kv.cas",
-     "UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = NULL "
-     "WHERE key = ?1 AND version = ?3 RETURNING version",
-     "UPDATE _debros_kv SET value = ?2, version = debros_version() WHERE key = ?1 AND "
-     "version = ?3 RETURNING version"},
-    {"@kv.take", "DELETE FROM _debros_kv WHERE key = ?1 RETURNING key, value, version",
-     NULL},
-    {"@kv.delete", "DELETE FROM _debros_kv WHERE key = ?1", NULL},
-    {"@kv.get",
-     "SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key = ?1",
-     "SELECT key, value, version FROM _debros_kv WHERE key = ?1"},
-    {"@kv.list",
-     "SELECT key, CASE WHEN ?5 THEN value END, version, debros_left(deadline) " RANGE,
-     "SELECT key, CASE WHEN ?5 THEN value END, version " RANGE},
+} statements[DBR_OPCODES] = {
+    [DBR_OP_PUT] = {WRITE REPLACE ", deadline = NULL RETURNING version",
+                    WRITE REPLACE " RETURNING version"},
+    [DBR_OP_CREATE] = {WRITE "ON CONFLICT(key) DO NOTHING RETURNING version", NULL},
+    [DBR_OP_CAS] =
+        {"UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = NULL "
+         "WHERE key = ?1 AND version = ?3 RETURNING version",
+         "UPDATE _debros_kv SET value = ?2, version = debros_version() WHERE key = ?1 "
+         "AND "
+         "version = ?3 RETURNING version"},
+    [DBR_OP_TAKE] =
+        {"DELETE FROM _debros_kv WHERE key = ?1 RETURNING key, value, version", NULL},
+    [DBR_OP_DELETE] = {"DELETE FROM _debros_kv WHERE key = ?1", NULL},
+    [DBR_OP_GET] = {"SELECT key, value, version, debros_left(deadline) FROM _debros_kv "
+                    "WHERE key = ?1",
+                    "SELECT key, value, version FROM _debros_kv WHERE key = ?1"},
+    [DBR_OP_LIST] =
+        {"SELECT key, CASE WHEN ?5 THEN value END, version, debros_left(deadline) " RANGE,
+         "SELECT key, CASE WHEN ?5 THEN value END, version " RANGE},
     /* 128 keys, those that are not needed NULL. */
-    {"@kv.many",
-     "SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key IN "
-     "(" KEYS ")",
-     "SELECT key, value, version FROM _debros_kv WHERE key IN (" KEYS ")"},
+    [DBR_OP_MANY] =
+        {"SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key IN "
+         "(" KEYS ")",
+         "SELECT key, value, version FROM _debros_kv WHERE key IN (" KEYS ")"},
     /* Since DBR_FEATURE_CLOCK. */
-    {"@kv/put", WRITE_FOR REPLACE ", deadline = excluded.deadline RETURNING version",
-     NULL},
-    {"@kv/create", WRITE_FOR "ON CONFLICT(key) DO NOTHING RETURNING version", NULL},
-    {"@kv/cas",
-     "UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = "
-     "debros_clock() + ?3 WHERE key = ?1 AND version = ?4 RETURNING version",
-     NULL},
+    [DBR_OP_PUT_TTL] = {WRITE_FOR REPLACE
+                        ", deadline = excluded.deadline RETURNING version",
+                        NULL},
+    [DBR_OP_CREATE_TTL] = {WRITE_FOR "ON CONFLICT(key) DO NOTHING RETURNING version",
+                           NULL},
+    [DBR_OP_CAS_TTL] =
+        {"UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = "
+         "debros_clock() + ?3 WHERE key = ?1 AND version = ?4 RETURNING version",
+         NULL},
     /* Another time to live, or NULL: none. With a version: only of that one. */
-    {"@kv/touch",
-     "UPDATE _debros_kv SET deadline = debros_clock() + ?2 WHERE key = ?1 AND (?3 IS "
-     "NULL OR version = ?3) RETURNING version",
-     NULL},
+    [DBR_OP_TOUCH] =
+        {"UPDATE _debros_kv SET deadline = debros_clock() + ?2 WHERE key = ?1 AND (?3 IS "
+         "NULL OR version = ?3) RETURNING version",
+         NULL},
     /* The table of the clock has one row: it is affected, or not. */
-    {"@kv/check",
-     "UPDATE _debros_kv_clock SET id = id WHERE EXISTS (SELECT 1 FROM _debros_kv WHERE "
-     "key = ?1 AND version = ?2)",
-     NULL},
-    {"@kv/absent",
-     "UPDATE _debros_kv_clock SET id = id WHERE NOT EXISTS (SELECT 1 FROM _debros_kv "
-     "WHERE key = ?1)",
-     NULL},
-    {"@kv/add",
-     "INSERT INTO _debros_kv(key, value, version) VALUES(?1, CAST(?2 AS BLOB), "
-     "debros_version()) ON CONFLICT(key) DO UPDATE SET value = CAST(CAST(value AS "
-     "INTEGER) + ?2 AS BLOB), version = excluded.version WHERE CAST(CAST(value AS "
-     "INTEGER) AS BLOB) = value AND typeof(CAST(value AS INTEGER) + ?2) = 'integer' "
-     "RETURNING key, value, version",
-     NULL},
-    {"@kv/clear",
-     "DELETE FROM _debros_kv WHERE key IN (SELECT key FROM _debros_kv WHERE key >= ?1 "
-     "AND key < ?2 ORDER BY key LIMIT ?3)",
-     NULL},
+    [DBR_OP_CHECK] = {"UPDATE _debros_kv_clock SET id = id WHERE EXISTS (SELECT 1 FROM "
+                      "_debros_kv WHERE "
+                      "key = ?1 AND version = ?2)",
+                      NULL},
+    [DBR_OP_ABSENT] =
+        {"UPDATE _debros_kv_clock SET id = id WHERE NOT EXISTS (SELECT 1 FROM _debros_kv "
+         "WHERE key = ?1)",
+         NULL},
+    [DBR_OP_ADD] =
+        {"INSERT INTO _debros_kv(key, value, version) VALUES(?1, CAST(?2 AS BLOB), "
+         "debros_version()) ON CONFLICT(key) DO UPDATE SET value = CAST(CAST(value AS "
+         "INTEGER) + ?2 AS BLOB), version = excluded.version WHERE CAST(CAST(value AS "
+         "INTEGER) AS BLOB) = value AND typeof(CAST(value AS INTEGER) + ?2) = 'integer' "
+         "RETURNING key, value, version",
+         NULL},
+    [DBR_OP_CLEAR] = {"DELETE FROM _debros_kv WHERE key IN (SELECT key FROM _debros_kv "
+                      "WHERE key >= ?1 "
+                      "AND key < ?2 ORDER BY key LIMIT ?3)",
+                      NULL},
     /* The leader's own. Never more than is due by the entry's clock. */
-    {"@kv/expire",
-     "DELETE FROM _debros_kv WHERE key IN (SELECT key FROM _debros_kv WHERE deadline <= "
-     "min(?1, debros_clock()) ORDER BY deadline, key LIMIT ?2)",
-     NULL},
+    [DBR_OP_EXPIRE] = {"DELETE FROM _debros_kv WHERE key IN (SELECT key FROM _debros_kv "
+                       "WHERE deadline <= "
+                       "min(?1, debros_clock()) ORDER BY deadline, key LIMIT ?2)",
+                       NULL},
 };
 
-/* How a reader's statements for a table of 0.2 are named. */
+/* A reader tries the second operation if the table is of 0.2. */
 static const struct {
-    const char *name;
-    const char *plain;
-} readers[] = {
-    {"@kv.get", "@kv-get"}, {"@kv.list", "@kv-list"}, {"@kv.many", "@kv-many"}};
+    enum dbr_opcode op;
+    enum dbr_opcode plain;
+} readers[] = {{DBR_OP_GET, DBR_OP_GET_PLAIN},
+               {DBR_OP_LIST, DBR_OP_LIST_PLAIN},
+               {DBR_OP_MANY, DBR_OP_MANY_PLAIN}};
 
 /* ---- Names --------------------------------------------------------------------------
  */
@@ -104,8 +108,8 @@ static const struct {
 const char *dbr_kv_plain(const char *name)
 {
     for (size_t i = 0; i < DBR_COUNT(readers); i++) {
-        if (strcmp(name, readers[i].name) == 0) {
-            return readers[i].plain;
+        if (dbr_opcode_of(name) == readers[i].op) {
+            return dbr_opcode_name(readers[i].plain);
         }
     }
     return NULL;
@@ -114,27 +118,20 @@ const char *dbr_kv_plain(const char *name)
 const char *dbr_kv_statement(const struct dbr_db *db, const char *text)
 {
     bool is_plain = db->kv.table == DBR_KV_PLAIN;
-    if (text[0] != '@') {
-        return NULL;
-    }
+    enum dbr_opcode op = dbr_opcode_of(text);
     for (size_t i = 0; i < DBR_COUNT(readers); i++) {
-        if (strcmp(text, readers[i].plain) == 0) {
-            text = readers[i].name;
+        if (op == readers[i].plain) {
+            op = readers[i].op;
             is_plain = true;
         }
     }
-    for (size_t i = 0; i < DBR_COUNT(statements); i++) {
-        if (strcmp(text, statements[i].name) == 0) {
-            return is_plain && statements[i].plain != NULL ? statements[i].plain
-                                                           : statements[i].sql;
-        }
-    }
-    return NULL;
+    return is_plain && statements[op].plain != NULL ? statements[op].plain
+                                                    : statements[op].sql;
 }
 
 void dbr_kv_begin(struct dbr_db *db, const char *text)
 {
-    bool is_clocked = strncmp(text, DBR_SQL_CLOCKED, sizeof(DBR_SQL_CLOCKED) - 1) == 0;
+    bool is_clocked = dbr_opcode_needs_clock(dbr_opcode_of(text));
     bool has_names =
         db->kind == DBR_DB_READER
             ? !is_clocked
@@ -163,6 +160,7 @@ static bool has_column(const struct dbr_db *db, const char *name)
 
 int dbr_kv_make(struct dbr_db *db)
 {
+    dbr_assert(db->kind == DBR_DB_APPLIER);
     bool may_expire = db->feature_level >= DBR_FEATURE_CLOCK;
     const char *text = NULL;
     if (db->kv.table == DBR_KV_EXPIRING ||

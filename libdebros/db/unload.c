@@ -1,3 +1,4 @@
+#include "sql/opcode.h"
 #include "unload.h"
 
 #include <sqlite3.h>
@@ -449,13 +450,13 @@ static int next_pairs(struct dbr_unload *u, struct dbr_unload_batch *batch)
                           "SELECT key, value, max(1, deadline - (SELECT max(ms) FROM "
                           "main._debros_kv_clock)) FROM main._debros_kv WHERE deadline "
                           "IS NOT NULL",
-                          "@kv/put", STATEMENTS);
+                          dbr_opcode_name(DBR_OP_PUT_TTL), STATEMENTS);
     }
     return next_texts(u, batch,
                       expires ? "SELECT key, value FROM main._debros_kv WHERE deadline "
                                 "IS NULL"
                               : "SELECT key, value FROM main._debros_kv",
-                      "@kv.put", STATEMENTS);
+                      dbr_opcode_name(DBR_OP_PUT), STATEMENTS);
 }
 
 /* SQLITE_DONE: the part is over. */

@@ -166,6 +166,8 @@ int dbr_sql_pb_read_statement(debros_statement *out, struct dbr_arena *arena,
     if (err != 0) {
         return err;
     }
+    enum dbr_opcode op = dbr_opcode_of(out->sql);
+    out->sql = op != DBR_OP_SQL ? dbr_opcode_name(op) : out->sql;
     debros_value *params = dbr_arena_calloc(arena, message->n_params, sizeof(*params));
     if (params == NULL) {
         return DEBROS_ENOMEM;

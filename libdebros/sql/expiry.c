@@ -107,7 +107,7 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
         {.type = DEBROS_INTEGER,
          .as.integer = ms > clock->delay ? (int64_t)(ms - clock->delay) : 0},
         {.type = DEBROS_INTEGER, .as.integer = KEYS_MAX}};
-    const debros_statement statement = {DBR_SQL_CLOCKED "expire", params, 2};
+    const debros_statement statement = {dbr_opcode_name(DBR_OP_EXPIRE), params, 2};
     struct dbr_sql_transaction transaction = {
         .ns = sql->expiry.ns, .statements = &statement, .n_statements = 1};
     memcpy(transaction.key.client, sql->client, sizeof(sql->client));

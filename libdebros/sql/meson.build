@@ -13,6 +13,7 @@ sql_sources = files(
   'full.c',
   'job.c',
   'leader.c',
+  'opcode.c',
   'outcomes.c',
   'pending.c',
   'reason.c',

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
+#include "sql/opcode.h"
 
 #define DBR_SQL_CLIENT_SIZE      16
 #define DBR_SQL_MAX_NAME         63u                  /* bytes of a namespace's name */
@@ -62,10 +63,6 @@ enum dbr_sql_feature_level {
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
 #define DBR_FEATURE_VERSION "0.6"
-
-/* How the names of statements begin that exist since DBR_FEATURE_CLOCK. Their entry has
- * the clock. */
-#define DBR_SQL_CLOCKED "@kv/"
 
 /* The leader's entry has all pages of the namespace's database. Members send it. */
 #define DBR_SQL_IMAGE "@image"
@@ -135,7 +132,7 @@ struct dbr_sql_reply {
     struct dbr_arena arena; /* everything above lives here */
 };
 
-/* Whether a statement of it is one of DBR_SQL_CLOCKED. */
+/* Whether a statement of it needs the clock of the cluster. */
 bool dbr_sql_needs_clock(const struct dbr_sql_transaction *transaction);
 
 /* The first word of a text behind blanks and comments. */

@@ -126,7 +126,7 @@ struct wish {
 
 bool dbr_sql_is_watch(const struct dbr_pending *p)
 {
-    return strcmp(p->transaction.statements[0].sql, DBR_WATCH_STATEMENT) == 0;
+    return dbr_opcode_of(p->transaction.statements[0].sql) == DBR_OP_WATCH;
 }
 
 /* False: it is malformed. */
@@ -294,6 +294,7 @@ static bool has_news(const struct dbr_watch_log *log, const struct wish *wish)
 void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct wish wish;
+    dbr_assert(sql->has_replica && p->is_query);
     if (!read_wish(&wish, p)) {
         dbr_sql_fail(sql, p, now, DEBROS_EINVAL, "this is no way to watch keys");
     } else if (has_news(&sql->changes, &wish)) {

@@ -255,7 +255,7 @@ static int settle(struct attempt *t)
 static bool needs_savepoint(const struct dbr_apply *a,
                             const struct dbr_sql_transaction *transaction)
 {
-    static const char *const plain[] = {"INSERT", "UPDATE", "DELETE", "REPLACE", "@kv"};
+    static const char *const plain[] = {"INSERT", "UPDATE", "DELETE", "REPLACE"};
     if (a->careful || transaction->n_statements != 1 || transaction->expect != NULL) {
         return true;
     }
@@ -265,7 +265,7 @@ static bool needs_savepoint(const struct dbr_apply *a,
             return false;
         }
     }
-    return true;
+    return dbr_opcode_of(word) == DBR_OP_SQL;
 }
 
 /* For health: of several the last one that was seen. */

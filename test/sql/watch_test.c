@@ -29,7 +29,7 @@ static struct sim_op *ask(int node, struct dbr_moment after, int64_t wait_ms)
     op->params[3] = (debros_value){.type = DEBROS_INTEGER, .as.integer = 100};
     op->params[4] = (debros_value){.type = DEBROS_INTEGER, .as.integer = wait_ms};
     op->statements[0] =
-        (debros_statement){DBR_WATCH_STATEMENT, op->params, DBR_WATCH_PARAMS};
+        (debros_statement){dbr_opcode_name(DBR_OP_WATCH), op->params, DBR_WATCH_PARAMS};
     op->request.level = DEBROS_NONE;
     sim_test_run(&f.world, op, 60000);
     assert_true(op->done);
@@ -107,7 +107,7 @@ static void nonsense_is_refused(void **state)
     fixture_up(&f, 1);
     struct sim_op *op = sim_test_op(&f.world, f.client, DBR_REQUEST_QUERY);
     op->params[0] = blob("a", 1);
-    op->statements[0] = (debros_statement){DBR_WATCH_STATEMENT, op->params, 1};
+    op->statements[0] = (debros_statement){dbr_opcode_name(DBR_OP_WATCH), op->params, 1};
     op->request.level = DEBROS_NONE;
     assert_int_equal(sim_test_run(&f.world, op, 5000), DEBROS_EINVAL);
     sim_op_free(op);
