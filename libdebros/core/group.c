@@ -2,6 +2,7 @@
  * what a member has told it. */
 #include "core/group.h"
 
+#include "base/check.h"
 #include "consensus/consensus.h"
 #include "core/applier.h"
 #include "core/frame.h"
@@ -22,6 +23,7 @@ const struct dbr_server *dbr_group_find(const struct dbr_consensus_status *statu
 
 bool dbr_group_leads(const struct dbr_core *core)
 {
+    dbr_assert(core->config.mode == DBR_CORE_MEMBER);
     struct dbr_consensus_status status;
     dbr_consensus_status(core->consensus, &status);
     return status.role == DBR_CONSENSUS_LEADER;

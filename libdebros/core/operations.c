@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/hash.h"
 #include "client/client.h"
 #include "client/contacts.h"
@@ -124,6 +125,7 @@ void dbr_operation_done(struct dbr_core *core, struct dbr_operation *op, int sta
                         const char *detail, dbr_time now)
 {
     struct dbr_request *request = op->request;
+    dbr_assert(op->kind == DBR_OPERATION_REQUEST);
     request->status = status;
     if (detail != NULL && detail[0] != '\0') {
         request->detail = dbr_arena_strdup(&request->arena, detail);

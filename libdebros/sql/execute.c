@@ -3,6 +3,7 @@
  * those that wait for their commit. The databases know each entry by its index, so that
  * nothing else may take its place: then the batch runs again. */
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/exhaustion.h"
 #include "internal.h"
@@ -121,6 +122,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
                   dbr_time now)
 {
     DBR_FAILPOINT("sql.execute.start");
+    dbr_assert(!dbr_sql_is_executing(sql));
     struct dbr_sql_execution *execution = &sql->execution;
     struct dbr_buf entry = {0};
     struct dbr_sql_batch *batch = dbr_sql_batch_create(&execution->running, now);

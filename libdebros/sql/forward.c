@@ -1,6 +1,7 @@
 /* The wire's part: requests to the route's peer, requests of peers, answers both ways. */
 #include "base/alloc.h"
 #include "base/buf.h"
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "internal.h"
 #include "sql/reason.h"
@@ -112,6 +113,7 @@ static bool has_attempts(const struct dbr_sql *sql, const struct dbr_pending *p)
 void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     DBR_FAILPOINT("sql.forward.forward");
+    dbr_assert(sql->route == DBR_SQL_ROUTE_PEER && p->state == DBR_PENDING_WAITING);
     int err = 0;
     if (p->from_client && !sql->votes) {
         redirect(sql, p, now);

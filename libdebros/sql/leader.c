@@ -2,6 +2,7 @@
  * one read index. */
 #include "base/alloc.h"
 #include "base/buf.h"
+#include "base/check.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "internal.h"
@@ -137,6 +138,7 @@ bool dbr_sql_has_write(const struct dbr_sql *sql, dbr_time now)
 
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
 {
+    dbr_assert(sql->route == DBR_SQL_ROUTE_SELF);
     if (sql->feature_level >= DBR_FEATURE_PAGES) {
         dbr_sql_execute(sql, now);
         return;
@@ -245,6 +247,7 @@ static void read_weak(struct dbr_sql *sql, struct dbr_pending *p)
 
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
+    dbr_assert(sql->has_replica || (p->is_local && p->internal));
     dbr_time age = now > sql->fresh_at ? now - sql->fresh_at : 0;
     if (p->min_index > sql->applied) {
         p->index = p->min_index;

@@ -1,3 +1,4 @@
+#include "base/check.h"
 #include "watch.h"
 
 #include <stdlib.h>

@@ -38,6 +38,7 @@ int dbr_apply_trouble(struct dbr_apply *a, const struct dbr_namespace *ns, int r
 int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     bool changed = false;
+    dbr_assert(atomic_load(&a->store->is_applying));
     if (a->proposes != 0 && ns->differs) { /* all others would get what it holds */
         return dbr_detail_set(&a->job->detail, DEBROS_ECANCELED,
                               "%s: nothing is written until another member leads",

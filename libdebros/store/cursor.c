@@ -1,3 +1,4 @@
+#include "base/check.h"
 #include "cursor.h"
 
 #include <stdio.h>
@@ -367,6 +368,7 @@ void dbr_cursors_expire(struct dbr_store *store, const struct dbr_namespace *ns,
 
 void dbr_cursors_cancel(struct dbr_store *store)
 {
+    dbr_assert(store->swapping);
     (void)pthread_mutex_lock(&store->cursors.lock);
     for (struct dbr_cursor *c = store->cursors.list; c != NULL; c = c->next) {
         end(c, DEBROS_EBUSY, "stopped: a snapshot takes the databases' place: ask again");

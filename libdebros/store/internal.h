@@ -90,8 +90,9 @@ struct dbr_store {
     bool ready;                       /* the databases are open; changes while swapping */
     _Atomic uint64_t n_queries;
     /* the applier's */
+    atomic_bool is_applying; /* a thread works as the applier now */
     uint64_t failed_at; /* first entry of the job that failed last, or its snapshot; 0:
-                           none did */
+                               none did */
     bool failed_restore;
     struct dbr_ahead *ahead;
     struct dbr_proposed *proposed; /* the oldest first: propose.h */

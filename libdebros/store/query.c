@@ -81,6 +81,7 @@ static bool enter(struct dbr_store *store, const struct dbr_query_job *job, bool
 static void leave(struct dbr_store *store)
 {
     (void)pthread_mutex_lock(&store->lock);
+    dbr_assert(store->n_reading > 0);
     store->n_reading--;
     if (store->n_reading == 0) {
         (void)pthread_cond_broadcast(&store->changed);
@@ -164,6 +165,7 @@ static void fill_reply(struct dbr_sql_reply *reply, const struct dbr_run *run,
 bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *job,
                           struct dbr_db *db, sqlite3_stmt **meta, uint64_t *index)
 {
+    dbr_assert(db->kind == DBR_DB_READER);
     /* Read before: the file holds at least this much when the transaction begins. */
     uint64_t floor = atomic_load(&store->applied);
     uint64_t seen = 0;

@@ -1,3 +1,4 @@
+#include "base/check.h"
 #include "replicate.h"
 
 #include <stdio.h>
@@ -156,6 +157,7 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
                         const struct dbr_sql_entry *decoded)
 {
     DBR_FAILPOINT("store.replicate.entry");
+    dbr_assert(atomic_load(&a->store->is_applying) && a->proposes == 0);
     struct dbr_store *store = a->store;
     uint64_t number = decoded->n_pages == 0 ? entry->index : decoded->pages[0].number;
     if (store->partial != 0 && store->partial != number) {

@@ -310,6 +310,13 @@ struct dbr_full *dbr_store_full(const struct dbr_store *store)
 
 /* ---- Work ------------------------------------------------------------------------ */
 
+/* The apply thread and the node thread take turns as the applier, without a lock. */
+static void set_applying(struct dbr_store *store, bool is_applying)
+{
+    bool was_applying = atomic_exchange(&store->is_applying, is_applying);
+    dbr_assert(was_applying != is_applying);
+}
+
 /* The one entry of one operation, which its leader says is the next to be applied. */
 static bool is_next(const struct dbr_log_op *ops)
 {
@@ -324,7 +331,9 @@ struct next {
 static void run_next(void *data)
 {
     struct next *next = data;
+    set_applying(next->store, true);
     dbr_ahead_run(next->store, &next->entry);
+    set_applying(next->store, false);
 }
 
 static int write_and_run(struct dbr_store *store, const struct dbr_log_op *op,
@@ -504,16 +513,19 @@ static bool apply_quick(struct dbr_store *store, struct dbr_apply_job *job)
 
 bool dbr_store_apply_quick(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    if (!store->ready || store->failed_at != 0 || !apply_quick(store, job)) {
-        return false;
+    set_applying(store, true);
+    bool done = store->ready && store->failed_at == 0 && apply_quick(store, job);
+    if (done) {
+        job->status = 0;
+        end_job(store, job);
     }
-    job->status = 0;
-    end_job(store, job);
-    return true;
+    set_applying(store, false);
+    return done;
 }
 
 void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    set_applying(store, true);
     job->status = 0;
     job->detail.text[0] = '\0';
     if (!store->ready && job->type != DBR_APPLY_RESTORE) {
@@ -530,4 +542,5 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
         note_failure(store, job);
     }
     end_job(store, job);
+    set_applying(store, false);
 }
