@@ -90,23 +90,18 @@ const std::chrono::seconds connect_patience{5};
 
 debros::Config client_config(const Target &target, const ClientSettings &settings)
 {
-    debros::Config config;
+    debros::Config config = settings;
     config.client = true;
     config.callback_thread = false;
     if (!target.address.empty()) {
         config.bootstrap = {target.address};
     }
     config.identity_path = target.identity;
-    config.request_timeout = settings.request_timeout;
     // A person waits for the result, so the command does not wait as long for a node that
     // is down as a program would.
     config.connect_timeout = settings.connect_timeout.count() != 0
                                  ? settings.connect_timeout
                                  : connect_patience;
-    config.retry_delay = settings.retry_delay;
-    config.retry_attempts = settings.retry_attempts;
-    config.client_connections = settings.connections;
-    config.mdns = settings.mdns;
     configure_log(config);
     return config;
 }

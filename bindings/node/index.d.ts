@@ -1,5 +1,7 @@
 /** A replicated SQL database, a key-value store and pub/sub: see docs/node.md. */
 
+import type { ClientSettings, NodeSettings } from './lib/settings.js';
+
 /** A value of an SQL column. Integers above 2^53 are BigInts. */
 export type Value = null | number | bigint | string | Buffer;
 /**
@@ -296,6 +298,8 @@ export class Namespace {
   exec<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<Result<T>>;
   /** Runs all statements as one transaction, or none of them. */
   transaction(statements: readonly Statement[], options?: CallOptions): Promise<Result[]>;
+  /** Runs a statement that reads or writes. The library finds out which. */
+  run<T = Row>(sql: string, params?: Params, options?: QueryOptions): Promise<Result<T>>;
   /** Runs a statement that does not write, and returns its rows. */
   query<T = Row>(sql: string, params?: Params, options?: QueryOptions): Promise<T[]>;
   /** Returns the first row; undefined if there is no row. */
@@ -450,30 +454,12 @@ export interface LogRecord {
   message: string;
 }
 
-export interface ConnectOptions {
+export interface ConnectOptions extends ClientSettings {
   /** Cancels the connect. */
   signal?: AbortSignal;
   /** A key file that the cluster knows; the default is operator.key in the folder. */
   identity?: string;
-  /** Milliseconds to reach a node; default 30,000. */
-  connectTimeout?: number;
-  /** Milliseconds for each request; default 30,000. */
-  requestTimeout?: number;
-  /** Longest pause between two attempts, in milliseconds; default 5,000. */
-  retryDelay?: number;
-  retryAttempts?: number;
-  /**
-   * Maximum number of pending requests; default 4,096. More than half of it never run at the same
-   * time; the others wait.
-   */
-  maxPending?: number;
-  /** Number of members to connect to; default 3. */
-  clientConnections?: number;
   log?: (record: LogRecord) => void;
-  /** Level for `log`; default 'warn'. */
-  logLevel?: LogLevel;
-  /** Find members on the local network with mDNS. */
-  mdns?: boolean;
 }
 
 export class Connection extends Namespace {
@@ -508,16 +494,7 @@ export class Connection extends Namespace {
 /** Connects to a cluster. `node` is the folder or the address of a node, or a list of them. */
 export function connect(node: string | readonly string[], options?: ConnectOptions): Promise<Connection>;
 
-export interface NodeOptions extends ConnectOptions {
-  /** Listen addresses such as '/ip4/127.0.0.1/tcp/4001'; without any, the node does not listen. */
-  listen?: string[];
-  /** A join token: joins its cluster first, with a new folder. */
-  invite?: string;
-  /** Addresses of members to contact first. Each ends in /p2p/ID. */
-  bootstrap?: string[];
-  /** Milliseconds; default 1,000. */
-  electionTimeout?: number;
-}
+export interface NodeOptions extends ConnectOptions, NodeSettings {}
 
 /** A member of a cluster inside this program. It runs until you close it. */
 export class Node extends Connection {

@@ -32,7 +32,7 @@ debros::Config folder_config(const Args &args)
     need_data_dir(node.data_dir);
     debros::Config config;
     config.data_dir = node.data_dir;
-    config.identity_path = node.identity_file;
+    config.identity_path = node.identity_path;
     configure_log(config);
     return config;
 }

@@ -161,7 +161,7 @@ int recover(const Args &args)
     need_data_dir(node.data_dir);
     debros::Config config;
     config.data_dir = node.data_dir;
-    config.identity_path = node.identity_file;
+    config.identity_path = node.identity_path;
     debros_recovery found = debros::recover(config, true);
     if (!args.force) {
         check_gone(args, found.members);

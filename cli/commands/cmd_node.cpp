@@ -97,38 +97,9 @@ std::vector<std::string> wanted_listen(const Args &args)
 debros::Config node_config(const Args &args, const std::vector<std::string> &listen,
                            LogWriter &log)
 {
-    debros::Config config;
-    config.data_dir = args.data_dir;
+    debros::Config config = args;
     config.listen = listen;
-    config.bootstrap = args.bootstrap;
-    config.invite = args.invite;
-    config.open = args.open;
-    config.mdns = args.mdns;
-    config.kad_protocol = args.kad_protocol;
-    config.advertise = args.advertise;
-    config.discovery_interval = args.discovery_interval;
-    config.discovery_dials = args.max_dials;
-    config.low_water = args.low_water;
-    config.high_water = args.high_water;
-    config.identity_path = args.identity_file;
-    config.max_connections = args.max_connections;
-    config.max_connections_per_key = args.max_connections_per_key;
-    config.max_pending = args.max_requests;
-    config.busy_poll = args.busy_poll;
-    config.max_memory = args.max_memory;
-    config.request_timeout = args.request_timeout;
-    config.election_timeout = args.election_timeout;
-    config.replace_after = args.replace_after;
-    config.snapshot_rate = args.snapshot_rate;
-    config.snapshot_chunk = args.snapshot_chunk;
-    config.backup_interval = args.backup_interval;
-    config.backup_dir = args.backup_dir;
-    config.backup_keep = args.backup_keep;
-    config.max_database_size = args.max_database_size;
-    config.connect_timeout = args.connect_timeout;
-    config.retry_delay = args.retry_delay;
     config.callback_thread = false;
-    config.log_level = args.log_level;
     config.log = [&log](const debros::LogRecord &record) { log.write(record); };
     return config;
 }

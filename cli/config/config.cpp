@@ -58,10 +58,35 @@ void throw_all(const std::vector<Problem> &problems)
     }
 }
 
-// 0 for "", which is not a duration.
-std::chrono::milliseconds time_of(const std::string &text)
+// Each read_entry() converts a valid entry to the type of a member of debros::Config.
+void read_entry(std::string &out, const Entry &entry)
 {
-    return text.empty() ? std::chrono::milliseconds(0) : duration_of(text);
+    out = entry.text;
+}
+
+void read_entry(std::vector<std::string> &out, const Entry &entry)
+{
+    out = entry.items;
+}
+
+void read_entry(bool &out, const Entry &entry)
+{
+    out = entry.text == "true";
+}
+
+void read_entry(debros_log_level &out, const Entry &entry)
+{
+    out = read_log_level(entry.text).value_or(out);
+}
+
+void read_entry(std::chrono::milliseconds &out, const Entry &entry)
+{
+    out = entry.text.empty() ? out : duration_of(entry.text);
+}
+
+template <typename N> void read_entry(N &out, const Entry &entry)
+{
+    out = entry.text.empty() ? out : static_cast<N>(number_of(entry.text));
 }
 
 } // namespace
@@ -321,9 +346,9 @@ void Configuration::check_client() const
 {
     std::vector<Problem> found;
     for (const auto &problem : problems_) {
-        for (Key key : {Key::request_timeout, Key::connect_timeout, Key::retry_attempts,
-                        Key::retry_delay, Key::client_connections, Key::mdns}) {
-            if (problem.text.rfind(std::string(setting(key).path) + ": ", 0) == 0) {
+        for (const auto &setting : settings()) {
+            if (setting.for_command &&
+                problem.text.rfind(std::string(setting.path) + ": ", 0) == 0) {
                 found.push_back(problem);
             }
         }
@@ -331,63 +356,42 @@ void Configuration::check_client() const
     throw_all(found);
 }
 
+void Configuration::fill(debros::Config &out, bool Setting::*is_used) const
+{
+    auto find = [&](std::string_view name) -> const Entry * {
+        for (const auto &setting : settings()) {
+            if (setting.*is_used && name == setting.name) {
+                return &entries_[index_of(setting)];
+            }
+        }
+        return nullptr;
+    };
+    debros::detail::for_each_setting([&](const char *name, auto member, auto...) {
+        if (const Entry *found = find(name)) {
+            read_entry(out.*member, *found);
+        }
+    });
+}
+
 ClientSettings Configuration::client() const
 {
     ClientSettings out;
+    fill(out, &Setting::for_command);
     // Without a setting, the library chooses the time limit for requests.
-    if (entry(Key::request_timeout).source != Source::fallback) {
-        out.request_timeout = duration_of(entry(Key::request_timeout).text);
+    if (entry(Key::request_timeout).source == Source::fallback) {
+        out.request_timeout = {};
     }
-    out.connect_timeout = time_of(entry(Key::connect_timeout).text);
-    out.retry_delay = duration_of(entry(Key::retry_delay).text);
-    out.retry_attempts = static_cast<int>(number_of(entry(Key::retry_attempts).text));
-    out.connections =
-        static_cast<std::uint32_t>(number_of(entry(Key::client_connections).text));
-    out.mdns = entry(Key::mdns).text == "true";
     return out;
 }
 
 NodeSettings Configuration::node() const
 {
-    auto text = [this](Key key) { return entry(key).text; };
-    auto number = [&](Key key) {
-        return static_cast<std::uint32_t>(number_of(text(key)));
-    };
     NodeSettings out;
-    out.data_dir = text(Key::data_dir);
-    out.listen = entry(Key::listen_addresses).items;
-    out.listen_given = entry(Key::listen_addresses).source != Source::fallback;
-    out.advertise = entry(Key::advertise_addresses).items;
-    out.bootstrap = entry(Key::bootstrap_peers).items;
-    out.invite = text(Key::invite);
+    fill(out, &Setting::for_node);
+    out.listen_given = entry(Key::listen).source != Source::fallback;
     out.invite_by_flag = entry(Key::invite).source == Source::flag;
-    out.identity_file = text(Key::identity_file);
-    out.max_connections = number(Key::max_connections);
-    out.max_connections_per_key = number(Key::max_connections_per_key);
-    out.max_requests = number(Key::max_requests);
-    out.busy_poll = static_cast<int>(number(Key::busy_poll));
-    out.max_memory = number_of(text(Key::max_memory));
-    out.request_timeout = duration_of(text(Key::request_timeout));
-    out.election_timeout = duration_of(text(Key::election_timeout));
-    out.replace_after = duration_of(text(Key::replace_after));
-    out.snapshot_rate = number_of(text(Key::snapshot_rate));
-    out.snapshot_chunk = number(Key::snapshot_chunk);
-    out.backup_interval = time_of(text(Key::backup_interval));
-    out.backup_dir = text(Key::backup_dir);
-    out.backup_keep = number(Key::backup_keep);
-    out.max_database_size = number_of(text(Key::max_database_size));
-    out.connect_timeout = time_of(text(Key::connect_timeout));
-    out.retry_delay = duration_of(text(Key::retry_delay));
-    out.open = text(Key::open) == "true";
-    out.mdns = text(Key::mdns) == "true";
-    out.kad_protocol = text(Key::kad_protocol);
-    out.discovery_interval = duration_of(text(Key::discovery_interval));
-    out.max_dials = number(Key::max_dials);
-    out.low_water = number(Key::low_water);
-    out.high_water = number(Key::high_water);
-    out.log_level = read_log_level(text(Key::log_level)).value_or(out.log_level);
-    out.log_json = text(Key::log_format) == "json";
-    out.log_file = text(Key::log_file);
+    out.log_json = entry(Key::log_format).text == "json";
+    out.log_file = entry(Key::log_file).text;
     return out;
 }
 

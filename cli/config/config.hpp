@@ -24,49 +24,12 @@ struct Entry {
 
 // How a command finds members and sends requests; validated. 0 means not configured: each
 // caller has its own default.
-struct ClientSettings {
-    std::chrono::milliseconds request_timeout{0};
-    std::chrono::milliseconds connect_timeout{0};
-    std::chrono::milliseconds retry_delay{0};
-    int retry_attempts = -1; // -1: the library's default
-    std::uint32_t connections = 0;
-    bool mdns = false;
-};
+using ClientSettings = debros::Config;
 
 // All settings that `debros node` needs; validated.
-struct NodeSettings {
-    std::string data_dir;
-    std::vector<std::string> listen;
+struct NodeSettings : debros::Config {
     bool listen_given = false; // it is not the default
-    std::vector<std::string> advertise;
-    std::vector<std::string> bootstrap;
-    std::string invite;
     bool invite_by_flag = false;
-    std::string identity_file;
-    std::uint32_t max_connections = 0;
-    std::uint32_t max_connections_per_key = 0; // 0: not given
-    std::uint32_t max_requests = 0;
-    int busy_poll = 0; // microseconds
-    std::uint64_t max_memory = 0; // bytes; 0: not given
-    std::chrono::milliseconds request_timeout{0};
-    std::chrono::milliseconds election_timeout{0};
-    std::chrono::milliseconds replace_after{0};
-    std::uint64_t snapshot_rate = 0; // bytes per second
-    std::uint32_t snapshot_chunk = 0;
-    std::chrono::milliseconds backup_interval{0}; // 0: no automatic backups
-    std::string backup_dir;
-    std::uint32_t backup_keep = 0;
-    std::uint64_t max_database_size = 0; // bytes; 0: no limit
-    std::chrono::milliseconds connect_timeout{0}; // for a node that joins; 0: not given
-    std::chrono::milliseconds retry_delay{0};
-    bool open = false;
-    bool mdns = false;
-    std::string kad_protocol;
-    std::chrono::milliseconds discovery_interval{0};
-    std::uint32_t max_dials = 0;
-    std::uint32_t low_water = 0;
-    std::uint32_t high_water = 0;
-    debros_log_level log_level = DEBROS_LOG_INFO;
     bool log_json = false;
     std::string log_file; // "": stderr
 };
@@ -112,6 +75,7 @@ class Configuration
     ClientSettings client() const;
 
   private:
+    void fill(debros::Config &out, bool Setting::*is_used) const;
     void put(const Setting &setting, Entry entry, const std::vector<unsigned> &lines);
     void put_list(const Setting &setting, Entry &entry,
                   const std::vector<unsigned> &lines);

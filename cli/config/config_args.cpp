@@ -11,50 +11,34 @@ namespace cli
 namespace
 {
 
-std::vector<std::string> &flag_of(ConfigArgs &args, Key key)
+void add_flag(Command command, ConfigArgs &args, Key key)
 {
-    args.flags.resize(key_count);
-    return args.flags[static_cast<std::size_t>(key)];
-}
-
-void add_flag(Command command, ConfigArgs &args, Key key, const char *about,
-              const char *type)
-{
-    command.option(setting(key).flag, flag_of(args, key), about).type(type);
+    const Setting &row = setting(key);
+    auto k = static_cast<std::size_t>(key);
+    if (row.kind == Kind::flag) {
+        command.flag(row.flag, args.switches[k], row.flag_help);
+    } else {
+        command.option(row.flag, args.flags[k], row.flag_help).type(row.flag_value);
+    }
 }
 
 } // namespace
 
 void add_folder_options(Command command, ConfigArgs &args)
 {
-    add_flag(command, args, Key::data_dir, "the folder of the node", "DIR");
+    add_flag(command, args, Key::data_dir);
     add_config_option(command, args.file);
 }
 
 void add_node_options(Command command, ConfigArgs &args)
 {
     add_folder_options(command, args);
-    add_flag(command, args, Key::listen_addresses,
-             "listen address (default: 127.0.0.1, with the port of the last run or any "
-             "free port)",
-             "MULTIADDR");
-    add_flag(command, args, Key::advertise_addresses,
-             "address for other nodes, if it differs from --listen: behind a NAT or a "
-             "port mapping",
-             "MULTIADDR");
-    add_flag(command, args, Key::bootstrap_peers,
-             "address of a peer to dial, with /p2p/PEER_ID", "MULTIADDR");
-    command.flag("--mdns", args.mdns,
-                 "find members on the local network with multicast DNS");
-    add_flag(command, args, Key::kad_protocol, "protocol id of the DHT (Kademlia)", "ID");
-    add_flag(command, args, Key::invite, "a join token: join its cluster first",
-             "INVITE");
-    command.flag("--open", args.open, "any libp2p peer can use the standard protocols");
-    add_flag(command, args, Key::log_level, "error, warn, info or debug", "LEVEL");
-    add_flag(command, args, Key::log_format, "text, or json with one object in each line",
-             "FORMAT");
-    add_flag(command, args, Key::log_file,
-             "log file (default: stderr); SIGHUP opens it again", "FILE");
+    for (std::size_t k = 0; k < key_count; k++) {
+        auto key = static_cast<Key>(k);
+        if (setting(key).flag && key != Key::data_dir) {
+            add_flag(command, args, key);
+        }
+    }
     add_set_option(command, args.assigned, "node.max_connections=50");
 }
 
@@ -76,13 +60,9 @@ Configuration configuration_of(const ConfigArgs &args)
             config.set(static_cast<Key>(k), given, settings()[k].flag);
         } else if (!given.empty()) {
             config.set(static_cast<Key>(k), given.back(), settings()[k].flag);
+        } else if (args.switches[k]) {
+            config.set(static_cast<Key>(k), "true", settings()[k].flag);
         }
-    }
-    if (args.mdns) {
-        config.set(Key::mdns, "true", "--mdns");
-    }
-    if (args.open) {
-        config.set(Key::open, "true", "--open");
     }
     return config;
 }

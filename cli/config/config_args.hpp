@@ -3,6 +3,8 @@
 #include "command.hpp"
 #include "config/config.hpp"
 
+#include <array>
+
 namespace cli
 {
 
@@ -10,9 +12,8 @@ struct ConfigArgs {
     std::string file; // "": DEBROS_CONFIG, or no file
     std::vector<std::string> assigned; // the arguments of --set
     // The flags that were given, in the order of Key; empty where none was.
-    std::vector<std::vector<std::string>> flags;
-    bool open = false;
-    bool mdns = false;
+    std::array<std::vector<std::string>, key_count> flags;
+    std::array<bool, key_count> switches{}; // flags without a value
 };
 
 void add_folder_options(Command command, ConfigArgs &args); // --data-dir, --config

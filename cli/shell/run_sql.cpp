@@ -1,7 +1,6 @@
 #include "shell/run_sql.hpp"
 
 #include "errors.hpp"
-#include "shell/splitter.hpp"
 
 #include <iostream>
 
@@ -10,8 +9,7 @@ namespace cli
 namespace
 {
 
-// Only the server knows whether a statement writes, so WITH ... INSERT is sent again as a
-// write.
+// A stream cannot write.
 bool is_write_refusal(const debros::Error &error)
 {
     return error.reason() == DEBROS_REASON_STATEMENT_WRITES;
@@ -25,13 +23,6 @@ Sheet write_record(const debros::Rows &rows)
 }
 
 } // namespace
-
-bool may_only_read(const std::string &sql)
-{
-    std::string word = first_keyword(sql);
-    return word == "SELECT" || word == "VALUES" || word == "WITH" || word == "EXPLAIN" ||
-           word == "PRAGMA";
-}
 
 std::chrono::milliseconds freshness_of(const Options &options)
 {
@@ -51,23 +42,16 @@ std::uint64_t index_of(const Options &options)
 debros::Rows run_statement(Session &session, const Options &options,
                            const debros::Statement &statement)
 {
-    auto sql = session.sql(options.ns);
-    if (may_only_read(statement.sql)) {
-        auto result =
-            sql.query(statement, parse_level(options.level), freshness_of(options))
-                .min_index(index_of(options))
-                .wait();
-        if (result || !is_write_refusal(result.error())) {
-            return std::move(result).value();
-        }
-    }
-    return sql.exec(statement).get();
+    return session.sql(options.ns)
+        .run(statement, parse_level(options.level), freshness_of(options))
+        .min_index(index_of(options))
+        .get();
 }
 
 debros::Rows print_statement(Session &session, const Options &options, Format format,
                              const debros::Statement &statement)
 {
-    if (!may_only_read(statement.sql) || !has_parts(format)) {
+    if (debros_sql_is_write(statement.sql.c_str()) || !has_parts(format)) {
         debros::Rows rows = run_statement(session, options, statement);
         print_result(format, rows);
         return rows;

@@ -6,15 +6,12 @@
 namespace cli
 {
 
-// Whether the first word begins a query. WITH and PRAGMA may also write.
-bool may_only_read(const std::string &sql);
 // The value of --freshness; throws UsageError.
 std::chrono::milliseconds freshness_of(const Options &options);
 // The value of --min-index; throws UsageError.
 std::uint64_t index_of(const Options &options);
 
-// Runs the statement as a query if it may be one, otherwise as a transaction. Throws
-// debros::Error.
+// Runs a statement that reads or writes. Throws debros::Error.
 debros::Rows run_statement(Session &session, const Options &options,
                            const debros::Statement &statement);
 

@@ -6,6 +6,7 @@
 #include "api/internal.h"
 #include "api/kv.h"
 #include "api/lifecycle.h"
+#include "api/sql.h"
 #include "api/start.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
@@ -14,7 +15,8 @@ static void done(debros_node *node, struct dbr_request *request)
 {
     struct dbr_call *call = DBR_CONTAINER_OF(request, struct dbr_call, request);
     call->with_core = false;
-    if (call->kind == DBR_CALL_KV && dbr_kv_go_on(call)) {
+    if ((call->kind == DBR_CALL_KV && dbr_kv_go_on(call)) ||
+        (call->may_write && dbr_sql_route_to_write(request))) {
         dbr_lifecycle_submit(node, call);
         return;
     }

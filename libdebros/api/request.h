@@ -79,6 +79,7 @@ struct dbr_call {
         debros_watch_cb watch;
         debros_stream_cb stream;
     } callback;
+    bool may_write; /* SQL: a query that writes is sent again as a write */
     enum dbr_kv_op kv_op;
     debros_pair *pairs; /* KV: in the arena of the request */
     size_t n_pairs;

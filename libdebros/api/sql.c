@@ -1,5 +1,4 @@
-/* debros_sql_exec(), debros_sql_query() and debros_sql_schema(): each checks its
- * arguments and submits a call. */
+/* The calls that run SQL: each checks its arguments and submits a call. */
 #include "api/sql.h"
 
 #include <string.h>
@@ -73,7 +72,7 @@ const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type)
 
 /* `in` is the request, or a copy with other statements. */
 static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
-                  enum dbr_request_type type, const debros_sql *in)
+                  enum dbr_request_type type, const debros_sql *in, bool may_write)
 {
     dbr_assert(node != NULL && req != NULL);
     const char *wrong = dbr_sql_check(in, type);
@@ -89,6 +88,7 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
         return DEBROS_ENOMEM;
     }
     call->callback.sql = cb;
+    call->may_write = may_write;
     call->request.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns;
     call->request.statements = in->statements;
     call->request.n_statements = in->n_statements;
@@ -99,12 +99,24 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
 
 int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_EXEC, req);
+    return submit(node, req, cb, DBR_REQUEST_EXEC, req, true);
 }
 
 int debros_sql_query(debros_node *node, debros_sql *req, debros_sql_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_QUERY, req);
+    return submit(node, req, cb, DBR_REQUEST_QUERY, req, false);
+}
+
+int debros_sql_run(debros_node *node, debros_sql *req, debros_sql_cb cb)
+{
+    dbr_assert(node != NULL && req != NULL);
+    if (req->statements == NULL || req->n_statements != 1) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL,
+                               "run takes 1 statement: use exec for a transaction");
+    }
+    bool writes = debros_sql_is_write(req->statements[0].sql);
+    return submit(node, req, cb, writes ? DBR_REQUEST_EXEC : DBR_REQUEST_QUERY, req,
+                  true);
 }
 
 /* It is an ordinary query, so that members of every version can answer it. It does not
@@ -142,7 +154,7 @@ int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb)
     debros_sql in = *req;
     in.statements = &schema;
     in.n_statements = 1;
-    return submit(node, req, cb, DBR_REQUEST_QUERY, &in);
+    return submit(node, req, cb, DBR_REQUEST_QUERY, &in, false);
 }
 
 /* ---- For threads that have nothing else to do -------------------------------------- */

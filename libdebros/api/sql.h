@@ -8,5 +8,8 @@
 
 /* Returns NULL, or a static string that says what is wrong with the arguments. */
 const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type);
+/* If a member has refused the query because it writes, turns `request` into a write and
+ * returns true. The caller submits it again. */
+bool dbr_sql_route_to_write(struct dbr_request *request);
 
 #endif

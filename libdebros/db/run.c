@@ -185,7 +185,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                     statement->n_params == 1 ? "" : "s", needed);
     }
     if (db->kind == DBR_DB_READER && !sqlite3_stmt_readonly(*stmt) &&
-        !only_asks(statement->sql)) {
+        sqlite3_stmt_isexplain(*stmt) == 0 && !only_asks(statement->sql)) {
         return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES,
                     "this statement writes: use exec");
     }

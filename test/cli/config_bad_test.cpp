@@ -178,7 +178,7 @@ static void a_layer_names_itself(void **)
             return std::string(name) == "DEBROS_SECURITY_OPEN" ? "2" : "";
         },
         {});
-    config.set(cli::Key::bootstrap_peers, std::vector<std::string>{"x"}, "--bootstrap");
+    config.set(cli::Key::bootstrap, std::vector<std::string>{"x"}, "--bootstrap");
     assert_string_equal(problems(config).c_str(),
                         "DEBROS_SECURITY_OPEN: security.open: '2' is not true or "
                         "false\n--bootstrap: discovery.bootstrap_peers: 'x': \"x\" is "

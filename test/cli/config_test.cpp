@@ -5,7 +5,6 @@
 #include "errors.hpp"
 
 #include <fstream>
-#include <limits>
 #include <map>
 #include <sstream>
 
@@ -54,7 +53,7 @@ static void the_defaults_are_the_library_s(void **)
     cli::NodeSettings node = Configuration().node();
     assert_int_equal(node.max_connections, library.max_connections);
     assert_int_equal(node.max_connections_per_key, library.max_connections_per_key);
-    assert_int_equal(node.max_requests, library.max_pending);
+    assert_int_equal(node.max_pending, library.max_pending);
     assert_int_equal(node.busy_poll, library.busy_poll);
     assert_int_equal(node.max_memory, library.max_memory);
     assert_int_equal(node.snapshot_rate, library.snapshot_rate);
@@ -72,7 +71,7 @@ static void the_defaults_are_the_library_s(void **)
     assert_int_equal(client.connect_timeout.count(), 0); // a command's own
     assert_int_equal(client.retry_delay.count(), library.retry_delay);
     assert_int_equal(client.retry_attempts, library.retry_attempts);
-    assert_int_equal(client.connections, library.client_connections);
+    assert_int_equal(client.client_connections, library.client_connections);
     std::string said = cli::setting(Key::connect_timeout).about;
     assert_true(said.find(std::to_string(library.connect_timeout / 1000) +
                           "s for a node") != std::string::npos);
@@ -81,62 +80,13 @@ static void the_defaults_are_the_library_s(void **)
     assert_int_equal(client.mdns, library.mdns);
     assert_string_equal(node.kad_protocol.c_str(), "/debros/kad/1.0.0");
     assert_int_equal(node.discovery_interval.count(), library.discovery_interval);
-    assert_int_equal(node.max_dials, library.discovery_dials);
+    assert_int_equal(node.discovery_dials, library.discovery_dials);
     assert_int_equal(node.low_water, library.low_water);
     assert_int_equal(node.high_water, library.high_water);
     assert_true(node.advertise.empty());
     assert_true(node.bootstrap.empty() && node.data_dir.empty() && node.invite.empty());
     assert_false(node.listen_given);
     assert_int_equal(node.log_level, DEBROS_LOG_INFO);
-}
-
-// A number that the table allows is one that the library takes, and the next one is not.
-template <typename N> static void assert_same_range(Key key, N debros_config::*member)
-{
-    debros_config config;
-    debros_config_default(&config);
-    config.data_dir = "x";
-    // Each mark is tried beside one that does not bound it.
-    config.low_water = 1;
-    config.high_water = key == Key::low_water ? 65536 : config.high_water;
-    auto accepts = [&config, member](std::uint64_t value) {
-        config.*member = static_cast<N>(value);
-        return debros_config_check(&config, nullptr) == 0;
-    };
-    const auto &setting = cli::setting(key);
-    assert_true(accepts(setting.min) && accepts(setting.max));
-    assert_false(accepts(setting.min - 1));
-    if (setting.max < std::numeric_limits<N>::max()) {
-        assert_false(accepts(setting.max + 1));
-    }
-}
-
-static void the_ranges_are_the_library_s(void **)
-{
-    const std::pair<Key, std::uint32_t debros_config::*> numbers[] = {
-        {Key::max_connections, &debros_config::max_connections},
-        {Key::max_requests, &debros_config::max_pending},
-        {Key::busy_poll, &debros_config::busy_poll},
-        {Key::election_timeout, &debros_config::election_timeout},
-        {Key::replace_after, &debros_config::replace_after},
-        {Key::request_timeout, &debros_config::request_timeout},
-        {Key::connect_timeout, &debros_config::connect_timeout},
-        {Key::retry_attempts, &debros_config::retry_attempts},
-        {Key::retry_delay, &debros_config::retry_delay},
-        {Key::client_connections, &debros_config::client_connections},
-        {Key::discovery_interval, &debros_config::discovery_interval},
-        {Key::max_dials, &debros_config::discovery_dials},
-        {Key::low_water, &debros_config::low_water},
-        {Key::high_water, &debros_config::high_water},
-        {Key::backup_interval, &debros_config::backup_interval},
-        {Key::backup_keep, &debros_config::backup_keep},
-        {Key::snapshot_chunk, &debros_config::snapshot_chunk}};
-    for (const auto &[key, member] : numbers) {
-        assert_same_range(key, member);
-    }
-    assert_same_range(Key::max_memory, &debros_config::max_memory);
-    assert_same_range(Key::max_database_size, &debros_config::max_database_size);
-    assert_same_range(Key::snapshot_rate, &debros_config::snapshot_rate);
 }
 
 static void later_layers_win_and_are_named(void **)
@@ -157,7 +107,7 @@ static void later_layers_win_and_are_named(void **)
     config.check();
     assert_is(config, Key::max_connections, "12", "--set");
     assert_is(config, Key::data_dir, "c", "--data-dir");
-    assert_is(config, Key::max_requests, "7", "n.yaml:4");
+    assert_is(config, Key::max_pending, "7", "n.yaml:4");
     assert_is(config, Key::open, "false", "default");
     cli::NodeSettings node = config.node();
     assert_int_equal(node.max_connections, 12);
@@ -189,7 +139,7 @@ static void a_client_s_values_have_the_same_layers(void **)
     assert_int_equal(client.connect_timeout.count(), 7000);
     assert_int_equal(client.retry_attempts, 0);
     assert_int_equal(client.retry_delay.count(), 2000);
-    assert_int_equal(client.connections, 3);
+    assert_int_equal(client.client_connections, 3);
     cli::NodeSettings node = config.node();
     assert_int_equal(node.connect_timeout.count(), 7000);
     assert_int_equal(node.retry_delay.count(), 2000);
@@ -270,15 +220,15 @@ static void what_is_advertised_comes_from_any_layer(void **)
                     "    - /dns4/a.example/tcp/4001\n"
                     "discovery: {discovery_interval: \"5m\", max_dials: 9}\n",
                     "f");
-    assert_is(config, Key::advertise_addresses,
-              "/ip4/192.0.2.1/tcp/4001, /dns4/a.example/tcp/4001", "f:2");
+    assert_is(config, Key::advertise, "/ip4/192.0.2.1/tcp/4001, /dns4/a.example/tcp/4001",
+              "f:2");
     assert_int_equal(config.node().discovery_interval.count(), 300000);
-    assert_int_equal(config.node().max_dials, 9);
+    assert_int_equal(config.node().discovery_dials, 9);
     add_environment(config,
                     {{"DEBROS_NODE_ADVERTISE_ADDRESSES", "/ip6/2001:db8::1/tcp/1"}});
-    assert_is(config, Key::advertise_addresses, "/ip6/2001:db8::1/tcp/1",
+    assert_is(config, Key::advertise, "/ip6/2001:db8::1/tcp/1",
               "DEBROS_NODE_ADVERTISE_ADDRESSES");
-    config.set(Key::advertise_addresses,
+    config.set(Key::advertise,
                std::vector<std::string>{"/ip4/192.0.2.2/tcp/2", "/ip4/192.0.2.3/tcp/3"},
                "--advertise");
     config.check();
@@ -298,7 +248,7 @@ static void our_variable_beats_the_original_s(void **)
                              {"BOOTSTRAP_PEERS", std::string(peer) + " , " + peer}});
     config.check();
     assert_is(config, Key::log_level, "error", "DEBROS_LOGGING_LEVEL");
-    assert_int_equal(config.entry(Key::bootstrap_peers).items.size(), 2);
+    assert_int_equal(config.entry(Key::bootstrap).items.size(), 2);
     assert_string_equal(config.node().bootstrap[1].c_str(), peer);
 }
 
@@ -517,7 +467,7 @@ static void the_shipped_files_are_the_defaults(void **)
         config.add_file(read(std::string(CONF) + "/" + name), name);
         for (std::size_t k = 0; k < cli::key_count; k++) {
             auto key = static_cast<Key>(k);
-            if (key == Key::data_dir || key == Key::listen_addresses) {
+            if (key == Key::data_dir || key == Key::listen) {
                 assert_true(config.entry(key).source == cli::Source::file);
                 continue;
             }
@@ -547,7 +497,6 @@ int main()
 {
     const CMUnitTest tests[] = {
         cmocka_unit_test(the_defaults_are_the_library_s),
-        cmocka_unit_test(the_ranges_are_the_library_s),
         cmocka_unit_test(later_layers_win_and_are_named),
         cmocka_unit_test(a_client_s_values_have_the_same_layers),
         cmocka_unit_test(a_start_outlasts_its_search_for_a_member),

@@ -70,23 +70,8 @@ static void check_node(const Configuration &config)
     CHECK(node.max_connections >= 1 && node.max_connections <= 65536);
     CHECK(node.election_timeout.count() >= 100);
     CHECK(node.request_timeout.count() >= 1 && !node.listen.empty());
-    debros::Config whole;
+    debros::Config whole = node;
     whole.data_dir = node.data_dir.empty() ? "x" : node.data_dir;
-    whole.listen = node.listen;
-    whole.bootstrap = node.bootstrap;
-    whole.max_connections = node.max_connections;
-    whole.max_pending = node.max_requests;
-    whole.busy_poll = node.busy_poll;
-    whole.max_memory = node.max_memory;
-    whole.snapshot_rate = node.snapshot_rate;
-    whole.snapshot_chunk = node.snapshot_chunk;
-    whole.request_timeout = node.request_timeout;
-    whole.election_timeout = node.election_timeout;
-    whole.advertise = node.advertise;
-    whole.discovery_interval = node.discovery_interval;
-    whole.discovery_dials = node.max_dials;
-    whole.low_water = node.low_water;
-    whole.high_water = node.high_water;
     debros::check(whole); // throws
 }
 

@@ -29,6 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memcpy(text, data, size);
     text[size] = '\0';
     walk(text, strlen(text));
+    (void)debros_sql_is_write(text);
     const char *question = dbr_pragma_question(out, text);
     dbr_assert(question != out || memchr(out, '\0', sizeof(out)) != NULL);
     const debros_statement statements[] = {{.sql = text}, {.sql = text}};

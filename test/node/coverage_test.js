@@ -11,6 +11,7 @@ const LACKS = {
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',
   debros_recover: 'a matter for the program `debros`',
+  debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',
 };

@@ -28,6 +28,16 @@ test('a row comes back as it went', async () => {
   assert.deepEqual(await db.query('SELECT * FROM item'), [{ name: 'cup', price: 4.5, data }]);
 });
 
+test('run() takes reads and writes, and keeps the order of writes', async () => {
+  const [, written] = await Promise.all([
+    db.run('CREATE TABLE any(n)'),
+    db.run('WITH a AS (SELECT :n) INSERT INTO any SELECT * FROM a', { n: 7 }),
+  ]);
+  assert.equal(written.rowsAffected, 1);
+  assert.deepEqual((await db.run('SELECT n FROM any', [], { level: 'weak' })).rows, [{ n: 7 }]);
+  await db.run('DROP TABLE any');
+});
+
 test('whole numbers are exact: a BigInt where a number would lie', async () => {
   const values = [0, -1, Number.MAX_SAFE_INTEGER, 2n ** 53n, -(2n ** 63n), 2n ** 63n - 1n];
   for (const value of values) {

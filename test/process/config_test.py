@@ -2,6 +2,7 @@
 import json
 import os
 import signal
+import tomllib
 import unittest
 
 from harness import FolderCase, Process, run
@@ -26,6 +27,36 @@ class Case(FolderCase):
         process = Process("node", *args, **env)
         self.addCleanup(process.kill)
         return process.wait_ready()
+
+
+class Table(Case):
+    def test_each_setting_comes_from_a_flag_a_file_and_a_variable(self):
+        with open(os.path.join(ROOT, "libdebros/api/settings.toml"), "rb") as file:
+            rows = [row for row in tomllib.load(file)["setting"].values() if "key" in row]
+        address = "/ip4/127.0.0.1/tcp/7"
+        samples = {"flag": "true",
+                   "peers": address + "/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN"}
+        flags, variables, sections = [], {}, {}
+        for row in rows:
+            value = row["words"][1] if "words" in row else samples.get(row["type"], address)
+            if row["type"] in ("number", "bytes", "duration"):
+                value = str(row.get("min", 0))
+            section, name = row["key"].split(".")
+            sections.setdefault(section, {})[name] = value
+            variables[f"DEBROS_{section}_{name}".upper()] = value
+            if "flag" not in row:
+                flags += ["--set", f"{row['key']}={value}"]
+            else:
+                flags += [row["flag"][0]] + ([] if row["type"] == "flag" else [value])
+        path = self.file(json.dumps(sections))
+        by_flag, by_file = self.shown(*flags), self.shown("--config", path)
+        by_variable = self.shown(**variables)
+        self.assertEqual(len(by_flag), len(rows))
+        for row, variable in zip(rows, variables):
+            value, source = by_flag[row["key"]]
+            self.assertEqual(source, row.get("flag", ["--set"])[0])
+            self.assertEqual(by_file[row["key"]], (value, path + ":1"))
+            self.assertEqual(by_variable[row["key"]], (value, variable))
 
 
 class Check(Case):

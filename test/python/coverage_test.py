@@ -17,6 +17,7 @@ HAVE = {
     'node_destroy': 'Connection.close', 'node_check': 'Connection.check',
     'node_peer_id': 'Connection.peer_id', 'node_listen_addr': 'Connection.addresses',
     'sql_exec': 'Connection.execute', 'sql_query': 'Connection.execute',
+    'sql_run': 'Connection.execute',
     'sql_schema': 'Connection.schema', 'sql_stream': 'Connection.stream',
     'status_get': 'Connection.status', 'health_get': 'Connection.health',
     'peers': 'Connection.peers', 'find_peer': 'Connection.find_peer',
@@ -49,6 +50,7 @@ WITHOUT = {
     'next_ready': 'the event loop', 'wait': 'calls block',
     'release': 'values are owned',
     'reason': 'Error.reason', 'detail_reason': 'Error.reason',
+    'sql_is_write': 'execute() takes reads and writes',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
 

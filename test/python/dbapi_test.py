@@ -53,6 +53,8 @@ class Dbapi(unittest.TestCase):
 
     def test_rollback_hides_no_error(self):
         connection = dbapi.connect(package_test.folder)
+        connection.cursor().execute("WITH replace AS (SELECT 1) SELECT * FROM replace")
+        connection.cursor().execute("PRAGMA user_version")
         connection.rollback()  # there is nothing to take back
 
         def write(sql):

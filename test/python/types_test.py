@@ -78,7 +78,8 @@ def main(source, build):
                               cwd=folder, text=True, capture_output=True, timeout=120, check=False)
         found = {line.split(':')[1] for line in done.stdout.splitlines() if ': error:' in line}
         assert len(found) == len(MISTAKES), done.stdout
-    run(tools, 'ruff', 'check', 'bindings/python', cwd=source)
+    run(tools, 'mypy', '--strict', *cache, 'scripts/settings.py', cwd=source)
+    run(tools, 'ruff', 'check', 'bindings/python', 'scripts/settings.py', cwd=source)
     run(tools, 'ruff', 'format', '--check', 'bindings/python', cwd=source)
 
 

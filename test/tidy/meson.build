@@ -7,3 +7,4 @@ endif
 tidy_env = ['PYTHONDONTWRITEBYTECODE=1']
 test('tidy', find_program('tidy.py'), args: tidy_args, env: tidy_env, suite: 'tidy', timeout: 120)
 test('tidy_test', find_program('tidy_test.py'), env: tidy_env, suite: 'tidy', timeout: 120)
+test('settings_generated', find_program('../../scripts/settings.py'), args: '--check', suite: 'tidy')

@@ -42,6 +42,11 @@ class Namespace {
       (results) => results.map(toResult));
   }
 
+  /** Runs a statement that reads or writes. The library finds out which. */
+  async run(sql, params = [], options = {}) {
+    return this.#link.request('run', this.#toArgs(sql, params, options), options, toResult);
+  }
+
   /** Runs a query and returns its rows as objects. */
   query(sql, params = [], options = {}) {
     return this.#query(sql, params, options, toObjects);

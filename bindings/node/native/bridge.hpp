@@ -129,6 +129,15 @@ class Connection
                                                std::chrono::milliseconds(freshness_ms)),
                      ms);
     }
+    std::uint32_t run(std::uint32_t ms, const std::string &ns,
+                      std::vector<debros::Statement> statement, std::uint32_t level,
+                      std::uint32_t freshness_ms)
+    {
+        return begin(node().ns(ns).sql().run(std::move(statement.at(0)),
+                                             static_cast<debros::Level>(level),
+                                             std::chrono::milliseconds(freshness_ms)),
+                     ms);
+    }
     std::uint32_t schema(std::uint32_t ms, const std::string &ns)
     {
         return begin(node().ns(ns).sql().schema(), ms);

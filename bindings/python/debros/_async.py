@@ -1,4 +1,4 @@
-# mypy: disable-error-code="no-any-return, redundant-cast"
+# mypy: disable-error-code="no-any-return"
 """Calls of a connection, for asyncio. The build creates the blocking version from this file."""
 
 from __future__ import annotations
@@ -6,14 +6,14 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import TracebackType
-from typing import Any, Literal, Self, cast
+from typing import Any, Literal, Self
 
 from . import _native
 from ._async_feeds import AsyncStream, AsyncSubscription
 from ._async_kv import AsyncKv, Data, Level
-from ._errors import CanceledError, InvalidError, Reason, StateError
+from ._errors import CanceledError, StateError
 from ._reply import Reply
-from ._sql import Params, first_word, in_order, reads
+from ._sql import Params, in_order
 from ._values import (
     Backup,
     Health,
@@ -59,21 +59,7 @@ class AsyncNamespace:
         "weak" on voters, otherwise "none".
         """
         values = params if type(params) is tuple else in_order(sql, params)
-        if sql.startswith("SELECT ") or reads(sql):
-            return self._native.query(self.name, sql, values, level, freshness)
-        if first_word(sql) == "PRAGMA":  # some of them write
-            return cast("Reply[Rows]", self._read_or_write(sql, values, level, freshness))
-        return self._native.execute(self.name, sql, values)
-
-    async def _read_or_write(
-        self, sql: str, values: Sequence[Any], level: Level, freshness: float
-    ) -> Rows:
-        try:
-            return await self._native.query(self.name, sql, values, level, freshness)
-        except InvalidError as error:
-            if error.reason != Reason.STATEMENT_WRITES:
-                raise
-        return await self._native.execute(self.name, sql, values)
+        return self._native.execute(self.name, sql, values, level, freshness)
 
     async def fetch_one(
         self,

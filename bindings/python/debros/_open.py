@@ -9,76 +9,20 @@ import weakref
 from collections.abc import Callable, Generator, Sequence
 from pathlib import Path
 from types import TracebackType
-from typing import Any, TypedDict, Unpack
+from typing import Any, Unpack
 
 from . import _log, _native
 from ._async import AsyncConnection
 from ._blocking import Connection
 from ._errors import AccessError, ExistsError, InvalidError, NotFoundError, UnreachableError
 from ._loop import OnLoop
+from ._settings import CONNECT_TIMEOUT, ClientSettings, NodeSettings
 from ._values import Recovery
 
 Folder = str | os.PathLike[str]
 
-_PATIENCE = 30.0
-"""The library's connect_timeout."""
 _MARGIN = 3.0
-"""Behind it, so that it is the one that ends, and says why."""
-
-
-class ClientSettings(TypedDict, total=False):
-    """Other settings of connect(). Times are in seconds."""
-
-    connect_timeout: float
-    """Until a node answers; 30."""
-    request_timeout: float
-    """For each call; 30."""
-    retry_delay: float
-    """Until a request that a node leaves unanswered goes to another one as well; 5."""
-    retry_attempts: int
-    """So often a request is sent again, and yet done once; 3."""
-    client_connections: int
-    """To so many nodes, the leader among them; 3."""
-    max_pending: int
-    mdns: bool
-    """Look for nodes on the local network."""
-
-
-class NodeSettings(TypedDict, total=False):
-    """Other settings of Node(); debros.h describes them. Times are in seconds."""
-
-    identity_path: str
-    listen: Sequence[str]
-    """Addresses such as /ip4/0.0.0.0/tcp/4001; none: it listens nowhere."""
-    advertise: Sequence[str]
-    bootstrap: Sequence[str]
-    invite: str
-    """Joins the invite's cluster first."""
-    open: bool
-    mdns: bool
-    kad_protocol: str
-    discovery_interval: float
-    discovery_dials: int
-    low_water: int
-    high_water: int
-    max_connections: int
-    max_connections_per_key: int
-    max_pending: int
-    max_memory: int
-    busy_poll: int
-    request_timeout: float
-    election_timeout: float
-    replace_after: float
-    connect_timeout: float
-    retry_delay: float
-    retry_attempts: int
-    snapshot_rate: int
-    snapshot_chunk: int
-    backup_interval: float
-    backup_dir: str
-    backup_keep: int
-    max_database_size: int
-
+"""A start waits this much longer than connect_timeout, whose error gives the reason."""
 
 # Connections that are still open when the interpreter ends are closed before.
 _open: weakref.WeakSet[_native.Connection] = weakref.WeakSet()
@@ -211,7 +155,7 @@ def connect(
         return {"client": True, "bootstrap": addresses, "identity_path": key, **settings}
 
     where = str(node or os.environ.get("DEBROS_NODE", ""))
-    return Opening(find, where, settings.get("connect_timeout", _PATIENCE) + _MARGIN)
+    return Opening(find, where, settings.get("connect_timeout", CONNECT_TIMEOUT) + _MARGIN)
 
 
 class Node(Opening):
@@ -230,7 +174,7 @@ class Node(Opening):
                     init(folder)
             return {"data_dir": os.fspath(folder), **settings}
 
-        patience = settings.get("connect_timeout", _PATIENCE) + _MARGIN
+        patience = settings.get("connect_timeout", CONNECT_TIMEOUT) + _MARGIN
         super().__init__(find, os.fspath(folder), patience)
 
 

@@ -7,7 +7,7 @@ import operator
 import os
 import re
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
 from enum import Enum
@@ -22,35 +22,7 @@ Params = Sequence[Any] | Mapping[str, Any]
 # Strings, quoted identifiers and comments: they contain no keywords and no parameters.
 _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
 _WORD = r"[^\W\d][\w$]*"
-_WORDS = re.compile(rf"{_QUOTED}|({_WORD}|[()])", re.S)
 _NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
-
-_READS = frozenset({"SELECT", "VALUES", "EXPLAIN"})
-_WRITES = frozenset({"INSERT", "REPLACE", "UPDATE", "DELETE"})
-
-
-def _top_words(sql: str) -> Iterator[str]:
-    """The words outside of brackets."""
-    depth = 0
-    for found in _WORDS.finditer(sql):
-        word = (found[1] or "").upper()
-        depth += (word == "(") - (word == ")")
-        if word and word not in "()" and depth == 0:
-            yield word
-
-
-def first_word(sql: str) -> str:
-    """The first keyword in capitals; "" if there is none."""
-    return next(_top_words(sql), "")
-
-
-def reads(sql: str) -> bool:
-    """Whether the statement is a query. Writes are sent in another way."""
-    words = _top_words(sql)
-    word = next(words, "")
-    if word == "WITH":  # the keyword of the statement follows its tables
-        word = next((one for one in words if one in _READS or one in _WRITES), "")
-    return word in _READS
 
 
 def in_order(sql: str, params: Params) -> Sequence[Any]:

@@ -17,11 +17,12 @@ from datetime import time as Time  # noqa: N812
 from types import TracebackType
 from typing import Any, Self, TypeVar, Unpack
 
-from . import _errors
+from . import _errors, _native
 from ._blocking import Namespace
-from ._open import ClientSettings, Folder
+from ._open import Folder
 from ._open import connect as _connect
-from ._sql import Params, reads
+from ._settings import ClientSettings
+from ._sql import Params
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -161,7 +162,7 @@ class Cursor:
     def execute(self, sql: str, params: Params = ()) -> Self:
         """Runs one statement, with a value for each ?."""
         rows = _call(self.connection._database().execute, sql, params)
-        self.connection._has_written |= not reads(sql)
+        self.connection._has_written |= _native.is_write(sql)
         self._take(rows, len(rows) if rows.columns else rows.rowcount)
         return self
 

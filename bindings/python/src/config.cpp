@@ -3,7 +3,6 @@
 
 #include <cmath>
 #include <limits>
-#include <map>
 
 namespace binding
 {
@@ -76,66 +75,23 @@ void read(std::chrono::milliseconds &out, const char *name, py::handle value)
     out = std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(seconds * 1000)));
 }
 
-using Read = void (*)(Config &config, const char *name, py::handle value);
-
-template <auto Field> void set(Config &config, const char *name, py::handle value)
-{
-    read(config.*Field, name, value);
-}
-
-const std::map<std::string, Read> &fields()
-{
-    static const std::map<std::string, Read> all = {
-        {"data_dir", set<&Config::data_dir>},
-        {"identity_path", set<&Config::identity_path>},
-        {"client", set<&Config::client>},
-        {"open", set<&Config::open>},
-        {"listen", set<&Config::listen>},
-        {"bootstrap", set<&Config::bootstrap>},
-        {"invite", set<&Config::invite>},
-        {"mdns", set<&Config::mdns>},
-        {"kad_protocol", set<&Config::kad_protocol>},
-        {"advertise", set<&Config::advertise>},
-        {"discovery_interval", set<&Config::discovery_interval>},
-        {"discovery_dials", set<&Config::discovery_dials>},
-        {"low_water", set<&Config::low_water>},
-        {"high_water", set<&Config::high_water>},
-        {"max_connections", set<&Config::max_connections>},
-        {"max_connections_per_key", set<&Config::max_connections_per_key>},
-        {"max_pending", set<&Config::max_pending>},
-        {"max_memory", set<&Config::max_memory>},
-        {"busy_poll", set<&Config::busy_poll>},
-        {"request_timeout", set<&Config::request_timeout>},
-        {"election_timeout", set<&Config::election_timeout>},
-        {"replace_after", set<&Config::replace_after>},
-        {"connect_timeout", set<&Config::connect_timeout>},
-        {"retry_delay", set<&Config::retry_delay>},
-        {"retry_attempts", set<&Config::retry_attempts>},
-        {"client_connections", set<&Config::client_connections>},
-        {"client_busy_poll", set<&Config::client_busy_poll>},
-        {"snapshot_rate", set<&Config::snapshot_rate>},
-        {"snapshot_chunk", set<&Config::snapshot_chunk>},
-        {"backup_interval", set<&Config::backup_interval>},
-        {"backup_dir", set<&Config::backup_dir>},
-        {"backup_keep", set<&Config::backup_keep>},
-        {"max_database_size", set<&Config::max_database_size>},
-        {"log_level", set<&Config::log_level>},
-    };
-    return all;
-}
-
 } // namespace
 
 Config config_from(const py::dict &settings)
 {
     Config config;
-    for (auto [key, value] : settings) {
-        std::string name = bytes_from(key);
-        auto field = fields().find(name);
-        if (field == fields().end()) {
-            throw py::type_error("there is no setting " + name);
+    for (auto item : settings) {
+        std::string given = bytes_from(item.first);
+        bool is_known = false;
+        debros::detail::for_each_setting([&](const char *name, auto member, auto...) {
+            if (given == name) {
+                read(config.*member, name, item.second);
+                is_known = true;
+            }
+        });
+        if (!is_known) {
+            throw py::type_error("there is no setting " + given);
         }
-        field->second(config, field->first.c_str(), value);
     }
     return config;
 }

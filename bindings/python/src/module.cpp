@@ -59,13 +59,8 @@ void bind_sql(py::class_<Connection, Shared> &c)
 {
     c.def(
         "execute", +[](Connection &self, const std::string &ns, const std::string &sql,
-                       py::handle params) {
-            return self.run(self.node()->ns(ns).sql().exec(statement_from(sql, params)));
-        });
-    c.def(
-        "query", +[](Connection &self, const std::string &ns, const std::string &sql,
-                     py::handle params, const std::string &level, double freshness) {
-            return self.run(self.node()->ns(ns).sql().query(
+                       py::handle params, const std::string &level, double freshness) {
+            return self.run(self.node()->ns(ns).sql().run(
                 statement_from(sql, params), level_from(level),
                 time_from<std::chrono::milliseconds>(freshness)));
         });
@@ -456,6 +451,7 @@ void bind_blocking(py::module_ &m, py::class_<Connection, Shared> &c)
 void bind_module(py::module_ &m)
 {
     m.def("version", [] { return std::string(debros_version()); });
+    m.def("is_write", &debros_sql_is_write);
     m.def("take_log", &take_log);
     m.def("forked", &Connection::forked);
     m.def("close_all", &Connection::close_all);

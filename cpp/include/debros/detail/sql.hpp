@@ -85,18 +85,18 @@ class Sql
     template <typename... Params>
     Operation<Rows> exec(std::string sql, Params &&...params) const
     {
-        return run<Rows, detail::read_rows>(
+        return call<Rows, detail::read_rows>(
             debros_sql_exec, {Statement(std::move(sql), {Value(params)...})});
     }
     // Runs all statements as one transaction and returns a result for each.
     Operation<std::vector<Rows>> exec(std::vector<Statement> statements) const
     {
-        return run<std::vector<Rows>, detail::read_results>(debros_sql_exec,
-                                                            std::move(statements));
+        return call<std::vector<Rows>, detail::read_results>(debros_sql_exec,
+                                                             std::move(statements));
     }
     Operation<Rows> exec(Statement statement) const
     {
-        return run<Rows, detail::read_rows>(debros_sql_exec, {std::move(statement)});
+        return call<Rows, detail::read_rows>(debros_sql_exec, {std::move(statement)});
     }
 
     template <typename... Params>
@@ -110,29 +110,44 @@ class Sql
     Operation<Rows> query(Statement statement, Level level = Level::linearizable,
                           std::chrono::milliseconds freshness = {}) const
     {
-        return run<Rows, detail::read_rows>(debros_sql_query, {std::move(statement)},
-                                            level, freshness);
+        return call<Rows, detail::read_rows>(debros_sql_query, {std::move(statement)},
+                                             level, freshness);
     }
 
     // The same for results of any size: rows arrive while you read them.
     Operation<Stream> stream(Statement statement, Level level = Level::linearizable,
                              std::chrono::milliseconds freshness = {}) const;
 
+    // Runs a statement that reads or writes: see debros_sql_run(). A write ignores
+    // `level` and `freshness`.
+    Operation<Rows> run(Statement statement, Level level = Level::linearizable,
+                        std::chrono::milliseconds freshness = {}) const
+    {
+        return call<Rows, detail::read_rows>(debros_sql_run, {std::move(statement)},
+                                             level, freshness);
+    }
+    template <typename... Params>
+    Operation<Rows> run(std::string sql, Params &&...params) const
+    {
+        return run(Statement(std::move(sql), {Value(params)...}));
+    }
+
     // Returns the tables, views, indexes and triggers of the namespace: see
     // debros_sql_schema().
     Operation<Rows> schema(Level level = Level::linearizable,
                            std::chrono::milliseconds freshness = {}) const
     {
-        return run<Rows, detail::read_rows>(debros_sql_schema, {}, level, freshness);
+        return call<Rows, detail::read_rows>(debros_sql_schema, {}, level, freshness);
     }
 
     Transaction transaction() const;
 
   private:
     template <typename T, T (*Read)(const debros_sql &)>
-    Operation<T> run(int (*submit)(debros_node *, debros_sql *, debros_sql_cb),
-                     std::vector<Statement> statements, Level level = Level::linearizable,
-                     std::chrono::milliseconds freshness = {}) const
+    Operation<T> call(int (*submit)(debros_node *, debros_sql *, debros_sql_cb),
+                      std::vector<Statement> statements,
+                      Level level = Level::linearizable,
+                      std::chrono::milliseconds freshness = {}) const
     {
         detail::SqlInputs inputs{ns_, std::move(statements), level,
                                  static_cast<debros_msec>(freshness.count())};
