@@ -333,7 +333,17 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     db->refusal[0] = '\0';
     db->changes_schema = false;
     db->script.word = DBR_SCRIPT_NONE;
-    if (cached != NULL) {
+    if (db->kind == DBR_DB_READER &&
+        strncasecmp(dbr_sql_first_word(text), "EXPLAIN", 7) == 0) {
+        /* EXPLAIN does not notice that another connection has changed the schema. So a
+         * real query loads the schema, and the statement is prepared again. */
+        int rc = sqlite3_exec(db->sql, "SELECT 1 FROM sqlite_schema LIMIT 1", NULL, NULL,
+                              NULL);
+        if (rc != SQLITE_OK) {
+            return rc;
+        }
+        place = cached != NULL ? cached : place;
+    } else if (cached != NULL) {
         cached->used = ++db->uses;
         db->changes_schema = cached->changes_schema;
         *out = cached->stmt;

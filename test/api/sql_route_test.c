@@ -1,4 +1,5 @@
 #include <sqlite3.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "with_client.h"
@@ -97,11 +98,6 @@ static void reads_and_writes_each_take_one_request(void **state)
         assert_true(is_sent_as_query(reads[i]));
         run(client, (debros_statement){.sql = reads[i]}, 0);
     }
-    debros_statement explain = {.sql = "EXPLAIN DELETE FROM t"};
-    debros_sql query = {.statements = &explain, .n_statements = 1};
-    assert_true(is_sent_as_query(explain.sql));
-    assert_int_equal(debros_sql_query_now(client, &query), 0);
-    debros_release(client, &query.base);
     for (size_t i = 0; i < DBR_COUNT(writes); i++) {
         assert_false(is_sent_as_query(writes[i]));
     }
@@ -124,6 +120,28 @@ static void a_write_that_only_sqlite_recognizes_is_applied_once(void **state)
     assert_int_equal(harness_count(node, "SELECT sum(n) FROM u"), 3);
 }
 
+static void assert_plan(const char *sql, const char *word)
+{
+    debros_statement statement = {.sql = sql};
+    debros_sql req = {.statements = &statement, .n_statements = 1};
+    assert_int_equal(debros_sql_query_now(client, &req), 0);
+    debros_bytes plan = req.results[0].cells[3].as.bytes;
+    assert_true(plan.len >= strlen(word));
+    assert_memory_equal(plan.data, word, strlen(word));
+    debros_release(client, &req.base);
+}
+
+static void explain_is_a_read_that_sees_a_new_index(void **state)
+{
+    (void)state;
+    const char *sql = "EXPLAIN QUERY PLAN DELETE FROM p WHERE n = 1";
+    assert_true(is_sent_as_query(sql));
+    assert_int_equal(harness_exec(node, "CREATE TABLE p(n)"), 0);
+    assert_plan(sql, "SCAN");
+    assert_int_equal(harness_exec(node, "CREATE INDEX p_n ON p(n)"), 0);
+    assert_plan(sql, "SEARCH");
+}
+
 static void run_takes_one_statement(void **state)
 {
     (void)state;
@@ -141,6 +159,7 @@ int main(void)
         cmocka_unit_test(sqlite_agrees_about_reads_and_writes),
         cmocka_unit_test(reads_and_writes_each_take_one_request),
         cmocka_unit_test(a_write_that_only_sqlite_recognizes_is_applied_once),
+        cmocka_unit_test(explain_is_a_read_that_sees_a_new_index),
         cmocka_unit_test(run_takes_one_statement),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
