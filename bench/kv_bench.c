@@ -1,7 +1,8 @@
 /* Keys and values as an application sees them: nodes in processes of their own, a light
  * client in this one. put and get of 256 bytes; a put is durable at a majority and
  * applied when it is acknowledged, a get is linearizable; then the first 100 keys behind
- * a random one of 100,000.
+ * a random one of 100,000. put-sealed and get-sealed do the same with end-to-end
+ * encryption, in a second namespace.
  *
  *   kv_bench [--nodes N] [--flight F] [--seconds S] [--json]
  *
@@ -13,8 +14,9 @@
 #define LISTED   100u
 #define BATCH    128u
 #define KEY_SIZE 16
+#define SEALED   "sealed" /* a namespace, and its seal */
 
-enum work { PUT, GET, LIST, WORKS };
+enum work { PUT, GET, LIST, SEALED_PUT, SEALED_GET, WORKS };
 
 static const struct {
     const char *name;
@@ -23,6 +25,8 @@ static const struct {
     [PUT] = {"put", debros_kv_put},
     [GET] = {"get", debros_kv_get},
     [LIST] = {"list-100", debros_kv_list},
+    [SEALED_PUT] = {"put-sealed", debros_kv_put},
+    [SEALED_GET] = {"get-sealed", debros_kv_get},
 };
 
 struct slot {
@@ -50,8 +54,9 @@ static void submit(int number)
 {
     struct slot *slot = &slots[number];
     debros_bytes key = key_of(slot->key, draw() % KEYS);
-    slot->kv = (debros_kv){.key = key};
-    if (work == PUT) {
+    const char *seal = work >= SEALED_PUT ? SEALED : NULL;
+    slot->kv = (debros_kv){.ns = seal, .seal = seal, .key = key};
+    if (work == PUT || work == SEALED_PUT) {
         slot->kv.value = (debros_bytes){(const uint8_t *)value, sizeof(value)};
     } else if (work == LIST) {
         slot->kv.key = (debros_bytes){key.data, 4};
@@ -61,12 +66,22 @@ static void submit(int number)
     dbr_assert(works[work].submit(load.client, &slot->kv, answered) == 0);
 }
 
-static void fill(debros_node *client)
+static void create_seal(debros_node *client)
+{
+    debros_net ns = {.target = SEALED};
+    debros_sealed seal = {.ns = SEALED, .seal = SEALED};
+    must(debros_ns_create(client, &ns, NULL), client, &ns.base, "namespace");
+    must(debros_seal_create(client, &seal, NULL), client, &seal.base, "seal");
+    debros_release(client, &ns.base);
+    debros_release(client, &seal.base);
+}
+
+static void fill(debros_node *client, const char *seal)
 {
     static char keys[BATCH][KEY_SIZE];
     static debros_kv_op ops[BATCH];
     for (uint32_t i = 0; i < KEYS;) {
-        debros_kv commit = {.ops = ops};
+        debros_kv commit = {.ns = seal, .seal = seal, .ops = ops};
         for (; commit.n_ops < BATCH && i < KEYS; i++, commit.n_ops++) {
             ops[commit.n_ops] =
                 (debros_kv_op){.type = DEBROS_KV_PUT,
@@ -91,7 +106,9 @@ int main(int argc, char **argv)
     }
     start_cluster();
     debros_node *client = open_client(1);
-    fill(client);
+    create_seal(client);
+    fill(client, NULL);
+    fill(client, SEALED);
     for (size_t i = 0; i < (flight == 0 ? 2 : 1); i++) {
         for (work = PUT; work < WORKS; work++) {
             int n = flight == 0 ? flights[i] : flight;

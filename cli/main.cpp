@@ -20,13 +20,12 @@ namespace
 using AddCommands = void (*)(cli::Command);
 
 const AddCommands commands[] = {
-    cli::add_cluster_commands,  cli::add_member_commands, cli::add_node_command,
-    cli::add_dev_command,       cli::add_config_commands, cli::add_sql_commands,
-    cli::add_load_commands,     cli::add_ns_commands,     cli::add_net_commands,
-    cli::add_dht_commands,      cli::add_kv_commands,     cli::add_pubsub_commands,
-    cli::add_identity_commands,
-    cli::add_backup_commands,   cli::add_schema_command,  cli::add_migrate_command,
-    cli::add_completion_command,
+    cli::add_cluster_commands, cli::add_member_commands,   cli::add_node_command,
+    cli::add_dev_command,      cli::add_config_commands,   cli::add_sql_commands,
+    cli::add_load_commands,    cli::add_ns_commands,       cli::add_net_commands,
+    cli::add_dht_commands,     cli::add_kv_commands,       cli::add_pubsub_commands,
+    cli::add_seal_commands,    cli::add_identity_commands, cli::add_backup_commands,
+    cli::add_schema_command,   cli::add_migrate_command,   cli::add_completion_command,
 };
 
 const char *const environment_help =

@@ -24,7 +24,7 @@ proto_gen = generator(protoc_c, output: ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c
 layers = []
 foreach layer : ['base', 'crypto', 'multi', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
                  'dht', 'pubsub', 'core', 'requests', 'client', 'membership', 'discovery',
-                 'files', 'log', 'db', 'store', 'driver', 'api']
+                 'seal', 'files', 'log', 'db', 'store', 'driver', 'api']
   subdir(layer)
 endforeach
 

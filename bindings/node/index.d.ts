@@ -91,6 +91,7 @@ export interface ListOptions extends CallOptions {
 export type Change<K = string> =
   | { type: 'put' } & Entry<K>
   | { type: 'delete', key: K, version: string }
+  | { type: 'refused', key: K, version: string, error: DebrosError } // only with a seal
   | { type: 'listAgain' };
 
 export interface WatchOptions extends CallOptions {
@@ -220,6 +221,8 @@ export interface SubscribeOptions extends CallOptions {
 
 /** Use it with `for await (const message of subscription)`. The end of the loop closes it. */
 export class Subscription<T = Message> implements AsyncIterableIterator<T> {
+  /** The number of messages that the seal did not open. They also count as `missed`. */
+  readonly refused: number;
   private constructor();
   next(): Promise<IteratorResult<T, undefined>>;
   return(): Promise<IteratorResult<T, undefined>>;
@@ -294,6 +297,8 @@ export class Namespace {
   protected constructor();
   readonly name: string;
   readonly kv: Kv;
+  /** Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME. */
+  sealed(seal: string): Sealed;
   /** Runs one statement as a transaction. */
   exec<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<Result<T>>;
   /** Runs all statements as one transaction, or none of them. */
@@ -327,6 +332,32 @@ export class Namespace {
   subscribe(pattern: string, options: SubscribeOptions & { presence: true }): Promise<Subscription<Message | Presence>>;
   subscribe(pattern: string, options?: SubscribeOptions): Promise<Subscription>;
   topics(options?: CallOptions): Promise<Topic[]>;
+}
+
+export interface SealInfo {
+  /** The full name, CREATOR/NAME. */
+  name: string;
+  /** The number of keys: each removal adds one. */
+  epoch: number;
+  /** Peer ids, including the owners. */
+  readers: string[];
+  /** They can add and remove readers. The creator is the first one. */
+  owners: string[];
+}
+
+/** A namespace in which values of keys and payloads of messages are encrypted. SQL is not. */
+export class Sealed extends Namespace {
+  /** Encrypts a parameter of SQL. `place` says where it belongs, such as 'card/7'. */
+  seal(value: Bytes, place: Bytes, options?: CallOptions): Promise<Buffer>;
+  /** Decrypts a result of seal(). AuthenticationError: it was changed, or has another place. */
+  open(value: Bytes, place: Bytes, options?: CallOptions): Promise<Buffer>;
+  /** Creates the seal for this identity and `peers`. */
+  create(peers?: string[], options?: CallOptions & { owner?: boolean }): Promise<SealInfo>;
+  /** Adds readers, or owners. They can also open old values. */
+  add(peers: string[], options?: CallOptions & { owner?: boolean }): Promise<SealInfo>;
+  /** Removes readers, and gives the others a new key. It takes one second. */
+  remove(peers: string[], options?: CallOptions): Promise<SealInfo>;
+  show(options?: CallOptions): Promise<SealInfo>;
 }
 
 export type Health = 'healthy' | 'degraded' | 'unhealthy';

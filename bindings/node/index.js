@@ -5,11 +5,12 @@ const { Dht } = require('./lib/dht');
 const { classes, Reason } = require('./lib/errors');
 const { Kv } = require('./lib/kv');
 const { Lock } = require('./lib/lock');
-const { Namespace } = require('./lib/namespace');
+const { Namespace, Sealed } = require('./lib/namespace');
 const { Node, init, startNode } = require('./lib/node');
 const { Subscription } = require('./lib/subscription');
 
 module.exports = {
-  connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Subscription,
+  connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Sealed,
+  Subscription,
   ...classes,
 };

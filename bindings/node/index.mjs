@@ -1,7 +1,8 @@
 import debros from './index.js';
 
 export const {
-  connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Subscription,
+  connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Sealed,
+  Subscription,
   DebrosError, OutOfMemoryError, InvalidError, StateError, CanceledError, TimedOutError,
   NotFoundError, LimitError, UnreachableError, ProtocolError, AuthenticationError,
   NotLeaderError, QuorumError, SqlError, ConflictError, StorageError, AccessError, BusyError,

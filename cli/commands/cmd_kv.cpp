@@ -6,6 +6,7 @@
 #include "load/kv_files.hpp"
 #include "load/kv_lines.hpp"
 #include "output.hpp"
+#include "seal_options.hpp"
 #include "session.hpp"
 
 #include <iostream>
@@ -17,8 +18,7 @@ namespace cli
 namespace
 {
 
-struct Args : Options {
-    std::string ns = "default";
+struct Args : SealOptions {
     std::string key;
     std::string value;
     std::string version;
@@ -34,11 +34,6 @@ struct Args : Options {
 debros::Value integer_of(std::int64_t n)
 {
     return debros::Value(n);
-}
-
-debros::Kv store(Session &session, const Args &args)
-{
-    return session.node().ns(args.ns).kv();
 }
 
 std::string value_of(const Args &args)
@@ -64,15 +59,14 @@ int put(const Args &args)
 {
     std::string value = value_of(args);
     Session session(args);
-    return written(args, store(session, args).put(args.key, value, ttl_of(args)).get());
+    return written(args, args.kv(session).put(args.key, value, ttl_of(args)).get());
 }
 
 int create(const Args &args)
 {
     std::string value = value_of(args);
     Session session(args);
-    return written(args,
-                   store(session, args).create(args.key, value, ttl_of(args)).get());
+    return written(args, args.kv(session).create(args.key, value, ttl_of(args)).get());
 }
 
 int cas(const Args &args)
@@ -80,21 +74,21 @@ int cas(const Args &args)
     std::string value = value_of(args);
     std::string version = parse_version(args.version);
     Session session(args);
-    return written(
-        args, store(session, args).cas(args.key, version, value, ttl_of(args)).get());
+    return written(args,
+                   args.kv(session).cas(args.key, version, value, ttl_of(args)).get());
 }
 
 int touch(const Args &args)
 {
     Session session(args);
-    store(session, args).touch(args.key, ttl_of(args)).get();
+    args.kv(session).touch(args.key, ttl_of(args)).get();
     return exit_done;
 }
 
 int add_to(const Args &args)
 {
     Session session(args);
-    std::int64_t sum = store(session, args).add(args.key, args.delta).get();
+    std::int64_t sum = args.kv(session).add(args.key, args.delta).get();
     if (args.raw) {
         write_stdout(std::to_string(sum));
         return exit_done;
@@ -148,20 +142,20 @@ int get(const Args &args)
     }
     Session session(args);
     return args.keys.size() > 1
-               ? show_many(args, store(session, args).get_many(args.keys).get())
-               : show(args, store(session, args).get(args.keys.at(0)).get());
+               ? show_many(args, args.kv(session).get_many(args.keys).get())
+               : show(args, args.kv(session).get(args.keys.at(0)).get());
 }
 
 int take(const Args &args)
 {
     Session session(args);
-    return show(args, store(session, args).take(args.key).get());
+    return show(args, args.kv(session).take(args.key).get());
 }
 
 int exists(const Args &args)
 {
     Session session(args);
-    if (!store(session, args).exists(args.key).get()) {
+    if (!args.kv(session).exists(args.key).get()) {
         throw Failure(exit_not_found, "the key does not exist");
     }
     return exit_done;
@@ -170,7 +164,7 @@ int exists(const Args &args)
 int remove(const Args &args)
 {
     Session session(args);
-    store(session, args).remove(args.key).get();
+    args.kv(session).remove(args.key).get();
     return exit_done;
 }
 
@@ -179,7 +173,7 @@ int clear(const Args &args)
     Session session(args);
     std::int64_t count = 0;
     for (bool more = true; more;) {
-        debros::Cleared cleared = store(session, args).clear(args.key).get();
+        debros::Cleared cleared = args.kv(session).clear(args.key).get();
         count += cleared.count;
         more = cleared.more;
     }
@@ -189,17 +183,17 @@ int clear(const Args &args)
 
 int import_file(const Args &args)
 {
-    return import_pairs(args, args.ns, args.file);
+    return import_pairs(args, args.file);
 }
 
 int export_all(const Args &args)
 {
-    return export_pairs(args, args.ns, args.key);
+    return export_pairs(args, args.key);
 }
 
 int commit(const Args &args)
 {
-    return commit_file(args, args.ns, args.file);
+    return commit_file(args, args.file);
 }
 
 // With values, JSON also contains the time to live, so that `kv import` can restore it.
@@ -233,7 +227,7 @@ int list(const Args &args)
     Format format = parse_format(args.format);
     Session session(args);
     Sheet sheet = list_sheet(args, format);
-    KvPages pages(store(session, args), args.key, args.values, args.limit);
+    KvPages pages(args.kv(session), args.key, args.values, args.limit);
     bool is_first = true;
     for (std::vector<debros::Pair> page; pages.next(page);) {
         for (const auto &pair : page) {
@@ -260,6 +254,7 @@ Command add(Command group, const std::shared_ptr<Args> &args, const char *name,
     command.option("-n,--namespace", args->ns, "namespace (default: default)")
         .type("NAME");
     add_client_options(command, *args);
+    add_seal_option(command, *args);
     command.run(function, args);
     return command;
 }

@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "output.hpp"
+#include "seal_options.hpp"
 #include "session.hpp"
 #include "signals.hpp"
 #include "stdin_lines.hpp"
@@ -23,7 +24,7 @@ constexpr std::size_t posts_max = 1024; // that are published together
 
 const std::string not_given(1, '\0'); // an operand cannot contain a NUL
 
-struct Args : Options {
+struct Args : SealOptions {
     std::string topic;
     std::string message = not_given;
     bool lines = false;
@@ -117,7 +118,7 @@ int publish_lines(const Args &args)
     const debros::Post like{args.topic, "", parse_headers(args.headers)};
     auto patience = client_settings(args).request_timeout;
     Session session(args);
-    auto pubsub = session.node().ns(args.ns).pubsub();
+    auto pubsub = args.pubsub(session);
     StdinLines input(message_max);
     debros::Reached all{};
     std::uint64_t messages = 0;
@@ -146,7 +147,7 @@ int publish(const Args &args)
     }
     debros::Post post{args.topic, read_message(args), parse_headers(args.headers)};
     Session session(args);
-    tell(args, session.node().ns(args.ns).pubsub().publish({post}).get(), 1);
+    tell(args, args.pubsub(session).publish({post}).get(), 1);
     return exit_done;
 }
 
@@ -163,6 +164,8 @@ const char *name_of(debros_event_type type)
         return "presence.join";
     case DEBROS_EVENT_LEAVE:
         return "presence.leave";
+    case DEBROS_EVENT_REFUSED:
+        return "refused";
     case DEBROS_EVENT_CLOSED:
     default: // events about keys
         break;
@@ -196,6 +199,9 @@ void print(const debros::Event &event)
     } else if (event.type == DEBROS_EVENT_GAP) {
         std::cerr << plural(event.count, "message") << " on " << m.topic
                   << " lost on the way\n";
+    } else if (event.type == DEBROS_EVENT_REFUSED) {
+        std::cerr << "a message on " << m.topic << " was refused: " << event.detail
+                  << "\n";
     } else if (event.type == DEBROS_EVENT_DROPPED) {
         std::cerr << plural(event.count, "message")
                   << " missing here: they arrived faster than they could be written\n";
@@ -259,7 +265,7 @@ int subscribe(const Args &args)
     auto options = subscribe_options(args);
     end_without_reader();
     Session session(args);
-    auto pubsub = session.node().ns(args.ns).pubsub();
+    auto pubsub = args.pubsub(session);
     auto subscription = pubsub.subscribe(args.topic, options).get();
     auto end = Clock::now() + time;
     bool is_first = true;
@@ -285,7 +291,8 @@ int subscribe(const Args &args)
             throw Failure(exit_code(event->status),
                           "the subscription has ended: " + event->detail);
         }
-        if (!args.reply.empty() && !event->message.reply_to.empty()) {
+        if (event->type == DEBROS_EVENT_MESSAGE && !args.reply.empty() &&
+            !event->message.reply_to.empty()) {
             pubsub.publish(event->message.reply_to, args.reply).get();
         }
         if (format == Format::table) {
@@ -308,7 +315,7 @@ int ask(const Args &args)
     std::string question = read_message(args);
     Session session(args);
     debros::Event answer{DEBROS_EVENT_MESSAGE, {}, 0, 0, ""};
-    answer.message = session.node().ns(args.ns).pubsub().ask(args.topic, question).get();
+    answer.message = args.pubsub(session).ask(args.topic, question).get();
     if (format == Format::table) {
         write_stdout(cell_text(Bytes{answer.message.payload}) + "\n");
     } else {
@@ -322,7 +329,7 @@ int topics(const Args &args)
     Format format = parse_format(args.format);
     Session session(args);
     Sheet sheet{{"topic", "group", "peers"}, {}};
-    for (const auto &topic : session.node().ns(args.ns).pubsub().topics().get()) {
+    for (const auto &topic : args.pubsub(session).topics().get()) {
         sheet.cells.insert(sheet.cells.end(),
                            {debros::Value(topic.pattern), debros::Value(topic.group),
                             integer(topic.peers)});
@@ -340,6 +347,7 @@ Command add(Command group, const char *name, const char *help, Function function
     Command command = group.command(name, help);
     add_client_options(command, *args);
     add_namespace_option(command, *args);
+    add_seal_option(command, *args);
     command.run(function, args);
     return command;
 }

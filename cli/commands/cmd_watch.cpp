@@ -5,6 +5,7 @@
 #include "load/kv_files.hpp"
 #include "load/kv_lines.hpp"
 #include "output.hpp"
+#include "seal_options.hpp"
 #include "session.hpp"
 #include "signals.hpp"
 
@@ -17,7 +18,7 @@ namespace cli
 namespace
 {
 
-struct Args : Options {
+struct Args : SealOptions {
     std::string prefix;
     std::string duration;
     std::string after;
@@ -115,7 +116,7 @@ int watch(const Args &args)
     debros::WatchOptions options{args.exact, parse_version(args.after)};
     end_without_reader();
     Session session(args);
-    auto kv = session.node().ns(args.ns).kv();
+    auto kv = args.kv(session);
     auto events = kv.watch(args.prefix, options).get();
     exit_quietly_on_interrupt();
     std::cerr << "watching " << (args.prefix.empty() ? "all keys" : args.prefix)
@@ -138,6 +139,11 @@ int watch(const Args &args)
         if (event->type == DEBROS_EVENT_CLOSED) {
             throw Failure(exit_code(event->status),
                           "the watch has ended: " + event->detail);
+        }
+        if (event->type == DEBROS_EVENT_REFUSED) {
+            throw Failure(exit_code(event->status),
+                          "the seal does not open the value of " +
+                              cell_text(Bytes{event->pair.key}) + ": " + event->detail);
         }
         bool must_list = event->type == DEBROS_EVENT_LIST_AGAIN && args.list;
         if (!printer.print(event->type, event->pair) ||
@@ -166,6 +172,7 @@ void add_watch_command(Command kv)
         .type("TIME");
     add_client_options(command, *args);
     add_namespace_option(command, *args);
+    add_seal_option(command, *args);
     command.run(watch, args);
 }
 

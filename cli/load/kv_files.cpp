@@ -155,7 +155,7 @@ bool KvPages::next(std::vector<debros::Pair> &page)
     return true;
 }
 
-int import_pairs(const Options &options, const std::string &ns, const std::string &file)
+int import_pairs(const SealOptions &options, const std::string &file)
 {
     Input source(file);
     if (source.is_file()) {
@@ -164,7 +164,7 @@ int import_pairs(const Options &options, const std::string &ns, const std::strin
         source.rewind();
     }
     Session session(options);
-    Writer writer(session.node().ns(ns).kv());
+    Writer writer(options.kv(session));
     Lines lines(source.stream(), kv_line_max);
     try {
         Progress progress("importing", source.size());
@@ -182,10 +182,10 @@ int import_pairs(const Options &options, const std::string &ns, const std::strin
     return exit_done;
 }
 
-int export_pairs(const Options &options, const std::string &ns, const std::string &prefix)
+int export_pairs(const SealOptions &options, const std::string &prefix)
 {
     Session session(options);
-    KvPages pages(session.node().ns(ns).kv(), prefix, true, 0);
+    KvPages pages(options.kv(session), prefix, true, 0);
     std::uint64_t count = 0;
     {
         Progress progress("exporting", 0);
@@ -203,7 +203,7 @@ int export_pairs(const Options &options, const std::string &ns, const std::strin
     return exit_done;
 }
 
-int commit_file(const Options &options, const std::string &ns, const std::string &file)
+int commit_file(const SealOptions &options, const std::string &file)
 {
     Input source(file);
     Lines lines(source.stream(), kv_line_max);
@@ -216,7 +216,7 @@ int commit_file(const Options &options, const std::string &ns, const std::string
     });
     Session session(options);
     Sheet sheet{{"key", "value", "version"}, {}};
-    for (const debros::Pair &pair : session.node().ns(ns).kv().commit(ops).get()) {
+    for (const debros::Pair &pair : options.kv(session).commit(ops).get()) {
         sheet.cells.push_back(Bytes{pair.key});
         sheet.cells.push_back(Bytes{pair.value});
         sheet.cells.push_back(debros::Value(hex(pair.version)));

@@ -1,6 +1,6 @@
 // Copies keys and values to and from files.
 #pragma once
-#include "options.hpp"
+#include "seal_options.hpp"
 
 #include <debros/debros.hpp>
 
@@ -31,9 +31,8 @@ class KvPages
     std::uint32_t size_ = size_max;
 };
 
-int import_pairs(const Options &options, const std::string &ns, const std::string &file);
-int export_pairs(const Options &options, const std::string &ns,
-                 const std::string &prefix);
-int commit_file(const Options &options, const std::string &ns, const std::string &file);
+int import_pairs(const SealOptions &options, const std::string &file);
+int export_pairs(const SealOptions &options, const std::string &prefix);
+int commit_file(const SealOptions &options, const std::string &file);
 
 } // namespace cli

@@ -23,7 +23,7 @@ static void done(debros_node *node, struct dbr_request *request)
     dbr_call_complete(node, call, request->status, request->detail);
 }
 
-static void tell(debros_node *node, struct dbr_event *event)
+bool dbr_effects_tell(debros_node *node, struct dbr_event *event)
 {
     struct dbr_completion *c = &node->completion;
     debros_feed feed = event->event.feed;
@@ -33,6 +33,7 @@ static void tell(debros_node *node, struct dbr_event *event)
     if (!goes_on) {
         dbr_core_close_feed(node->core, feed, dbr_loop_now());
     }
+    return goes_on;
 }
 
 static void write_output(debros_node *node, uint64_t conn)
@@ -70,7 +71,9 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         done(node, effect->request);
         break;
     case DBR_CORE_EVENT:
-        tell(node, effect->event);
+        if (!dbr_seals_event(node, effect->event)) {
+            (void)dbr_effects_tell(node, effect->event);
+        }
         break;
     case DBR_CORE_MEASURE:
         dbr_health_measure(node);

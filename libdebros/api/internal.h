@@ -12,6 +12,7 @@
 #include "api/health.h"
 #include "api/workers.h"
 #include "api/log_sink.h"
+#include "api/seal.h"
 #include "core/core.h"
 #include "crypto/aead_context.h"
 #include "db/build.h"
@@ -92,6 +93,7 @@ struct debros_node {
     struct dbr_core *core;
     struct dbr_workers workers;
     struct dbr_gauges gauges;
+    struct dbr_seals seals;
     struct dbr_list finished; /* completed calls that will be published next */
     struct dbr_call *start_call;
     struct dbr_call *stop_call;

@@ -230,7 +230,12 @@ static int submit(debros_node *node, debros_kv *req, debros_kv_cb cb, enum dbr_k
     if (call == NULL) {
         return DEBROS_ENOMEM;
     }
-    if (!build(call, req, op)) {
+    debros_kv in = *req;
+    err = dbr_seal_attach_kv(call, &in, op);
+    if (err != 0) {
+        return err;
+    }
+    if (!build(call, &in, op)) {
         dbr_call_destroy(call);
         return dbr_call_refuse(&req->base, DEBROS_ENOMEM, "out of memory");
     }

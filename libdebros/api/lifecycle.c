@@ -99,6 +99,9 @@ void dbr_lifecycle_submit(debros_node *node, struct dbr_call *call)
 
 static void on_cancel(debros_node *node, struct dbr_call *call)
 {
+    if (call->sealed != NULL) {
+        dbr_seals_cancel(node, call);
+    }
     if (call->with_core) {
         dbr_core_cancel(node->core, &call->request, dbr_lifecycle_fact(node));
     } else if (call == node->start_call) {
@@ -112,6 +115,7 @@ static void on_cancel(debros_node *node, struct dbr_call *call)
 /* The application has closed a feed. */
 static void on_close(debros_node *node, struct dbr_feed *feed)
 {
+    dbr_seals_close_feed(node, feed->id);
     if (node->core != NULL) {
         dbr_core_close_feed(node->core, feed->id, dbr_loop_now());
     }
@@ -175,7 +179,11 @@ void dbr_lifecycle_mail(void *data, struct dbr_list *mail)
         struct dbr_mail *m = DBR_LIST_ENTRY(item, struct dbr_mail, link);
         switch (m->type) {
         case DBR_MAIL_SUBMIT:
-            dbr_lifecycle_submit(node, m->call);
+            if (m->call->sealed != NULL) {
+                dbr_seals_submit(node, m->call);
+            } else {
+                dbr_lifecycle_submit(node, m->call);
+            }
             break;
         case DBR_MAIL_CANCEL:
             on_cancel(node, m->call);
@@ -245,6 +253,7 @@ static void begin_close(debros_node *node)
     if (node->core != NULL) {
         abort_core(node);
     }
+    dbr_seals_close(node);
     pthread_mutex_lock(&node->completion.lock);
     dbr_feeds_end_all(&node->completion.feeds, node->end_status,
                       node->end_detail.text[0] == '\0' ? "the node has stopped"
@@ -305,6 +314,7 @@ static dbr_time next_turn(const debros_node *node)
     dbr_time next =
         dbr_time_min(dbr_core_deadline(node->core), dbr_log_sink_deadline(&node->sink));
     next = dbr_time_min(next, dbr_workers_deadline(node));
+    next = dbr_time_min(next, node->seals.wake_at);
     if (node->phase == DBR_PHASE_JOINING || node->phase == DBR_PHASE_WAITING) {
         next = dbr_time_min(next, node->start_deadline);
     }
@@ -343,6 +353,7 @@ static dbr_time work(debros_node *node, dbr_time now)
         dbr_core_expire(node->core, now);
     }
     bool again = dbr_effects_drain(node);
+    again = dbr_seals_work(node, now) || again;
     dbr_log_sink_expire(&node->sink, now);
     check_deadlines(node, now);
     if (node->joined && !node->ending) {

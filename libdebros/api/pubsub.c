@@ -72,7 +72,8 @@ static int submit(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb,
     call->request.target = req->pattern;
     call->request.posts = req->posts;
     call->request.n_posts = req->n_posts;
-    int err = dbr_call_submit(node, call);
+    int err = dbr_seal_attach_pubsub(call, req->seal);
+    err = err != 0 ? err : dbr_call_submit(node, call);
     if (err != 0 && feed != 0) {
         pthread_mutex_lock(&node->completion.lock);
         dbr_feed_open(&node->completion.feeds, feed, false);

@@ -164,6 +164,10 @@ void dbr_call_complete(debros_node *node, struct dbr_call *call, int status,
         call->request.detail = "out of memory"; /* not even enough for the message */
     }
     dbr_list_remove(&call->link);
+    if (call->sealed != NULL) {
+        dbr_seals_answered(node, call);
+        return;
+    }
     dbr_list_push_back(&node->finished, &call->link);
 }
 
@@ -225,6 +229,8 @@ void dbr_call_show(struct dbr_call *call)
         show_pubsub((debros_pubsub *)call->req, &call->request);
     } else if (call->kind == DBR_CALL_KV) {
         dbr_kv_show(call);
+    } else if (call->kind == DBR_CALL_SEAL) {
+        dbr_seal_show(call);
     } else if (call->kind == DBR_CALL_WATCH) {
         ((debros_watch *)call->req)->feed = call->status == 0 ? call->request.feed : 0;
     } else if (call->kind == DBR_CALL_STREAM) {
@@ -262,6 +268,9 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_CLUSTER:
         call->callback.cluster((debros_cluster *)call->req, call->status);
+        break;
+    case DBR_CALL_SEAL:
+        call->callback.sealed((debros_sealed *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:

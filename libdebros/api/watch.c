@@ -78,7 +78,8 @@ int debros_kv_watch(debros_node *node, debros_watch *req, debros_watch_cb cb)
     call->request.ns = req->ns == NULL ? DEFAULT_NS : req->ns;
     call->request.watch = req;
     call->request.feed = id;
-    err = dbr_call_submit(node, call);
+    err = dbr_seal_attach(call, req->ns, req->seal);
+    err = err != 0 ? err : dbr_call_submit(node, call);
     if (err != 0) {
         pthread_mutex_lock(&node->completion.lock);
         dbr_feed_open(&node->completion.feeds, id, false);

@@ -1,6 +1,7 @@
 crypto_sources = files(
   'aead.c',
   'aead_context.c',
+  'box.c',
   'crc32c.c',
   'dh.c',
   'hash.c',

@@ -871,7 +871,8 @@ struct debros_kv {
     size_t n_ops;
     int64_t number; /* out: add: the sum; clear: number of deleted keys; commit: number of
                        the operation that failed, from 1 */
-    void *reserved[3];
+    const char *seal; /* in: encrypt and decrypt the values: see "Seals"; NULL: do not */
+    void *reserved[2];
 };
 
 /* All these functions can also return EINVAL and ELIMIT, with detail, and the errors of
@@ -1100,7 +1101,10 @@ enum debros_event_type {
     /* debros_kv_watch(): some changes are no longer available. To resync, list the keys
      * again. Later changes follow as events. */
     DEBROS_EVENT_LIST_AGAIN,
-    DEBROS_EVENT_ROWS /* debros_sql_stream(): `rows` has the next rows */
+    DEBROS_EVENT_ROWS, /* debros_sql_stream(): `rows` has the next rows */
+    /* Only with a seal: a value cannot be opened. `message` or `pair` is there without
+     * the value; `status` (usually EAUTH) and `detail` say why. The feed continues. */
+    DEBROS_EVENT_REFUSED
 };
 
 /* This struct never gets more members, because programs use arrays of it. New data for
@@ -1225,7 +1229,8 @@ struct debros_watch {
     void *event_data;
     debros_feed feed;   /* out */
     debros_watch_cb cb; /* for the library */
-    void *reserved[8];
+    const char *seal;   /* in: decrypt the values: see "Seals"; NULL: do not */
+    void *reserved[7];
 };
 
 /* Status 0: `feed` gets each change of the keys that is committed from now on. List the
@@ -1311,7 +1316,8 @@ struct debros_pubsub {
     size_t n_topics;
     const debros_message *reply; /* ask */
     debros_pubsub_cb cb; /* for the library */
-    void *reserved[8];
+    const char *seal;    /* in: encrypt and decrypt payloads: see "Seals"; NULL: do not */
+    void *reserved[7];
 };
 
 /* Status 0: every connected member knows the subscription. From now on, `feed` gets the
@@ -1335,6 +1341,70 @@ DEBROS_API int debros_ask(debros_node *node, debros_pubsub *req, debros_pubsub_c
 /* The subscriptions of the cluster in `ns` that this node (a client: its member) knows;
  * at most 2,048. */
 DEBROS_API int debros_topics(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb);
+
+/* ---- Seals: end-to-end encryption ------------------------------------------------- */
+
+/* A seal is a secret key that some identities, its readers, share. The calling process
+ * encrypts and decrypts; members store only ciphertext. Set `seal` in debros_kv,
+ * debros_watch or debros_pubsub, or use debros_seal() for a parameter of SQL.
+ *
+ * The full name of a seal is CREATOR/NAME, with the peer id that has created it. NAME
+ * alone is a seal of the caller. NAME has 1 to 63 of a-z, A-Z, 0-9 and ._-
+ *
+ * Errors of all calls with a seal: ENOTFOUND it does not exist; EACCES the caller is not
+ * a reader; EAUTH a value is not sealed, was changed or was moved, or no owner has signed
+ * the keys; those of debros_sql_query(). See docs/seals.md. */
+
+/* Only the library creates it: later versions can add members at the end. */
+typedef struct debros_seal_info {
+    const char *name;           /* the full name */
+    uint32_t epoch;             /* the number of keys: each removal adds one */
+    const char *const *readers; /* peer ids, including the owners */
+    size_t n_readers;
+    const char *const *owners; /* they can add and remove readers; the creator is first */
+    size_t n_owners;
+} debros_seal_info;
+
+typedef struct debros_sealed debros_sealed;
+typedef void (*debros_sealed_cb)(debros_sealed *req, int status);
+
+struct debros_sealed {
+    debros_req base;
+    const char *ns;   /* namespace; NULL: "default" */
+    const char *seal; /* its name */
+    /* in: seal, open */
+    debros_bytes place; /* where the value belongs, such as "card/7"; at most 1 KiB */
+    debros_bytes value; /* at most 16 MiB of plaintext */
+    /* in: create, add, remove */
+    const char *const *peers; /* peer ids */
+    size_t n_peers;
+    bool as_owner; /* create, add: the peers become owners; only for the creator */
+    /* out */
+    debros_bytes result;          /* seal, open */
+    const debros_seal_info *info; /* create, add, remove, show */
+    void *reserved[8];
+};
+
+/* Encrypts `value`. The result is 45 bytes longer; store it as a BLOB. */
+DEBROS_API int debros_seal(debros_node *node, debros_sealed *req, debros_sealed_cb cb);
+/* Decrypts a result of debros_seal(). `place` must be the same. */
+DEBROS_API int debros_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb);
+/* Creates a seal for the caller and `peers`. EEXISTS. The first seal of a namespace also
+ * creates the table debros_seals, so it needs an admin. */
+DEBROS_API int debros_seal_create(debros_node *node, debros_sealed *req,
+                                  debros_sealed_cb cb);
+/* Adds readers. They can also open old values. EACCES: the caller is not an owner.
+ * ELIMIT: a seal has at most 1,024 readers and 8 owners. */
+DEBROS_API int debros_seal_add(debros_node *node, debros_sealed *req,
+                               debros_sealed_cb cb);
+/* Removes readers, and gives the others a new key. It takes one second; calls that begin
+ * after it encrypt with the new key, in every program. Stored values do not change.
+ * EACCES: the caller is not an owner. ENOTFOUND: a peer is not a reader. */
+DEBROS_API int debros_seal_remove(debros_node *node, debros_sealed *req,
+                                  debros_sealed_cb cb);
+/* Returns `info`. The caller does not have to be a reader. */
+DEBROS_API int debros_seal_show(debros_node *node, debros_sealed *req,
+                                debros_sealed_cb cb);
 
 #ifdef __cplusplus
 }

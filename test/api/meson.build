@@ -9,8 +9,9 @@ api_test_env = {'TSAN_OPTIONS': 'suppressions=' + meson.current_source_dir() / '
 api_tests_run = {'timeout': 180, 'env': api_test_env}
 # Megabytes in which SQLite searches: the thread sanitizer looks at each byte, for minutes.
 large = get_option('b_sanitize') == 'thread' ? [] : ['kv_parts']
+seals = ['seal', 'seal_cache', 'seal_call', 'seal_feed', 'seal_table', 'seal_values']
 test_programs += {'api_tests': {
-  'files': large + ['addresses', 'auto_backup', 'backup', 'cluster', 'cluster_file', 'completion', 'config', 'dht',
+  'files': large + seals + ['addresses', 'auto_backup', 'backup', 'cluster', 'cluster_file', 'completion', 'config', 'dht',
             'effects', 'failpoints', 'feed', 'fork', 'identity', 'init', 'kv', 'kv_answer',
             'kv_statement', 'lifecycle', 'local_read', 'log_sink', 'net', 'node', 'pubsub', 'recover',
             'request', 'result_cursor', 'settings', 'sql', 'sql_route', 'start', 'watch', 'worker_apply', 'workers'],

@@ -34,6 +34,7 @@ fuzz_targets = [
   'raft_step',
   'reader',
   'record',
+  'seal',
   'segment',
   'sql',
   'sql_token',

@@ -33,6 +33,8 @@ HAVE = {
     'backup_restore': 'Connection.restore',
     'cluster_members': 'Connection.members', 'cluster_remove': 'Connection.remove_member',
     'cluster_transfer': 'Connection.transfer_leadership',
+    'seal': 'Sealed.seal', 'open': 'Sealed.open', 'seal_create': 'Sealed.create',
+    'seal_add': 'Sealed.add', 'seal_remove': 'Sealed.remove', 'seal_show': 'Sealed.show',
     'dht_put': 'Dht.put', 'dht_get': 'Dht.get', 'dht_remove': 'Dht.remove',
     'dht_provide': 'Dht.provide', 'dht_unprovide': 'Dht.unprovide',
     'dht_providers': 'Dht.providers', 'dht_table': 'Dht.table',

@@ -16,6 +16,7 @@ MAY_INCLUDE = {
     'crypto': ['base'],
     'multi': ['base'],
     'conn': ['base', 'crypto', 'multi'],
+    'seal': ['base', 'crypto', 'multi'],
     'swarm': BELOW_SWARM,
     'consensus': ['base', 'crypto'],
     # Siblings: they meet in core/ and never include each other.
@@ -36,7 +37,7 @@ MAY_INCLUDE = {
     'db': ['base', 'crypto', 'files'],
     'store': ['base', 'crypto', 'files', 'log', 'db'],
     'driver': BELOW_SWARM + ['core'],
-    'api': BELOW_NODE + NODE + ['files', 'db', 'store', 'driver'],
+    'api': BELOW_NODE + NODE + ['seal', 'files', 'db', 'store', 'driver'],
 }
 
 # (folder, header) -> why this one header may be included all the same.
@@ -80,7 +81,7 @@ CLIENTS = {
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.
 NO_CIRCLES = [NODE, ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
-              ['driver']]
+              ['seal'], ['driver']]
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------
 

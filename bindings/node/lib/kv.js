@@ -2,7 +2,7 @@
 // The key-value store of one namespace.
 
 const { isUtf8 } = require('node:buffer');
-const { classes, Reason } = require('./errors');
+const { classes, makeError, Reason } = require('./errors');
 const { levelOf } = require('./levels');
 const { Lock } = require('./lock');
 const { Subscription } = require('./subscription');
@@ -11,7 +11,7 @@ const KEY = 0, VALUE = 1, VERSION = 2, TTL = 3;
 // debros_kv_type
 const OPERATIONS = { get: 0, put: 1, create: 2, cas: 3, delete: 4, add: 5, touch: 6, check: 7 };
 // debros_event_type
-const PUT = 6, DELETE = 7;
+const PUT = 6, DELETE = 7, REFUSED = 10;
 const PAGE = 1000; // keys that list() requests at once
 
 function keyText(bytes) {
@@ -32,7 +32,7 @@ function toEntry(key, pair) {
 
 class Kv {
   #link;
-  #ns;
+  #ns; // a namespace, or [namespace, seal]
 
   constructor(link, ns) {
     this.#link = link;
@@ -131,7 +131,8 @@ class Kv {
 
   /** Takes a lock, which has only one holder at a time in the whole cluster. */
   lock(name, options) {
-    return Lock.take(this.#link, this.#ns, name, options);
+    const ns = Array.isArray(this.#ns) ? this.#ns[0] : this.#ns;
+    return Lock.take(this.#link, ns, name, options);
   }
 
   delete(key, options) {
@@ -170,6 +171,11 @@ class Kv {
   watch(prefix = '', { binaryKeys = false, ...options } = {}) {
     const toKey = binaryKeys ? (bytes) => bytes : keyText;
     return Subscription.watch(this.#link, this.#ns, prefix, options, (type, pair) => {
+      if (type === REFUSED) {
+        const { pair: refused, status, detail } = pair;
+        const { key, version } = toEntry(toKey(refused[KEY]), refused);
+        return { type: 'refused', key, version, error: makeError(status, detail) };
+      }
       if (type === PUT) {
         return { type: 'put', ...toEntry(toKey(pair[KEY]), pair) };
       }

@@ -13,11 +13,18 @@ const toBackup = ([size, index]) => ({ size, index });
 class Namespace {
   #link;
   #name;
+  #scope; // the name, or [name, seal]
 
-  constructor(link, name) {
+  constructor(link, name, scope = name) {
     this.#link = link;
     this.#name = name;
-    this.kv = new Kv(link, name);
+    this.#scope = scope;
+    this.kv = new Kv(link, scope);
+  }
+
+  /** Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME. */
+  sealed(seal) {
+    return new Sealed(this.#link, this.#name, seal);
   }
 
   get name() {
@@ -112,19 +119,19 @@ class Namespace {
     const posts = messages.map(({ topic, payload, headers = {} }) => [
       topic, payload, ...Object.entries(headers).flat(),
     ]);
-    return this.#link.request('publish', [this.#name, posts], options);
+    return this.#link.request('publish', [this.#scope, posts], options);
   }
 
   /** Sends a request, and returns the first reply. */
   ask(topic, payload, options) {
-    return this.#link.request('ask', [this.#name, topic, payload], options);
+    return this.#link.request('ask', [this.#scope, topic, payload], options);
   }
 
   /**
    * Subscribes to all topics that match `pattern`. After it has completed, every loss is reported.
    */
   subscribe(pattern, options) {
-    return Subscription.open(this.#link, this.#name, pattern, options);
+    return Subscription.open(this.#link, this.#scope, pattern, options);
   }
 
   /** Lists all subscriptions in the cluster. */
@@ -133,4 +140,39 @@ class Namespace {
   }
 }
 
-module.exports = { Namespace };
+/** A namespace in which values of keys and payloads of messages are encrypted. */
+class Sealed extends Namespace {
+  #request;
+
+  constructor(link, name, seal) {
+    const scope = [name, seal];
+    super(link, name, scope);
+    this.#request = (method, args, options) => link.request(method, [scope, ...args], options);
+  }
+
+  seal(value, place, options) {
+    return this.#request('seal', [value, place], options);
+  }
+
+  open(value, place, options) {
+    return this.#request('open', [value, place], options);
+  }
+
+  create(peers = [], { owner = false, ...options } = {}) {
+    return this.#request('sealCreate', [peers, owner], options);
+  }
+
+  add(peers, { owner = false, ...options } = {}) {
+    return this.#request('sealAdd', [peers, owner], options);
+  }
+
+  remove(peers, options) {
+    return this.#request('sealRemove', [peers], options);
+  }
+
+  show(options) {
+    return this.#request('sealShow', [], options);
+  }
+}
+
+module.exports = { Namespace, Sealed };

@@ -6,7 +6,7 @@ const { makeError } = require('./errors');
 const { EventQueue } = require('./queue');
 
 // debros_event_type, debros_overflow, and a status
-const CLOSED = 0, MESSAGE = 1, GAP = 2, DROPPED = 3, JOIN = 4, LIST_AGAIN = 8;
+const CLOSED = 0, MESSAGE = 1, GAP = 2, DROPPED = 3, JOIN = 4, LIST_AGAIN = 8, REFUSED = 10;
 const OVERFLOWS = { oldest: 0, newest: 1, close: 3 };
 const EBUSY = -18;
 
@@ -17,6 +17,7 @@ function readMessage(type, what) {
 }
 
 class Subscription {
+  refused = 0; // messages that the seal did not open
   #link;
   #queue;
   #overflow;
@@ -116,6 +117,9 @@ class Subscription {
       this.#finish(what[0] === 0 || this.#link.isClosing ? undefined : makeError(...what));
     } else if (this.#overflow !== 'listAgain' && (type === GAP || type === DROPPED)) {
       this.#queue.miss(what);
+    } else if (this.#overflow !== 'listAgain' && type === REFUSED) {
+      this.refused += 1;
+      this.#queue.miss(1);
     } else {
       try {
         this.#push(this.#read(type, what));

@@ -191,43 +191,41 @@ class Connection
     }
 
     // ---- Keys and values --------------------------------------------------------
-    std::uint32_t kv_put(std::uint32_t ms, const std::string &ns, js::Bytes key,
-                         js::Bytes value, std::chrono::milliseconds ttl)
+    std::uint32_t kv_put(std::uint32_t ms, js::Scope ns, js::Bytes key, js::Bytes value,
+                         std::chrono::milliseconds ttl)
     {
         return begin<js::Bytes>(kv(ns).put(std::move(key.all), std::move(value.all), ttl),
                                 ms);
     }
-    std::uint32_t kv_create(std::uint32_t ms, const std::string &ns, js::Bytes key,
+    std::uint32_t kv_create(std::uint32_t ms, js::Scope ns, js::Bytes key,
                             js::Bytes value, std::chrono::milliseconds ttl)
     {
         return begin<js::Bytes>(
             kv(ns).create(std::move(key.all), std::move(value.all), ttl), ms);
     }
-    std::uint32_t kv_cas(std::uint32_t ms, const std::string &ns, js::Bytes key,
-                         js::Bytes version, js::Bytes value,
-                         std::chrono::milliseconds ttl)
+    std::uint32_t kv_cas(std::uint32_t ms, js::Scope ns, js::Bytes key, js::Bytes version,
+                         js::Bytes value, std::chrono::milliseconds ttl)
     {
         return begin<js::Bytes>(kv(ns).cas(std::move(key.all), std::move(version.all),
                                            std::move(value.all), ttl),
                                 ms);
     }
-    std::uint32_t kv_touch(std::uint32_t ms, const std::string &ns, js::Bytes key,
+    std::uint32_t kv_touch(std::uint32_t ms, js::Scope ns, js::Bytes key,
                            std::chrono::milliseconds ttl, js::Bytes version)
     {
         return begin(kv(ns).touch(std::move(key.all), ttl, std::move(version.all)), ms);
     }
-    std::uint32_t kv_add(std::uint32_t ms, const std::string &ns, js::Bytes key,
+    std::uint32_t kv_add(std::uint32_t ms, js::Scope ns, js::Bytes key,
                          std::int64_t delta)
     {
         return begin(kv(ns).add(std::move(key.all), delta), ms);
     }
-    std::uint32_t kv_clear(std::uint32_t ms, const std::string &ns, js::Bytes prefix,
+    std::uint32_t kv_clear(std::uint32_t ms, js::Scope ns, js::Bytes prefix,
                            std::uint32_t limit)
     {
         return begin(kv(ns).clear(std::move(prefix.all), limit), ms);
     }
-    std::uint32_t kv_get_many(std::uint32_t ms, const std::string &ns,
-                              std::vector<js::Bytes> keys)
+    std::uint32_t kv_get_many(std::uint32_t ms, js::Scope ns, std::vector<js::Bytes> keys)
     {
         std::vector<std::string> all;
         for (js::Bytes &key : keys) {
@@ -235,32 +233,31 @@ class Connection
         }
         return begin(kv(ns).get_many(all), ms);
     }
-    std::uint32_t kv_commit(std::uint32_t ms, const std::string &ns,
-                            std::vector<debros::KvOp> ops)
+    std::uint32_t kv_commit(std::uint32_t ms, js::Scope ns, std::vector<debros::KvOp> ops)
     {
         return begin(kv(ns).commit(std::move(ops)), ms);
     }
-    std::uint32_t kv_get(std::uint32_t ms, const std::string &ns, js::Bytes key,
+    std::uint32_t kv_get(std::uint32_t ms, js::Scope ns, js::Bytes key,
                          std::uint32_t level)
     {
         return begin(kv(ns).get(std::move(key.all), static_cast<debros::Level>(level)),
                      ms);
     }
-    std::uint32_t kv_exists(std::uint32_t ms, const std::string &ns, js::Bytes key,
+    std::uint32_t kv_exists(std::uint32_t ms, js::Scope ns, js::Bytes key,
                             std::uint32_t level)
     {
         return begin(kv(ns).exists(std::move(key.all), static_cast<debros::Level>(level)),
                      ms);
     }
-    std::uint32_t kv_take(std::uint32_t ms, const std::string &ns, js::Bytes key)
+    std::uint32_t kv_take(std::uint32_t ms, js::Scope ns, js::Bytes key)
     {
         return begin(kv(ns).take(std::move(key.all)), ms);
     }
-    std::uint32_t kv_delete(std::uint32_t ms, const std::string &ns, js::Bytes key)
+    std::uint32_t kv_delete(std::uint32_t ms, js::Scope ns, js::Bytes key)
     {
         return begin(kv(ns).remove(std::move(key.all)), ms);
     }
-    std::uint32_t kv_list(std::uint32_t ms, const std::string &ns, js::Bytes prefix,
+    std::uint32_t kv_list(std::uint32_t ms, js::Scope ns, js::Bytes prefix,
                           js::Bytes after, std::uint32_t limit, bool with_values)
     {
         return begin(
@@ -269,32 +266,29 @@ class Connection
     }
 
     // ---- Topic messages ---------------------------------------------------------
-    std::uint32_t publish(std::uint32_t ms, const std::string &ns,
-                          std::vector<debros::Post> posts)
+    std::uint32_t publish(std::uint32_t ms, js::Scope ns, std::vector<debros::Post> posts)
     {
         return begin(pubsub(ns).publish(std::move(posts)), ms);
     }
-    std::uint32_t ask(std::uint32_t ms, const std::string &ns, const std::string &topic,
+    std::uint32_t ask(std::uint32_t ms, js::Scope ns, const std::string &topic,
                       js::Bytes payload)
     {
         return begin(pubsub(ns).ask(topic, std::move(payload.all)), ms);
     }
-    std::uint32_t topics(std::uint32_t ms, const std::string &ns)
+    std::uint32_t topics(std::uint32_t ms, js::Scope ns)
     {
         return begin(pubsub(ns).topics(), ms);
     }
     // The answer is the feed for close(). Events are reported for -`subscription`.
-    std::uint32_t subscribe(std::uint32_t ms, const std::string &ns,
-                            std::uint32_t subscription, const std::string &pattern,
-                            debros::SubscribeOptions options)
+    std::uint32_t subscribe(std::uint32_t ms, js::Scope ns, std::uint32_t subscription,
+                            const std::string &pattern, debros::SubscribeOptions options)
     {
         return begin(
             pubsub(ns).subscribe(pattern, teller(subscription), std::move(options)), ms);
     }
     // The same for changes of keys.
-    std::uint32_t kv_watch(std::uint32_t ms, const std::string &ns,
-                           std::uint32_t subscription, js::Bytes key, bool exact,
-                           js::Bytes after)
+    std::uint32_t kv_watch(std::uint32_t ms, js::Scope ns, std::uint32_t subscription,
+                           js::Bytes key, bool exact, js::Bytes after)
     {
         debros::WatchOptions options;
         options.exact = exact;
@@ -310,6 +304,37 @@ class Connection
         }
     }
 
+    // ---- Seals ------------------------------------------------------------------
+    std::uint32_t seal(std::uint32_t ms, js::Scope ns, js::Bytes value, js::Bytes place)
+    {
+        return begin<debros::Value>(
+            sealed(ns).seal(std::move(value.all), std::move(place.all)), ms);
+    }
+    std::uint32_t open(std::uint32_t ms, js::Scope ns, js::Bytes value, js::Bytes place)
+    {
+        return begin<js::Bytes>(
+            sealed(ns).open(std::move(value.all), std::move(place.all)), ms);
+    }
+    std::uint32_t seal_create(std::uint32_t ms, js::Scope ns,
+                              std::vector<std::string> peers, bool owner)
+    {
+        return begin(sealed(ns).create(std::move(peers), owner), ms);
+    }
+    std::uint32_t seal_add(std::uint32_t ms, js::Scope ns, std::vector<std::string> peers,
+                           bool owner)
+    {
+        return begin(sealed(ns).add(std::move(peers), owner), ms);
+    }
+    std::uint32_t seal_remove(std::uint32_t ms, js::Scope ns,
+                              std::vector<std::string> peers)
+    {
+        return begin(sealed(ns).remove(std::move(peers)), ms);
+    }
+    std::uint32_t seal_show(std::uint32_t ms, js::Scope ns)
+    {
+        return begin(sealed(ns).show(), ms);
+    }
+
     // ---- Blocking calls ---------------------------------------------------------
     // `told` is called with a status and the progress, and at the end with the answer.
     // Call forget() then. give_up() cancels the call.
@@ -319,7 +344,7 @@ class Connection
     std::uint32_t lock(Napi::Function told, const std::string &ns, js::Bytes name,
                        std::chrono::milliseconds ttl, std::int64_t patience)
     {
-        auto work = [this, keys = kv(ns), name = std::move(name.all), ttl,
+        auto work = [this, keys = node().ns(ns).kv(), name = std::move(name.all), ttl,
                      patience](const Apart::Caller &caller) {
             auto lock = std::make_unique<debros::Lock>(
                 keys, name, ttl, std::chrono::milliseconds(patience),
@@ -476,13 +501,17 @@ class Connection
         }
         return *node_;
     }
-    debros::Kv kv(const std::string &ns)
+    debros::Kv kv(const js::Scope &scope)
     {
-        return node().ns(ns).kv();
+        return {node().handle(), scope.ns, scope.seal};
     }
-    debros::Pubsub pubsub(const std::string &ns)
+    debros::Pubsub pubsub(const js::Scope &scope)
     {
-        return node().ns(ns).pubsub();
+        return {node().handle(), scope.ns, scope.seal};
+    }
+    debros::Sealed sealed(const js::Scope &scope)
+    {
+        return node().ns(scope.ns).sealed(scope.seal.value_or(""));
     }
 
     // The progress has the bytes done and the total.

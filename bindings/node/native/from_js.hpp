@@ -118,6 +118,16 @@ inline std::vector<std::string> to_texts(const Napi::Value &value)
     return texts;
 }
 
+// The name of a namespace, or [namespace, seal].
+inline Scope to_scope(const Napi::Value &value)
+{
+    if (!value.IsArray()) {
+        return {to_text(value), std::nullopt};
+    }
+    auto both = value.As<Napi::Array>();
+    return {to_text(both[0u]), to_text(both[1u])};
+}
+
 // A number becomes an INTEGER if that loses nothing, otherwise a REAL.
 inline debros::Value number_to_sql(const Napi::Value &value)
 {

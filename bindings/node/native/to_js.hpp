@@ -18,6 +18,12 @@ struct Bytes {
     std::string all;
 };
 
+// A namespace, with or without a seal.
+struct Scope {
+    std::string ns;
+    std::optional<std::string> seal;
+};
+
 inline Napi::Value to_js(Napi::Env env, bool value)
 {
     return Napi::Boolean::New(env, value);
@@ -268,6 +274,9 @@ inline Napi::Value to_js(Napi::Env env, const debros::Event &event)
     case DEBROS_EVENT_DELETE:
     case DEBROS_EVENT_LIST_AGAIN:
         return to_js(env, event.pair);
+    case DEBROS_EVENT_REFUSED:
+        return Object(env)("pair", to_js(env, event.pair))(
+            "status", std::int64_t{event.status})("detail", event.detail);
     case DEBROS_EVENT_CLOSED: {
         Napi::Array array = Napi::Array::New(env, 4);
         array[0u] = Napi::Number::New(env, event.status);
@@ -290,6 +299,12 @@ inline Napi::Value to_js(Napi::Env env, const debros::Topic &topic)
 {
     return Object(env)("pattern", topic.pattern)("peers", topic.peers)("group",
                                                                        topic.group);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::SealInfo &info)
+{
+    return Object(env)("name", info.name)("epoch", info.epoch)("readers", info.readers)(
+        "owners", info.owners);
 }
 
 // ---- The network ----------------------------------------------------------------

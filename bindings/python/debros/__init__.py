@@ -7,10 +7,10 @@
 With `with` instead of `async with`, the same calls block.
 """
 
-from ._async import AsyncConnection, AsyncDht, AsyncNamespace, AsyncTransaction
+from ._async import AsyncConnection, AsyncDht, AsyncNamespace, AsyncSealed, AsyncTransaction
 from ._async_feeds import AsyncStream, AsyncSubscription, AsyncWatch
 from ._async_kv import AsyncKv, AsyncKvTransaction, AsyncLock
-from ._blocking import Connection, Dht, Namespace, Transaction
+from ._blocking import Connection, Dht, Namespace, Sealed, Transaction
 from ._blocking_feeds import Stream, Subscription, Watch
 from ._blocking_kv import Kv, KvTransaction, Lock
 from ._errors import (
@@ -59,6 +59,7 @@ from ._values import (
     Recovery,
     Row,
     Rows,
+    SealInfo,
     Status,
     Stored,
     Table,
@@ -74,6 +75,7 @@ __all__ = [
     "AsyncKvTransaction",
     "AsyncLock",
     "AsyncNamespace",
+    "AsyncSealed",
     "AsyncStream",
     "AsyncSubscription",
     "AsyncTransaction",
@@ -121,6 +123,8 @@ __all__ = [
     "Reply",
     "Row",
     "Rows",
+    "SealInfo",
+    "Sealed",
     "SqlError",
     "StateError",
     "Status",

@@ -10,7 +10,8 @@ from typing import Any, Literal, Self
 
 from . import _native
 from ._async_feeds import AsyncStream, AsyncSubscription
-from ._async_kv import AsyncKv, Data, Level
+from ._async_kv import AsyncKv, Data, Level, Scope
+from ._async_seal import AsyncSeal
 from ._errors import CanceledError, StateError
 from ._reply import Reply
 from ._sql import Params, in_order
@@ -40,7 +41,12 @@ class AsyncNamespace:
     def __init__(self, native: _native.Connection, name: str) -> None:
         self._native = native
         self.name = name
+        self._scope: Scope = name
         self.kv = AsyncKv(native, name)
+
+    def sealed(self, seal: str) -> AsyncSealed:
+        """Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME."""
+        return AsyncSealed(self._native, self.name, seal)
 
     def execute(
         self,
@@ -146,16 +152,16 @@ class AsyncNamespace:
         self, topic: str, payload: Data, headers: Mapping[str, Data] | None = None
     ) -> Reply[Reached]:
         """Publishes a message to all subscribers of the topic."""
-        return self._native.publish(self.name, [(topic, payload, headers)])
+        return self._native.publish(self._scope, [(topic, payload, headers)])
 
     def publish_all(self, messages: Iterable[tuple[str, Data]]) -> Reply[Reached]:
         """Publishes up to 1,024 messages in order. Each is a pair of topic and payload."""
         posts = [(topic, payload, None) for topic, payload in messages]
-        return self._native.publish(self.name, posts)
+        return self._native.publish(self._scope, posts)
 
     def ask(self, topic: str, payload: Data, *, timeout: float = 0.0) -> Reply[Message]:
         """Sends a request and returns the first reply, which is sent to its `reply_to`."""
-        return self._native.ask(self.name, topic, payload, timeout)
+        return self._native.ask(self._scope, topic, payload, timeout)
 
     def topics(self) -> Reply[list[Topic]]:
         """Lists all subscriptions in the cluster."""
@@ -185,7 +191,19 @@ class AsyncNamespace:
         """
         limits = (overflow, queue_events, queue_bytes)
         options = (*limits, last, since, group, presence, member, meta)
-        return AsyncSubscription(lambda: self._native.subscribe(self.name, pattern, *options))
+        return AsyncSubscription(lambda: self._native.subscribe(self._scope, pattern, *options))
+
+
+class AsyncSealed(AsyncNamespace, AsyncSeal):
+    """A namespace in which values of keys and payloads of messages are encrypted.
+
+    SQL is not: use seal() and open() for the parameters that you want to protect.
+    """
+
+    def __init__(self, native: _native.Connection, name: str, seal: str) -> None:
+        super().__init__(native, name)
+        self._scope = self._seal = (name, seal)
+        self.kv = AsyncKv(native, self._scope)
 
 
 class AsyncTransaction:

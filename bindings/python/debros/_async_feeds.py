@@ -8,7 +8,7 @@ from types import TracebackType
 from typing import Any, Self
 
 from . import _native
-from ._errors import ListAgainError
+from ._errors import Error, ListAgainError
 from ._values import Change, Lost, Message, Presence, Row
 
 
@@ -85,6 +85,8 @@ class AsyncWatch(AsyncFeed):
         change = await self._take()
         if change is None:
             raise StopAsyncIteration
+        if isinstance(change, Error):  # the seal does not open it; the next loop continues
+            raise change
         if not change.key:
             raise ListAgainError("changes of keys are missing here: list the keys again")
         return change
@@ -96,18 +98,31 @@ class AsyncSubscription(AsyncFeed):
     def __init__(self, begin: Callable[[], Awaitable[_native.Feed]]) -> None:
         super().__init__(begin)
         self.lost = 0
+        self.refused = 0
+        """The number of messages that the seal did not open. A loop skips them."""
 
     async def __anext__(self) -> Message:
         while True:
-            event = await self.event()
+            event = await self._count()
             if event is None:
                 raise StopAsyncIteration
             if isinstance(event, Message):
                 return event
 
     async def event(self) -> Message | Lost | Presence | None:
-        """Returns the next message or another event; None after the end."""
+        """Returns the next message or another event; None after the end.
+
+        AuthenticationError: the seal does not open a message. The next call continues.
+        """
+        event = await self._count()
+        if isinstance(event, Error):
+            raise event
+        return event
+
+    async def _count(self) -> Any:
         event = await self._take()
+        if isinstance(event, Error):
+            self.refused += 1
         if isinstance(event, Lost):
             self.lost += event.messages
         return event

@@ -17,6 +17,8 @@ from ._values import Entry
 
 Level = Literal["linearizable", "weak", "none", "strong", "auto"]
 Data = str | bytes | bytearray | memoryview
+Scope = str | tuple[str, str]
+"""A namespace, or a namespace and a seal."""
 
 _PAGE = 1000  # keys that list() reads at once
 _LOST = "the lock was lost while it was held: others may have had it"
@@ -25,52 +27,52 @@ _LOST = "the lock was lost while it was held: others may have had it"
 class AsyncKv:
     """The key-value store of one namespace: `db.kv`. A str is converted to UTF-8."""
 
-    def __init__(self, native: _native.Connection, name: str) -> None:
+    def __init__(self, native: _native.Connection, scope: Scope) -> None:
         self._native = native
-        self._name = name
+        self._scope = scope
 
     def get(self, key: Data, *, level: Level = "linearizable") -> Reply[bytes | None]:
         """Returns the value of `key`; None if the key does not exist."""
-        return self._native.kv_get(self._name, key, level)
+        return self._native.kv_get(self._scope, key, level)
 
     def entry(self, key: Data, *, level: Level = "linearizable") -> Reply[Entry | None]:
         """Returns the value together with its version, for cas()."""
-        return self._native.kv_entry(self._name, key, level)
+        return self._native.kv_entry(self._scope, key, level)
 
     def exists(self, key: Data, *, level: Level = "linearizable") -> Reply[bool]:
         """Checks whether `key` exists, without reading its value."""
-        return self._native.kv_exists(self._name, key, level)
+        return self._native.kv_exists(self._scope, key, level)
 
     def get_many(self, keys: Iterable[Data]) -> Reply[list[Entry | None]]:
         """Reads up to 128 keys, from one consistent state."""
-        return self._native.kv_get_many(self._name, [*keys])
+        return self._native.kv_get_many(self._scope, [*keys])
 
     def put(self, key: Data, value: Data, *, ttl: float = 0.0) -> Reply[bytes]:
         """Writes a value. The key expires after `ttl` seconds; 0: never.
 
         Returns the new version of the key.
         """
-        return self._native.kv_put(self._name, key, value, ttl)
+        return self._native.kv_put(self._scope, key, value, ttl)
 
     def create(self, key: Data, value: Data, *, ttl: float = 0.0) -> Reply[bytes]:
         """Writes a key that does not exist. ExistsError: it exists."""
-        return self._native.kv_create(self._name, key, value, ttl)
+        return self._native.kv_create(self._scope, key, value, ttl)
 
     def cas(self, key: Data, version: bytes, value: Data, *, ttl: float = 0.0) -> Reply[bytes]:
         """Writes a key that still has `version`. ConflictError: it does not."""
-        return self._native.kv_cas(self._name, key, version, value, ttl)
+        return self._native.kv_cas(self._scope, key, version, value, ttl)
 
     def touch(self, key: Data, ttl: float, *, version: bytes = b"") -> Reply[None]:
         """Sets another time to live. With `version`, only if the key still has this version."""
-        return self._native.kv_touch(self._name, key, ttl, version)
+        return self._native.kv_touch(self._scope, key, ttl, version)
 
     def add(self, key: Data, delta: int = 1) -> Reply[int]:
         """Adds to an integer in decimal digits. Returns the sum."""
-        return self._native.kv_add(self._name, key, delta)
+        return self._native.kv_add(self._scope, key, delta)
 
     def transaction(self) -> AsyncKvTransaction:
         """A block whose changes are one transaction. It is sent at the end of the block."""
-        return AsyncKvTransaction(self._native, self._name)
+        return AsyncKvTransaction(self._native, self._scope)
 
     def lock(self, name: Data, *, ttl: float = 10.0, wait: float = -1.0) -> AsyncLock:
         """Takes a lock for a block: only one holder at a time in the whole cluster.
@@ -81,23 +83,24 @@ class AsyncKv:
         process was suspended, the cluster could not be reached, or somebody has broken the
         lock. An asyncio task is canceled as soon as this happens; other code can check `lost`.
         """
-        take = (self._name, name, ttl, wait, None)
+        namespace = self._scope if isinstance(self._scope, str) else self._scope[0]
+        take = (namespace, name, ttl, wait, None)
         return AsyncLock(self._native, lambda: self._native.lock(*take))
 
     def take(self, key: Data) -> Reply[bytes | None]:
         """Reads and deletes a key in one step: only one of several callers gets the value."""
-        return self._native.kv_take(self._name, key)
+        return self._native.kv_take(self._scope, key)
 
     def delete(self, key: Data) -> Reply[None]:
         """Deletes a key, if it exists."""
-        return self._native.kv_delete(self._name, key)
+        return self._native.kv_delete(self._scope, key)
 
     async def clear(self, prefix: Data) -> int:
         """Deletes all keys that begin with `prefix`. Returns their number."""
         count = 0
         more = True
         while more:
-            cleared, more = await self._native.kv_clear(self._name, prefix)
+            cleared, more = await self._native.kv_clear(self._scope, prefix)
             count += cleared
         return count
 
@@ -115,7 +118,7 @@ class AsyncKv:
         more = True
         while more and (left > 0 or limit == 0):
             count = min(size, left) if limit else size
-            page = await self._native.kv_list(self._name, prefix, after, count, values)
+            page = await self._native.kv_list(self._scope, prefix, after, count, values)
             entries, more = page
             for entry in entries:
                 yield entry
@@ -135,7 +138,7 @@ class AsyncKv:
         its latest state. ListAgainError: some changes are missing, so list the keys again; the
         next loop over the same watch continues.
         """
-        return AsyncWatch(lambda: self._native.kv_watch(self._name, prefix, exact, after))
+        return AsyncWatch(lambda: self._native.kv_watch(self._scope, prefix, exact, after))
 
 
 class AsyncLock:
@@ -202,9 +205,9 @@ class AsyncLock:
 class AsyncKvTransaction:
     """Up to 128 changes of keys. ConflictError: one was not possible, so none was made."""
 
-    def __init__(self, native: _native.Connection, name: str) -> None:
+    def __init__(self, native: _native.Connection, scope: Scope) -> None:
         self._native = native
-        self._name = name
+        self._scope = scope
         self._changes: list[tuple[str, Data, Data, bytes, float, int]] = []
         self.results: list[Entry] = []
         """What each change made of its key, after the block."""
@@ -248,4 +251,4 @@ class AsyncKvTransaction:
     ) -> None:
         changes, self._changes = self._changes, []
         if error is None and changes:
-            self.results = await self._native.kv_commit(self._name, changes)
+            self.results = await self._native.kv_commit(self._scope, changes)

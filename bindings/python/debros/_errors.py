@@ -118,7 +118,7 @@ class ProtocolError(Error):
 
 
 class AuthenticationError(Error):
-    """The peer has another key than expected."""
+    """The peer has another key than expected, or a seal does not open a value."""
 
     code = "EAUTH"
 

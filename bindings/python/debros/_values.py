@@ -148,6 +148,18 @@ class Topic(NamedTuple):
     group: str
 
 
+class SealInfo(NamedTuple):
+    """A seal and the peer ids that share it."""
+
+    name: str
+    """The full name, CREATOR/NAME."""
+    epoch: int
+    """The number of keys: each removal adds one."""
+    readers: list[str]
+    owners: list[str]
+    """The readers that can add and remove readers. The creator is the first one."""
+
+
 class Status(NamedTuple):
     """The state of a node and its cluster."""
 

@@ -1,5 +1,6 @@
 #include "feed.hpp"
 
+#include "seal.hpp"
 #include "unlocked.hpp"
 
 namespace binding
@@ -267,6 +268,9 @@ py::object Feed::take()
     if (!event) {
         return py::none();
     }
+    if (event->type == DEBROS_EVENT_REFUSED) {
+        return refusal(*event);
+    }
     if (event->type != DEBROS_EVENT_CLOSED) {
         return to_python(*event);
     }
@@ -277,19 +281,19 @@ py::object Feed::take()
     return py::none();
 }
 
-py::object subscribe(const std::shared_ptr<Connection> &connection, const std::string &ns,
+py::object subscribe(const std::shared_ptr<Connection> &connection, py::handle scope,
                      const std::string &pattern, const debros::SubscribeOptions &options)
 {
-    debros::Pubsub pubsub = connection->node()->ns(ns).pubsub();
+    auto pubsub = in_scope<debros::Pubsub>(*connection, scope);
     return open_feed(connection, Queue(options), [&](auto... callback) {
         return pubsub.subscribe(pattern, callback..., options);
     });
 }
 
-py::object watch(const std::shared_ptr<Connection> &connection, const std::string &ns,
+py::object watch(const std::shared_ptr<Connection> &connection, py::handle scope,
                  const std::string &key, const debros::WatchOptions &options)
 {
-    debros::Kv kv = connection->node()->ns(ns).kv();
+    auto kv = in_scope<debros::Kv>(*connection, scope);
     return open_feed(connection, Queue(), [&](auto... callback) {
         return kv.watch(key, callback..., options);
     });

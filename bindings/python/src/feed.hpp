@@ -33,10 +33,10 @@ class Feed
 };
 
 // Gives a Feed, when the cluster knows of it.
-py::object subscribe(const std::shared_ptr<Connection> &connection, const std::string &ns,
+py::object subscribe(const std::shared_ptr<Connection> &connection, py::handle scope,
                      const std::string &pattern, const debros::SubscribeOptions &options);
 // The same for changes of keys.
-py::object watch(const std::shared_ptr<Connection> &connection, const std::string &ns,
+py::object watch(const std::shared_ptr<Connection> &connection, py::handle scope,
                  const std::string &key, const debros::WatchOptions &options);
 
 } // namespace binding

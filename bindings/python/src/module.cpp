@@ -3,6 +3,7 @@
 #include "blocking.hpp"
 #include "feed.hpp"
 #include "log.hpp"
+#include "seal.hpp"
 #include "stream.hpp"
 
 #include <cmath>
@@ -141,104 +142,109 @@ debros::KvOp op_from(const py::tuple &op)
 
 void bind_kv(py::class_<Connection, Shared> &c)
 {
-    using Text = const std::string &;
     c.def(
-        "kv_put",
-        +[](Connection &self, Text ns, py::handle key, py::handle value, double ttl) {
-            return self.run(self.node()->ns(ns).kv().put(
-                                bytes_from(key), bytes_from(value), ttl_from(ttl)),
-                            version_of);
-        });
-    c.def(
-        "kv_create",
-        +[](Connection &self, Text ns, py::handle key, py::handle value, double ttl) {
-            return self.run(self.node()->ns(ns).kv().create(
-                                bytes_from(key), bytes_from(value), ttl_from(ttl)),
-                            version_of);
-        });
-    c.def(
-        "kv_cas", +[](Connection &self, Text ns, py::handle key, py::handle old,
+        "kv_put", +[](Connection &self, py::handle scope, py::handle key,
                       py::handle value, double ttl) {
-            return self.run(self.node()->ns(ns).kv().cas(bytes_from(key), bytes_from(old),
-                                                         bytes_from(value),
-                                                         ttl_from(ttl)),
+            return self.run(in_scope<debros::Kv>(self, scope)
+                                .put(bytes_from(key), bytes_from(value), ttl_from(ttl)),
                             version_of);
         });
     c.def(
-        "kv_touch",
-        +[](Connection &self, Text ns, py::handle key, double ttl, py::handle version) {
-            return self.run(self.node()->ns(ns).kv().touch(bytes_from(key), ttl_from(ttl),
-                                                           bytes_from(version)));
+        "kv_create", +[](Connection &self, py::handle scope, py::handle key,
+                         py::handle value, double ttl) {
+            return self.run(
+                in_scope<debros::Kv>(self, scope)
+                    .create(bytes_from(key), bytes_from(value), ttl_from(ttl)),
+                version_of);
         });
     c.def(
-        "kv_add", +[](Connection &self, Text ns, py::handle key, std::int64_t delta) {
-            return self.run(self.node()->ns(ns).kv().add(bytes_from(key), delta));
+        "kv_cas", +[](Connection &self, py::handle scope, py::handle key, py::handle old,
+                      py::handle value, double ttl) {
+            return self.run(in_scope<debros::Kv>(self, scope)
+                                .cas(bytes_from(key), bytes_from(old), bytes_from(value),
+                                     ttl_from(ttl)),
+                            version_of);
         });
     c.def(
-        "kv_clear", +[](Connection &self, Text ns, py::handle prefix) {
-            return self.run(self.node()->ns(ns).kv().clear(bytes_from(prefix)));
+        "kv_touch", +[](Connection &self, py::handle scope, py::handle key, double ttl,
+                        py::handle version) {
+            return self.run(
+                in_scope<debros::Kv>(self, scope)
+                    .touch(bytes_from(key), ttl_from(ttl), bytes_from(version)));
         });
     c.def(
-        "kv_get_many", +[](Connection &self, Text ns, py::list keys) {
+        "kv_add",
+        +[](Connection &self, py::handle scope, py::handle key, std::int64_t delta) {
+            return self.run(
+                in_scope<debros::Kv>(self, scope).add(bytes_from(key), delta));
+        });
+    c.def(
+        "kv_clear", +[](Connection &self, py::handle scope, py::handle prefix) {
+            return self.run(in_scope<debros::Kv>(self, scope).clear(bytes_from(prefix)));
+        });
+    c.def(
+        "kv_get_many", +[](Connection &self, py::handle scope, py::list keys) {
             std::vector<std::string> all;
             for (py::handle key : keys) {
                 all.push_back(bytes_from(key));
             }
-            return self.run(self.node()->ns(ns).kv().get_many(all));
+            return self.run(in_scope<debros::Kv>(self, scope).get_many(all));
         });
     c.def(
-        "kv_commit", +[](Connection &self, Text ns, py::list ops) {
+        "kv_commit", +[](Connection &self, py::handle scope, py::list ops) {
             std::vector<debros::KvOp> all;
             for (py::handle op : ops) {
                 all.push_back(op_from(op.cast<py::tuple>()));
             }
-            return self.run(self.node()->ns(ns).kv().commit(std::move(all)));
+            return self.run(in_scope<debros::Kv>(self, scope).commit(std::move(all)));
         });
 }
 
 void bind_kv_reads(py::class_<Connection, Shared> &c)
 {
     c.def(
-        "kv_get", +[](Connection &self, const std::string &ns, py::handle key,
+        "kv_get", +[](Connection &self, py::handle scope, py::handle key,
                       const std::string &level) {
             return self.run(
-                self.node()->ns(ns).kv().get(bytes_from(key), level_from(level)),
+                in_scope<debros::Kv>(self, scope).get(bytes_from(key), level_from(level)),
                 value_of);
         });
     c.def(
-        "kv_entry", +[](Connection &self, const std::string &ns, py::handle key,
+        "kv_entry", +[](Connection &self, py::handle scope, py::handle key,
                         const std::string &level) {
             return self.run(
-                self.node()->ns(ns).kv().get(bytes_from(key), level_from(level)),
+                in_scope<debros::Kv>(self, scope).get(bytes_from(key), level_from(level)),
                 entry_of);
         });
     c.def(
-        "kv_exists", +[](Connection &self, const std::string &ns, py::handle key,
+        "kv_exists", +[](Connection &self, py::handle scope, py::handle key,
                          const std::string &level) {
-            return self.run(
-                self.node()->ns(ns).kv().exists(bytes_from(key), level_from(level)),
-                [](debros::Result<bool> &&found) -> py::object {
-                    return py::bool_(std::move(found).value());
-                });
+            return self.run(in_scope<debros::Kv>(self, scope)
+                                .exists(bytes_from(key), level_from(level)),
+                            [](debros::Result<bool> &&found) -> py::object {
+                                return py::bool_(std::move(found).value());
+                            });
         });
     c.def(
-        "kv_take", +[](Connection &self, const std::string &ns, py::handle key) {
-            return self.run(self.node()->ns(ns).kv().take(bytes_from(key)), value_of);
+        "kv_take", +[](Connection &self, py::handle scope, py::handle key) {
+            return self.run(in_scope<debros::Kv>(self, scope).take(bytes_from(key)),
+                            value_of);
         });
     c.def(
-        "kv_delete", +[](Connection &self, const std::string &ns, py::handle key) {
-            return self.run(self.node()->ns(ns).kv().remove(bytes_from(key)));
+        "kv_delete", +[](Connection &self, py::handle scope, py::handle key) {
+            return self.run(in_scope<debros::Kv>(self, scope).remove(bytes_from(key)));
         });
     c.def(
-        "kv_list", +[](Connection &self, const std::string &ns, py::handle prefix,
+        "kv_list", +[](Connection &self, py::handle scope, py::handle prefix,
                        py::handle after, std::uint32_t limit, bool with_values) {
-            return self.run(self.node()->ns(ns).kv().list(
-                bytes_from(prefix), bytes_from(after), limit, with_values));
+            return self.run(
+                in_scope<debros::Kv>(self, scope)
+                    .list(bytes_from(prefix), bytes_from(after), limit, with_values));
         });
     c.def(
-        "kv_watch", +[](const Shared &self, const std::string &ns, py::handle key,
-                        bool exact, py::handle after) {
-            return watch(self, ns, bytes_from(key), {exact, bytes_from(after)});
+        "kv_watch", +[](const Shared &self, py::handle scope, py::handle key, bool exact,
+                        py::handle after) {
+            return watch(self, scope, bytes_from(key), {exact, bytes_from(after)});
         });
 }
 
@@ -262,31 +268,33 @@ debros_overflow overflow_from(const std::string &name)
 void bind_pubsub(py::class_<Connection, Shared> &c)
 {
     c.def(
-        "publish", +[](Connection &self, const std::string &ns, py::list posts) {
+        "publish", +[](Connection &self, py::handle scope, py::list posts) {
             std::vector<debros::Post> all;
             for (py::handle one : posts) {
                 all.push_back(
                     post_from(one[py::int_(0)], one[py::int_(1)], one[py::int_(2)]));
             }
-            return self.run(self.node()->ns(ns).pubsub().publish(std::move(all)));
+            return self.run(
+                in_scope<debros::Pubsub>(self, scope).publish(std::move(all)));
         });
     c.def(
-        "ask", +[](Connection &self, const std::string &ns, const std::string &topic,
+        "ask", +[](Connection &self, py::handle scope, const std::string &topic,
                    py::handle payload, double timeout) {
-            auto asked = self.node()->ns(ns).pubsub().ask(topic, bytes_from(payload));
+            auto asked =
+                in_scope<debros::Pubsub>(self, scope).ask(topic, bytes_from(payload));
             return self.run(
                 std::move(asked).timeout(time_from<std::chrono::milliseconds>(timeout)));
         });
     c.def(
-        "topics", +[](Connection &self, const std::string &ns) {
-            return self.run(self.node()->ns(ns).pubsub().topics());
+        "topics", +[](Connection &self, py::handle scope) {
+            return self.run(in_scope<debros::Pubsub>(self, scope).topics());
         });
     c.def(
-        "subscribe", +[](const Shared &self, const std::string &ns,
-                         const std::string &pattern, const std::string &overflow,
-                         std::uint32_t queue_events, std::uint64_t queue_bytes,
-                         std::uint32_t last, double since, const std::string &group,
-                         bool presence, const std::string &member, py::handle meta) {
+        "subscribe", +[](const Shared &self, py::handle scope, const std::string &pattern,
+                         const std::string &overflow, std::uint32_t queue_events,
+                         std::uint64_t queue_bytes, std::uint32_t last, double since,
+                         const std::string &group, bool presence,
+                         const std::string &member, py::handle meta) {
             debros::SubscribeOptions options;
             options.overflow = overflow_from(overflow);
             options.queue_events = queue_events;
@@ -297,7 +305,7 @@ void bind_pubsub(py::class_<Connection, Shared> &c)
             options.presence = presence;
             options.member = member;
             options.meta = bytes_from(meta);
-            return subscribe(self, ns, pattern, options);
+            return subscribe(self, scope, pattern, options);
         });
 }
 
@@ -494,6 +502,7 @@ PYBIND11_MODULE(_native, m)
     bind_kv(connection);
     bind_kv_reads(connection);
     bind_pubsub(connection);
+    bind_seals(connection);
     bind_network(connection);
     bind_dht(connection);
     bind_blocking(m, connection);

@@ -21,6 +21,7 @@
 #include "detail/net.hpp"
 #include "detail/operation.hpp"
 #include "detail/pubsub.hpp"
+#include "detail/seal.hpp"
 #include "detail/sql.hpp"
 #include "detail/stream.hpp"
 #include "detail/value.hpp"
@@ -46,6 +47,11 @@ class Namespace
     Pubsub pubsub() const
     {
         return Pubsub(node_, name_);
+    }
+    // The same namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME.
+    Sealed sealed(std::string seal) const
+    {
+        return Sealed(node_, name_, std::move(seal));
     }
     const std::string &name() const noexcept
     {

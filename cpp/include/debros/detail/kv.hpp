@@ -88,6 +88,7 @@ struct KvInputs {
     std::int64_t delta = 0;
     std::vector<KvOp> ops{};
     Array<debros_kv_op> views{};
+    std::optional<std::string> seal{};
 
     static std::uint64_t count(std::chrono::milliseconds ttl)
     {
@@ -101,6 +102,7 @@ struct KvInputs {
     void fill(debros_kv &req)
     {
         req.ns = ns.c_str();
+        req.seal = seal ? seal->c_str() : nullptr;
         req.key = view(key);
         req.value = view(value);
         req.version = view(version);
@@ -195,7 +197,8 @@ inline Done read_nothing(const debros_kv &)
 class Kv
 {
   public:
-    Kv(debros_node *node, std::string ns) : node_(node), ns_(std::move(ns))
+    Kv(debros_node *node, std::string ns, std::optional<std::string> seal = std::nullopt)
+        : node_(node), ns_(std::move(ns)), seal_(std::move(seal))
     {
     }
 
@@ -302,6 +305,7 @@ class Kv
                                   WatchOptions options = WatchOptions()) const
     {
         detail::WatchInputs inputs{node_, ns_, std::move(prefix), std::move(options), {}};
+        inputs.seal = seal_;
         return {detail::make_call(node_, debros_kv_watch, std::move(inputs)),
                 detail::answer<Subscription, debros_watch, detail::read_watch>};
     }
@@ -314,6 +318,7 @@ class Kv
         detail::WatchInputs inputs{
             node_, ns_, std::move(prefix), std::move(options),
             std::make_shared<detail::Listener>(std::move(callback))};
+        inputs.seal = seal_;
         return {detail::make_call(node_, debros_kv_watch, std::move(inputs)),
                 detail::answer<debros_feed, debros_watch, detail::read_watch_feed>};
     }
@@ -327,12 +332,14 @@ class Kv
     Operation<T> run(int (*submit)(debros_node *, debros_kv *, debros_kv_cb),
                      detail::KvInputs inputs) const
     {
+        inputs.seal = seal_;
         return {detail::make_call(node_, submit, std::move(inputs)),
                 detail::answer<T, debros_kv, Read>};
     }
 
     debros_node *node_;
     std::string ns_;
+    std::optional<std::string> seal_;
 };
 
 } // namespace debros

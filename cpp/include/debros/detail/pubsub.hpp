@@ -59,7 +59,7 @@ struct Event {
     Message message; // for a message; for lost messages, the one that follows them
     std::uint64_t count; // number of lost messages or dropped events
     int status; // for the end; 0: it was requested
-    std::string detail; // for the end
+    std::string detail;  // for the end, and with `status` for DEBROS_EVENT_REFUSED
     Presence presence{}; // for DEBROS_EVENT_JOIN and DEBROS_EVENT_LEAVE
     Pair pair{}; // for a watched key
     int reason = 0; // for the end: see Error::reason()
@@ -186,6 +186,7 @@ struct PubsubInputs {
     std::vector<Post> posts{};
     Array<debros_header> headers{};
     Array<debros_post> views{};
+    std::optional<std::string> seal{};
 
     void fill(debros_pubsub &req)
     {
@@ -208,6 +209,7 @@ struct PubsubInputs {
             }
         }
         req.ns = ns.c_str();
+        req.seal = seal ? seal->c_str() : nullptr;
         req.pattern = pattern.c_str();
         req.overflow = options.overflow;
         req.queue_events = options.queue_events;
@@ -420,7 +422,9 @@ inline Subscription read_subscription(const debros_pubsub &req)
 class Pubsub
 {
   public:
-    Pubsub(debros_node *node, std::string ns) : node_(node), ns_(std::move(ns))
+    Pubsub(debros_node *node, std::string ns,
+           std::optional<std::string> seal = std::nullopt)
+        : node_(node), ns_(std::move(ns)), seal_(std::move(seal))
     {
     }
 
@@ -490,6 +494,7 @@ class Pubsub
         detail::PubsubInputs inputs{};
         inputs.node = node_;
         inputs.ns = ns_;
+        inputs.seal = seal_;
         inputs.pattern = std::move(pattern);
         return inputs;
     }
@@ -502,6 +507,7 @@ class Pubsub
 
     debros_node *node_;
     std::string ns_;
+    std::optional<std::string> seal_;
 };
 
 } // namespace debros

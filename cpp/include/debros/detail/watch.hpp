@@ -22,10 +22,12 @@ struct WatchInputs {
     std::string key;
     WatchOptions options{};
     std::shared_ptr<Listener> listener{};
+    std::optional<std::string> seal{};
 
     void fill(debros_watch &req)
     {
         req.ns = ns.c_str();
+        req.seal = seal ? seal->c_str() : nullptr;
         req.key = to_bytes(key);
         req.exact = options.exact;
         req.after = to_bytes(options.after);

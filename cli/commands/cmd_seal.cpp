@@ -1,0 +1,133 @@
+// seal create, add, remove, renew, show: manage end-to-end encryption.
+#include "commands/commands.hpp"
+#include "errors.hpp"
+#include "load/kv_files.hpp"
+#include "output.hpp"
+
+#include <memory>
+
+namespace cli
+{
+namespace
+{
+
+constexpr std::size_t renew_batch = 15; // so many values of 1 MiB fit into a transaction
+
+struct Args : Options {
+    std::string name;
+    std::vector<std::string> peers;
+    std::string prefix;
+    bool owner = false;
+};
+
+template <typename Call> int report(const Args &args, Call call)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    debros::SealInfo info = call(session.node().ns(args.ns).sealed(args.name)).get();
+    write_stdout(render_record(format, {{"name", "epoch", "owners", "readers"},
+                                        {debros::Value(info.name), integer(info.epoch),
+                                         info.owners, info.readers}}));
+    return exit_done;
+}
+
+int create(const Args &args)
+{
+    return report(args, [&](auto seal) { return seal.create(args.peers, args.owner); });
+}
+
+int add_readers(const Args &args)
+{
+    return report(args, [&](auto seal) { return seal.add(args.peers, args.owner); });
+}
+
+int remove(const Args &args)
+{
+    return report(args, [&](auto seal) { return seal.remove(args.peers); });
+}
+
+int show(const Args &args)
+{
+    return report(args, [](auto seal) { return seal.show(); });
+}
+
+// Writes values again, so that they get the newest key. Returns their number. It skips a
+// value that the seal does not open, or that another program has just written.
+std::uint64_t rewrite(const debros::Kv &kv, const std::vector<std::string> &keys)
+{
+    try {
+        std::vector<debros::KvOp> ops;
+        for (const auto &old : kv.get_many(keys).get()) {
+            if (old) {
+                ops.push_back(
+                    debros::KvOp::cas(old->key, old->version, old->value, old->ttl));
+            }
+        }
+        return ops.empty() ? 0 : kv.commit(std::move(ops)).get().size();
+    } catch (const debros::Error &error) {
+        if (error.err() != DEBROS_EAUTH && error.err() != DEBROS_ECONFLICT) {
+            throw;
+        }
+    }
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; keys.size() > 1 && i < keys.size(); i++) {
+        count += rewrite(kv, {keys[i]});
+    }
+    return count;
+}
+
+int renew(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    debros::Sealed seal = session.node().ns(args.ns).sealed(args.name);
+    KvPages pages(seal.kv(), args.prefix, false, 0);
+    std::uint64_t listed = 0, renewed = 0;
+    for (std::vector<debros::Pair> page; pages.next(page); listed += page.size()) {
+        std::vector<std::string> keys;
+        for (const debros::Pair &pair : page) {
+            keys.push_back(pair.key);
+            if (keys.size() == renew_batch || &pair == &page.back()) {
+                renewed += rewrite(seal.kv(), std::exchange(keys, {}));
+            }
+        }
+    }
+    seal.show().get(); // fails if the keyring was the reason to skip values
+    write_stdout(render_record(
+        format, {{"renewed", "skipped"}, {integer(renewed), integer(listed - renewed)}}));
+    return exit_done;
+}
+
+} // namespace
+
+void add_seal_commands(Command app)
+{
+    auto args = std::make_shared<Args>();
+    Command group = app.group("seal", "end-to-end encryption");
+    auto add = [&](const char *name, const char *help, int (*function)(const Args &)) {
+        Command command = group.command(name, help);
+        command.option("SEAL", args->name, "NAME for your own seal, or CREATOR/NAME")
+            .required();
+        add_client_options(command, *args);
+        add_namespace_option(command, *args);
+        command.run(function, args);
+        return command;
+    };
+    const char *owners = "the peers can also add and remove readers";
+    Command command =
+        add("create", "create a seal, a key that its readers share", create);
+    command.option("PEER", args->peers, "peer ids of other readers");
+    command.flag("--owner", args->owner, owners);
+    command = add("add", "add readers; they can also open old values", add_readers);
+    command.option("PEER", args->peers, "peer ids").required();
+    command.flag("--owner", args->owner, owners);
+    add("remove", "remove readers, and give the others a new key", remove)
+        .option("PEER", args->peers, "peer ids")
+        .required();
+    add("renew", "encrypt the values of keys again, with the newest key of the seal",
+        renew)
+        .option("PREFIX", args->prefix, "prefix of the keys (default: all keys)");
+    add("show", "print the owners and readers", show);
+}
+
+} // namespace cli

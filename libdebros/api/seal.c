@@ -1,0 +1,132 @@
+/* The calls for seals: each checks its arguments and submits a call. */
+#include "api/seal.h"
+
+#include "api/seal_internal.h"
+#include "api/sql.h"
+
+#define VALUE_MAX (16u << 20)
+
+int dbr_seal_refuse(struct dbr_call *call, int err, const char *why)
+{
+    debros_req *req = call->req;
+    dbr_call_destroy(call);
+    return dbr_call_refuse(req, err, why);
+}
+
+int dbr_seal_attach(struct dbr_call *call, const char *ns, const char *seal)
+{
+    if (seal == NULL) {
+        return 0;
+    }
+    ns = ns == NULL ? DBR_API_NAMESPACE : ns;
+    call->sealed = dbr_arena_calloc(&call->request.arena, 1, sizeof(*call->sealed));
+    if (call->sealed == NULL) {
+        return dbr_seal_refuse(call, DEBROS_ENOMEM, "out of memory");
+    }
+    if (strlen(ns) > DBR_SQL_MAX_NAME) {
+        return dbr_seal_refuse(call, DEBROS_EINVAL,
+                               "the name of a namespace has at most 63 bytes");
+    }
+    memcpy(call->sealed->id.ns, ns, strlen(ns));
+    if (!dbr_seal_name_parse(&call->sealed->id.name, seal)) {
+        return dbr_seal_refuse(call, DEBROS_EINVAL,
+                               "the name of the seal is not valid: use NAME or "
+                               "PEER_ID/NAME, with 1 to 63 of a-z, A-Z, 0-9 and ._-");
+    }
+    return 0;
+}
+
+static const char *check(const debros_sealed *req, enum dbr_seal_op op, int *err)
+{
+    *err = DEBROS_ELIMIT;
+    if (req->n_peers > DBR_SEAL_READERS_MAX) {
+        return "a seal has at most 1,024 readers";
+    }
+    if (req->place.len > DBR_SEAL_PLACE_MAX) {
+        return "a place has at most 1,024 bytes";
+    }
+    if (req->value.len > VALUE_MAX + (op == DBR_SEAL_OP_OPEN ? DBR_SEAL_OVERHEAD : 0)) {
+        return "a value to seal has at most 16 MiB";
+    }
+    *err = DEBROS_EINVAL;
+    if (req->seal == NULL) {
+        return "the name of the seal is missing";
+    }
+    if ((req->place.len > 0 && req->place.data == NULL) ||
+        (req->value.len > 0 && req->value.data == NULL)) {
+        return "a place or value has a length, but its data is NULL";
+    }
+    for (size_t i = 0; i < req->n_peers; i++) {
+        if (req->peers == NULL || req->peers[i] == NULL) {
+            return "a peer id is NULL";
+        }
+    }
+    bool needs_peers = op == DBR_SEAL_OP_ADD || op == DBR_SEAL_OP_REMOVE;
+    return needs_peers && req->n_peers == 0 ? "the list of peer ids is empty" : NULL;
+}
+
+static int submit(debros_node *node, debros_sealed *req, debros_sealed_cb cb,
+                  enum dbr_seal_op op)
+{
+    dbr_assert(node != NULL && req != NULL);
+    int err = 0;
+    const char *wrong = check(req, op, &err);
+    if (wrong != NULL) {
+        return dbr_call_refuse(&req->base, err, wrong);
+    }
+    struct dbr_call *call =
+        dbr_call_begin(DBR_CALL_SEAL, &req->base, DBR_REQUEST_EXEC, cb != NULL);
+    err = call == NULL ? DEBROS_ENOMEM : dbr_seal_attach(call, req->ns, req->seal);
+    if (err != 0) {
+        return err;
+    }
+    call->callback.sealed = cb;
+    call->request.ns = call->sealed->id.ns;
+    call->sealed->op = op;
+    if (op == DBR_SEAL_OP_SEAL || op == DBR_SEAL_OP_OPEN) {
+        call->sealed->result = req->value;
+    }
+    struct dbr_seal_place place = {.kind = DBR_SEAL_DATA, .name = req->place};
+    if (op == DBR_SEAL_OP_SEAL &&
+        !dbr_seal_values_add(call, &call->sealed->result, place, 1)) {
+        return dbr_seal_refuse(call, DEBROS_ENOMEM, "out of memory");
+    }
+    return dbr_call_submit(node, call);
+}
+
+void dbr_seal_show(struct dbr_call *call)
+{
+    debros_sealed *out = (debros_sealed *)call->req;
+    out->result = call->status == 0 ? call->sealed->result : dbr_bytes(NULL, 0);
+    out->info = call->status == 0 ? call->sealed->info : NULL;
+}
+
+int debros_seal(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_SEAL);
+}
+
+int debros_open(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_OPEN);
+}
+
+int debros_seal_create(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_CREATE);
+}
+
+int debros_seal_add(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_ADD);
+}
+
+int debros_seal_remove(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_REMOVE);
+}
+
+int debros_seal_show(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_SHOW);
+}

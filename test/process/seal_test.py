@@ -1,0 +1,90 @@
+"""Seals with the program. Each of the three nodes has its own admin key."""
+import contextlib
+import json
+import pathlib
+import subprocess
+import unittest
+
+from harness import DEBROS, ClusterCase, Process, run
+from nodes import eventually
+
+
+class Seals(ClusterCase):
+
+    def at(self, n, *args, **more):
+        return run(*args, DEBROS_NODE=self.cluster.dir(n), **more)
+
+    def ok(self, n, *args, **more):
+        done = self.at(n, *args, **more)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def seal(self, n, *args):
+        return json.loads(self.ok(n, "seal", *args, "-o", "json"))
+
+    def peer(self, n):
+        return self.seal(n, "create", self.id()[-60:])["owners"][0]
+
+    def test_no_file_of_a_member_has_plaintext(self):
+        seal = ["--seal", self.seal(1, "create", "planted", self.peer(2))["name"]]
+        listener = Process("pubsub", "subscribe", "t", *seal, "--node", self.cluster.dir(2))
+        self.addCleanup(listener.kill)
+        eventually(lambda: listener.stderr)
+        self.ok(1, "pubsub", "publish", "t", "plain")
+        self.ok(1, "pubsub", "publish", "t", "PLANTED-0", *seal)
+        self.ok(1, "kv", "put", "p/1", "PLANTED-1", *seal)
+        self.ok(1, "kv", "create", "p/2", "PLANTED-2", *seal)
+        self.ok(1, "kv", "import", "-", *seal, stdin='{"key": "p/3", "value": "PLANTED-3"}\n')
+        self.ok(1, "kv", "put", "control", "VISIBLE")
+        self.assertEqual(self.ok(2, "kv", "export", "p/", *seal).count("PLANTED-"), 3)
+        eventually(lambda: listener.stdout == ["t  PLANTED-0\n"])
+        eventually(lambda: "refused: it is not sealed" in listener.stderr[-1])
+        index = max(self.cluster.status(n)["applied_index"] for n in self.cluster.numbers())
+        for n in self.cluster.numbers():
+            self.cluster.wait_applied(n, index)
+            self.assertTrue(files_with(self.cluster.dir(n), b"VISIBLE"))
+            self.assertEqual(files_with(self.cluster.dir(n), b"PLANTED"), [])
+        self.fails(self.at(3, "kv", "get", "p/1", *seal), 3, "is not a reader")
+        self.fails(self.at(2, "kv", "get", "control", *seal), 3, "it is not sealed")
+        self.fails(self.at(1, "kv", "put", "a", "b", "--seal", ""), 2, "name of the seal")
+
+    def test_a_second_owner_removes_a_reader_and_renews(self):
+        third = self.peer(3)
+        name = self.seal(1, "create", "renewed", self.peer(2), "--owner")["name"]
+        self.assertIn(third, self.seal(2, "add", name, third)["readers"])
+        self.ok(3, "kv", "put", "r/1", "one", "--ttl", "1h", "--seal", name)
+        self.ok(3, "kv", "put", "r/plain", "two")
+        self.assertEqual(self.seal(2, "remove", name, third), self.seal(3, "show", name))
+        self.assertEqual(self.seal(2, "renew", name, "r/"), {"renewed": 1, "skipped": 1})
+        stored = subprocess.check_output(
+            [DEBROS, "kv", "get", "r/1", "--raw", "--node", self.cluster.dir(3)], timeout=60)
+        self.assertEqual(stored[:5], b"\1\2\0\0\0")
+        pair = json.loads(self.ok(1, "kv", "get", "r/1", "--seal", name, "-o", "json"))
+        self.assertEqual((pair["value"], pair["ttl_ms"] > 3_000_000), ("one", True))
+        self.fails(self.at(3, "seal", "renew", name), 3, "is not a reader")
+
+    def test_another_admin_restores_a_seal_under_another_name(self):
+        self.ok(1, "ns", "create", "shop")
+        info = self.seal(1, "create", "cards", "-n", "shop")
+        self.ok(1, "kv", "put", "a", "one", "--seal", "cards", "-n", "shop")
+        self.ok(2, "backup", f"{self.folder}/shop.db", "-n", "shop")
+        self.ok(2, "restore", f"{self.folder}/shop.db", "-n", "copy")
+        self.assertEqual(self.ok(1, "kv", "get", "a", "--raw", "--seal", "cards", "-n", "copy"),
+                         "one")
+        self.ok(1, "ns", "create", "loaded")
+        pathlib.Path(f"{self.folder}/shop.sql").write_text(self.ok(2, "dump", "-n", "shop"), "utf-8")
+        self.ok(2, "load", f"{self.folder}/shop.sql", "-n", "loaded")
+        self.assertEqual(self.seal(1, "show", "cards", "-n", "loaded"), info)
+
+
+def files_with(folder, text):
+    """The files of a running node that contain `text`."""
+    found = []
+    for path in pathlib.Path(folder).rglob("*"):
+        with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+            found += [path] * (text in path.read_bytes())
+    return found
+
+
+if __name__ == "__main__":
+    unittest.main()

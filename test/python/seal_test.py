@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Seals, with a node for asyncio and a blocking client that has another identity."""
+import tempfile
+import unittest
+
+import debros
+
+
+class Seals(unittest.IsolatedAsyncioTestCase):
+
+    async def asyncSetUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = await self.enterAsyncContext(
+            debros.Node(folder, create=True, listen=['/ip4/127.0.0.1/tcp/0']))
+        self.client = self.enterContext(
+            debros.connect(self.node.addresses, identity=f'{folder}/operator.key'))
+        self.cards = self.node.sealed('cards')
+        self.theirs = self.client.sealed((await self.cards.create(self.client.peer_id)).name)
+
+    async def test_keys_and_parameters(self):
+        async with self.cards.kv.lock('turn'), self.cards.kv.transaction() as changes:
+            changes.put('card/7', 'my secret')
+        self.assertNotIn(b'my secret', self.client.kv.get('card/7'))
+        self.assertEqual([e.value for e in self.theirs.kv.list('card/')], [b'my secret'])
+        self.assertIsNone(self.theirs.kv.get('card/8'))
+        blob = await self.cards.fetch_value('SELECT ?', (await self.cards.seal('1', place='a'),))
+        self.assertEqual(self.theirs.open(blob, place='a'), b'1')
+        self.assertRaises(debros.AuthenticationError, self.theirs.open, blob, place='b')
+        self.assertRaises(debros.NotFoundError, self.client.sealed('cards').kv.get, 'card/7')
+        self.assertRaises(debros.InvalidError, self.client.sealed('').kv.put, 'a', 'b')
+        self.assertRaises(TypeError, self.client.sealed(None).kv.put, 'a', 'b')
+
+    async def test_feeds_report_a_refusal_and_continue(self):
+        async with self.cards.subscribe('a') as messages, self.cards.kv.watch() as changes:
+            for key, sender in enumerate((self.client, self.client, self.theirs)):
+                sender.publish('a', str(key))
+                sender.kv.put(str(key), 'value')
+            for take in messages.event, changes.__anext__, changes.__anext__:
+                with self.assertRaisesRegex(debros.AuthenticationError, 'not sealed'):
+                    await take()
+            self.assertEqual(((await anext(messages)).payload, messages.refused), (b'2', 2))
+            self.assertEqual((await anext(changes))[:2], (b'2', b'value'))
+
+    async def test_readers_change(self):
+        both = [self.node.peer_id, self.client.peer_id]
+        self.assertEqual((await self.cards.remove(both[1])).readers, both[:1])
+        self.assertRaises(debros.AccessError, self.theirs.kv.put, 'a', 'b')
+        await self.cards.add(both[1], owner=True)
+        self.assertEqual(self.theirs.show(), (f'{both[0]}/cards', 2, both, both))
+
+
+if __name__ == '__main__':
+    unittest.main()
