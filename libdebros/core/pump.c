@@ -108,7 +108,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         dbr_peer_request_identified(core, &event->peer, now);
         dbr_clients_changed(core, now); /* the services of a member may have changed */
         dbr_sqlite_builds_look(core);
-        core->pubsub->look_at = now; /* pub/sub may have to choose another member */
+        dbr_pubsub_link_identified(core, &event->peer, now);
         break;
     case DBR_SWARM_CONNECT_DONE:
         connect_done(core, event, now);

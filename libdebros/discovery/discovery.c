@@ -6,7 +6,6 @@
 #include "dht/dht.h"
 #include "dht/link.h"
 #include "discovery/dht_part.h"
-#include "membership/membership.h"
 #include "swarm/swarm.h"
 
 void dbr_discovery_limits_default(struct dbr_discovery_limits *limits)
@@ -209,8 +208,7 @@ static void let_go(struct dbr_core *core, dbr_time now)
     const struct dbr_discovery_limits *limits = &core->discovery->limits;
     struct burden burden = {.core = core, .now = now};
     size_t n = dbr_swarm_connected_count(core->swarm);
-    bool is_thinning = now < core->discovery->thin_until;
-    if (n <= (is_thinning ? limits->low_water : limits->high_water)) {
+    if (n <= limits->high_water) {
         return;
     }
     dbr_swarm_each_known(core->swarm, weigh, &burden);
@@ -244,13 +242,4 @@ void dbr_discovery_expire(struct dbr_core *core, dbr_time now)
     let_go(core, now);
     discovery->at =
         dbr_time_add(now, pause - pause / 8 + dbr_rng_below(core->rng, pause / 4 + 1));
-}
-
-bool dbr_discovery_is_mesh(const struct dbr_core *core)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < core->membership->members.n; i++) {
-        n += !core->membership->members.items[i].is_client;
-    }
-    return n <= core->discovery->limits.mesh;
 }

@@ -2,7 +2,7 @@
  * peers. With more than the high water mark, it closes unused connections.
  *
  * The swarm keeps some connections in any case, and dials these peers again and again:
- * bootstrap peers, the raft group, and in a small cluster all members. If one of them
+ * bootstrap peers, the raft group, and on a hub all other hubs. If one of them
  * does not answer, or has no known address, other nodes may know a new one: at each check
  * the DHT is asked for one such peer. In a closed cluster, only members count. */
 #ifndef DBR_DISCOVERY_DISCOVERY_H
@@ -16,7 +16,6 @@
 #include "multi/peer_id.h"
 
 #define DBR_DISCOVERY_TRIED_MAX 64u
-#define DBR_DISCOVERY_THIN_MS   60000u
 #define DBR_DISCOVERY_PAUSE_MS  1000u /* minimum time between two checks */
 
 struct dbr_discovery_limits {
@@ -25,8 +24,7 @@ struct dbr_discovery_limits {
     uint32_t low_water;   /* connections; default 8 */
     uint32_t high_water;  /* default 64 */
     uint32_t grace_ms;    /* younger connections are not closed; default 20,000 */
-    uint32_t mesh;        /* up to this number of members, all members are connected with
-                             each other, as pub/sub needs it; default 64 */
+    uint32_t mesh;        /* the most hubs (hubs.h); default 64 */
 };
 /* Replaces zeroes with the defaults. */
 void dbr_discovery_limits_default(struct dbr_discovery_limits *limits);
@@ -39,8 +37,6 @@ struct dbr_discovery {
     struct dbr_peer_id tried[DBR_DISCOVERY_TRIED_MAX]; /* since the last check */
     uint32_t n_tried;
     bool is_searching;   /* a DHT lookup for a kept peer is running */
-    dbr_time thin_until; /* the cluster was a full mesh before: connections are closed
-                            down to the low water mark */
 };
 
 struct dbr_core;
@@ -51,8 +47,6 @@ struct dbr_swarm_event;
 void dbr_discovery_start(struct dbr_core *core, dbr_time now);
 /* There can be a new peer to dial. */
 void dbr_discovery_soon(struct dbr_core *core, dbr_time now);
-/* Whether the cluster is so small that all members are connected with each other. */
-bool dbr_discovery_is_mesh(const struct dbr_core *core);
 void dbr_discovery_dialed(struct dbr_core *core, struct dbr_operation *op,
                           const struct dbr_swarm_event *event, dbr_time now);
 void dbr_discovery_found(struct dbr_core *core, struct dbr_operation *op,

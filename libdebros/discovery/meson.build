@@ -1,6 +1,7 @@
 discovery_sources = files(
   'dht_part.c',
   'discovery.c',
+  'hubs.c',
   'mdns_link.c',
   'offers.c',
   'peer_cache.c',

@@ -17,6 +17,7 @@
 #include "core/request.h"
 #include "core/resync.h"
 #include "core/feature_level.h"
+#include "discovery/hubs.h"
 #include "membership/advertised.h"
 #include "membership/duplicate_identity.h"
 #include "membership/learner.h"
@@ -24,9 +25,10 @@
 #include "membership/other_clusters.h"
 #include "membership/quorum.h"
 #include "membership/sqlite_builds.h"
+#include "requests/pubsub_link.h"
 #include "swarm/swarm.h"
 
-#define CHECKS       15u
+#define CHECKS       16u
 #define REASON_SIZE  320
 #define NAMES_MAX    4 /* peers named in a reason; the others are only counted */
 #define SHORT_ID_LEN DBR_LOG_PEER_LEN
@@ -433,6 +435,13 @@ static void check_replica(struct view *v)
           "%s: it answers no reads here until the leader has sent its pages", why);
 }
 
+static void check_hubs(struct view *v)
+{
+    if (dbr_hubs_have_leaves(v->core)) {
+        v->checks[v->n++] = dbr_pubsub_link_health(v->core);
+    }
+}
+
 /* ---- All ------------------------------------------------------------------------- */
 
 static enum debros_health_state worst(const struct view *v)
@@ -471,6 +480,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_backup(&v);
     check_bootstrap(&v);
     check_replica(&v);
+    check_hubs(&v);
     debros_health *health = dbr_arena_calloc(v.arena, 1, sizeof(*health));
     debros_check *checks = dbr_arena_calloc(v.arena, v.n, sizeof(*checks));
     if (health == NULL || checks == NULL || v.failed) {

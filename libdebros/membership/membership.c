@@ -13,6 +13,7 @@
 #include "dht/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
+#include "discovery/hubs.h"
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
@@ -147,15 +148,14 @@ static void welcome(struct dbr_core *core, const struct dbr_member *member, dbr_
     }
 }
 
-/* In a small cluster every member keeps connections to all others. In a larger one it
- * keeps those to the Raft group, if it knows the group, and to the bootstrap peers;
- * discovery.h manages the others. */
+/* A hub keeps connections to all other hubs. Every member keeps those to the Raft group,
+ * if it knows the group, and to the bootstrap peers; discovery.h manages the others. */
 static bool is_kept(const struct dbr_core *core,
                     const struct dbr_consensus_status *status,
-                    const struct dbr_member *member, bool is_mesh)
+                    const struct dbr_member *member, bool are_hubs)
 {
     return !member->is_client &&
-           (is_mesh || dbr_group_find(status, dbr_server_id(&member->peer)) != NULL ||
+           (are_hubs || dbr_group_find(status, dbr_server_id(&member->peer)) != NULL ||
             dbr_group_knows_voter(core, &member->peer) ||
             is_bootstrap(core, &member->peer));
 }
@@ -204,12 +204,12 @@ void dbr_membership_keep(struct dbr_core *core, dbr_time now)
 {
     struct dbr_consensus_status status;
     dbr_consensus_status(core->consensus, &status);
-    bool is_mesh = dbr_discovery_is_mesh(core);
+    size_t n_hubs = dbr_hubs_is_leaf(core, &core->self) ? 0 : dbr_hubs_count(core);
     keep_servers(core, &status, now);
     for (size_t i = 0; i < core->membership->members.n; i++) {
         const struct dbr_member *member = &core->membership->members.items[i];
         dbr_swarm_keep(core->swarm, &member->peer,
-                       is_kept(core, &status, member, is_mesh), now);
+                       is_kept(core, &status, member, i < n_hubs), now);
     }
     expel_removed(core, &status, now);
     dbr_discovery_soon(core, now);

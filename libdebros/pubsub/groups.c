@@ -1,6 +1,6 @@
 /* Queue groups: of all subscriptions to a pattern with the same group, one receives each
- * message. The member that publishes the message chooses the node, and that node chooses
- * one of its own subscriptions or a client. */
+ * message. The first hub that has the message chooses a hub. That hub chooses one of its
+ * own subscriptions, a client or a leaf, and a leaf chooses again. */
 #include "pubsub/internal.h"
 
 const char *dbr_group_check(debros_bytes group)
@@ -87,6 +87,7 @@ static void spread(struct dbr_pubsub *pubsub, const struct dbr_pattern *key,
         dbr_patterns_find(&pubsub->interest, key->ns, key->pattern, key->group);
     uint32_t n = count(pubsub, DBR_PUBSUB_MEMBER, key);
     uint32_t turn = (uint32_t)(pubsub->given++ % (n + (own != NULL)));
+    post->is_given = true;
     if (turn == n) {
         post->subscribers++;
         give_here(pubsub, own, message, post->frame, now);

@@ -40,7 +40,8 @@ void dbr_incarnations_finish(struct dbr_pubsub *pubsub)
 bool dbr_incarnation_is_connected(const struct dbr_pubsub *pubsub, uint64_t boot)
 {
     const struct dbr_pubsub_stream *link = pubsub->links;
-    while (link != NULL && (link->is_dead || !link->is_met || link->boot != boot)) {
+    while (link != NULL && (link->is_dead || !link->is_met ||
+                            link->kind == DBR_PUBSUB_CLIENT || link->boot != boot)) {
         link = link->hh.next;
     }
     return link != NULL;

@@ -1,5 +1,8 @@
 #include "pubsub/internal.h"
 
+/* A hub with its leaves has at most so many times limits.patterns. */
+#define HUB_FACTOR 16u
+
 /* ---- What we want, and who is told ------------------------------------------------ */
 
 static struct dbr_interest describe(const struct dbr_pattern *pattern, dbr_time now)
@@ -21,7 +24,7 @@ static void tell(struct dbr_pubsub *pubsub, const struct dbr_interest *interest,
     for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
         if (link->kind != DBR_PUBSUB_CLIENT) {
-            dbr_pubsub_stream_send(pubsub, link, &frame, now);
+            dbr_pubsub_stream_reply(pubsub, link, &frame, now);
         }
     }
 }
@@ -39,8 +42,27 @@ void dbr_interest_tell_all(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *
             interests[frame.n_interests++] = describe(pattern, now);
             pattern = pattern->hh.next;
         }
-        dbr_pubsub_stream_send(pubsub, link, &frame, now);
+        dbr_pubsub_stream_reply(pubsub, link, &frame, now);
     }
+}
+
+size_t dbr_interest_limit(const struct dbr_pubsub *pubsub,
+                          const struct dbr_pubsub_stream *link)
+{
+    return pubsub->config.limits.patterns *
+           (link->kind == DBR_PUBSUB_CLIENT ? 1 : HUB_FACTOR);
+}
+
+/* Each leaf adds room for its own patterns. */
+static bool is_full(const struct dbr_pubsub *pubsub)
+{
+    size_t n = dbr_patterns_count(&pubsub->interest);
+    size_t shares = 1;
+    for (const struct dbr_pubsub_stream *link = pubsub->links;
+         link != NULL && shares < HUB_FACTOR; link = link->hh.next) {
+        shares += link->is_leaf && link->is_met;
+    }
+    return n >= shares * pubsub->config.limits.patterns;
 }
 
 int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out, debros_bytes ns,
@@ -48,8 +70,7 @@ int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out, debros
 {
     struct dbr_pattern *pattern = dbr_patterns_find(&pubsub->interest, ns, text, group);
     bool is_new = pattern == NULL;
-    if (is_new &&
-        dbr_patterns_count(&pubsub->interest) >= pubsub->config.limits.patterns) {
+    if (is_new && is_full(pubsub)) {
         return DEBROS_ELIMIT;
     }
     if (is_new) {
@@ -78,6 +99,7 @@ void dbr_interest_drop(struct dbr_pubsub *pubsub, struct dbr_pattern *pattern,
     struct dbr_interest interest = describe(pattern, now);
     interest.over = true;
     tell(pubsub, &interest, now);
+    dbr_presence_forget(pubsub, pattern);
     dbr_patterns_remove(&pubsub->interest, pattern);
 }
 
@@ -109,7 +131,7 @@ static int learn(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                           interest->group) != NULL) {
         return 0;
     }
-    if (dbr_patterns_count(&link->wants) >= pubsub->config.limits.patterns) {
+    if (dbr_patterns_count(&link->wants) >= dbr_interest_limit(pubsub, link)) {
         return DEBROS_ELIMIT;
     }
     int err = link->kind == DBR_PUBSUB_CLIENT
@@ -146,7 +168,7 @@ static void answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, ui
         waiter = dbr_pubsub_pending_add(pubsub, DBR_PUBSUB_CLIENT_SYNCED);
     }
     if (waiter == NULL) {
-        dbr_pubsub_stream_send(pubsub, link, &frame, now);
+        dbr_pubsub_stream_reply(pubsub, link, &frame, now);
         return;
     }
     waiter->stream = link->stream;
@@ -166,6 +188,10 @@ int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
             int err = learn(pubsub, link, interest, now);
             status = status != 0 ? status : err;
         }
+    }
+    if (status != 0 && link->is_leaf) {
+        dbr_pubsub_stream_end(pubsub, link, now); /* another hub may have room */
+        return 0;
     }
     if (status != 0 && link->kind != DBR_PUBSUB_CLIENT) {
         return DEBROS_EPROTO; /* members have the same limits */

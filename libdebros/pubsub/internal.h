@@ -1,6 +1,6 @@
-/* What the files of this machine share:
+/* What the files of this machine share. Files that are not listed have a header.
  *   pubsub.c         life cycle, time, events
- *   streams.c        streams with peers: greetings, interest, flow control
+ *   streams.c        streams with peers: frames, flow control
  *   interest.c       what this node and its clients subscribe to, and who is told
  *   relay.c          a message on its way: duplicates, gaps, subscriptions, peers
  *   publish.c        messages of this node's application
@@ -10,7 +10,6 @@
  *   request_reply.c  requests and their replies
  *   presence.c       subscribers that announce themselves
  *   replay.c         recent messages for a new subscription
- *   search.c         the recent messages that a replay asks for
  *   incarnations.c   members that are gone, and what others have received from them
  *   missing.c        a member that may lack messages of others tells its clients
  *   tail.c           tail announcements: the last sequence number of an author
@@ -36,7 +35,12 @@ struct dbr_pubsub_stream {
     UT_hash_handle hh; /* by stream */
     uint64_t stream;
     struct dbr_peer_id peer;
-    enum dbr_pubsub_peer kind;
+    enum dbr_pubsub_peer kind; /* never LEAF: a leaf is a CLIENT with `is_leaf` */
+    bool is_leaf;
+    bool takes_posts;   /* SERVER: messages can be published on it */
+    uint32_t revision;  /* from its HELLO */
+    uint8_t beats_left; /* until the stream counts as idle */
+    uint8_t beats_unanswered;
     bool is_dead;     /* it was reset and will be closed */
     bool is_blocked;  /* the stream is full */
     bool has_greeted; /* all its subscriptions are known */
@@ -163,7 +167,7 @@ enum dbr_pubsub_pending_kind {
     DBR_PUBSUB_OVER,       /* complete; freed when no loop runs over the list */
     DBR_PUBSUB_PARKED,     /* a subscription on this node is full, so the message is not
                               published yet */
-    DBR_PUBSUB_LISTED,     /* a client asks for the list of topics */
+    DBR_PUBSUB_LISTED,     /* the server was asked for the list of topics */
     DBR_PUBSUB_CLIENT_SYNCED,
     DBR_PUBSUB_CLIENT_ACKED
 };
@@ -174,13 +178,14 @@ struct dbr_pubsub_pending {
     enum dbr_pubsub_pending_kind kind;
     uint64_t token;  /* for a request of the application; or */
     uint64_t stream; /* for a request on a client's stream, */
-    uint64_t id;     /* with this id; for a client's LIST: the id of that message */
+    uint64_t id;     /* with this id */
+    uint64_t list_id;        /* LISTED: the id of our LIST */
+    struct dbr_list unacked; /* its messages that the server has not accepted yet */
     debros_feed feed;
     bool is_syncing; /* the next two fields are used */
     uint64_t sync;   /* peers must know our subscriptions up to this id, */
     dbr_time until;  /* but nobody waits longer than this time */
-    uint64_t first;  /* positions of the messages; in a client: the number without an
-                        ACK */
+    uint64_t first;  /* positions of the messages */
     uint64_t last;
     uint32_t subscribers;
     uint32_t peers;
@@ -190,21 +195,18 @@ struct dbr_pubsub_pending {
     size_t n_posts;
 };
 
-/* A message that a client publishes, until its member has accepted it. */
-struct dbr_unacked {
-    struct dbr_list node;
-    struct dbr_pubsub_pending *waiter; /* NULL: nobody waits for the result any more */
-    uint64_t number;
-    struct dbr_buf frame;
-};
-
 struct dbr_pubsub {
     struct dbr_pubsub_config config;
     struct dbr_rng *rng;
-    dbr_time born;
+    dbr_time born; /* or when it became a hub */
     int64_t wall_ms;
     uint64_t boot;
-    size_t expected; /* number of members */
+    bool is_leaf;
+    dbr_time
+        whole_until; /* all earlier messages had arrived when it became hub or leaf */
+    uint64_t sent_as_leaf; /* the hubs have all own messages up to this position */
+    dbr_time beat_at;
+    size_t expected; /* number of other hubs */
     bool is_young;   /* the node has just started, and other members may still connect */
     struct dbr_pubsub_stream *links;
     size_t n_members;
@@ -222,10 +224,13 @@ struct dbr_pubsub {
     uint64_t number;
     uint64_t last_ms; /* time of the last one; it never decreases */
     struct dbr_sequences own;
-    struct dbr_list unsent; /* a client's messages that were not sent yet, */
+    struct dbr_list unsent; /* messages that were not sent to the server yet, */
     struct dbr_list sent;   /* and those that were sent on the present stream and have no
                                ACK */
     size_t unanswered_size;
+    struct dbr_list acked; /* the last ones that the server has accepted */
+    size_t acked_size;
+    uint64_t server_boot; /* the incarnation of that server */
     struct dbr_list waiters;
     size_t n_parked;
     struct dbr_list replays;
@@ -237,6 +242,7 @@ struct dbr_pubsub {
     dbr_time tail_at;    /* client: when to send tail announcements, because the new
                             member may lack its last messages */
     uint64_t last_replay;
+    uint64_t last_list;
     uint64_t given; /* number of messages to queue groups; selects the next receiver */
     uint64_t n_inboxes;
     size_t n_syncing; /* number of requests that wait for peers to know a subscription */
@@ -247,15 +253,25 @@ struct dbr_pubsub {
     struct dbr_peer_id author_id;       /* the last author that was converted */
 };
 
-/* streams.c. send: a message that cannot be sent ends the stream; a new one starts
- * again. */
-void dbr_pubsub_stream_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                            const struct dbr_pubsub_frame *frame, dbr_time now);
+static inline bool dbr_pubsub_needs_server(const struct dbr_pubsub *pubsub)
+{
+    return pubsub->config.is_client || pubsub->is_leaf;
+}
+
+/* Whether the peer speaks only for itself. A leaf also speaks for its clients. */
+static inline bool dbr_pubsub_is_client(const struct dbr_pubsub_stream *link)
+{
+    return link->kind == DBR_PUBSUB_CLIENT && !link->is_leaf;
+}
+
+/* streams.c */
+void dbr_pubsub_stream_end(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                           dbr_time now);
 void dbr_pubsub_streams_end(struct dbr_pubsub *pubsub, dbr_time now);
 void dbr_pubsub_stream_destroy(struct dbr_pubsub_stream *link);
 struct dbr_pubsub_stream *dbr_pubsub_stream_find(const struct dbr_pubsub *pubsub,
                                                  uint64_t stream);
-/* The stream of a client to its member; NULL: none. */
+/* The stream of a client or leaf to its server; NULL: none. */
 struct dbr_pubsub_stream *dbr_pubsub_stream_of_server(const struct dbr_pubsub *pubsub);
 /* Sends the message when there is room: before new topic messages, after earlier
  * replies. */
@@ -275,6 +291,9 @@ bool dbr_pubsub_streams_are_flooded(const struct dbr_pubsub *pubsub);
 int dbr_interest_add(struct dbr_pubsub *pubsub, struct dbr_pattern **out, debros_bytes ns,
                      debros_bytes pattern, debros_bytes group, dbr_time since,
                      dbr_time now);
+/* The most patterns that the peer may have. */
+size_t dbr_interest_limit(const struct dbr_pubsub *pubsub,
+                          const struct dbr_pubsub_stream *link);
 /* Removes one subscriber. */
 void dbr_interest_drop(struct dbr_pubsub *pubsub, struct dbr_pattern *pattern,
                        dbr_time now);
@@ -284,29 +303,6 @@ void dbr_interest_tell_all(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *
 /* Handles the subscriptions of a peer. EPROTO: there are more than allowed. */
 int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       const struct dbr_pubsub_frame *frame, dbr_time now);
-
-/* search.c. Describes which recent messages are wanted. */
-struct dbr_search {
-    debros_bytes ns;
-    debros_bytes pattern;
-    uint32_t last;
-    dbr_time since;
-    const struct dbr_pubsub *ours;    /* only messages that this node sends to members;
-                                         NULL: all */
-    uint64_t boot;                    /* messages of this incarnation of a member, */
-    uint64_t position;                /* after this position */
-    const struct dbr_patterns *wants; /* used instead of one pattern */
-};
-
-struct dbr_search dbr_search_make(const struct dbr_pubsub_frame *frame,
-                                  const struct dbr_patterns *wants, dbr_time now);
-bool dbr_search_fits(const struct dbr_search *search,
-                     const struct dbr_recent_message *post);
-/* Returns the position of the first message that may match. */
-uint64_t dbr_search_begin(const struct dbr_recent *recent,
-                          const struct dbr_search *search);
-void dbr_search_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                       const struct dbr_pubsub_frame *frame, dbr_time now);
 
 /* replay.c. begin: peers know the subscription now. */
 void dbr_replay_create(struct dbr_pubsub *pubsub, struct dbr_subscription *subscription);
@@ -348,6 +344,7 @@ void dbr_incarnations_expire(struct dbr_pubsub *pubsub, dbr_time now);
 /* missing.c. begin: the stream with a member has ended. connected: there is a stream
  * again, and the missing messages follow. ms: for each SYNCED to a client. */
 void dbr_missing_begin(struct dbr_pubsub *pubsub, dbr_time now);
+void dbr_missing_since(struct dbr_pubsub *pubsub, dbr_time since, dbr_time now);
 void dbr_missing_connected(struct dbr_pubsub *pubsub, dbr_time now);
 uint64_t dbr_missing_ms(const struct dbr_pubsub *pubsub, dbr_time now);
 dbr_time dbr_missing_deadline(const struct dbr_pubsub *pubsub);
@@ -386,7 +383,7 @@ int dbr_groups_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *l
                     const struct dbr_pubsub_frame *frame, dbr_time now);
 
 /* presence.c. tell: reports all subscribers that concern the peer, or those of one
- * pattern. cut: the stream has ended. */
+ * pattern. cut: the stream has ended. forget: the server no longer reports a pattern. */
 const char *dbr_presence_check(const struct dbr_pubsub_wish *wish);
 void dbr_presence_begin(struct dbr_pubsub *pubsub, struct dbr_subscription *subscription,
                         dbr_time now);
@@ -396,6 +393,7 @@ void dbr_presence_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
 int dbr_presence_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link,
                       struct dbr_pubsub_frame *frame, dbr_time now);
 void dbr_presence_cut(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now);
+void dbr_presence_forget(struct dbr_pubsub *pubsub, const struct dbr_pattern *pattern);
 void dbr_presence_finish(struct dbr_pubsub *pubsub);
 dbr_time dbr_presence_deadline(const struct dbr_pubsub *pubsub);
 void dbr_presence_expire(struct dbr_pubsub *pubsub, dbr_time now);
@@ -432,20 +430,14 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
 /* Returns what is wrong with the messages; EBUSY: a queue is full. */
 int dbr_publish_check(const struct dbr_pubsub *pubsub, debros_bytes ns,
                       const debros_post *posts, size_t n, const char **why);
+/* Takes a numbered message of this node or from below. Returns 0, EBUSY or ENOMEM. */
+int dbr_publish_accept(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
+                       struct dbr_pubsub_pending *waiter, dbr_time now);
 /* Publishes the messages of the waiter, with a header `reply-to` unless that is NULL. */
 int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
                         const char *reply_to, dbr_time now);
-void dbr_publish_resend(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                        dbr_time now);
-void dbr_publish_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                      dbr_time now);
 /* Publishes messages that had to wait, as far as there is room. */
 void dbr_publish_unpark(struct dbr_pubsub *pubsub, dbr_time now);
-int dbr_publish_acked(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame);
-/* Nobody waits for these messages any more; those that were not sent yet are dropped. */
-void dbr_publish_forget(struct dbr_pubsub *pubsub,
-                        const struct dbr_pubsub_pending *waiter);
-void dbr_publish_finish(struct dbr_pubsub *pubsub);
 
 /* pending.c. add returns NULL when memory is short. look completes all requests that can
  * be completed. */
@@ -471,11 +463,11 @@ void dbr_pubsub_pending_refused(struct dbr_pubsub *pubsub, uint64_t sync, int st
 void dbr_pubsub_pending_sweep(struct dbr_pubsub *pubsub);
 void dbr_pubsub_pending_client_left(struct dbr_pubsub *pubsub, uint64_t stream);
 
-/* topics.c */
-void dbr_topics_ask(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                    const struct dbr_pubsub_pending *waiter, dbr_time now);
+/* topics.c. resume: the server has changed, or this node needs none any more. */
+void dbr_topics_resume(struct dbr_pubsub *pubsub, dbr_time now);
 void dbr_topics_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *client,
                      const struct dbr_pubsub_frame *frame, dbr_time now);
-int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame);
+int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
+                    dbr_time now);
 
 #endif

@@ -1,4 +1,6 @@
 pubsub_sources = files(
+  'beats.c',
+  'greeting.c',
   'groups.c',
   'incarnations.c',
   'interest.c',
@@ -21,6 +23,7 @@ pubsub_sources = files(
   'tail.c',
   'topic.c',
   'topics.c',
+  'uplink.c',
 )
 lib_pubsub = static_library('dbr_pubsub', pubsub_sources, proto_gen.process('pubsub.proto'),
   include_directories: inc, dependencies: [dep_proto], pic: true)

@@ -24,6 +24,7 @@ enum tag {
     NS = 7 << 3 | 2,
     TOPIC = 8 << 3 | 2,
     HEADER = 9 << 3 | 2,
+    REPEAT_MS = 10 << 3,
     HEADER_NAME = 1 << 3 | 2,
     HEADER_VALUE = 2 << 3 | 2
 };
@@ -47,10 +48,10 @@ static size_t header_size(const struct dbr_pubsub_header *header)
 
 static size_t body_size(const struct dbr_pubsub_message *m)
 {
-    size_t size = number_size(m->position) + (m->session != 0 ? 9 : 0) +
-                  number_size(m->number) + number_size(m->place) +
-                  number_size(m->time_ms) + text_size(m->author.len) +
-                  text_size(m->ns.len) + text_size(m->topic.len);
+    size_t size =
+        number_size(m->position) + (m->session != 0 ? 9 : 0) + number_size(m->number) +
+        number_size(m->place) + number_size(m->time_ms) + text_size(m->author.len) +
+        text_size(m->ns.len) + text_size(m->topic.len) + number_size(m->repeat_ms);
     for (size_t i = 0; i < m->n_headers; i++) {
         size_t len = header_size(&m->headers[i]);
         size += 1 + dbr_uvarint_size(len) + len;
@@ -109,7 +110,7 @@ static uint8_t *put_body(uint8_t *to, const struct dbr_pubsub_message *m)
         to = put_text(to, HEADER_NAME, header->name.data, header->name.len);
         to = put_text(to, HEADER_VALUE, header->value.data, header->value.len);
     }
-    return to;
+    return put_number(to, REPEAT_MS, m->repeat_ms);
 }
 
 size_t dbr_pubsub_message_size(const struct dbr_pubsub_message *message, size_t *body)
@@ -200,6 +201,9 @@ static void get_field(struct dbr_pubsub_message *m, debros_bytes *author, uint8_
         break;
     case TIME_MS:
         m->time_ms = dbr_reader_uvarint(reader);
+        break;
+    case REPEAT_MS:
+        m->repeat_ms = dbr_reader_uvarint(reader);
         break;
     case AUTHOR:
         *author = get_text(reader);
@@ -296,7 +300,7 @@ static int judge(struct dbr_pubsub_message *message, debros_bytes author)
         author.len == 0 || dbr_peer_id_from_bytes(&message->author, author) == 0;
     bool counts = message->place > 0 && message->place <= message->number &&
                   message->number <= NUMBER_MAX && message->position <= NUMBER_MAX &&
-                  message->time_ms <= NUMBER_MAX;
+                  message->time_ms <= NUMBER_MAX && message->repeat_ms <= NUMBER_MAX;
     return has_author && counts && dbr_topic_check_namespace(message->ns) == NULL &&
                    check(message, 1, &why) == 0
                ? 0

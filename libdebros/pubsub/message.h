@@ -7,6 +7,7 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
+#define DBR_PUBSUB_REVISION     1u /* see PubsubHello */
 #define DBR_PUBSUB_PAYLOAD_MAX  ((1u << 20) - 4096u)
 #define DBR_PUBSUB_FRAME_MAX    (1u << 20)
 #define DBR_PUBSUB_HEADERS_MAX  64u
@@ -28,7 +29,8 @@ enum dbr_pubsub_frame_type {
     DBR_PUBSUB_REPLAY,
     DBR_PUBSUB_REPLAYED,
     DBR_PUBSUB_TO_GROUP,
-    DBR_PUBSUB_PRESENT
+    DBR_PUBSUB_PRESENT,
+    DBR_PUBSUB_BEAT
 };
 
 struct dbr_pubsub_header {
@@ -44,7 +46,9 @@ struct dbr_pubsub_message {
     uint64_t number;
     uint64_t place;
     uint64_t time_ms;
-    struct dbr_peer_id author; /* empty in a PUBLISH */
+    uint64_t repeat_ms; /* PUBLISH: the age of a repeated message (uplink.h); 0: new */
+    uint64_t leaf;      /* the stream of the leaf that sent it, or 0. Not on the wire */
+    struct dbr_peer_id author; /* empty in the PUBLISH of a client */
     debros_bytes ns;
     debros_bytes topic;
     const struct dbr_pubsub_header *headers;
@@ -79,6 +83,9 @@ struct dbr_pubsub_frame {
     uint64_t missing_ms; /* the same, and of SYNCED */
     bool is_client;
     bool takes_tails;
+    bool is_leaf;
+    uint32_t revision;
+    bool is_answer;                       /* BEAT */
     const struct dbr_interest *interests; /* INTEREST */
     size_t n_interests;
     struct dbr_pubsub_message message; /* MESSAGE, PUBLISH */

@@ -71,6 +71,7 @@ static int build_message(DbrPb__PubsubMessage *out, struct dbr_arena *arena,
     out->number = message->number;
     out->place = message->place;
     out->time_ms = message->time_ms;
+    out->repeat_ms = message->repeat_ms;
     out->author = dbr_proto_bytes(dbr_bytes(message->author.bytes, message->author.len));
     out->ns = dbr_proto_bytes(message->ns);
     out->topic = dbr_proto_bytes(message->topic);
@@ -90,6 +91,7 @@ struct parts {
     DbrPb__PubsubReplayed replayed;
     DbrPb__PubsubGiven given;
     DbrPb__PubsubPresent present;
+    DbrPb__PubsubBeat beat;
 };
 
 static void build_hello(DbrPb__PubsubHello *out, const struct dbr_pubsub_frame *frame)
@@ -102,6 +104,8 @@ static void build_hello(DbrPb__PubsubHello *out, const struct dbr_pubsub_frame *
     out->missing_ms = frame->missing_ms;
     out->client = frame->is_client;
     out->tails = frame->takes_tails;
+    out->revision = frame->revision;
+    out->leaf = frame->is_leaf;
 }
 
 static void build_replay(DbrPb__PubsubReplay *out, const struct dbr_pubsub_frame *frame)
@@ -213,6 +217,11 @@ static int build(DbrPb__PubsubFrame *out, struct parts *parts, struct dbr_arena 
         out->body_case = DBR_PB__PUBSUB_FRAME__BODY_TAKEN;
         out->taken = &parts->taken;
         return 0;
+    case DBR_PUBSUB_BEAT:
+        parts->beat.answer = frame->is_answer;
+        out->body_case = DBR_PB__PUBSUB_FRAME__BODY_BEAT;
+        out->beat = &parts->beat;
+        return 0;
     default:
         return build_rare(out, parts, arena, frame);
     }
@@ -233,6 +242,7 @@ int dbr_message_pb_write(struct dbr_buf *out, const struct dbr_pubsub_frame *fra
         .replayed = DBR_PB__PUBSUB_REPLAYED__INIT,
         .given = DBR_PB__PUBSUB_GIVEN__INIT,
         .present = DBR_PB__PUBSUB_PRESENT__INIT,
+        .beat = DBR_PB__PUBSUB_BEAT__INIT,
     };
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
@@ -328,6 +338,7 @@ static int take_message(struct dbr_pubsub_frame *out, struct dbr_arena *arena,
                                            .number = from->number,
                                            .place = from->place,
                                            .time_ms = from->time_ms,
+                                           .repeat_ms = from->repeat_ms,
                                            .ns = dbr_proto_view(from->ns),
                                            .topic = dbr_proto_view(from->topic),
                                            .headers = headers,
@@ -345,6 +356,8 @@ static void take_hello(struct dbr_pubsub_frame *out, const DbrPb__PubsubHello *f
     out->missing_ms = from->missing_ms;
     out->is_client = from->client;
     out->takes_tails = from->tails;
+    out->revision = from->revision;
+    out->is_leaf = from->leaf;
 }
 
 static int take_replay(struct dbr_pubsub_frame *out, const DbrPb__PubsubReplay *from)
@@ -454,6 +467,10 @@ static int take(struct dbr_pubsub_frame *out, debros_bytes *author,
         out->id = frame->taken->number;
         out->subscribers = frame->taken->subscribers;
         out->peers = frame->taken->peers;
+        return 0;
+    case DBR_PB__PUBSUB_FRAME__BODY_BEAT:
+        out->type = DBR_PUBSUB_BEAT;
+        out->is_answer = frame->beat->answer;
         return 0;
     default:
         return take_rare(out, arena, frame, payload);

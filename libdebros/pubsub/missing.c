@@ -12,7 +12,7 @@ static void tell_clients(struct dbr_pubsub *pubsub, dbr_time now)
                                                .id = link->answered,
                                                .missing_ms = dbr_missing_ms(pubsub, now)};
         if (link->kind == DBR_PUBSUB_CLIENT && link->answered != 0) {
-            dbr_pubsub_stream_send(pubsub, link, &frame, now);
+            dbr_pubsub_stream_reply(pubsub, link, &frame, now);
         }
     }
 }
@@ -22,17 +22,19 @@ uint64_t dbr_missing_ms(const struct dbr_pubsub *pubsub, dbr_time now)
     return pubsub->late_since != 0 ? now - pubsub->late_since : 0;
 }
 
-void dbr_missing_begin(struct dbr_pubsub *pubsub, dbr_time now)
+void dbr_missing_since(struct dbr_pubsub *pubsub, dbr_time since, dbr_time now)
 {
-    bool is_known = pubsub->late_since != 0;
-    if (!is_known) {
-        pubsub->late_since =
-            now > DBR_PUBSUB_UNDER_WAY_MS ? now - DBR_PUBSUB_UNDER_WAY_MS : 1;
-    }
+    since = since > 0 ? since : 1;
     pubsub->late_until = dbr_time_add(now, DBR_PUBSUB_UNDER_WAY_MS);
-    if (!is_known) {
+    if (pubsub->late_since == 0 || since < pubsub->late_since) {
+        pubsub->late_since = since;
         tell_clients(pubsub, now);
     }
+}
+
+void dbr_missing_begin(struct dbr_pubsub *pubsub, dbr_time now)
+{
+    dbr_missing_since(pubsub, dbr_pubsub_ago(now, DBR_PUBSUB_UNDER_WAY_MS), now);
 }
 
 void dbr_missing_connected(struct dbr_pubsub *pubsub, dbr_time now)
@@ -53,7 +55,9 @@ void dbr_missing_expire(struct dbr_pubsub *pubsub, dbr_time now)
     if (dbr_missing_deadline(pubsub) > now) {
         return;
     }
-    if (dbr_incarnations_deadline(pubsub) != DBR_TIME_NEVER) {
+    const struct dbr_pubsub_stream *hub = dbr_pubsub_stream_of_server(pubsub);
+    if (dbr_incarnations_deadline(pubsub) != DBR_TIME_NEVER ||
+        (pubsub->is_leaf && (hub == NULL || hub->late_since != 0))) {
         pubsub->late_until = dbr_time_add(now, DBR_PUBSUB_UNDER_WAY_MS);
         return;
     }

@@ -1,5 +1,6 @@
 #include "base/alloc.h"
 #include "pubsub/internal.h"
+#include "pubsub/uplink.h"
 
 struct dbr_pubsub_pending *dbr_pubsub_pending_add(struct dbr_pubsub *pubsub,
                                                   enum dbr_pubsub_pending_kind kind)
@@ -8,6 +9,7 @@ struct dbr_pubsub_pending *dbr_pubsub_pending_add(struct dbr_pubsub *pubsub,
     if (waiter != NULL) {
         waiter->kind = kind;
         dbr_list_init(&waiter->node);
+        dbr_list_init(&waiter->unacked);
         dbr_list_push_back(&pubsub->waiters, &waiter->node);
     }
     return waiter;
@@ -18,9 +20,10 @@ void dbr_pubsub_pending_await(struct dbr_pubsub *pubsub,
 {
     bool has_time = !pubsub->config.is_client; /* a client's member waits for the
                                                   others */
+    /* A leaf waits longer than its hub does. */
+    uint32_t patience_ms = pubsub->config.limits.patience_ms * (pubsub->is_leaf ? 2 : 1);
     waiter->sync = pubsub->sync;
-    waiter->until =
-        has_time ? dbr_time_add(now, pubsub->config.limits.patience_ms) : DBR_TIME_NEVER;
+    waiter->until = has_time ? dbr_time_add(now, patience_ms) : DBR_TIME_NEVER;
     waiter->is_syncing = true;
     pubsub->n_syncing++;
 }
@@ -35,6 +38,7 @@ void dbr_pubsub_pending_synced(struct dbr_pubsub *pubsub,
 void dbr_pubsub_pending_drop(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter)
 {
     dbr_pubsub_pending_synced(pubsub, waiter);
+    dbr_uplink_forget(pubsub, waiter);
     pubsub->n_parked -= waiter->kind == DBR_PUBSUB_PARKED;
     dbr_list_remove(&waiter->node);
     dbr_free(waiter);
@@ -60,7 +64,7 @@ void dbr_pubsub_pending_done(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
 static uint64_t known_by_all(const struct dbr_pubsub *pubsub)
 {
     uint64_t least = pubsub->sync;
-    if (pubsub->config.is_client && dbr_pubsub_stream_of_server(pubsub) == NULL) {
+    if (dbr_pubsub_needs_server(pubsub) && dbr_pubsub_stream_of_server(pubsub) == NULL) {
         return 0;
     }
     for (const struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
@@ -89,7 +93,7 @@ static uint32_t count_behind(const struct dbr_pubsub *pubsub,
     for (const struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
         n += link->has_greeted && !link->is_dead && link->kind != DBR_PUBSUB_SERVER &&
-             link->position < position &&
+             link->position < position && link->stream != post->leaf &&
              dbr_patterns_want(&link->wants, post->ns, post->topic, post->at);
     }
     return n;
@@ -121,7 +125,7 @@ static void answer_client(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *
                                            .missing_ms = dbr_missing_ms(pubsub, now)};
     if (link != NULL) {
         link->answered = type == DBR_PUBSUB_SYNCED ? waiter->id : link->answered;
-        dbr_pubsub_stream_send(pubsub, link, &frame, now);
+        dbr_pubsub_stream_reply(pubsub, link, &frame, now);
     }
     dbr_pubsub_pending_drop(pubsub, waiter);
 }
@@ -141,14 +145,15 @@ static void client_is_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
 static void publish_question(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
                              dbr_time now)
 {
-    if (dbr_request_reply_publish(pubsub, waiter, now) && !pubsub->config.is_client) {
+    if (dbr_request_reply_publish(pubsub, waiter, now) &&
+        !dbr_pubsub_needs_server(pubsub)) {
         count(pubsub, waiter);
         dbr_request_reply_sent(pubsub, waiter);
     }
 }
 
 static void look_at(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
-                    uint64_t known, bool is_flooded, dbr_time now)
+                    uint64_t known, bool holds_acks, dbr_time now)
 {
     switch (waiter->kind) {
     case DBR_PUBSUB_SUBSCRIBED:
@@ -170,7 +175,7 @@ static void look_at(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter
         break;
     case DBR_PUBSUB_CLIENT_ACKED:
         /* When all receivers are behind, publishers wait here. */
-        if (!is_flooded) {
+        if (!holds_acks) {
             count(pubsub, waiter);
             answer_client(pubsub, waiter, DBR_PUBSUB_ACK, now);
         }
@@ -217,14 +222,22 @@ void dbr_pubsub_pending_look(struct dbr_pubsub *pubsub, dbr_time now)
     uint64_t known = known_by_all(pubsub);
     bool has_host =
         !pubsub->config.is_client || dbr_pubsub_stream_of_server(pubsub) != NULL;
-    bool is_flooded = dbr_pubsub_streams_are_flooded(pubsub);
-    if (!has_host || (is_flooded && pubsub->n_syncing == 0)) {
+    bool holds_acks = !pubsub->is_leaf && dbr_pubsub_streams_are_flooded(pubsub);
+    if (!has_host || (holds_acks && pubsub->n_syncing == 0)) {
         return; /* the publishers wait, and there may be many */
     }
     DBR_LIST_FOREACH(item, tmp, &pubsub->waiters)
     {
-        look_at(pubsub, DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node), known,
-                is_flooded, now);
+        struct dbr_pubsub_pending *waiter =
+            DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
+        if (dbr_list_is_empty(&waiter->unacked)) {
+            look_at(pubsub, waiter, known, holds_acks, now);
+        } else if (pubsub->n_syncing == 0) {
+            break; /* there may be many more; the ACK of the server brings the next look
+                    */
+        } else {
+            holds_acks = true; /* a client expects them in order */
+        }
     }
 }
 
@@ -295,7 +308,6 @@ void dbr_pubsub_cancel(struct dbr_pubsub *pubsub, uint64_t token, dbr_time now)
         if (waiter->kind == DBR_PUBSUB_SUBSCRIBED) {
             dbr_subscription_end(pubsub, waiter->feed, now);
         }
-        dbr_publish_forget(pubsub, waiter);
         dbr_pubsub_pending_drop(pubsub, waiter);
     }
     dbr_publish_unpark(pubsub, now);

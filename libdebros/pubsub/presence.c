@@ -113,9 +113,10 @@ void dbr_presence_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
 {
     for (struct dbr_present *present = pubsub->present; present != NULL;
          present = present->hh.next) {
-        bool is_asked =
-            pattern == NULL || (dbr_bytes_equal(pattern->ns, present->ns) &&
-                                dbr_bytes_equal(pattern->pattern, present->topic));
+        bool is_asked = pattern == NULL
+                            ? present->gone_at == DBR_TIME_NEVER
+                            : (dbr_bytes_equal(pattern->ns, present->ns) &&
+                               dbr_bytes_equal(pattern->pattern, present->topic));
         if (is_asked && concerns(link, present)) {
             send(pubsub, link, present, false, now);
         }
@@ -175,14 +176,14 @@ static void enter(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *fram
     if (present == NULL) {
         return;
     }
-    bool was_ours = present->is_ours;
+    bool has_moved = present->stream != stream && (is_ours || present->is_ours);
     present->stream = stream;
     present->is_ours = is_ours;
     present->gone_at = DBR_TIME_NEVER;
     if (is_new) {
         tell_all(pubsub, present, DEBROS_EVENT_JOIN);
     }
-    if (is_new || (is_ours && !was_ours)) { /* or it has moved to this member */
+    if (is_new || has_moved) {
         spread(pubsub, present, false, now);
     }
 }
@@ -237,7 +238,12 @@ int dbr_presence_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream 
     if (frame->boot == pubsub->boot) {
         return 0; /* that is this node */
     }
-    if (is_client) {
+    if (link->kind == DBR_PUBSUB_SERVER &&
+        dbr_patterns_find(&pubsub->interest, frame->ns, frame->pattern,
+                          dbr_bytes("", 0)) == NULL) {
+        return 0; /* the subscription has just ended */
+    }
+    if (dbr_pubsub_is_client(link)) {
         frame->peer = link->peer; /* ignore the peer id in the message */
     }
     if (!frame->is_end) {
@@ -254,6 +260,23 @@ void dbr_presence_cut(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
          present = present->hh.next) {
         if (present->stream == stream && stream != 0) {
             present->gone_at = dbr_time_add(now, GRACE_MS);
+        }
+    }
+}
+
+void dbr_presence_forget(struct dbr_pubsub *pubsub, const struct dbr_pattern *pattern)
+{
+    struct dbr_present *present;
+    struct dbr_present *tmp;
+    if (!dbr_pubsub_needs_server(pubsub) || pattern->group.len > 0) {
+        return;
+    }
+    HASH_ITER(hh, pubsub->present, present, tmp)
+    {
+        if (!present->is_ours && dbr_bytes_equal(present->ns, pattern->ns) &&
+            dbr_bytes_equal(present->topic, pattern->pattern)) {
+            HASH_DELETE(hh, pubsub->present, present);
+            dbr_free(present);
         }
     }
 }

@@ -1,5 +1,6 @@
 #include "base/alloc.h"
 #include "pubsub/internal.h"
+#include "pubsub/uplink.h"
 
 static const char out_of_memory[] =
     "out of memory; some of the messages may have been published";
@@ -85,34 +86,14 @@ static int check_all(debros_bytes ns, const debros_post *posts, size_t n,
     return err;
 }
 
-/* Keeps a client's message until its member has accepted it. */
-static int keep(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
-                struct dbr_pubsub_pending *waiter)
-{
-    struct dbr_unacked *item = dbr_calloc(1, sizeof(*item));
-    struct dbr_pubsub_frame frame = {.type = DBR_PUBSUB_PUBLISH, .message = *message};
-    frame.message.author = (struct dbr_peer_id){0};
-    if (item == NULL || dbr_pubsub_frame_encode(&item->frame, &frame) != 0) {
-        if (item != NULL) {
-            dbr_buf_finish(&item->frame);
-        }
-        dbr_free(item);
-        return DEBROS_ENOMEM;
-    }
-    item->number = message->number;
-    item->waiter = waiter;
-    waiter->first++;
-    pubsub->unanswered_size += item->frame.len;
-    dbr_list_push_back(&pubsub->unsent, &item->node);
-    return 0;
-}
-
-static int publish_one(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
+int dbr_publish_accept(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
                        struct dbr_pubsub_pending *waiter, dbr_time now)
 {
-    int err = number(pubsub, message);
+    int err = dbr_pubsub_needs_server(pubsub)
+                  ? dbr_uplink_add(pubsub, message, waiter, now)
+                  : 0;
     if (err != 0 || pubsub->config.is_client) {
-        return err != 0 ? err : keep(pubsub, message, waiter);
+        return err;
     }
     const struct dbr_recent_message *post = dbr_relay(pubsub, message, true, now);
     if (post == NULL) {
@@ -125,7 +106,7 @@ static int publish_one(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *mes
 
 static bool is_full(const struct dbr_pubsub *pubsub, size_t size)
 {
-    return pubsub->config.is_client
+    return dbr_pubsub_needs_server(pubsub)
                ? pubsub->unanswered_size + size > pubsub->config.limits.unanswered
                : dbr_pubsub_streams_are_flooded(pubsub);
 }
@@ -135,7 +116,6 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
 {
     struct dbr_pubsub_header headers[DBR_PUBSUB_HEADERS_MAX + 1];
     struct dbr_pubsub_message message;
-    struct dbr_pubsub_stream *server = dbr_pubsub_stream_of_server(pubsub);
     debros_bytes ns = dbr_bytes_str(waiter->ns);
     const char *why;
     int err = 0;
@@ -145,11 +125,10 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
             headers[message.n_headers].name = dbr_bytes_str("reply-to");
             headers[message.n_headers++].value = dbr_bytes_str(reply_to);
         }
-        err = publish_one(pubsub, &message, waiter, now);
+        err = number(pubsub, &message);
+        err = err != 0 ? err : dbr_publish_accept(pubsub, &message, waiter, now);
     }
-    if (server != NULL) {
-        dbr_publish_send(pubsub, server, now);
-    }
+    dbr_uplink_send(pubsub, now);
     return err;
 }
 
@@ -218,7 +197,6 @@ void dbr_publish_unpark(struct dbr_pubsub *pubsub, dbr_time now)
         pubsub->n_parked--;
         int err = dbr_publish_pending(pubsub, waiter, NULL, now);
         if (err != 0) {
-            dbr_publish_forget(pubsub, waiter);
             dbr_pubsub_pending_done(pubsub, waiter, err, out_of_memory);
         }
     }
@@ -233,6 +211,8 @@ int dbr_publish_check(const struct dbr_pubsub *pubsub, debros_bytes ns,
     if (err == 0 && is_full(pubsub, size)) {
         *why = pubsub->config.is_client
                    ? "the member has not accepted 32 MiB of messages yet: try again later"
+               : pubsub->is_leaf
+                   ? "the hub has not accepted 32 MiB of messages yet: try again later"
                    : "all subscribers are 32 MiB of messages behind: try again later";
         err = DEBROS_EBUSY;
     }
@@ -266,114 +246,10 @@ int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token, const char *ns
     }
     err = dbr_publish_pending(pubsub, waiter, NULL, now);
     if (err != 0) {
-        dbr_publish_forget(pubsub, waiter);
         dbr_pubsub_pending_drop(pubsub, waiter);
     }
     if (!pubsub->config.is_client) {
         dbr_pubsub_pending_look(pubsub, now);
     }
     return err;
-}
-
-/* ---- A client and its member ------------------------------------------------------- */
-
-static void drop(struct dbr_pubsub *pubsub, struct dbr_unacked *item)
-{
-    pubsub->unanswered_size -= item->frame.len;
-    dbr_list_remove(&item->node);
-    dbr_buf_finish(&item->frame);
-    dbr_free(item);
-}
-
-void dbr_publish_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                      dbr_time now)
-{
-    const struct dbr_pubsub_wire *wire = &pubsub->config.wire;
-    while (!server->is_blocked && !server->is_dead &&
-           !dbr_list_is_empty(&pubsub->unsent)) {
-        struct dbr_unacked *post =
-            DBR_LIST_ENTRY(pubsub->unsent.next, struct dbr_unacked, node);
-        int err = wire->send(wire->user, server->stream,
-                             dbr_bytes(post->frame.data, post->frame.len), now);
-        server->is_blocked = err == DEBROS_EBUSY;
-        if (err != 0) {
-            return; /* the stream is full or ends; the next stream gets the message */
-        }
-        dbr_list_remove(&post->node);
-        dbr_list_push_back(&pubsub->sent, &post->node);
-    }
-}
-
-static void move(struct dbr_list *to, struct dbr_list *from)
-{
-    struct dbr_list *item;
-    while ((item = dbr_list_pop_front(from)) != NULL) {
-        dbr_list_push_back(to, item);
-    }
-}
-
-void dbr_publish_resend(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                        dbr_time now)
-{
-    struct dbr_list *item;
-    struct dbr_list *tmp;
-    move(&pubsub->sent, &pubsub->unsent); /* in the original order */
-    move(&pubsub->unsent, &pubsub->sent);
-    dbr_publish_send(pubsub, server, now);
-    DBR_LIST_FOREACH(item, tmp, &pubsub->waiters)
-    {
-        struct dbr_pubsub_pending *waiter =
-            DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
-        if (waiter->kind == DBR_PUBSUB_LISTED) {
-            dbr_topics_ask(pubsub, server, waiter, now);
-        }
-    }
-}
-
-int dbr_publish_acked(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame)
-{
-    struct dbr_unacked *oldest =
-        DBR_LIST_ENTRY(pubsub->sent.next, struct dbr_unacked, node);
-    if (dbr_list_is_empty(&pubsub->sent) || oldest->number != frame->id) {
-        return DEBROS_EPROTO;
-    }
-    struct dbr_pubsub_pending *waiter = oldest->waiter;
-    drop(pubsub, oldest);
-    if (waiter != NULL) {
-        waiter->subscribers += frame->subscribers;
-        waiter->peers += frame->peers;
-        if (--waiter->first == 0) {
-            dbr_request_reply_sent(pubsub, waiter);
-        }
-    }
-    return 0;
-}
-
-void dbr_publish_forget(struct dbr_pubsub *pubsub,
-                        const struct dbr_pubsub_pending *waiter)
-{
-    struct dbr_list *item;
-    struct dbr_list *tmp;
-    DBR_LIST_FOREACH(item, tmp, &pubsub->sent)
-    {
-        struct dbr_unacked *post = DBR_LIST_ENTRY(item, struct dbr_unacked, node);
-        if (post->waiter == waiter) {
-            post->waiter = NULL; /* its answer is still to come */
-        }
-    }
-    DBR_LIST_FOREACH(item, tmp, &pubsub->unsent)
-    {
-        struct dbr_unacked *post = DBR_LIST_ENTRY(item, struct dbr_unacked, node);
-        if (post->waiter == waiter) {
-            drop(pubsub, post);
-        }
-    }
-}
-
-void dbr_publish_finish(struct dbr_pubsub *pubsub)
-{
-    move(&pubsub->sent, &pubsub->unsent);
-    while (!dbr_list_is_empty(&pubsub->sent)) {
-        drop(pubsub, DBR_LIST_ENTRY(pubsub->sent.next, struct dbr_unacked, node));
-    }
 }

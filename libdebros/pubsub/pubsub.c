@@ -1,7 +1,10 @@
 #include "pubsub/pubsub.h"
 
 #include "base/alloc.h"
+#include "pubsub/beats.h"
+#include "pubsub/greeting.h"
 #include "pubsub/internal.h"
+#include "pubsub/uplink.h"
 
 #define EVENTS_MAX (1u << 20)
 
@@ -25,7 +28,7 @@ int dbr_pubsub_create(struct dbr_pubsub **out, const struct dbr_pubsub_config *c
     }
     pubsub->config = *config;
     pubsub->rng = rng;
-    pubsub->born = now;
+    pubsub->born = pubsub->whole_until = now;
     pubsub->is_young = true;
     pubsub->expected = SIZE_MAX; /* until the number is known */
     pubsub->boot = dbr_rng_u64(rng);
@@ -36,10 +39,11 @@ int dbr_pubsub_create(struct dbr_pubsub **out, const struct dbr_pubsub_config *c
     dbr_recent_init(&pubsub->recent, config->limits.recent);
     dbr_list_init(&pubsub->unsent);
     dbr_list_init(&pubsub->sent);
+    dbr_list_init(&pubsub->acked);
     dbr_list_init(&pubsub->waiters);
     dbr_list_init(&pubsub->replays);
     dbr_list_init(&pubsub->incarnations);
-    pubsub->tail_at = DBR_TIME_NEVER;
+    pubsub->tail_at = pubsub->beat_at = DBR_TIME_NEVER;
     dbr_ring_init(&pubsub->events, sizeof(struct dbr_pubsub_event), EVENTS_MAX);
     *out = pubsub;
     return 0;
@@ -76,7 +80,7 @@ void dbr_pubsub_destroy(struct dbr_pubsub *pubsub)
     if (pubsub == NULL) {
         return;
     }
-    dbr_publish_finish(pubsub);
+    dbr_uplink_clear(pubsub);
     dbr_presence_finish(pubsub);
     dbr_incarnations_finish(pubsub);
     finish_application(pubsub);
@@ -101,6 +105,27 @@ void dbr_pubsub_expect(struct dbr_pubsub *pubsub, size_t members, dbr_time now)
 {
     pubsub->expected = members;
     dbr_pubsub_pending_look(pubsub, now);
+}
+
+void dbr_pubsub_set_leaf(struct dbr_pubsub *pubsub, bool is_leaf, dbr_time now)
+{
+    if (is_leaf == pubsub->is_leaf) {
+        return;
+    }
+    dbr_greeting_start_over(pubsub, now);
+    dbr_incarnations_finish(pubsub);
+    dbr_missing_since(pubsub, pubsub->whole_until, now);
+    pubsub->is_leaf = is_leaf;
+    if (is_leaf) {
+        dbr_uplink_add_recent(pubsub, now);
+        return;
+    }
+    dbr_time since = dbr_pubsub_ago(pubsub->whole_until, DBR_UPLINK_KEEP_MS);
+    pubsub->sent_as_leaf = dbr_recent_since(&pubsub->recent, since) - 1;
+    pubsub->born = now;
+    pubsub->is_young = true;
+    dbr_uplink_clear(pubsub);
+    dbr_topics_resume(pubsub, now);
 }
 
 bool dbr_pubsub_is_used(const struct dbr_pubsub *pubsub)
@@ -129,6 +154,7 @@ dbr_time dbr_pubsub_deadline(const struct dbr_pubsub *pubsub)
     at = dbr_time_min(at, dbr_incarnations_deadline(pubsub));
     at = dbr_time_min(at, dbr_missing_deadline(pubsub));
     at = dbr_time_min(at, pubsub->tail_at);
+    at = dbr_time_min(at, pubsub->beat_at);
     for (link = pubsub->n_awaited > 0 ? pubsub->links : NULL; link != NULL;
          link = link->hh.next) {
         at = link->is_awaited ? dbr_time_min(at, link->greet_by) : at;
@@ -156,5 +182,6 @@ void dbr_pubsub_expire(struct dbr_pubsub *pubsub, dbr_time now)
     dbr_incarnations_expire(pubsub, now);
     dbr_missing_expire(pubsub, now);
     dbr_tail_expire(pubsub, now);
+    dbr_beats_expire(pubsub, now);
     dbr_pubsub_pending_look(pubsub, now);
 }

@@ -2,10 +2,11 @@
  * stream of /debros/pubsub/1.0.0 with it. requests/pubsub_link.c connects it to the
  * swarm.
  *
- * Each member has one stream to every other member. It tells the others what it and its
- * clients subscribe to, and sends them matching messages that it or one of its clients
- * has published. Messages are not forwarded further. A client has one stream, to one
- * member, its server.
+ * Each hub has one stream to every other hub. In a small cluster all members are hubs. A
+ * client has one stream to one member, and a leaf has one to a hub: their server. A
+ * message from below (own, of a client, of a leaf) goes up, to the other hubs and down.
+ * Any other message only goes down. It goes only where a subscription matches, except
+ * that a server receives everything.
  *
  * A stream has no queue of its own. It has a position in the ring of recent messages
  * (recent.h) and continues there when it has room again, or after a reconnect. */
@@ -23,6 +24,8 @@ struct dbr_pubsub;
 #define DBR_PUBSUB_POSTS_MAX  1024u
 #define DBR_PUBSUB_POSTS_SIZE (16u << 20)
 #define DBR_PUBSUB_LAST_MAX   16384u
+#define DBR_PUBSUB_LEAVES_MAX 128u  /* of one hub */
+#define DBR_PUBSUB_SILENT_MS  2000u /* the least silence that is reported */
 
 struct dbr_pubsub_limits {
     size_t recent;        /* bytes of messages that are kept; default 64 MiB */
@@ -47,6 +50,9 @@ struct dbr_pubsub_wire {
     void *user;
     int (*send)(void *user, uint64_t stream, debros_bytes frame, dbr_time now);
     void (*reset)(void *user, uint64_t stream, dbr_time now);
+    /* Called each second while a member does not answer on a stream. May be NULL. */
+    void (*silent)(void *user, uint64_t stream, const struct dbr_peer_id *peer,
+                   dbr_time now);
 };
 
 struct dbr_pubsub_config {
@@ -64,7 +70,18 @@ void dbr_pubsub_destroy(struct dbr_pubsub *pubsub);
 
 /* ---- Streams ----------------------------------------------------------------------- */
 
-enum dbr_pubsub_peer { DBR_PUBSUB_MEMBER, DBR_PUBSUB_CLIENT, DBR_PUBSUB_SERVER };
+enum dbr_pubsub_peer {
+    DBR_PUBSUB_MEMBER, /* both sides are hubs */
+    DBR_PUBSUB_CLIENT,
+    DBR_PUBSUB_SERVER, /* the member of this client, or the hub of this leaf */
+    DBR_PUBSUB_LEAF    /* any other member that has opened a stream */
+};
+
+/* A member starts as a hub. A change ends all its streams with other members. */
+void dbr_pubsub_set_leaf(struct dbr_pubsub *pubsub, bool is_leaf, dbr_time now);
+/* Checks with beats whether the streams with this member still work. */
+void dbr_pubsub_verify(struct dbr_pubsub *pubsub, const struct dbr_peer_id *peer,
+                       dbr_time now);
 
 /* There is a stream with `peer`. With a member or a server, it replaces an earlier
  * stream. */
@@ -76,7 +93,7 @@ int dbr_pubsub_recv(struct dbr_pubsub *pubsub, uint64_t stream, debros_bytes fra
                     dbr_time now);
 void dbr_pubsub_writable(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now);
 void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now);
-/* Sets the expected number of members. */
+/* Sets the number of other hubs that this node expects streams with. */
 void dbr_pubsub_expect(struct dbr_pubsub *pubsub, size_t members, dbr_time now);
 bool dbr_pubsub_has(const struct dbr_pubsub *pubsub, const struct dbr_peer_id *peer);
 bool dbr_pubsub_has_server(const struct dbr_pubsub *pubsub);

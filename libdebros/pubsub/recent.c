@@ -153,7 +153,9 @@ struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
                                           bool is_ours, dbr_time now)
 {
     uint64_t origin = message->position;
+    dbr_time first_at = dbr_pubsub_ago(now, message->repeat_ms);
     message->position = recent->next;
+    message->repeat_ms = 0;
     struct dbr_recent_message *post = grow(recent) ? create(recent, message) : NULL;
     if (post == NULL) {
         return NULL;
@@ -162,6 +164,8 @@ struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
     post->origin = origin;
     post->is_ours = is_ours;
     post->at = now;
+    post->first_at = first_at;
+    post->leaf = message->leaf;
     post->offset = recent->offset;
     recent->offset += post->size;
     *place(recent, recent->next++) = post;

@@ -11,6 +11,8 @@ struct dbr_recent_message {
     uint64_t position;
     uint64_t offset; /* total size of all messages before it */
     dbr_time at;
+    dbr_time first_at; /* before `at` if it is a repeated message */
+    uint64_t leaf;     /* the stream of the leaf that sent it, or 0 */
     uint64_t session; /* of the message */
     uint64_t number;
     uint64_t time_ms;
@@ -18,6 +20,7 @@ struct dbr_recent_message {
     uint64_t origin;      /* its position in that member's ring */
     bool is_ours;         /* published by this node or one of its clients, so this node
                              sends it to the members */
+    bool is_given;        /* a queue group has received it */
     uint32_t subscribers; /* subscriptions on this node that have received it */
     uint32_t peers;       /* streams on which it was sent */
     debros_bytes ns;
@@ -49,6 +52,12 @@ struct dbr_recent {
     size_t size; /* of all blocks except the spare one */
     size_t max;
 };
+
+/* The time `ms` before `now`, at least 0. */
+static inline dbr_time dbr_pubsub_ago(dbr_time now, uint64_t ms)
+{
+    return ms < now ? now - ms : 0;
+}
 
 void dbr_recent_init(struct dbr_recent *recent, size_t max);
 void dbr_recent_finish(struct dbr_recent *recent);

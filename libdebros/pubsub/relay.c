@@ -223,6 +223,7 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
 {
     bool is_double = !note_number(pubsub, message);
     uint64_t sent = message->position;
+    bool is_repeat = message->repeat_ms > 0;
     uint32_t subscribers = 0;
     struct dbr_recent_message *post = NULL;
     /* A message that a client sends again may not have reached all members; they check it
@@ -237,13 +238,16 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
     if (post == NULL && is_ours) {
         return NULL;
     }
-    if (!is_double) {
+    bool is_too_old =
+        is_repeat && post != NULL &&
+        !dbr_patterns_want(&pubsub->interest, post->ns, post->topic, post->first_at);
+    if (!is_double && !is_too_old) {
         subscribers = take(pubsub, message, is_ours ? message->position : sent, now);
     }
     if (post != NULL) {
         post->subscribers = subscribers;
         dbr_pubsub_streams_pump(pubsub, now);
-        if (is_ours && !is_double) {
+        if (is_ours && !is_double && !is_repeat && !pubsub->is_leaf) {
             dbr_groups_spread(pubsub, message, post, now);
         }
     }

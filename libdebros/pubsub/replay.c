@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "pubsub/internal.h"
+#include "pubsub/search.h"
 
 #define PATIENCE_MS 1000 /* for the next message of a peer */
 /* Sessions whose new messages must not be mixed with recent ones. */
@@ -258,6 +259,13 @@ static void add(struct dbr_replay *replay, const struct dbr_replayed *key,
     replay->size += frame.len;
 }
 
+/* A server itself waits for others before it answers: a leaf for its hub, and a hub for
+ * the other hubs. */
+static uint32_t patience_ms(const struct dbr_pubsub *pubsub)
+{
+    return PATIENCE_MS * (pubsub->config.is_client ? 3u : pubsub->is_leaf ? 2u : 1u);
+}
+
 static void ask_others(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
                        struct dbr_pubsub_frame *frame, dbr_time now)
 {
@@ -271,7 +279,7 @@ static void ask_others(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
             replay->has_asked = true;
         }
     }
-    replay->until = dbr_time_add(now, PATIENCE_MS);
+    replay->until = dbr_time_add(now, patience_ms(pubsub));
     if (replay->n_pending == 0) {
         finish(pubsub, replay, now);
     }
@@ -358,7 +366,7 @@ static int take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
     if (replay == NULL || replay->n_pending == 0) {
         return 0; /* it arrived too late */
     }
-    replay->until = dbr_time_add(now, PATIENCE_MS);
+    replay->until = dbr_time_add(now, patience_ms(pubsub));
     replay->is_alive = replay->is_alive || frame->is_alive;
     if (frame->is_end) {
         if (--replay->n_pending == 0) {

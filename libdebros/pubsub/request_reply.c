@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "pubsub/internal.h"
+#include "pubsub/uplink.h"
 
 #define INBOX_TEXT 64
 
@@ -67,7 +68,6 @@ bool dbr_request_reply_publish(struct dbr_pubsub *pubsub,
     dbr_pubsub_pending_synced(pubsub, waiter);
     int err = dbr_publish_pending(pubsub, waiter, inbox(pubsub, text, tail), now);
     if (err != 0) {
-        dbr_publish_forget(pubsub, waiter);
         dbr_pubsub_pending_done(pubsub, waiter, err, NULL);
     }
     return err == 0;
@@ -114,7 +114,7 @@ void dbr_request_reply_answered(struct dbr_pubsub *pubsub,
             if (!dbr_ring_push(&pubsub->events, &event)) {
                 dbr_event_destroy(reply);
             }
-            dbr_publish_forget(pubsub, waiter);
+            dbr_uplink_forget(pubsub, waiter);
             waiter->kind = DBR_PUBSUB_OVER;
             waiter->token = 0;
             pubsub->n_over++;

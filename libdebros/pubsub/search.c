@@ -1,5 +1,4 @@
-/* Searches the recent messages for a peer that asks for older ones. */
-#include "pubsub/internal.h"
+#include "pubsub/search.h"
 
 /* A member sends the messages that it has published itself. Messages of a lost member are
  * sent by every member that has received them. */
@@ -17,7 +16,9 @@ bool dbr_search_fits(const struct dbr_search *search,
         return post->boot == search->boot && post->origin > search->position &&
                dbr_patterns_want(search->wants, post->ns, post->topic, post->at);
     }
-    if (post->at < search->since || !is_told(search, post)) {
+    /* A repeated message would take the place of a newer one among the last N. */
+    bool is_misplaced = post->first_at != post->at && search->pattern.len > 0;
+    if (post->first_at < search->since || is_misplaced || !is_told(search, post)) {
         return false;
     }
     return search->pattern.len == 0

@@ -1,5 +1,8 @@
 #include "base/alloc.h"
+#include "pubsub/beats.h"
+#include "pubsub/greeting.h"
 #include "pubsub/internal.h"
+#include "pubsub/uplink.h"
 
 #define ARENA_CAP   (4u << 20)  /* memory for decoding the head of a frame */
 #define REPLIES_MAX (64u << 20) /* bytes for one peer */
@@ -42,7 +45,8 @@ bool dbr_pubsub_has_server(const struct dbr_pubsub *pubsub)
     return dbr_pubsub_stream_of_server(pubsub) != NULL;
 }
 
-static void end(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_time now)
+void dbr_pubsub_stream_end(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                           dbr_time now)
 {
     if (!link->is_dead) {
         link->is_dead = true;
@@ -54,111 +58,7 @@ void dbr_pubsub_streams_end(struct dbr_pubsub *pubsub, dbr_time now)
 {
     for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
-        end(pubsub, link, now);
-    }
-}
-
-void dbr_pubsub_stream_send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                            const struct dbr_pubsub_frame *frame, dbr_time now)
-{
-    struct dbr_buf out = {0};
-    int err = link->is_dead ? 0 : dbr_pubsub_frame_encode(&out, frame);
-    if (err == 0 && !link->is_dead) {
-        err = pubsub->config.wire.send(pubsub->config.wire.user, link->stream,
-                                       dbr_bytes(out.data, out.len), now);
-    }
-    dbr_buf_finish(&out);
-    if (err != 0) {
-        end(pubsub, link, now);
-    }
-}
-
-/* ---- What remains of a stream ------------------------------------------------------ */
-
-static struct dbr_pubsub_past *find_past(struct dbr_pubsub *pubsub,
-                                         const struct dbr_peer_id *peer)
-{
-    for (size_t i = 0; i < pubsub->n_past; i++) {
-        if (dbr_peer_id_equal(&pubsub->past[i].peer, peer)) {
-            return &pubsub->past[i];
-        }
-    }
-    return NULL;
-}
-
-/* The time up to which the peer has sent everything that it had. A client's member needs
- * time to collect what was missing before. */
-static dbr_time whole_until(const struct dbr_pubsub_stream *link, dbr_time now)
-{
-    dbr_time at = link->heard_at;
-    if (link->asked_since != 0 && now - link->opened_at < DBR_PUBSUB_UNDER_WAY_MS) {
-        at = dbr_time_min(at, link->asked_since);
-    }
-    return link->late_since != 0 ? dbr_time_min(at, link->late_since) : at;
-}
-
-static void remember(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link,
-                     dbr_time now)
-{
-    struct dbr_pubsub_past *past = find_past(pubsub, &link->peer);
-    if (link->kind == DBR_PUBSUB_CLIENT || link->boot == 0) {
-        return;
-    }
-    if (past == NULL && pubsub->n_past < DBR_PUBSUB_PAST_MAX) {
-        past = &pubsub->past[pubsub->n_past++];
-    }
-    for (size_t i = 0; past == NULL && i < DBR_PUBSUB_PAST_MAX; i++) {
-        past = dbr_pubsub_has(pubsub, &pubsub->past[i].peer) ? NULL : &pubsub->past[i];
-    }
-    if (past != NULL) {
-        *past = (struct dbr_pubsub_past){.peer = link->peer,
-                                         .boot = link->boot,
-                                         .had = link->had,
-                                         .whole_until = whole_until(link, now)};
-    }
-}
-
-/* The time up to which this node has received everything from peers of this kind, or the
- * time of its start. A client may continue with another member; then it lacks everything
- * since the last complete one. */
-static dbr_time had_all_until(const struct dbr_pubsub *pubsub,
-                           const struct dbr_peer_id *peer)
-{
-    dbr_time at = pubsub->born;
-    for (size_t i = 0; i < pubsub->n_past; i++) {
-        const struct dbr_pubsub_past *past = &pubsub->past[i];
-        bool counts = pubsub->config.is_client || dbr_peer_id_equal(&past->peer, peer);
-        at = counts && past->whole_until > at ? past->whole_until : at;
-    }
-    return at;
-}
-
-static void say_hello(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                      dbr_time now)
-{
-    const struct dbr_pubsub_past *past = find_past(pubsub, &link->peer);
-    struct dbr_pubsub_frame hello = {.type = DBR_PUBSUB_HELLO,
-                                     .id = pubsub->sync,
-                                     .boot = pubsub->boot,
-                                     .is_client = pubsub->config.is_client,
-                                     .takes_tails = true};
-    if (link->kind != DBR_PUBSUB_CLIENT) {
-        hello.patterns = (uint32_t)dbr_patterns_count(&pubsub->interest);
-        dbr_time until = had_all_until(pubsub, &link->peer);
-        bool is_first = pubsub->config.is_client && pubsub->n_past == 0;
-        hello.missing_ms = is_first ? 0 : now - until + DBR_PUBSUB_UNDER_WAY_MS;
-        link->asked_since = is_first || link->kind != DBR_PUBSUB_SERVER ? 0 : until;
-    }
-    if (past != NULL && link->kind != DBR_PUBSUB_CLIENT) {
-        hello.had_boot = past->boot;
-        hello.had_position = past->had;
-        link->boot = past->boot;
-        link->had = past->had;
-    }
-    dbr_pubsub_stream_send(pubsub, link, &hello, now);
-    if (link->kind != DBR_PUBSUB_CLIENT) {
-        dbr_interest_tell_all(pubsub, link, now);
-        dbr_presence_tell(pubsub, link, NULL, now);
+        dbr_pubsub_stream_end(pubsub, link, now);
     }
 }
 
@@ -198,7 +98,7 @@ static void send_replies(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *li
         if (err == 0) {
             drop_reply(link, reply);
         } else if (err != DEBROS_EBUSY) {
-            end(pubsub, link, now);
+            dbr_pubsub_stream_end(pubsub, link, now);
         }
     }
 }
@@ -211,14 +111,19 @@ static void add_reply(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         link != NULL && !link->is_dead ? dbr_calloc(1, sizeof(*reply)) : NULL;
     if (reply == NULL) {
         dbr_buf_finish(frame);
+        if (link != NULL) {
+            dbr_pubsub_stream_end(pubsub, link, now);
+        }
         return;
     }
     reply->frame = dbr_buf_take(frame);
     dbr_list_init(&reply->node);
     dbr_list_push_back(&link->replies, &reply->node);
     link->replies_size += reply->frame.len;
+    dbr_beats_use(pubsub, link, now);
     if (reply->frame.failed || link->replies_size > REPLIES_MAX) {
-        end(pubsub, link, now); /* the peer keeps asking and does not read the answers */
+        dbr_pubsub_stream_end(
+            pubsub, link, now); /* the peer keeps asking and does not read the answers */
         return;
     }
     send_replies(pubsub, link, now);
@@ -258,7 +163,8 @@ void dbr_pubsub_opened(struct dbr_pubsub *pubsub, uint64_t stream,
         return;
     }
     link->peer = *peer;
-    link->kind = kind;
+    link->is_leaf = kind == DBR_PUBSUB_LEAF;
+    link->kind = link->is_leaf ? DBR_PUBSUB_CLIENT : kind;
     link->heard_at = link->opened_at = now;
     link->greet_by = dbr_time_add(now, pubsub->config.limits.settle_ms);
     dbr_patterns_init(&link->wants);
@@ -268,10 +174,14 @@ void dbr_pubsub_opened(struct dbr_pubsub *pubsub, uint64_t stream,
         pubsub->n_awaited++;
         pubsub->n_members++;
     }
-    say_hello(pubsub, link, now);
+    if (!link->is_leaf) { /* a leaf is greeted when it is accepted */
+        dbr_greeting_send(pubsub, link, now);
+    }
+    dbr_beats_use(pubsub, link, now);
     if (kind == DBR_PUBSUB_SERVER) {
         dbr_tail_plan(pubsub, now);
-        dbr_publish_resend(pubsub, link, now);
+        dbr_uplink_opened(pubsub, link, now);
+        dbr_topics_resume(pubsub, now);
     }
 }
 
@@ -286,9 +196,12 @@ void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
     HASH_DELETE(hh, pubsub->links, link);
     dbr_presence_cut(pubsub, stream, now);
     if (!dbr_pubsub_has(pubsub, &link->peer)) {
-        remember(pubsub, link, now);
+        dbr_greeting_remember(pubsub, link, now);
     }
     dbr_incarnation_disconnected(pubsub, link, now);
+    if (link->kind == DBR_PUBSUB_SERVER && pubsub->is_leaf) {
+        dbr_missing_begin(pubsub, now);
+    }
     if (link->kind == DBR_PUBSUB_CLIENT) {
         HASH_ITER(hh, link->wants.all, pattern, tmp)
         {
@@ -308,63 +221,6 @@ void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
 
 /* ---- In ---------------------------------------------------------------------------- */
 
-/* Sets the position from which the peer receives our messages. */
-static void set_position(const struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                         const struct dbr_pubsub_frame *hello, dbr_time now)
-{
-    uint64_t last = pubsub->recent.next - 1;
-    link->missing_since = hello->missing_ms < now ? now - hello->missing_ms : 0;
-    if (hello->had_boot == pubsub->boot && hello->had_position <= last) {
-        link->position = hello->had_position;
-    } else {
-        link->position = dbr_recent_since(&pubsub->recent, link->missing_since) - 1;
-    }
-}
-
-/* A client may use a member's key and is still treated as a client. Otherwise the stream
- * replaces the previous one with that peer. */
-static void settle_kind(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                        bool is_client, dbr_time now)
-{
-    if (link->kind == DBR_PUBSUB_MEMBER && is_client) {
-        link->kind = DBR_PUBSUB_CLIENT;
-        pubsub->n_members--;
-        pubsub->n_awaited -= link->is_awaited;
-        link->is_awaited = false;
-    }
-    for (struct dbr_pubsub_stream *old = pubsub->links;
-         old != link && link->kind != DBR_PUBSUB_CLIENT; old = old->hh.next) {
-        if (old->kind == link->kind && !old->is_dead &&
-            dbr_peer_id_equal(&old->peer, &link->peer)) {
-            remember(pubsub, old, now);
-            end(pubsub, old, now);
-        }
-    }
-}
-
-static int recv_hello(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                      const struct dbr_pubsub_frame *hello, dbr_time now)
-{
-    if (hello->patterns > pubsub->config.limits.patterns || link->has_greeted ||
-        link->n_told != 0) {
-        return DEBROS_EPROTO;
-    }
-    settle_kind(pubsub, link, hello->is_client, now);
-    set_position(pubsub, link, hello, now);
-    link->had = hello->boot == link->boot ? link->had : 0;
-    link->boot = hello->boot;
-    link->takes_tails = hello->takes_tails;
-    link->is_met = true;
-    dbr_incarnation_connected(pubsub, link, now);
-    link->hello = hello->id;
-    link->n_told = hello->patterns;
-    link->is_catching_up =
-        link->kind == DBR_PUBSUB_CLIENT && hello->missing_ms > 0 && hello->patterns > 0;
-    const struct dbr_pubsub_frame nothing = {.type = DBR_PUBSUB_INTEREST,
-                                             .id = hello->id};
-    return hello->patterns == 0 ? dbr_interest_recv(pubsub, link, &nothing, now) : 0;
-}
-
 static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                         struct dbr_pubsub_frame *frame, dbr_time now)
 {
@@ -374,6 +230,7 @@ static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *lin
     }
     link->had = message->position;
     message->boot = link->boot;
+    message->repeat_ms = 0;
     (void)dbr_relay(pubsub, message, false, now);
     return 0;
 }
@@ -383,24 +240,25 @@ static int recv_publish(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *lin
 {
     struct dbr_pubsub_message *message = &frame->message;
     uint64_t number = message->number;
-    if (link->kind != DBR_PUBSUB_CLIENT) {
+    if (dbr_pubsub_is_client(link)) {
+        message->author = link->peer; /* ignore the author in the message */
+    }
+    if (link->kind != DBR_PUBSUB_CLIENT || dbr_peer_id_is_none(&message->author)) {
         return DEBROS_EPROTO;
     }
-    message->author = link->peer; /* ignore the author in the message */
+    message->leaf = link->is_leaf ? link->stream : 0;
     struct dbr_pubsub_pending *waiter =
         dbr_pubsub_pending_add(pubsub, DBR_PUBSUB_CLIENT_ACKED);
-    struct dbr_recent_message *post =
-        waiter != NULL ? dbr_relay(pubsub, message, true, now) : NULL;
-    if (post == NULL) {
+    if (waiter == NULL || dbr_publish_accept(pubsub, message, waiter, now) != 0) {
         if (waiter != NULL) {
             dbr_pubsub_pending_drop(pubsub, waiter);
         }
-        end(pubsub, link, now); /* the peer will send the message again */
+        dbr_pubsub_stream_end(pubsub, link, now); /* the peer will send it again */
         return 0;
     }
     waiter->stream = link->stream;
     waiter->id = number;
-    waiter->first = waiter->last = post->position;
+    dbr_uplink_send(pubsub, now);
     dbr_pubsub_pending_look(pubsub, now);
     return 0;
 }
@@ -412,6 +270,9 @@ static int recv_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     link->late_since = frame->missing_ms == 0    ? 0
                        : frame->missing_ms < now ? now - frame->missing_ms
                                                  : 1;
+    if (pubsub->is_leaf && link->kind == DBR_PUBSUB_SERVER && link->late_since != 0) {
+        dbr_missing_since(pubsub, link->late_since, now);
+    }
     if (frame->status != 0 && link->kind == DBR_PUBSUB_SERVER) {
         dbr_pubsub_pending_refused(pubsub, frame->id, frame->status, now);
     }
@@ -422,9 +283,15 @@ static int recv_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
 static int recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                 struct dbr_pubsub_frame *frame, dbr_time now)
 {
+    if (frame->type != DBR_PUBSUB_BEAT) {
+        dbr_beats_use(pubsub, link, now);
+    }
     switch (frame->type) {
+    case DBR_PUBSUB_BEAT:
+        dbr_beats_recv(pubsub, link, frame, now);
+        return 0;
     case DBR_PUBSUB_HELLO:
-        return recv_hello(pubsub, link, frame, now);
+        return dbr_greeting_recv(pubsub, link, frame, now);
     case DBR_PUBSUB_INTEREST:
         return dbr_interest_recv(pubsub, link, frame, now);
     case DBR_PUBSUB_SYNCED:
@@ -434,7 +301,7 @@ static int recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     case DBR_PUBSUB_PUBLISH:
         return recv_publish(pubsub, link, frame, now);
     case DBR_PUBSUB_ACK:
-        return link->kind == DBR_PUBSUB_SERVER ? dbr_publish_acked(pubsub, frame)
+        return link->kind == DBR_PUBSUB_SERVER ? dbr_uplink_acked(pubsub, frame, now)
                                                : DEBROS_EPROTO;
     case DBR_PUBSUB_LIST:
         dbr_topics_tell(pubsub, link, frame, now);
@@ -447,7 +314,7 @@ static int recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     case DBR_PUBSUB_REPLAYED:
         return dbr_replay_recv(pubsub, link, frame, now);
     case DBR_PUBSUB_TOPICS:
-        return link->kind == DBR_PUBSUB_SERVER ? dbr_topics_told(pubsub, frame)
+        return link->kind == DBR_PUBSUB_SERVER ? dbr_topics_told(pubsub, frame, now)
                                                : DEBROS_EPROTO;
     }
     return DEBROS_EPROTO;
@@ -463,6 +330,7 @@ int dbr_pubsub_recv(struct dbr_pubsub *pubsub, uint64_t stream, debros_bytes byt
         return 0;
     }
     link->heard_at = now;
+    link->beats_unanswered = 0;
     dbr_arena_init(&arena, ARENA_CAP);
     int err = dbr_pubsub_frame_decode(&frame, &arena, bytes);
     if (err == 0) {
@@ -474,12 +342,13 @@ int dbr_pubsub_recv(struct dbr_pubsub *pubsub, uint64_t stream, debros_bytes byt
 
 /* ---- Out --------------------------------------------------------------------------- */
 
-/* Messages from another member are sent to everybody by that member. */
+/* A hub itself sends its messages to all other hubs. A leaf has its own messages. */
 static bool is_for(const struct dbr_pubsub_stream *link,
                    const struct dbr_recent_message *post)
 {
     return (post->is_ours || link->kind != DBR_PUBSUB_MEMBER) &&
-           dbr_patterns_want(&link->wants, post->ns, post->topic, post->at);
+           post->leaf != link->stream &&
+           dbr_patterns_want(&link->wants, post->ns, post->topic, post->first_at);
 }
 
 static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_time now)
@@ -503,10 +372,13 @@ static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_
             return;
         }
         if (err != 0 && err != DEBROS_EAGAIN) {
-            end(pubsub, link, now);
+            dbr_pubsub_stream_end(pubsub, link, now);
             return;
         }
-        post->peers += err == 0;
+        if (err == 0) {
+            post->peers++;
+            dbr_beats_use(pubsub, link, now);
+        }
         link->position = position;
     }
     if (link->lost_from != 0 && !link->is_blocked && !link->is_dead) {
@@ -533,7 +405,8 @@ void dbr_pubsub_writable(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time no
     }
     link->is_blocked = false;
     if (link->kind == DBR_PUBSUB_SERVER) {
-        dbr_publish_send(pubsub, link, now);
+        send_replies(pubsub, link, now);
+        dbr_uplink_send(pubsub, now);
     } else if (link->has_greeted && !link->is_catching_up) {
         pump(pubsub, link, now);
     } else {

@@ -154,7 +154,6 @@ void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
         if (waiter->kind == DBR_PUBSUB_SUBSCRIBED) {
             dbr_subscription_end(pubsub, waiter->feed, now);
         }
-        dbr_publish_forget(pubsub, waiter);
         dbr_pubsub_pending_done(pubsub, waiter, status, why);
     }
     close_all(pubsub, status, why, now);

@@ -111,6 +111,11 @@ void dbr_tail_expire(struct dbr_pubsub *pubsub, dbr_time now)
     if (pubsub->tail_at > now) {
         return;
     }
+    if (server != NULL && !dbr_list_is_empty(&pubsub->unsent)) {
+        /* An announcement must not overtake its message. */
+        pubsub->tail_at = dbr_time_add(now, CLIENT_AFTER_MS);
+        return;
+    }
     pubsub->tail_at = DBR_TIME_NEVER; /* there is no member now; the next one will be
                                          told */
     for (const struct dbr_list *item = pubsub->own.oldest.prev;
@@ -161,7 +166,13 @@ int dbr_tail_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     int err = dbr_pubsub_frame_decode(&inner, &arena, frame->inner);
     err = err == 0 && inner.type != DBR_PUBSUB_MESSAGE ? DEBROS_EPROTO : err;
     if (err == 0 && link->kind == DBR_PUBSUB_CLIENT) {
-        inner.message.author = link->peer; /* ignore the author in the message */
+        struct dbr_pubsub_stream *hub = dbr_pubsub_stream_of_server(pubsub);
+        if (!link->is_leaf) {
+            inner.message.author = link->peer; /* ignore the author in the message */
+        }
+        if (hub != NULL && hub->takes_posts && dbr_list_is_empty(&pubsub->unsent)) {
+            send(pubsub, hub, NULL, &inner.message, now);
+        }
         spread(pubsub, DBR_PUBSUB_MEMBER, &inner.message, now);
     }
     if (err == 0) {

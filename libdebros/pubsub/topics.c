@@ -2,6 +2,7 @@
 #include "pubsub/internal.h"
 
 #define TEXT_SIZE (DBR_TOPIC_MAX + DBR_NAMESPACE_MAX)
+#define LISTS_MAX 1024u /* requests of one client that wait for the hub of this leaf */
 
 struct list {
     struct dbr_topic_count *items; /* one block that also contains the texts */
@@ -94,54 +95,107 @@ static int answer(struct dbr_pubsub *pubsub, uint64_t token, struct list *list)
     return 0;
 }
 
+/* Answers the application or a client. Frees the list and the waiter. */
+static int finish(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
+                  struct list *list, dbr_time now)
+{
+    const struct dbr_pubsub_frame out = {.type = DBR_PUBSUB_TOPICS,
+                                         .id = waiter->id,
+                                         .topics = list->items,
+                                         .n_topics = list->n};
+    int err = list->items != NULL ? 0 : DEBROS_ENOMEM;
+    if (err == 0 && waiter->stream == 0) {
+        err = answer(pubsub, waiter->token, list);
+    } else if (err == 0) {
+        dbr_pubsub_stream_reply(pubsub, dbr_pubsub_stream_find(pubsub, waiter->stream),
+                                &out, now);
+        dbr_free(list->items);
+    }
+    dbr_pubsub_pending_drop(pubsub, waiter);
+    return err;
+}
+
+/* Only hubs know all subscriptions. */
+static int look_up(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
+                   dbr_time now)
+{
+    const struct dbr_pubsub_frame frame = {.type = DBR_PUBSUB_LIST,
+                                           .id = ++pubsub->last_list,
+                                           .ns = dbr_bytes_str(waiter->ns)};
+    struct list list;
+    if (!dbr_pubsub_needs_server(pubsub)) {
+        (void)collect(pubsub, &list, frame.ns);
+        return finish(pubsub, waiter, &list, now);
+    }
+    waiter->list_id = frame.id;
+    dbr_pubsub_stream_reply(pubsub, dbr_pubsub_stream_of_server(pubsub), &frame, now);
+    return 0;
+}
+
 int dbr_pubsub_topics(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
                       const char **why, dbr_time now)
 {
-    struct list list;
     *why = dbr_topic_check_namespace(dbr_bytes_str(ns));
     if (*why != NULL) {
         return DEBROS_EINVAL;
     }
     *why = "out of memory";
-    if (!pubsub->config.is_client) {
-        return collect(pubsub, &list, dbr_bytes_str(ns)) ? answer(pubsub, token, &list)
-                                                         : DEBROS_ENOMEM;
-    }
     struct dbr_pubsub_pending *waiter = dbr_pubsub_pending_add(pubsub, DBR_PUBSUB_LISTED);
-    struct dbr_pubsub_stream *server = dbr_pubsub_stream_of_server(pubsub);
     if (waiter == NULL) {
         return DEBROS_ENOMEM;
     }
-    waiter->token = waiter->id = token;
+    waiter->token = token;
     memcpy(waiter->ns, ns, strlen(ns));
-    if (server != NULL) {
-        dbr_topics_ask(pubsub, server, waiter, now);
-    }
-    return 0;
+    return look_up(pubsub, waiter, now);
 }
 
-void dbr_topics_ask(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *server,
-                    const struct dbr_pubsub_pending *waiter, dbr_time now)
+void dbr_topics_resume(struct dbr_pubsub *pubsub, dbr_time now)
 {
-    const struct dbr_pubsub_frame frame = {
-        .type = DBR_PUBSUB_LIST, .id = waiter->id, .ns = dbr_bytes_str(waiter->ns)};
-    dbr_pubsub_stream_send(pubsub, server, &frame, now);
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &pubsub->waiters)
+    {
+        struct dbr_pubsub_pending *waiter =
+            DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
+        if (waiter->kind == DBR_PUBSUB_LISTED) {
+            (void)look_up(pubsub, waiter, now);
+        }
+    }
+}
+
+static size_t count_lists(const struct dbr_pubsub *pubsub, uint64_t stream)
+{
+    size_t n = 0;
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &pubsub->waiters)
+    {
+        const struct dbr_pubsub_pending *waiter =
+            DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
+        n += waiter->kind == DBR_PUBSUB_LISTED && waiter->stream == stream;
+    }
+    return n;
 }
 
 void dbr_topics_tell(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *client,
                      const struct dbr_pubsub_frame *frame, dbr_time now)
 {
-    struct list list;
-    struct dbr_pubsub_frame out = {.type = DBR_PUBSUB_TOPICS, .id = frame->id};
-    if (collect(pubsub, &list, frame->ns)) {
-        out.topics = list.items;
-        out.n_topics = list.n;
-        dbr_pubsub_stream_send(pubsub, client, &out, now);
-        dbr_free(list.items);
+    struct dbr_pubsub_pending *waiter =
+        count_lists(pubsub, client->stream) < LISTS_MAX
+            ? dbr_pubsub_pending_add(pubsub, DBR_PUBSUB_LISTED)
+            : NULL;
+    if (waiter == NULL) {
+        dbr_pubsub_stream_end(pubsub, client, now); /* the client will ask again */
+        return;
     }
+    waiter->stream = client->stream;
+    waiter->id = frame->id;
+    memcpy(waiter->ns, frame->ns.data, frame->ns.len);
+    (void)look_up(pubsub, waiter, now);
 }
 
-int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame)
+int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *frame,
+                    dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
@@ -150,7 +204,7 @@ int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *fr
         struct dbr_pubsub_pending *waiter =
             DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
         struct list list;
-        if (waiter->kind != DBR_PUBSUB_LISTED || waiter->id != frame->id) {
+        if (waiter->kind != DBR_PUBSUB_LISTED || waiter->list_id != frame->id) {
             continue;
         }
         if (init(&list, frame->n_topics)) {
@@ -158,9 +212,8 @@ int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *fr
                 add(&list, frame->topics[i].pattern, frame->topics[i].group,
                     frame->topics[i].peers);
             }
-            (void)answer(pubsub, waiter->token, &list);
         }
-        dbr_pubsub_pending_drop(pubsub, waiter);
+        (void)finish(pubsub, waiter, &list, now);
         return 0;
     }
     return 0; /* nobody waits for the answer any more */

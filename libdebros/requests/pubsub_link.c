@@ -1,6 +1,6 @@
 /* Connects pub/sub to the swarm: the streams, the messages on them, and the requests of
- * the application. Between two members, the one with the smaller id opens the stream; a
- * client opens one to one member. */
+ * the application. Between two hubs, the one with the smaller id opens the stream. A
+ * leaf opens one to one hub, and a client to one member. */
 #include "requests/pubsub_link.h"
 
 #include "base/event.h"
@@ -14,7 +14,9 @@
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/request.h"
-#include "discovery/discovery.h"
+#include "dht/link.h"
+#include "discovery/dht_part.h"
+#include "discovery/hubs.h"
 #include "membership/membership.h"
 #include "pubsub/message.h"
 #include "pubsub/pubsub.h"
@@ -23,12 +25,10 @@
 #include "swarm/swarm.h"
 
 #define RETRY_MS 500 /* wait after a stream has ended */
+#define DIAL_MS  2000 /* a leaf waits so long for a connection to a hub */
 
-static const char too_large[] =
-    "pub/sub works in clusters of up to 64 members, and this cluster has more";
 static const char nobody_serves[] =
-    "no connected member offers pub/sub: its version is older than 0.2, or the cluster "
-    "has more than 64 members";
+    "no connected member offers pub/sub: update the members to version 0.7 or later";
 
 /* ---- Life ------------------------------------------------------------------------ */
 
@@ -44,12 +44,41 @@ static void reset(void *user, uint64_t stream, dbr_time now)
     dbr_swarm_reset(core->swarm, stream, now);
 }
 
+/* Removes a hub from the silent ones. False: it was not among them. */
+static bool take_silent(struct dbr_pubsub_link *link, const struct dbr_peer_id *peer)
+{
+    for (size_t i = 0; i < link->n_silent; i++) {
+        if (dbr_peer_id_equal(&link->silent[i], peer)) {
+            link->silent[i] = link->silent[--link->n_silent];
+            return true;
+        }
+    }
+    return false;
+}
+
+static void silent(void *user, uint64_t stream, const struct dbr_peer_id *peer,
+                   dbr_time now)
+{
+    struct dbr_core *core = user;
+    struct dbr_pubsub_link *link = core->pubsub;
+    if (!dbr_swarm_probe(core->swarm, stream, DBR_PUBSUB_SILENT_MS, now)) {
+        return; /* the connection is only slow */
+    }
+    if (link->is_leaf) {
+        dbr_swarm_reset(core->swarm, stream, now);
+    } else if (!dbr_hubs_is_leaf(core, peer)) {
+        (void)take_silent(link, peer);
+        link->n_silent %= DBR_PUBSUB_SILENT_MAX;
+        link->silent[link->n_silent++] = *peer;
+    }
+}
+
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
 {
     struct dbr_pubsub_config config = {
         .self = core->self,
         .is_client = core->config.mode == DBR_CORE_CLIENT,
-        .wire = {.user = core, .send = send_frame, .reset = reset},
+        .wire = {.user = core, .send = send_frame, .reset = reset, .silent = silent},
         .logger = core->config.logger,
     };
     dbr_pubsub_limits_default(&config.limits);
@@ -86,22 +115,62 @@ static void open_to(struct dbr_core *core, const struct dbr_peer_id *peer,
     }
 }
 
-static void look_for_neighbours(struct dbr_core *core, dbr_time now)
+static bool can_open(const struct dbr_core *core, const struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
-    if (!dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_PUBSUB)) {
-        return;
-    }
-    for (size_t i = 0; i < core->membership->members.n; i++) {
-        const struct dbr_member *member = &core->membership->members.items[i];
-        bool is_ours = !member->is_client &&
-                       memcmp(&core->self, &member->peer, sizeof(core->self)) < 0 &&
-                       !dbr_pubsub_has(core->pubsub->machine, &member->peer);
-        if (is_ours && dbr_swarm_peer_info(core->swarm, &member->peer, &info) &&
-            info.connected && speaks(&info)) {
-            open_to(core, &member->peer, DBR_PUBSUB_MEMBER, now);
+    return dbr_swarm_peer_info(core->swarm, peer, &info) && info.connected &&
+           speaks(&info);
+}
+
+static void look_for_neighbours(struct dbr_core *core, dbr_time now)
+{
+    for (size_t i = 0, n = dbr_hubs_count(core); i < n; i++) {
+        const struct dbr_peer_id *peer = &core->membership->members.items[i].peer;
+        if (dbr_pubsub_has(core->pubsub->machine, peer)) {
+            continue;
+        }
+        bool is_ours = take_silent(core->pubsub, peer) ||
+                       memcmp(&core->self, peer, sizeof(*peer)) < 0;
+        if (is_ours && can_open(core, peer)) {
+            open_to(core, peer, DBR_PUBSUB_MEMBER, now);
         }
     }
+}
+
+static void dial_next_hub(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_pubsub_link *link = core->pubsub;
+    const struct dbr_member *hubs = core->membership->members.items;
+    struct dbr_multiaddr addr = {0};
+    link->hub =
+        hubs[dbr_hubs_next(hubs, dbr_hubs_count(core), &core->self, &link->hub)].peer;
+    link->dial_until = dbr_time_add(now, DIAL_MS);
+    dbr_multiaddr_set_peer(&addr, &link->hub);
+    dbr_swarm_connect(core->swarm, &addr, 0, now); /* identify brings the next look */
+}
+
+/* A leaf stays with its hub until the stream ends. */
+static void look_for_hub(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_pubsub_link *link = core->pubsub;
+    if (dbr_pubsub_has_server(link->machine)) {
+        return;
+    }
+    if (link->opened_at != 0 && now < link->opened_at + RETRY_MS) {
+        link->look_at = link->opened_at + RETRY_MS;
+        return;
+    }
+    if (now >= link->dial_until) {
+        dial_next_hub(core, now);
+    }
+    if (!can_open(core, &link->hub)) {
+        link->look_at = link->dial_until;
+        return;
+    }
+    link->dial_until = 0;
+    link->opened_at = now;
+    dbr_dht_link_claim(core->dht->link, &link->hub);
+    open_to(core, &link->hub, DBR_PUBSUB_SERVER, now);
 }
 
 /* Prefers the member that serves the other requests of this client. */
@@ -144,6 +213,8 @@ static void look(struct dbr_core *core, dbr_time now)
     }
     if (core->config.mode == DBR_CORE_CLIENT) {
         look_for_host(core, now);
+    } else if (core->pubsub->is_leaf) {
+        look_for_hub(core, now);
     } else {
         look_for_neighbours(core, now);
     }
@@ -151,23 +222,46 @@ static void look(struct dbr_core *core, dbr_time now)
 
 void dbr_pubsub_link_changed(struct dbr_core *core, dbr_time now)
 {
-    size_t n = 0;
+    struct dbr_pubsub_link *link = core->pubsub;
     if (core->config.mode == DBR_CORE_MEMBER) {
-        bool serves = dbr_discovery_is_mesh(core);
-        if (!serves) {
-            dbr_pubsub_give_up(core->pubsub->machine, DEBROS_ELIMIT, too_large, now);
-        }
-        if (serves != dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_PUBSUB)) {
-            dbr_swarm_offer(core->swarm, DBR_PROTOCOL_PUBSUB, serves);
-            core->discovery->thin_until =
-                serves ? 0 : dbr_time_add(now, DBR_DISCOVERY_THIN_MS);
-        }
-        for (size_t i = 0; i < core->membership->members.n; i++) {
-            n += !core->membership->members.items[i].is_client;
-        }
-        dbr_pubsub_expect(core->pubsub->machine, n > 0 ? n - 1 : 0, now);
+        size_t n = dbr_hubs_count(core);
+        link->is_leaf = dbr_hubs_is_leaf(core, &core->self);
+        dbr_pubsub_set_leaf(link->machine, link->is_leaf, now);
+        dbr_pubsub_expect(link->machine, n > 0 && !link->is_leaf ? n - 1 : 0, now);
+    }
+    link->look_at = now;
+}
+
+void dbr_pubsub_link_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
+                                dbr_time now)
+{
+    if (core->pubsub->is_leaf) { /* a hub dials again if its leaf does not answer */
+        dbr_pubsub_verify(core->pubsub->machine, peer, now);
     }
     core->pubsub->look_at = now;
+}
+
+debros_check dbr_pubsub_link_health(const struct dbr_core *core)
+{
+    bool is_leaf = core->pubsub->is_leaf;
+    size_t n = dbr_hubs_count(core);
+    debros_check check = {.name = "hubs",
+                          .unit = "members",
+                          .value = !is_leaf,
+                          .limit = is_leaf ? 1 : n / 2 + 1,
+                          .is_floor = true,
+                          .reason = ""};
+    for (size_t i = 0; i < n; i++) {
+        check.value += dbr_pubsub_has(core->pubsub->machine,
+                                      &core->membership->members.items[i].peer);
+    }
+    if (check.value < check.limit) {
+        check.state = DEBROS_DEGRADED;
+        check.reason = is_leaf ? "this leaf reaches no hub: pub/sub messages wait"
+                               : "at least half of the pub/sub hubs do not answer: "
+                                 "remove members that are gone (debros cluster remove)";
+    }
+    return check;
 }
 
 /* ---- The swarm ------------------------------------------------------------------- */
@@ -177,9 +271,12 @@ static void accept(struct dbr_core *core, const struct dbr_swarm_event *event,
 {
     struct dbr_peer_info info = {0};
     dbr_swarm_peer_info(core->swarm, &event->peer, &info);
-    dbr_pubsub_opened(core->pubsub->machine, event->stream, &event->peer,
-                      info.cls == DBR_PEER_MEMBER ? DBR_PUBSUB_MEMBER : DBR_PUBSUB_CLIENT,
-                      now);
+    enum dbr_pubsub_peer kind = DBR_PUBSUB_CLIENT;
+    if (info.cls == DBR_PEER_MEMBER) {
+        bool are_hubs = !core->pubsub->is_leaf && !dbr_hubs_is_leaf(core, &event->peer);
+        kind = are_hubs ? DBR_PUBSUB_MEMBER : DBR_PUBSUB_LEAF;
+    }
+    dbr_pubsub_opened(core->pubsub->machine, event->stream, &event->peer, kind, now);
 }
 
 void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
@@ -208,7 +305,8 @@ void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event 
     default:
         dbr_pubsub_closed(core->pubsub->machine, event->stream, now);
         core->pubsub->look_at =
-            dbr_time_min(core->pubsub->look_at, dbr_time_add(now, RETRY_MS));
+            dbr_time_min(core->pubsub->look_at,
+                         dbr_time_add(now, core->pubsub->is_leaf ? 0 : RETRY_MS));
         break;
     }
 }
@@ -238,14 +336,14 @@ static int run(struct dbr_core *core, struct dbr_operation *op, const char **why
 
 void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    const char *why = too_large;
-    int err = DEBROS_ELIMIT;
+    const char *why = NULL;
+    int err;
     bool is_client = core->config.mode == DBR_CORE_CLIENT;
     op->state = DBR_OPERATION_TELLING;
     if (is_client && core->client->contacts.n == 0) {
         err = DEBROS_ESTATE;
         why = "this client has no address of a member: add one to its configuration";
-    } else if (is_client || dbr_discovery_is_mesh(core)) {
+    } else {
         err = run(core, op, &why, now);
     }
     if (err != 0) {

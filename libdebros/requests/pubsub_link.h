@@ -5,6 +5,9 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
+#include "multi/peer_id.h"
+
+#define DBR_PUBSUB_SILENT_MAX 64u
 
 struct dbr_core;
 struct dbr_pubsub;
@@ -14,6 +17,14 @@ struct dbr_operation;
 struct dbr_pubsub_link {
     struct dbr_pubsub *machine; /* not JOINER */
     dbr_time look_at;           /* when to check whether a peer needs a stream */
+    bool is_leaf;
+    struct dbr_peer_id hub; /* that this leaf uses or dials */
+    dbr_time dial_until;    /* then it tries the next hub; 0: it does not dial */
+    dbr_time opened_at;     /* of the last stream to a hub */
+    /* Hubs that do not answer. They may not know it, so this hub opens the next stream.
+     */
+    struct dbr_peer_id silent[DBR_PUBSUB_SILENT_MAX];
+    size_t n_silent;
 };
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now);
@@ -23,6 +34,11 @@ void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event 
 bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now);
 /* The members have changed. */
 void dbr_pubsub_link_changed(struct dbr_core *core, dbr_time now);
+/* A peer has a new connection, or other protocols. */
+void dbr_pubsub_link_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
+                                dbr_time now);
+/* The health check `hubs`. Its texts are static. */
+debros_check dbr_pubsub_link_health(const struct dbr_core *core);
 void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op,
                             dbr_time now);
 dbr_time dbr_pubsub_link_deadline(const struct dbr_core *core);

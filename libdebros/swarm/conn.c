@@ -261,6 +261,22 @@ static void enter_peer(struct dbr_swarm *swarm, struct dbr_conn *conn,
     }
 }
 
+/* The peer answers on a new connection, so the silent ones are broken. */
+static void end_silent(struct dbr_swarm *swarm, struct dbr_peer *peer)
+{
+    struct dbr_list *item = peer->conns.next;
+    while (item != &peer->conns) {
+        struct dbr_conn *conn = DBR_LIST_ENTRY(item, struct dbr_conn, in_peer);
+        item = item->next;
+        if (conn->is_silent) {
+            conn->is_silent = false;
+            dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
+                         "the peer answers only on a new connection");
+            item = peer->conns.next; /* the order has changed */
+        }
+    }
+}
+
 static void secured(struct dbr_swarm *swarm, struct dbr_conn *conn,
                     const struct dbr_peer_id *id)
 {
@@ -292,6 +308,9 @@ static void secured(struct dbr_swarm *swarm, struct dbr_conn *conn,
         return;
     }
     dbr_dialer_succeeded(swarm, conn, peer);
+    if (!conn->inbound) {
+        end_silent(swarm, peer);
+    }
     dbr_identify_client_ask(swarm, conn);
 }
 
@@ -321,6 +340,7 @@ void dbr_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn, debros_bytes 
         return; /* it is already being closed */
     }
     conn->received_at = swarm->now;
+    conn->is_silent = false;
     dbr_conn_touch(swarm, conn);
     int err = dbr_stack_recv(conn->stack, bytes, swarm->now);
     if (err != 0) {

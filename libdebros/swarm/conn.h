@@ -48,6 +48,7 @@ struct dbr_conn {
     bool gone;     /* the socket is closed; received data is still processed */
     bool stopping; /* GoAway received: open no new streams */
     bool spare;    /* another connection with the peer is preferred */
+    bool is_silent; /* nothing was received since dbr_swarm_probe() */
     bool dial_told;
     bool stale;                  /* `deadline` must be computed again */
     struct dbr_multiaddr remote; /* without /p2p */

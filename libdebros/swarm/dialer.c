@@ -248,6 +248,15 @@ void dbr_dialer_connect(struct dbr_swarm *swarm, const struct dbr_multiaddr *add
     }
 }
 
+void dbr_dialer_probe(struct dbr_swarm *swarm, struct dbr_peer *peer)
+{
+    struct dbr_multiaddr addr;
+    int status;
+    if (peer->attempt == NULL && next_addr(swarm, peer, &addr)) {
+        (void)start_attempt(swarm, peer, &addr, &status);
+    }
+}
+
 void dbr_dialer_succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn,
                           struct dbr_peer *peer)
 {

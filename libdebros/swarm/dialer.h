@@ -73,6 +73,8 @@ void dbr_dialer_found(struct dbr_swarm *swarm, const struct dbr_peer_id *peer);
 /* The last connection of `peer` is closed. It has existed for `lived_ms`. */
 void dbr_dialer_disconnected(struct dbr_swarm *swarm, struct dbr_peer *peer,
                              uint64_t lived_ms);
+/* Dials the next address of a peer that is connected, unless an attempt runs. */
+void dbr_dialer_probe(struct dbr_swarm *swarm, struct dbr_peer *peer);
 dbr_time dbr_dialer_deadline(const struct dbr_swarm *swarm);
 void dbr_dialer_expire(struct dbr_swarm *swarm);
 

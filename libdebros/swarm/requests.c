@@ -167,6 +167,20 @@ static struct dbr_stream *find_stream(struct dbr_swarm *swarm, uint64_t id)
     return stream;
 }
 
+bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
+                     dbr_time now)
+{
+    struct dbr_stream *stream = find_stream(swarm, id);
+    struct dbr_conn *conn = stream != NULL ? stream->conn : NULL;
+    dbr_swarm_set_now(swarm, now);
+    if (conn == NULL || conn->peer == NULL || now < conn->received_at + silent_ms) {
+        return false;
+    }
+    conn->is_silent = true;
+    dbr_dialer_probe(swarm, conn->peer);
+    return true;
+}
+
 int dbr_swarm_send(struct dbr_swarm *swarm, uint64_t id, debros_bytes message,
                    dbr_time now)
 {

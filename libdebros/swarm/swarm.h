@@ -196,6 +196,12 @@ void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *pee
 void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                     uint64_t token, dbr_time now);
 
+/* The peer does not answer on `stream`. False: its connection has received something
+ * within `silent_ms`. Otherwise the swarm dials a second connection. If that works while
+ * the first one is still silent, the first one is closed. */
+bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t stream, uint32_t silent_ms,
+                     dbr_time now);
+
 /* Opens a stream to a connected peer. You can send messages at once. 0, or EUNREACHABLE
  * not connected, ELIMIT, ENOMEM. Stream ids are unique in the swarm. */
 int dbr_swarm_open(struct dbr_swarm *swarm, uint64_t *stream,

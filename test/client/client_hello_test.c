@@ -40,7 +40,9 @@ static void an_impatient_client_hears_that_its_key_is_unknown(void **state)
     node->members[1] = f.world.nodes[1].addr;
     sim_start_node(&f.world, f.client);
     node->core->client->connect_by = f.world.now + 500;
-    sim_step_until(&f.world, f.world.now + 600);
+    for (int i = 0; i < 60 && !node->core->is_fatal; i++) {
+        sim_step_until(&f.world, f.world.now + 10);
+    }
     assert_true(node->core->is_fatal);
     assert_non_null(strstr(node->core->detail.text, "does not know the key"));
     assert_null(strstr(node->core->detail.text, "refused"));

@@ -88,25 +88,6 @@ static void few_members_all_see_each_other(void **state)
     fixture_down(&f);
 }
 
-/* One member more than the limit of a mesh: connections that only the mesh needed are
- * closed. */
-static void a_mesh_that_grows_is_woven(void **state)
-{
-    (void)state;
-    fixture_up(&f, NODES);
-    sim_step_until(&f.world, f.world.now + 30000);
-    assert_true(all_connections() >= NODES * (NODES - 1) / 2);
-    for (int i = 0; i < NODES; i++) {
-        core_of(i)->discovery->limits.mesh = NODES - 1;
-        core_of(i)->discovery->limits.low_water = 5;
-        dbr_membership_changed(core_of(i), f.world.now);
-    }
-    sim_step_until(&f.world, f.world.now + 90000);
-    assert_in_range(all_connections(), NODES * 5 / 2, NODES * (NODES - 1) * 2 / 5);
-    assert_woven();
-    fixture_down(&f);
-}
-
 /* A node that has lost its neighbours finds others within one or two checks. */
 static void holes_are_mended(void **state)
 {
@@ -241,7 +222,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_members_are_woven_and_not_meshed),
         cmocka_unit_test(few_members_all_see_each_other),
-        cmocka_unit_test(a_mesh_that_grows_is_woven),
         cmocka_unit_test(holes_are_mended),
         cmocka_unit_test(above_the_high_water_the_needless_go),
         cmocka_unit_test(dials_are_few_at_a_time),

@@ -1,3 +1,3 @@
 test_programs += {'discovery_tests': {
-  'files': ['dht_part', 'discovery', 'mdns_link', 'offers', 'peer_cache', 'services'],
+  'files': ['dht_part', 'discovery', 'hubs', 'mdns_link', 'offers', 'peer_cache', 'services'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

@@ -57,7 +57,8 @@ static void drain(struct dbr_pubsub *pubsub)
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+/* `second`: what the neighbour is to the member. */
+static void run(const uint8_t *data, size_t size, enum dbr_pubsub_peer second)
 {
     struct dbr_peer_id peers[STREAMS];
     for (uint8_t i = 0; i < STREAMS; i++) {
@@ -70,7 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     dbr_rng_seed(&rng, 1);
     struct dbr_pubsub *member = create(&sent, &rng, false);
     struct dbr_pubsub *client = create(&sent, &rng, true);
-    dbr_pubsub_opened(member, NEIGHBOUR, &peers[NEIGHBOUR], DBR_PUBSUB_MEMBER, 1000);
+    dbr_pubsub_set_leaf(member, second == DBR_PUBSUB_SERVER, 1000);
+    dbr_pubsub_opened(member, NEIGHBOUR, &peers[NEIGHBOUR], second, 1000);
     dbr_pubsub_opened(member, GUEST, &peers[GUEST], DBR_PUBSUB_CLIENT, 1000);
     dbr_pubsub_opened(client, HOST, &peers[HOST], DBR_PUBSUB_SERVER, 1000);
     dbr_reader_init(&r, dbr_bytes(data, size));
@@ -88,5 +90,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     dbr_pubsub_destroy(member);
     dbr_pubsub_destroy(client);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    run(data, size, DBR_PUBSUB_MEMBER);
+    run(data, size, DBR_PUBSUB_LEAF);
+    run(data, size, DBR_PUBSUB_SERVER);
     return 0;
 }

@@ -35,6 +35,7 @@ static void what_others_had_of_a_dead_member_comes(void **state)
     mesh_later(&mesh, 1);
     mesh_assert_got(&mesh, 1, "1:t=2;1:t=3;");
     mesh_assert_got(&mesh, 2, "");
+    mesh_rest(&mesh);
     uint64_t frames = mesh.frames;
     mesh_later(&mesh, 1000000);
     assert_int_equal(mesh.frames, frames); /* nobody asks any more */

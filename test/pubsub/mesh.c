@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "pubsub/beats.h"
+
 #define STEPS_MAX 1000000
 
 /* ---- Pipes ------------------------------------------------------------------------- */
@@ -35,6 +37,16 @@ static void reset(void *user, uint64_t stream, dbr_time now)
     const struct mesh_end *end = user;
     (void)now;
     end->mesh->pipes[stream - 1].is_open = false; /* its ends hear of it in a run */
+}
+
+static void silent(void *user, uint64_t stream, const struct dbr_peer_id *peer,
+                   dbr_time now)
+{
+    const struct mesh_end *end = user;
+    (void)stream;
+    (void)peer;
+    (void)now;
+    end->mesh->silences[end->node]++;
 }
 
 static void drop_frames(struct mesh_pipe *pipe)
@@ -173,9 +185,11 @@ void mesh_up(struct mesh *mesh, int n, int n_clients, struct dbr_pubsub_limits *
     for (int i = 0; i < n; i++) {
         uint8_t key[DBR_PUBLIC_KEY_SIZE] = {(uint8_t)(i + 1)};
         mesh->ends[i] = (struct mesh_end){.mesh = mesh, .node = i};
-        struct dbr_pubsub_config config = {
-            .is_client = i >= n - n_clients,
-            .wire = {.user = &mesh->ends[i], .send = send_frame, .reset = reset}};
+        struct dbr_pubsub_config config = {.is_client = i >= n - n_clients,
+                                           .wire = {.user = &mesh->ends[i],
+                                                    .send = send_frame,
+                                                    .reset = reset,
+                                                    .silent = silent}};
         dbr_pubsub_limits_default(&config.limits);
         config.limits = limits != NULL ? *limits : config.limits;
         dbr_peer_id_from_key(&config.self, key);
@@ -197,6 +211,15 @@ void mesh_down(struct mesh *mesh)
     }
 }
 
+static enum dbr_pubsub_peer kind_of(const struct dbr_pubsub *peer,
+                                    const struct dbr_pubsub *self)
+{
+    return peer->config.is_client          ? DBR_PUBSUB_CLIENT
+           : dbr_pubsub_needs_server(self) ? DBR_PUBSUB_SERVER
+           : peer->is_leaf                 ? DBR_PUBSUB_LEAF
+                                           : DBR_PUBSUB_MEMBER;
+}
+
 uint64_t mesh_link(struct mesh *mesh, int a, int b)
 {
     struct mesh_pipe *pipe = &mesh->pipes[mesh->n_pipes++];
@@ -207,15 +230,9 @@ uint64_t mesh_link(struct mesh *mesh, int a, int b)
     *pipe = (struct mesh_pipe){.is_open = true, .node = {a, b}};
     dbr_list_init(&pipe->frames[0]);
     dbr_list_init(&pipe->frames[1]);
-    dbr_pubsub_opened(mesh->nodes[a], stream, &of_b->config.self,
-                      of_a->config.is_client   ? DBR_PUBSUB_SERVER
-                      : of_b->config.is_client ? DBR_PUBSUB_CLIENT
-                                               : DBR_PUBSUB_MEMBER,
+    dbr_pubsub_opened(mesh->nodes[a], stream, &of_b->config.self, kind_of(of_b, of_a),
                       mesh->now);
-    dbr_pubsub_opened(mesh->nodes[b], stream, &of_a->config.self,
-                      of_b->config.is_client   ? DBR_PUBSUB_SERVER
-                      : of_a->config.is_client ? DBR_PUBSUB_CLIENT
-                                               : DBR_PUBSUB_MEMBER,
+    dbr_pubsub_opened(mesh->nodes[b], stream, &of_a->config.self, kind_of(of_a, of_b),
                       mesh->now);
     return stream;
 }
@@ -245,6 +262,13 @@ void mesh_later(struct mesh *mesh, uint32_t ms)
         }
     }
     mesh_run(mesh);
+}
+
+void mesh_rest(struct mesh *mesh)
+{
+    for (uint32_t i = 0; i <= DBR_BEATS_AFTER_USE; i++) {
+        mesh_later(mesh, DBR_BEAT_MS);
+    }
 }
 
 /* ---- Questions ------------------------------------------------------------------- */

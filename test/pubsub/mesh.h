@@ -55,6 +55,7 @@ struct mesh {
      * messages, "FEED#;" for the end. */
     char got[MESH_NODES][MESH_TEXT];
     uint64_t frames; /* number of messages of all kinds that have arrived */
+    int silences[MESH_NODES]; /* how often each node has reported a silent stream */
     /* Called for each event; may be NULL. */
     void (*event)(void *data, int node, const debros_event *event);
     void *data;
@@ -70,6 +71,7 @@ void mesh_cut(struct mesh *mesh, uint64_t stream);
 /* Carries messages until none is on its way. */
 void mesh_run(struct mesh *mesh);
 void mesh_later(struct mesh *mesh, uint32_t ms); /* and tells all machines */
+void mesh_rest(struct mesh *mesh);               /* until the beats have ended */
 
 /* Each function returns its error, or the status of the answer after a run; EAGAIN: there
  * was none. */

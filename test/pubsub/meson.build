@@ -1,5 +1,6 @@
 test_programs += {'pubsub_tests': {
-  'files': ['groups', 'incarnations', 'interest', 'memory', 'message', 'message_pb', 'missing', 'patterns',
-            'pending', 'presence', 'publish', 'pubsub', 'recent', 'relay', 'replay', 'request_reply',
-            'search', 'sequences', 'streams', 'subscriptions', 'tail', 'topic', 'topics'],
+  'files': ['beats', 'greeting', 'groups', 'incarnations', 'interest', 'memory', 'message', 'message_pb',
+            'missing', 'patterns', 'pending', 'presence', 'publish', 'pubsub', 'recent', 'relay', 'replay',
+            'request_reply', 'search', 'sequences', 'streams', 'subscriptions', 'tail', 'topic', 'topics',
+            'uplink'],
   'sources': files('mesh.c'), 'dependencies': [dep_inside, dep_test]}}

@@ -36,6 +36,7 @@ static void a_new_stream_is_waited_for(void **state)
     mesh.pipes[stream - 1].is_stopped[0] = false;
     mesh_run(&mesh);
     assert_true(mesh.answer.is_there);
+    mesh_rest(&mesh);
     assert_int_equal(dbr_pubsub_deadline(mesh.nodes[0]), DBR_TIME_NEVER);
     mesh_down(&mesh);
 }

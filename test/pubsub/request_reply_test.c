@@ -38,7 +38,7 @@ static void a_question_gets_its_answer(void **state)
     assert_int_equal(mesh_subscribe(&mesh, 2, 1, ">"), 0); /* gets questions alone */
     for (int from = 0; from <= 3; from += 3) {
         assert_int_equal(ask(from, "time"), DEBROS_EAGAIN);
-        mesh_later(&mesh, 5000); /* nobody has to look at it meanwhile */
+        mesh_rest(&mesh); /* nobody has to look at it meanwhile */
         assert_int_equal(dbr_pubsub_deadline(mesh.nodes[from]), DBR_TIME_NEVER);
         uint64_t token = mesh.token;
         assert_int_equal(mesh_publish(&mesh, 1, reply_to, "noon"), 0);

@@ -1,4 +1,5 @@
 #include "mesh.h"
+#include "pubsub/uplink.h"
 
 static struct mesh mesh;
 
@@ -48,6 +49,7 @@ static void a_client_tells_what_its_dead_member_had(void **state)
     mesh_cut(&mesh, server);
     mesh_cut(&mesh, a);
     mesh_cut(&mesh, b);
+    mesh_later(&mesh, DBR_UPLINK_KEEP_MS + 1); /* too late to repeat them */
     mesh_link(&mesh, 3, 2);
     mesh_later(&mesh, 9999);
     mesh_assert_got(&mesh, 1, "1:t=1;");

@@ -208,22 +208,162 @@ static void topics_are_listed(void **state)
     }
 }
 
-/* Above the limit of the mesh there is no pub/sub: requests get an error, and
- * subscriptions are closed. */
-static void too_large_a_cluster_is_told(void **state)
+/* The connections between two nodes fail without a sign. New ones work. */
+static void go_silent(int a, int b)
+{
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        if (link->node[0] + link->node[1] == a + b &&
+            (link->node[0] == a || link->node[0] == b)) {
+            link->last[0] = link->last[1] = f.world.now + 3600000;
+        }
+    }
+}
+
+/* In both directions, because usually only one of two hubs opens the stream. */
+static void a_silent_connection_is_replaced(void **state)
 {
     (void)state;
-    assert_int_equal(subscribe(0, 1, "default", "t"), 0);
-    assert_int_equal(subscribe(f.client, 1, "default", "t"), 0);
-    for (int i = 0; i < MEMBERS; i++) {
-        f.world.nodes[i].core->discovery->limits.mesh = 2;
-        dbr_membership_changed(f.world.nodes[i].core, f.world.now);
+    for (int from = 0; from < 2; from++) {
+        const char *topic = from == 0 ? "a" : "b";
+        assert_int_equal(subscribe(1 - from, 1, "default", topic), 0);
+        run(20000);
+        go_silent(0, 1);
+        assert_int_equal(publish(from, "default", topic, "x"), 100);
+        assert_got("");
+        run(3000);
+        assert_got(from == 0 ? "1 a x;" : "0 b x;");
     }
+}
+
+enum { HUBS = 3, TREE = 7 };
+
+static int set_up_tree(void **state)
+{
+    (void)state;
+    fixture_up_wide(&f, TREE, HUBS);
+    f.world.event = on_event;
+    memset(&got, 0, sizeof(got));
+    run(5000);
+    return 0;
+}
+
+static int node_of(const struct dbr_peer_id *peer)
+{
+    int node = 0;
+    while (!dbr_peer_id_equal(&f.world.nodes[node].id, peer)) {
+        assert_true(++node < TREE);
+    }
+    return node;
+}
+
+static int by_age(size_t i)
+{
+    return node_of(&f.world.nodes[0].core->membership->members.items[i].peer);
+}
+
+static const struct dbr_pubsub_link *link_of(int node)
+{
+    return f.world.nodes[node].core->pubsub;
+}
+
+static void assert_got_once(int node, const char *text)
+{
+    char line[32];
+    snprintf(line, sizeof(line), "%d t %s;", node, text);
+    const char *at = strstr(got.text, line);
+    assert_non_null(at);
+    assert_null(strstr(at + 1, line));
+}
+
+static void hubs_and_leaves_reach_each_other(void **state)
+{
+    (void)state;
+    assert_int_equal(by_age(0), 0);
+    for (size_t i = 0; i < TREE; i++) {
+        assert_int_equal(link_of(by_age(i))->is_leaf, i >= HUBS);
+    }
+    for (int i = 0; i <= TREE; i++) {
+        assert_int_equal(subscribe(i, 1, "default", "t"), 0);
+    }
+    for (int from = 0; from <= TREE; from++) {
+        got.text[0] = '\0';
+        assert_true(publish(from, "default", "t", "x") > 0);
+        run(1000);
+        for (int i = 0; i <= TREE; i++) {
+            assert_got_once(i, "x");
+        }
+    }
+}
+
+static void a_leaf_leaves_a_silent_hub(void **state)
+{
+    (void)state;
+    int leaf = by_age(TREE - 1);
+    assert_int_equal(subscribe(leaf, 1, "default", "t"), 0);
+    for (int is_idle = 0; is_idle < 2; is_idle++) {
+        int hub = node_of(&link_of(leaf)->hub);
+        run(is_idle ? 14000 : 0);
+        go_silent(leaf, hub);
+        got.text[0] = '\0';
+        publish(hub, "default", "t", "x");
+        run(is_idle ? 8000 : 5000);
+        assert_got_once(leaf, "x");
+        assert_int_not_equal(node_of(&link_of(leaf)->hub), hub);
+    }
+}
+
+static void the_oldest_leaf_replaces_a_removed_hub(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    int hub = by_age(1);
+    int heir = by_age(HUBS);
+    int leaf = by_age(HUBS + 1);
+    assert_int_equal(subscribe(heir, 1, "default", "t"), 0);
+    assert_int_equal(subscribe(leaf, 1, "default", "t"), 0);
+    sim_crash_node(&f.world, hub, false);
+    publish(heir, "default", "t", "1");
+    run(5000);
+    dbr_peer_id_text(&f.world.nodes[hub].id, id);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+    publish(heir, "default", "t", "2");
+    publish(leaf, "default", "t", "3");
     run(10000);
-    assert_int_equal(got.closed, 2);
-    assert_int_equal(subscribe(0, 1, "default", "t"), DEBROS_ELIMIT);
-    assert_int_equal(publish(0, "default", "t", "x"), DEBROS_ELIMIT);
-    assert_int_equal(publish(f.client, "default", "t", "x"), DEBROS_EUNREACHABLE);
+    assert_false(link_of(heir)->is_leaf);
+    publish(heir, "default", "t", "4");
+    run(1000);
+    for (char text[] = "1"; text[0] <= '4'; text[0]++) {
+        assert_got_once(heir, text);
+        assert_got_once(leaf, text);
+    }
+    assert_int_equal(got.gaps, 0);
+}
+
+static enum debros_health_state health_of_hubs(int node)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", 1000);
+    size_t i = 0;
+    while (strcmp(op->request.health->checks[i].name, "hubs") != 0) {
+        assert_true(++i < op->request.health->n_checks);
+    }
+    enum debros_health_state state = op->request.health->checks[i].state;
+    sim_op_free(op);
+    return state;
+}
+
+static void missing_hubs_are_reported(void **state)
+{
+    (void)state;
+    int leaf = by_age(HUBS);
+    assert_int_equal(health_of_hubs(0), DEBROS_HEALTHY);
+    sim_crash_node(&f.world, by_age(1), false);
+    sim_crash_node(&f.world, by_age(2), false);
+    run(35000);
+    assert_int_equal(health_of_hubs(0), DEBROS_DEGRADED);
+    assert_int_equal(health_of_hubs(leaf), DEBROS_HEALTHY);
+    sim_crash_node(&f.world, 0, false);
+    run(35000);
+    assert_int_equal(health_of_hubs(leaf), DEBROS_DEGRADED);
 }
 
 int main(void)
@@ -235,7 +375,16 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_client_changes_its_member, set_up, tear_down),
         cmocka_unit_test_setup_teardown(wrong_ones_are_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(topics_are_listed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(too_large_a_cluster_is_told, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_silent_connection_is_replaced, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(hubs_and_leaves_reach_each_other, set_up_tree,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_leaf_leaves_a_silent_hub, set_up_tree,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_oldest_leaf_replaces_a_removed_hub,
+                                        set_up_tree, tear_down),
+        cmocka_unit_test_setup_teardown(missing_hubs_are_reported, set_up_tree,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

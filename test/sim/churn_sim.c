@@ -3,8 +3,8 @@
  * before it to five seconds after it. Nearly all do; each author's messages come in their
  * order; and who misses one that anybody alive knows of has been told.
  *
- *   churn_sim [--nodes N] [--replaced PER_MINUTE] [--seconds S] [--first SEED] [--count
- * N]
+ *   churn_sim [--nodes N] [--hubs N] [--replaced PER_MINUTE] [--seconds S]
+ *             [--first SEED] [--count N]
  *
  * Without churn everybody gets everything. */
 #include <stdio.h>
@@ -14,6 +14,7 @@
 #include "core/frame.h"
 #include "pubsub/topic.h"
 #include "questions.h"
+#include "requests/pubsub_link.h"
 
 #define TOPICS       8
 #define MESSAGES_MAX 20000
@@ -54,6 +55,7 @@ static struct listener listeners[SIM_NODES_MAX]; /* by node */
 static uint64_t said[SIM_NODES_MAX][TOPICS];
 static int doomed; /* a node that dies soon; -1: none */
 static dbr_time dies_at;
+static uint32_t hubs; /* 0: the default */
 static uint64_t n_published, n_due, n_had, n_told, n_deaths;
 
 static bool is_up(int node)
@@ -194,7 +196,10 @@ static void welcome(void)
 
 static bool is_due(const struct listener *l, const struct message *m)
 {
-    return l->since != 0 && l->since + AWAY_MS <= m->at && l->until >= m->at + AWAY_MS &&
+    /* A dying leaf can be cut off from its only hub, and a hub from the few others. */
+    bool may_be_lost = hubs != 0 && listeners[m->author].until <= m->at + 2 * DYING_MS;
+    return !may_be_lost && l->since != 0 && l->since + AWAY_MS <= m->at &&
+           l->until >= m->at + AWAY_MS &&
            dbr_topic_matches(dbr_bytes_str(l->pattern), dbr_bytes_str(topics[m->topic]));
 }
 
@@ -210,13 +215,13 @@ static void count_due(uint64_t *due, uint64_t *had)
     }
 }
 
-/* The last message of an author on a topic that anybody alive knows of. */
+/* The last message of an author on a topic that it or a living hub knows of. */
 static uint64_t known(int author, int topic)
 {
     uint64_t most = is_up(author) ? said[author][topic] : 0;
     for (int i = 0; i < w.n_nodes - 1; i++) {
         uint64_t last = listeners[i].last[author][topic];
-        most = is_up(i) && last > most ? last : most;
+        most = is_up(i) && !w.nodes[i].core->pubsub->is_leaf && last > most ? last : most;
     }
     return most;
 }
@@ -227,7 +232,7 @@ static void check_told(int node, int author, int topic)
     uint64_t last = l->last[author][topic];
     uint64_t told = last + l->missing[author][topic];
     uint64_t most = known(author, topic);
-    if (last != 0 && told != most) {
+    if (last != 0 && (hubs == 0 ? told != most : told < most)) {
         sim_fail(&w, "node %d, %s: of node %d on %s it knows %llu messages, others %llu",
                  node, l->pattern, author, topics[topic], (unsigned long long)told,
                  (unsigned long long)most);
@@ -281,7 +286,7 @@ static bool run(uint64_t seed, int nodes, int replaced, int seconds)
 {
     int late = replaced * seconds / 60;
     const struct sim_config config = {
-        .seed = seed, .n_nodes = nodes + late, .n_late = late};
+        .seed = seed, .n_nodes = nodes + late, .n_late = late, .mesh = hubs};
     memset(listeners, 0, sizeof(listeners));
     memset(said, 0, sizeof(said));
     n_messages = 0;
@@ -320,6 +325,7 @@ int main(int argc, char **argv)
         first = strcmp(argv[i], "--first") == 0 ? value : first;
         count = strcmp(argv[i], "--count") == 0 ? value : count;
         nodes = strcmp(argv[i], "--nodes") == 0 ? (int)value : nodes;
+        hubs = strcmp(argv[i], "--hubs") == 0 ? (uint32_t)value : hubs;
         replaced = strcmp(argv[i], "--replaced") == 0 ? (int)value : replaced;
         seconds = strcmp(argv[i], "--seconds") == 0 ? (int)value : seconds;
     }

@@ -28,6 +28,12 @@ churn_sim = executable('churn_sim', 'churn_sim.c', 'questions.c', dependencies: 
 test('sim-churn', churn_sim, suite: 'sim', timeout: 120,
   args: ['--count', get_option('b_sanitize') == 'none' ? '2' : '1'])
 test('sim-churn-none', churn_sim, suite: 'sim', timeout: 120, args: ['--replaced', '0', '--seconds', '5'])
+test('sim-churn-leaves', churn_sim, suite: 'sim', timeout: 120, args: ['--nodes', '20', '--hubs', '4'])
+# The pub/sub machines alone, as hubs, leaves and clients. scripts/soak runs 1,000 members.
+tree_sim = executable('tree_sim', 'tree_sim.c', 'tree_net.c', dependencies: dep_sim)
+test('sim-tree-cuts', tree_sim, suite: 'sim', timeout: 120, args: ['--cuts', '30', '--count', '3'])
+test('sim-tree-changes', tree_sim, suite: 'sim', timeout: 120, args: ['--changes', '1', '--count', '3'])
+test('sim-tree-sparse', tree_sim, suite: 'sim', timeout: 120, args: ['--sparse', '1', '--sends', '350'])
 if get_option('failpoints')
   # It takes longest, and on one processor: first.
   test('sim-failpoints', files('points_test.py'), suite: 'sim', timeout: 600, priority: 1,
