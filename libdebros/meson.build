@@ -22,7 +22,7 @@ proto_gen = generator(protoc_c, output: ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c
   arguments: ['--c_out=@BUILD_DIR@', '--proto_path=@CURRENT_SOURCE_DIR@', '@INPUT@'])
 
 layers = []
-foreach layer : ['base', 'crypto', 'multi', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
+foreach layer : ['base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
                  'dht', 'pubsub', 'core', 'requests', 'client', 'membership', 'discovery',
                  'seal', 'files', 'log', 'db', 'store', 'driver', 'api']
   subdir(layer)

@@ -577,6 +577,8 @@ export const Reason: {
   readonly OTHER_CLUSTER: 1000016;
   /** A member has a version that does not know the request. */
   readonly OLD_VERSION: 1000017;
+  readonly MISSING_ROLE: 1000018;
+  readonly READ_ONLY: 1000019;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

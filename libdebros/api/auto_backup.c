@@ -6,6 +6,7 @@
 
 #include "api/backup.h"
 #include "api/internal.h"
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "driver/thread.h"
@@ -20,6 +21,7 @@
 /* Bytes that must stay free, the same limit as in the health check. */
 #define KEEP_FREE (256ull << 20)
 #define ENDING    "-20261231T235959Z.db"
+#define NOTE_MS   2000
 #define TIME_SIZE 32
 
 /* ---- Files ------------------------------------------------------------------------ */
@@ -160,6 +162,20 @@ static void fail(struct round *r, const char *ns, const char *why)
     r->failed = true;
 }
 
+/* For `debros ns show`. The backup is good without it. */
+static void note_backup(debros_node *node, const char *name)
+{
+    debros_ns set = {.base.timeout = NOTE_MS,
+                     .ns = name,
+                     .setting = "last_backup",
+                     .value = (uint64_t)dbr_loop_wall_ms() / 1000};
+    dbr_completion_mark_inner(&set.base);
+    if (debros_ns_set(node, &set, NULL) == 0) {
+        (void)debros_wait(node, &set.base);
+    }
+    debros_release(node, &set.base);
+}
+
 static void back_up(struct round *r, const char *ns)
 {
     char path[DBR_PATH_MAX];
@@ -175,6 +191,7 @@ static void back_up(struct round *r, const char *ns)
         thin_out(r->to, ns, r->node->config.c.backup_keep);
         dbr_log(&r->node->logger, DEBROS_LOG_INFO, MODULE, "made %s: %llu bytes", path,
                 (unsigned long long)backup.bytes);
+        note_backup(r->node, ns);
     } else if (r->lacks != NULL) {
         (void)dbr_detail_set(&detail, DEBROS_ENOSPC,
                              "a backup would leave less than %llu MiB free in '%s': make "
@@ -184,6 +201,36 @@ static void back_up(struct round *r, const char *ns)
     } else {
         fail(r, ns, detail.text);
     }
+}
+
+/* The interval of `ns`, or for NULL the shortest one; 0: no backups. */
+static int64_t interval_of(debros_node *node, const char *ns)
+{
+    struct dbr_auto_backup *b = &node->auto_backup;
+    uint64_t ms = node->config.c.backup_interval;
+    pthread_mutex_lock(&b->lock);
+    for (size_t i = 0; i < b->n_plans; i++) {
+        const struct dbr_backup_plan *plan = &b->plans[i];
+        if (ns != NULL ? strcmp(ns, plan->ns) == 0 : ms == 0 || plan->interval_ms < ms) {
+            ms = plan->interval_ms;
+        }
+    }
+    pthread_mutex_unlock(&b->lock);
+    return (int64_t)ms;
+}
+
+/* The names of the files are the schedule, so it survives a restart. */
+static bool is_due(const struct round *r, const char *ns)
+{
+    struct files files;
+    char limit[TIME_SIZE];
+    int64_t interval = interval_of(r->node, ns);
+    if (interval == 0) {
+        return false;
+    }
+    look(r->to, ns, &files);
+    format_time(limit, dbr_loop_wall_ms() - interval);
+    return files.n == 0 || strncmp(time_of(files.newest, ns), limit, strlen(limit)) <= 0;
 }
 
 static void back_up_all(struct round *r)
@@ -197,14 +244,14 @@ static void back_up_all(struct round *r)
              names.base.detail != NULL ? names.base.detail : debros_strerror(err));
     }
     for (size_t i = 0; err == 0 && i < names.n_names; i++) {
-        if (!is_quitting(&r->node->auto_backup)) {
+        if (!is_quitting(&r->node->auto_backup) && is_due(r, names.names[i])) {
             back_up(r, names.names[i]);
         }
     }
     debros_release(r->node, &names.base);
 }
 
-/* Makes one backup of each namespace. False: at least one is missing. */
+/* Makes the backups that are due. False: at least one is missing. */
 static bool make_round(debros_node *node)
 {
     struct dbr_auto_backup *b = &node->auto_backup;
@@ -232,21 +279,7 @@ static bool make_round(debros_node *node)
 
 /* ---- The thread ------------------------------------------------------------------- */
 
-/* After a restart the node continues with its old schedule. */
-static bool has_recent(debros_node *node)
-{
-    struct files files = {.n = 0};
-    struct dbr_fs *fs = NULL;
-    char limit[TIME_SIZE];
-    if (dbr_fs_posix_create(&fs, node->config.c.backup_dir, NULL) == 0) {
-        look(fs, NULL, &files);
-        dbr_fs_posix_destroy(fs);
-    }
-    format_time(limit, dbr_loop_wall_ms() - node->config.c.backup_interval);
-    return files.n > 0 && strcmp(time_of(files.newest, NULL), limit) > 0;
-}
-
-/* False: the node is stopping. */
+/* New plans end the wait too. False: the node is stopping. */
 static bool wait_until(debros_node *node, int64_t wall_ms)
 {
     struct dbr_auto_backup *b = &node->auto_backup;
@@ -260,9 +293,11 @@ static bool wait_until(debros_node *node, int64_t wall_ms)
         until.tv_sec += until.tv_nsec / 1000000000;
         until.tv_nsec %= 1000000000;
         pthread_mutex_lock(&b->lock);
-        if (left > 0 && !b->quitting) {
+        if (left > 0 && !b->quitting && !b->has_new_plans) {
             (void)pthread_cond_timedwait(&b->changed, &b->lock, &until);
         }
+        left = b->has_new_plans ? 0 : left;
+        b->has_new_plans = false;
         bool quitting = b->quitting;
         pthread_mutex_unlock(&b->lock);
         if (quitting || debros_node_check(node, NULL) != 0) {
@@ -277,18 +312,11 @@ static bool wait_until(debros_node *node, int64_t wall_ms)
 static void *run(void *data)
 {
     debros_node *node = data;
-    int64_t interval = node->config.c.backup_interval;
     int64_t due = dbr_loop_wall_ms();
-    while (has_recent(node)) {
-        due += interval < LOOK_MS ? interval : LOOK_MS;
-        if (!wait_until(node, due)) {
-            return NULL;
-        }
-    }
     while (wait_until(node, due)) {
-        bool is_whole = make_round(node);
-        due = dbr_loop_wall_ms() +
-              (is_whole || interval < RETRY_MS ? interval : RETRY_MS);
+        int64_t pause = make_round(node) ? LOOK_MS : RETRY_MS;
+        int64_t shortest = interval_of(node, NULL);
+        due = dbr_loop_wall_ms() + (shortest != 0 && shortest < pause ? shortest : pause);
     }
     return NULL;
 }
@@ -303,10 +331,44 @@ void dbr_auto_backup_init(struct dbr_auto_backup *b)
     pthread_condattr_destroy(&monotonic);
 }
 
+/* Without memory the old plans stay, until the next change. */
+static void take_plans(struct dbr_auto_backup *b, const struct dbr_access *access)
+{
+    struct dbr_buf plans = {0};
+    for (const struct dbr_access_namespace *ns = access->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        if (ns->backup != 0) {
+            struct dbr_backup_plan plan = {.interval_ms = ns->backup};
+            (void)snprintf(plan.ns, sizeof(plan.ns), "%s", ns->name);
+            dbr_buf_add(&plans, &plan, sizeof(plan));
+        }
+    }
+    if (plans.failed ||
+        dbr_bytes_equal(dbr_bytes(plans.data, plans.len),
+                        dbr_bytes(b->plans, b->n_plans * sizeof(*b->plans)))) {
+        dbr_buf_finish(&plans);
+        return;
+    }
+    pthread_mutex_lock(&b->lock);
+    dbr_free(b->plans);
+    b->plans = (void *)plans.data;
+    b->n_plans = plans.len / sizeof(*b->plans);
+    b->has_new_plans = true;
+    pthread_cond_broadcast(&b->changed);
+    pthread_mutex_unlock(&b->lock);
+}
+
 void dbr_auto_backup_start(debros_node *node)
 {
     struct dbr_auto_backup *b = &node->auto_backup;
-    if (node->config.c.backup_interval == 0 || node->config.c.client) {
+    if (node->config.c.client) {
+        return;
+    }
+    /* Members without a replica would each fetch every namespace from the others. */
+    if (dbr_core_has_replica(node->core)) {
+        take_plans(b, dbr_core_access(node->core));
+    }
+    if (b->has_thread || interval_of(node, NULL) == 0) {
         return;
     }
     b->has_thread = dbr_thread_start(&b->thread, "debros-backup", run, node) == 0;
@@ -329,6 +391,7 @@ void dbr_auto_backup_finish(struct dbr_auto_backup *b)
     if (b->has_thread) {
         pthread_join(b->thread, NULL);
     }
+    dbr_free(b->plans);
     pthread_cond_destroy(&b->changed);
     pthread_mutex_destroy(&b->lock);
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/detail.h"
+#include "cluster/invite.h"
 #include "cluster/members.h"
 #include "core/core.h"
 #include "transfer/message.h"
@@ -74,9 +75,10 @@ static int check_kind(const debros_config *c, debros_detail *detail)
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "data_dir is missing: a node needs a folder for its state");
     }
-    if (c->client && c->invite != NULL) {
+    if (c->client && c->invite != NULL && !dbr_invite_is_code(c->invite)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
-                              "only a node can have an invite, not a client");
+                              "only a node can have an invite, not a client: a client "
+                              "takes an access code (debros ns code)");
     }
     if (c->client && c->n_listen > 0) {
         return dbr_detail_set(detail, DEBROS_EINVAL, "a client does not listen");

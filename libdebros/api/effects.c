@@ -78,6 +78,11 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
     case DBR_CORE_MEASURE:
         dbr_health_measure(node);
         break;
+    case DBR_CORE_SETTINGS:
+        if (node->phase == DBR_PHASE_RUNNING) {
+            dbr_auto_backup_start(node);
+        }
+        break;
     case DBR_CORE_READY:
         dbr_lifecycle_ready(node);
         break;

@@ -172,3 +172,19 @@ int debros_identity_read(const char *path, char peer_id[64], debros_detail *deta
     dbr_keypair_wipe(&keypair);
     return 0;
 }
+
+int debros_identity_new(const char *path, char peer_id[64], debros_detail *detail)
+{
+    struct dbr_keypair keypair;
+    struct dbr_rng rng;
+    int err = path == NULL ? dbr_detail_set(detail, DEBROS_EINVAL, "no path")
+                           : dbr_crypto_init();
+    if (err != 0) {
+        return err;
+    }
+    dbr_rng_system(&rng);
+    dbr_keypair_generate(&keypair, &rng);
+    err = dbr_identity_save(&keypair, path, detail);
+    dbr_keypair_wipe(&keypair);
+    return err != 0 ? err : debros_identity_read(path, peer_id, detail);
+}

@@ -22,6 +22,7 @@ api_sources = files(
   'log_sink.c',
   'net.c',
   'node.c',
+  'ns.c',
   'pubsub.c',
   'recover.c',
   'request.c',

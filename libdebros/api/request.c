@@ -3,6 +3,7 @@
 #include "api/fork.h"
 #include "api/internal.h"
 #include "api/kv.h"
+#include "api/ns.h"
 #include "base/alloc.h"
 #include "base/check.h"
 
@@ -154,6 +155,11 @@ void dbr_call_complete(debros_node *node, struct dbr_call *call, int status,
         status = status == 0 ? dbr_kv_answer(call, &detail)
                              : dbr_kv_failed(call, status, &detail);
     }
+    if (status == 0 && call->kind == DBR_CALL_NS &&
+        (call->request.type == DBR_REQUEST_NS_SHOW ||
+         call->request.type == DBR_REQUEST_WHOAMI)) {
+        status = dbr_ns_info_decode(&call->info, &call->request.arena, call->request.sql);
+    }
     call->status = status;
     call->request.reason = status != 0 ? call->request.reason : 0;
     if (detail != call->request.detail && detail != NULL) {
@@ -231,6 +237,9 @@ void dbr_call_show(struct dbr_call *call)
         dbr_kv_show(call);
     } else if (call->kind == DBR_CALL_SEAL) {
         dbr_seal_show(call);
+    } else if (call->kind == DBR_CALL_NS) {
+        ((debros_ns *)call->req)->info = call->info;
+        ((debros_ns *)call->req)->code = call->request.text;
     } else if (call->kind == DBR_CALL_WATCH) {
         ((debros_watch *)call->req)->feed = call->status == 0 ? call->request.feed : 0;
     } else if (call->kind == DBR_CALL_STREAM) {
@@ -271,6 +280,9 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_SEAL:
         call->callback.sealed((debros_sealed *)call->req, call->status);
+        break;
+    case DBR_CALL_NS:
+        call->callback.ns((debros_ns *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:

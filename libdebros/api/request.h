@@ -20,6 +20,7 @@ enum dbr_call_kind {
     DBR_CALL_WATCH,
     DBR_CALL_STREAM,
     DBR_CALL_SEAL,
+    DBR_CALL_NS,
     DBR_CALL_START,
     DBR_CALL_STOP
 };
@@ -79,10 +80,12 @@ struct dbr_call {
         debros_kv_cb kv;
         debros_watch_cb watch;
         debros_stream_cb stream;
+        debros_ns_cb ns;
         debros_sealed_cb sealed;
     } callback;
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */
     bool may_write; /* SQL: a query that writes is sent again as a write */
+    const debros_ns_info *info; /* NS: in the arena of the request */
     enum dbr_kv_op kv_op;
     debros_pair *pairs; /* KV: in the arena of the request */
     size_t n_pairs;

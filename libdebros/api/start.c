@@ -273,6 +273,7 @@ static int open_client(debros_node *node, debros_detail *detail)
         return err;
     }
     struct dbr_core_config config = core_config(node, DBR_CORE_CLIENT);
+    config.invite = node->config.c.invite;
     bound_connect(node, &config);
     node->phase = DBR_PHASE_WAITING;
     return create_core(node, &config, detail);

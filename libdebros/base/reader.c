@@ -146,3 +146,14 @@ int dbr_frame_decode(debros_bytes in, size_t max, debros_bytes *body, size_t *us
     *used = (size_t)prefix + (size_t)len;
     return 1;
 }
+
+debros_bytes dbr_reader_until(struct dbr_reader *r, uint8_t separator)
+{
+    size_t left = dbr_reader_left(r);
+    const uint8_t *at = left > 0 ? memchr(r->pos, separator, left) : NULL;
+    debros_bytes field = dbr_reader_bytes(r, at != NULL ? (size_t)(at - r->pos) : left);
+    if (at != NULL) {
+        r->pos++;
+    }
+    return field;
+}

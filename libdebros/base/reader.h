@@ -24,6 +24,8 @@ uint32_t dbr_reader_le32(struct dbr_reader *r);
 uint64_t dbr_reader_le64(struct dbr_reader *r);
 debros_bytes dbr_reader_bytes(struct dbr_reader *r, size_t len);
 
+/* The bytes before the next `separator`, which is skipped; without one, the rest. */
+debros_bytes dbr_reader_until(struct dbr_reader *r, uint8_t separator);
 uint64_t dbr_reader_long_uvarint(struct dbr_reader *r);
 /* The varint of multiformats: minimal, 63 bits. Most varints of both kinds have one
  * byte. */

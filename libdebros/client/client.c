@@ -28,7 +28,7 @@
 static size_t pool_size(const struct dbr_core *core)
 {
     /* The join token is given to one member at a time. */
-    return dbr_client_is_joiner(core) ? 1 : core->config.pool;
+    return dbr_client_is_joiner(core) || core->client->has_code ? 1 : core->config.pool;
 }
 
 void dbr_client_redirected(struct dbr_core *core, const struct dbr_peer_id *leader,

@@ -26,7 +26,8 @@ struct dbr_client {
     dbr_time grow_at;    /* when to open more than one connection */
     bool is_ready;
     bool is_refused; /* the cluster has removed the key of this client */
-    /* JOINER */
+    bool has_code;   /* `invite` is an access code that no member has accepted yet */
+                     /* JOINER */
     struct dbr_invite invite;
     bool is_joined;
     struct dbr_joined joined;

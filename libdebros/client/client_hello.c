@@ -34,6 +34,8 @@ static int send_join(struct dbr_core *core, uint64_t stream, dbr_time now)
     dbr_invite_sign(signature, &key, core->client->invite.cluster_id, &core->self,
                     frame.operator_key);
     frame.invite_key = dbr_bytes(key.public_key, DBR_PUBLIC_KEY_SIZE);
+    frame.ns = dbr_bytes_str(core->client->invite.ns);
+    frame.rights = core->client->invite.rights;
     frame.signature = dbr_bytes(signature, sizeof(signature));
     int err = dbr_cluster_frame_send(core->swarm, stream, &frame, now);
     dbr_keypair_wipe(&key);
@@ -50,12 +52,12 @@ void dbr_client_greet(struct dbr_core *core, struct dbr_contact *contact, dbr_ti
     }
     int err = dbr_swarm_open(core->swarm, &contact->stream, &contact->peer,
                              DBR_PROTOCOL_CLUSTER, now);
+    bool joins = dbr_client_is_joiner(core) || core->client->has_code;
     contact->state = DBR_CONTACT_GREETING;
-    contact->until = dbr_time_add(now, dbr_client_is_joiner(core) ? JOIN_MS : GREET_MS);
+    contact->until = dbr_time_add(now, joins ? JOIN_MS : GREET_MS);
     if (err == 0) {
-        err = dbr_client_is_joiner(core)
-                  ? send_join(core, contact->stream, now)
-                  : dbr_cluster_frame_send(core->swarm, contact->stream, &hello, now);
+        err = joins ? send_join(core, contact->stream, now)
+                    : dbr_cluster_frame_send(core->swarm, contact->stream, &hello, now);
     }
     if (err != 0) {
         dbr_client_drop(core, contact, err, 0, now, "%s: %s",
@@ -80,7 +82,8 @@ void dbr_client_recv_hello(struct dbr_core *core, struct dbr_contact *contact,
         /* A result that is being read has the rest on this member. */
         dbr_result_cursors_end(core, &contact->peer, DEBROS_EACCES, dbr_client_refusal);
         dbr_client_drop(core, contact, DEBROS_EACCES, DEBROS_REASON_UNKNOWN_KEY, now,
-                        "%s does not know the key %s: use an admin key of its cluster",
+                        "%s does not know the key %s: use an admin key of its cluster, "
+                        "or ask for a role (debros ns grant)",
                         peer, dbr_peer_id_text(&core->self, self));
         return;
     }
@@ -126,6 +129,25 @@ static bool may_change_its_mind(int status)
            status == DEBROS_EUNREACHABLE || status == DEBROS_ENOSPC;
 }
 
+/* After a refusal the next member is asked, because an old one does not know codes. */
+static void recv_code(struct dbr_core *core, struct dbr_contact *contact, int status,
+                      dbr_time now)
+{
+    struct dbr_cluster_frame hello = {.id = 1, .kind = DBR_CLUSTER_HELLO};
+    if (status != 0) {
+        dbr_client_drop(
+            core, contact, status,
+            status == DEBROS_EACCES ? DEBROS_REASON_UNKNOWN_KEY : 0, now, "%s",
+            status == DEBROS_EACCES ? "the access code is unknown, used up or expired: "
+                                      "ask for a new one (debros ns code)"
+                                    : debros_strerror(status));
+        return;
+    }
+    core->client->has_code = false;
+    /* If this fails, the deadline of the contact ends the wait. */
+    (void)dbr_cluster_frame_send(core->swarm, contact->stream, &hello, now);
+}
+
 void dbr_client_recv_join(struct dbr_core *core, struct dbr_contact *contact,
                           const struct dbr_cluster_frame *frame, dbr_time now)
 {
@@ -134,6 +156,10 @@ void dbr_client_recv_join(struct dbr_core *core, struct dbr_contact *contact,
         dbr_client_drop(core, contact, frame->status, 0, now,
                         "%.200s: the cluster refused: %s",
                         dbr_client_place(contact, text), frame->detail);
+        return;
+    }
+    if (!dbr_client_is_joiner(core)) {
+        recv_code(core, contact, frame->status, now);
         return;
     }
     if (frame->status != 0) {

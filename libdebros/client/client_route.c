@@ -46,8 +46,8 @@ void dbr_client_choose_route(struct dbr_core *core, dbr_time now)
 }
 
 const char dbr_client_refusal[] =
-    "the cluster has removed the key of this client, perhaps together with its machine; "
-    "use another admin key";
+    "the cluster has removed the key of this client: its last role was revoked, or its "
+    "machine was removed; ask for a role, or use another admin key";
 
 /* Fails the requests that would otherwise wait for ever. The client still asks the
  * members from time to time, because its key may be listed again. */

@@ -5,7 +5,9 @@
 #define EXPECT_ANY (-1)
 #define PARAMS_MAX 3
 
-const char dbr_commands_ns_list[] = "SELECT name FROM namespaces ORDER BY name";
+const char dbr_commands_ns_list[] =
+    "SELECT name FROM namespaces WHERE ?1 IS NULL OR EXISTS(SELECT 1 FROM cluster WHERE "
+    "key IN ('may:' || name || ':' || ?1, 'may:*:' || ?1)) ORDER BY name";
 
 void dbr_commands_init(struct dbr_commands *commands, struct dbr_arena *arena)
 {
@@ -24,26 +26,20 @@ static void add_statement(struct dbr_commands *c, int32_t expect, const char *sq
     c->expect[c->n++] = expect;
 }
 
-static debros_value text(const char *value)
+void dbr_commands_add(struct dbr_commands *c, const struct dbr_refusal *refusal,
+                      const char *sql, const debros_value *params, size_t n_params)
 {
-    return (debros_value){.type = DEBROS_TEXT, .as.bytes = dbr_bytes_str(value)};
-}
-
-static debros_value blob(const void *data, size_t len)
-{
-    return (debros_value){.type = DEBROS_BLOB, .as.bytes = dbr_bytes(data, len)};
-}
-
-static debros_value integer(uint64_t value)
-{
-    return (debros_value){.type = DEBROS_INTEGER, .as.integer = (int64_t)value};
+    add_statement(c, refusal != NULL ? 1 : EXPECT_ANY, sql, params, n_params);
+    if (!c->failed) {
+        c->refusals[c->n - 1] = refusal;
+    }
 }
 
 static void add_peer(struct dbr_commands *c, const char *sql,
                      const struct dbr_peer_id *peer)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
-    debros_value params[] = {text(dbr_peer_id_text(peer, id))};
+    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(peer, id))};
     add_statement(c, EXPECT_ANY, sql, params, 1);
 }
 
@@ -57,8 +53,8 @@ static void add_operator(struct dbr_commands *c, const struct dbr_peer_id *node,
                          const struct dbr_peer_id *operator_id)
 {
     char ids[2][DBR_PEER_ID_TEXT_SIZE];
-    debros_value params[] = {text(dbr_peer_id_text(node, ids[0])),
-                             text(dbr_peer_id_text(operator_id, ids[1]))};
+    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, ids[0])),
+                             dbr_sql_text(dbr_peer_id_text(operator_id, ids[1]))};
     add_peer(c, add_client, operator_id);
     add_statement(
         c, EXPECT_ANY,
@@ -82,7 +78,7 @@ void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16]
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         add_statement(c, EXPECT_ANY, tables[i], NULL, 0);
     }
-    debros_value id[] = {blob(cluster_id, 16)};
+    debros_value id[] = {dbr_sql_blob(cluster_id, 16)};
     add_statement(c, EXPECT_ANY, "INSERT INTO cluster(key, value) VALUES('id', ?)", id,
                   1);
     dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
@@ -95,7 +91,7 @@ void dbr_commands_recover(struct dbr_commands *c, const uint8_t cluster_id[16],
                           const struct dbr_peer_id *node,
                           const struct dbr_peer_id *operator_id)
 {
-    debros_value id[] = {blob(cluster_id, 16)};
+    debros_value id[] = {dbr_sql_blob(cluster_id, 16)};
     add_statement(c, 1, "UPDATE cluster SET value = ? WHERE key = 'id'", id, 1);
     add_statement(c, EXPECT_ANY, "DELETE FROM members", NULL, 0);
     add_statement(c, EXPECT_ANY, "DELETE FROM invites", NULL, 0);
@@ -108,7 +104,7 @@ void dbr_commands_recover(struct dbr_commands *c, const uint8_t cluster_id[16],
 
 void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t expires)
 {
-    debros_value params[] = {blob(key, 32), integer(expires)};
+    debros_value params[] = {dbr_sql_blob(key, 32), dbr_sql_integer(expires)};
     add_statement(c, EXPECT_ANY,
                   "DELETE FROM invites WHERE expires < unixepoch('now') - 604800", NULL,
                   0);
@@ -120,7 +116,8 @@ void dbr_commands_join(struct dbr_commands *c, const uint8_t key[32],
                        const struct dbr_peer_id *operator_id)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
-    debros_value params[] = {text(dbr_peer_id_text(node, id)), blob(key, 32)};
+    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, id)),
+                             dbr_sql_blob(key, 32)};
     add_statement(
         c, 1,
         "UPDATE invites SET used_by = ?1 WHERE key = ?2 AND expires > unixepoch('now') "
@@ -139,7 +136,8 @@ void dbr_commands_remove(struct dbr_commands *c, const struct dbr_peer_id *node,
     if (!dbr_peer_id_is_none(caller)) {
         dbr_peer_id_text(caller, ids[1]);
     }
-    debros_value params[] = {text(dbr_peer_id_text(node, ids[0])), text(ids[1])};
+    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, ids[0])),
+                             dbr_sql_text(ids[1])};
     add_statement(
         c, EXPECT_ANY,
         "DELETE FROM clients WHERE peer <> ?2 AND peer IN (SELECT value FROM cluster "
@@ -167,7 +165,7 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
     }
     debros_value params[] = {
         {.type = DEBROS_TEXT, .as.bytes = dbr_bytes(lines.data, lines.len)},
-        text(dbr_peer_id_text(node, id))};
+        dbr_sql_text(dbr_peer_id_text(node, id))};
     add_statement(c, 1, "UPDATE members SET addrs = ? WHERE peer = ?", params, 2);
     c->failed = c->failed || lines.failed;
     dbr_buf_finish(&lines);
@@ -175,7 +173,7 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
 
 void dbr_commands_feature_level(struct dbr_commands *c, uint32_t feature_level)
 {
-    debros_value params[] = {integer(feature_level)};
+    debros_value params[] = {dbr_sql_integer(feature_level)};
     add_statement(
         c, EXPECT_ANY,
         "INSERT INTO cluster(key, value) VALUES('rules', ?1) ON CONFLICT(key) DO UPDATE "
@@ -185,7 +183,7 @@ void dbr_commands_feature_level(struct dbr_commands *c, uint32_t feature_level)
 
 void dbr_commands_ns_create(struct dbr_commands *c, const char *name)
 {
-    debros_value params[] = {text(name)};
+    debros_value params[] = {dbr_sql_text(name)};
     add_statement(c, 1,
                   "INSERT INTO namespaces(name, created) VALUES(?, debros_index()) "
                   "ON CONFLICT DO NOTHING",

@@ -9,16 +9,27 @@
 
 #define DBR_COMMANDS_MAX 12
 
+/* What it means when a statement does not change the expected number of rows. */
+struct dbr_refusal {
+    int status;
+    int reason;
+    const char *text;
+};
+
 /* Statements under construction. Everything is copied into `arena`. */
 struct dbr_commands {
     struct dbr_arena *arena;
     debros_statement statements[DBR_COMMANDS_MAX];
     int32_t expect[DBR_COMMANDS_MAX];
+    const struct dbr_refusal *refusals[DBR_COMMANDS_MAX]; /* static, or NULL */
     size_t n;
     bool failed; /* memory was short */
 };
 
 void dbr_commands_init(struct dbr_commands *commands, struct dbr_arena *arena);
+/* Adds a statement. With a `refusal`, it must change exactly one row. */
+void dbr_commands_add(struct dbr_commands *commands, const struct dbr_refusal *refusal,
+                      const char *sql, const debros_value *params, size_t n_params);
 
 /* Creates the tables, with the first member, its admin key and the namespace
  * `default`. */
@@ -49,6 +60,7 @@ void dbr_commands_announce(struct dbr_commands *commands, const struct dbr_peer_
 void dbr_commands_feature_level(struct dbr_commands *commands, uint32_t feature_level);
 /* ECONFLICT: the namespace exists. */
 void dbr_commands_ns_create(struct dbr_commands *commands, const char *name);
+/* ?1: a tenant, which sees only the namespaces of its roles; NULL: all. */
 extern const char dbr_commands_ns_list[];
 
 /* [a-z0-9][a-z0-9_-]{0,62} */

@@ -262,6 +262,8 @@ static void encode_join(DbrPb__ClusterFrame *pb, const struct dbr_cluster_frame 
     join.invite_key = dbr_proto_bytes(frame->invite_key);
     join.signature = dbr_proto_bytes(frame->signature);
     join.operator_key = dbr_proto_bytes(frame->operator_key);
+    join.ns = dbr_proto_bytes(frame->ns);
+    join.rights = frame->rights;
     pb->body_case = DBR_PB__CLUSTER_FRAME__BODY_JOIN;
     pb->join = &join;
     dbr_proto_pack(&pb->base, out);

@@ -25,8 +25,10 @@ int dbr_invite_encode(struct dbr_buf *out, const struct dbr_invite *invite)
     pb.expires = invite->expires;
     pb.n_members = invite->n_members;
     pb.members = members;
+    pb.ns = dbr_proto_text(invite->ns);
+    pb.rights = invite->rights;
     dbr_proto_pack(&pb.base, &packed);
-    dbr_buf_str(out, DBR_INVITE_PREFIX);
+    dbr_buf_str(out, invite->rights != 0 ? DBR_CODE_PREFIX : DBR_INVITE_PREFIX);
     size_t size = (packed.len * 4 + 2) / 3 + 1; /* base64 and a NUL */
     uint8_t *text = dbr_buf_extend(out, size);
     if (text != NULL && !packed.failed) {
@@ -60,7 +62,12 @@ static int from_bytes(struct dbr_invite *out, debros_bytes bytes)
     dbr_arena_init(&arena, INVITE_ARENA_MAX);
     DbrPb__Invite *pb = dbr_proto_unpack(&dbr_pb__invite__descriptor, &arena, bytes);
     int err = DEBROS_EINVAL;
-    if (pb != NULL && pb->cluster_id.len == 16 && pb->seed.len == 32) {
+    if (pb != NULL && pb->cluster_id.len == 16 && pb->seed.len == 32 &&
+        pb->ns.len < sizeof(out->ns)) {
+        if (pb->ns.len > 0) {
+            memcpy(out->ns, pb->ns.data, pb->ns.len);
+        }
+        out->rights = pb->rights;
         memcpy(out->cluster_id, pb->cluster_id.data, 16);
         memcpy(out->seed, pb->seed.data, 32);
         out->expires = pb->expires;
@@ -70,11 +77,17 @@ static int from_bytes(struct dbr_invite *out, debros_bytes bytes)
     return err;
 }
 
+bool dbr_invite_is_code(const char *text)
+{
+    return strncmp(text, DBR_CODE_PREFIX, strlen(DBR_CODE_PREFIX)) == 0;
+}
+
 int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *detail)
 {
-    size_t prefix = strlen(DBR_INVITE_PREFIX);
+    bool is_code = dbr_invite_is_code(text);
+    size_t prefix = strlen(is_code ? DBR_CODE_PREFIX : DBR_INVITE_PREFIX);
     *out = (struct dbr_invite){0};
-    if (strncmp(text, DBR_INVITE_PREFIX, prefix) != 0) {
+    if (!is_code && strncmp(text, DBR_INVITE_PREFIX, prefix) != 0) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "an invite begins with \"" DBR_INVITE_PREFIX
                               "\": copy all that `debros invite` printed");
@@ -85,7 +98,12 @@ int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *d
                           : dbr_base64url_decode(bytes, len, text + prefix, len - prefix);
     int err = n < 0 ? n : from_bytes(out, dbr_bytes(bytes, (size_t)n));
     dbr_free(bytes);
-    if (err != 0) {
+    if (is_code && (err != 0 || out->rights == 0)) {
+        return dbr_detail_set(
+            detail, DEBROS_EINVAL,
+            "the access code is damaged: copy all that `debros ns code` printed");
+    }
+    if (err != 0 || (!is_code && out->rights != 0)) {
         return dbr_detail_set(
             detail, DEBROS_EINVAL,
             "the invite is damaged: copy all that `debros invite` printed");

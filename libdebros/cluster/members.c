@@ -1,3 +1,4 @@
+#include "access/access.h"
 #include "members.h"
 
 #include "base/alloc.h"
@@ -7,8 +8,12 @@ enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
 const char dbr_members_query[] = "SELECT 0, peer, addrs FROM members "
                                  "UNION ALL SELECT 1, peer, '' FROM clients";
 
+const char dbr_members_access_query[] =
+    "SELECT 0, peer, addrs FROM members UNION ALL " DBR_ACCESS_QUERY;
 const char dbr_members_find_query[] =
-    "SELECT 1 WHERE ?1 IN (SELECT peer FROM members UNION ALL SELECT peer FROM clients)";
+    "SELECT 1 WHERE ?1 IN (SELECT peer FROM members UNION ALL SELECT peer FROM clients)"
+    " OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'may:*' AND substr(key, -length(?1) "
+    "- 1) = ':' || ?1)";
 
 /* Parses one multiaddr in each line and skips invalid ones. Returns 0 or ENOMEM. */
 static int take_addrs(struct dbr_member *member, debros_bytes lines)
@@ -55,17 +60,26 @@ static int take_row(struct dbr_member *member, const debros_value *row)
     return take_addrs(member, row[COLUMN_ADDRS].as.bytes);
 }
 
+static bool is_for_access(const debros_value *row)
+{
+    return row[0].type == DEBROS_INTEGER && row[0].as.integer > DBR_ACCESS_OPERATOR;
+}
+
 int dbr_members_take(struct dbr_members *members, const debros_result *rows)
 {
     if (rows->n_columns != N_COLUMNS) {
         return DEBROS_EPROTO;
     }
     struct dbr_members taken = {0};
-    taken.items = dbr_calloc(rows->n_rows + 1, sizeof(*taken.items));
+    size_t n = 0;
+    while (n < rows->n_rows && !is_for_access(&rows->cells[n * N_COLUMNS])) {
+        n++;
+    }
+    taken.items = dbr_calloc(n + 1, sizeof(*taken.items));
     if (taken.items == NULL) {
         return DEBROS_ENOMEM;
     }
-    for (; taken.n < rows->n_rows; taken.n++) {
+    for (; taken.n < n; taken.n++) {
         int err = take_row(&taken.items[taken.n], &rows->cells[taken.n * N_COLUMNS]);
         if (err != 0) {
             dbr_members_finish(&taken);

@@ -22,6 +22,8 @@ struct dbr_members {
 
 /* The query whose rows dbr_members_take() reads. */
 extern const char dbr_members_query[];
+/* The rows of dbr_members_query, followed by the other rows of the access table. */
+extern const char dbr_members_access_query[];
 /* A query that returns one row when the peer with the id ?1 (text) is listed. */
 extern const char dbr_members_find_query[];
 

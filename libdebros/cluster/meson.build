@@ -6,6 +6,7 @@ cluster_sources = files(
   'members.c',
   'message.c',
   'server_id.c',
+  'tenancy.c',
   'voters.c',
 )
 lib_cluster = static_library('dbr_cluster', cluster_sources, proto_gen.process('cluster.proto'),

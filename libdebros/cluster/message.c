@@ -115,6 +115,8 @@ static int take_join(struct dbr_cluster_frame *out, const DbrPb__Join *pb)
 {
     out->kind = DBR_CLUSTER_JOIN;
     out->signature = dbr_proto_view(pb->signature);
+    out->ns = dbr_proto_view(pb->ns);
+    out->rights = pb->rights;
     int err = sized(&out->invite_key, pb->invite_key, KEY_SIZE, false);
     return err != 0 ? err : sized(&out->operator_key, pb->operator_key, KEY_SIZE, true);
 }

@@ -58,7 +58,7 @@ struct dbr_cluster_frame {
     uint64_t id;
     enum dbr_cluster_frame_kind kind;
     debros_bytes cluster_id;   /* 16 bytes or none: HELLO, HELLO_REPLY, JOIN_REPLY */
-    uint32_t cls;              /* HELLO_REPLY: enum dbr_peer_class */
+    uint32_t cls;              /* HELLO_REPLY: 0 unknown, 1 client, 2 member */
     struct dbr_peer_id leader; /* HELLO_REPLY; may be empty */
     uint64_t term;
     const struct dbr_listed_member *listed;
@@ -66,6 +66,8 @@ struct dbr_cluster_frame {
     debros_bytes invite_key; /* JOIN: 32 bytes */
     debros_bytes signature;
     debros_bytes operator_key; /* 32 bytes or none */
+    debros_bytes ns;           /* JOIN with an access code */
+    uint32_t rights;           /* of that code; 0: it is a join token */
     int status;                /* JOIN_REPLY */
     const char *detail;
     const struct dbr_multiaddr *members;

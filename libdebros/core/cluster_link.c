@@ -73,7 +73,7 @@ static void closed(struct dbr_core *core, const struct dbr_swarm_event *event,
     HASH_ITER(hh, core->operations->table, op, tmp)
     {
         if (op->stream == event->stream) {
-            op->stream = UINT64_MAX; /* no stream has this id, so nobody is told */
+            op->stream = DBR_OPERATION_NO_LISTENER;
         }
     }
 }

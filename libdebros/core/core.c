@@ -139,6 +139,7 @@ void dbr_core_request(struct dbr_core *core, struct dbr_request *request, dbr_ti
         dbr_core_effect(core, &effect);
         return;
     }
+    op->caller.peer = core->self;
     op->request = request;
     request->token = op->token;
     dbr_request_run(core, op, now);
@@ -174,6 +175,11 @@ void dbr_core_crowded(struct dbr_core *core, bool is_crowded)
     if (core->sql != NULL) {
         dbr_sql_set_crowded(core->sql, is_crowded);
     }
+}
+
+const struct dbr_access *dbr_core_access(const struct dbr_core *core)
+{
+    return core->access;
 }
 
 bool dbr_core_has_replica(const struct dbr_core *core)

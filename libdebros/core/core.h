@@ -53,7 +53,7 @@ struct dbr_core_config {
                                               get instead of the listen addresses */
     size_t n_advertise;
     struct dbr_discovery_limits discovery; /* zeroed: defaults */
-    const char *invite;          /* JOINER; copied */
+    const char *invite;          /* JOINER; CLIENT: an access code, or NULL; copied */
     const char *dht_protocol;    /* borrowed; NULL: DBR_DHT_PROTOCOL */
     bool mdns;                   /* find peers on the local network */
     uint32_t max_connections;    /* 0: default */
@@ -197,6 +197,8 @@ enum dbr_effect_type {
     DBR_CORE_DONE,     /* `request` has completed */
     DBR_CORE_EVENT,    /* `event` is for its feed; you own it */
     DBR_CORE_MEASURE,  /* answer with dbr_core_measured() */
+    DBR_CORE_SETTINGS, /* the settings of namespaces may have changed: dbr_core_access()
+                        */
     DBR_CORE_READY,    /* CLIENT: connected with a member that answers; MEMBER: at once */
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
     DBR_CORE_STOPPED,  /* after dbr_core_stop() */
@@ -231,6 +233,8 @@ struct dbr_effect {
 bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time now);
 /* False: the databases in the store are left over from an earlier time as a replica. */
 bool dbr_core_has_replica(const struct dbr_core *core);
+/* Valid until the next call. */
+const struct dbr_access *dbr_core_access(const struct dbr_core *core);
 struct dbr_buf dbr_core_take_output(struct dbr_core *core, uint64_t conn);
 /* The name to resolve for a DIAL with `by_name`. False: `conn` was closed meanwhile. */
 bool dbr_core_dial_name(const struct dbr_core *core, uint64_t conn,

@@ -30,6 +30,7 @@
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
+#include "membership/tenants.h"
 #include "membership/voters.h"
 #include "requests/pubsub_link.h"
 #include "sql/sql.h"
@@ -118,11 +119,10 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
 static int copy_bootstrap(struct dbr_core *core, debros_detail *detail)
 {
     const struct dbr_core_config *config = &core->config;
-    size_t n = config->mode == DBR_CORE_JOINER ? core->client->invite.n_members
-                                               : config->n_bootstrap;
-    const struct dbr_multiaddr *from = config->mode == DBR_CORE_JOINER
-                                           ? core->client->invite.members
-                                           : config->bootstrap;
+    const struct dbr_invite *invite = &core->client->invite;
+    bool is_invited = config->mode == DBR_CORE_JOINER || config->n_bootstrap == 0;
+    size_t n = is_invited ? invite->n_members : config->n_bootstrap;
+    const struct dbr_multiaddr *from = is_invited ? invite->members : config->bootstrap;
     core->bootstrap.addrs = dbr_calloc(n + 1, sizeof(*core->bootstrap.addrs));
     if (core->bootstrap.addrs == NULL) {
         return DEBROS_ENOMEM;
@@ -153,6 +153,8 @@ struct node {
     struct dbr_resync resync;
     struct dbr_group group;
     struct dbr_learner learner;
+    struct dbr_access access;
+    struct dbr_tenants tenants;
     struct dbr_voters voters;
     struct dbr_feature_level feature_level;
     struct dbr_membership membership;
@@ -182,6 +184,8 @@ static struct dbr_core *allocate(void)
     core->resync = &node->resync;
     core->group = &node->group;
     core->learner = &node->learner;
+    core->access = &node->access;
+    core->tenants = &node->tenants;
     core->voters = &node->voters;
     core->feature_level = &node->feature_level;
     core->membership = &node->membership;
@@ -213,11 +217,24 @@ static void defaults(struct dbr_core_config *config)
     config->election_ms = config->election_ms != 0 ? config->election_ms : 1000;
 }
 
+static int take_invite(struct dbr_core *core, debros_detail *detail)
+{
+    struct dbr_client *client = core->client;
+    int err = dbr_invite_decode(&client->invite, core->config.invite, detail);
+    client->has_code = client->invite.rights != 0;
+    if (err == 0 && client->has_code && core->config.mode != DBR_CORE_CLIENT) {
+        return dbr_detail_set(detail, DEBROS_EACCES,
+                              "this is an access code for a client: a node needs a join "
+                              "token (debros invite)");
+    }
+    return err;
+}
+
 static int create_parts(struct dbr_core *core, dbr_time now, debros_detail *detail)
 {
     int err = 0;
-    if (core->config.mode == DBR_CORE_JOINER) {
-        err = dbr_invite_decode(&core->client->invite, core->config.invite, detail);
+    if (core->config.invite != NULL) {
+        err = take_invite(core, detail);
     }
     if (err == 0) {
         err = copy_bootstrap(core, detail);

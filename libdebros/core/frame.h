@@ -54,6 +54,8 @@ struct dbr_core {
 
     /* membership/ */
     struct dbr_membership *membership;
+    struct dbr_access *access; /* MEMBER; else empty */
+    struct dbr_tenants *tenants;
     struct dbr_learner *learner;
     struct dbr_voters *voters;
     struct dbr_advertised_addrs *advertised;

@@ -14,6 +14,7 @@
 #include "discovery/peer_cache.h"
 #include "membership/event_log.h"
 #include "membership/membership.h"
+#include "membership/tenants.h"
 #include "sql/job.h"
 #include "sql/sql.h"
 #include "transfer/job.h"
@@ -46,6 +47,10 @@ static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
     if (job->tells_full) {
         dbr_sql_set_full(core->sql, job->full);
         job->full = NULL;
+    }
+    if (job->system_changed) { /* before anybody hears of the new state */
+        dbr_tenants_take(core, job->access, job->applied, now);
+        job->access = NULL;
     }
     dbr_sql_changed(core->sql, job, now);
     dbr_sql_applied(core->sql, job->outcomes, job->applied, now);

@@ -7,6 +7,7 @@ core_sources = files(
   'effects.c',
   'group.c',
   'jobs.c',
+  'ns_sweep.c',
   'operations.c',
   'parts.c',
   'pump.c',

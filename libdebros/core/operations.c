@@ -9,6 +9,7 @@
 #include "client/contacts.h"
 #include "cluster/commands.h"
 #include "cluster/message.h"
+#include "cluster/tenancy.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/request.h"
@@ -161,6 +162,59 @@ void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op, dbr
 
 /* ---- Commands -------------------------------------------------------------------- */
 
+void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
+                            const char *ns)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    dbr_commands_init(out, &op->request->arena);
+    if (op->caller.kind == DBR_CALLER_TENANT) {
+        dbr_tenancy_need_admin(out, ns, dbr_peer_id_text(&op->caller.peer, id));
+    }
+}
+
+void dbr_operation_explain(const struct dbr_operation *op, struct dbr_sql_reply *reply)
+{
+    if (reply->status != DEBROS_ECONFLICT || op->request->refusals == NULL ||
+        reply->failed < 1 || reply->failed > DBR_COMMANDS_MAX) {
+        return;
+    }
+    const struct dbr_refusal *refusal = op->request->refusals[reply->failed - 1];
+    if (refusal != NULL) {
+        dbr_sql_reply_fail(reply, refusal->status, "%.64s%s%s",
+                           op->row->is_for_namespace ? op->request->target : "",
+                           op->row->is_for_namespace ? ": " : "", refusal->text);
+        reply->reason = refusal->reason;
+    }
+}
+
+void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const char *ns,
+                         debros_statement statement, dbr_time now)
+{
+    struct dbr_sql_read read = {.ns = ns, .statement = statement};
+    op->state = DBR_OPERATION_IN_SQL;
+    int err = dbr_sql_query(core->sql, op->token, &read, true, op->deadline, now);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
+}
+
+void dbr_operation_resume(struct dbr_core *core, struct dbr_operation *op,
+                          struct dbr_sql_reply *reply, dbr_time now)
+{
+    void (*then)(struct dbr_core *, struct dbr_operation *, dbr_time) = op->then;
+    if (reply == NULL) {
+        dbr_operation_done(core, op, DEBROS_ENOMEM, "out of memory", now);
+        return;
+    }
+    dbr_operation_explain(op, reply);
+    dbr_sql_reply_destroy(op->request->sql);
+    op->request->sql = reply;
+    op->then = NULL;
+    op->state = DBR_OPERATION_RUNNING;
+    core->operations->due_at = dbr_time_min(core->operations->due_at, op->deadline);
+    then(core, op, now);
+}
+
 int dbr_operation_propose(struct dbr_core *core, struct dbr_operation *op,
                           const struct dbr_commands *commands, dbr_time now)
 {
@@ -171,7 +225,11 @@ int dbr_operation_propose(struct dbr_core *core, struct dbr_operation *op,
     dbr_time deadline =
         is_request ? op->deadline : dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     op->state = DBR_OPERATION_IN_SQL;
-    int err = commands->failed
+    if (is_request) {
+        op->request->refusals = dbr_arena_memdup(&op->request->arena, commands->refusals,
+                                                 sizeof(commands->refusals));
+    }
+    int err = commands->failed || (is_request && op->request->refusals == NULL)
                   ? DEBROS_ENOMEM
                   : dbr_sql_exec(core->sql, op->token, DBR_SQL_SYSTEM_NAMESPACE,
                                  commands->statements, commands->n, commands->expect,

@@ -5,6 +5,7 @@
 
 #include <stdint.h>
 
+#include "access/roles.h"
 #include "base/clock.h"
 #include "base/hash.h"
 #include "multi/peer_id.h"
@@ -13,8 +14,10 @@ struct dbr_core;
 struct dbr_commands;
 struct dbr_request;
 struct dbr_request_kind;
+struct dbr_sql_reply;
 
 #define DBR_INTERNAL_TIMEOUT_MS 10000u /* for operations of the node itself */
+#define DBR_OPERATION_NO_LISTENER UINT64_MAX /* as a stream: nobody gets the answer */
 #define DBR_OPERATION_TOO_MANY  "too many requests are pending: try again later"
 
 /* What an operation is for. */
@@ -58,13 +61,15 @@ struct dbr_operation {
     /* Called at the deadline; it ends the operation. NULL: a request fails, other
      * operations end. */
     void (*expire)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
+    /* The next step of a REQUEST, when sql has answered; the reply is in request->sql. */
+    void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     struct dbr_request *request;
     const struct dbr_request_kind *row; /* REQUEST: the row of its kind */
     uint64_t stream; /* where the answer goes, for a request or join of a peer; 0:
                         local */
     uint64_t id;
     struct dbr_peer_id peer;
-    struct dbr_peer_id caller; /* REQUEST of a peer: who has sent it */
+    struct dbr_caller caller;  /* REQUEST */
     uint8_t seed[32];          /* INVITE */
     uint64_t expires;          /* INVITE */
     uint32_t sends;            /* how often a client has sent it */
@@ -98,6 +103,20 @@ void dbr_operation_refuse(struct dbr_core *core, uint64_t stream, uint64_t id, i
  * operation. An error ends the operation. `op` may be NULL: ENOMEM. */
 int dbr_operation_propose(struct dbr_core *core, struct dbr_operation *op,
                           const struct dbr_commands *commands, dbr_time now);
+
+/* Sends a linearizable query for a REQUEST. An error ends the operation. */
+void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const char *ns,
+                         debros_statement statement, dbr_time now);
+/* Takes the reply, and calls op->then. */
+void dbr_operation_resume(struct dbr_core *core, struct dbr_operation *op,
+                          struct dbr_sql_reply *reply, dbr_time now);
+/* Begins the commands of a REQUEST, in its arena. For a tenant, the first one checks that
+ * it is still an admin of `ns`. */
+void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
+                            const char *ns);
+/* If one of those commands has failed with a refusal, the reply gets its status and text.
+ */
+void dbr_operation_explain(const struct dbr_operation *op, struct dbr_sql_reply *reply);
 
 dbr_time dbr_operations_deadline(const struct dbr_core *core);
 void dbr_operations_expire(struct dbr_core *core, dbr_time now);

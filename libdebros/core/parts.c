@@ -4,6 +4,7 @@
 #include "cluster/message.h"
 #include "core/cluster_link.h"
 #include "core/frame.h"
+#include "core/ns_sweep.h"
 #include "core/operations.h"
 #include "core/raft_link.h"
 #include "core/raft_part.h"
@@ -23,6 +24,7 @@
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
+#include "membership/tenants.h"
 #include "membership/voters.h"
 #include "pubsub/message.h"
 #include "requests/pubsub_link.h"
@@ -64,7 +66,7 @@ static const struct dbr_part parts[] = {
                           .expire = dbr_sql_part_expire,
                           .pump = dbr_sql_part_pump,
                           .stream = dbr_sql_part_stream,
-                          .protocol = {DBR_PROTOCOL_SQL_ID, DBR_PEER_CLIENT, MESSAGE_MAX,
+                          .protocol = {DBR_PROTOCOL_SQL_ID, DBR_PEER_TENANT, MESSAGE_MAX,
                                        2 * MESSAGE_MAX}},
     [DBR_PROTOCOL_CLUSTER] = {.nodes = ALL,
                               .destroy = dbr_clients_finish,
@@ -110,6 +112,12 @@ static const struct dbr_part parts[] = {
     {.nodes = MEMBERS,
      .deadline = dbr_advertised_deadline,
      .expire = dbr_advertised_expire},
+    {.nodes = MEMBERS,
+     .create = dbr_tenants_create,
+     .destroy = dbr_tenants_destroy,
+     .deadline = dbr_tenants_deadline,
+     .expire = dbr_tenants_expire},
+    {.nodes = MEMBERS, .deadline = dbr_ns_sweep_deadline, .expire = dbr_ns_sweep_expire},
     {.nodes = MEMBERS, .deadline = dbr_clients_deadline, .expire = dbr_clients_expire},
     {.nodes = MEMBERS, .deadline = dbr_learner_deadline, .expire = dbr_learner_expire},
     {.nodes = MEMBERS,

@@ -21,6 +21,7 @@
 #include "membership/event_log.h"
 #include "membership/other_clusters.h"
 #include "membership/sqlite_builds.h"
+#include "membership/tenants.h"
 #include "requests/peer_requests.h"
 #include "requests/pubsub_link.h"
 #include "sql/sql.h"
@@ -88,6 +89,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
     struct dbr_operation *op;
     switch (event->type) {
     case DBR_SWARM_CONNECTED:
+        dbr_tenants_classify(core, &event->peer, now);
         dbr_event_log_connection(core, &event->peer, true);
         dbr_raft_connection(core, &event->peer, now);
         dbr_client_connected(core, &event->peer, now);
@@ -100,6 +102,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         dbr_raft_connection(core, &event->peer, now);
         dbr_client_disconnected(core, &event->peer, now);
         dbr_mdns_link_lost(core, &event->peer, now);
+        dbr_tenants_classify(core, &event->peer, now);
         break;
     case DBR_SWARM_MOVED:
         moved(core, now);

@@ -6,11 +6,15 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/hash.h"
+#include "base/reader.h"
 #include "cluster/message.h"
+#include "cluster/tenancy.h"
+#include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
 #include "core/request_kinds.h"
 #include "core/requests.h"
+#include "membership/tenants.h"
 #include "swarm/swarm.h"
 
 #define TIMEOUT_MAX_MS 600000
@@ -39,6 +43,73 @@ static int copy_call(struct dbr_request *request, const struct dbr_cluster_frame
     return payload.data != NULL || payload.len == 0
                ? kind->read_arguments(request, payload)
                : DEBROS_ENOMEM;
+}
+
+/* The namespace in which the caller needs its right. */
+static const char *scope(const struct dbr_operation *op)
+{
+    return op->row->is_for_namespace ? op->request->target : DBR_ALL_NAMESPACES;
+}
+
+static void run_with(struct dbr_core *core, struct dbr_operation *op, uint32_t rights,
+                     dbr_time now)
+{
+    debros_detail why;
+    uint32_t needs = op->row->needs != 0 ? op->row->needs : DBR_RIGHT_ADMIN;
+    int err =
+        dbr_roles_check(rights, needs, dbr_bytes_str(scope(op)), "this request", &why);
+    if (err != 0) {
+        op->request->reason = debros_detail_reason(&why);
+        dbr_operation_done(core, op, err, why.text, now);
+    } else {
+        dbr_request_run(core, op, now);
+    }
+}
+
+static void run_with_grants(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_sql_reply *reply = op->request->sql;
+    uint32_t all = 0;
+    if (reply->status != 0) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    for (size_t i = 0; dbr_tenancy_has_rows(reply) && i < reply->results->n_rows; i++) {
+        const debros_value *value = &reply->results->cells[2 * i + 1];
+        struct dbr_reader fields;
+        uint32_t rights = 0;
+        if (value->type == DEBROS_TEXT) {
+            dbr_reader_init(&fields, value->as.bytes);
+            (void)dbr_roles_parse(&rights, dbr_reader_until(&fields, ' '));
+        }
+        all |= rights;
+    }
+    run_with(core, op, all, now);
+}
+
+/* The table of this member can be behind. So the leader's table decides about requests
+ * that change something or need the leader anyway. The others work without a quorum. */
+static void authorize(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_peer_id *peer = &op->caller.peer;
+    uint32_t needs = op->row->needs;
+    if (op->caller.kind != DBR_CALLER_TENANT) {
+        dbr_request_run(core, op, now);
+    } else if (dbr_access_key(core->access, peer) == NULL) {
+        run_with(core, op, 0, now);
+    } else if (needs == DBR_ANY_ROLE) {
+        dbr_request_run(core, op, now);
+    } else if (needs == DBR_RIGHT_ADMIN || op->row->is_for_namespace) {
+        char id[DBR_PEER_ID_TEXT_SIZE];
+        debros_value params[] = {dbr_sql_text(scope(op)),
+                                 dbr_sql_text(dbr_peer_id_text(peer, id))};
+        op->then = run_with_grants;
+        dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                            (debros_statement){dbr_tenancy_rights_query, params, 2}, now);
+    } else {
+        run_with(core, op,
+                 dbr_access_rights(core->access, peer, dbr_bytes_str(scope(op))), now);
+    }
 }
 
 void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
@@ -78,8 +149,9 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
     }
     request->deadline = op->deadline;
     op->request = request;
-    op->caller = event->peer;
+    op->row = kind;
+    op->caller = dbr_tenants_caller(core, &event->peer, cls);
     op->stream = event->stream;
     op->id = frame->id;
-    dbr_request_run(core, op, now);
+    authorize(core, op, now);
 }

@@ -43,7 +43,21 @@ enum dbr_request_type {
     DBR_REQUEST_ASK,
     DBR_REQUEST_WATCH,
     DBR_REQUEST_STREAM,
+    DBR_REQUEST_NS_GRANT,
+    DBR_REQUEST_NS_REVOKE,
+    DBR_REQUEST_NS_CODE,
+    DBR_REQUEST_NS_SHOW,
+    DBR_REQUEST_NS_SET,
+    DBR_REQUEST_NS_DROP,
+    DBR_REQUEST_NS_UNDROP,
+    DBR_REQUEST_WHOAMI,
     DBR_REQUEST_KINDS /* number of kinds */
+};
+
+enum dbr_drop {
+    DBR_DROP_KEEP, /* it can come back */
+    DBR_DROP_ERASE,
+    DBR_DROP_ERASE_IF_DUE /* only a dropped namespace whose time is over */
 };
 
 /* Limits for the queue of a watch. When half of the queue is free, the feed reports this,
@@ -84,6 +98,11 @@ struct dbr_request {
     uint32_t timeout_ms;         /* STREAM: of each part */
     const debros_post *posts;    /* PUBLISH */
     size_t n_posts;
+    /* NS_*: `target` is the namespace, and no text is NULL. */
+    const char *subject; /* a peer id, an access code, or the name of a setting */
+    const char *note;
+    uint32_t rights;
+    uint64_t number; /* SET: the value; CODE: its uses; DROP: enum dbr_drop */
     /* For the core. */
     const char *full_key; /* in `arena`, or borrowed as `key` is */
     uint8_t multihash[DBR_DHT_MULTIHASH_SIZE]; /* of a provider key */
@@ -91,7 +110,8 @@ struct dbr_request {
                               a newer value than that of DHT_PUT */
     uint64_t above;        /* DHT_PUT: an existing version; the new one must be higher */
     uint32_t raises;       /* how often the version was raised */
-    struct dbr_peer_id peer; /* FIND_PEER */
+    const struct dbr_refusal **refusals; /* of its commands; in `arena` */
+    struct dbr_peer_id peer;             /* FIND_PEER */
     uint32_t step;           /* STREAM */
     /* Out. Everything is in `arena` or in `sql`. api/ frees both after the callback. */
     int status;

@@ -2,9 +2,11 @@
  * the second time there would be nothing to remove. */
 #include "core/request_kinds.h"
 
+#include "access/roles.h"
 #include "core/request.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
+#include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/pubsub_link.h"
 #include "requests/sql_requests.h"
@@ -13,6 +15,14 @@
 
 #define DHT_CALL                                                                         \
     .run = dbr_dht_request_run, .is_remote = true, .prepare = dbr_dht_request_prepare
+#define NS_CALL                                                                          \
+    .is_remote = true, .write_arguments = dbr_ns_request_write_arguments,                \
+    .read_arguments = dbr_ns_request_read_arguments
+#define NS_CHANGE                                                                        \
+    NS_CALL, .writes = true, .needs = DBR_RIGHT_ADMIN, .is_for_namespace = true
+#define NS_QUERY                                                                         \
+    NS_CALL, .may_repeat = true, .write_result = dbr_ns_request_write_rows,              \
+             .read_result = dbr_ns_request_read_rows
 #define TOPICS .run = dbr_pubsub_request_run
 
 /* clang-format off */
@@ -21,46 +31,52 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_QUERY]         = {.run = dbr_sql_request_run},
 
     [DBR_REQUEST_STATUS]        = {.run = dbr_status_request_run, .is_remote = true,
-                                   .may_repeat = true},
+                                   .may_repeat = true, .needs = DBR_ANY_ROLE},
     [DBR_REQUEST_HEALTH]        = {.run = dbr_status_request_run, .is_remote = true,
-                                   .may_repeat = true},
+                                   .may_repeat = true, .needs = DBR_ANY_ROLE},
 
     [DBR_REQUEST_PEERS]         = {.run = dbr_peer_request_list, .is_remote = true,
-                                   .may_repeat = true},
+                                   .may_repeat = true, .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_CONNECT]       = {.run = dbr_peer_request_dial, .is_remote = true,
-                                   .may_repeat = true},
-    [DBR_REQUEST_DISCONNECT]    = {.run = dbr_peer_request_disconnect, .is_remote = true},
+                                   .may_repeat = true, .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_DISCONNECT]    = {.run = dbr_peer_request_disconnect, .is_remote = true,
+                                   .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_PING]          = {.run = dbr_peer_request_dial},
     [DBR_REQUEST_IDENTIFY]      = {.run = dbr_peer_request_dial},
 
     [DBR_REQUEST_NS_CREATE]     = {.run = dbr_system_request_ns_create, .is_remote = true,
-                                   .writes = true},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_NS_LIST]       = {.run = dbr_system_request_ns_list, .is_remote = true,
-                                   .may_repeat = true},
+                                   .may_repeat = true, .needs = DBR_ANY_ROLE},
     [DBR_REQUEST_INVITE]        = {.run = dbr_system_request_invite, .is_remote = true,
-                                   .writes = true},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_MEMBERS]       = {.run = dbr_cluster_request_run, .is_remote = true,
                                    .may_repeat = true,
                                    .write_result = dbr_cluster_request_write_members,
-                                   .read_result = dbr_cluster_request_read_members},
+                                   .read_result = dbr_cluster_request_read_members,
+                                   .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_REMOVE]        = {.run = dbr_cluster_request_remove, .is_remote = true,
-                                   .writes = true},
-    [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true,
+                                   .needs = DBR_RIGHT_ADMIN},
 
-    [DBR_REQUEST_FIND_PEER]     = {DHT_CALL, .may_repeat = true},
+    [DBR_REQUEST_FIND_PEER]     = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_DHT_PUT]       = {DHT_CALL, .may_repeat = true,
                                    .write_arguments = dbr_dht_request_write_value,
                                    .read_arguments = dbr_dht_request_read_value,
                                    .write_result = dbr_dht_request_write_newer,
-                                   .read_result = dbr_dht_request_answered},
+                                   .read_result = dbr_dht_request_answered,
+                                   .needs = DBR_RIGHT_WRITE},
     [DBR_REQUEST_DHT_GET]       = {DHT_CALL, .may_repeat = true,
                                    .write_result = dbr_dht_request_write_value,
-                                   .read_result = dbr_dht_request_answered},
-    [DBR_REQUEST_DHT_REMOVE]    = {DHT_CALL},
-    [DBR_REQUEST_DHT_PROVIDE]   = {DHT_CALL, .may_repeat = true},
-    [DBR_REQUEST_DHT_UNPROVIDE] = {DHT_CALL},
-    [DBR_REQUEST_DHT_PROVIDERS] = {DHT_CALL, .may_repeat = true},
-    [DBR_REQUEST_DHT_TABLE]     = {DHT_CALL, .may_repeat = true},
+                                   .read_result = dbr_dht_request_answered,
+                                   .needs = DBR_RIGHT_READ},
+    [DBR_REQUEST_DHT_REMOVE]    = {DHT_CALL, .needs = DBR_RIGHT_WRITE},
+    [DBR_REQUEST_DHT_PROVIDE]   = {DHT_CALL, .may_repeat = true,
+                                   .needs = DBR_RIGHT_WRITE},
+    [DBR_REQUEST_DHT_UNPROVIDE] = {DHT_CALL, .needs = DBR_RIGHT_WRITE},
+    [DBR_REQUEST_DHT_PROVIDERS] = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
+    [DBR_REQUEST_DHT_TABLE]     = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
 
     [DBR_REQUEST_SUBSCRIBE]     = {TOPICS},
     [DBR_REQUEST_PUBLISH]       = {TOPICS},
@@ -68,6 +84,18 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_ASK]           = {TOPICS},
     [DBR_REQUEST_WATCH]         = {.run = dbr_sql_request_run},
     [DBR_REQUEST_STREAM]        = {.run = dbr_sql_request_run},
+
+    [DBR_REQUEST_NS_GRANT]      = {.run = dbr_ns_request_grant, NS_CHANGE},
+    [DBR_REQUEST_NS_REVOKE]     = {.run = dbr_ns_request_revoke, NS_CHANGE},
+    [DBR_REQUEST_NS_CODE]       = {.run = dbr_ns_request_code, NS_CHANGE},
+    [DBR_REQUEST_NS_SET]        = {.run = dbr_ns_request_set, NS_CHANGE},
+    [DBR_REQUEST_NS_DROP]       = {.run = dbr_ns_request_drop, NS_CHANGE},
+    [DBR_REQUEST_NS_UNDROP]     = {.run = dbr_ns_request_undrop, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_NS_SHOW]       = {.run = dbr_ns_request_show, NS_QUERY,
+                                   .needs = DBR_RIGHT_READ, .is_for_namespace = true},
+    [DBR_REQUEST_WHOAMI]        = {.run = dbr_ns_request_whoami, NS_QUERY,
+                                   .needs = DBR_ANY_ROLE},
 };
 /* clang-format on */
 _Static_assert(sizeof(kinds) / sizeof(*kinds) == DBR_REQUEST_KINDS,

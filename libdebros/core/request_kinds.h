@@ -12,12 +12,19 @@
 struct dbr_core;
 struct dbr_operation;
 
+#define DBR_ANY_ROLE UINT32_MAX
+
 struct dbr_request_kind {
     /* Does the work on this node. Must call dbr_operation_done(), at once or later. */
     void (*run)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     /* A client sends this request to its member, which runs it. Without this, every node
      * runs its own requests, and peers cannot send them. */
     bool is_remote;
+    /* A client that sends it needs one of these rights (enum dbr_right) for `*`, or
+     * DBR_ANY_ROLE. 0: only operators may send it. */
+    uint32_t needs;
+    /* The right in the namespace `target` is enough. */
+    bool is_for_namespace;
     /* A second run has no effect. So a client sends the request again if the connection
      * with its member is lost. */
     bool may_repeat;

@@ -19,6 +19,7 @@
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/quorum.h"
+#include "membership/tenants.h"
 #include "requests/result_cursor.h"
 #include "requests/sql_requests.h"
 #include "requests/watch.h"
@@ -35,6 +36,8 @@ int dbr_sql_part_create(struct dbr_core *core, dbr_time now)
                                     .consensus = core->consensus,
                                     .protocol = DBR_PROTOCOL_SQL,
                                     .rng = core->rng,
+                                    .self = core->self,
+                                    .access = core->access,
                                     .logger = core->config.logger};
     if (core->config.mode == DBR_CORE_CLIENT) {
         config.limits.retry_ms = CLIENT_RETRY_MS;
@@ -75,7 +78,8 @@ void dbr_sql_part_stream(struct dbr_core *core, const struct dbr_swarm_event *ev
         dbr_sql_stream_closed(core->sql, event->stream, event->status, now);
     } else if (event->type == DBR_SWARM_STREAM_MESSAGE &&
                dbr_swarm_peer_info(core->swarm, &event->peer, &info)) {
-        dbr_sql_recv(core->sql, event->stream, info.cls, event->message, now);
+        struct dbr_caller from = dbr_tenants_caller(core, &event->peer, info.cls);
+        dbr_sql_recv(core->sql, event->stream, &from, event->message, now);
     }
 }
 
@@ -164,7 +168,11 @@ static void sql_done(struct dbr_core *core, const struct dbr_sql_event *event,
     }
     switch (op->kind) {
     case DBR_OPERATION_REQUEST:
-        dbr_sql_request_done(core, op, reply, now);
+        if (op->then != NULL) {
+            dbr_operation_resume(core, op, reply, now);
+        } else {
+            dbr_sql_request_done(core, op, reply, now);
+        }
         return;
     case DBR_OPERATION_MEMBERS:
         dbr_membership_loaded(core, reply, now);

@@ -4,8 +4,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "access/roles.h"
 #include "base/check.h"
 #include "db.h"
+#include "sql/types.h"
 
 static int refuse(struct dbr_db *db, const char *what, const char *why)
 {
@@ -13,6 +15,19 @@ static int refuse(struct dbr_db *db, const char *what, const char *why)
         (void)snprintf(db->refusal, sizeof(db->refusal), "%s is not allowed: %s", what,
                        why);
     }
+    return SQLITE_DENY;
+}
+
+int dbr_db_need_admin(struct dbr_db *db, const char *what)
+{
+    debros_detail why;
+    db->needs_admin = true;
+    if (!db->is_restricted) {
+        return SQLITE_OK;
+    }
+    (void)dbr_roles_check(DBR_RIGHTS_ALL & ~DBR_RIGHT_ADMIN, DBR_RIGHT_ADMIN,
+                          dbr_bytes_str(db->ns), what, &why);
+    (void)snprintf(db->refusal, sizeof(db->refusal), "%.190s", why.text);
     return SQLITE_DENY;
 }
 
@@ -77,6 +92,10 @@ static int check_pragma(struct dbr_db *db, const char *name, const char *value)
         (value == NULL || !is_one_of(name, without_value, DBR_COUNT(without_value)))) {
         return SQLITE_OK;
     }
+    if (dbr_script_has_effect(name, value) &&
+        dbr_db_need_admin(db, "this PRAGMA") != SQLITE_OK) {
+        return SQLITE_DENY;
+    }
     int rc = dbr_script_pragma(db, name, value);
     if (rc != SQLITE_DENY) {
         return rc;
@@ -86,11 +105,20 @@ static int check_pragma(struct dbr_db *db, const char *name, const char *value)
     return refuse(db, what, is_switch ? alone : "the store decides its settings");
 }
 
-static int check_function(struct dbr_db *db, const char *name)
+static int check_function(struct dbr_db *db, const char *name, const char *trigger)
 {
     static const char *const names[] = {"load_extension", "fts3_tokenizer",
                                         "sqlite_offset", "sqlite_log"};
     static const char *const own[] = {DBR_DB_CLOCK, DBR_DB_LEFT, DBR_DB_CHANGED};
+    if (db->kind == DBR_DB_APPLIER && db->feature_level < DBR_FEATURE_ROLES &&
+        strcasecmp(name, DBR_DB_CALLER) == 0) {
+        return refuse(db, name, DBR_DB_CALLER_TOO_EARLY);
+    }
+    if (db->changes_schema && db->needs_admin && trigger == NULL &&
+        strcasecmp(name, DBR_DB_CALLER) == 0) {
+        return refuse(db, DBR_DB_CALLER "() in a constraint",
+                      "a restore could not keep the rows; use a trigger");
+    }
     if (is_one_of(name, own, DBR_COUNT(own))) {
         return refuse(db, name, "it is the store's");
     }
@@ -135,14 +163,37 @@ static int check_transaction(struct dbr_db *db, const char *word, int rc)
                              : refuse(db, word, "send the statements as one transaction");
 }
 
+/* An action that a later SQLite adds needs an admin. */
+static bool is_for_writers(int action)
+{
+    switch (action) {
+    case SQLITE_SELECT:
+    case SQLITE_RECURSIVE:
+    case SQLITE_READ:
+    case SQLITE_INSERT:
+    case SQLITE_UPDATE:
+    case SQLITE_DELETE:
+    case SQLITE_FUNCTION:
+    case SQLITE_TRANSACTION:
+    case SQLITE_SAVEPOINT:
+    case SQLITE_PRAGMA: /* see check_pragma() */
+        return true;
+    default:
+        return false;
+    }
+}
+
 int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner)
 {
     struct dbr_db *db = data;
     (void)schema;
-    (void)inner;
     if (db->trusted || db->kv.is_named) {
         return SQLITE_OK;
+    }
+    if (!is_for_writers(action) &&
+        dbr_db_need_admin(db, "a change of the schema") != SQLITE_OK) {
+        return SQLITE_DENY;
     }
     switch (action) {
     case SQLITE_ATTACH:
@@ -157,7 +208,7 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     case SQLITE_PRAGMA:
         return check_pragma(db, a, b);
     case SQLITE_FUNCTION:
-        return check_function(db, b);
+        return check_function(db, b, inner);
     case SQLITE_CREATE_TEMP_TABLE:
     case SQLITE_CREATE_TEMP_INDEX:
     case SQLITE_CREATE_TEMP_TRIGGER:

@@ -1,3 +1,4 @@
+#include "access/access.h"
 #include "builtin.h"
 
 #include <string.h>
@@ -45,6 +46,12 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         "SELECT reply FROM _debros_answers WHERE client = ?1 AND seq = ?2",
     [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces",
     [DBR_BUILTIN_FEATURE_LEVEL] = "SELECT value FROM cluster WHERE key = 'rules'",
+    [DBR_BUILTIN_SIZE_LIMITS] = "SELECT name, value FROM namespaces CROSS JOIN cluster "
+                                "ON key = 'ns:' || name || ':max_size'",
+    [DBR_BUILTIN_IS_ERASING] =
+        "SELECT 1 FROM cluster WHERE key = 'ns:' || ?1 || ':erasing'",
+    [DBR_BUILTIN_ACCESS] = DBR_ACCESS_QUERY,
+    [DBR_BUILTIN_SCHEMA_VERSION] = "PRAGMA schema_version",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",
     [DBR_BUILTIN_KV_DUE] =
         "SELECT ms, (SELECT deadline FROM _debros_kv WHERE deadline IS NOT NULL ORDER BY "

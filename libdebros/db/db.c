@@ -303,7 +303,8 @@ static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stm
                                     .text = copy,
                                     .len = len,
                                     .used = ++db->uses,
-                                    .changes_schema = db->changes_schema};
+                                    .changes_schema = db->changes_schema,
+                                    .needs_admin = db->needs_admin};
     return SQLITE_OK;
 }
 
@@ -333,7 +334,10 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     db->refusal[0] = '\0';
     db->changes_schema = false;
     db->script.word = DBR_SCRIPT_NONE;
-    if (db->kind == DBR_DB_READER &&
+    db->needs_admin = false;
+    if (cached != NULL && cached->needs_admin && db->is_restricted) {
+        cached_free(cached); /* the authorizer must see it again */
+    } else if (db->kind == DBR_DB_READER &&
         strncasecmp(dbr_sql_first_word(text), "EXPLAIN", 7) == 0) {
         /* EXPLAIN does not notice that another connection has changed the schema. So a
          * real query loads the schema, and the statement is prepared again. */

@@ -10,6 +10,7 @@
 #include "dates.h"
 #include "builtin.h"
 #include "kv.h"
+#include "multi/peer_id.h"
 #include "rows.h"
 #include "script.h"
 #include "sql/job.h"
@@ -24,6 +25,10 @@
 #define DBR_DB_LEFT       "debros_left"
 #define DBR_DB_CHANGED    "debros_changed" /* of changes.c, the same */
 
+#define DBR_DB_CALLER "debros_caller"
+#define DBR_DB_CALLER_TOO_EARLY                                                          \
+    "all members with a replica must run libdebros 0.7 or later"
+
 enum dbr_db_kind { DBR_DB_APPLIER, DBR_DB_READER };
 
 struct dbr_db_cached {
@@ -32,6 +37,7 @@ struct dbr_db_cached {
     size_t len;
     uint64_t used; /* when, for the least recently used */
     bool changes_schema;
+    bool needs_admin;
 };
 
 /* What lets a query end early. */
@@ -55,6 +61,8 @@ struct dbr_db {
     sqlite3_stmt *internal[DBR_BUILTIN_COUNT];
     /* authorizer.c */
     bool trusted;        /* our own statement */
+    bool is_restricted;  /* the caller is a writer, and not an admin */
+    bool needs_admin;    /* the statement does */
     bool is_pragma;      /* the user's statement begins with PRAGMA or EXPLAIN */
     bool changes_schema; /* the statement does */
     bool schema_changed; /* since the transaction began */
@@ -76,6 +84,7 @@ struct dbr_db {
     uint32_t deletions;         /* of keys, in the transaction */
     bool lost_changes;          /* memory was short for one */
     /* functions.c */
+    struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */
     struct dbr_rng rng;
@@ -133,6 +142,8 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index);
 /* authorizer.c, functions.c */
 int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner);
+/* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
+int dbr_db_need_admin(struct dbr_db *db, const char *what);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
 
 #endif

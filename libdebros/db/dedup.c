@@ -33,6 +33,11 @@ static int report_trouble(struct dbr_db *db, int rc, debros_detail *detail)
                           dbr_db_message(db, words));
 }
 
+int dbr_dedup_make(struct dbr_db *db)
+{
+    return dbr_builtin_exec(db, schema);
+}
+
 int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
                    debros_detail *detail)
 {
@@ -43,7 +48,7 @@ int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
     }
     int rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, &stmt);
     if (rc == SQLITE_ERROR) {
-        rc = dbr_builtin_exec(db, schema);
+        rc = dbr_dedup_make(db);
         if (rc == SQLITE_OK && applied > 0) {
             rc = dbr_dedup_set_applied(db, applied, false);
         }

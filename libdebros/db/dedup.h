@@ -17,6 +17,8 @@
 #include "dedup_row.h"
 #include "sql/types.h"
 
+/* Makes the tables in an empty file. SQLite's code. */
+int dbr_dedup_make(struct dbr_db *db);
 /* Makes the tables in a new file, with `applied`. Reads the index. */
 int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
                    debros_detail *detail);

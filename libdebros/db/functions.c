@@ -69,6 +69,20 @@ static void index_function(sqlite3_context *context, int argc, sqlite3_value **a
     sqlite3_result_int64(context, (sqlite3_int64)db_of(context)->index);
 }
 
+static void caller_function(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+    (void)argc;
+    (void)argv;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    const struct dbr_db *db = db_of(context);
+    if (dbr_peer_id_is_none(&db->caller)) {
+        sqlite3_result_error(context, DBR_DB_CALLER "(): " DBR_DB_CALLER_TOO_EARLY, -1);
+    } else {
+        sqlite3_result_text(context, dbr_peer_id_text(&db->caller, id), -1,
+                            SQLITE_TRANSIENT);
+    }
+}
+
 /* No two writes have the same: entry, transaction of it, number in that. */
 static void version_function(sqlite3_context *context, int argc, sqlite3_value **argv)
 {
@@ -103,6 +117,7 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
         {"changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
         {"total_changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
         {"last_insert_rowid", 0, no_earlier_write, db->kind == DBR_DB_READER},
+        {DBR_DB_CALLER, 0, caller_function, true},
         {"debros_version", 0, version_function, db->kind == DBR_DB_APPLIER},
         {"debros_index", 0, index_function, system && db->kind == DBR_DB_APPLIER},
     };

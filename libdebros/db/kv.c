@@ -21,6 +21,11 @@
     "FROM _debros_kv WHERE key >= max(?1, ?2) AND +key > ?2 AND key < ?3 ORDER BY key "  \
     "LIMIT ?4"
 
+#define USAGE                                                                            \
+    "SELECT (page_count - freelist_count) * page_size, (SELECT count(*) FROM "           \
+    "sqlite_schema WHERE type = 'table' AND name NOT GLOB '_debros_*' AND name NOT "     \
+    "GLOB 'sqlite_*'), "
+#define PAGES   " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 #define KEYS_8  "?, ?, ?, ?, ?, ?, ?, ?"
 #define KEYS_32 KEYS_8 ", " KEYS_8 ", " KEYS_8 ", " KEYS_8
 #define KEYS    KEYS_32 ", " KEYS_32 ", " KEYS_32 ", " KEYS_32
@@ -52,6 +57,7 @@ static const struct {
         {"SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key IN "
          "(" KEYS ")",
          "SELECT key, value, version FROM _debros_kv WHERE key IN (" KEYS ")"},
+    [DBR_OP_USAGE] = {USAGE "(SELECT count(*) FROM _debros_kv)" PAGES, USAGE "0" PAGES},
     /* Since DBR_FEATURE_CLOCK. */
     [DBR_OP_PUT_TTL] = {WRITE_FOR REPLACE
                         ", deadline = excluded.deadline RETURNING version",
@@ -100,7 +106,8 @@ static const struct {
     enum dbr_opcode plain;
 } readers[] = {{DBR_OP_GET, DBR_OP_GET_PLAIN},
                {DBR_OP_LIST, DBR_OP_LIST_PLAIN},
-               {DBR_OP_MANY, DBR_OP_MANY_PLAIN}};
+               {DBR_OP_MANY, DBR_OP_MANY_PLAIN},
+               {DBR_OP_USAGE, DBR_OP_USAGE_PLAIN}};
 
 /* ---- Names --------------------------------------------------------------------------
  */

@@ -63,7 +63,9 @@ static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, 
         return fail(out, trouble, rc, "%s", dbr_db_message(db, words));
     }
     if (db->refusal[0] != '\0') {
-        return fail(out, DEBROS_EACCES, rc, "%s", db->refusal);
+        bool lacks_role = db->needs_admin && db->is_restricted;
+        return fail(out, DEBROS_EACCES, lacks_role ? DEBROS_REASON_MISSING_ROLE : rc,
+                    "%s", db->refusal);
     }
     switch (rc & 0xff) {
     case SQLITE_AUTH:
@@ -136,13 +138,14 @@ static bool only_asks(const char *sql)
            strpbrk(sql, "=(") == NULL;
 }
 
-/* 0 and a bound statement. */
-static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
-                   const debros_statement *statement, sqlite3_stmt **stmt)
+static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                      const debros_statement *statement)
 {
-    bool more = false;
-    /* It asks the authorizer late and in others' words. */
+    /* VACUUM asks the authorizer late and in others' words. */
     if (strncasecmp(dbr_sql_first_word(statement->sql), "VACUUM", 6) == 0) {
+        if (dbr_db_need_admin(db, "VACUUM") != SQLITE_OK) {
+            return explain(out, db, vfs, SQLITE_AUTH);
+        }
         return fail(out, DEBROS_EACCES, SQLITE_AUTH,
                     "VACUUM is not allowed here: send it alone, as a transaction of its "
                     "own, without INTO");
@@ -150,6 +153,17 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     const char *refusal = dbr_dates_refusal(db, statement->sql);
     if (refusal != NULL) {
         return fail(out, DEBROS_EACCES, SQLITE_AUTH, "%s", refusal);
+    }
+    return 0;
+}
+
+/* 0 and a bound statement. */
+static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                   const debros_statement *statement, sqlite3_stmt **stmt)
+{
+    bool more = false;
+    if (check_text(out, db, vfs, statement) != 0) {
+        return out->err;
     }
     int rc = db->kv.is_named && db->kind == DBR_DB_APPLIER ? dbr_kv_make(db) : SQLITE_OK;
     if (rc == SQLITE_OK) {
@@ -272,7 +286,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
 static const char *begin_raw(struct dbr_db *db, const char *text)
 {
     size_t len = sizeof(DBR_RAW) - 1;
-    if (db->kind != DBR_DB_APPLIER || db->proposes == 0 ||
+    if (db->kind != DBR_DB_APPLIER || db->proposes == 0 || db->is_restricted ||
         strncmp(text, DBR_RAW_INSERT, sizeof(DBR_RAW_INSERT) - 1) != 0 ||
         sqlite3_table_column_metadata(db->sql, "main", DBR_SCRIPT_RESTORING, NULL, NULL,
                                       NULL, NULL, NULL, NULL) != SQLITE_OK) {

@@ -94,6 +94,14 @@ static bool is_stored(const char *name)
     return is_one_of(name, names, DBR_COUNT(names));
 }
 
+bool dbr_script_has_effect(const char *name, const char *value)
+{
+    enum dbr_script_word word = switch_of(name);
+    return value != NULL &&
+           (is_stored(name) || (word != DBR_SCRIPT_NONE &&
+                                is_on(value) != (word == DBR_SCRIPT_FOREIGN_KEYS)));
+}
+
 bool dbr_script_tells(const struct dbr_db *db, const char *name)
 {
     static const char *const names[] = {"journal_mode", "auto_vacuum",
@@ -211,7 +219,8 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
     bool is_known = db->feature_level >= DBR_FEATURE_SCRIPTS;
     db->script = (struct dbr_script){.is_known = is_known,
                                      .is_one = is_known && transaction->n_statements > 1,
-                                     .is_loading = is_known && is_loading(transaction)};
+                                     .is_loading = is_known && !db->is_restricted &&
+                                                   is_loading(transaction)};
     if (db->script.is_loading) {
         set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, false);
     }

@@ -110,8 +110,8 @@ void dbr_dht_link_identified(struct dbr_dht_link *link, const struct dbr_peer_id
         info.n_protocols == 0) {
         return;
     }
-    bool serves = lists_protocol(link, &info) &&
-                  (link->config.open || info.cls != DBR_PEER_STRANGER);
+    bool serves =
+        lists_protocol(link, &info) && (link->config.open || info.cls >= DBR_PEER_CLIENT);
     dbr_dht_identified(link->dht, peer, &info.remote, !info.inbound, serves, now);
 }
 

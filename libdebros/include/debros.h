@@ -28,7 +28,8 @@
  *   How does a client authenticate?  With its key: `identity_path` names the file. The
  *       cluster knows the keys of its members and its administrators. debros_init()
  *       creates the first admin key, operator.key, which allows everything. Both sides
- *       prove their keys when they connect, and the connection is encrypted.
+ *       prove their keys when they connect, and the connection is encrypted. Other keys
+ *       get roles: see debros_ns_grant().
  *   What are the size limits?  A statement: 1 MiB of text, 32,766 parameters. A
  *       transaction: 250,000 statements, 16 MiB. A row or a value: 64 MiB in the
  *       database, 16 MiB in a result. A result: 16 MiB, or any size with
@@ -70,7 +71,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.6.0"
+#define DEBROS_VERSION "0.7.0"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -153,7 +154,11 @@ enum debros_reason_code {
     /* The node belongs to another cluster. */
     DEBROS_REASON_OTHER_CLUSTER = 1000016,
     /* A member has a version that does not know the request. */
-    DEBROS_REASON_OLD_VERSION = 1000017
+    DEBROS_REASON_OLD_VERSION = 1000017,
+    /* The key of the caller does not have the role that the request needs. */
+    DEBROS_REASON_MISSING_ROLE = 1000018,
+    /* The namespace, or the transaction, is read-only. */
+    DEBROS_REASON_READ_ONLY = 1000019
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and
@@ -467,6 +472,11 @@ DEBROS_API const char *debros_node_listen_addr(const debros_node *node, size_t i
  * replaced). */
 DEBROS_API int debros_identity_read(const char *path, char peer_id[64],
                                     debros_detail *detail);
+
+/* Creates a key file that only its owner can read, and writes its peer id. Errors:
+ * EEXISTS (a key is never replaced), ENOTFOUND the folder is missing, EACCES, EIO. */
+DEBROS_API int debros_identity_new(const char *path, char peer_id[64],
+                                   debros_detail *detail);
 
 /* ---- Replicated SQL -------------------------------------------------------- */
 
@@ -803,6 +813,78 @@ DEBROS_API int debros_ns_create(debros_node *node, debros_net *req, debros_net_c
 DEBROS_API int debros_ns_list(debros_node *node, debros_net *req, debros_net_cb cb);
 /* Creates a one-time join token, valid for ttl_s seconds (0: 3,600; at most 604,800). */
 DEBROS_API int debros_invite(debros_node *node, debros_net *req, debros_net_cb cb);
+
+/* ---- Roles, and the life of a namespace -------------------------------------------- */
+
+/* A role is "reader", "publisher", "writer" or "admin", for one namespace or for "*": all
+ * of them, and the cluster itself. A request without the role gets EACCES with
+ * DEBROS_REASON_MISSING_ROLE. See docs/security.md. */
+
+typedef struct debros_grant {
+    const char *ns;
+    const char *peer;
+    const char *roles; /* with commas between them */
+    int64_t since;     /* Unix time; 0 for members and their admin keys */
+    const char *by;    /* the peer id of the admin that gave it, or "" */
+    const char *note;
+    uint64_t reserved[2];
+} debros_grant;
+
+/* Later versions can add members at the end. */
+typedef struct debros_ns_info {
+    uint64_t size; /* bytes in use */
+    uint64_t tables;
+    uint64_t keys;
+    uint64_t max_size;  /* 0: max_database_size of the leader counts */
+    uint64_t backup_ms; /* 0: backup_interval of each member counts */
+    bool read_only;
+    int64_t last_backup; /* Unix time of the last automatic backup; 0: none */
+    int64_t dropped;     /* Unix time; 0: it is not dropped */
+    const debros_grant *grants;
+    size_t n_grants;
+} debros_ns_info;
+
+typedef struct debros_ns debros_ns;
+typedef void (*debros_ns_cb)(debros_ns *req, int status);
+
+struct debros_ns {
+    debros_req base;
+    const char *ns;      /* required; for grant, revoke, code and show it can be "*" */
+    const char *peer;    /* grant, revoke: a peer id; revoke also takes an access code */
+    const char *roles;   /* grant, code: "writer", "reader,publisher" */
+    const char *note;    /* grant: at most 200 bytes; can be NULL */
+    const char *setting; /* set: "max_size" (bytes), "backup" (ms) or "read_only" (1) */
+    uint64_t value;      /* set; 0 removes the setting */
+    uint32_t uses;       /* code: how many keys can use it; 0: one */
+    uint32_t ttl_s;      /* code: 0: 7 days; at most 365 days */
+    bool now;            /* drop: erase it at once */
+    /* out */
+    const debros_ns_info *info; /* show, whoami */
+    const char *code;
+    uint64_t reserved[6];
+};
+
+/* Errors of these functions: ENOTFOUND, EINVAL, EACCES, those of a write, and ESTATE
+ * while a member with a replica runs a version before 0.7. */
+
+/* Gives `roles` to `peer`. They replace its earlier roles in this namespace. */
+DEBROS_API int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* After this has succeeded, no write of the key enters the log. Its subscriptions,
+ * watches and streamed results in the namespace end with EACCES. */
+DEBROS_API int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Creates an access code. A client that has it as `invite` in its configuration finds the
+ * members, and gets the roles for its own key. */
+DEBROS_API int debros_ns_code(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills `info`. Only an admin sees the grants of other keys. */
+DEBROS_API int debros_ns_show(debros_node *node, debros_ns *req, debros_ns_cb cb);
+DEBROS_API int debros_ns_set(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* SQL and keys get ENOTFOUND from now on. After 7 days, or with `now` at once, the data,
+ * roles and settings are erased, and the name is free. */
+DEBROS_API int debros_ns_drop(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Brings a dropped namespace back, with its roles. */
+DEBROS_API int debros_ns_undrop(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills info->grants with all roles of the caller. Needs no input. */
+DEBROS_API int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
 /* ---- Key-value store -------------------------------------------------------- */
 

@@ -80,6 +80,9 @@ static size_t list_members(const struct dbr_core *core,
     return n;
 }
 
+static const uint32_t on_the_wire[] = {
+    [DBR_PEER_TENANT] = 1, [DBR_PEER_CLIENT] = 1, [DBR_PEER_MEMBER] = 2};
+
 static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
                          enum dbr_peer_class cls, dbr_time now)
 {
@@ -89,12 +92,12 @@ static void answer_hello(struct dbr_core *core, uint64_t stream, uint64_t id,
     struct dbr_cluster_frame reply = {.id = id,
                                       .kind = DBR_CLUSTER_HELLO_REPLY,
                                       .cluster_id = dbr_core_cluster(core),
-                                      .cls = (uint32_t)cls,
+                                      .cls = on_the_wire[cls],
                                       .listed = listed};
     dbr_consensus_status(core->consensus, &status);
     if (dbr_group_is_unlisted(core)) {
         cls = DBR_PEER_STRANGER; /* this peer cannot do anything for a client */
-        reply.cls = (uint32_t)cls;
+        reply.cls = on_the_wire[cls];
     }
     if (cls != DBR_PEER_STRANGER) {
         const char *leader = status.leader_address;
@@ -284,8 +287,10 @@ void dbr_clients_members_changed(struct dbr_core *core, dbr_time now)
     struct dbr_operation *tmp;
     HASH_ITER(hh, core->operations->table, op, tmp)
     {
+        struct dbr_peer_info info;
         if (op->kind == DBR_OPERATION_HELLO &&
-            dbr_members_find(&core->membership->members, &op->peer) != NULL) {
+            dbr_swarm_peer_info(core->swarm, &op->peer, &info) &&
+            info.cls != DBR_PEER_STRANGER) {
             answer(core, op, now);
         }
     }

@@ -1,13 +1,15 @@
 /* Nodes that want to join with a token. A member accepts them with a transaction that
- * uses up the token. */
+ * uses up the token. Clients with an access code come the same way, and get a role. */
 #include "membership/joins.h"
 
+#include "access/access.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
 #include "cluster/commands.h"
 #include "cluster/invite.h"
 #include "cluster/members.h"
 #include "cluster/message.h"
+#include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "membership/advertised.h"
@@ -45,13 +47,29 @@ static bool too_many_joins(struct dbr_core *core, dbr_time now)
                                                         1000 * DBR_JOINS_EVERY_MS, now);
 }
 
+static void build(struct dbr_commands *commands, const struct dbr_cluster_frame *frame,
+                  const struct dbr_peer_id *peer)
+{
+    struct dbr_peer_id operator_id = {0};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    if (frame->rights != 0) {
+        struct dbr_code code = {
+            .key = frame->invite_key.data, .ns = frame->ns, .rights = frame->rights};
+        dbr_tenancy_redeem(commands, &code, dbr_peer_id_text(peer, id));
+        return;
+    }
+    if (frame->operator_key.len != 0) {
+        dbr_peer_id_from_key(&operator_id, frame->operator_key.data);
+    }
+    dbr_commands_join(commands, frame->invite_key.data, peer, &operator_id);
+}
+
 void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                     const struct dbr_cluster_frame *frame, dbr_time now)
 {
     DBR_FAILPOINT("core.joins.recv_join");
     struct dbr_commands commands;
     struct dbr_arena arena;
-    struct dbr_peer_id operator_id = {0};
     if (!dbr_invite_verify(frame->signature, frame->invite_key.data,
                            core->config.cluster_id, &event->peer, frame->operator_key)) {
         answer_join(core, event->stream, frame->id, DEBROS_EACCES,
@@ -60,19 +78,22 @@ void dbr_joins_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                     now);
         return;
     }
+    uint32_t rights = dbr_access_rights(core->access, &event->peer, frame->ns);
+    if (frame->rights != 0 &&
+        (frame->rights & ~rights) == 0) { /* it has used the code before */
+        answer_join(core, event->stream, frame->id, 0, "", now);
+        return;
+    }
     if (too_many_joins(core, now)) {
         answer_join(core, event->stream, frame->id, DEBROS_EBUSY,
                     "too many nodes are joining: try again later", now);
         return;
     }
-    if (frame->operator_key.len != 0) {
-        dbr_peer_id_from_key(&operator_id, frame->operator_key.data);
-    }
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_JOIN, DBR_TIME_NEVER);
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_join(&commands, frame->invite_key.data, &event->peer, &operator_id);
+    build(&commands, frame, &event->peer);
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
     if (err != 0) {

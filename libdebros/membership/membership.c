@@ -19,6 +19,7 @@
 #include "membership/event_log.h"
 #include "membership/learner.h"
 #include "membership/other_clusters.h"
+#include "membership/tenants.h"
 #include "membership/voters.h"
 #include "requests/pubsub_link.h"
 #include "sql/sql.h"
@@ -126,8 +127,12 @@ static void look(struct dbr_core *core, dbr_time now)
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_MEMBERS, DBR_TIME_NEVER);
     bool is_local = dbr_group_has_place(core);
+    /* A replica gets each later access table from its applier. */
+    core->membership->reads_access = !is_local || !core->access->is_current;
     struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
-                                .statement.sql = dbr_members_query,
+                                .statement.sql = core->membership->reads_access
+                                                     ? dbr_members_access_query
+                                                     : dbr_members_query,
                                 .level = is_local ? DEBROS_NONE : DEBROS_LINEARIZABLE};
     int err = op == NULL ? DEBROS_ENOMEM
                          : dbr_sql_query(core->sql, op->token, &read, true,
@@ -273,8 +278,14 @@ void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *re
         core->membership->look_at = dbr_time_add(now, RETRY_MS);
         return;
     }
+    if (core->membership->reads_access) {
+        dbr_tenants_take(core, dbr_access_create(&reply->results[0], reply->index),
+                         reply->index, now);
+    }
     take_members(core, &reply->results[0], now);
-    if (!changed_meanwhile && !dbr_group_has_replica(core)) {
+    if (!changed_meanwhile && !core->access->is_current) {
+        core->membership->look_at = dbr_time_add(now, RETRY_MS);
+    } else if (!changed_meanwhile && !dbr_group_has_replica(core)) {
         bool is_told = core->learner->ask_at == DBR_TIME_NEVER;
         core->membership->look_at = dbr_time_add(now, is_told ? TOLD_MS : REFRESH_MS);
     }

@@ -15,6 +15,7 @@ struct dbr_membership {
     struct dbr_members members;
     bool is_known;
     bool is_looking;
+    bool reads_access; /* that query reads the access table too */
     dbr_time look_at; /* when to read the table again; NEVER: not needed */
 };
 

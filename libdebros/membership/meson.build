@@ -10,6 +10,7 @@ membership_sources = files(
   'other_clusters.c',
   'quorum.c',
   'sqlite_builds.c',
+  'tenants.c',
   'voters.c',
 )
 lib_membership = static_library('dbr_membership', membership_sources, include_directories: inc,

@@ -29,11 +29,8 @@ static bool find_leader(const struct dbr_core *core, struct dbr_peer_id *peer)
 void dbr_ask_leader(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_peer_id leader;
-    struct dbr_peer_info caller = {0};
-    bool is_called =
-        op->stream != 0 && dbr_swarm_peer_info(core->swarm, &op->caller, &caller);
-    if (is_called && caller.cls == DBR_PEER_MEMBER) { /* forwarded only once, so that
-                                                         there are no loops */
+    /* A request is forwarded only once, so that there are no loops. */
+    if (op->stream != 0 && op->caller.kind == DBR_CALLER_MEMBER) {
         dbr_operation_done(core, op, DEBROS_ENOTLEADER, "this member is not the leader",
                            now);
         return;

@@ -161,17 +161,14 @@ void dbr_cluster_request_remove(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_peer_id peer;
     debros_detail detail;
     struct dbr_commands commands;
-    struct dbr_arena arena;
     int err = dbr_peer_request_target(&peer, op->request->target, &detail);
     if (err != 0) {
         dbr_operation_done(core, op, err, detail.text, now);
         return;
     }
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
-    dbr_commands_remove(&commands, &peer, &op->caller);
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_commands_remove(&commands, &peer, &op->caller.peer);
     (void)dbr_operation_propose(core, op, &commands, now);
-    dbr_arena_finish(&arena);
 }
 
 void dbr_cluster_request_run(struct dbr_core *core, struct dbr_operation *op,

@@ -31,7 +31,7 @@ static bool is_of_values(enum dbr_request_type type)
 static const struct dbr_peer_id *owner_of(const struct dbr_core *core,
                                           const struct dbr_operation *op)
 {
-    return op->stream != 0 ? &op->caller : &core->self;
+    return op->stream != 0 ? &op->caller.peer : &core->self;
 }
 
 /* ---- Arguments ------------------------------------------------------------------- */
@@ -202,7 +202,8 @@ static int begin_put(struct dbr_core *core, const struct dbr_operation *op, dbr_
 {
     const struct dbr_request *request = op->request;
     debros_bytes key = dbr_bytes_str(request->full_key);
-    if (op->stream != 0 && kept_for(core, &op->caller, key) >= DBR_DHT_CLIENT_VALUES) {
+    if (op->stream != 0 &&
+        kept_for(core, &op->caller.peer, key) >= DBR_DHT_CLIENT_VALUES) {
         return DEBROS_ELIMIT;
     }
     return dbr_dht_put(core->dht->link->dht, op->token, key, request->envelope, now);

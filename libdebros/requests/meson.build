@@ -3,6 +3,7 @@ requests_sources = files(
   'cluster_requests.c',
   'dht_requests.c',
   'dht_views.c',
+  'ns_requests.c',
   'peer_requests.c',
   'pubsub_link.c',
   'result_cursor.c',

@@ -2,6 +2,8 @@
  * tokens. */
 #include "requests/system_requests.h"
 
+#include <stdio.h>
+
 #include "cluster/commands.h"
 #include "cluster/invite.h"
 #include "cluster/members.h"
@@ -20,7 +22,6 @@ void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *o
                                   dbr_time now)
 {
     struct dbr_commands commands;
-    struct dbr_arena arena;
     if (!dbr_namespace_is_valid(op->request->target)) {
         dbr_operation_done(core, op, DEBROS_EINVAL,
                            "the name of a namespace has a-z, 0-9, _ and -, at most 63 "
@@ -28,31 +29,27 @@ void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *o
                            now);
         return;
     }
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     dbr_commands_ns_create(&commands, op->request->target);
     (void)dbr_operation_propose(core, op, &commands, now);
-    dbr_arena_finish(&arena);
 }
 
 void dbr_system_request_ns_list(struct dbr_core *core, struct dbr_operation *op,
                                 dbr_time now)
 {
-    struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
-                                .statement.sql = dbr_commands_ns_list,
-                                .level = DEBROS_LINEARIZABLE};
-    op->state = DBR_OPERATION_IN_SQL;
-    int err = dbr_sql_query(core->sql, op->token, &read, true, op->deadline, now);
-    if (err != 0) {
-        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_value tenant = {.type = DEBROS_NULL};
+    if (op->caller.kind == DBR_CALLER_TENANT) {
+        tenant = dbr_sql_text(dbr_peer_id_text(&op->caller.peer, id));
     }
+    dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                        (debros_statement){dbr_commands_ns_list, &tenant, 1}, now);
 }
 
 void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
                                dbr_time now)
 {
     struct dbr_commands commands;
-    struct dbr_arena arena;
     struct dbr_keypair key;
     struct dbr_multiaddr addrs[1];
     uint32_t ttl = op->request->ttl_s != 0 ? op->request->ttl_s : INVITE_TTL_S;
@@ -70,11 +67,9 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     dbr_rng_fill(core->rng, op->seed, sizeof(op->seed));
     op->expires = (uint64_t)(core->wall_ms / 1000) + ttl;
     dbr_keypair_from_seed(&key, op->seed);
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     dbr_commands_invite(&commands, key.public_key, op->expires);
     (void)dbr_operation_propose(core, op, &commands, now);
-    dbr_arena_finish(&arena);
     dbr_keypair_wipe(&key);
 }
 
@@ -84,7 +79,10 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
 static void fill_invite(const struct dbr_core *core, const struct dbr_operation *op,
                         struct dbr_invite *invite)
 {
-    *invite = (struct dbr_invite){.expires = op->expires};
+    *invite = (struct dbr_invite){.expires = op->expires, .rights = op->request->rights};
+    if (invite->rights != 0) {
+        (void)snprintf(invite->ns, sizeof(invite->ns), "%s", op->request->target);
+    }
     memcpy(invite->cluster_id, core->config.cluster_id, sizeof(invite->cluster_id));
     memcpy(invite->seed, op->seed, sizeof(invite->seed));
     invite->n_members =
@@ -135,7 +133,14 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
 {
     enum dbr_request_type type = op->request->type;
     if (reply->status == DEBROS_ECONFLICT && type == DBR_REQUEST_NS_CREATE) {
-        dbr_operation_done(core, op, DEBROS_EEXISTS, "the namespace already exists", now);
+        const struct dbr_access_namespace *ns =
+            dbr_access_namespace(core->access, dbr_bytes_str(op->request->target));
+        dbr_operation_done(core, op, DEBROS_EEXISTS,
+                           ns != NULL && ns->created == 0
+                               ? "a dropped namespace has this name: bring it back "
+                                 "(debros ns undrop), or erase it (debros ns drop --now)"
+                               : "the namespace already exists",
+                           now);
     } else if (reply->status == DEBROS_ECONFLICT && type == DBR_REQUEST_REMOVE) {
         dbr_operation_done(core, op, DEBROS_ENOTFOUND,
                            "it is not a member of this cluster, or it is the last one",
@@ -143,7 +148,7 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
     } else if (reply->status != 0) {
         op->request->reason = reply->reason;
         dbr_operation_done(core, op, reply->status, reply->detail, now);
-    } else if (type == DBR_REQUEST_INVITE) {
+    } else if (type == DBR_REQUEST_INVITE || type == DBR_REQUEST_NS_CODE) {
         invite_done(core, op, now);
     } else if (type == DBR_REQUEST_NS_LIST && reply->n_results == 1) {
         ns_list_done(core, op, reply, now);

@@ -73,7 +73,7 @@ static int fill_peer(const struct dbr_core *core, struct dbr_arena *arena,
     out->connected = info->connected;
     out->inbound = info->inbound;
     out->member = info->cls == DBR_PEER_MEMBER;
-    out->client = info->cls == DBR_PEER_CLIENT;
+    out->client = info->cls == DBR_PEER_CLIENT || info->cls == DBR_PEER_TENANT;
     out->since = info->connected ? core->wall_ms - (int64_t)(core->now - info->since) : 0;
     out->services = service_names(core, arena, info, &out->n_services);
     return out->addrs == NULL || out->id == NULL || out->agent == NULL ||

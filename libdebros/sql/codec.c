@@ -22,6 +22,11 @@ static void pack(struct dbr_buf *out, const void *message)
     }
 }
 
+static ProtobufCBinaryData id_of(const struct dbr_caller *caller)
+{
+    return dbr_proto_bytes(dbr_bytes(caller->peer.bytes, caller->peer.len));
+}
+
 void dbr_sql_entry_head(struct dbr_buf *out, uint32_t feature_level, int64_t time_ms,
                         uint64_t seed)
 {
@@ -50,6 +55,8 @@ void dbr_sql_entry_add(struct dbr_buf *out, const struct dbr_sql_transaction *tr
     entry.transactions = &message;
     if (message != NULL) {
         message->confirmed = transaction->confirmed;
+        message->caller = id_of(&transaction->caller);
+        message->restricted = transaction->is_restricted;
     }
     pack(out, message == NULL ? NULL : &entry);
     dbr_arena_finish(&arena);
@@ -235,6 +242,8 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.hops = hops;
     frame.confirmed = transaction->confirmed;
     frame.for_user = transaction->for_user;
+    frame.caller = id_of(&transaction->caller);
+    frame.caller_kind = transaction->caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;
     frame.exec = dbr_sql_pb_transaction(&arena, transaction);
     pack(out, frame.exec == NULL ? NULL : &frame);
@@ -258,6 +267,8 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.hops = hops;
     frame.body_case = DBR_PB__FRAME__BODY_QUERY;
     frame.query = &query;
+    frame.caller = id_of(&read->caller);
+    frame.caller_kind = read->caller.kind;
     pack(out, query.statement == NULL ? NULL : &frame);
     dbr_arena_finish(&arena);
 }
@@ -320,14 +331,20 @@ int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->kind = DBR_SQL_FRAME_CANCEL;
         return 0;
     }
+    struct dbr_caller caller;
+    if (dbr_sql_pb_read_caller(&caller, frame->caller, frame->caller_kind) != 0) {
+        return DEBROS_EPROTO;
+    }
     switch (frame->body_case) {
     case DBR_PB__FRAME__BODY_EXEC:
         out->kind = DBR_SQL_FRAME_EXEC;
         err = dbr_sql_pb_read_transaction(&out->transaction, arena, frame->exec);
         out->transaction.confirmed = frame->confirmed;
         out->transaction.for_user = frame->for_user;
+        out->transaction.caller = caller;
         return err;
     case DBR_PB__FRAME__BODY_QUERY:
+        out->query.caller = caller;
         return decode_query(out, arena, frame->query);
     default:
         return DEBROS_EPROTO;

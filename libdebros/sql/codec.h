@@ -13,8 +13,8 @@
 #define DBR_SQL_MAX_LEADER_ADDRS 8u     /* of one redirect */
 
 /* Appends one transaction as the `transactions` field of an entry; an entry begins with
- * the head and then holds as many of these as were added. `confirmed` is to be 0 in what
- * the log gets: earlier versions do not know it there. */
+ * the head and then holds as many of these as were added. `confirmed` and `caller` must
+ * be 0 in what the log gets: earlier versions do not know it there. */
 void dbr_sql_entry_head(struct dbr_buf *out, uint32_t feature_level, int64_t time_ms,
                         uint64_t seed);
 /* Adds the cluster's clock: statements that need it (types.h) need it here. */

@@ -180,6 +180,17 @@ int dbr_sql_pb_read_statement(debros_statement *out, struct dbr_arena *arena,
     return 0;
 }
 
+int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind)
+{
+    *out = (struct dbr_caller){0};
+    if (kind > DBR_CALLER_TENANT ||
+        (id.len > 0 && dbr_peer_id_from_bytes(&out->peer, dbr_proto_view(id)) != 0)) {
+        return DEBROS_EPROTO;
+    }
+    out->kind = (enum dbr_caller_kind)kind;
+    return 0;
+}
+
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
                                 const DbrPb__Transaction *message)
 {
@@ -191,6 +202,10 @@ int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_aren
     }
     *out = (struct dbr_sql_transaction){
         .key.seq = message->seq, .confirmed = message->confirmed, .n_statements = count};
+    out->is_restricted = message->restricted;
+    if (dbr_sql_pb_read_caller(&out->caller, message->caller, 0) != 0) {
+        return DEBROS_EPROTO;
+    }
     memcpy(out->key.client, message->client.data, DBR_SQL_CLIENT_SIZE);
     int err = dbr_sql_pb_read_text(&out->ns, arena, message->ns, DBR_SQL_MAX_NAME);
     debros_statement *statements = dbr_arena_calloc(arena, count, sizeof(*statements));

@@ -20,6 +20,7 @@ int dbr_sql_pb_unpack(void **out, const ProtobufCMessageDescriptor *type,
 /* 0, EPROTO, ENOMEM. Values borrow from the message; texts are copied for their NUL. */
 int dbr_sql_pb_read_statement(debros_statement *out, struct dbr_arena *arena,
                               const DbrPb__Statement *message);
+int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind);
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
                                 const DbrPb__Transaction *message);
 /* A text without NUL, at most `max` bytes. */

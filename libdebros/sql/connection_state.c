@@ -90,6 +90,30 @@ static bool asks_too_early(struct dbr_sql_token verb, const struct earlier *earl
     return false;
 }
 
+/* SQLite's authorizer sees neither the new name of a table nor the parent of a foreign
+ * key. With either one, a user's trigger would run within a statement of the store. */
+static bool names_store_table(struct dbr_sql_token verb)
+{
+    static const char prefix[] = "_DEBROS_";
+    if (!dbr_sql_token_is(verb, "ALTER") && !dbr_sql_token_is(verb, "CREATE")) {
+        return false;
+    }
+    for (struct dbr_sql_token t = verb; t.type != DBR_TOKEN_END;
+         t = dbr_sql_token_after(t)) {
+        if (!dbr_sql_token_is(t, "TO") && !dbr_sql_token_is(t, "REFERENCES")) {
+            continue;
+        }
+        struct dbr_sql_token name = dbr_sql_token_after(t);
+        size_t quote = name.type == DBR_TOKEN_QUOTED;
+        struct dbr_sql_token start = {DBR_TOKEN_WORD, name.at + quote,
+                                      sizeof(prefix) - 1};
+        if (name.len >= quote + start.len && dbr_sql_token_is(start, prefix)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void note(struct earlier *earlier, struct dbr_sql_token verb)
 {
     bool inserts = dbr_sql_token_is(verb, "INSERT") || dbr_sql_token_is(verb, "REPLACE");
@@ -112,6 +136,10 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
         if (is_in_temp(verb)) {
             *err = DEBROS_EACCES;
             return "TEMP is not allowed: it would live on one replica only";
+        }
+        if (names_store_table(verb)) {
+            *err = DEBROS_EACCES;
+            return "names that begin with _debros_ are the store's";
         }
         bool runs_later = dbr_sql_token_is(verb, "CREATE"); /* a trigger or a view */
         if (!(earlier.inserts && earlier.writes) && !runs_later &&

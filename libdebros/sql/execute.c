@@ -43,7 +43,7 @@ bool dbr_sql_is_executing(const struct dbr_sql *sql)
 /* ---- Running ---------------------------------------------------------------------- */
 
 /* Entries of before DBR_FEATURE_PAGES run when they are committed: nothing may run before
- * them. */
+ * them. A change of _system must be applied first too: it decides who may write. */
 static bool has_room(const struct dbr_sql *sql)
 {
     size_t n = 0;
@@ -51,7 +51,7 @@ static bool has_room(const struct dbr_sql *sql)
          item = item->next) {
         const struct dbr_sql_batch *batch =
             DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
-        if (!batch->is_executed) {
+        if (!batch->is_executed || batch->writes_system) {
             return false;
         }
         n += !batch->committed;

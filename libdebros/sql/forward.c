@@ -50,8 +50,12 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
     struct dbr_buf frame = {0};
     uint32_t left = time_left(p, now);
     struct dbr_sql_transaction t = p->transaction;
+    if (p->is_local) {
+        t.caller = (struct dbr_caller){0}; /* the connection names it */
+    }
     if (p->is_query) {
         struct dbr_sql_read read = {.ns = t.ns,
+                                    .caller = t.caller,
                                     .statement = t.statements[0],
                                     .level = p->level,
                                     .freshness_ms = p->freshness_ms,
@@ -115,7 +119,9 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     DBR_FAILPOINT("sql.forward.forward");
     dbr_assert(sql->route == DBR_SQL_ROUTE_PEER && p->state == DBR_PENDING_WAITING);
     int err = 0;
-    if (p->from_client && !sql->votes) {
+    /* A member without a vote may route to an old member, which would lose the caller. */
+    bool is_tenant = p->transaction.caller.kind == DBR_CALLER_TENANT;
+    if ((p->from_client || is_tenant) && !sql->votes) {
         redirect(sql, p, now);
         return;
     }
@@ -252,13 +258,14 @@ static const char *refuse_stranger(const struct dbr_sql_frame *frame)
     return is_query ? NULL : dbr_sql_refuse_others(&frame->transaction);
 }
 
-static void recv_request(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_class cls,
-                         const struct dbr_sql_frame *frame, dbr_time now)
+static void recv_request(struct dbr_sql *sql, uint64_t stream,
+                         const struct dbr_caller *from, struct dbr_sql_frame *frame,
+                         dbr_time now)
 {
     DBR_FAILPOINT("sql.forward.recv_request");
     bool is_query = frame->kind == DBR_SQL_FRAME_QUERY;
     const char *ns = is_query ? frame->query.ns : frame->transaction.ns;
-    const char *refusal = cls == DBR_PEER_MEMBER ? NULL : refuse_stranger(frame);
+    const char *refusal = from->kind == DBR_CALLER_MEMBER ? NULL : refuse_stranger(frame);
     if (refusal != NULL) {
         answer_failure(sql, stream, frame->id, DEBROS_EACCES, refusal, now);
         return;
@@ -267,6 +274,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_cla
         answer_failure(sql, stream, frame->id, DEBROS_ENOTLEADER, "not the leader", now);
         return;
     }
+    struct dbr_caller caller = dbr_sql_take_caller(frame, from);
     if (!is_query && answer_again(sql, stream, frame, now)) {
         return;
     }
@@ -286,7 +294,8 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_cla
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;
-    p->from_client = cls == DBR_PEER_CLIENT;
+    p->from_client = from->kind != DBR_CALLER_MEMBER;
+    p->transaction.caller = caller;
 }
 
 static void recv_cancel(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
@@ -405,10 +414,13 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
                            frame->reply->detail);
         frame->reply->reason = reason != 0 ? reason : DEBROS_REASON_OUTCOME_UNKNOWN;
     }
+    if (p->attempts > 1 && !p->is_query) {
+        dbr_sql_doubt_refusal(frame->reply);
+    }
     dbr_sql_finish(sql, p, frame->reply, now);
 }
 
-void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_class cls,
+void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now)
 {
     struct dbr_arena arena;
@@ -431,7 +443,7 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_class cls,
     } else if (frame.kind == DBR_SQL_FRAME_CANCEL) {
         recv_cancel(sql, stream, frame.id, now);
     } else {
-        recv_request(sql, stream, cls, &frame, now);
+        recv_request(sql, stream, from, &frame, now);
     }
     dbr_arena_finish(&arena);
 }

@@ -81,3 +81,32 @@ bool dbr_full_grows(const struct dbr_sql_transaction *transaction)
     }
     return false;
 }
+
+static bool stores_key(const debros_statement *s)
+{
+    enum { TTL_PARAM = 2, SHORT_TTL_MS = 3600000 };
+    switch (dbr_opcode_of(s->sql)) {
+    case DBR_OP_PUT:
+    case DBR_OP_CREATE:
+    case DBR_OP_CAS:
+    case DBR_OP_ADD:
+        return true;
+    case DBR_OP_PUT_TTL:
+    case DBR_OP_CREATE_TTL:
+    case DBR_OP_CAS_TTL:
+        return s->n_params <= TTL_PARAM || s->params[TTL_PARAM].type != DEBROS_INTEGER ||
+               s->params[TTL_PARAM].as.integer > SHORT_TTL_MS;
+    default:
+        return false;
+    }
+}
+
+bool dbr_full_stores_keys(const struct dbr_sql_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        if (stores_key(&transaction->statements[i])) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -10,6 +10,7 @@ struct dbr_full {
     struct dbr_full *next;
     uint64_t size; /* bytes of the pages that are in use */
     uint64_t limit;
+    bool is_own; /* the limit is a setting of the namespace, and it counts for keys too */
     char ns[DBR_SQL_MAX_NAME + 1];
 };
 
@@ -19,7 +20,10 @@ const struct dbr_full *dbr_full_find(const struct dbr_full *list, const char *ns
 void dbr_full_destroy(struct dbr_full *list); /* all of it */
 
 /* Whether a statement of it may need new pages. As it is written: nobody asks whether it
- * would find a row. Keys and values have no limit. */
+ * would find a row. */
 bool dbr_full_grows(const struct dbr_sql_transaction *transaction);
+/* Whether it stores a value for more than an hour. Locks do not, and the migration that
+ * makes room needs one. */
+bool dbr_full_stores_keys(const struct dbr_sql_transaction *transaction);
 
 #endif

@@ -22,6 +22,7 @@ struct dbr_sql_batch {
     uint64_t term;
     dbr_time proposed_at;
     bool committed;        /* the outcomes are on their way */
+    bool writes_system;
     bool is_executed;      /* it ran before it was in the log */
     dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
     struct dbr_list items; /* dbr_pending.batch */
@@ -162,6 +163,15 @@ dbr_time dbr_sql_execution_deadline(const struct dbr_sql *sql);
 void dbr_sql_execution_init(struct dbr_sql_execution *execution);
 void dbr_sql_execution_finish(struct dbr_sql *sql);
 
+/* authorize.c */
+/* Returns for whom the request in `frame` runs. The request key of a tenant changes. */
+struct dbr_caller dbr_sql_take_caller(struct dbr_sql_frame *frame,
+                                      const struct dbr_caller *from);
+/* Whether `p` may run here and now. If not, it was refused, or it waits for the table. */
+bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+/* For the reply to a write that was sent before: it may have been allowed then. */
+void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply);
+
 /* refusals.c */
 /* Why nobody but a node itself may ask for this; NULL: anybody may. */
 const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction);
@@ -195,6 +205,8 @@ dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql);
 
 /* watch.c */
 bool dbr_sql_is_watch(const struct dbr_pending *p);
+/* True: its namespace is gone, and the watch has ended. */
+bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* Answers with what has changed, or keeps it until something does. */
 void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* Nothing has changed in time, which is an answer, too. */

@@ -48,6 +48,7 @@ void dbr_apply_job_destroy(struct dbr_apply_job *job)
     }
     dbr_apply_job_clear(job);
     dbr_full_destroy(job->full);
+    dbr_access_destroy(job->access);
     dbr_free(job);
 }
 

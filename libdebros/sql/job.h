@@ -5,6 +5,7 @@
 
 #include <stdatomic.h>
 
+#include "access/access.h"
 #include "base/buf.h"
 #include "sql/change.h"
 #include "sql/full.h"
@@ -77,6 +78,7 @@ struct dbr_apply_job {
     uint64_t changes_from;      /* those of entries up to this one are not known here */
     uint64_t applied;           /* index of the last entry that the databases hold */
     bool system_changed;        /* _system was written */
+    struct dbr_access *access;  /* if so: the new table; NULL: it could not be read */
     uint32_t feature_level;     /* that the cluster uses now, as _system says */
     struct dbr_expiry expiry;
     uint64_t database_size; /* bytes of all namespaces on disk */
@@ -101,7 +103,8 @@ struct dbr_query_job {
     uint64_t token;
     const char *ns;
     debros_statement statement;
-    uint32_t timeout_ms; /* of execution; 0: none */
+    struct dbr_peer_id caller; /* for debros_caller() */
+    uint32_t timeout_ms;       /* of execution; 0: none */
     bool internal;       /* the cluster's own read: _system is allowed */
     /* Nobody waits for it any more: whoever runs it ends soon, without a reply or with
      * any. The one field that is written while the executor has the job. */

@@ -50,7 +50,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         if (p->is_query || p->retry_at > now) {
             continue;
         }
-        if (dbr_sql_refuse_write(sql, p, now) ||
+        if (!dbr_sql_authorize(sql, p, now) || dbr_sql_refuse_write(sql, p, now) ||
             dbr_sql_lacks_clock(sql, p, clock_ms, now)) {
             continue;
         }
@@ -58,6 +58,9 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         struct dbr_sql_transaction transaction = p->transaction;
         transaction.confirmed =
             sql->feature_level >= DBR_FEATURE_PAGES ? dbr_sql_confirmed(sql, p) : 0;
+        if (sql->feature_level < DBR_FEATURE_ROLES) {
+            transaction.caller = (struct dbr_caller){0};
+        }
         dbr_sql_entry_add(entry, &transaction);
         if (entry->len > max_bytes) {
             entry->len = before;
@@ -71,6 +74,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         }
         dbr_sql_set_busy(sql, p, DBR_PENDING_PROPOSED);
         dbr_list_push_back(&batch->items, &p->batch);
+        batch->writes_system = batch->writes_system || transaction.ns[0] == '_';
         if (++count == max) {
             return;
         }
@@ -343,6 +347,9 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
 
 void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
+    if (!dbr_sql_authorize(sql, p, now)) {
+        return;
+    }
     struct dbr_query_job *job =
         dbr_query_job_create(p->id, p->transaction.ns, &p->transaction.statements[0]);
     if (job == NULL) {
@@ -350,6 +357,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         return;
     }
     job->internal = p->internal;
+    job->caller = p->transaction.caller.peer;
     job->timeout_ms = p->deadline > now ? (uint32_t)(p->deadline - now) : 1;
     p->sent = true;
     dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);

@@ -1,5 +1,6 @@
 sql_sources = files(
   'answers.c',
+  'authorize.c',
   'change.c',
   'codec.c',
   'codec_pb.c',

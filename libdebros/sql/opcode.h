@@ -17,10 +17,12 @@ enum dbr_opcode {
     DBR_OP_LIST,
     DBR_OP_MANY,
     DBR_OP_WATCH,
+    DBR_OP_USAGE, /* bytes, tables and keys of the namespace */
     /* For a table of version 0.2, which has no deadlines. */
     DBR_OP_GET_PLAIN,
     DBR_OP_LIST_PLAIN,
     DBR_OP_MANY_PLAIN,
+    DBR_OP_USAGE_PLAIN, /* there is no table of keys at all */
     /* From here on they need the clock of the cluster (DBR_FEATURE_CLOCK). */
     DBR_OP_PUT_TTL,
     DBR_OP_CREATE_TTL,

@@ -8,6 +8,9 @@ const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction)
         if (strcmp(transaction->statements[i].sql, DBR_SQL_IMAGE) == 0) {
             return DBR_SQL_IMAGE " is for the cluster itself only";
         }
+        if (strcmp(transaction->statements[i].sql, DBR_SQL_ERASE) == 0) {
+            return DBR_SQL_ERASE " is for the cluster itself only";
+        }
     }
     return NULL;
 }
@@ -16,8 +19,8 @@ const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction)
 static bool makes_namespace(const struct dbr_sql_transaction *t)
 {
     static const char begin[] = "INSERT INTO namespaces";
-    return strcmp(t->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0 && t->n_statements == 1 &&
-           strncmp(t->statements[0].sql, begin, sizeof(begin) - 1) == 0;
+    return strcmp(t->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0 && t->n_statements > 0 &&
+           strncmp(t->statements[t->n_statements - 1].sql, begin, sizeof(begin) - 1) == 0;
 }
 
 bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t clock_ms,
@@ -64,15 +67,17 @@ void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full)
 static bool finds_no_room(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_full *full = dbr_full_find(sql->full, p->transaction.ns);
-    if (full == NULL || !dbr_full_grows(&p->transaction)) {
+    if (full == NULL || !(dbr_full_grows(&p->transaction) ||
+                          (full->is_own && dbr_full_stores_keys(&p->transaction)))) {
         return false;
     }
-    dbr_sql_fail_for(sql, p, now, DEBROS_ENOSPC, DEBROS_REASON_DATABASE_FULL,
-                     "the database of the namespace %s has %llu bytes, its limit is "
-                     "%llu: delete rows and run VACUUM, or raise "
-                     "database.max_database_size",
-                     full->ns, (unsigned long long)full->size,
-                     (unsigned long long)full->limit);
+    dbr_sql_fail_for(
+        sql, p, now, DEBROS_ENOSPC, DEBROS_REASON_DATABASE_FULL,
+        "the database of the namespace %s has %llu bytes, its limit is "
+        "%llu: delete rows and run VACUUM, or raise "
+        "%s",
+        full->ns, (unsigned long long)full->size, (unsigned long long)full->limit,
+        full->is_own ? "max_size (debros ns set)" : "database.max_database_size");
     return true;
 }
 
@@ -104,8 +109,8 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     }
     if (has_too_many(sql, p)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
-                         "more than %u statements need libdebros " DBR_FEATURE_VERSION
-                         " on all members that hold a replica",
+                         "more than %u statements need libdebros 0.4 on all members that "
+                         "hold a replica",
                          DBR_SQL_OLD_STATEMENTS);
         return true;
     }

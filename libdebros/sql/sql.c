@@ -107,6 +107,7 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
         return NULL;
     }
     p->deadline = deadline;
+    p->transaction.caller = (struct dbr_caller){.peer = sql->config.self};
     p->state = DBR_PENDING_WAITING;
     dbr_list_push_back(&sql->waiting, &p->link);
     sql->next_deadline = dbr_time_min(sql->next_deadline, deadline);

@@ -50,6 +50,8 @@ struct dbr_sql_config {
     struct dbr_consensus *consensus; /* borrowed; NULL: a client */
     uint32_t protocol;               /* the swarm's index of /debros/sql/1.0.0 */
     struct dbr_rng *rng;             /* borrowed */
+    struct dbr_peer_id self;
+    const struct dbr_access *access; /* borrowed; a client needs none */
     struct dbr_sql_limits limits;    /* zero fields: defaults */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
@@ -85,6 +87,8 @@ void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);
 void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);
 /* Sets the feature level that new entries name. */
 void dbr_sql_set_feature_level(struct dbr_sql *sql, uint32_t feature_level);
+/* The access table has changed: reads and watches that it forbids end now. */
+void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now);
 /* What expires next, as the databases say; before dbr_sql_applied() of the same job. */
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry);
 /* Unix milliseconds for the entries to come. */
@@ -123,7 +127,7 @@ void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
 /* ---- In: the network ------------------------------------------------------------ */
 
 /* A frame on a stream of /debros/sql/1.0.0, ours or the peer's. */
-void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, enum dbr_peer_class cls,
+void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now);
 void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status,
                            dbr_time now);

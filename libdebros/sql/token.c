@@ -14,6 +14,10 @@ static bool is_word(char c)
 struct dbr_sql_token dbr_sql_token(const char *text)
 {
     const char *at = dbr_sql_first_word(text);
+    /* SQLite also skips a byte order mark, and a vertical tab after a blank. */
+    while (*at == '\v' || strncmp(at, "\xef\xbb\xbf", 3) == 0) {
+        at = dbr_sql_first_word(at + (*at == '\v' ? 1 : 3));
+    }
     const char *end = at;
     if (*at == '\0') {
         return (struct dbr_sql_token){DBR_TOKEN_END, at, 0};

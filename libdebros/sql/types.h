@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "access/roles.h"
 #include "base/arena.h"
 #include "base/bytes.h"
 #include "multi/multiaddr.h"
@@ -22,6 +23,21 @@
 #define DBR_SQL_MAX_REQUEST      ((16u << 20) - 1024) /* and of a request on its way */
 #define DBR_SQL_MAX_REPLY        (16u << 20)          /* bytes of one reply's results */
 #define DBR_SQL_SYSTEM_NAMESPACE "_system"            /* the cluster's own tables */
+
+static inline debros_value dbr_sql_text(const char *text)
+{
+    return (debros_value){.type = DEBROS_TEXT, .as.bytes = dbr_bytes_str(text)};
+}
+
+static inline debros_value dbr_sql_blob(const void *data, size_t len)
+{
+    return (debros_value){.type = DEBROS_BLOB, .as.bytes = dbr_bytes(data, len)};
+}
+
+static inline debros_value dbr_sql_integer(uint64_t value)
+{
+    return (debros_value){.type = DEBROS_INTEGER, .as.integer = (int64_t)value};
+}
 
 /* Names one request for ever: the log applies it once however often it is sent. */
 struct dbr_sql_key {
@@ -41,6 +57,8 @@ struct dbr_sql_transaction {
     /* On the way to the leader, and never in the log: */
     uint64_t confirmed; /* the client has the answers to all its writes below it */
     bool for_user;      /* somebody waits for it who can be told to try later */
+    struct dbr_caller caller;
+    bool is_restricted; /* the leader has found that the caller is not an admin */
     const char *ns;
     const debros_statement *statements;
     size_t n_statements;
@@ -59,13 +77,16 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_SCRIPTS, /* 0.4: BEGIN, COMMIT, settings, more statements; a schema may
                           use full text search */
     DBR_FEATURE_PAGES,   /* 0.6: changed pages in the place of transactions */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_PAGES /* the newest of this program */
+    DBR_FEATURE_ROLES,   /* 0.7: every leader checks roles, and knows the caller */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_ROLES /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.6"
+#define DBR_FEATURE_VERSION "0.7"
 
 /* The leader's entry has all pages of the namespace's database. Members send it. */
 #define DBR_SQL_IMAGE "@image"
+/* Empties the database of a dropped namespace (store/erase.c). Members send it. */
+#define DBR_SQL_ERASE "@erase"
 
 /* Why last_insert_rowid() and changes() are refused where they would be 0. */
 #define DBR_SQL_NO_EARLIER_WRITE                                                         \
@@ -113,6 +134,7 @@ struct dbr_sql_read {
     enum debros_level level;
     uint32_t freshness_ms;
     uint64_t min_index; /* who answers waits until it holds this entry; 0: any */
+    struct dbr_caller caller; /* of a request that a member passes on */
 };
 
 /* An answer; owns its memory. */

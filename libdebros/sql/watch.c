@@ -121,6 +121,7 @@ struct wish {
     debros_bytes key;
     bool is_exact;
     struct dbr_moment after;
+    uint64_t created; /* the log index of the namespace; 0: it does not exist here */
     size_t max;
     int64_t wait_ms;
 };
@@ -131,7 +132,8 @@ bool dbr_sql_is_watch(const struct dbr_pending *p)
 }
 
 /* False: it is malformed. */
-static bool read_wish(struct wish *out, const struct dbr_pending *p)
+static bool read_wish(struct wish *out, const struct dbr_sql *sql,
+                      const struct dbr_pending *p)
 {
     static const enum debros_value_type types[DBR_WATCH_PARAMS] = {
         DEBROS_BLOB, DEBROS_INTEGER, DEBROS_BLOB, DEBROS_INTEGER, DEBROS_INTEGER};
@@ -145,6 +147,9 @@ static bool read_wish(struct wish *out, const struct dbr_pending *p)
         params[3].as.integer < 1 || params[4].as.integer < 0) {
         return false;
     }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
+    out->created = ns != NULL ? ns->created : 0;
     out->ns = p->transaction.ns;
     out->key = params[0].as.bytes;
     out->is_exact = params[1].as.integer != 0;
@@ -162,7 +167,7 @@ static bool fits(const struct wish *wish, const struct dbr_change *change)
         return false;
     }
     return (wish->key.len == 0 || memcmp(key.data, wish->key.data, wish->key.len) == 0) &&
-           strcmp(change->ns, wish->ns) == 0;
+           strcmp(change->ns, wish->ns) == 0 && change->at.index >= wish->created;
 }
 
 /* The first one behind `moment`; those are few, mostly. */
@@ -203,10 +208,12 @@ static bool fill_row(struct dbr_arena *arena, debros_value *row,
     return ok;
 }
 
-/* What wish->after names is forgotten. */
+/* What wish->after names is forgotten, or belongs to a namespace that was dropped. */
 static bool is_late(const struct dbr_watch_log *log, const struct wish *wish)
 {
-    return is_ready(log) && dbr_moment_compare(wish->after, log->from) < 0;
+    return is_ready(log) &&
+           (dbr_moment_compare(wish->after, log->from) < 0 ||
+            (wish->after.index != 0 && wish->after.index < wish->created));
 }
 
 static struct dbr_list *next_fit(const struct dbr_watch_log *log, const struct wish *wish,
@@ -292,11 +299,29 @@ static bool has_news(const struct dbr_watch_log *log, const struct wish *wish)
            next_fit(log, wish, find(log, wish->after)) != &log->order;
 }
 
+bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_access *access = sql->config.access;
+    struct wish wish;
+    uint64_t known = access->index > sql->applied ? access->index : sql->applied;
+    /* A replica that is behind the watch may not have the namespace yet. */
+    if (!access->is_current || !read_wish(&wish, sql, p) || wish.created != 0 ||
+        wish.after.index > known) {
+        return false;
+    }
+    dbr_sql_fail_for(sql, p, now, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
+                     "there is no namespace '%s'", wish.ns);
+    return true;
+}
+
 void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct wish wish;
     dbr_assert(sql->has_replica && p->is_query);
-    if (!read_wish(&wish, p)) {
+    if (!dbr_sql_authorize(sql, p, now) || dbr_sql_watch_is_orphan(sql, p, now)) {
+        return;
+    }
+    if (!read_wish(&wish, sql, p)) {
         dbr_sql_fail(sql, p, now, DEBROS_EINVAL, "this is no way to watch keys");
     } else if (has_news(&sql->changes, &wish)) {
         answer(sql, p, &wish, now);
@@ -315,7 +340,7 @@ void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 void dbr_sql_watch_ends(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct wish wish;
-    if (read_wish(&wish, p)) {
+    if (read_wish(&wish, sql, p)) {
         answer(sql, p, &wish, now);
     }
 }
@@ -334,7 +359,7 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state != DBR_PENDING_WATCHING || !read_wish(&wish, p)) {
+        if (p->state != DBR_PENDING_WATCHING || !read_wish(&wish, sql, p)) {
             continue;
         }
         wish.after = later(wish.after, old);

@@ -91,7 +91,7 @@ static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
         rc = dbr_dedup_set_applied(ns->db, ns->reached, ns->in_entry);
     }
     uint64_t size = 0;
-    if (rc == SQLITE_OK && a->store->config.max_database_size != 0) {
+    if (rc == SQLITE_OK && dbr_namespace_limit(a->store, ns) != 0) {
         rc = dbr_db_size(ns->db, &size);
     }
     if (rc == SQLITE_OK) {

@@ -48,6 +48,23 @@ struct dbr_apply_item {
 /* 0, DBR_APPLY_ALONE, DBR_APPLY_CAREFUL, DBR_APPLY_LATER, or a trouble of the disk or
  * memory with the job's detail. */
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item);
+/* Whether the leader runs the transaction, and it is only the command `name`. */
+static inline bool dbr_apply_is_command(const struct dbr_apply *a,
+                                        const struct dbr_apply_item *item,
+                                        const char *name)
+{
+    const struct dbr_sql_transaction *t = item->transaction;
+    return a->proposes != 0 && t->n_statements == 1 &&
+           strcmp(t->statements[0].sql, name) == 0;
+}
+
+/* erase.c: finds the database of a transaction. *out is NULL if there is none for it.
+ * Only DBR_SQL_ERASE and DBR_SQL_IMAGE find that of a dropped namespace. */
+int dbr_erase_find(struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace **out);
+/* Commits what came before and empties the database; then it has a transaction again. */
+int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns);
+
 /* vacuum.c: the transaction is VACUUM and nothing else, at a level that has it. */
 bool dbr_vacuum_is(const struct dbr_apply_item *item);
 /* Commits what came before and runs it; then the namespace has a transaction again. */

@@ -37,7 +37,8 @@ struct dbr_namespace {
     uint64_t applied; /* index up to which the file holds everything, committed */
     uint64_t size;    /* bytes of its pages in use, committed; 0: without a limit nobody
                          counts them */
-    /* of the batch under way */
+    uint64_t max_size; /* its own limit; 0: that of the node counts */
+                       /* of the batch under way */
     bool begun;
     bool in_entry;    /* the present entry touched it */
     uint64_t reached; /* what `applied` becomes */
@@ -140,6 +141,13 @@ uint64_t dbr_store_clock(const struct dbr_store *store);
 /* NULL: out of memory. */
 uint8_t *dbr_store_bulk_buffer(struct dbr_store *store);
 
+/* The size at which `ns` is full; 0: it has no limit. */
+static inline uint64_t dbr_namespace_limit(const struct dbr_store *store,
+                                           const struct dbr_namespace *ns)
+{
+    return ns->max_size != 0 ? ns->max_size : store->config.max_database_size;
+}
+
 /* ---- namespace.c ----------------------------------------------------------------- */
 
 /* [a-z0-9_][a-z0-9_-]{0,62} */
@@ -164,6 +172,8 @@ void dbr_namespaces_close(struct dbr_store *store);
 int dbr_namespaces_open(struct dbr_store *store, debros_detail *detail);
 /* Reads `created` of all anew, from the applier's view of _system. */
 int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail);
+/* The access table, as _system has it now. NULL: it cannot be read. */
+struct dbr_access *dbr_namespaces_access(struct dbr_store *store);
 /* Shows readers what _system knows, after a commit. */
 void dbr_namespaces_publish(struct dbr_store *store);
 /* The databases are as files say: nobody has noted how their keys came there. */

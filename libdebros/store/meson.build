@@ -6,6 +6,7 @@ store_sources = files(
   'checkpoint.c',
   'cursor.c',
   'encode.c',
+  'erase.c',
   'freeze.c',
   'image.c',
   'keep.c',

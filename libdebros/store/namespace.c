@@ -121,7 +121,7 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
         namespace_remove(store, ns);
         return err;
     }
-    if (store->config.max_database_size != 0) {
+    if (dbr_namespace_limit(store, ns) != 0) {
         (void)dbr_db_size(ns->db, &ns->size); /* or with the next commit */
     }
     *out = ns;
@@ -155,7 +155,7 @@ int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
         return err;
     }
     ns->is_stale = false;
-    if (store->config.max_database_size != 0) {
+    if (dbr_namespace_limit(store, ns) != 0) {
         (void)dbr_db_size(ns->db, &ns->size);
     }
     if (ns == store->system) {
@@ -290,12 +290,63 @@ static int reload_feature_level(struct dbr_store *store)
     return rc;
 }
 
+static int reload_limits(struct dbr_store *store)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_SIZE_LIMITS, &stmt);
+    if (rc == SQLITE_ERROR) {
+        return SQLITE_DONE; /* the table does not exist yet */
+    }
+    while (rc == SQLITE_OK &&
+           (rc = dbr_builtin_step(store->system->db, stmt)) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(stmt, 0);
+        struct dbr_namespace *ns = name != NULL ? dbr_namespace_find(store, name) : NULL;
+        rc = SQLITE_OK;
+        if (ns != NULL) {
+            ns->max_size = (uint64_t)sqlite3_column_int64(stmt, 1);
+            rc = dbr_pages_used(dbr_pages_of(ns->db), &ns->size);
+        }
+    }
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
+struct dbr_access *dbr_namespaces_access(struct dbr_store *store)
+{
+    struct dbr_access *access = NULL;
+    sqlite3_stmt *stmt = NULL;
+    debros_detail detail;
+    debros_result result;
+    struct dbr_arena arena;
+    struct dbr_rows rows;
+    if (dbr_namespace_renew(store, store->system, &detail) != 0 ||
+        dbr_builtin_get(store->system->db, DBR_BUILTIN_ACCESS, &stmt) != SQLITE_OK) {
+        return NULL;
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_rows_init(&rows, &arena, DBR_SQL_MAX_REPLY);
+    int rc = dbr_builtin_step(store->system->db, stmt);
+    dbr_rows_begin(&rows, stmt);
+    for (; rc == SQLITE_ROW; rc = dbr_builtin_step(store->system->db, stmt)) {
+        dbr_rows_add(&rows, stmt);
+    }
+    (void)sqlite3_reset(stmt);
+    if (rc == SQLITE_DONE && !rows.too_large) {
+        dbr_rows_end(&rows, &result);
+        access =
+            rows.failed ? NULL : dbr_access_create(&result, atomic_load(&store->applied));
+    }
+    dbr_rows_finish(&rows);
+    dbr_arena_finish(&arena);
+    return access;
+}
+
 int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
 {
     struct dbr_namespace *ns = NULL;
     sqlite3_stmt *stmt = NULL;
     for (ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        ns->created = 0;
+        ns->created = ns->max_size = 0;
     }
     int err = dbr_namespace_renew(store, store->system, detail);
     if (err != 0) {
@@ -314,6 +365,9 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     (void)sqlite3_reset(stmt);
     if (err == 0 && rc == SQLITE_DONE) {
         rc = reload_feature_level(store);
+    }
+    if (err == 0 && rc == SQLITE_DONE) {
+        rc = reload_limits(store);
     }
     if (err == 0 && rc != SQLITE_DONE) {
         char words[DBR_VFS_DAMAGE];

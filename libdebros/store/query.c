@@ -173,6 +173,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     dbr_rng_seed(&db->rng, store->config.seed + db->used_at);
     dbr_store_set_deadline(store, job, db);
     db->ends = &store->ends_queries;
+    db->caller = job->caller;
     db->kv.clock_ms = dbr_store_clock(store);
     int rc = dbr_dedup_applied(db, meta, &seen);
     *index = seen > floor ? seen : floor;

@@ -53,7 +53,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->differs) {
         set_differs(a->store, ns, false);
     }
-    if (a->store->config.max_database_size != 0) {
+    if (dbr_namespace_limit(a->store, ns) != 0) {
         (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size); /* or with the next one */
     }
     ns->db->kv.due_ms = in->due_ms;

@@ -283,7 +283,8 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
         if (kv->newest_ms > expiry.clock_ms) {
             expiry.clock_ms = kv->newest_ms;
         }
-        if (kv->due_ms != 0 && (first == NULL || kv->due_ms < first->db->kv.due_ms)) {
+        if (ns->visible && kv->due_ms != 0 &&
+            (first == NULL || kv->due_ms < first->db->kv.due_ms)) {
             first = ns;
         }
     }
@@ -296,13 +297,14 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
 
 struct dbr_full *dbr_store_full(const struct dbr_store *store)
 {
-    uint64_t limit = store->config.max_database_size;
     struct dbr_full *list = NULL;
-    const struct dbr_namespace *ns = limit == 0 ? NULL : store->namespaces;
-    for (; ns != NULL; ns = ns->hh.next) {
-        if (ns != store->system && ns->size >= limit) {
-            /* Without memory for it: the next job tells. */
-            (void)dbr_full_add(&list, ns->name, ns->size, limit);
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        uint64_t limit = dbr_namespace_limit(store, ns);
+        /* If there is no memory for an item, the next job reports it. */
+        if (limit != 0 && ns != store->system && ns->visible && ns->size >= limit &&
+            dbr_full_add(&list, ns->name, ns->size, limit)) {
+            list->is_own = ns->max_size != 0;
         }
     }
     return list;
@@ -540,6 +542,12 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     } else if (!dbr_ahead_commit(store, job)) {
         run_job(store, job);
         note_failure(store, job);
+    }
+    bool has_new_system = job->type == DBR_APPLY_RESTORE ||
+                          (job->type == DBR_APPLY_ENTRIES && job->system_changed);
+    if (job->status == 0 && has_new_system) {
+        dbr_access_destroy(job->access);
+        job->access = dbr_namespaces_access(store);
     }
     end_job(store, job);
     set_applying(store, false);

@@ -115,13 +115,6 @@ static int run_all(struct attempt *t)
     return t->pairs.failed ? out_of_memory(t->a) : 0;
 }
 
-/* Nothing runs: the entry has all pages, and not only those that change. */
-static bool wants_image(const struct dbr_apply_item *item)
-{
-    return item->transaction->n_statements == 1 &&
-           strcmp(item->transaction->statements[0].sql, DBR_SQL_IMAGE) == 0;
-}
-
 /* It has run, and gives nothing. */
 static int note_vacuum(struct attempt *t)
 {
@@ -339,12 +332,15 @@ static int run_statements(struct attempt *t)
             .at_ms = config->now_ms(config->clock_data) + DBR_DB_MAX_MS};
     }
     t->last_change = db->changes.last;
+    db->caller = t->item->transaction->caller.peer;
+    db->is_restricted = t->item->transaction->is_restricted;
     dbr_script_begin(db, t->item->transaction);
     db->quick = t->a->quick;
-    bool is_image = t->a->proposes != 0 && wants_image(t->item);
+    bool is_image = dbr_apply_is_command(t->a, t->item, DBR_SQL_IMAGE) ||
+                    dbr_apply_is_command(t->a, t->item, DBR_SQL_ERASE);
     t->ns->image_at = is_image ? t->a->proposes : t->ns->image_at;
     int err = is_image || dbr_vacuum_is(t->item) ? note_vacuum(t) : run_all(t);
-    db->quick = false;
+    db->quick = db->is_restricted = false;
     dbr_script_end(db);
     return err;
 }
@@ -355,7 +351,9 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     DBR_FAILPOINT("store.transaction.attempt_run");
     struct attempt t = {.a = a, .item = item, .ns = ns};
     bool is_vacuum = dbr_vacuum_is(item);
-    int err = is_vacuum ? dbr_vacuum_run(a, ns) : use_dates(a, item, ns);
+    int err = is_vacuum                                      ? dbr_vacuum_run(a, ns)
+              : dbr_apply_is_command(a, item, DBR_SQL_ERASE) ? dbr_erase_run(a, ns)
+                                                             : use_dates(a, item, ns);
     bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&
                     dbr_script_is_alone(item->transaction);
     if (err == 0 && is_alone) {
@@ -514,8 +512,7 @@ static bool is_quick(const struct dbr_apply *a, const struct dbr_apply_item *ite
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_namespace *ns = NULL;
-    int err = dbr_namespace_for(a->store, item->transaction->ns, item->index, &ns,
-                                &a->job->detail);
+    int err = dbr_erase_find(a, item, &ns);
     if (err != 0) {
         return err;
     }

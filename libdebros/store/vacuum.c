@@ -9,7 +9,8 @@
 bool dbr_vacuum_is(const struct dbr_apply_item *item)
 {
     const struct dbr_sql_transaction *t = item->transaction;
-    if (item->feature_level < DBR_FEATURE_DATES || t->n_statements != 1) {
+    if (item->feature_level < DBR_FEATURE_DATES || t->n_statements != 1 ||
+        t->is_restricted) {
         return false;
     }
     const char *word = dbr_sql_first_word(t->statements[0].sql);

@@ -120,7 +120,7 @@ static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
             return;
         }
     }
-    if (conn->inbound && (peer->cls != DBR_PEER_STRANGER || swarm->open) &&
+    if (conn->inbound && (peer->cls >= DBR_PEER_CLIENT || swarm->open) &&
         exchange->info.observed.len > 0 &&
         dbr_observed_add(&swarm->observed, &exchange->info.observed, &conn->remote,
                          swarm->now)) {

@@ -6,7 +6,7 @@
 
 static bool has_entry(const struct dbr_swarm *swarm, const struct dbr_peer *peer)
 {
-    return swarm->open || peer->keep || peer->cls != DBR_PEER_STRANGER;
+    return swarm->open || peer->keep || peer->cls >= DBR_PEER_CLIENT;
 }
 
 static uint64_t wall_ms(const struct dbr_swarm *swarm)

@@ -9,8 +9,10 @@ static void end_conns(struct dbr_swarm *swarm, struct dbr_peer *peer, int status
     }
 }
 
-/* In an open swarm the connection stays, but streams that are no longer allowed end. */
-static void end_forbidden_streams(struct dbr_swarm *swarm, struct dbr_peer *peer)
+#define NO_PROTOCOL UINT32_MAX
+
+/* Ends the streams of `protocol`, and those that the class of the peer does not allow. */
+static void end_streams(struct dbr_swarm *swarm, struct dbr_peer *peer, uint32_t protocol)
 {
     struct dbr_list *item;
     struct dbr_list *next;
@@ -22,10 +24,21 @@ static void end_forbidden_streams(struct dbr_swarm *swarm, struct dbr_peer *peer
         HASH_ITER(in_conn, conn->streams, stream, tmp)
         {
             if (stream->kind == DBR_STREAM_MESSAGES &&
-                swarm->protocols[stream->protocol].min_class > peer->cls) {
+                (stream->protocol == protocol ||
+                 swarm->protocols[stream->protocol].min_class > peer->cls)) {
                 dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
             }
         }
+    }
+}
+
+void dbr_swarm_reset_all(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
+                         uint32_t protocol, dbr_time now)
+{
+    struct dbr_peer *peer = dbr_peers_find(&swarm->peers, id);
+    dbr_swarm_set_now(swarm, now);
+    if (peer != NULL) {
+        end_streams(swarm, peer, protocol);
     }
 }
 
@@ -52,8 +65,8 @@ void dbr_swarm_set_class(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
         }
         dbr_conn_touch(swarm, conn);
     }
-    if (lowered && swarm->open) {
-        end_forbidden_streams(swarm, peer);
+    if (lowered && (swarm->open || cls == DBR_PEER_TENANT)) {
+        end_streams(swarm, peer, NO_PROTOCOL);
     } else if (lowered) {
         end_conns(swarm, peer, DEBROS_EACCES, "the peer has fewer rights than before");
     }

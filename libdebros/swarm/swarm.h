@@ -27,8 +27,13 @@ struct dbr_swarm;
 
 /* The rights of a peer. A STRANGER is an unauthenticated peer: it can use identify, ping,
  * and protocols of class STRANGER. It is disconnected after `stranger_ms`, unless the
- * swarm is open. */
-enum dbr_peer_class { DBR_PEER_STRANGER, DBR_PEER_CLIENT, DBR_PEER_MEMBER };
+ * swarm is open. A TENANT is a client that may not write everywhere. */
+enum dbr_peer_class {
+    DBR_PEER_STRANGER,
+    DBR_PEER_TENANT,
+    DBR_PEER_CLIENT,
+    DBR_PEER_MEMBER
+};
 
 /* A protocol above the swarm, registered at creation. Events contain its index. */
 struct dbr_swarm_protocol {
@@ -166,6 +171,9 @@ void dbr_swarm_written(struct dbr_swarm *swarm, uint64_t conn, size_t len, dbr_t
  * the connections of the peer, unless the swarm is open. */
 void dbr_swarm_set_class(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                          enum dbr_peer_class cls, dbr_time now);
+/* Resets all streams of one protocol with the peer. */
+void dbr_swarm_reset_all(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
+                         uint32_t protocol, dbr_time now);
 /* Whether peers can open streams of a registered protocol, and see it in identify. At
  * first they can open all. */
 void dbr_swarm_offer(struct dbr_swarm *swarm, uint32_t protocol, bool offered);

@@ -291,7 +291,8 @@ static void a_node_needs_a_folder_and_a_client_none(void **state)
     config.bootstrap = &addr;
     config.n_bootstrap = 1;
     config.invite = "invite";
-    assert_refused(&config, "only a node can have an invite, not a client");
+    assert_refused(&config, "only a node can have an invite, not a client: a client "
+                            "takes an access code (debros ns code)");
     config.invite = NULL;
     config.listen = &addr;
     config.n_listen = 1;

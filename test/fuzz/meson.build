@@ -3,6 +3,7 @@
 # beginnings and its bit flips as a test; -Dfuzz=true (clang) makes libFuzzer programs as
 # well: scripts/soak runs them.
 fuzz_targets = [
+  'access',
   'base58',
   'peer_store',
   'checkpoint',

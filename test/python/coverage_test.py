@@ -44,6 +44,15 @@ HAVE = {
 }
 # Those that Python does without, and why.
 WITHOUT = {
+    'ns_grant': 'only in C so far',
+    'ns_revoke': 'only in C so far',
+    'ns_code': 'only in C so far',
+    'ns_show': 'only in C so far',
+    'ns_set': 'only in C so far',
+    'ns_drop': 'only in C so far',
+    'ns_undrop': 'only in C so far',
+    'whoami': 'only in C so far',
+    'identity_new': 'only in C so far',
     'err_name': 'Error.code', 'strerror': 'the text of an Error',
     'log_level_name': 'levels are those of logging', 'role_name': 'roles are text',
     'health_name': 'states are text', 'config_init': 'settings have names',

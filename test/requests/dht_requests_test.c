@@ -236,7 +236,7 @@ static int call(enum dbr_request_type type, const char *key, debros_bytes envelo
     pending->request = request;
     pending->row = dbr_request_kind(type);
     pending->stream = UINT64_MAX; /* nobody to tell: the status is read before */
-    pending->caller = f.world.nodes[f.client].id;
+    pending->caller.peer = f.world.nodes[f.client].id;
     /* A refusal comes at once. */
     dbr_dht_request_run(core, pending, f.world.now);
     pending = dbr_operation_find(core, token);

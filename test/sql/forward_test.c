@@ -89,13 +89,15 @@ static void too_many_hops_are_refused(void **state)
     struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, DEBROS_LINEARIZABLE};
     struct dbr_buf frame = {0};
     dbr_sql_frame_query(&frame, 1, 1000, 4, &read);
-    dbr_sql_recv(sql, 999999, DBR_PEER_CLIENT, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_sql_recv(sql, 999999,
+                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                 dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 0);
     dbr_buf_clear(&frame);
     dbr_sql_frame_query(&frame, 1, 1000, 3, &read);
-    dbr_sql_recv(sql, 999999, DBR_PEER_CLIENT, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_sql_recv(sql, 999999,
+                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                 dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 1);
     dbr_buf_finish(&frame);
     fixture_down(&f);
@@ -111,8 +113,9 @@ static void recv_query(struct dbr_sql *sql, enum debros_level level)
     struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, level};
     struct dbr_buf frame = {0};
     dbr_sql_frame_query(&frame, 7, 1000, 1, &read);
-    dbr_sql_recv(sql, STREAM, DBR_PEER_CLIENT, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_sql_recv(sql, STREAM,
+                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                 dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
     assert_int_equal(HASH_COUNT(sql->table), 1);
 }
@@ -121,13 +124,15 @@ static void its_client_cancels(struct dbr_sql *sql)
 {
     struct dbr_buf frame = {0};
     dbr_sql_frame_cancel(&frame, 8); /* another one */
-    dbr_sql_recv(sql, STREAM, DBR_PEER_CLIENT, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_sql_recv(sql, STREAM,
+                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                 dbr_bytes(frame.data, frame.len), f.world.now);
     assert_int_equal(HASH_COUNT(sql->table), 1);
     dbr_buf_clear(&frame);
     dbr_sql_frame_cancel(&frame, 7);
-    dbr_sql_recv(sql, STREAM, DBR_PEER_CLIENT, dbr_bytes(frame.data, frame.len),
-                 f.world.now);
+    dbr_sql_recv(sql, STREAM,
+                 &(struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR},
+                 dbr_bytes(frame.data, frame.len), f.world.now);
     dbr_buf_finish(&frame);
 }
 

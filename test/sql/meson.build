@@ -1,7 +1,8 @@
 # Those of the machine itself are in the simulated world of test/sim.
 test_programs += {'sql_tests': {
-  'files': ['answers', 'change', 'codec', 'codec_pb', 'codec_reply', 'connection_state', 'deadlines', 'direct',
-            'execute', 'expiry', 'forward', 'full', 'job', 'kv_history', 'leader', 'opcode', 'outcomes',
-            'pending', 'reason', 'refusals', 'sql', 'token', 'types', 'unequal', 'upstream', 'watch'],
+  'files': ['answers', 'authorize', 'change', 'codec', 'codec_pb', 'codec_reply', 'connection_state',
+            'deadlines', 'direct', 'execute', 'expiry', 'forward', 'full', 'job', 'kv_history', 'leader',
+            'opcode', 'outcomes', 'pending', 'reason', 'refusals', 'sql', 'token', 'types', 'unequal',
+            'upstream', 'watch'],
   'include_directories': lib_sql.private_dir_include(), 'dependencies': dep_sim,
   'run': {'timeout': 120}}}

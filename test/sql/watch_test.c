@@ -63,7 +63,7 @@ static void who_waits_in_vain_is_told_how_far_it_is(void **state)
     fixture_up(&f, 1);
     debros_value key = blob("a", 1);
     put(&key, &key, 2);
-    struct dbr_moment after = dbr_moment_after(1);
+    struct dbr_moment after = dbr_moment_after(2); /* the entry that makes "default" */
     assert_int_equal(ask_rows(0, &after, 50, &is_late), 1); /* twice, told once */
     assert_false(is_late);
     dbr_time now = f.world.now;

@@ -17,16 +17,16 @@ MAY_INCLUDE = {
     'multi': ['base'],
     'conn': ['base', 'crypto', 'multi'],
     'seal': ['base', 'crypto', 'multi'],
+    'access': ['base', 'crypto', 'multi'],
     'swarm': BELOW_SWARM,
     'consensus': ['base', 'crypto'],
     # Siblings: they meet in core/ and never include each other.
     'dht': BELOW_SWARM + ['swarm'],
-    'pubsub': BELOW_SWARM + ['swarm'],
+    'pubsub': BELOW_SWARM + ['swarm', 'access'],
     'kv': BELOW_SWARM + ['swarm', 'consensus'],
-    'sql': BELOW_SWARM + ['swarm', 'consensus'],
-    'cluster': BELOW_SWARM + ['swarm', 'consensus'],
+    'sql': BELOW_SWARM + ['swarm', 'consensus', 'access'],
+    'cluster': BELOW_SWARM + ['swarm', 'consensus', 'access'],
     'transfer': BELOW_SWARM,
-    'access': BELOW_SWARM + ['swarm', 'consensus'],
     # The node: its frame, core/, and the rooms beside it, which include each other. Their
     # files call each other only downwards: see NO_CIRCLES.
     **{room: BELOW_NODE + [other for other in NODE if other != room] for room in NODE},
@@ -34,8 +34,8 @@ MAY_INCLUDE = {
     # each other; store/ joins the log and the databases, which do not know each other.
     'files': ['base'],
     'log': ['base', 'crypto', 'files'],
-    'db': ['base', 'crypto', 'files'],
-    'store': ['base', 'crypto', 'files', 'log', 'db'],
+    'db': ['base', 'crypto', 'multi', 'access', 'files'],
+    'store': ['base', 'crypto', 'access', 'files', 'log', 'db'],
     'driver': BELOW_SWARM + ['core'],
     'api': BELOW_NODE + NODE + ['seal', 'files', 'db', 'store', 'driver'],
 }
@@ -81,7 +81,7 @@ CLIENTS = {
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.
 NO_CIRCLES = [NODE, ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
-              ['seal'], ['driver']]
+              ['seal'], ['access'], ['driver']]
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------
 

@@ -22,6 +22,8 @@ const Reason = Object.freeze({
   UNKNOWN_KEY: 1000015,
   OTHER_CLUSTER: 1000016,
   OLD_VERSION: 1000017,
+  MISSING_ROLE: 1000018,
+  READ_ONLY: 1000019,
 });
 
 /** An operation failed. The message says why and what to do; `code` is the name in debros.h. */

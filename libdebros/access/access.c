@@ -1,0 +1,262 @@
+#include "access/access.h"
+
+#include "base/alloc.h"
+#include "base/detail.h"
+#include "base/reader.h"
+
+enum { COLUMN_KIND, COLUMN_NAME, COLUMN_VALUE, N_COLUMNS };
+
+static struct dbr_access_key *find_key(const struct dbr_access *access,
+                                       const struct dbr_peer_id *peer)
+{
+    struct dbr_access_key *key;
+    HASH_FIND(hh, access->keys, peer, sizeof(*peer), key);
+    return key;
+}
+
+static struct dbr_access_namespace *find_namespace(const struct dbr_access *access,
+                                                   debros_bytes name)
+{
+    struct dbr_access_namespace *ns = NULL;
+    if (name.len > 0) {
+        HASH_FIND(hh, access->namespaces, name.data, name.len, ns);
+    }
+    return ns;
+}
+
+static bool is_text(debros_bytes bytes, const char *text)
+{
+    return dbr_bytes_equal(bytes, dbr_bytes_str(text));
+}
+
+/* ---- Reading the rows; false and NULL mean out of memory ----------------------------
+ */
+
+static const char *copy(struct dbr_access *access, debros_bytes text)
+{
+    return dbr_arena_strndup(&access->arena, (const char *)text.data, text.len);
+}
+
+static struct dbr_access_key *add_key(struct dbr_access *access,
+                                      const struct dbr_peer_id *peer)
+{
+    struct dbr_access_key *key = find_key(access, peer);
+    if (key != NULL) {
+        return key;
+    }
+    key = dbr_arena_calloc(&access->arena, 1, sizeof(*key));
+    if (key == NULL) {
+        return NULL;
+    }
+    key->peer = *peer;
+    HASH_ADD(hh, access->keys, peer, sizeof(key->peer), key);
+    return dbr_hash_added(key) ? key : NULL;
+}
+
+static struct dbr_access_namespace *add_namespace(struct dbr_access *access,
+                                                  debros_bytes name)
+{
+    struct dbr_access_namespace *ns = find_namespace(access, name);
+    if (ns != NULL) {
+        return ns;
+    }
+    ns = dbr_arena_calloc(&access->arena, 1, sizeof(*ns));
+    if (ns == NULL || (ns->name = copy(access, name)) == NULL) {
+        return NULL;
+    }
+    HASH_ADD_KEYPTR(hh, access->namespaces, ns->name, name.len, ns);
+    return dbr_hash_added(ns) ? ns : NULL;
+}
+
+static bool add_operator(struct dbr_access *access, debros_bytes id)
+{
+    struct dbr_peer_id peer;
+    if (dbr_peer_id_parse(&peer, (const char *)id.data, id.len) != 0) {
+        return true;
+    }
+    struct dbr_access_key *key = add_key(access, &peer);
+    if (key != NULL) {
+        key->is_operator = true;
+    }
+    return key != NULL;
+}
+
+static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes id,
+                      debros_bytes value)
+{
+    struct dbr_peer_id peer;
+    struct dbr_reader fields;
+    uint32_t rights;
+    dbr_reader_init(&fields, value);
+    (void)dbr_roles_parse(&rights, dbr_reader_until(&fields, ' '));
+    (void)dbr_reader_until(&fields, ' '); /* since when */
+    if (rights == 0 || dbr_peer_id_parse(&peer, (const char *)id.data, id.len) != 0) {
+        return true;
+    }
+    struct dbr_access_key *key = add_key(access, &peer);
+    struct dbr_grant *grant = dbr_arena_alloc(&access->arena, sizeof(*grant));
+    if (key == NULL || grant == NULL) {
+        return false;
+    }
+    *grant = (struct dbr_grant){.next = key->grants,
+                                .ns = copy(access, ns),
+                                .rights = rights,
+                                .by = copy(access, dbr_reader_until(&fields, ' '))};
+    key->grants = grant;
+    return grant->ns != NULL && grant->by != NULL;
+}
+
+static bool add_number(struct dbr_access *access, debros_bytes name, debros_bytes setting,
+                       uint64_t value)
+{
+    struct dbr_access_namespace *ns = add_namespace(access, name);
+    if (ns == NULL) {
+        return false;
+    }
+    if (is_text(setting, "created")) {
+        ns->created = value;
+    } else if (is_text(setting, "dropped")) {
+        ns->dropped = value;
+    } else if (is_text(setting, "erasing")) {
+        ns->erasing = value;
+    } else if (is_text(setting, "read_only")) {
+        ns->read_only = value;
+    } else if (is_text(setting, "backup")) {
+        ns->backup = value;
+    }
+    return true;
+}
+
+static bool add_row(struct dbr_access *access, const debros_value *row)
+{
+    const debros_value *value = &row[COLUMN_VALUE];
+    struct dbr_reader name;
+    if (row[COLUMN_KIND].type != DEBROS_INTEGER || row[COLUMN_NAME].type != DEBROS_TEXT) {
+        return true;
+    }
+    dbr_reader_init(&name, row[COLUMN_NAME].as.bytes);
+    debros_bytes first = dbr_reader_until(&name, ':');
+    debros_bytes second = dbr_reader_until(&name, ':');
+    uint64_t number = value->type == DEBROS_INTEGER ? (uint64_t)value->as.integer : 0;
+    switch (row[COLUMN_KIND].as.integer) {
+    case DBR_ACCESS_OPERATOR:
+        return add_operator(access, first);
+    case DBR_ACCESS_GRANT:
+        return value->type != DEBROS_TEXT ||
+               add_grant(access, first, second, value->as.bytes);
+    case DBR_ACCESS_SETTING:
+        return add_number(access, first, second, number);
+    case DBR_ACCESS_NAMESPACE:
+        return add_number(access, first, dbr_bytes_str("created"), number);
+    default:
+        return true;
+    }
+}
+
+struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
+{
+    struct dbr_access *access = dbr_calloc(1, sizeof(*access));
+    if (access == NULL) {
+        return NULL;
+    }
+    access->index = index;
+    access->is_current = true;
+    dbr_arena_init(&access->arena, 0);
+    for (size_t i = 0; rows->n_columns == N_COLUMNS && i < rows->n_rows; i++) {
+        if (!add_row(access, &rows->cells[i * N_COLUMNS])) {
+            dbr_access_destroy(access);
+            return NULL;
+        }
+    }
+    return access;
+}
+
+void dbr_access_finish(struct dbr_access *access)
+{
+    HASH_CLEAR(hh, access->keys);
+    HASH_CLEAR(hh, access->namespaces);
+    dbr_arena_finish(&access->arena);
+}
+
+void dbr_access_destroy(struct dbr_access *access)
+{
+    if (access != NULL) {
+        dbr_access_finish(access);
+        dbr_free(access);
+    }
+}
+
+/* ---- Questions --------------------------------------------------------------------- */
+
+const struct dbr_access_key *dbr_access_key(const struct dbr_access *access,
+                                            const struct dbr_peer_id *peer)
+{
+    return find_key(access, peer);
+}
+
+const struct dbr_access_namespace *dbr_access_namespace(const struct dbr_access *access,
+                                                        debros_bytes name)
+{
+    return find_namespace(access, name);
+}
+
+const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
+                                         const struct dbr_peer_id *peer, const char *ns)
+{
+    const struct dbr_access_key *key = find_key(access, peer);
+    const struct dbr_grant *grant = key != NULL ? key->grants : NULL;
+    while (grant != NULL && strcmp(grant->ns, ns) != 0) {
+        grant = grant->next;
+    }
+    return grant;
+}
+
+uint32_t dbr_access_rights(const struct dbr_access *access,
+                           const struct dbr_peer_id *client, debros_bytes ns)
+{
+    const struct dbr_access_key *key = find_key(access, client);
+    if (key == NULL) {
+        return 0;
+    }
+    uint32_t rights = key->is_operator ? DBR_RIGHTS_ALL : 0;
+    for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+        if (is_text(ns, g->ns) || strcmp(g->ns, DBR_ALL_NAMESPACES) == 0) {
+            rights |= g->rights;
+        }
+    }
+    return rights;
+}
+
+int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *caller,
+                     uint32_t needs, debros_bytes ns, const char *what,
+                     debros_detail *why)
+{
+    if (caller->kind == DBR_CALLER_MEMBER) {
+        return 0;
+    }
+    if (caller->kind == DBR_CALLER_OPERATOR && find_key(access, &caller->peer) == NULL) {
+        dbr_detail_set(
+            why, DEBROS_EACCES,
+            "the cluster has removed the key of this client: use another admin key");
+        return dbr_detail_reason(why, DEBROS_REASON_UNKNOWN_KEY, DEBROS_EACCES);
+    }
+    return dbr_roles_check(dbr_access_rights(access, &caller->peer, ns), needs, ns, what,
+                           why);
+}
+
+bool dbr_access_has_lost(const struct dbr_access *before, const struct dbr_access *after,
+                         const struct dbr_peer_id *client)
+{
+    const struct dbr_access_key *key = find_key(before, client);
+    if (key == NULL) {
+        return false;
+    }
+    for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+        if ((g->rights & ~dbr_access_rights(after, client, dbr_bytes_str(g->ns))) != 0) {
+            return true;
+        }
+    }
+    return key->is_operator &&
+           dbr_access_rights(after, client, dbr_bytes_str(DBR_ALL_NAMESPACES)) !=
+               DBR_RIGHTS_ALL;
+}

@@ -1,0 +1,90 @@
+/* Who may do what: the access table, a copy in memory of some rows of _system. Every
+ * entrance of a member asks it. Nobody asks it when a log entry is applied, because
+ * replicas must never decide differently.
+ *
+ * The rows of the table `cluster` (no name contains a colon):
+ *   may:NAMESPACE:PEER    "ROLES SINCE BY NOTE"
+ *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace */
+#ifndef DBR_ACCESS_ACCESS_H
+#define DBR_ACCESS_ACCESS_H
+
+#include "access/roles.h"
+#include "base/arena.h"
+#include "base/hash.h"
+
+#define DBR_GRANTS_MAX 16384
+
+/* The first column of a row of DBR_ACCESS_QUERY. Rows with other numbers are skipped. */
+enum dbr_access_row {
+    DBR_ACCESS_OPERATOR = 1,
+    DBR_ACCESS_GRANT,
+    DBR_ACCESS_SETTING,
+    DBR_ACCESS_NAMESPACE
+};
+
+#define DBR_ACCESS_QUERY                                                                 \
+    "SELECT 1, peer, '' FROM clients UNION ALL "                                         \
+    "SELECT 2, substr(key, 5), value FROM cluster WHERE key GLOB 'may:*' UNION ALL "     \
+    "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
+    "SELECT 4, name, created FROM namespaces"
+
+struct dbr_grant {
+    struct dbr_grant *next; /* of the same key */
+    const char *ns;
+    uint32_t rights;
+    const char *by; /* the peer id of the admin */
+};
+
+struct dbr_access_key {
+    UT_hash_handle hh;
+    struct dbr_peer_id peer;
+    bool is_operator;
+    struct dbr_grant *grants;
+};
+
+/* A value of 0 means that there is no such row. */
+struct dbr_access_namespace {
+    UT_hash_handle hh;
+    const char *name;
+    uint64_t created; /* the log index; 0 while it is dropped */
+    uint64_t dropped; /* Unix time */
+    uint64_t erasing; /* the log index from which on it cannot come back */
+    uint64_t read_only;
+    uint64_t backup; /* ms between two automatic backups */
+};
+
+/* A zeroed table is empty. */
+struct dbr_access {
+    struct dbr_access_key *keys;
+    struct dbr_access_namespace *namespaces;
+    uint64_t index;  /* it has all changes up to this log entry */
+    bool is_current; /* false: it could not be read yet, and requests wait */
+    struct dbr_arena arena;
+};
+
+/* From the rows of DBR_ACCESS_QUERY. A malformed row gives no right. NULL: out of memory.
+ */
+struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index);
+void dbr_access_destroy(struct dbr_access *access);
+void dbr_access_finish(struct dbr_access *access);
+
+/* These three return NULL if there is none. */
+const struct dbr_access_key *dbr_access_key(const struct dbr_access *access,
+                                            const struct dbr_peer_id *peer);
+const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
+                                         const struct dbr_peer_id *peer, const char *ns);
+const struct dbr_access_namespace *dbr_access_namespace(const struct dbr_access *access,
+                                                        debros_bytes name);
+
+/* The rights of a client in `ns`, including its roles for all namespaces. */
+uint32_t dbr_access_rights(const struct dbr_access *access,
+                           const struct dbr_peer_id *client, debros_bytes ns);
+/* Like dbr_roles_check(), with the rights of `caller`. */
+int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *caller,
+                     uint32_t needs, debros_bytes ns, const char *what,
+                     debros_detail *why);
+/* Whether `client` has a right in `before` that it does not have in `after`. */
+bool dbr_access_has_lost(const struct dbr_access *before, const struct dbr_access *after,
+                         const struct dbr_peer_id *client);
+
+#endif

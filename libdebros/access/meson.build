@@ -1,0 +1,6 @@
+access_sources = files(
+  'access.c',
+  'roles.c',
+)
+lib_access = static_library('dbr_access', access_sources, include_directories: inc, pic: true)
+layers += lib_access

@@ -1,0 +1,60 @@
+/* The transactions on _system for roles, access codes and the life of a namespace.
+ * access/access.h describes the rows. Each condition is a statement of the transaction,
+ * so no request wins a race against a revocation or a drop. Peers are ids as text. */
+#ifndef DBR_CLUSTER_TENANCY_H
+#define DBR_CLUSTER_TENANCY_H
+
+#include "cluster/commands.h"
+#include "sql/types.h"
+
+#define DBR_CODES_MAX 4096
+#define DBR_UNDROP_S  604800 /* so long a dropped namespace can come back */
+
+struct dbr_code {
+    const uint8_t *key; /* the public key, 32 bytes */
+    debros_bytes ns;
+    uint32_t rights;
+    uint32_t ttl_s;
+    uint32_t uses;
+};
+
+/* Fails unless `peer` is an admin of `ns`. */
+void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *peer);
+
+void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
+                       uint32_t rights, const char *by, const char *note);
+void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer);
+void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
+                          const char *by);
+void dbr_tenancy_revoke_code(struct dbr_commands *c, const struct dbr_code *code);
+/* Takes one use of the code, and adds its roles to those of `peer`. */
+void dbr_tenancy_redeem(struct dbr_commands *c, const struct dbr_code *code,
+                        const char *peer);
+
+/* A value of 0 removes the setting. */
+void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting,
+                     uint64_t value);
+void dbr_tenancy_drop(struct dbr_commands *c, const char *ns);
+void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns);
+/* Drops `ns` for ever, with its roles, codes and settings. The name stays taken until its
+ * database is empty (DBR_SQL_ERASE) and dbr_tenancy_end_erase() has run. */
+void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_if_due);
+/* `index`: the log entry of dbr_tenancy_begin_erase(). */
+void dbr_tenancy_end_erase(struct dbr_commands *c, const char *ns, uint64_t index);
+
+/* These queries return rows of `cluster`: key and value. ?1: a namespace, ?2: a peer. */
+/* The grants that count for the peer in the namespace. */
+extern const char dbr_tenancy_rights_query[];
+/* All grants of the peer. */
+extern const char dbr_tenancy_whoami_query[];
+/* Settings and grants; only an admin sees those of others. ?3 to ?5 come back as the
+ * settings size, tables and keys. No rows: there is no such namespace. */
+extern const char dbr_tenancy_show_query[];
+
+/* Whether a reply has the form that these queries give. */
+static inline bool dbr_tenancy_has_rows(const struct dbr_sql_reply *reply)
+{
+    return reply->n_results == 1 && reply->results->n_columns == 2;
+}
+
+#endif

@@ -1,0 +1,383 @@
+#include "requests/ns_requests.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/detail.h"
+#include "base/reader.h"
+#include "base/text.h"
+#include "cluster/invite.h"
+#include "cluster/tenancy.h"
+#include "core/frame.h"
+#include "core/operations.h"
+#include "membership/advertised.h"
+#include "sql/sql.h"
+
+#define CODE_TTL_S     604800u
+#define CODE_TTL_MAX_S 31536000u
+
+static const struct {
+    const char *name;
+    uint64_t min;
+    uint64_t max;
+    const char *bounds;
+} settings[] = {
+    {"max_size", UINT64_C(1) << 20, UINT64_C(16) << 40, "1 MiB to 16 TiB"},
+    {"backup", 1000, UINT32_MAX, "1 second to 49 days"},
+    {"read_only", 1, 1, "1"},
+    {"last_backup", 1, INT64_MAX, "a Unix time"}, /* set by api/auto_backup.c */
+};
+
+/* ---- Arguments; false: the request has ended ----------------------------------------
+ */
+
+#ifdef __GNUC__
+__attribute__((format(printf, 4, 5)))
+#endif
+static bool
+invalid(struct dbr_core *core, struct dbr_operation *op, dbr_time now, const char *format,
+        ...)
+{
+    char text[256];
+    va_list args;
+    va_start(args, format);
+    dbr_text_format(text, sizeof(text), format, args);
+    va_end(args);
+    dbr_operation_done(core, op, DEBROS_EINVAL, text, now);
+    return false;
+}
+
+static bool is_all(const struct dbr_operation *op)
+{
+    return strcmp(op->request->target, DBR_ALL_NAMESPACES) == 0;
+}
+
+static bool has_name(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    return dbr_namespace_is_valid(op->request->target) ||
+           invalid(core, op, now, "\"%.64s\" is not the name of a namespace",
+                   op->request->target);
+}
+
+static bool has_scope(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    return is_all(op) || has_name(core, op, now);
+}
+
+static bool has_roles(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    return dbr_roles_text(op->request->rights)[0] != '\0' ||
+           invalid(core, op, now, "the role is missing");
+}
+
+/* A peer id has several forms as text. The rows use one. */
+static bool has_peer(char id[DBR_PEER_ID_TEXT_SIZE], struct dbr_core *core,
+                     struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_peer_id peer;
+    const char *text = op->request->subject;
+    if (dbr_peer_id_parse(&peer, text, strlen(text)) != 0) {
+        return invalid(core, op, now,
+                       "\"%.80s\" is not a peer id: `debros identity new FILE` makes a "
+                       "key and prints its id",
+                       text);
+    }
+    dbr_peer_id_text(&peer, id);
+    return true;
+}
+
+static bool has_setting(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    for (size_t i = 0; i < DBR_COUNT(settings); i++) {
+        if (strcmp(r->subject, settings[i].name) == 0) {
+            return r->number == 0 ||
+                   (r->number >= settings[i].min && r->number <= settings[i].max) ||
+                   invalid(core, op, now,
+                           "%s cannot be %" PRIu64 ": use %s, or 0 for none", r->subject,
+                           r->number, settings[i].bounds);
+        }
+    }
+    return invalid(
+        core, op, now,
+        "\"%.64s\" is not a setting of a namespace: use max_size, backup or read_only",
+        r->subject);
+}
+
+/* ---- Roles ------------------------------------------------------------------------- */
+
+void dbr_ns_request_grant(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    char by[DBR_PEER_ID_TEXT_SIZE];
+    char note[DBR_NS_NOTE_MAX + 1];
+    if (!has_scope(core, op, now) || !has_roles(core, op, now) ||
+        !has_peer(peer, core, op, now)) {
+        return;
+    }
+    size_t len = strlen(r->note);
+    if (len > DBR_NS_NOTE_MAX) {
+        invalid(core, op, now, "the note has %zu bytes: use at most %u", len,
+                DBR_NS_NOTE_MAX);
+        return;
+    }
+    memcpy(note, r->note, len + 1);
+    dbr_text_clean(note);
+    dbr_operation_commands(&commands, op, r->target);
+    dbr_tenancy_grant(&commands, r->target, peer, r->rights,
+                      dbr_peer_id_text(&op->caller.peer, by), note);
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+static void revoke_code(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    struct dbr_invite invite;
+    struct dbr_keypair key;
+    debros_detail why;
+    if (dbr_invite_decode(&invite, r->subject, &why) != 0) {
+        invalid(core, op, now, "%s", why.text);
+        return;
+    }
+    dbr_keypair_from_seed(&key, invite.seed);
+    struct dbr_code code = {.key = key.public_key, .ns = dbr_bytes_str(r->target)};
+    dbr_operation_commands(&commands, op, r->target);
+    dbr_tenancy_revoke_code(&commands, &code);
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+void dbr_ns_request_revoke(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    if (!has_scope(core, op, now)) {
+        return;
+    }
+    if (dbr_invite_is_code(r->subject)) {
+        revoke_code(core, op, now);
+    } else if (has_peer(peer, core, op, now)) {
+        dbr_operation_commands(&commands, op, r->target);
+        dbr_tenancy_revoke(&commands, r->target, peer);
+        (void)dbr_operation_propose(core, op, &commands, now);
+    }
+}
+
+/* system_requests.c makes the text, as for a join token. */
+void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    struct dbr_keypair key;
+    struct dbr_multiaddr addr;
+    char by[DBR_PEER_ID_TEXT_SIZE];
+    if (!has_scope(core, op, now) || !has_roles(core, op, now)) {
+        return;
+    }
+    if (r->ttl_s > CODE_TTL_MAX_S || r->number > DBR_GRANTS_MAX) {
+        invalid(core, op, now,
+                "an access code is valid for at most 365 days and 16,384 uses");
+        return;
+    }
+    if (dbr_advertised_addrs(core, &addr, 1) == 0) {
+        dbr_operation_done(core, op, DEBROS_ESTATE,
+                           "this node does not listen, so no client could use the code",
+                           now);
+        return;
+    }
+    dbr_rng_fill(core->rng, op->seed, sizeof(op->seed));
+    dbr_keypair_from_seed(&key, op->seed);
+    struct dbr_code code = {.key = key.public_key,
+                            .ns = dbr_bytes_str(r->target),
+                            .rights = r->rights,
+                            .ttl_s = r->ttl_s != 0 ? r->ttl_s : CODE_TTL_S,
+                            .uses = r->number != 0 ? (uint32_t)r->number : 1};
+    op->expires = (uint64_t)(core->wall_ms / 1000) + code.ttl_s;
+    dbr_operation_commands(&commands, op, r->target);
+    dbr_tenancy_add_code(&commands, &code, dbr_peer_id_text(&op->caller.peer, by));
+    (void)dbr_operation_propose(core, op, &commands, now);
+    dbr_keypair_wipe(&key);
+}
+
+void dbr_ns_request_whoami(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_value params[] = {{.type = DEBROS_NULL},
+                             dbr_sql_text(dbr_peer_id_text(&op->caller.peer, id))};
+    op->then = dbr_operation_sql_done;
+    dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                        (debros_statement){dbr_tenancy_whoami_query, params, 2}, now);
+}
+
+/* ---- Show and set ------------------------------------------------------------------ */
+
+static void shown(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_sql_reply *reply = op->request->sql;
+    if (dbr_tenancy_has_rows(reply) && reply->results->n_rows == 0) {
+        dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
+                           op->request->target);
+        reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
+    }
+    dbr_operation_sql_done(core, op, now);
+}
+
+/* A dropped namespace, and `*`, have settings and grants but no database. */
+static void show_rows(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    enum { N_USAGE = 3 };
+    const struct dbr_sql_reply *usage = op->request->sql;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_value params[2 + N_USAGE] = {
+        dbr_sql_text(op->request->target),
+        dbr_sql_text(dbr_peer_id_text(&op->caller.peer, id))};
+    if (usage->status != 0 && usage->status != DEBROS_ENOTFOUND) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    if (usage->n_results == 1 && usage->results->n_rows == 1 &&
+        usage->results->n_columns == N_USAGE) {
+        memcpy(&params[2], usage->results->cells, N_USAGE * sizeof(*params));
+    }
+    op->then = shown;
+    dbr_operation_query(
+        core, op, DBR_SQL_SYSTEM_NAMESPACE,
+        (debros_statement){dbr_tenancy_show_query, params, DBR_COUNT(params)}, now);
+}
+
+void dbr_ns_request_show(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    if (has_scope(core, op, now)) {
+        op->then = show_rows;
+        dbr_operation_query(core, op, op->request->target,
+                            (debros_statement){.sql = dbr_opcode_name(DBR_OP_USAGE)},
+                            now);
+    }
+}
+
+void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    if (has_name(core, op, now) && has_setting(core, op, now)) {
+        dbr_operation_commands(&commands, op, r->target);
+        dbr_tenancy_set(&commands, r->target, r->subject, r->number);
+        (void)dbr_operation_propose(core, op, &commands, now);
+    }
+}
+
+/* ---- Drop; core/ns_sweep.c repeats the steps if they are interrupted ----------------
+ */
+
+static void free_name(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    /* ENOTFOUND: another request has finished the work. */
+    if (r->sql->status != 0 && r->sql->status != DEBROS_ENOTFOUND) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    dbr_commands_init(&commands, &r->arena);
+    dbr_tenancy_end_erase(&commands, r->target, r->index);
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+static void erase_database(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    static const debros_statement erase = {.sql = DBR_SQL_ERASE};
+    struct dbr_request *r = op->request;
+    if (r->sql->status != 0) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    r->index = r->sql->index;
+    op->then = free_name;
+    op->state = DBR_OPERATION_IN_SQL;
+    int err = dbr_sql_exec(core->sql, op->token, r->target, &erase, 1, NULL,
+                           DBR_SQL_FOR_USER, op->deadline, now);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
+}
+
+void dbr_ns_request_drop(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    if (!has_name(core, op, now)) {
+        return;
+    }
+    dbr_operation_commands(&commands, op, r->target);
+    if (r->number == DBR_DROP_KEEP) {
+        dbr_tenancy_drop(&commands, r->target);
+    } else {
+        dbr_tenancy_begin_erase(&commands, r->target, r->number != DBR_DROP_ERASE);
+        op->then = erase_database;
+    }
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+void dbr_ns_request_undrop(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_commands commands;
+    if (has_name(core, op, now)) {
+        dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+        dbr_tenancy_undrop(&commands, op->request->target);
+        (void)dbr_operation_propose(core, op, &commands, now);
+    }
+}
+
+/* ---- Between client and member ----------------------------------------------------- */
+
+void dbr_ns_request_write_arguments(struct dbr_buf *out,
+                                    const struct dbr_request *request)
+{
+    dbr_buf_le32(out, request->rights);
+    dbr_buf_le64(out, request->number);
+    dbr_buf_add(out, request->subject, strlen(request->subject) + 1);
+    dbr_buf_add(out, request->note, strlen(request->note) + 1);
+}
+
+static const char *read_text(struct dbr_arena *arena, struct dbr_reader *reader)
+{
+    debros_bytes text = dbr_reader_until(reader, '\0');
+    return dbr_arena_strndup(arena, (const char *)text.data, text.len);
+}
+
+int dbr_ns_request_read_arguments(struct dbr_request *request, debros_bytes payload)
+{
+    struct dbr_reader reader;
+    dbr_reader_init(&reader, payload);
+    request->rights = dbr_reader_le32(&reader);
+    request->number = dbr_reader_le64(&reader);
+    if (reader.bad) {
+        return DEBROS_EPROTO;
+    }
+    request->subject = read_text(&request->arena, &reader);
+    request->note = read_text(&request->arena, &reader);
+    return request->subject != NULL && request->note != NULL ? 0 : DEBROS_ENOMEM;
+}
+
+void dbr_ns_request_write_rows(struct dbr_buf *out, const struct dbr_request *request)
+{
+    if (request->status == 0) {
+        dbr_sql_frame_reply(out, 0, request->sql);
+    }
+}
+
+int dbr_ns_request_read_rows(struct dbr_request *request, debros_bytes payload,
+                             debros_detail *detail)
+{
+    struct dbr_sql_frame frame;
+    (void)detail;
+    int err = dbr_sql_frame_decode(&frame, &request->arena, payload);
+    if (err != 0 || frame.kind != DBR_SQL_FRAME_REPLY) {
+        return err != 0 ? err : DEBROS_EPROTO;
+    }
+    request->sql = frame.reply;
+    return 0;
+}

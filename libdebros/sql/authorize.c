@@ -1,0 +1,131 @@
+/* Asks the access table at the moment when a request runs: the leader for a write, and
+ * the answering replica for a read. The table changes together with the databases, so it
+ * is exactly as new as the data. A member that only passes a request on does not ask: its
+ * table can be behind, and it would refuse a role that was just granted. */
+#include "base/detail.h"
+#include "crypto/hash.h"
+#include "sql/internal.h"
+
+/* A backup shows the request keys of other clients. With such a key, a tenant could get
+ * their saved answers, or make their next write look like a repeated one. */
+static void bind_key(struct dbr_sql_key *key, const struct dbr_peer_id *peer)
+{
+    uint8_t digest[DBR_SHA256_SIZE];
+    dbr_sha256_two(digest, dbr_bytes(key->client, sizeof(key->client)),
+                   dbr_bytes(peer->bytes, peer->len));
+    memcpy(key->client, digest, sizeof(key->client));
+}
+
+struct dbr_caller dbr_sql_take_caller(struct dbr_sql_frame *frame,
+                                      const struct dbr_caller *from)
+{
+    bool is_query = frame->kind == DBR_SQL_FRAME_QUERY;
+    const struct dbr_caller *named =
+        is_query ? &frame->query.caller : &frame->transaction.caller;
+    if (from->kind == DBR_CALLER_TENANT && !is_query) {
+        bind_key(&frame->transaction.key, &from->peer);
+    }
+    return from->kind == DBR_CALLER_MEMBER && named->peer.len > 0 ? *named : *from;
+}
+
+void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply)
+{
+    bool is_refusal = reply->reason == DEBROS_REASON_MISSING_ROLE ||
+                      reply->reason == DEBROS_REASON_READ_ONLY ||
+                      reply->reason == DEBROS_REASON_UNKNOWN_KEY;
+    if (is_refusal && reply->failed == 0) {
+        dbr_sql_reply_fail(reply, reply->status,
+                           "%s; it was sent before, so the write may have happened",
+                           reply->detail);
+        reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+    }
+}
+
+static int check(const struct dbr_access *access, const struct dbr_pending *p,
+                 debros_detail *why)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    debros_bytes name = dbr_bytes_str(t->ns);
+    if (p->is_query) {
+        return dbr_access_check(access, &t->caller, DBR_RIGHT_READ, name, "a read", why);
+    }
+    int err = dbr_access_check(access, &t->caller, DBR_RIGHT_WRITE, name, "a write", why);
+    const struct dbr_access_namespace *ns = dbr_access_namespace(access, name);
+    if (err != 0 || ns == NULL || ns->read_only == 0 || ns->created == 0) {
+        return err;
+    }
+    dbr_detail_set(why, DEBROS_EACCES,
+                   "the namespace '%s' is read-only: an admin can change this (debros ns "
+                   "set %s read_only=false)",
+                   t->ns, t->ns);
+    return dbr_detail_reason(why, DEBROS_REASON_READ_ONLY, DEBROS_EACCES);
+}
+
+/* True: `p` has ended. */
+static bool refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    debros_detail why;
+    int err = check(sql->config.access, p, &why);
+    if (err == 0) {
+        return false;
+    }
+    struct dbr_sql_reply *reply = dbr_sql_reply_create();
+    if (reply != NULL) {
+        dbr_sql_reply_fail(reply, err, "%s", why.text);
+        reply->reason = debros_detail_reason(&why);
+        if (p->sent && !p->is_query) {
+            dbr_sql_doubt_refusal(reply);
+        }
+    }
+    dbr_sql_finish(sql, p, reply, now);
+    return true;
+}
+
+/* The reads of members, and the writes that the cluster needs for itself. */
+static bool is_always_allowed(const struct dbr_pending *p)
+{
+    return p->transaction.caller.kind == DBR_CALLER_MEMBER &&
+           (p->is_query || p->internal || p->is_expiry ||
+            dbr_sql_refuse_others(&p->transaction) != NULL);
+}
+
+bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_access *access = sql->config.access;
+    struct dbr_sql_transaction *t = &p->transaction;
+    if (is_always_allowed(p)) {
+        return true;
+    }
+    if (p->is_query && !access->is_current) {
+        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
+                     "this member has not read the roles yet: try again");
+        return false;
+    }
+    /* A new leader must not honour a role that the leader before it has revoked. */
+    if (!p->is_query && (!access->is_current || !dbr_sql_has_caught_up(sql))) {
+        p->retry_at = dbr_time_add(now, sql->config.limits.retry_ms / 10);
+        return false;
+    }
+    if (refuse(sql, p, now)) {
+        return false;
+    }
+    t->is_restricted = !p->is_query && t->caller.kind != DBR_CALLER_MEMBER &&
+                       (dbr_access_rights(access, &t->caller.peer, dbr_bytes_str(t->ns)) &
+                        DBR_RIGHT_ADMIN) == 0;
+    return true;
+}
+
+void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &sql->busy)
+    {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        if (p->state == DBR_PENDING_QUERYING) {
+            (void)refuse(sql, p, now);
+        } else if (p->state == DBR_PENDING_WATCHING && !refuse(sql, p, now)) {
+            (void)dbr_sql_watch_is_orphan(sql, p, now);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+/* The end of a dropped namespace. The leader empties its database, and the log carries
+ * the few pages that are left, like any other change. So a member that is behind, or that
+ * restarts meanwhile, cannot keep old rows. A new namespace with the name uses the file.
+ */
+#include <stdio.h>
+
+#include "db/dedup.h"
+#include "store/apply_internal.h"
+
+int dbr_erase_find(struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace **out)
+{
+    struct dbr_store *store = a->store;
+    const char *name = item->transaction->ns;
+    sqlite3_stmt *stmt = NULL;
+    int err = dbr_namespace_for(store, name, item->index, out, &a->job->detail);
+    if (err == 0 && *out == NULL && dbr_apply_is_command(a, item, DBR_SQL_IMAGE)) {
+        *out = dbr_namespace_find(store, name);
+    }
+    if (err != 0 || !dbr_apply_is_command(a, item, DBR_SQL_ERASE)) {
+        return err;
+    }
+    /* A late copy of the command must not hit a new namespace with this name. */
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_IS_ERASING, &stmt);
+    if (rc == SQLITE_OK) {
+        (void)sqlite3_bind_text(stmt, 1, name, -1, SQLITE_STATIC);
+        rc = dbr_builtin_step(store->system->db, stmt);
+        (void)sqlite3_reset(stmt);
+    }
+    if (rc != SQLITE_ROW) {
+        *out = NULL;
+        return rc == SQLITE_DONE ? 0 : dbr_apply_trouble(a, store->system, rc);
+    }
+    return a->quick ? DBR_APPLY_LATER
+                    : dbr_namespace_open(store, name, 0, out, &a->job->detail);
+}
+
+/* As sqlite3.h describes it for SQLITE_DBCONFIG_RESET_DATABASE. The schema version goes
+ * on counting, because readers notice a new schema by it. */
+static int reset(struct dbr_db *db)
+{
+    char pragma[48];
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_SCHEMA_VERSION, &stmt);
+    rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;
+    int64_t version = rc == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
+    (void)sqlite3_reset(stmt);
+    if (rc != SQLITE_ROW) {
+        return rc;
+    }
+    (void)snprintf(pragma, sizeof(pragma), "PRAGMA schema_version = %lld",
+                   (long long)version + 1);
+    (void)sqlite3_limit(db->sql, SQLITE_LIMIT_ATTACHED, 1);
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_RESET_DATABASE, 1, NULL);
+    rc = dbr_builtin_exec(db, "VACUUM");
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_RESET_DATABASE, 0, NULL);
+    rc = rc == SQLITE_OK ? dbr_builtin_exec(db, pragma) : rc;
+    return rc == SQLITE_OK ? dbr_dedup_make(db) : rc;
+}
+
+int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    int err = dbr_apply_commit(a);
+    if (err == 0) { /* the old connection has triggers on the table of keys */
+        err = dbr_namespace_open_again(a->store, ns, DBR_DATES_OURS, &a->job->detail);
+    }
+    if (err != 0) {
+        return err;
+    }
+    ns->db->proposes = a->proposes;
+    ns->is_stale = true; /* no statement of a user may run with the settings of reset() */
+    int rc = reset(ns->db);
+    return rc == SQLITE_OK ? dbr_apply_begin(a, ns) : dbr_apply_trouble(a, ns, rc);
+}

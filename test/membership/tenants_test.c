@@ -1,0 +1,132 @@
+#include "base/check.h"
+#include "core/frame.h"
+#include "core/request_kinds.h"
+#include "membership/tenants.h"
+#include "sim/tenant.h"
+
+static struct fixture f;
+
+static int up(void **state)
+{
+    (void)state;
+    return tenant_up(&f);
+}
+
+static int down(void **state)
+{
+    (void)state;
+    fixture_down(&f);
+    return 0;
+}
+
+/* The table of docs/security.md: the first letters of the roles that may send the call,
+ * with a role for its namespace and with a role for all namespaces. */
+static const struct {
+    const char *own;
+    const char *all;
+} calls[DBR_REQUEST_KINDS] = {
+    [DBR_REQUEST_STATUS] = {"rpwa", "rpwa"},   [DBR_REQUEST_HEALTH] = {"rpwa", "rpwa"},
+    [DBR_REQUEST_NS_LIST] = {"rpwa", "rpwa"},  [DBR_REQUEST_WHOAMI] = {"rpwa", "rpwa"},
+    [DBR_REQUEST_PEERS] = {"", "rwa"},         [DBR_REQUEST_MEMBERS] = {"", "rwa"},
+    [DBR_REQUEST_FIND_PEER] = {"", "rwa"},     [DBR_REQUEST_DHT_GET] = {"", "rwa"},
+    [DBR_REQUEST_DHT_PROVIDERS] = {"", "rwa"}, [DBR_REQUEST_DHT_TABLE] = {"", "rwa"},
+    [DBR_REQUEST_DHT_PUT] = {"", "wa"},        [DBR_REQUEST_DHT_REMOVE] = {"", "wa"},
+    [DBR_REQUEST_DHT_PROVIDE] = {"", "wa"},    [DBR_REQUEST_DHT_UNPROVIDE] = {"", "wa"},
+    [DBR_REQUEST_CONNECT] = {"", "a"},         [DBR_REQUEST_DISCONNECT] = {"", "a"},
+    [DBR_REQUEST_NS_CREATE] = {"", "a"},       [DBR_REQUEST_NS_UNDROP] = {"", "a"},
+    [DBR_REQUEST_INVITE] = {"", "a"},          [DBR_REQUEST_REMOVE] = {"", "a"},
+    [DBR_REQUEST_TRANSFER] = {"", "a"},        [DBR_REQUEST_NS_SHOW] = {"rwa", "rwa"},
+    [DBR_REQUEST_NS_GRANT] = {"a", "a"},       [DBR_REQUEST_NS_REVOKE] = {"a", "a"},
+    [DBR_REQUEST_NS_CODE] = {"a", "a"},        [DBR_REQUEST_NS_SET] = {"a", "a"},
+    [DBR_REQUEST_NS_DROP] = {"a", "a"},
+};
+
+static void expect(enum dbr_request_type type, const char *ns, const char *role,
+                   const char *allowed)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    dbr_peer_id_text(&f.world.nodes[0].id, id);
+    struct sim_op *op =
+        tenant_op(&f, f.client, type, type == DBR_REQUEST_FIND_PEER ? id : ns);
+    op->request.key = "k";
+    op->request.number = DBR_DROP_ERASE_IF_DUE;
+    int status = sim_test_run(&f.world, op, 10000);
+    bool is_refused =
+        status == DEBROS_EACCES && op->request.reason == DEBROS_REASON_MISSING_ROLE;
+    if (is_refused == (strchr(allowed, role[0]) != NULL)) {
+        fail_msg("call %d of a %s in %s: %s", type, role, ns, debros_err_name(status));
+    }
+    sim_op_free(op);
+}
+
+static void every_call_with_every_role(void **state)
+{
+    (void)state;
+    static const char *const roles[] = {"reader", "publisher", "writer", "admin"};
+    for (size_t i = 0; i < 2 * DBR_COUNT(roles); i++) {
+        const char *role = roles[i / 2];
+        bool is_all = i % 2 == 1;
+        tenant_become(&f, is_all ? "*" : "shop", role);
+        for (uint32_t type = 0; type < DBR_REQUEST_KINDS; type++) {
+            const struct dbr_request_kind *kind = dbr_request_kind(type);
+            if (!kind->is_remote) {
+                continue;
+            }
+            if (kind->needs == 0 || calls[type].own == NULL) {
+                fail_msg("the request kind %u is for operators only: give it `needs`, "
+                         "and a row here and in docs/security.md",
+                         type);
+            }
+            expect(type, "shop", role, is_all ? calls[type].all : calls[type].own);
+            if (!is_all && strlen(calls[type].own) < DBR_COUNT(roles)) {
+                expect(type, "default", role, "");
+                expect(type, "*", role, "");
+            }
+        }
+    }
+}
+
+static enum dbr_peer_class class_at(int node)
+{
+    struct dbr_peer_info info = {0};
+    tenant_wait(&f, 2000);
+    dbr_swarm_peer_info(f.world.nodes[node].core->swarm, &f.world.nodes[f.client].id,
+                        &info);
+    return info.cls;
+}
+
+static void the_class_follows_the_roles_and_the_connection(void **state)
+{
+    (void)state;
+    int leader = fixture_leader(&f);
+    tenant_become(&f, "shop", "admin");
+    assert_int_equal(class_at(leader), DBR_PEER_TENANT);
+    assert_int_equal(tenant_grant(&f, 0, "*", "writer"), 0);
+    assert_int_equal(class_at(leader), DBR_PEER_CLIENT);
+    assert_int_equal(tenant_grant(&f, 0, "*", ""), 0);
+    assert_int_equal(class_at(leader), DBR_PEER_TENANT);
+    sim_crash_node(&f.world, f.client, false);
+    tenant_wait(&f, 40000);
+    assert_int_equal(class_at(leader), DBR_PEER_STRANGER);
+}
+
+static void an_admin_that_erases_its_last_namespace_gets_the_answer(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "admin");
+    assert_int_equal(tenant_drop(&f, f.client, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(class_at(fixture_leader(&f)), DBR_PEER_STRANGER);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_STATUS, ""), DEBROS_EACCES);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(every_call_with_every_role, up, down),
+        cmocka_unit_test_setup_teardown(the_class_follows_the_roles_and_the_connection,
+                                        up, down),
+        cmocka_unit_test_setup_teardown(
+            an_admin_that_erases_its_last_namespace_gets_the_answer, up, down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
