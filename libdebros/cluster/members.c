@@ -5,11 +5,12 @@
 
 enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
 
-const char dbr_members_query[] = "SELECT 0, peer, addrs FROM members "
-                                 "UNION ALL SELECT 1, peer, '' FROM clients";
+/* The oldest first. `added` has whole seconds of several clocks; the rowid only grows. */
+#define MEMBERS "SELECT * FROM (SELECT 0, peer, addrs FROM members ORDER BY rowid) "
 
-const char dbr_members_access_query[] =
-    "SELECT 0, peer, addrs FROM members UNION ALL " DBR_ACCESS_QUERY;
+const char dbr_members_query[] = MEMBERS "UNION ALL SELECT 1, peer, '' FROM clients";
+
+const char dbr_members_access_query[] = MEMBERS "UNION ALL " DBR_ACCESS_QUERY;
 const char dbr_members_find_query[] =
     "SELECT 1 WHERE ?1 IN (SELECT peer FROM members UNION ALL SELECT peer FROM clients)"
     " OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'may:*' AND substr(key, -length(?1) "

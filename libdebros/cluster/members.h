@@ -16,7 +16,7 @@ struct dbr_member {
 };
 
 struct dbr_members {
-    struct dbr_member *items; /* on the heap */
+    struct dbr_member *items; /* on the heap: the members by age, then the clients */
     size_t n;
 };
 

@@ -35,6 +35,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_SEARCH,        /* a lookup of a lost peer in the DHT */
     DBR_OPERATION_BOOTSTRAP,     /* a dial of other_clusters.c */
     DBR_OPERATION_SERVICE,       /* registers a service in the DHT */
+    DBR_OPERATION_RIGHTS,        /* asks how new the access table must be */
     DBR_OPERATION_WATCH,         /* checks whether a key has changed */
     DBR_OPERATION_STREAM         /* reads or closes a part of a result */
 };

@@ -101,7 +101,7 @@ static const struct dbr_part parts[] = {
                              .expire = dbr_pubsub_link_expire,
                              .pump = dbr_pubsub_link_pump,
                              .stream = dbr_pubsub_link_stream,
-                             .protocol = {DBR_PROTOCOL_PUBSUB_ID, DBR_PEER_CLIENT,
+                             .protocol = {DBR_PROTOCOL_PUBSUB_ID, DBR_PEER_TENANT,
                                           DBR_PUBSUB_FRAME_MAX, PUBSUB_SEND_QUEUE}},
     /* These have no protocol of their own: */
     {.nodes = MEMBERS, .deadline = dbr_peer_cache_deadline, .pump = dbr_peer_cache_pump},

@@ -20,6 +20,7 @@
 #include "membership/membership.h"
 #include "membership/quorum.h"
 #include "membership/tenants.h"
+#include "requests/pubsub_rights.h"
 #include "requests/result_cursor.h"
 #include "requests/sql_requests.h"
 #include "requests/watch.h"
@@ -189,6 +190,9 @@ static void sql_done(struct dbr_core *core, const struct dbr_sql_event *event,
         break;
     case DBR_OPERATION_JOIN:
         dbr_joins_done(core, op, reply, now);
+        break;
+    case DBR_OPERATION_RIGHTS:
+        dbr_pubsub_rights_answered(core, op->token, reply, now);
         break;
     case DBR_OPERATION_WATCH:
         dbr_watch_answered(core, op, reply, now);

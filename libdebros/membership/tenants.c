@@ -7,6 +7,8 @@
 #include "core/request_kinds.h"
 #include "membership/clients.h"
 #include "membership/membership.h"
+#include "pubsub/pubsub.h"
+#include "requests/pubsub_link.h"
 #include "sql/sql.h"
 
 #define MODULE   "access"
@@ -153,6 +155,7 @@ static void notice_drops(struct dbr_core *core, const struct dbr_access *old)
         const struct dbr_access_namespace *ns =
             dbr_access_namespace(core->access, dbr_bytes_str(was->name));
         if (was->created != 0 && (ns == NULL || ns->created != was->created)) {
+            dbr_pubsub_forget(core->pubsub->machine, dbr_bytes_str(was->name));
             dbr_log(core->config.logger, DEBROS_LOG_INFO, MODULE,
                     "dropped the namespace '%s'", was->name);
         }

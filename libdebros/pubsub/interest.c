@@ -1,4 +1,5 @@
 #include "pubsub/internal.h"
+#include "pubsub/rights.h"
 
 /* A hub with its leaves has at most so many times limits.patterns. */
 #define HUB_FACTOR 16u
@@ -184,7 +185,7 @@ int dbr_interest_recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         const struct dbr_interest *interest = &frame->interests[i];
         if (interest->over) {
             forget(pubsub, link, interest, now);
-        } else {
+        } else if (dbr_rights_allow_interest(pubsub, link, interest, now)) {
             int err = learn(pubsub, link, interest, now);
             status = status != 0 ? status : err;
         }

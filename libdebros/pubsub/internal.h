@@ -53,6 +53,8 @@ struct dbr_pubsub_stream {
     struct dbr_list replies; /* messages that wait for room; they are sent before new
                                 topic messages */
     size_t replies_size;
+    struct dbr_buf held; /* frames of a client that wait for the newest rights */
+    size_t held_before;  /* so many of these bytes came before the refresh began */
     uint64_t
         position;    /* up to here, all own messages were sent, or do not match its
                         subscriptions */
@@ -108,6 +110,7 @@ struct dbr_replay {
                                               member */
     bool is_alive;                         /* another member still has a stream with that
                                               incarnation */
+    bool is_for_all;                       /* subscriptions of the client */
     bool has_asked;                        /* at least one peer was asked */
     uint32_t last;
     size_t n_pending; /* peers that have not sent everything yet */
@@ -181,6 +184,7 @@ struct dbr_pubsub_pending {
     uint64_t id;     /* with this id */
     uint64_t list_id;        /* LISTED: the id of our LIST */
     struct dbr_list unacked; /* its messages that the server has not accepted yet */
+    char *refusal;           /* on the heap; NULL: it was not refused */
     debros_feed feed;
     bool is_syncing; /* the next two fields are used */
     uint64_t sync;   /* peers must know our subscriptions up to this id, */
@@ -206,6 +210,7 @@ struct dbr_pubsub {
         whole_until; /* all earlier messages had arrived when it became hub or leaf */
     uint64_t sent_as_leaf; /* the hubs have all own messages up to this position */
     dbr_time beat_at;
+    bool is_refreshing; /* the rights */
     size_t expected; /* number of other hubs */
     bool is_young;   /* the node has just started, and other members may still connect */
     struct dbr_pubsub_stream *links;
@@ -264,9 +269,11 @@ static inline bool dbr_pubsub_is_client(const struct dbr_pubsub_stream *link)
     return link->kind == DBR_PUBSUB_CLIENT && !link->is_leaf;
 }
 
-/* streams.c */
+/* streams.c. take: handles a frame, if the peer has the right; 0 or EPROTO. */
 void dbr_pubsub_stream_end(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                            dbr_time now);
+int dbr_pubsub_stream_take(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                           struct dbr_pubsub_frame *frame, dbr_time now);
 void dbr_pubsub_streams_end(struct dbr_pubsub *pubsub, dbr_time now);
 void dbr_pubsub_stream_destroy(struct dbr_pubsub_stream *link);
 struct dbr_pubsub_stream *dbr_pubsub_stream_find(const struct dbr_pubsub *pubsub,

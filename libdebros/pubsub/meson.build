@@ -16,6 +16,7 @@ pubsub_sources = files(
   'relay.c',
   'replay.c',
   'request_reply.c',
+  'rights.c',
   'search.c',
   'sequences.c',
   'streams.c',

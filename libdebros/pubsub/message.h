@@ -7,7 +7,7 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
-#define DBR_PUBSUB_REVISION     1u /* see PubsubHello */
+#define DBR_PUBSUB_REVISION     2u /* see PubsubHello */
 #define DBR_PUBSUB_PAYLOAD_MAX  ((1u << 20) - 4096u)
 #define DBR_PUBSUB_FRAME_MAX    (1u << 20)
 #define DBR_PUBSUB_HEADERS_MAX  64u
@@ -81,6 +81,7 @@ struct dbr_pubsub_frame {
     uint64_t had_boot;
     uint64_t had_position; /* HELLO, REPLAY, REPLAYED, PRESENT, SYNCED */
     uint64_t missing_ms; /* the same, and of SYNCED */
+    debros_bytes refusal; /* empty: none */
     bool is_client;
     bool takes_tails;
     bool is_leaf;

@@ -246,6 +246,7 @@ int dbr_message_pb_write(struct dbr_buf *out, const struct dbr_pubsub_frame *fra
     };
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
+    message.refusal = dbr_proto_bytes(frame->refusal);
     int err = build(&message, &parts, &arena, frame);
     if (err == 0) {
         dbr_proto_pack_frame(&message.base, out);
@@ -440,6 +441,7 @@ static int take(struct dbr_pubsub_frame *out, debros_bytes *author,
                 struct dbr_arena *arena, const DbrPb__PubsubFrame *frame,
                 debros_bytes payload)
 {
+    out->refusal = dbr_proto_view(frame->refusal);
     switch (frame->body_case) {
     case DBR_PB__PUBSUB_FRAME__BODY_HELLO:
         out->type = DBR_PUBSUB_HELLO;

@@ -41,6 +41,7 @@ void dbr_pubsub_pending_drop(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
     dbr_uplink_forget(pubsub, waiter);
     pubsub->n_parked -= waiter->kind == DBR_PUBSUB_PARKED;
     dbr_list_remove(&waiter->node);
+    dbr_free(waiter->refusal);
     dbr_free(waiter);
 }
 
@@ -51,10 +52,12 @@ void dbr_pubsub_pending_done(struct dbr_pubsub *pubsub, struct dbr_pubsub_pendin
                                            .token = waiter->token,
                                            .status = status,
                                            .detail = why,
+                                           .refusal = waiter->refusal,
                                            .subscribers = waiter->subscribers,
                                            .peers = waiter->peers};
-    (void)dbr_ring_push(&pubsub->events,
-                        &event); /* when memory is short, the deadline ends the request */
+    if (dbr_ring_push(&pubsub->events, &event)) { /* otherwise its deadline ends it */
+        waiter->refusal = NULL;
+    }
     dbr_pubsub_pending_drop(pubsub, waiter);
 }
 
@@ -118,7 +121,9 @@ static void answer_client(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *
                           enum dbr_pubsub_frame_type type, dbr_time now)
 {
     struct dbr_pubsub_stream *link = dbr_pubsub_stream_find(pubsub, waiter->stream);
+    const char *refusal = waiter->refusal != NULL ? waiter->refusal : "";
     const struct dbr_pubsub_frame frame = {.type = type,
+                                           .refusal = dbr_bytes_str(refusal),
                                            .id = waiter->id,
                                            .subscribers = waiter->subscribers,
                                            .peers = waiter->peers,

@@ -244,6 +244,10 @@ int dbr_presence_recv(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream 
         return 0; /* the subscription has just ended */
     }
     if (dbr_pubsub_is_client(link)) {
+        if (present != NULL && (!dbr_peer_id_equal(&present->peer, &link->peer) ||
+                                !dbr_bytes_equal(present->ns, frame->ns))) {
+            return 0; /* a client cannot take over another subscriber */
+        }
         frame->peer = link->peer; /* ignore the peer id in the message */
     }
     if (!frame->is_end) {

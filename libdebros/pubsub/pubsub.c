@@ -58,10 +58,12 @@ static void finish_application(struct dbr_pubsub *pubsub)
     while (dbr_ring_pop(&pubsub->events, &event)) {
         dbr_event_destroy(event.event);
         dbr_free(event.topics);
+        dbr_free(event.refusal);
     }
     dbr_ring_finish(&pubsub->events);
     while ((item = dbr_list_pop_front(&pubsub->waiters)) != NULL) {
-        dbr_free(DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node));
+        dbr_pubsub_pending_drop(pubsub,
+                                DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node));
     }
     while (!dbr_list_is_empty(&pubsub->replays)) {
         dbr_replay_destroy(DBR_LIST_ENTRY(pubsub->replays.next, struct dbr_replay, node));
@@ -126,6 +128,17 @@ void dbr_pubsub_set_leaf(struct dbr_pubsub *pubsub, bool is_leaf, dbr_time now)
     pubsub->is_young = true;
     dbr_uplink_clear(pubsub);
     dbr_topics_resume(pubsub, now);
+}
+
+void dbr_pubsub_forget(struct dbr_pubsub *pubsub, debros_bytes ns)
+{
+    for (uint64_t i = pubsub->recent.first; i < pubsub->recent.next; i++) {
+        struct dbr_recent_message *post = dbr_recent_at(&pubsub->recent, i);
+        if (dbr_bytes_equal(post->ns, ns)) {
+            post->ns.len = 0; /* no subscription matches it */
+            post->is_ours = false;
+        }
+    }
 }
 
 bool dbr_pubsub_is_used(const struct dbr_pubsub *pubsub)

@@ -55,10 +55,28 @@ struct dbr_pubsub_wire {
                    dbr_time now);
 };
 
+/* What a client wants to do. */
+enum dbr_pubsub_action {
+    DBR_PUBSUB_TO_SUBSCRIBE, /* also replay and presence */
+    DBR_PUBSUB_TO_LIST,
+    DBR_PUBSUB_TO_PUBLISH,
+    DBR_PUBSUB_TO_ASK, /* to receive the replies to its own key */
+    DBR_PUBSUB_TO_JOIN_GROUP,
+    DBR_PUBSUB_TO_READ_REPLIES /* of other keys */
+};
+
 struct dbr_pubsub_config {
     struct dbr_peer_id self;
     bool is_client;
     struct dbr_pubsub_wire wire;
+    /* A member calls it with `wire.user` for the frames of clients. Returns 0; EACCES,
+     * and `why` explains it; or EAGAIN: the rights are not known yet. NULL: all is
+     * allowed. */
+    int (*check)(void *user, const struct dbr_peer_id *client,
+                 enum dbr_pubsub_action action, debros_bytes ns, debros_detail *why);
+    /* Asks for the newest rights before a frame is refused. dbr_pubsub_refreshed() must
+     * follow later, also after an error. NULL: frames are refused at once. */
+    void (*refresh)(void *user, dbr_time now);
     struct dbr_pubsub_limits limits;
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
@@ -93,6 +111,9 @@ int dbr_pubsub_recv(struct dbr_pubsub *pubsub, uint64_t stream, debros_bytes fra
                     dbr_time now);
 void dbr_pubsub_writable(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now);
 void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now);
+void dbr_pubsub_refreshed(struct dbr_pubsub *pubsub, dbr_time now);
+/* The namespace was dropped: its recent messages are no longer sent or replayed. */
+void dbr_pubsub_forget(struct dbr_pubsub *pubsub, debros_bytes ns);
 /* Sets the number of other hubs that this node expects streams with. */
 void dbr_pubsub_expect(struct dbr_pubsub *pubsub, size_t members, dbr_time now);
 bool dbr_pubsub_has(const struct dbr_pubsub *pubsub, const struct dbr_peer_id *peer);
@@ -160,7 +181,8 @@ struct dbr_pubsub_event {
     enum dbr_pubsub_event_type type;
     uint64_t token;
     int status;
-    const char *detail; /* a static string, or NULL */
+    const char *detail; /* a static string, `refusal`, or NULL */
+    char *refusal;      /* the member's text for EACCES, or NULL; the caller owns it */
     uint32_t subscribers;
     uint32_t peers;
     struct dbr_topic_count *topics; /* one block that the caller owns now: dbr_free() */

@@ -178,9 +178,10 @@ void dbr_relay_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *m
 static bool note_number(struct dbr_pubsub *pubsub,
                         const struct dbr_pubsub_message *message)
 {
-    debros_bytes all = dbr_bytes("", 0); /* all topics */
+    /* With the author, so that nobody can use up the numbers of another's session. */
+    debros_bytes author = dbr_bytes(message->author.bytes, message->author.len);
     struct dbr_sequence *last =
-        dbr_sequences_take(&pubsub->seen, message->session, all, all);
+        dbr_sequences_take(&pubsub->seen, message->session, dbr_bytes("", 0), author);
     if (last == NULL) {
         return true;
     }
@@ -201,6 +202,9 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
     if (last == NULL) {
         return deliver(pubsub, message, 0, 0, now);
+    }
+    if (!dbr_peer_id_equal(&last->author, &message->author)) {
+        last->place = 0; /* the numbers of another author in this session do not count */
     }
     if (message->place <= last->place) {
         return 0; /* it was already reported as lost */

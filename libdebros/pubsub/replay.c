@@ -292,6 +292,7 @@ static void begin(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
 {
     const struct dbr_recent *recent = &pubsub->recent;
     const struct dbr_search search = dbr_search_make(frame, wants, now);
+    replay->is_for_all = frame->pattern.len == 0;
     for (uint64_t i = dbr_search_begin(recent, &search); i < recent->next; i++) {
         const struct dbr_recent_message *post = dbr_recent_at(recent, i);
         const struct dbr_replayed key = {
@@ -352,7 +353,7 @@ static bool is_wanted(const struct dbr_pubsub *pubsub, const struct dbr_replay *
 {
     const struct dbr_pubsub_stream *client =
         dbr_pubsub_stream_find(pubsub, replay->stream);
-    return replay->subscription != NULL || replay->client_id != 0 || replay->boot != 0 ||
+    return !replay->is_for_all ||
            (client != NULL && dbr_patterns_match(&client->wants, message->ns,
                                                  message->topic, NULL) != NULL);
 }

@@ -5,16 +5,19 @@
 #include <stdlib.h>
 
 #include "pubsub/internal.h"
+#include "pubsub/rights.h"
 #include "pubsub/uplink.h"
 
-#define INBOX_TEXT 64
+#define INBOX_TEXT 96
 
 static const char nobody[] = "there is no subscription to the topic";
 
 static const char *inbox(const struct dbr_pubsub *pubsub, char out[INBOX_TEXT],
                          const char *tail)
 {
-    snprintf(out, INBOX_TEXT, DBR_TOPIC_INBOX "%016llx.%s",
+    char prefix[DBR_INBOX_PREFIX_SIZE];
+    snprintf(out, INBOX_TEXT, "%s%016llx.%s",
+             dbr_rights_inbox(prefix, &pubsub->config.self),
              (unsigned long long)pubsub->boot, tail);
     return out;
 }

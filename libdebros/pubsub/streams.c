@@ -2,6 +2,7 @@
 #include "pubsub/beats.h"
 #include "pubsub/greeting.h"
 #include "pubsub/internal.h"
+#include "pubsub/rights.h"
 #include "pubsub/uplink.h"
 
 #define ARENA_CAP   (4u << 20)  /* memory for decoding the head of a frame */
@@ -83,6 +84,7 @@ void dbr_pubsub_stream_destroy(struct dbr_pubsub_stream *link)
         drop_reply(link, DBR_LIST_ENTRY(link->replies.next, struct reply, node));
     }
     dbr_patterns_finish(&link->wants);
+    dbr_buf_finish(&link->held);
     dbr_free(link);
 }
 
@@ -280,9 +282,12 @@ static int recv_synced(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     return 0;
 }
 
-static int recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                struct dbr_pubsub_frame *frame, dbr_time now)
+int dbr_pubsub_stream_take(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                           struct dbr_pubsub_frame *frame, dbr_time now)
 {
+    if (!dbr_rights_allow(pubsub, link, frame, now)) {
+        return 0;
+    }
     if (frame->type != DBR_PUBSUB_BEAT) {
         dbr_beats_use(pubsub, link, now);
     }
@@ -293,6 +298,10 @@ static int recv(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     case DBR_PUBSUB_HELLO:
         return dbr_greeting_recv(pubsub, link, frame, now);
     case DBR_PUBSUB_INTEREST:
+        if (frame->refusal.len > 0) {
+            dbr_rights_end_subscriptions(pubsub, frame, now);
+            return 0;
+        }
         return dbr_interest_recv(pubsub, link, frame, now);
     case DBR_PUBSUB_SYNCED:
         return recv_synced(pubsub, link, frame, now);
@@ -333,8 +342,11 @@ int dbr_pubsub_recv(struct dbr_pubsub *pubsub, uint64_t stream, debros_bytes byt
     link->beats_unanswered = 0;
     dbr_arena_init(&arena, ARENA_CAP);
     int err = dbr_pubsub_frame_decode(&frame, &arena, bytes);
-    if (err == 0) {
-        err = recv(pubsub, link, &frame, now);
+    if (err == 0 && frame.refusal.len > 0 && !pubsub->config.is_client) {
+        err = DEBROS_EPROTO;
+    }
+    if (err == 0 && !dbr_rights_hold(pubsub, link, &frame, bytes, now)) {
+        err = dbr_pubsub_stream_take(pubsub, link, &frame, now);
     }
     dbr_arena_finish(&arena);
     return err;

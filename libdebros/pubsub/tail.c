@@ -146,7 +146,8 @@ void dbr_tail_take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *m
 {
     const struct dbr_sequence *last =
         dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
-    if (last != NULL && last->place >= message->place) {
+    if (last != NULL && (last->place >= message->place ||
+                         !dbr_peer_id_equal(&last->author, &message->author))) {
         return;
     }
     if (last != NULL) {

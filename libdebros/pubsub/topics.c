@@ -1,5 +1,6 @@
 #include "base/alloc.h"
 #include "pubsub/internal.h"
+#include "pubsub/rights.h"
 
 #define TEXT_SIZE (DBR_TOPIC_MAX + DBR_NAMESPACE_MAX)
 #define LISTS_MAX 1024u /* requests of one client that wait for the hub of this leaf */
@@ -206,6 +207,10 @@ int dbr_topics_told(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *fr
         struct list list;
         if (waiter->kind != DBR_PUBSUB_LISTED || waiter->list_id != frame->id) {
             continue;
+        }
+        if (frame->refusal.len > 0) {
+            dbr_rights_end_request(pubsub, waiter, frame->refusal);
+            return 0;
         }
         if (init(&list, frame->n_topics)) {
             for (size_t i = 0; i < frame->n_topics; i++) {

@@ -2,6 +2,7 @@
 
 #include "base/alloc.h"
 #include "pubsub/beats.h"
+#include "pubsub/rights.h"
 
 /* A leaf queues the messages of its clients too: so many times limits.unanswered. */
 #define LEAF_FACTOR 4u
@@ -189,6 +190,13 @@ int dbr_uplink_acked(struct dbr_pubsub *pubsub, const struct dbr_pubsub_frame *f
         return DEBROS_EPROTO;
     }
     struct dbr_pubsub_pending *waiter = item->waiter;
+    if (frame->refusal.len > 0) {
+        drop(item, &pubsub->unanswered_size);
+        if (waiter != NULL) {
+            dbr_rights_end_request(pubsub, waiter, frame->refusal);
+        }
+        return 0;
+    }
     detach(item);
     item->accepted_at = item->is_accepted ? item->accepted_at : now;
     item->is_accepted = true;

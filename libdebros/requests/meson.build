@@ -6,6 +6,7 @@ requests_sources = files(
   'ns_requests.c',
   'peer_requests.c',
   'pubsub_link.c',
+  'pubsub_rights.c',
   'result_cursor.c',
   'sql_requests.c',
   'status.c',

@@ -20,6 +20,7 @@
 #include "membership/membership.h"
 #include "pubsub/message.h"
 #include "pubsub/pubsub.h"
+#include "requests/pubsub_rights.h"
 #include "requests/result_cursor.h"
 #include "requests/watch.h"
 #include "swarm/swarm.h"
@@ -79,10 +80,12 @@ int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
         .self = core->self,
         .is_client = core->config.mode == DBR_CORE_CLIENT,
         .wire = {.user = core, .send = send_frame, .reset = reset, .silent = silent},
+        .check = dbr_pubsub_rights_check,
+        .refresh = dbr_pubsub_rights_refresh,
         .logger = core->config.logger,
     };
     dbr_pubsub_limits_default(&config.limits);
-    core->pubsub->look_at = DBR_TIME_NEVER;
+    core->pubsub->look_at = core->pubsub->rights.until = DBR_TIME_NEVER;
     return dbr_pubsub_create(&core->pubsub->machine, &config, core->rng, now);
 }
 
@@ -382,6 +385,9 @@ static void done(struct dbr_core *core, const struct dbr_pubsub_event *event,
         request->subscribers = event->subscribers;
         request->peers_reached = event->peers;
         request->reply = event->event;
+        if (event->refusal != NULL) {
+            request->reason = DEBROS_REASON_MISSING_ROLE;
+        }
         if (status == 0 && request->type == DBR_REQUEST_TOPICS) {
             status = copy_topics(request, event);
         }
@@ -391,12 +397,13 @@ static void done(struct dbr_core *core, const struct dbr_pubsub_event *event,
         dbr_event_destroy(event->event);
     }
     dbr_free(event->topics);
+    dbr_free(event->refusal);
 }
 
 bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now)
 {
     struct dbr_pubsub_event event;
-    bool busy = false;
+    bool busy = dbr_pubsub_rights_pump(core, now);
     while (dbr_pubsub_poll(core->pubsub->machine, &event)) {
         busy = true;
         if (event.type == DBR_PUBSUB_DONE) {
@@ -433,7 +440,7 @@ void dbr_core_drained(struct dbr_core *core, debros_feed feed, size_t events, si
 dbr_time dbr_pubsub_link_deadline(const struct dbr_core *core)
 {
     return dbr_time_min(dbr_pubsub_deadline(core->pubsub->machine),
-                        core->pubsub->look_at);
+                        dbr_time_min(core->pubsub->look_at, core->pubsub->rights.until));
 }
 
 void dbr_pubsub_link_expire(struct dbr_core *core, dbr_time now)
@@ -441,5 +448,6 @@ void dbr_pubsub_link_expire(struct dbr_core *core, dbr_time now)
     if (core->pubsub->look_at <= now) {
         look(core, now);
     }
+    (void)dbr_pubsub_rights_pump(core, now);
     dbr_pubsub_expire(core->pubsub->machine, now);
 }

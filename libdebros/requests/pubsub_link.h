@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "multi/peer_id.h"
+#include "requests/pubsub_rights.h"
 
 #define DBR_PUBSUB_SILENT_MAX 64u
 
@@ -25,6 +26,7 @@ struct dbr_pubsub_link {
      */
     struct dbr_peer_id silent[DBR_PUBSUB_SILENT_MAX];
     size_t n_silent;
+    struct dbr_pubsub_rights rights;
 };
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now);

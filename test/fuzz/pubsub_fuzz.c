@@ -2,6 +2,7 @@
  * client of it: byte 0 of each is the stream, two bytes its length. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/detail.h"
 #include "base/reader.h"
 #include "fuzz.h"
 #include "pubsub/pubsub.h"
@@ -28,6 +29,17 @@ static void reset(void *user, uint64_t stream, dbr_time now)
     (void)now;
 }
 
+static int check(void *user, const struct dbr_peer_id *client,
+                 enum dbr_pubsub_action action, debros_bytes ns, debros_detail *why)
+{
+    (void)user;
+    (void)client;
+    (void)action;
+    return dbr_bytes_equal(ns, dbr_bytes_str("x"))
+               ? 0
+               : dbr_detail_set(why, DEBROS_EACCES, "no");
+}
+
 static struct dbr_pubsub *create(uint64_t *sent, struct dbr_rng *rng, bool is_client)
 {
     struct dbr_pubsub *pubsub;
@@ -36,6 +48,7 @@ static struct dbr_pubsub *create(uint64_t *sent, struct dbr_rng *rng, bool is_cl
     const debros_post post = {.topic = "a.b"};
     struct dbr_pubsub_config config = {
         .is_client = is_client,
+        .check = check,
         .wire = {.user = sent, .send = send_frame, .reset = reset}};
     dbr_pubsub_limits_default(&config.limits);
     config.limits.recent = 4096;
@@ -54,6 +67,7 @@ static void drain(struct dbr_pubsub *pubsub)
     while (dbr_pubsub_poll(pubsub, &event)) {
         dbr_event_destroy(event.event);
         dbr_free(event.topics);
+        dbr_free(event.refusal);
     }
 }
 

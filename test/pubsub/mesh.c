@@ -140,6 +140,7 @@ static void take_answer(struct mesh *mesh, const struct dbr_pubsub_event *event)
         dbr_event_destroy(event->event);
     }
     dbr_free(event->topics);
+    dbr_free(event->refusal);
 }
 
 static bool poll(struct mesh *mesh, int node)

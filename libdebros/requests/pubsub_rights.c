@@ -1,0 +1,94 @@
+#include "requests/pubsub_rights.h"
+
+#include "core/applier.h"
+#include "core/frame.h"
+#include "core/group.h"
+#include "core/operations.h"
+#include "membership/membership.h"
+#include "membership/tenants.h"
+#include "requests/pubsub_link.h"
+#include "sql/sql.h"
+
+#define PATIENCE_MS 2000 /* then the present table decides */
+
+int dbr_pubsub_rights_check(void *user, const struct dbr_peer_id *client,
+                            enum dbr_pubsub_action action, debros_bytes ns,
+                            debros_detail *why)
+{
+    static const struct {
+        uint32_t right;
+        const char *what;
+    } needs[] = {
+        [DBR_PUBSUB_TO_SUBSCRIBE] = {DBR_RIGHT_READ, "a subscription"},
+        [DBR_PUBSUB_TO_LIST] = {DBR_RIGHT_READ, "the list of topics"},
+        [DBR_PUBSUB_TO_PUBLISH] = {DBR_RIGHT_PUBLISH, "a message"},
+        [DBR_PUBSUB_TO_ASK] = {DBR_RIGHT_PUBLISH, "request-reply"},
+        [DBR_PUBSUB_TO_JOIN_GROUP] = {DBR_RIGHT_WRITE, "a queue group"},
+        [DBR_PUBSUB_TO_READ_REPLIES] = {DBR_RIGHT_ADMIN, "reading the replies of others"},
+    };
+    const struct dbr_core *core = user;
+    struct dbr_peer_info info;
+    bool is_known = dbr_swarm_peer_info(core->swarm, client, &info);
+    const struct dbr_caller caller =
+        dbr_tenants_caller(core, client, is_known ? info.cls : DBR_PEER_STRANGER);
+    if (caller.kind == DBR_CALLER_TENANT && !core->access->is_current) {
+        return DEBROS_EAGAIN;
+    }
+    if (action == DBR_PUBSUB_TO_READ_REPLIES) {
+        ns = dbr_bytes_str(DBR_ALL_NAMESPACES);
+    }
+    return dbr_access_check(core->access, &caller, needs[action].right, ns,
+                            needs[action].what, why);
+}
+
+void dbr_pubsub_rights_refresh(void *user, dbr_time now)
+{
+    struct dbr_core *core = user;
+    struct dbr_pubsub_rights *rights = &core->pubsub->rights;
+    const struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
+                                      .statement.sql = "SELECT 1",
+                                      .level = DEBROS_LINEARIZABLE};
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_RIGHTS, DBR_TIME_NEVER);
+    *rights = (struct dbr_pubsub_rights){.until = dbr_time_add(now, PATIENCE_MS)};
+    if (op != NULL &&
+        dbr_sql_query(core->sql, op->token, &read, true, rights->until, now) == 0) {
+        rights->token = op->token;
+    } else {
+        dbr_operation_destroy(core, op);
+    }
+}
+
+/* The applier of a replica delivers each new table with its entry. */
+static bool has_caught_up(const struct dbr_core *core)
+{
+    uint64_t index = core->pubsub->rights.index;
+    return core->access->is_current &&
+           (core->access->index >= index || core->applier->applied >= index);
+}
+
+void dbr_pubsub_rights_answered(struct dbr_core *core, uint64_t token,
+                                const struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_pubsub_rights *rights = &core->pubsub->rights;
+    if (token != rights->token) {
+        return;
+    }
+    rights->token = 0;
+    rights->index = reply != NULL && reply->status == 0 ? reply->index : 0;
+    if (!has_caught_up(core) && !dbr_group_has_replica(core)) {
+        core->membership->look_at = now;
+    }
+}
+
+bool dbr_pubsub_rights_pump(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_pubsub_rights *rights = &core->pubsub->rights;
+    if (rights->until == DBR_TIME_NEVER ||
+        (now < rights->until && (rights->token != 0 || !has_caught_up(core)))) {
+        return false;
+    }
+    rights->until = DBR_TIME_NEVER;
+    dbr_pubsub_refreshed(core->pubsub->machine, now);
+    return true;
+}
