@@ -37,6 +37,7 @@ api_sources = files(
   'sql.c',
   'sql_route.c',
   'start.c',
+  'tx.c',
   'watch.c',
   'worker_apply.c',
   'worker_log.c',

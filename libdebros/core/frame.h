@@ -73,7 +73,8 @@ struct dbr_core {
 
     /* requests/ */
     struct dbr_pubsub_link *pubsub;
-    struct dbr_watch *watches;         /* by feed */
+    struct dbr_transaction *transactions; /* by id */
+    struct dbr_watch *watches;            /* by feed */
     struct dbr_result_cursor *cursors; /* by feed */
 
     struct dbr_client *client; /* CLIENT, JOINER */

@@ -29,6 +29,7 @@
 #include "pubsub/message.h"
 #include "requests/pubsub_link.h"
 #include "requests/result_cursor.h"
+#include "requests/transaction.h"
 #include "requests/watch.h"
 #include "swarm/swarm.h"
 #include "transfer/message.h"
@@ -136,6 +137,7 @@ static const struct dbr_part parts[] = {
      .destroy = dbr_result_cursors_finish,
      .deadline = dbr_result_cursors_deadline,
      .expire = dbr_result_cursors_expire},
+    {.nodes = MEMBERS | CLIENTS, .destroy = dbr_transactions_finish},
     {.nodes = CLIENTS | JOINERS,
      .destroy = dbr_client_finish,
      .deadline = dbr_client_deadline,

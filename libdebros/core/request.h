@@ -51,6 +51,10 @@ enum dbr_request_type {
     DBR_REQUEST_NS_DROP,
     DBR_REQUEST_NS_UNDROP,
     DBR_REQUEST_WHOAMI,
+    DBR_REQUEST_TX_BEGIN,
+    DBR_REQUEST_TX_RUN,
+    DBR_REQUEST_TX_COMMIT,
+    DBR_REQUEST_TX_ROLLBACK,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -98,7 +102,10 @@ struct dbr_request {
     uint32_t timeout_ms;         /* STREAM: of each part */
     const debros_post *posts;    /* PUBLISH */
     size_t n_posts;
-    /* NS_*: `target` is the namespace, and no text is NULL. */
+    debros_tx tx;
+    unsigned tx_flags;
+    bool is_write;       /* TX_RUN: it is certain, so no reader is asked first */
+                         /* NS_*: `target` is the namespace, and no text is NULL. */
     const char *subject; /* a peer id, an access code, or the name of a setting */
     const char *note;
     uint32_t rights;

@@ -12,6 +12,7 @@
 #include "requests/sql_requests.h"
 #include "requests/status.h"
 #include "requests/system_requests.h"
+#include "requests/transaction.h"
 
 #define DHT_CALL                                                                         \
     .run = dbr_dht_request_run, .is_remote = true, .prepare = dbr_dht_request_prepare
@@ -96,6 +97,11 @@ static const struct dbr_request_kind kinds[] = {
                                    .needs = DBR_RIGHT_READ, .is_for_namespace = true},
     [DBR_REQUEST_WHOAMI]        = {.run = dbr_ns_request_whoami, NS_QUERY,
                                    .needs = DBR_ANY_ROLE},
+
+    [DBR_REQUEST_TX_BEGIN]      = {.run = dbr_transaction_begin},
+    [DBR_REQUEST_TX_RUN]        = {.run = dbr_transaction_run},
+    [DBR_REQUEST_TX_COMMIT]     = {.run = dbr_transaction_commit},
+    [DBR_REQUEST_TX_ROLLBACK]   = {.run = dbr_transaction_rollback},
 };
 /* clang-format on */
 _Static_assert(sizeof(kinds) / sizeof(*kinds) == DBR_REQUEST_KINDS,

@@ -94,7 +94,8 @@ struct dbr_db {
     uint64_t proposes;       /* applier: the entry that its commits propose; 0: they are
                                 committed already (proposals.h) */
     struct dbr_dedup *dedup; /* dedup.c; NULL: a reader */
-    /* progress */
+    uint64_t trial;          /* names the open transaction of store/tx_trial.c; 0: none */
+                             /* progress */
     unsigned max_steps; /* applier: millions, of one transaction */
     uint64_t units_left;
     bool quick;   /* give up at the first look */

@@ -68,6 +68,9 @@ static int vfs_sleep(sqlite3_vfs *base, int us)
     return us;
 }
 
+/* SQLite does not say which connection asks for the time. */
+static _Thread_local int64_t reader_time_ms;
+
 static int vfs_time_ms(sqlite3_vfs *base, sqlite3_int64 *out)
 {
     const struct vfs_side *side = base->pAppData;
@@ -75,6 +78,8 @@ static int vfs_time_ms(sqlite3_vfs *base, sqlite3_int64 *out)
     int64_t now = 0;
     if (side->applier) {
         now = side->vfs->time_ms;
+    } else if (reader_time_ms != 0) {
+        now = reader_time_ms;
     } else if (clock->wall_ms != NULL) {
         now = clock->wall_ms(clock->data);
     }
@@ -215,6 +220,11 @@ const char *dbr_vfs_leader(const struct dbr_vfs *vfs)
 const char *dbr_vfs_reader(const struct dbr_vfs *vfs)
 {
     return vfs->reader_name;
+}
+
+void dbr_vfs_set_reader_time(int64_t time_ms)
+{
+    reader_time_ms = time_ms;
 }
 
 void dbr_vfs_set_time(struct dbr_vfs *vfs, int64_t time_ms)

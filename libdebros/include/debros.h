@@ -611,6 +611,41 @@ DEBROS_API int debros_sql_query_now(debros_node *node, debros_sql *req);
  * a query. */
 DEBROS_API int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb);
 
+/* ---- Interactive transactions ------------------------------------------------------ */
+
+/* A transaction over several calls: read, decide, write, commit. It is serializable and
+ * holds no lock, so nobody waits for it. If another write changes a result that it has
+ * seen, a later call gets ECONFLICT: nothing is written, and you run the transaction
+ * again. It can be open for 5 minutes. See docs/transactions.md. */
+typedef uint64_t debros_tx;
+
+enum debros_tx_flag {
+    /* begin: a write gets EACCES. All reads see one state, whatever others write. */
+    DEBROS_TX_READ_ONLY = 1,
+    /* run: last_insert_id is 0. Then it is no conflict if another INSERT takes that id.
+     */
+    DEBROS_TX_NO_INSERT_ID = 2
+};
+
+/* Begins a transaction in req->ns, without a request to the cluster. *tx is set when this
+ * returns, and a next call need not wait for the callback. EBUSY: 4,096 are open. */
+DEBROS_API int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags,
+                               debros_sql *req, debros_sql_cb cb);
+/* Runs req->statements, which can read or write, until one fails (`failed`). As in
+ * SQLite, the transaction goes on after an error, with the effect of the statements
+ * before. After a timeout it goes on without this call. It cannot go on after ECONFLICT,
+ * or after OR ROLLBACK. ESTATE: it has ended, another call of it is running, or a member
+ * with a replica runs a version before 0.7. */
+DEBROS_API int debros_tx_run(debros_node *node, debros_tx tx, unsigned flags,
+                             debros_sql *req, debros_sql_cb cb);
+/* Ends the transaction, with any status. 0: it is durable, and `index` is its log entry.
+ * Errors: ECONFLICT, and those of debros_sql_exec(). A leader change leaves no doubt. */
+DEBROS_API int debros_tx_commit(debros_node *node, debros_tx tx, debros_sql *req,
+                                debros_sql_cb cb);
+/* Ends the transaction without any effect. It also succeeds if it has ended before. */
+DEBROS_API int debros_tx_rollback(debros_node *node, debros_tx tx, debros_sql *req,
+                                  debros_sql_cb cb);
+
 /* ---- Backups --------------------------------------------------------------- */
 
 typedef struct debros_backup {

@@ -11,6 +11,7 @@ requests_sources = files(
   'sql_requests.c',
   'status.c',
   'system_requests.c',
+  'transaction.c',
   'views.c',
   'watch.c',
 )

@@ -130,6 +130,9 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
         const char *text = transaction->statements[i].sql;
         *statement = i + 1;
         if (text[0] == '@') { /* the library's own */
+            if (dbr_tx_step_of(&transaction->statements[i]) != DBR_TX_NONE) {
+                earlier.inserts = earlier.writes = true; /* perhaps in an earlier call */
+            }
             continue;
         }
         struct dbr_sql_token verb = dbr_sql_verb(text);

@@ -130,12 +130,13 @@ void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
                         dbr_time now)
 {
     const struct dbr_sql_reply *reply = job->reply;
-    if (strncmp(job->statement.sql, DBR_ROWS, sizeof(DBR_ROWS) - 1) != 0 ||
-        reply == NULL || reply->status != 0 || reply->n_results == 0 ||
-        reply->results[0].n_rows == 0 || reply->results[0].cells[0].as.integer == 0) {
-        return;
+    bool has_more = strncmp(job->statement.sql, DBR_ROWS, sizeof(DBR_ROWS) - 1) == 0 &&
+                    reply != NULL && reply->status == 0 && reply->n_results > 0 &&
+                    reply->results[0].n_rows > 0 &&
+                    reply->results[0].cells[0].as.integer != 0;
+    if (has_more || dbr_tx_step_of(&job->statement) == DBR_TX_READ) {
+        sql->sweep_at = dbr_time_min(sql->sweep_at, dbr_time_add(now, SWEEP_MS));
     }
-    sql->sweep_at = dbr_time_min(sql->sweep_at, dbr_time_add(now, SWEEP_MS));
 }
 
 void dbr_sql_sweep(struct dbr_sql *sql, dbr_time now)

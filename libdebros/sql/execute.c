@@ -54,7 +54,7 @@ static bool has_room(const struct dbr_sql *sql)
         if (!batch->is_executed || batch->writes_system) {
             return false;
         }
-        n += !batch->committed;
+        n += !batch->committed && !batch->is_trial;
     }
     return n < IN_FLIGHT_MAX;
 }
@@ -134,6 +134,8 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     execution->term = status->term;
     execution->index = status->last_index + 1;
     batch->is_executed = true;
+    batch->is_trial =
+        !execution->is_cut && dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY;
     dbr_sql_gather(sql, batch, &entry,
                    execution->single > 0 ? 1 : sql->config.limits.batch, now);
     if (!dbr_list_is_empty(&batch->items) || execution->is_cut) {
@@ -144,7 +146,8 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
         give_back(sql, now + sql->config.limits.retry_ms / 10);
         return;
     }
-    execution->single -= execution->single > 0;
+    execution->job->is_trial = batch->is_trial;
+    execution->single -= execution->single > 0 && !batch->is_trial;
     mark_sent(batch);
 }
 
@@ -160,7 +163,7 @@ void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
         return;
     }
     bool must = must_run(&sql->execution, &status) && sql->execution.retry_at <= now;
-    if ((must || dbr_sql_has_write(sql, now)) && has_room(sql)) {
+    if ((must || dbr_sql_next_write(sql, now) != NULL) && has_room(sql)) {
         start(sql, &status, now);
     }
 }
@@ -234,6 +237,54 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     dbr_sql_batch_sent(batch);
 }
 
+void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch, dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &batch->items)
+    {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        dbr_sql_finish(sql, p, p->reply, now);
+    }
+}
+
+static void hold_replies(struct dbr_sql_batch *batch, struct dbr_apply_outcome *outcome)
+{
+    struct dbr_list *item = batch->items.next;
+    /* Both have the same order, but some requests may have ended. */
+    for (; outcome != NULL && item != &batch->items; outcome = outcome->next) {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        if (dbr_sql_key_equal(&p->transaction.key, &outcome->key)) {
+            dbr_sql_reply_destroy(p->reply);
+            p->reply = outcome->reply;
+            outcome->reply = NULL;
+            item = item->next;
+        }
+    }
+}
+
+/* Trials see entries that are only proposed. Nobody may learn of these before they are
+ * committed, so the answers share the fate of the last one. */
+static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
+{
+    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_consensus_status status;
+    dbr_consensus_status(sql->config.consensus, &status);
+    hold_replies(batch, job->outcomes);
+    if (status.term != job->term || sql->route != DBR_SQL_ROUTE_SELF) {
+        give_back(sql, now);
+    } else if (job->after <= sql->applied) {
+        dbr_sql_answer_trials(sql, batch, now);
+        give_back(sql, now);
+    } else {
+        batch->index = job->after;
+        batch->term = job->term;
+        batch->committed = status.commit_index >= job->after;
+        dbr_list_remove(&batch->link);
+        dbr_list_push_back(&sql->entries, &batch->link);
+    }
+}
+
 /* True: each request of the batch runs alone once, for one may be at fault. */
 static bool run_single(struct dbr_sql *sql, dbr_time now)
 {
@@ -298,7 +349,9 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
         return;
     }
     execution->is_cut = execution->is_cut || (job->status != 0 && went_on);
-    if (job->status == 0) {
+    if (job->status == 0 && job->is_trial) {
+        tried(sql, job, now);
+    } else if (job->status == 0) {
         propose_all(sql, job, now);
     } else if (dbr_is_exhaustion(job->status)) {
         run_short(sql, job->status, now);

@@ -9,6 +9,7 @@
 #include "sql/answers.h"
 #include "sql/pending.h"
 #include "sql/sql.h"
+#include "sql/tx.h"
 #include "sql/watch.h"
 
 #define DBR_SQL_TOO_LARGE "the transaction is larger than %u bytes: split it"
@@ -23,6 +24,7 @@ struct dbr_sql_batch {
     dbr_time proposed_at;
     bool committed;        /* the outcomes are on their way */
     bool writes_system;
+    bool is_trial;         /* steps TRY of sql/tx.h: it has no entry of its own */
     bool is_executed;      /* it ran before it was in the log */
     dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
     struct dbr_list items; /* dbr_pending.batch */
@@ -126,9 +128,15 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
                                        const struct dbr_sql_read *read,
                                        dbr_time deadline);
 
+static inline enum dbr_tx_step dbr_sql_tx_step(const struct dbr_pending *p)
+{
+    return dbr_tx_step_of(p->transaction.statements);
+}
+
 /* leader.c */
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now); /* all that waits and may go */
-bool dbr_sql_has_write(const struct dbr_sql *sql, dbr_time now);
+/* The first write that waits and may go, or NULL. */
+const struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now);
 /* An empty one at the end of `list`; NULL: out of memory. */
 struct dbr_sql_batch *dbr_sql_batch_create(struct dbr_list *list, dbr_time now);
 /* Frees the batch and gives its requests back to the queue. */
@@ -154,6 +162,9 @@ void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now);
 /* The same, since DBR_FEATURE_PAGES. */
 void dbr_sql_execute(struct dbr_sql *sql, dbr_time now);
 bool dbr_sql_is_executing(const struct dbr_sql *sql);
+/* All entries that a batch of trials has seen are committed: its answers go out. */
+void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch,
+                           dbr_time now);
 /* Whether the leader can run writes now, or has to hear of others first. */
 bool dbr_sql_can_execute(const struct dbr_sql *sql);
 /* This node does not lead any more: the rest of a large change has no place in the log.

@@ -61,7 +61,9 @@ struct dbr_apply_job {
     struct dbr_apply_entry *entries; /* owned by the job */
     uint64_t index;
     uint64_t freeze; /* FREEZE */
-    uint64_t term;   /* EXECUTE: of the leadership, and */
+    bool is_trial; /* EXECUTE: steps TRY of sql/tx.h; `outcomes` come at once, no `parts`
+                    */
+    uint64_t term; /* EXECUTE: of the leadership, and */
     uint64_t after;  /* the newest command that the log has */
     /* out */
     int status; /* a shortage: give the same job again; EIO: the node cannot go on */
@@ -104,7 +106,8 @@ struct dbr_query_job {
     const char *ns;
     debros_statement statement;
     struct dbr_peer_id caller; /* for debros_caller() */
-    uint32_t timeout_ms;       /* of execution; 0: none */
+    int64_t wall_ms;
+    uint32_t timeout_ms; /* of execution; 0: none */
     bool internal;       /* the cluster's own read: _system is allowed */
     /* Nobody waits for it any more: whoever runs it ends soon, without a reply or with
      * any. The one field that is written while the executor has the job. */

@@ -50,6 +50,9 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         if (p->is_query || p->retry_at > now) {
             continue;
         }
+        if (batch->is_executed && batch->is_trial != (dbr_sql_tx_step(p) == DBR_TX_TRY)) {
+            continue;
+        }
         if (!dbr_sql_authorize(sql, p, now) || dbr_sql_refuse_write(sql, p, now) ||
             dbr_sql_lacks_clock(sql, p, clock_ms, now)) {
             continue;
@@ -128,16 +131,16 @@ static bool propose_one(struct dbr_sql *sql, dbr_time now)
     return true;
 }
 
-bool dbr_sql_has_write(const struct dbr_sql *sql, dbr_time now)
+const struct dbr_pending *dbr_sql_next_write(const struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
     for (item = sql->waiting.next; item != &sql->waiting; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (!p->is_query && p->retry_at <= now) {
-            return true;
+            return p;
         }
     }
-    return false;
+    return NULL;
 }
 
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
@@ -150,7 +153,7 @@ void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
     if (!dbr_sql_has_caught_up(sql)) {
         return; /* the feature level may still rise */
     }
-    while (dbr_sql_has_write(sql, now) && propose_one(sql, now)) {
+    while (dbr_sql_next_write(sql, now) != NULL && propose_one(sql, now)) {
     }
 }
 
@@ -196,6 +199,9 @@ static void drop_applied(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);
         if (batch->index <= sql->applied) {
+            if (batch->is_trial && batch->committed) {
+                dbr_sql_answer_trials(sql, batch, now);
+            }
             dbr_sql_clock_applied(sql, batch->proposed_at, now);
             dbr_sql_batch_retry(sql, batch, now);
         }
@@ -357,6 +363,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         return;
     }
     job->internal = p->internal;
+    job->wall_ms = sql->wall_ms;
     job->caller = p->transaction.caller.peer;
     job->timeout_ms = p->deadline > now ? (uint32_t)(p->deadline - now) : 1;
     p->sent = true;

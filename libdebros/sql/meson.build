@@ -21,6 +21,7 @@ sql_sources = files(
   'refusals.c',
   'sql.c',
   'token.c',
+  'tx.c',
   'types.c',
   'unequal.c',
   'upstream.c',

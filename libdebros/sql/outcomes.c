@@ -54,7 +54,8 @@ static struct dbr_sql_reply *complete(struct dbr_sql *sql, const struct dbr_pend
         dbr_sql_reply_destroy(reply);
         return kept;
     }
-    if (reply->status == 0 && gives_rows(&p->transaction)) {
+    if (reply->status == 0 && dbr_sql_tx_step(p) == DBR_TX_NONE &&
+        gives_rows(&p->transaction)) {
         dbr_sql_reply_fail(reply, DEBROS_EIO,
                            "the write is done, but its result is lost, because the "
                            "connection or the leader was lost meanwhile: do not send it "

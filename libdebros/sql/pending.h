@@ -51,7 +51,8 @@ struct dbr_pending {
     uint64_t min_index;
     struct dbr_peer_id only; /* nobody else may answer: see direct.c; none: anybody */
     struct dbr_query_job *job;              /* QUERYING: the executor's */
-    struct dbr_sql_reply *reply;            /* done */
+    struct dbr_sql_reply
+        *reply; /* done; or of a trial, which waits for earlier entries */
     struct dbr_sql_transaction transaction; /* a query uses ns and statements[0] */
     struct dbr_arena arena;
 };

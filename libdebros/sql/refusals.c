@@ -107,6 +107,11 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     if (p->sent) {
         return false;
     }
+    if (sql->feature_level < DBR_FEATURE_ROLES && dbr_sql_tx_step(p) != DBR_TX_NONE) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+                         DBR_TX_TOO_EARLY);
+        return true;
+    }
     if (has_too_many(sql, p)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_OLD_VERSION,
                          "more than %u statements need libdebros 0.4 on all members that "

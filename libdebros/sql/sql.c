@@ -164,6 +164,9 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
     let_go(sql, p, now);
+    if (p->reply != reply) {
+        dbr_sql_reply_destroy(p->reply);
+    }
     HASH_DELETE(hh, sql->table, p);
     dbr_list_remove(&p->batch);
     dbr_list_remove(&p->link);

@@ -15,6 +15,7 @@
 #include "db/reindex.h"
 #include "propose.h"
 #include "replicate.h"
+#include "tx_trial.h"
 
 int dbr_apply_trouble(struct dbr_apply *a, const struct dbr_namespace *ns, int rc)
 {
@@ -48,9 +49,10 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->begun) {
         return 0;
     }
-    if (a->quick && ns->is_stale) {
+    if (a->quick && (ns->is_stale || ns->db->trial != 0)) {
         return DBR_APPLY_LATER;
     }
+    dbr_tx_drop(ns);
     int err = dbr_namespace_renew(a->store, ns, &a->job->detail);
     if (err != 0) {
         return err;
@@ -78,6 +80,25 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     ns->image_at = changed ? a->proposes : ns->image_at;
     ns->begun = true;
     return 0;
+}
+
+void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
+                        struct dbr_db *db)
+{
+    const struct dbr_store_config *config = &a->store->config;
+    db->feature_level = item->feature_level;
+    db->number = item->number;
+    db->kv.clock_ms = item->clock_ms;
+    db->caller = item->transaction->caller.peer;
+    db->is_restricted = item->transaction->is_restricted;
+    dbr_db_trust_schema(db, item->feature_level >= DBR_FEATURE_SCRIPTS);
+    db->deadline = (struct dbr_db_deadline){0};
+    if (a->proposes != 0 && config->now_ms != NULL) {
+        db->deadline = (struct dbr_db_deadline){
+            .now_ms = config->now_ms,
+            .data = config->clock_data,
+            .at_ms = config->now_ms(config->clock_data) + DBR_DB_MAX_MS};
+    }
 }
 
 static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
@@ -133,7 +154,7 @@ void dbr_apply_rollback(struct dbr_apply *a)
 {
     struct dbr_namespace *ns = NULL;
     for (ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
-        if (sqlite3_get_autocommit(ns->db->sql) == 0) {
+        if (ns->db->trial == 0 && sqlite3_get_autocommit(ns->db->sql) == 0) {
             (void)dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK);
         }
         if (ns->begun) {
@@ -194,6 +215,7 @@ static int apply_transactions(struct dbr_apply *a, const struct dbr_apply_entry 
                                       .number = (uint16_t)i,
                                       .seed = decoded->seed + i,
                                       .clock_ms = decoded->clock_ms,
+                                      .time_ms = decoded->time_ms,
                                       .wanted = entry->wanted,
                                       .transaction = &decoded->transactions[i]};
         int err = dbr_apply_transaction(a, &item);

@@ -41,6 +41,7 @@ struct dbr_apply_item {
     uint16_t number; /* in the entry, from 0 */
     uint64_t seed;
     uint64_t clock_ms;
+    int64_t time_ms;
     bool wanted;
     const struct dbr_sql_transaction *transaction;
 };
@@ -48,6 +49,9 @@ struct dbr_apply_item {
 /* 0, DBR_APPLY_ALONE, DBR_APPLY_CAREFUL, DBR_APPLY_LATER, or a trouble of the disk or
  * memory with the job's detail. */
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item);
+/* Gives the connection the caller, the clocks and the time limit of the transaction. */
+void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
+                        struct dbr_db *db);
 /* Whether the leader runs the transaction, and it is only the command `name`. */
 static inline bool dbr_apply_is_command(const struct dbr_apply *a,
                                         const struct dbr_apply_item *item,

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "db/run.h"
 #include "internal.h"
+#include "tx_snapshot.h"
 
 struct dbr_cursor {
     struct dbr_cursor *next;
@@ -341,7 +342,7 @@ void dbr_cursor_query(struct dbr_store *store, struct dbr_query_job *job,
     (void)pthread_mutex_lock(&store->cursors.lock);
     expire(store);
     if (strcmp(job->statement.sql, DBR_ROWS_SWEEP) == 0) {
-        answer(job->reply, count(store), NULL);
+        answer(job->reply, count(store) + (int64_t)dbr_tx_snapshots_expire(store), NULL);
     } else {
         run_step(store, job);
     }
@@ -355,6 +356,10 @@ void dbr_cursors_expire(struct dbr_store *store, const struct dbr_namespace *ns,
 {
     (void)pthread_mutex_lock(&store->cursors.lock);
     expire(store);
+    /* Short transactions that overlap would never let the WAL start again. */
+    if (ns->db->wal_pages / 2 >= store->config.wal_pages) {
+        dbr_tx_snapshots_end(store, ns->name);
+    }
     for (struct dbr_cursor *c = store->cursors.list; c != NULL && is_long; c = c->next) {
         if (strcmp(c->ns, ns->name) == 0) {
             end(c, DEBROS_ELIMIT,
@@ -370,6 +375,7 @@ void dbr_cursors_cancel(struct dbr_store *store)
 {
     dbr_assert(store->swapping);
     (void)pthread_mutex_lock(&store->cursors.lock);
+    dbr_tx_snapshots_end(store, NULL);
     for (struct dbr_cursor *c = store->cursors.list; c != NULL; c = c->next) {
         end(c, DEBROS_EBUSY, "stopped: a snapshot takes the databases' place: ask again");
     }
@@ -378,6 +384,7 @@ void dbr_cursors_cancel(struct dbr_store *store)
 
 void dbr_cursors_finish(struct dbr_store *store)
 {
+    dbr_tx_snapshots_end(store, NULL);
     while (store->cursors.list != NULL) {
         remove_at(&store->cursors.list);
     }

@@ -26,6 +26,7 @@ struct dbr_store;
 struct dbr_cursors {
     pthread_mutex_t lock; /* never held while one of them is at work */
     struct dbr_cursor *list;
+    struct dbr_tx_snapshot *snapshots; /* tx_snapshot.h */
 };
 
 int dbr_cursors_init(struct dbr_cursors *cursors);

@@ -194,6 +194,9 @@ uint64_t dbr_namespaces_newest(const struct dbr_store *store); /* the highest */
  * sees. False: the reply says why not. */
 bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *job,
                           struct dbr_db *db, sqlite3_stmt **meta, uint64_t *index);
+/* Runs a statement within that read transaction, and fills the reply. */
+void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
+                    struct dbr_sql_reply *reply);
 void dbr_store_set_deadline(const struct dbr_store *store,
                             const struct dbr_query_job *job, struct dbr_db *db);
 /* Between a swap's beginning and end no query runs. */

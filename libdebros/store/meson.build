@@ -20,6 +20,8 @@ store_sources = files(
   'stage.c',
   'store.c',
   'transaction.c',
+  'tx_snapshot.c',
+  'tx_trial.c',
   'vacuum.c',
 )
 lib_store = static_library('dbr_store', store_sources, include_directories: inc,

@@ -7,6 +7,7 @@
 #include "db/pages.h"
 #include "db/proposals.h"
 #include "replicate.h"
+#include "tx_trial.h"
 
 /* ---- What was run ----------------------------------------------------------------- */
 
@@ -120,7 +121,7 @@ static int run_first(struct dbr_apply *a)
                        (unsigned long long)entry->index, debros_strerror(err));
     } else {
         a->proposes = entry->index;
-        err = run(a, &decoded);
+        err = a->job->is_trial ? dbr_tx_try(a, &decoded) : run(a, &decoded);
     }
     if (err == DEBROS_ESQL) {
         distrust(a->store);

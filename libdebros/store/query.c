@@ -6,6 +6,8 @@
 #include "db/dedup.h"
 #include "db/run.h"
 #include "internal.h"
+#include "sql/tx.h"
+#include "tx_snapshot.h"
 
 #define REST_MS           100  /* queries wait so long for a WAL's new beginning */
 #define REST_PAUSE_MS     1000 /* until the next time; twice that after each in vain */
@@ -187,12 +189,9 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     return rc == SQLITE_OK;
 }
 
-/* One read transaction: the index and the rows belong together. */
-static void run_query(struct dbr_store *store, const struct dbr_query_job *job,
-                      struct dbr_db *db, struct dbr_sql_reply *reply)
+void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
+                    struct dbr_sql_reply *reply)
 {
-    uint64_t index = 0;
-    sqlite3_stmt *meta = NULL;
     struct dbr_rows rows;
     struct dbr_run run;
     debros_result *result = dbr_arena_calloc(&reply->arena, 1, sizeof(*result));
@@ -200,11 +199,20 @@ static void run_query(struct dbr_store *store, const struct dbr_query_job *job,
         (void)dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory for the result");
         return;
     }
+    dbr_rows_init(&rows, &reply->arena, DBR_SQL_MAX_REPLY);
+    dbr_run(&run, db, db->vfs, statement, &rows);
+    fill_reply(reply, &run, &rows, result);
+    dbr_rows_finish(&rows);
+}
+
+/* One read transaction: the index and the rows belong together. */
+static void run_query(struct dbr_store *store, const struct dbr_query_job *job,
+                      struct dbr_db *db, struct dbr_sql_reply *reply)
+{
+    uint64_t index = 0;
+    sqlite3_stmt *meta = NULL;
     if (dbr_store_begin_read(store, job, db, &meta, &index)) {
-        dbr_rows_init(&rows, &reply->arena, DBR_SQL_MAX_REPLY);
-        dbr_run(&run, db, store->vfs, &job->statement, &rows);
-        fill_reply(reply, &run, &rows, result);
-        dbr_rows_finish(&rows);
+        dbr_store_read(db, &job->statement, reply);
         reply->index = index;
     }
     (void)sqlite3_reset(meta);
@@ -241,6 +249,10 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
                              "leader's and is replaced: ask another member",
                              job->ns);
         (void)dbr_detail_reason(&detail, DEBROS_REASON_STALE_READ, err);
+    } else if (dbr_tx_step_of(&job->statement) != DBR_TX_NONE) {
+        dbr_tx_snapshot_query(store, job);
+        leave(store);
+        return;
     } else if (dbr_backup_is(job->statement.sql)) {
         dbr_backup_query(store, job);
         leave(store);

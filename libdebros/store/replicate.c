@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "db/incoming.h"
 #include "db/pages.h"
+#include "tx_trial.h"
 
 /* ---- One database ----------------------------------------------------------------- */
 
@@ -122,6 +123,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
         (ns->differs && !part->is_image)) {
         return 0;
     }
+    dbr_tx_drop(ns);
     /* What is whole must not go with a large change that stays without its end. */
     if (part->is_first && !part->is_last && dbr_incoming_is_there(pages) &&
         !dbr_incoming_is_partial(pages)) {

@@ -507,7 +507,7 @@ static bool apply_quick(struct dbr_store *store, struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_EXECUTE) {
         dbr_ahead_drop(store);
-        return dbr_propose_run(store, job, true);
+        return !job->is_trial && dbr_propose_run(store, job, true);
     }
     return job->type == DBR_APPLY_ENTRIES &&
            (dbr_ahead_commit(store, job) || dbr_apply_entries_quick(store, job));

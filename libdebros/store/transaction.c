@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "tx_trial.h"
 
 #define QUICK_STATEMENTS 4
 
@@ -28,20 +29,30 @@ struct attempt {
     int err;
     int reason; /* of `err`: it is told, and not remembered */
     size_t failed;
-    bool saved;  /* inside a savepoint of its own */
+    bool is_replay; /* the COMMIT of an interactive transaction: it has one result */
+    bool saved;     /* inside a savepoint of its own */
     bool undone; /* SQLite has rolled back the whole batch */
     char detail[450];
     struct dbr_change *last_change; /* before it */
     struct dbr_buf pairs;           /* rows affected and last id of each statement */
 };
 
+static size_t count_results(const struct attempt *t)
+{
+    return t->is_replay ? 1 : t->item->transaction->n_statements;
+}
+
 static int attempt_fail(struct attempt *t, int err, int reason, size_t failed,
                         const char *words)
 {
     t->err = err;
     t->reason = reason;
-    t->failed = failed;
-    (void)snprintf(t->detail, sizeof(t->detail), "statement %zu: %s", failed, words);
+    t->failed = t->is_replay ? 0 : failed;
+    if (t->is_replay) {
+        (void)snprintf(t->detail, sizeof(t->detail), "%s", words);
+    } else {
+        (void)snprintf(t->detail, sizeof(t->detail), "statement %zu: %s", failed, words);
+    }
     return 0;
 }
 
@@ -50,8 +61,12 @@ static int run_one(struct attempt *t, size_t i)
 {
     const struct dbr_sql_transaction *transaction = t->item->transaction;
     struct dbr_run run;
-    dbr_run(&run, t->ns->db, t->a->store->vfs, &transaction->statements[i],
-            t->reply == NULL ? NULL : &t->rows);
+    if (t->is_replay) {
+        dbr_tx_replay(&run, t->ns->db, t->item);
+    } else {
+        dbr_run(&run, t->ns->db, t->a->store->vfs, &transaction->statements[i],
+                t->reply == NULL ? NULL : &t->rows);
+    }
     if (run.trouble) {
         return dbr_detail_set(&t->a->job->detail, run.err, "%s/db/%s.db: %s",
                               t->a->store->fs->root, t->ns->name, run.detail);
@@ -79,7 +94,7 @@ static int run_one(struct attempt *t, size_t i)
 
 static int run_all(struct attempt *t)
 {
-    size_t count = t->item->transaction->n_statements;
+    size_t count = count_results(t);
     if (t->reply != NULL) {
         t->results = dbr_arena_calloc(&t->reply->arena, count, sizeof(*t->results));
         if (t->results == NULL) {
@@ -157,7 +172,7 @@ static void fill_reply(const struct attempt *t)
         reply->reason = DEBROS_REASON_RESULT_LOST;
     } else {
         reply->results = t->results;
-        reply->n_results = t->item->transaction->n_statements;
+        reply->n_results = count_results(t);
     }
 }
 
@@ -305,10 +320,6 @@ static int use_dates(struct dbr_apply *a, const struct dbr_apply_item *item,
             return err;
         }
     }
-    ns->db->feature_level = item->feature_level;
-    ns->db->number = item->number;
-    ns->db->kv.clock_ms = item->clock_ms;
-    dbr_db_trust_schema(ns->db, item->feature_level >= DBR_FEATURE_SCRIPTS);
     return 0;
 }
 
@@ -322,18 +333,9 @@ static int stand_alone(struct dbr_apply *a, struct dbr_namespace *ns)
 static int run_statements(struct attempt *t)
 {
     struct dbr_db *db = t->ns->db;
-    const struct dbr_store_config *config = &t->a->store->config;
+    dbr_apply_use_item(t->a, t->item, db);
     dbr_db_begin_transaction(db, t->item->seed, t->item->index);
-    db->deadline = (struct dbr_db_deadline){0};
-    if (t->a->proposes != 0 && config->now_ms != NULL) {
-        db->deadline = (struct dbr_db_deadline){
-            .now_ms = config->now_ms,
-            .data = config->clock_data,
-            .at_ms = config->now_ms(config->clock_data) + DBR_DB_MAX_MS};
-    }
     t->last_change = db->changes.last;
-    db->caller = t->item->transaction->caller.peer;
-    db->is_restricted = t->item->transaction->is_restricted;
     dbr_script_begin(db, t->item->transaction);
     db->quick = t->a->quick;
     bool is_image = dbr_apply_is_command(t->a, t->item, DBR_SQL_IMAGE) ||
@@ -350,6 +352,8 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
 {
     DBR_FAILPOINT("store.transaction.attempt_run");
     struct attempt t = {.a = a, .item = item, .ns = ns};
+    t.is_replay = a->proposes != 0 &&
+                  dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT;
     bool is_vacuum = dbr_vacuum_is(item);
     int err = is_vacuum                                      ? dbr_vacuum_run(a, ns)
               : dbr_apply_is_command(a, item, DBR_SQL_ERASE) ? dbr_erase_run(a, ns)

@@ -14,7 +14,7 @@ test_programs += {'api_tests': {
   'files': large + seals + ['addresses', 'auto_backup', 'backup', 'cluster', 'cluster_file', 'completion', 'config', 'dht',
             'effects', 'failpoints', 'feed', 'fork', 'identity', 'init', 'kv', 'kv_answer', 'kv_statement',
             'lifecycle', 'local_read', 'log_sink', 'net', 'node', 'ns', 'pubsub', 'recover', 'request',
-            'result_cursor', 'settings', 'sql', 'sql_route', 'start', 'watch', 'worker_apply', 'workers'],
+            'result_cursor', 'settings', 'sql', 'sql_route', 'start', 'tx', 'watch', 'worker_apply', 'workers'],
   'dependencies': dep_api_test, 'run': api_tests_run}}
 # A log that fails on demand, each in its own way.
 foreach name : ['health', 'worker_log']

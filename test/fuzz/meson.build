@@ -42,6 +42,7 @@ fuzz_targets = [
   'stack',
   'swarm',
   'transfer',
+  'tx',
   'uvarint',
   'vote',
   'yamux',

@@ -23,6 +23,10 @@ const LACKS = {
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',
+  debros_tx_begin: 'only in C so far',
+  debros_tx_run: 'only in C so far',
+  debros_tx_commit: 'only in C so far',
+  debros_tx_rollback: 'only in C so far',
 };
 
 test('what npm finds by a URL is the same package', () => {

@@ -63,6 +63,10 @@ WITHOUT = {
     'reason': 'Error.reason', 'detail_reason': 'Error.reason',
     'sql_is_write': 'execute() takes reads and writes',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
+    'tx_begin': 'only in C so far',
+    'tx_run': 'only in C so far',
+    'tx_commit': 'only in C so far',
+    'tx_rollback': 'only in C so far',
 }
 
 

@@ -58,6 +58,7 @@ MAY_ALSO_INCLUDE = {
     ('store', 'dht/job.h'): 'what the node knows of the network, for its tables',
     ('store', 'transfer/descriptor.h'): 'what a snapshot is made of',
     ('store', 'sql/types.h'): 'what the jobs are made of',
+    ('store', 'sql/tx.h'): 'the steps of interactive transactions',
     ('store', 'sql/codec.h'): 'the applier decodes log entries',
     ('driver', 'files/clofork.h'): 'sockets that a forked child does not keep',
 }
@@ -169,6 +170,8 @@ MAX_FUNCTION_LINES = 60
 
 # Sources of libdebros/ without a test of the same name -> where they are tested.
 TESTED_ELSEWHERE = {
+    'store/tx_snapshot.c': 'test/api/tx_test.c',
+    'store/tx_trial.c': 'test/api/tx_test.c',
 }
 
 # Sources that no machine of ours wrote by hand, or that are data.

@@ -1,0 +1,57 @@
+/* The calls of interactive transactions: each checks its arguments and submits a call. */
+#include <stdatomic.h>
+
+#include "api/internal.h"
+#include "api/request.h"
+#include "api/sql.h"
+#include "base/check.h"
+
+static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
+                  enum dbr_request_type type, debros_tx tx, unsigned flags)
+{
+    dbr_assert(node != NULL && req != NULL);
+    bool is_run = type == DBR_REQUEST_TX_RUN;
+    const char *wrong = is_run ? dbr_sql_check(req, DBR_REQUEST_EXEC) : NULL;
+    if (flags != 0 && flags != (is_run ? DEBROS_TX_NO_INSERT_ID : DEBROS_TX_READ_ONLY)) {
+        wrong = "this call does not take these flags";
+    }
+    if (wrong != NULL) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL, wrong);
+    }
+    struct dbr_call *call = dbr_call_begin(DBR_CALL_SQL, &req->base, type, cb != NULL);
+    if (call == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    call->callback.sql = cb;
+    call->request.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns;
+    call->request.statements = req->statements;
+    call->request.n_statements = req->n_statements;
+    call->request.is_write = is_run && debros_sql_is_write(req->statements->sql);
+    call->request.tx = tx;
+    call->request.tx_flags = flags;
+    return dbr_call_submit(node, call);
+}
+
+int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags, debros_sql *req,
+                    debros_sql_cb cb)
+{ /* One counter for all nodes, so that no node knows the transaction of another one. */
+    static _Atomic debros_tx last;
+    debros_tx id = *tx = atomic_fetch_add(&last, 1) + 1;
+    return submit(node, req, cb, DBR_REQUEST_TX_BEGIN, id, flags);
+}
+
+int debros_tx_run(debros_node *node, debros_tx tx, unsigned flags, debros_sql *req,
+                  debros_sql_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_TX_RUN, tx, flags);
+}
+
+int debros_tx_commit(debros_node *node, debros_tx tx, debros_sql *req, debros_sql_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_TX_COMMIT, tx, 0);
+}
+
+int debros_tx_rollback(debros_node *node, debros_tx tx, debros_sql *req, debros_sql_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_TX_ROLLBACK, tx, 0);
+}

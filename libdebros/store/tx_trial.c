@@ -1,0 +1,280 @@
+#include "store/tx_trial.h"
+
+#include <stdio.h>
+
+#include "base/reader.h"
+
+/* One request while it runs. */
+struct trial {
+    struct dbr_db *db;
+    struct dbr_tx_head head;
+    const debros_statement *statements; /* without the head */
+    size_t n_statements;
+    size_t n_known;     /* so many have a digest */
+    struct dbr_run run; /* of the last statement, or the error of the request */
+};
+
+static int fail(struct trial *t, int err, const char *why)
+{
+    t->run.err = err;
+    t->run.reason = 0;
+    (void)snprintf(t->run.detail, sizeof(t->run.detail), "%s", why);
+    return err;
+}
+
+static int read_request(struct trial *t, const struct dbr_apply_item *item)
+{
+    struct dbr_tx_head *head = &t->head;
+    t->statements = item->transaction->statements + 1;
+    t->n_statements = item->transaction->n_statements - 1;
+    bool is_sound = dbr_tx_head_decode(head, item->transaction->statements);
+    t->n_known = head->digests.len / DBR_TX_DIGEST_SIZE;
+    if (!is_sound || (head->step == DBR_TX_COMMIT ? t->n_known != t->n_statements
+                                                  : t->n_known >= t->n_statements)) {
+        return fail(t, DEBROS_EINVAL, "the head of the transaction is malformed");
+    }
+    for (size_t i = 0; i < t->n_statements; i++) {
+        if (t->statements[i].sql[0] == '@') {
+            return fail(t, DEBROS_EINVAL, "an interactive transaction takes only SQL");
+        }
+    }
+    head->time_ms = head->time_ms != 0 ? head->time_ms : item->time_ms;
+    if (head->time_ms < item->time_ms - DBR_TX_AGE_MS ||
+        head->time_ms > item->time_ms + DBR_TX_AGE_MS) {
+        return fail(t, DEBROS_ELIMIT, DBR_TX_TOO_OLD ", by the clock of the leader");
+    }
+    return 0;
+}
+
+/* Returns 0 also if the statement fails in a way that a replay repeats: see t->run. */
+static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
+                         debros_result *out)
+{
+    dbr_rng_seed(&t->db->rng, t->head.seed + t->head.first + i);
+    dbr_vfs_set_time(t->db->vfs, t->head.time_ms);
+    if (dbr_run(&t->run, t->db, t->db->vfs, &t->statements[i], rows) != 0) {
+        return t->run.trouble || t->run.err == DEBROS_ELIMIT ? t->run.err : 0;
+    }
+    if (rows->too_large) {
+        return fail(t, DEBROS_ELIMIT, "the results of one call are larger than 16 MiB");
+    }
+    dbr_rows_end(rows, out);
+    out->rows_affected = t->run.rows_affected;
+    /* A read must not show the id that an earlier statement has hidden. */
+    out->last_insert_id = t->run.rows_affected != 0 ? t->run.last_insert_id : 0;
+    t->run.trouble = rows->failed;
+    return rows->failed ? fail(t, DEBROS_ENOMEM, "out of memory for the result") : 0;
+}
+
+/* ---- Replay ------------------------------------------------------------------------ */
+
+static bool is_same(const struct trial *t, size_t i, debros_result *result,
+                    uint64_t digest)
+{ /* Only a reader answers some PRAGMAs. They are about its connection, not about rows. */
+    if (i < t->head.n_reads && t->run.err == DEBROS_EACCES) {
+        return true;
+    }
+    if (dbr_tx_digest(t->run.err, t->run.reason, result) == digest) {
+        return true;
+    }
+    result->last_insert_id = 0;
+    return dbr_tx_digest(t->run.err, t->run.reason, result) == digest;
+}
+
+static int replay(struct trial *t)
+{
+    struct dbr_reader digests;
+    int err = 0;
+    dbr_reader_init(&digests, t->head.digests);
+    for (size_t i = 0; err == 0 && i < t->n_known; i++) {
+        debros_result result = {0};
+        struct dbr_arena arena;
+        struct dbr_rows rows;
+        dbr_arena_init(&arena, 0);
+        dbr_rows_init(&rows, &arena, DBR_SQL_MAX_REPLY);
+        err = run_statement(t, i, &rows, &result);
+        if (err == 0 &&
+            (t->run.undone || !is_same(t, i, &result, dbr_reader_le64(&digests)))) {
+            char why[128];
+            (void)snprintf(
+                why, sizeof(why),
+                "another write has changed the result of statement %zu" DBR_TX_AGAIN,
+                i + 1);
+            err = fail(t, DEBROS_ECONFLICT, why);
+        }
+        dbr_rows_finish(&rows);
+        dbr_arena_finish(&arena);
+    }
+    return err;
+}
+
+void dbr_tx_replay(struct dbr_run *out, struct dbr_db *db,
+                   const struct dbr_apply_item *item)
+{
+    struct trial t = {.db = db};
+    bool is_equal = read_request(&t, item) == 0 && replay(&t) == 0;
+    *out = is_equal ? (struct dbr_run){0} : t.run;
+    dbr_vfs_set_time(db->vfs, item->time_ms);
+}
+
+/* ---- Trials ------------------------------------------------------------------------ */
+
+void dbr_tx_drop(struct dbr_namespace *ns)
+{
+    struct dbr_db *db = ns->db;
+    if (db->trial == 0) {
+        return;
+    }
+    db->trial = 0;
+    db->is_restricted = false;
+    dbr_script_end(db);
+    if (sqlite3_get_autocommit(db->sql) == 0 &&
+        dbr_builtin_run(db, DBR_BUILTIN_ROLLBACK) != SQLITE_OK) {
+        ns->is_stale = true;
+    }
+    if (db->schema_changed) {
+        dbr_db_clear_cache(db);
+    }
+}
+
+static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
+                       const struct dbr_apply_item *item)
+{
+    struct dbr_db *db = ns->db;
+    enum dbr_dates_mode dates;
+    return db->trial != 0 && db->trial == t->head.resumes && !ns->is_stale &&
+           dbr_peer_id_equal(&db->caller, &item->transaction->caller.peer) &&
+           dbr_dates_needed(db, item->feature_level, item->transaction, &dates) ==
+               SQLITE_OK &&
+           dates <= db->dates;
+}
+
+static int begin(struct dbr_apply *a, struct dbr_namespace *ns,
+                 const struct dbr_apply_item *item)
+{
+    enum dbr_dates_mode dates = DBR_DATES_OURS;
+    dbr_tx_drop(ns);
+    int err = dbr_namespace_renew(a->store, ns, &a->job->detail);
+    if (err != 0) {
+        return err;
+    }
+    int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &dates);
+    if (rc == SQLITE_OK && dates != ns->db->dates &&
+        (err = dbr_namespace_open_again(a->store, ns, dates, &a->job->detail)) != 0) {
+        return err;
+    }
+    ns->db->proposes = a->proposes;
+    ns->db->trial = 1;
+    rc = rc == SQLITE_OK ? dbr_builtin_run(ns->db, DBR_BUILTIN_BEGIN) : rc;
+    if (rc != SQLITE_OK) {
+        return dbr_apply_trouble(a, ns, rc);
+    }
+    dbr_apply_use_item(a, item, ns->db);
+    dbr_db_begin_transaction(ns->db, item->seed, item->index);
+    dbr_script_begin(ns->db, item->transaction);
+    return 0;
+}
+
+/* A request that was sent twice, or a call that the client has given up, leaves another
+ * state than the one that the client names next. */
+static uint64_t name_state(const struct dbr_apply_item *item)
+{
+    debros_result of = {.last_insert_id = (int64_t)item->seed};
+    return dbr_tx_digest(0, 0, &of) | 1;
+}
+
+/* Runs the new statements until one fails. */
+static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
+{
+    struct dbr_buf digests = {0};
+    struct dbr_rows rows;
+    size_t n = 1;
+    int err = 0;
+    debros_result *results = dbr_arena_calloc(
+        &reply->arena, 1 + t->n_statements - t->n_known, sizeof(*results));
+    if (results == NULL) {
+        return fail(t, DEBROS_ENOMEM, "out of memory");
+    }
+    dbr_rows_init(&rows, &reply->arena, DBR_SQL_MAX_REPLY);
+    t->run.err = 0;
+    for (size_t i = t->n_known; t->run.err == 0 && i < t->n_statements; i++, n++) {
+        err = run_statement(t, i, &rows, &results[n]);
+        if (t->head.hides_insert_id) {
+            results[n].last_insert_id = 0;
+        }
+        dbr_buf_le64(&digests, dbr_tx_digest(t->run.err, t->run.reason, &results[n]));
+    }
+    struct dbr_tx_outcome outcome = {.time_ms = t->head.time_ms,
+                                     .state = t->run.undone ? 0 : state,
+                                     .digests = dbr_bytes(digests.data, digests.len),
+                                     .status = t->run.err,
+                                     .reason = t->run.reason,
+                                     .detail = dbr_bytes_str(t->run.detail)};
+    if (err == 0 &&
+        (digests.failed || !dbr_tx_outcome_encode(results, &reply->arena, &outcome))) {
+        err = fail(t, DEBROS_ENOMEM, "out of memory");
+    }
+    reply->results = results;
+    reply->n_results = n;
+    dbr_rows_finish(&rows);
+    dbr_buf_finish(&digests);
+    return err;
+}
+
+static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns,
+                  const struct dbr_apply_item *item, struct dbr_sql_reply *reply)
+{
+    if (ns->differs) {
+        return fail(t, DEBROS_EBUSY, a->store->differs);
+    }
+    if (t->head.first > 0 && !can_resume(t, ns, item)) {
+        return fail(t, DEBROS_EAGAIN, "the leader needs all statements");
+    }
+    int err = t->head.first > 0 ? 0 : begin(a, ns, item);
+    if (err != 0) {
+        fail(t, err, a->job->detail.text);
+    } else {
+        t->db = ns->db;
+        t->db->trial = name_state(item);
+        dbr_apply_use_item(a, item, t->db);
+        err = replay(t);
+    }
+    err = err == 0 ? run_new(t, t->db->trial, reply) : err;
+    if (err != 0 || t->run.undone) {
+        dbr_tx_drop(ns);
+        ns->is_stale = ns->is_stale || t->run.trouble;
+    }
+    return err;
+}
+
+int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry)
+{
+    for (size_t i = 0; i < entry->n_transactions; i++) {
+        struct dbr_apply_item item = {.index = a->proposes,
+                                      .feature_level = entry->feature_level,
+                                      .seed = entry->seed + i,
+                                      .time_ms = entry->time_ms,
+                                      .transaction = &entry->transactions[i]};
+        struct dbr_namespace *ns = NULL;
+        struct dbr_sql_reply *reply = NULL;
+        struct trial t = {0};
+        (void)dbr_vfs_error(a->store->vfs, true);
+        int err = dbr_namespace_for(a->store, item.transaction->ns, item.index, &ns,
+                                    &a->job->detail);
+        err = err == 0 ? dbr_apply_add_outcome(a, &item, NULL, &reply) : err;
+        if (err != 0) {
+            return err;
+        }
+        reply->index = a->job->after;
+        if (ns == NULL || ns == a->store->system) {
+            dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
+                               item.transaction->ns);
+            reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
+        } else if (read_request(&t, &item) != 0 || try_in(&t, a, ns, &item, reply) != 0) {
+            dbr_sql_reply_fail(reply, t.run.err, "%s", t.run.detail);
+            reply->reason = t.run.reason;
+        }
+    }
+    dbr_apply_keep_outcomes(a, NULL);
+    return 0;
+}

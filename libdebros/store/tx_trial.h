@@ -1,0 +1,19 @@
+/* Interactive transactions on the connection of the applier: the steps TRY and COMMIT of
+ * sql/tx.h. After a trial its SQLite transaction stays open, so the next call need not
+ * replay it. Whoever else needs the database rolls it back at once. */
+#ifndef DBR_STORE_TX_TRIAL_H
+#define DBR_STORE_TX_TRIAL_H
+
+#include "db/run.h"
+#include "sql/tx.h"
+#include "store/apply_internal.h"
+
+/* Runs a job with `is_trial`. 0 or ENOMEM. */
+int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry);
+/* Runs the statements of a COMMIT, within the transaction of its batch. */
+void dbr_tx_replay(struct dbr_run *out, struct dbr_db *db,
+                   const struct dbr_apply_item *item);
+/* Rolls back the open trial, if there is one. */
+void dbr_tx_drop(struct dbr_namespace *ns);
+
+#endif

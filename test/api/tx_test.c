@@ -1,0 +1,217 @@
+#include <time.h>
+
+#include "with_client.h"
+
+static int64_t number; /* the first cell of the last result */
+static int reason;
+
+static int finish(int err, debros_sql *req)
+{
+    err = err != 0 ? err : debros_wait(client, &req->base);
+    reason = debros_reason(&req->base);
+    if (err == 0 && req->n_results > 0 && req->results->n_rows > 0) {
+        number = req->results->cells->as.integer;
+    }
+    debros_release(client, &req->base);
+    return err;
+}
+
+static debros_tx begin(unsigned flags)
+{
+    debros_tx tx;
+    debros_sql req = {0};
+    assert_int_equal(finish(debros_tx_begin(client, &tx, flags, &req, NULL), &req), 0);
+    return tx;
+}
+
+static int run_with(debros_tx tx, unsigned flags, const char *sql)
+{
+    debros_sql req = {.statements = &(debros_statement){sql}, .n_statements = 1};
+    return finish(debros_tx_run(client, tx, flags, &req, NULL), &req);
+}
+
+static int run(debros_tx tx, const char *sql)
+{
+    return run_with(tx, 0, sql);
+}
+
+static int commit(debros_tx tx)
+{
+    debros_sql req = {0};
+    return finish(debros_tx_commit(client, tx, &req, NULL), &req);
+}
+
+static void rollback(debros_tx tx)
+{
+    debros_sql req = {0};
+    assert_int_equal(finish(debros_tx_rollback(client, tx, &req, NULL), &req), 0);
+}
+
+#define OK(call) assert_int_equal(call, 0)
+#define SUM      "SELECT sum(v) FROM t"
+
+static int up(void **state)
+{
+    return set_up(state) ||
+           harness_exec(node, "CREATE TABLE t(k INTEGER PRIMARY KEY, v)") ||
+           harness_exec(node, "INSERT INTO t VALUES(1, 10), (2, 20)");
+}
+
+static void only_the_transaction_sees_its_writes_until_commit(void **state)
+{
+    (void)state;
+    debros_tx tx = begin(0);
+    OK(run(tx, "PRAGMA read_uncommitted"));
+    OK(run(tx, "INSERT INTO t(v) VALUES(5)"));
+    OK(run(tx, "SELECT last_insert_rowid()"));
+    assert_int_equal(number, 3);
+    OK(run(tx, SUM));
+    assert_int_equal(number, 35);
+    assert_int_equal(harness_count(node, SUM), 30);
+    OK(commit(tx));
+    assert_int_equal(harness_count(node, SUM), 35);
+    assert_int_equal(commit(tx), DEBROS_ESTATE);
+    tx = begin(0);
+    OK(run(tx, "DROP TABLE t"));
+    rollback(tx);
+    OK(harness_exec(node, "UPDATE t SET v = 1"));
+    assert_int_equal(harness_count(node, SUM), 3);
+}
+
+static void write_skew_and_phantoms_are_conflicts(void **state)
+{
+    (void)state;
+    debros_tx a = begin(0);
+    debros_tx b = begin(0);
+    OK(run(a, SUM));
+    OK(run(b, SUM));
+    OK(run(a, "UPDATE t SET v = 0 WHERE k = 1"));
+    OK(run(b, "UPDATE t SET v = 0 WHERE k = 2"));
+    OK(commit(a));
+    assert_int_equal(commit(b), DEBROS_ECONFLICT);
+    assert_int_equal(harness_count(node, SUM), 20);
+    a = begin(0);
+    OK(run(a, "SELECT k FROM t WHERE v = 7"));
+    OK(harness_exec(node, "INSERT INTO t(v) VALUES(7)"));
+    assert_int_equal(run(a, "INSERT INTO t(v) VALUES(7)"), DEBROS_ECONFLICT);
+    assert_int_equal(commit(a), DEBROS_ECONFLICT);
+}
+
+static void an_insert_id_conflicts_only_if_it_was_seen(void **state)
+{
+    (void)state;
+    for (unsigned flags = 0; flags <= DEBROS_TX_NO_INSERT_ID;
+         flags += DEBROS_TX_NO_INSERT_ID) {
+        debros_tx tx = begin(0);
+        OK(run_with(tx, flags, "INSERT INTO t(v) VALUES(1)"));
+        OK(run(tx, "SELECT 1"));
+        OK(harness_exec(node, "INSERT INTO t(v) VALUES(2)"));
+        assert_int_equal(commit(tx), flags != 0 ? 0 : DEBROS_ECONFLICT);
+    }
+}
+
+static void random_numbers_and_the_time_are_the_same_in_each_replay(void **state)
+{
+    (void)state;
+    debros_tx tx = begin(0);
+    OK(run(tx, "SELECT random(), julianday('now')"));
+    nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);
+    OK(run(tx, "INSERT INTO t VALUES(9, random()) RETURNING v, julianday('now')"));
+    int64_t seen = number;
+    OK(harness_exec(node, "DELETE FROM t WHERE k = 1"));
+    OK(commit(tx));
+    assert_int_equal(harness_count(node, "SELECT v FROM t WHERE k = 9"), seen);
+}
+
+static void errors_and_savepoints_work_as_in_sqlite(void **state)
+{
+    (void)state;
+    debros_tx tx = begin(0);
+    OK(run(tx, "SAVEPOINT a"));
+    OK(run(tx, "DELETE FROM t"));
+    OK(run(tx, "ROLLBACK TO a"));
+    assert_int_equal(run(tx, "INSERT INTO t VALUES(1, 0)"), DEBROS_ESQL);
+    assert_int_equal(reason & 0xff, 19);
+    assert_int_equal(run(tx, "VACUUM"), DEBROS_EACCES);
+    assert_int_equal(run(tx, "@kv.put"), DEBROS_EINVAL);
+    OK(run(tx, "INSERT INTO t VALUES(3, 1)"));
+    OK(commit(tx));
+    assert_int_equal(harness_count(node, SUM), 31);
+    tx = begin(0);
+    OK(run(tx, "UPDATE t SET v = 0"));
+    assert_int_equal(run(tx, "INSERT OR ROLLBACK INTO t VALUES(1, 0)"), DEBROS_ESQL);
+    assert_int_equal(commit(tx), DEBROS_ESTATE);
+    tx = begin(0);
+    OK(run(tx, "CREATE TABLE u(a REFERENCES t DEFERRABLE INITIALLY DEFERRED)"));
+    OK(run(tx, "INSERT INTO u VALUES(99)"));
+    assert_int_equal(commit(tx), DEBROS_ESQL);
+    assert_int_equal(harness_count(node, SUM), 31);
+}
+
+static void an_open_trial_leaves_no_setting_behind(void **state)
+{
+    (void)state;
+    OK(harness_exec(node, "CREATE TABLE u(a REFERENCES t)"));
+    debros_tx tx = begin(0);
+    OK(run(tx, "PRAGMA foreign_keys = OFF"));
+    OK(run(tx, "INSERT INTO u VALUES(99)"));
+    assert_int_equal(harness_exec(node, "INSERT INTO u VALUES(98)"), DEBROS_ESQL);
+    assert_int_equal(commit(tx), DEBROS_ESQL);
+}
+
+static void a_long_transaction_goes_on_between_other_writes(void **state)
+{
+    (void)state;
+    debros_tx tx = begin(0);
+    for (int i = 0; i < 300; i++) {
+        OK(run(tx, "UPDATE t SET v = v + 1 WHERE k = 1 RETURNING v, random()"));
+        assert_int_equal(number, 11 + i);
+        if (i % 60 == 0) {
+            OK(harness_exec(node, "UPDATE t SET v = v + 1 WHERE k = 2"));
+        }
+    }
+    OK(run(tx, "CREATE INDEX i ON t(date(v))"));
+    OK(commit(tx));
+    assert_int_equal(harness_count(node, SUM), 335);
+}
+
+static void a_read_only_transaction_sees_one_state(void **state)
+{
+    (void)state;
+    debros_tx tx = begin(DEBROS_TX_READ_ONLY);
+    OK(run(tx, SUM));
+    OK(harness_exec(node, "DROP TABLE t"));
+    OK(run(tx, SUM));
+    assert_int_equal(number, 30);
+    assert_int_equal(run(tx, "DELETE FROM t"), DEBROS_EACCES);
+    assert_int_equal(reason, DEBROS_REASON_READ_ONLY);
+    OK(commit(tx));
+    for (int i = 0; i < 300; i++) { /* more than the leader has snapshots */
+        tx = begin(DEBROS_TX_READ_ONLY);
+        assert_int_equal(run(tx, SUM), DEBROS_ESQL);
+        rollback(tx);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_the_transaction_sees_its_writes_until_commit,
+                                        up, tear_down),
+        cmocka_unit_test_setup_teardown(write_skew_and_phantoms_are_conflicts, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_insert_id_conflicts_only_if_it_was_seen, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(
+            random_numbers_and_the_time_are_the_same_in_each_replay, up, tear_down),
+        cmocka_unit_test_setup_teardown(errors_and_savepoints_work_as_in_sqlite, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_open_trial_leaves_no_setting_behind, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_long_transaction_goes_on_between_other_writes,
+                                        up, tear_down),
+        cmocka_unit_test_setup_teardown(a_read_only_transaction_sees_one_state, up,
+                                        tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,23 @@
+/* The head and the outcome of a call of an interactive transaction. */
+#include "base/check.h"
+#include "fuzz.h"
+#include "sql/tx.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    debros_value blob = dbr_sql_blob(data, size);
+    debros_result results[2] = {{.cells = &blob, .n_columns = 1, .n_rows = 1}};
+    struct dbr_tx_outcome outcome;
+    struct dbr_tx_head head;
+    if (dbr_tx_head_decode(&head, &(debros_statement){DBR_SQL_TX, &blob, 1})) {
+        struct dbr_buf again = {0};
+        dbr_tx_head_encode(&again, &head);
+        dbr_assert(again.len == size);
+        dbr_buf_finish(&again);
+    }
+    if (dbr_tx_outcome_decode(
+            &outcome, &(struct dbr_sql_reply){.results = results, .n_results = 2})) {
+        dbr_assert(outcome.detail.len + outcome.digests.len < size);
+    }
+    return 0;
+}
