@@ -6,11 +6,21 @@
 #include "base/detail.h"
 #include "seal/change.h"
 
-/* Signatures protect the content of a keyring. */
+#define REFUSE " BEGIN SELECT RAISE(ABORT, 'only an owner can change a seal'); END"
+
+/* Signatures protect the content of a keyring. The triggers keep other writers from
+ * destroying it. With a rowid, INSERT OR REPLACE could delete any row. */
 static const char *const schema[] = {
     "CREATE TABLE IF NOT EXISTS debros_seals(creator TEXT NOT NULL, name TEXT NOT NULL, "
     "owners TEXT NOT NULL, keyring BLOB NOT NULL, PRIMARY KEY(creator, name)) "
     "WITHOUT ROWID",
+    "CREATE TRIGGER IF NOT EXISTS debros_seals_insert BEFORE INSERT ON debros_seals "
+    "WHEN NEW.creator IS NOT debros_caller()" REFUSE,
+    "CREATE TRIGGER IF NOT EXISTS debros_seals_update BEFORE UPDATE ON debros_seals "
+    "WHEN NEW.creator IS NOT OLD.creator OR NEW.name IS NOT OLD.name OR "
+    "instr(OLD.creator || ' ' || OLD.owners, debros_caller()) IS NOT TRUE" REFUSE,
+    "CREATE TRIGGER IF NOT EXISTS debros_seals_delete BEFORE DELETE ON debros_seals "
+    "WHEN OLD.creator IS NOT debros_caller()" REFUSE,
 };
 
 /* ?3 is the signature of the keyring that this node knows. */

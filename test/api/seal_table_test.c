@@ -7,6 +7,10 @@ static void a_seal_is_created_once_and_changed_by_owners(void **state)
     create_seal("once");
     assert_int_equal(manage(debros_seal_create, node, NULL), DEBROS_EEXISTS);
     assert_int_equal(manage(debros_seal_remove, client, ABSENT), DEBROS_EACCES);
+    assert_int_equal(harness_exec(client, "DELETE FROM debros_seals"), DEBROS_ESQL);
+    assert_int_equal(harness_exec(node, "DELETE FROM debros_seals"), 0);
+    create_seal("once");
+    assert_int_equal(put(node, seal, "a", dbr_bytes_str("1")), 0);
 }
 
 static void concurrent_changes_of_two_owners_all_count(void **state)

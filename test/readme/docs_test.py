@@ -92,6 +92,9 @@ class Docs(ClusterCase):
     def test_pubsub(self):
         self.run_page('pubsub.md')
 
+    def test_seals(self):
+        self.run_page('seals.md')
+
     def test_network(self):
         self.run_page('network.md')
 
