@@ -18,7 +18,7 @@ static int fail(struct trial *t, int err, const char *why)
 {
     t->run.err = err;
     t->run.reason = 0;
-    (void)snprintf(t->run.detail, sizeof(t->run.detail), "%s", why);
+    (void)snprintf(t->run.detail, sizeof(t->run.detail), "%.399s", why);
     return err;
 }
 
