@@ -10,6 +10,9 @@ endforeach
 test('cpp-coroutine', executable('coroutine_test', 'coroutine_test.cpp',
     dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: 'cpp_std=c++20'),
   args: 'coroutine', suite: 'cpp', timeout: 60)
+test('cpp-tx', executable('tx_test', 'tx_test.cpp',
+    dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main]),
+  args: 'tx', suite: 'cpp', timeout: 60)
 
 # The example, run as a reader would run it.
 test('hello', find_program('hello_test.sh'), args: hello, suite: 'cpp', timeout: 60)

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,11 @@ enum class Level {
     strong = DEBROS_STRONG, // all of them, ensured by a log entry
     automatic = DEBROS_AUTO // weak on a voter, otherwise none
 };
+
+enum class TxMode { read_write = 0, read_only = DEBROS_TX_READ_ONLY };
+
+// How often Sql::transaction() runs a function at most, by default.
+inline constexpr unsigned tx_attempts = 50;
 
 namespace detail
 {
@@ -72,6 +78,7 @@ inline Rows read_rows(const debros_sql &req)
 
 class Transaction;
 class Stream; // stream.hpp
+class Tx;     // tx.hpp
 
 // It is cheap to copy and must not outlive its node.
 class Sql
@@ -140,7 +147,17 @@ class Sql
         return call<Rows, detail::read_rows>(debros_sql_schema, {}, level, freshness);
     }
 
+    // For statements that you know in advance. This never conflicts.
     Transaction transaction() const;
+
+    // Begins an interactive transaction, without a request to the cluster.
+    Operation<Tx> begin(TxMode mode = TxMode::read_write) const;
+    // Calls work(Tx &), commits, and returns the result of `work`. An exception rolls
+    // back. After ECONFLICT it waits a moment and calls `work` again. It blocks: never
+    // call it in a callback.
+    template <typename F>
+    std::invoke_result_t<F &, Tx &> transaction(F work, TxMode mode = TxMode::read_write,
+                                                unsigned attempts = tx_attempts) const;
 
   private:
     template <typename T, T (*Read)(const debros_sql &)>

@@ -1,7 +1,7 @@
 // Results of any size: rows arrive while you read them.
 #pragma once
 #include "pubsub.hpp"
-#include "sql.hpp"
+#include "tx.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,0 +1,256 @@
+// Interactive transactions: read, decide, write, commit. See docs/transactions.md.
+#pragma once
+#include "sql.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <random>
+#include <string>
+#include <thread>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+namespace debros
+{
+
+// Whether a result has last_insert_id. A transaction that has seen the id conflicts with
+// another INSERT that takes it.
+enum class InsertId { wanted = 0, hidden = DEBROS_TX_NO_INSERT_ID };
+
+namespace detail
+{
+
+// A debros_sql with the other arguments of debros_tx_*().
+struct TxInputs {
+    SqlInputs sql;
+    debros_tx id;
+    unsigned flags;
+};
+
+class TxCall final : public Call
+{
+  public:
+    enum Step { begins, runs, commits, rolls_back };
+
+    TxCall(debros_node *node, Step step, TxInputs inputs)
+        : Call(node), step_(step), in_(std::move(inputs))
+    {
+        in_.sql.fill(req_);
+        req_.base.data = this;
+    }
+    int submit(bool has_callback) override
+    {
+        debros_sql_cb cb = has_callback ? completed : nullptr;
+        switch (step_) {
+        case begins:
+            return debros_tx_begin(node(), &in_.id, in_.flags, &req_, cb);
+        case runs:
+            return debros_tx_run(node(), in_.id, in_.flags, &req_, cb);
+        case commits:
+            return debros_tx_commit(node(), in_.id, &req_, cb);
+        default:
+            return debros_tx_rollback(node(), in_.id, &req_, cb);
+        }
+    }
+    debros_req &base() noexcept override
+    {
+        return req_.base;
+    }
+    const void *request() const noexcept override
+    {
+        return &req_;
+    }
+    debros_tx id() const noexcept
+    {
+        return in_.id;
+    }
+
+  private:
+    static void completed(debros_sql *req, int status)
+    {
+        static_cast<TxCall *>(req->base.data)->finish(status);
+    }
+    std::size_t failed() const noexcept override
+    {
+        return req_.failed;
+    }
+
+    Step step_;
+    TxInputs in_;
+    debros_sql req_{};
+};
+
+inline std::uint64_t read_commit_index(const debros_sql &req)
+{
+    return req.index;
+}
+
+} // namespace detail
+
+// Refers to a transaction without owning it. It is cheap to copy and must not outlive its
+// node. One call runs at a time.
+class TxRef
+{
+  public:
+    TxRef(debros_node *node, debros_tx id) noexcept : node_(node), id_(id)
+    {
+    }
+
+    // Runs a statement that reads or writes.
+    template <typename... Params>
+    Operation<Rows> run(std::string sql, Params &&...params) const
+    {
+        return run(Statement(std::move(sql), {Value(params)...}));
+    }
+    Operation<Rows> run(Statement statement, InsertId id = InsertId::wanted) const
+    {
+        return {call(detail::TxCall::runs, {std::move(statement)}, id),
+                detail::answer<Rows, debros_sql, detail::read_rows>};
+    }
+    // Runs statements until one fails. Those before it keep their effect.
+    Operation<std::vector<Rows>> run(std::vector<Statement> statements,
+                                     InsertId id = InsertId::wanted) const
+    {
+        return {call(detail::TxCall::runs, std::move(statements), id),
+                detail::answer<std::vector<Rows>, debros_sql, detail::read_results>};
+    }
+    // Returns the index of the log entry. The transaction also ends after an error.
+    Operation<std::uint64_t> commit() const
+    {
+        return {call(detail::TxCall::commits),
+                detail::answer<std::uint64_t, debros_sql, detail::read_commit_index>};
+    }
+    // It also succeeds if the transaction has ended.
+    Operation<Done> rollback() const
+    {
+        return {call(detail::TxCall::rolls_back),
+                [](const detail::Call &) { return Done{}; }};
+    }
+    debros_tx id() const noexcept
+    {
+        return id_;
+    }
+
+  private:
+    std::shared_ptr<detail::Call> call(detail::TxCall::Step step,
+                                       std::vector<Statement> statements = {},
+                                       InsertId id = InsertId::wanted) const
+    {
+        detail::TxInputs inputs{{"default", std::move(statements), Level::linearizable},
+                                id_,
+                                static_cast<unsigned>(id)};
+        detail::Call *made = new detail::TxCall(node_, step, std::move(inputs));
+        return std::shared_ptr<detail::Call>(made);
+    }
+
+    debros_node *node_;
+    debros_tx id_;
+};
+
+// Owns a transaction. The destructor rolls it back, and does not block.
+class Tx : private TxRef
+{
+  public:
+    explicit Tx(TxRef ref) noexcept : TxRef(ref)
+    {
+    }
+    Tx(Tx &&other) noexcept : TxRef(other), is_open_(std::exchange(other.is_open_, false))
+    {
+    }
+    Tx &operator=(Tx other) noexcept
+    {
+        std::swap<TxRef>(*this, other);
+        std::swap(is_open_, other.is_open_);
+        return *this;
+    }
+    ~Tx()
+    {
+        try {
+            if (is_open_) {
+                rollback().then([](const Result<Done> &) {});
+            }
+        } catch (const std::bad_alloc &) {
+            // The transaction expires without any effect.
+        }
+    }
+
+    using TxRef::id;
+    using TxRef::run;
+    Operation<std::uint64_t> commit()
+    {
+        return release().commit();
+    }
+    Operation<Done> rollback()
+    {
+        return release().rollback();
+    }
+    // False after commit(), rollback() and release().
+    bool is_open() const noexcept
+    {
+        return is_open_;
+    }
+    // From now on the caller must end the transaction.
+    TxRef release() noexcept
+    {
+        is_open_ = false;
+        return *this;
+    }
+
+  private:
+    bool is_open_ = true;
+};
+
+// How long to wait after conflict number `n_conflicts`, counted from 1. The time is
+// random, so that two transactions do not meet again. Its limit doubles up to 256 ms.
+inline std::chrono::microseconds conflict_pause(unsigned n_conflicts)
+{
+    constexpr unsigned max_doublings = 8;
+    unsigned limit_us = 1000u << std::min(n_conflicts, max_doublings);
+    return std::chrono::microseconds(std::random_device()() % limit_us);
+}
+
+inline Operation<Tx> Sql::begin(TxMode mode) const
+{
+    detail::TxInputs inputs{
+        {ns_, {}, Level::linearizable}, 0, static_cast<unsigned>(mode)};
+    detail::Call *made =
+        new detail::TxCall(node_, detail::TxCall::begins, std::move(inputs));
+    return {std::shared_ptr<detail::Call>(made), [](const detail::Call &call) {
+                auto &begun = static_cast<const detail::TxCall &>(call);
+                return Tx(TxRef(begun.node(), begun.id()));
+            }};
+}
+
+template <typename F>
+std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
+                                                 unsigned attempts) const
+{
+    for (unsigned attempt = 1;; attempt++) {
+        try {
+            Tx tx = begin(mode).get();
+            auto commit = [&tx] {
+                if (tx.is_open()) {
+                    tx.commit().get();
+                }
+            };
+            if constexpr (std::is_void_v<decltype(work(tx))>) {
+                work(tx);
+                return commit();
+            } else {
+                decltype(auto) result = work(tx);
+                commit();
+                return result;
+            }
+        } catch (const Error &error) {
+            if (error.err() != DEBROS_ECONFLICT || attempt >= attempts) {
+                throw;
+            }
+        }
+        std::this_thread::sleep_for(conflict_pause(attempt));
+    }
+}
+
+} // namespace debros
