@@ -55,7 +55,8 @@ void add_client_options(Command command, Options &options)
 {
     command
         .option("--node", options.node,
-                "the node: its folder, or its multiaddr with /p2p/ID; or DEBROS_NODE")
+                "the node: its folder, its multiaddr with /p2p/ID, or an access code; or "
+                "DEBROS_NODE")
         .type("DIR|MULTIADDR");
     add_config_option(command, options.config);
     add_set_option(command, options.assigned, "client.connect_timeout=10s");
@@ -94,8 +95,10 @@ void add_namespace_option(Command command, Options &options)
         .type("NAME");
 }
 
-std::chrono::milliseconds read_duration(std::string_view text)
+std::chrono::milliseconds read_duration(std::string_view text,
+                                        std::chrono::milliseconds max)
 {
+    const auto max_ms = static_cast<std::uint64_t>(max.count());
     const std::pair<std::string_view, std::uint64_t> units[] = {
         {"ms", 1},      {"s", 1000},    {"sec", 1000},   {"m", 60000},
         {"min", 60000}, {"h", 3600000}, {"d", 86400000},
@@ -116,14 +119,14 @@ std::chrono::milliseconds read_duration(std::string_view text)
         for (const auto &[name, size] : units) {
             ms = unit == name ? size : ms;
         }
-        if (ms == 0 || number > UINT32_MAX / ms) {
+        if (ms == 0 || number > max_ms / ms) {
             return none;
         }
         sum += number * ms;
         text.remove_prefix(unit.size());
         text.remove_prefix(text.size() > 1 && text[0] == ' ' ? 1 : 0);
     }
-    return std::chrono::milliseconds(sum <= UINT32_MAX ? sum : 0);
+    return std::chrono::milliseconds(sum <= max_ms ? sum : 0);
 }
 
 std::chrono::milliseconds parse_duration(std::string_view text, const char *what)

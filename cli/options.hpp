@@ -16,7 +16,7 @@ namespace cli
 enum class Format { table, json, jsonl, csv, line, box, markdown };
 
 struct Options {
-    std::string node; // a data folder or a multiaddr
+    std::string node;                  // a data folder, a multiaddr or an access code
     std::string config;                // a node's configuration file
     std::vector<std::string> assigned; // the KEY=VALUE arguments of --set
     std::string identity;              // key file
@@ -49,7 +49,9 @@ debros::Level parse_level(std::string_view text);
 std::vector<std::string> known_values(std::string_view type);
 
 // Like parse_duration(), but returns 0 for an invalid text.
-std::chrono::milliseconds read_duration(std::string_view text);
+std::chrono::milliseconds
+read_duration(std::string_view text,
+              std::chrono::milliseconds max = std::chrono::milliseconds(UINT32_MAX));
 // "warn", "WARNING", "trace": any usual word for a level. Empty: it is not one.
 std::optional<debros_log_level> read_log_level(std::string_view text);
 // For LOG_LEVEL, which other programs read too. So this is a warning, not an error.

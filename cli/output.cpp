@@ -228,6 +228,27 @@ std::string render_record(Format format, const Sheet &record)
     return table(upright(record));
 }
 
+void report_done(Format format, const std::string &sentence, const Sheet &record)
+{
+    if (format == Format::table) {
+        std::fprintf(stderr, "%s\n", sentence.c_str());
+    } else {
+        write_stdout(render_record(format, record));
+    }
+}
+
+Sheet sheet_of(const std::vector<debros::Grant> &grants)
+{
+    using debros::Value;
+    Sheet sheet{{"namespace", "roles", "peer_id", "since", "by", "note"}, {}};
+    for (const debros::Grant &g : grants) {
+        sheet.cells.insert(sheet.cells.end(),
+                           {Value(g.ns), Value(g.roles), Value(g.peer),
+                            time_value(g.since), Value(g.by), Value(g.note)});
+    }
+    return sheet;
+}
+
 void write_stdout(const std::string &text)
 {
     if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() ||

@@ -85,6 +85,11 @@ lines(const Sheet &sheet);
 std::string box(const Sheet &sheet);
 std::string markdown(const Sheet &sheet);
 
+// Reports a change: `sentence` on stderr for people, or `record` on stdout for programs.
+void report_done(Format format, const std::string &sentence, const Sheet &record);
+// One row for each grant.
+Sheet sheet_of(const std::vector<debros::Grant> &grants);
+
 // Writes everything, or throws Failure.
 void write_stdout(const std::string &text);
 

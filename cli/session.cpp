@@ -32,6 +32,9 @@ Failure connect_failure(const Target &target, const debros::Error &error)
 {
     std::string where = target.address;
     int code = exit_code(error.err());
+    if (!target.code.empty()) { // it is a secret, so the message does not repeat it
+        return Failure(code, "connecting with the access code: " + describe(error));
+    }
     switch (error.err()) {
     case DEBROS_EUNREACHABLE:
     case DEBROS_ETIMEDOUT:
@@ -97,6 +100,7 @@ debros::Config client_config(const Target &target, const ClientSettings &setting
         config.bootstrap = {target.address};
     }
     config.identity_path = target.identity;
+    config.invite = target.code;
     // A person waits for the result, so the command does not wait as long for a node that
     // is down as a program would.
     config.connect_timeout = settings.connect_timeout.count() != 0

@@ -4,6 +4,8 @@
 #include "errors.hpp"
 #include "files.hpp"
 
+#include <unistd.h>
+
 namespace cli
 {
 namespace
@@ -34,6 +36,18 @@ Target of_folder(const std::string &dir, const Options &options)
     }
     std::string own = dir + "/operator.key";
     return {address, resolve_key(options, exists(own) ? own : ""), dir};
+}
+
+// The library creates a missing key file. A key in memory would waste a use of the code.
+Target of_code(const std::string &code, const Options &options)
+{
+    std::string key =
+        options.identity.empty() ? environment("DEBROS_IDENTITY") : options.identity;
+    if (key.empty()) {
+        throw UsageError("an access code gives roles to a key: name a new or existing "
+                         "key file with --identity or DEBROS_IDENTITY");
+    }
+    return {"", key, "", code};
 }
 
 } // namespace
@@ -90,6 +104,9 @@ Target resolve_target(const Options &options)
     if (node.empty()) {
         throw UsageError("the node is missing: use --node DIR, --node MULTIADDR, the "
                          "variable DEBROS_NODE, or --config FILE with node.data_dir");
+    }
+    if (debros::is_access_code(node) && ::access(node.c_str(), F_OK) != 0) {
+        return of_code(node, options);
     }
     if (!is_multiaddr(node)) {
         return of_folder(node, options);

@@ -11,6 +11,7 @@ struct Target {
     std::string address;  // multiaddr with /p2p/ID
     std::string identity; // key file; "": a key that exists only in memory
     std::string dir; // data folder of the node; "": the target is a multiaddr
+    std::string code{}; // an access code, in place of the address
 };
 
 // Uses --node, DEBROS_NODE or the configured node.data_dir. Throws UsageError when there

@@ -493,11 +493,65 @@ export interface ConnectOptions extends ClientSettings {
   log?: (record: LogRecord) => void;
 }
 
+/** The roles of one key in one namespace. */
+export interface Grant {
+  namespace: string;
+  peer: string;
+  /** With commas between them. */
+  roles: string;
+  /** null for members and their admin keys. */
+  since: Date | null;
+  /** The peer id of the admin that gave it, or ''. */
+  by: string;
+  note: string;
+}
+
+/** 0 means that the namespace has no setting of its own. */
+export interface NamespaceSettings {
+  /** In bytes. */
+  maxSize: number;
+  /** The time between automatic backups in milliseconds. */
+  backup: number;
+  readOnly: boolean;
+}
+
+export interface NamespaceInfo extends NamespaceSettings {
+  /** Bytes in use. */
+  size: number;
+  tables: number;
+  keys: number;
+  /** The last automatic backup. */
+  lastBackup: Date | null;
+  dropped: Date | null;
+  /** Only an admin sees the grants of other keys. */
+  grants: Grant[];
+}
+
 export class Connection extends Namespace {
   /** Another namespace of the same cluster. */
   ns(name: string): Namespace;
   createNamespace(name: string, options?: CallOptions): Promise<void>;
   namespaces(options?: CallOptions): Promise<string[]>;
+  /**
+   * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They
+   * replace its earlier roles in this namespace. '*' means all namespaces, and the cluster.
+   */
+  grant(namespace: string, roles: string, peer: string, options?: CallOptions & { note?: string }): Promise<void>;
+  /** Takes the roles of a key away. If `peer` is an access code, cancels the code. */
+  revoke(namespace: string, peer: string, options?: CallOptions): Promise<void>;
+  /** Creates a code for connect(), valid for `uses` keys (one) and `ttl` seconds (7 days). */
+  accessCode(namespace: string, roles: string, options?: CallOptions & { uses?: number; ttl?: number }): Promise<string>;
+  /** Lists the roles of this connection's key. */
+  whoami(options?: CallOptions): Promise<Grant[]>;
+  showNamespace(name: string, options?: CallOptions): Promise<NamespaceInfo>;
+  /** Changes the given settings, one after the other. */
+  setNamespace(name: string, settings: Partial<NamespaceSettings>, options?: CallOptions): Promise<void>;
+  /** Drops a namespace. It is erased after 7 days, or with `now` at once. */
+  dropNamespace(name: string, options?: CallOptions & { now?: boolean }): Promise<void>;
+  /** Brings a dropped namespace back, with its roles. */
+  undropNamespace(name: string, options?: CallOptions): Promise<void>;
+  /** Creates a namespace with the tables and keys of another one, through a temporary file. */
+  copyNamespace(name: string, newName: string, options?: CallOptions): Promise<Backup>;
   status(options?: CallOptions): Promise<Status>;
   health(options?: CallOptions): Promise<HealthReport>;
   peers(options?: CallOptions & { service?: 'database' | 'dht' }): Promise<Peer[]>;
@@ -522,7 +576,15 @@ export class Connection extends Namespace {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** Connects to a cluster. `node` is the folder or the address of a node, or a list of them. */
+/** Returns the peer id of a key file. */
+export function identity(path: string): Promise<string>;
+/** Creates a key file, and returns its peer id. ExistsError: the file exists. */
+export function newIdentity(path: string): Promise<string>;
+
+/**
+ * Connects to a cluster. `node` is the folder or the address of a node, a list of them, or an access
+ * code. A code gives its roles to the key in `identity`; a missing file is created.
+ */
 export function connect(node: string | readonly string[], options?: ConnectOptions): Promise<Connection>;
 
 export interface NodeOptions extends ConnectOptions, NodeSettings {}
@@ -577,7 +639,9 @@ export const Reason: {
   readonly OTHER_CLUSTER: 1000016;
   /** A member has a version that does not know the request. */
   readonly OLD_VERSION: 1000017;
+  /** The key does not have the role that the request needs. */
   readonly MISSING_ROLE: 1000018;
+  /** The namespace, or the transaction, is read-only. */
   readonly READ_ONLY: 1000019;
 };
 

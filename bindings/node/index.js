@@ -3,6 +3,7 @@
 const { connect, Connection } = require('./lib/connection');
 const { Dht } = require('./lib/dht');
 const { classes, Reason } = require('./lib/errors');
+const { identity, newIdentity } = require('./lib/identity');
 const { Kv } = require('./lib/kv');
 const { Lock } = require('./lib/lock');
 const { Namespace, Sealed } = require('./lib/namespace');
@@ -11,6 +12,6 @@ const { Subscription } = require('./lib/subscription');
 
 module.exports = {
   connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Sealed,
-  Subscription,
+  Subscription, identity, newIdentity,
   ...classes,
 };

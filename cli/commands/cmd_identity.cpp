@@ -1,9 +1,9 @@
-// identity show: prints the peer ids of key files.
+// identity new, show, whoami: key files, their peer ids and their roles.
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
 #include "output.hpp"
-#include "target.hpp"
+#include "session.hpp"
 
 #include <memory>
 
@@ -21,7 +21,8 @@ int show(const Args &args)
     Format format = parse_format(args.format);
     std::string path = args.path.empty() ? args.node : args.path;
     path = path.empty() ? environment("DEBROS_NODE") : path;
-    if (path.empty() || is_multiaddr(path)) {
+    if (path.empty() || is_multiaddr(path) ||
+        (args.path.empty() && debros::is_access_code(path))) {
         throw UsageError("name a key file, or the folder of a node");
     }
     Sheet sheet{{"peer_id", "file"}, {}};
@@ -40,6 +41,23 @@ int show(const Args &args)
     return exit_done;
 }
 
+int create(const Args &args)
+{
+    Format format = parse_format(args.format);
+    std::string id = debros::new_identity(args.path);
+    Sheet record{{"peer_id", "file"}, {debros::Value(id), debros::Value(args.path)}};
+    write_stdout(format == Format::table ? id + "\n" : render_record(format, record));
+    return exit_done;
+}
+
+int whoami(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    write_stdout(render(format, sheet_of(session.node().whoami().get())));
+    return exit_done;
+}
+
 } // namespace
 
 void add_identity_commands(Command app)
@@ -52,6 +70,15 @@ void add_identity_commands(Command app)
         .type("DIR");
     add_format_option(command, *args);
     command.run(show, args);
+
+    command = group.command("new", "create a key file, and print its peer id");
+    command.option("FILE", args->path, "the new file; only you can read it").required();
+    add_format_option(command, *args);
+    command.run(create, args);
+
+    command = group.command("whoami", "print the roles of your key");
+    add_client_options(command, *args);
+    command.run(whoami, args);
 }
 
 } // namespace cli

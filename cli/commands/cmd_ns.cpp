@@ -1,32 +1,46 @@
-// ns create, ns list: manage namespaces.
+// ns create, list, show, set, drop, undrop, copy: manage namespaces.
 #include "commands/commands.hpp"
+#include "config/config_value.hpp"
 #include "errors.hpp"
+#include "files.hpp"
 #include "output.hpp"
 #include "session.hpp"
+#include "signals.hpp"
 
 #include <iostream>
 #include <memory>
+
+#include <unistd.h>
 
 namespace cli
 {
 namespace
 {
 
+constexpr size_t max_answer = 4096;
+
 struct Args : Options {
     std::string name;
+    std::string new_name;
+    std::vector<std::string> settings;
+    bool grants = false;
+    bool now = false;
+    bool yes = false;
 };
+
+int done(Format format, const std::string &did, const std::string &name,
+         const std::string &more = "")
+{
+    report_done(format, did + " the namespace " + name + more,
+                {{"name"}, {debros::Value(name)}});
+    return exit_done;
+}
 
 int create(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
-    session.node().create_namespace(args.name).get();
-    if (format == Format::table) {
-        std::cerr << "created the namespace " << args.name << "\n";
-    } else {
-        write_stdout(render_record(format, {{"name"}, {debros::Value(args.name)}}));
-    }
-    return exit_done;
+    Session(args).node().create_namespace(args.name).get();
+    return done(format, "created", args.name);
 }
 
 int list(const Args &args)
@@ -41,21 +55,160 @@ int list(const Args &args)
     return exit_done;
 }
 
+debros::Value unless_zero(std::uint64_t n)
+{
+    return n != 0 ? integer(n) : debros::Value();
+}
+
+int show(const Args &args)
+{
+    Format format = parse_format(args.format);
+    debros::NamespaceInfo info = Session(args).node().show_namespace(args.name).get();
+    if (args.grants || args.name == "*") {
+        write_stdout(render(format, sheet_of(info.grants)));
+        return exit_done;
+    }
+    Sheet record{{"name", "bytes", "tables", "keys", "max_size", "backup_ms", "read_only",
+                  "last_backup", "dropped", "grants"},
+                 {debros::Value(args.name), integer(info.size), integer(info.tables),
+                  integer(info.keys), unless_zero(info.max_size),
+                  unless_zero(static_cast<std::uint64_t>(info.backup.count())),
+                  info.read_only, time_value(info.last_backup), time_value(info.dropped),
+                  integer(info.grants.size())}};
+    write_stdout(render_record(format, record));
+    if (format == Format::table && !info.grants.empty()) {
+        write_stdout("\n" + render(format, sheet_of(info.grants)));
+    }
+    return exit_done;
+}
+
+// Reads KEY=VALUE. The number 0 removes the setting.
+std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
+{
+    size_t at = text.find('=');
+    std::string key = text.substr(0, at);
+    if (at == text.npos || (key != "max_size" && key != "backup" && key != "read_only")) {
+        throw UsageError(text + " is not a setting of a namespace: use max_size=SIZE, "
+                                "backup=TIME or read_only=true");
+    }
+    std::string value = text.substr(at + 1);
+    std::uint64_t bytes = 0;
+    if (value.empty() || value == "0") {
+        return {key, 0};
+    }
+    if (key == "backup") {
+        return {key, parse_duration(value, "backup").count()};
+    }
+    if (key == "max_size" && read_size(value, bytes)) {
+        return {key, bytes};
+    }
+    if (key == "read_only" && (value == "true" || value == "1" || value == "false")) {
+        return {key, value != "false"};
+    }
+    throw UsageError(key + " cannot be " + value + ": use " +
+                     (key == "max_size" ? "a size such as 2GiB" : "true or false"));
+}
+
+int set(const Args &args)
+{
+    Format format = parse_format(args.format);
+    std::vector<std::pair<std::string, std::uint64_t>> settings;
+    for (const auto &text : args.settings) {
+        settings.push_back(parse_setting(text));
+    }
+    Session session(args);
+    for (const auto &[key, value] : settings) {
+        session.node().set_namespace(args.name, key, value).get();
+    }
+    return done(format, "changed", args.name);
+}
+
+void confirm_drop(const Args &args)
+{
+    std::string what = args.now ? "this erases the namespace " + args.name + " for ever"
+                                : "this drops the namespace " + args.name;
+    if (!isatty(STDIN_FILENO)) {
+        throw UsageError(what + ": confirm it with --yes");
+    }
+    std::cerr << what << "; type its name to confirm: " << std::flush;
+    if (read_stdin_line(max_answer) != args.name) {
+        throw Failure(exit_failed,
+                      "the answer is not " + args.name + ": nothing was dropped");
+    }
+}
+
+int drop(const Args &args)
+{
+    Format format = parse_format(args.format);
+    if (!args.yes) {
+        confirm_drop(args);
+    }
+    Session(args).node().drop_namespace(args.name, args.now).get();
+    return args.now ? done(format, "erased", args.name)
+                    : done(format, "dropped", args.name,
+                           "; `debros ns undrop` can bring it back for 7 days");
+}
+
+int undrop(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session(args).node().undrop_namespace(args.name).get();
+    return done(format, "brought back", args.name);
+}
+
+int copy(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    note_interrupt(); // the temporary file has to be removed
+    try {
+        session.node().copy_namespace(
+            args.name, args.new_name,
+            [](std::uint64_t, std::uint64_t) { return !interrupted(); });
+    } catch (const debros::Error &) {
+        if (interrupted()) {
+            throw Failure(exit_interrupted, "interrupted: the copy is not complete");
+        }
+        throw;
+    }
+    return done(format, "created", args.new_name, " as a copy of " + args.name);
+}
+
 } // namespace
 
 void add_ns_commands(Command app)
 {
     auto args = std::make_shared<Args>();
-    Command group = app.group("ns", "namespaces");
+    Command group = app.group("ns", "namespaces and roles");
+    auto add = [&](const char *name, const char *help, int (*function)(const Args &)) {
+        Command command = group.command(name, help);
+        command.option("NAME", args->name, "the namespace: a-z, 0-9, - and _").required();
+        add_client_options(command, *args);
+        command.run(function, args);
+        return command;
+    };
+    add("create", "create a namespace", create);
 
-    Command command = group.command("create", "create a namespace");
-    command.option("NAME", args->name, "a-z, 0-9, - and _").required();
-    add_client_options(command, *args);
-    command.run(create, args);
-
-    command = group.command("list", "list the namespaces");
+    Command command = group.command("list", "list the namespaces");
     add_client_options(command, *args);
     command.run(list, args);
+
+    add("show", "print the size, settings and roles of a namespace", show)
+        .flag("--grants", args->grants, "print only who has which role");
+    add("set", "change settings of a namespace", set)
+        .option("SETTING", args->settings,
+                "max_size=2GiB, backup=6h or read_only=true; KEY= removes one")
+        .required();
+
+    command = add("drop", "drop a namespace; it is erased after 7 days", drop);
+    command.flag("--now", args->now, "erase it at once; you cannot undo this");
+    command.flag("--yes", args->yes, "do not ask");
+    add("undrop", "bring a dropped namespace back, with its roles", undrop);
+
+    command = add("copy", "copy tables and keys into a new namespace", copy);
+    command.option("NEW", args->new_name, "the name of the copy").required();
+    command.footer("It does not copy roles and settings. It needs room in TMPDIR.");
+    add_role_commands(group);
 }
 
 } // namespace cli

@@ -24,6 +24,7 @@ void add_health_command(Command app);    // health
 void add_net_commands(Command app);      // status, peers, connect, ping, ...
 void add_dht_commands(Command app);      // dht ..., disconnect
 void add_pubsub_commands(Command app);   // pubsub publish, subscribe, topics
+void add_role_commands(Command ns);
 void add_seal_commands(Command app);     // seal create, add, ...
 void add_identity_commands(Command app); // identity show
 

@@ -194,6 +194,11 @@ bool is_placeholder(const std::string &multiaddr)
     return multiaddr.find("/p2p/1111KooW") != multiaddr.npos;
 }
 
+bool read_size(const std::string &text, std::uint64_t &bytes)
+{
+    return read_number(text, bytes) || read_number(without_unit(text), bytes);
+}
+
 std::uint64_t number_of(const std::string &text)
 {
     std::uint64_t number = 0;

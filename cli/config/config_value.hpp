@@ -22,6 +22,9 @@ bool is_quic(const std::string &multiaddr);
 // A peer id that the original program's sample file has as an example.
 bool is_placeholder(const std::string &multiaddr);
 
+// Reads "67108864" or "64MiB". False: the text is not a size.
+bool read_size(const std::string &text, std::uint64_t &bytes);
+
 // For values that value_error() has accepted.
 std::uint64_t number_of(const std::string &text);
 std::chrono::milliseconds duration_of(const std::string &text);

@@ -7,15 +7,6 @@ const path = require('node:path');
 const { test } = require('node:test');
 
 const LACKS = {
-  debros_ns_grant: 'only in C so far',
-  debros_ns_revoke: 'only in C so far',
-  debros_ns_code: 'only in C so far',
-  debros_ns_show: 'only in C so far',
-  debros_ns_set: 'only in C so far',
-  debros_ns_drop: 'only in C so far',
-  debros_ns_undrop: 'only in C so far',
-  debros_whoami: 'only in C so far',
-  debros_identity_new: 'only in C so far',
   debros_version: 'package.json has the version',
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',

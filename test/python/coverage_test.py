@@ -25,6 +25,11 @@ HAVE = {
     'ping': 'Connection.ping', 'identify': 'Connection.identify',
     'ns_create': 'Connection.create_namespace', 'ns_list': 'Connection.namespaces',
     'invite': 'Connection.invite',
+    'ns_grant': 'Connection.grant', 'ns_revoke': 'Connection.revoke',
+    'ns_code': 'Connection.access_code', 'ns_show': 'Connection.show_namespace',
+    'ns_set': 'Connection.set_namespace', 'ns_drop': 'Connection.drop_namespace',
+    'ns_undrop': 'Connection.undrop_namespace', 'whoami': 'Connection.whoami',
+    'identity_new': 'new_identity',
     'kv_put': 'Kv.put', 'kv_create': 'Kv.create', 'kv_cas': 'Kv.cas', 'kv_get': 'Kv.get',
     'kv_take': 'Kv.take', 'kv_delete': 'Kv.delete', 'kv_list': 'Kv.list',
     'kv_touch': 'Kv.touch', 'kv_add': 'Kv.add', 'kv_clear': 'Kv.clear',
@@ -44,15 +49,6 @@ HAVE = {
 }
 # Those that Python does without, and why.
 WITHOUT = {
-    'ns_grant': 'only in C so far',
-    'ns_revoke': 'only in C so far',
-    'ns_code': 'only in C so far',
-    'ns_show': 'only in C so far',
-    'ns_set': 'only in C so far',
-    'ns_drop': 'only in C so far',
-    'ns_undrop': 'only in C so far',
-    'whoami': 'only in C so far',
-    'identity_new': 'only in C so far',
     'err_name': 'Error.code', 'strerror': 'the text of an Error',
     'log_level_name': 'levels are those of logging', 'role_name': 'roles are text',
     'health_name': 'states are text', 'config_init': 'settings have names',

@@ -1,11 +1,16 @@
 'use strict';
 // A connection to a cluster, through a node or a client.
 
+const fs = require('node:fs/promises');
+const os = require('node:os');
+const path = require('node:path');
 const { makeConfig } = require('./config');
 const { Dht } = require('./dht');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
-const { findNodes } = require('./target');
+const { findCluster } = require('./target');
+
+const SETTINGS = { maxSize: 'max_size', backup: 'backup', readOnly: 'read_only' };
 
 class Connection extends Namespace {
   #link;
@@ -28,6 +33,60 @@ class Connection extends Namespace {
 
   namespaces(options) {
     return this.#link.request('namespaces', [], options);
+  }
+
+  grant(namespace, roles, peer, { note = '', ...options } = {}) {
+    return this.#link.request('grant', [namespace, roles, peer, note], options);
+  }
+
+  revoke(namespace, peer, options) {
+    return this.#link.request('revoke', [namespace, peer], options);
+  }
+
+  accessCode(namespace, roles, { uses = 1, ttl = 0, ...options } = {}) {
+    return this.#link.request('accessCode', [namespace, roles, uses, ttl], options);
+  }
+
+  whoami(options) {
+    return this.#link.request('whoami', [], options);
+  }
+
+  showNamespace(name, options) {
+    return this.#link.request('showNamespace', [name], options);
+  }
+
+  async setNamespace(name, settings, options) {
+    const unknown = Object.keys(settings).find((key) => !Object.hasOwn(SETTINGS, key));
+    if (unknown !== undefined) {
+      const known = Object.keys(SETTINGS).join(', ');
+      throw new TypeError(`there is no setting '${unknown}'; there are: ${known}`);
+    }
+    for (const [key, value] of Object.entries(settings)) {
+      if (value !== undefined) {
+        const number = typeof value === 'boolean' ? Number(value) : value;
+        await this.#link.request('setNamespace', [name, SETTINGS[key], number], options);
+      }
+    }
+  }
+
+  dropNamespace(name, { now = false, ...options } = {}) {
+    return this.#link.request('dropNamespace', [name, now], options);
+  }
+
+  undropNamespace(name, options) {
+    return this.#link.request('undropNamespace', [name], options);
+  }
+
+  async copyNamespace(name, newName, options) {
+    const folder = await fs.mkdtemp(path.join(os.tmpdir(), 'debros-'));
+    const file = path.join(folder, 'copy.db');
+    try {
+      await this.ns(name).backup(file, options);
+      await this.createNamespace(newName, options);
+      return await this.ns(newName).restore(file, options);
+    } finally {
+      await fs.rm(folder, { recursive: true, force: true });
+    }
   }
 
   status(options) {
@@ -95,11 +154,11 @@ class Connection extends Namespace {
 }
 
 /**
- * Connects a client to a cluster. `where` is the folder or address of a node, or a list of them.
+ * Connects a client to a cluster. `where` is the folder or address of a node, a list of them, or
+ * an access code.
  */
 async function connect(where, { signal, identity, ...options } = {}) {
-  const { bootstrap, key } = findNodes(where);
-  const fixed = { client: true, bootstrap, identityPath: identity ?? key ?? '' };
+  const fixed = { client: true, ...findCluster(where, identity) };
   return new Connection(await Link.open(makeConfig(options, fixed), signal));
 }
 

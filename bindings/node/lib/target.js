@@ -3,6 +3,7 @@
 
 const fs = require('node:fs');
 const path = require('node:path');
+const native = require('./native');
 const { classes } = require('./errors');
 
 function firstLine(file) {
@@ -46,4 +47,17 @@ function findNodes(where) {
   };
 }
 
-module.exports = { findNodes };
+/** The settings of a client for `where`, which can also be an access code. */
+function findCluster(where, identity) {
+  if (typeof where !== 'string' || !native.isAccessCode(where) || fs.existsSync(where)) {
+    const { bootstrap, key } = findNodes(where);
+    return { bootstrap, identityPath: identity ?? key ?? '' };
+  }
+  if (!identity) { // a key in memory would waste a use of the code
+    throw new classes.InvalidError(
+      "an access code gives roles to a key: name its file with the option 'identity'", 'EINVAL');
+  }
+  return { invite: where, identityPath: identity };
+}
+
+module.exports = { findCluster };

@@ -41,6 +41,14 @@ inline std::string identity(const std::string &path)
 {
     return debros::identity(path);
 }
+inline std::string new_identity(const std::string &path)
+{
+    return debros::new_identity(path);
+}
+inline bool is_access_code(const std::string &text)
+{
+    return debros::is_access_code(text);
+}
 
 // A node or a client, for one JavaScript thread. Each call returns the number of a
 // request, or throws debros::Error when it is refused at once. After drain() has returned
@@ -456,6 +464,45 @@ class Connection
     std::uint32_t invite(std::uint32_t ms, std::uint32_t ttl_s)
     {
         return begin(node().invite(std::chrono::seconds(ttl_s)), ms);
+    }
+
+    // ---- Roles, and the life of a namespace -------------------------------------
+    std::uint32_t grant(std::uint32_t ms, const std::string &ns, const std::string &roles,
+                        const std::string &peer, const std::string &note)
+    {
+        return begin(node().grant(ns, roles, peer, note), ms);
+    }
+    std::uint32_t revoke(std::uint32_t ms, const std::string &ns, const std::string &peer)
+    {
+        return begin(node().revoke(ns, peer), ms);
+    }
+    std::uint32_t access_code(std::uint32_t ms, const std::string &ns,
+                              const std::string &roles, std::uint32_t uses,
+                              std::uint32_t ttl_s)
+    {
+        return begin(node().access_code(ns, roles, uses, std::chrono::seconds(ttl_s)),
+                     ms);
+    }
+    std::uint32_t whoami(std::uint32_t ms)
+    {
+        return begin(node().whoami(), ms);
+    }
+    std::uint32_t show_namespace(std::uint32_t ms, const std::string &ns)
+    {
+        return begin(node().show_namespace(ns), ms);
+    }
+    std::uint32_t set_namespace(std::uint32_t ms, const std::string &ns,
+                                const std::string &setting, std::uint64_t value)
+    {
+        return begin(node().set_namespace(ns, setting, value), ms);
+    }
+    std::uint32_t drop_namespace(std::uint32_t ms, const std::string &ns, bool now)
+    {
+        return begin(node().drop_namespace(ns, now), ms);
+    }
+    std::uint32_t undrop_namespace(std::uint32_t ms, const std::string &ns)
+    {
+        return begin(node().undrop_namespace(ns), ms);
     }
 
     // ---- The distributed hash table ---------------------------------------------

@@ -94,6 +94,7 @@ Napi::Value to_js(Napi::Env env, const debros::Peer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Member &member);
 Napi::Value to_js(Napi::Env env, const debros::TablePeer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
+Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
 {
@@ -305,6 +306,28 @@ inline Napi::Value to_js(Napi::Env env, const debros::SealInfo &info)
 {
     return Object(env)("name", info.name)("epoch", info.epoch)("readers", info.readers)(
         "owners", info.owners);
+}
+
+inline Napi::Value date_or_null(Napi::Env env, debros::UnixTime time)
+{
+    return time != debros::UnixTime{} ? to_js(env, time) : env.Null();
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Grant &grant)
+{
+    Object object(env);
+    object("namespace", grant.ns)("peer", grant.peer)("roles", grant.roles);
+    object("since", date_or_null(env, grant.since));
+    return object("by", grant.by)("note", grant.note);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
+{
+    Object object(env);
+    object("size", info.size)("tables", info.tables)("keys", info.keys);
+    object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
+    object("lastBackup", date_or_null(env, info.last_backup));
+    return object("dropped", date_or_null(env, info.dropped))("grants", info.grants);
 }
 
 // ---- The network ----------------------------------------------------------------

@@ -40,7 +40,7 @@ from ._errors import (
     UnreachableError,
 )
 from ._native import version
-from ._open import Node, Opening, connect, identity, init, recover
+from ._open import Node, Opening, connect, identity, init, new_identity, recover
 from ._reply import Reply
 from ._values import (
     Backup,
@@ -48,10 +48,12 @@ from ._values import (
     Change,
     Check,
     Entry,
+    Grant,
     Health,
     Lost,
     Member,
     Message,
+    NamespaceInfo,
     Peer,
     Presence,
     Reached,
@@ -93,6 +95,7 @@ __all__ = [
     "Entry",
     "Error",
     "ExistsError",
+    "Grant",
     "Health",
     "InternalError",
     "InvalidError",
@@ -106,6 +109,7 @@ __all__ = [
     "Member",
     "Message",
     "Namespace",
+    "NamespaceInfo",
     "NoSpaceError",
     "Node",
     "NotFoundError",
@@ -142,6 +146,7 @@ __all__ = [
     "connect",
     "identity",
     "init",
+    "new_identity",
     "recover",
     "version",
 ]

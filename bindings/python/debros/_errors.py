@@ -42,9 +42,11 @@ class Reason(enum.IntEnum):
     OTHER_CLUSTER = 1000016
     """The node belongs to another cluster."""
     OLD_VERSION = 1000017
-    MISSING_ROLE = 1000018
-    READ_ONLY = 1000019
     """A member runs a version that does not know the request."""
+    MISSING_ROLE = 1000018
+    """The key does not have the role that the request needs."""
+    READ_ONLY = 1000019
+    """The namespace, or the transaction, is read-only."""
 
 
 class Error(Exception):

@@ -122,6 +122,16 @@ def _find_node(folder: Path) -> tuple[str, str]:
     return address, str(key) if key.exists() else ""
 
 
+def _with_code(code: str, key: str) -> dict[str, Any]:
+    if not key:  # a key in memory would waste a use of the code
+        raise InvalidError("an access code gives roles to a key: name its file with identity=")
+    return {"client": True, "invite": code, "identity_path": key}
+
+
+def _is_code(text: str) -> bool:
+    return text.isascii() and _native.is_access_code(text) and not os.path.exists(text)
+
+
 def connect(
     node: Folder | Sequence[str] | None = None,
     *,
@@ -133,6 +143,9 @@ def connect(
     `node` is the folder of a node on this machine, an address that ends in /p2p/ID, or a list
     of them; default: the variable DEBROS_NODE. `identity` is the file of a key that the cluster
     knows; default: operator.key in the folder, then DEBROS_IDENTITY.
+
+    `node` can also be an access code. It gives its roles to the key in `identity`. If that file
+    does not exist, it is created.
     """
 
     def find() -> dict[str, Any]:
@@ -142,6 +155,9 @@ def connect(
         key = "" if identity is None else os.fspath(identity)
         if isinstance(where, str | os.PathLike):
             text = os.fspath(where)
+            if _is_code(text):
+                key = key or os.environ.get("DEBROS_IDENTITY", "")
+                return {**_with_code(text, key), **settings}
             if "/p2p/" in text and text.startswith("/"):
                 addresses = [text]
             else:
@@ -155,6 +171,8 @@ def connect(
         return {"client": True, "bootstrap": addresses, "identity_path": key, **settings}
 
     where = str(node or os.environ.get("DEBROS_NODE", ""))
+    if _is_code(where):  # it is a secret, so errors do not repeat it
+        where = "the cluster of the access code"
     return Opening(find, where, settings.get("connect_timeout", CONNECT_TIMEOUT) + _MARGIN)
 
 
@@ -192,3 +210,8 @@ def recover(folder: Folder, *, only_look: bool = False) -> Recovery:
 def identity(path: Folder) -> str:
     """Returns the peer id of a key file."""
     return _native.identity(os.fspath(path))
+
+
+def new_identity(path: Folder) -> str:
+    """Creates a key file, and returns its peer id. ExistsError: the file exists."""
+    return _native.new_identity(os.fspath(path))

@@ -288,6 +288,37 @@ class Table(NamedTuple):
     providers: int
 
 
+class Grant(NamedTuple):
+    """The roles of one key in one namespace."""
+
+    namespace: str
+    peer: str
+    roles: str
+    """With commas between them."""
+    since: float
+    """0.0 for members and their admin keys."""
+    by: str
+    """The peer id of the admin that gave it, or ""."""
+    note: str
+
+
+class NamespaceInfo(NamedTuple):
+    """The result of show_namespace(). A setting or a time that is missing is 0."""
+
+    size: int
+    """Bytes in use."""
+    tables: int
+    keys: int
+    max_size: int
+    backup: float
+    """The time between automatic backups."""
+    read_only: bool
+    last_backup: float
+    """When the last automatic backup was made."""
+    dropped: float
+    grants: list[Grant]
+
+
 class Backup(NamedTuple):
     """The result of a backup."""
 

@@ -3,6 +3,7 @@
 #include "blocking.hpp"
 #include "feed.hpp"
 #include "log.hpp"
+#include "roles.hpp"
 #include "seal.hpp"
 #include "stream.hpp"
 
@@ -477,6 +478,8 @@ void bind_module(py::module_ &m)
         }
         return to_python(found);
     });
+    m.def("new_identity", &debros::new_identity);
+    m.def("is_access_code", &debros::is_access_code);
     m.def("identity", [](const std::string &path) { return debros::identity(path); });
 }
 
@@ -502,6 +505,7 @@ PYBIND11_MODULE(_native, m)
     bind_kv(connection);
     bind_kv_reads(connection);
     bind_pubsub(connection);
+    bind_roles(connection);
     bind_seals(connection);
     bind_network(connection);
     bind_dht(connection);

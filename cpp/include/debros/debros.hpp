@@ -21,6 +21,7 @@
 #include "detail/net.hpp"
 #include "detail/operation.hpp"
 #include "detail/pubsub.hpp"
+#include "detail/roles.hpp"
 #include "detail/seal.hpp"
 #include "detail/sql.hpp"
 #include "detail/stream.hpp"
@@ -163,7 +164,62 @@ class Node
             debros_invite, "", static_cast<std::uint32_t>(ttl.count()));
     }
 
-    // These two functions block. Do not call them in a callback.
+    // Gives roles to a key: "writer", "reader,publisher". They replace its earlier roles
+    // in this namespace. The name "*" means all namespaces, and the cluster.
+    Operation<Done> grant(std::string name, std::string roles, std::string peer,
+                          std::string note = "")
+    {
+        return manage(debros_ns_grant, {std::move(name), std::move(roles),
+                                        std::move(peer), std::move(note)});
+    }
+    // Takes the roles of a key away. If `peer` is an access code, cancels the code.
+    Operation<Done> revoke(std::string name, std::string peer)
+    {
+        return manage(debros_ns_revoke, {std::move(name), "", std::move(peer)});
+    }
+    // Creates a code for Config::invite of `uses` clients. 0 seconds: valid for 7 days.
+    Operation<std::string> access_code(std::string name, std::string roles,
+                                       std::uint32_t uses = 1,
+                                       std::chrono::seconds ttl = std::chrono::seconds{0})
+    {
+        detail::NsInputs inputs{std::move(name), std::move(roles)};
+        inputs.uses = uses;
+        inputs.ttl = ttl;
+        return manage<std::string, detail::read_code>(debros_ns_code, std::move(inputs));
+    }
+    // The roles of this key.
+    Operation<std::vector<Grant>> whoami()
+    {
+        return manage<std::vector<Grant>, detail::read_grants>(debros_whoami, {});
+    }
+    // Only an admin sees the grants of other keys.
+    Operation<NamespaceInfo> show_namespace(std::string name)
+    {
+        return manage<NamespaceInfo, detail::read_ns_info>(debros_ns_show,
+                                                           {std::move(name)});
+    }
+    // Sets "max_size" (bytes), "backup" (ms) or "read_only" (1). 0 removes the setting.
+    Operation<Done> set_namespace(std::string name, std::string setting,
+                                  std::uint64_t value)
+    {
+        detail::NsInputs inputs{std::move(name)};
+        inputs.setting = std::move(setting);
+        inputs.value = value;
+        return manage(debros_ns_set, std::move(inputs));
+    }
+    // The namespace is erased after 7 days, or with `now` at once.
+    Operation<Done> drop_namespace(std::string name, bool now = false)
+    {
+        detail::NsInputs inputs{std::move(name)};
+        inputs.now = now;
+        return manage(debros_ns_drop, std::move(inputs));
+    }
+    Operation<Done> undrop_namespace(std::string name)
+    {
+        return manage(debros_ns_undrop, {std::move(name)});
+    }
+
+    // These three functions block. Do not call them in a callback.
     BackupResult backup(const Backup &backup)
     {
         return detail::run_backup(debros_backup_make, node_.get(), backup);
@@ -171,6 +227,19 @@ class Node
     BackupResult restore(const Backup &backup)
     {
         return detail::run_backup(debros_backup_restore, node_.get(), backup);
+    }
+    // Creates the namespace `to` with the tables and keys of `from`, through a file in
+    // TMPDIR. `progress` is called for the backup, and then for the restore.
+    BackupResult copy_namespace(const std::string &from, const std::string &to,
+                                const decltype(Backup::progress) &progress = nullptr)
+    {
+        detail::TemporaryFile temporary;
+        Backup file{temporary.path(), from};
+        file.progress = progress;
+        backup(file);
+        create_namespace(to).get();
+        file.ns = to;
+        return restore(file);
     }
 
     // All members of the cluster, as the leader sees them.
@@ -255,6 +324,14 @@ class Node
         return {detail::make_call(node_.get(), submit,
                                   detail::ClusterInputs{std::move(target)}),
                 detail::answer<T, debros_cluster, Read>};
+    }
+
+    using Manage = int (*)(debros_node *, debros_ns *, debros_ns_cb);
+    template <typename T = Done, T (*Read)(const debros_ns &) = detail::read_ns_done>
+    Operation<T> manage(Manage submit, detail::NsInputs inputs)
+    {
+        return {detail::make_call(node_.get(), submit, std::move(inputs)),
+                detail::answer<T, debros_ns, Read>};
     }
 
     struct Destroy {

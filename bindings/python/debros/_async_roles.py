@@ -1,0 +1,81 @@
+# mypy: disable-error-code="no-any-return"
+"""Roles and the life of a namespace, for asyncio. The build creates the blocking version."""
+
+from __future__ import annotations
+
+import math
+import tempfile
+
+from . import _native
+from ._reply import Reply
+from ._values import Backup, Grant, NamespaceInfo
+
+
+class AsyncRoles:
+    """The calls of a connection that manage roles and namespaces."""
+
+    _native: _native.Connection
+
+    def grant(self, namespace: str, roles: str, peer: str, *, note: str = "") -> Reply[None]:
+        """Gives roles to a key. They replace its earlier roles in this namespace.
+
+        `roles` is "reader", "publisher", "writer" or "admin", or several with commas between
+        them. The namespace "*" means all namespaces, and the cluster.
+        """
+        return self._native.grant(namespace, roles, peer, note)
+
+    def revoke(self, namespace: str, peer: str) -> Reply[None]:
+        """Takes the roles of a key away. If `peer` is an access code, cancels the code."""
+        return self._native.revoke(namespace, peer)
+
+    def access_code(
+        self, namespace: str, roles: str, *, uses: int = 1, ttl: float = 0.0
+    ) -> Reply[str]:
+        """Creates a code for connect(), valid for `uses` keys and `ttl` seconds or 7 days."""
+        return self._native.access_code(namespace, roles, uses, _round_up(ttl))
+
+    def whoami(self) -> Reply[list[Grant]]:
+        """Lists the roles of this connection's key."""
+        return self._native.whoami()
+
+    def show_namespace(self, name: str) -> Reply[NamespaceInfo]:
+        """Returns size, settings and roles. Only an admin sees the roles of other keys."""
+        return self._native.show_namespace(name)
+
+    async def set_namespace(
+        self,
+        name: str,
+        *,
+        max_size: int | None = None,
+        backup: float | None = None,
+        read_only: bool | None = None,
+    ) -> None:
+        """Changes the given settings, one after the other. 0 removes a setting.
+
+        `max_size` is in bytes. `backup` is the time between automatic backups in seconds.
+        """
+        backup_ms = None if backup is None else _round_up(backup * 1000)
+        settings = {"max_size": max_size, "backup": backup_ms, "read_only": read_only}
+        for setting, value in settings.items():
+            if value is not None:
+                await self._native.set_namespace(name, setting, value)
+
+    def drop_namespace(self, name: str, *, now: bool = False) -> Reply[None]:
+        """Drops a namespace. It is erased after 7 days, or with `now` at once."""
+        return self._native.drop_namespace(name, now)
+
+    def undrop_namespace(self, name: str) -> Reply[None]:
+        """Brings a dropped namespace back, with its roles."""
+        return self._native.undrop_namespace(name)
+
+    async def copy_namespace(self, name: str, new: str) -> Backup:
+        """Creates `new` with the tables and keys of `name`, through a temporary file."""
+        with tempfile.TemporaryDirectory(prefix="debros-") as folder:
+            await self._native.backup(name, f"{folder}/copy.db", False, None)
+            await self._native.create_namespace(new)
+            return await self._native.restore(new, f"{folder}/copy.db", None)
+
+
+def _round_up(time: float) -> int:
+    """Rounds away from 0, because 0 has a meaning of its own."""
+    return math.ceil(time) if time > 0 else math.floor(time)

@@ -1,0 +1,100 @@
+// ns grant, revoke, code: give roles to keys, and take them away.
+#include "commands/commands.hpp"
+#include "errors.hpp"
+#include "output.hpp"
+#include "session.hpp"
+
+#include <memory>
+
+namespace cli
+{
+namespace
+{
+
+constexpr int max_uses = 16384;
+constexpr std::chrono::hours max_ttl{365 * 24};
+
+struct Args : Options {
+    std::string roles;
+    std::string peer;
+    std::string note;
+    std::string ttl = "7d";
+    unsigned uses = 1;
+};
+
+int grant(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session(args).node().grant(args.ns, args.roles, args.peer, args.note).get();
+    report_done(
+        format, args.peer + " is " + args.roles + " of " + args.ns,
+        {{"namespace", "peer_id", "roles"},
+         {debros::Value(args.ns), debros::Value(args.peer), debros::Value(args.roles)}});
+    return exit_done;
+}
+
+int revoke(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session(args).node().revoke(args.ns, args.peer).get();
+    bool is_code = debros::is_access_code(args.peer);
+    report_done(format,
+                is_code
+                    ? "canceled the access code; keys that have used it keep their roles"
+                    : "revoked the roles of " + args.peer + " for " + args.ns,
+                {{"namespace", is_code ? "code" : "peer_id"},
+                 {debros::Value(args.ns), debros::Value(args.peer)}});
+    return exit_done;
+}
+
+int code(const Args &args)
+{
+    Format format = parse_format(args.format);
+    auto ttl = std::chrono::floor<std::chrono::seconds>(read_duration(args.ttl, max_ttl));
+    if (ttl.count() == 0) {
+        throw UsageError("--ttl " + args.ttl +
+                         " is not a time from 1s to 365d with a unit");
+    }
+    std::string text =
+        Session(args).node().access_code(args.ns, args.roles, args.uses, ttl).get();
+    write_stdout(format == Format::table
+                     ? text + "\n"
+                     : render_record(format, {{"code"}, {debros::Value(text)}}));
+    return exit_done;
+}
+
+} // namespace
+
+void add_role_commands(Command ns)
+{
+    auto args = std::make_shared<Args>();
+    auto add = [&](const char *name, const char *help, int (*function)(const Args &)) {
+        Command command = ns.command(name, help);
+        command.option("NAME", args->ns, "a namespace; '*': all of them, and the cluster")
+            .required();
+        add_client_options(command, *args);
+        command.run(function, args);
+        return command;
+    };
+    const char *roles =
+        "reader, publisher, writer or admin, or several: reader,publisher";
+
+    Command command = add("grant", "give roles to a key", grant);
+    command.option("ROLES", args->roles, roles).required();
+    command.option("PEER", args->peer, "the peer id of the key").required();
+    command.option("--note", args->note, "whose key it is; at most 200 bytes");
+    command.footer("The roles replace the earlier roles of the key in this namespace.");
+
+    add("revoke", "take the roles of a key away, or cancel an access code", revoke)
+        .option("PEER", args->peer, "a peer id, or an access code")
+        .required();
+
+    command = add("code", "print an access code, which gives roles to its users", code);
+    command.option("ROLES", args->roles, roles).required();
+    command.option("--uses", args->uses, "how many keys can use it (default: 1)")
+        .range(1, max_uses);
+    command.option("--ttl", args->ttl, "how long it is valid (default: 7d)").type("TIME");
+    command.footer("Use it in any command: --node CODE --identity FILE");
+}
+
+} // namespace cli

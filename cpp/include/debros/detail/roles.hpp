@@ -1,0 +1,119 @@
+// Roles, and the life of a namespace. See debros.h and docs/security.md.
+#pragma once
+#include "net.hpp"
+
+namespace debros
+{
+
+// The roles of one key in one namespace.
+struct Grant {
+    std::string ns; // "*": all namespaces, and the cluster
+    std::string peer;
+    std::string roles; // with commas between them
+    UnixTime since{};  // 0 for members and their admin keys
+    std::string by;    // the peer id of the admin that gave it, or ""
+    std::string note;
+};
+
+struct NamespaceInfo {
+    std::uint64_t size = 0; // bytes in use
+    std::uint64_t tables = 0;
+    std::uint64_t keys = 0;
+    std::uint64_t max_size = 0;          // 0: max_database_size of the leader counts
+    std::chrono::milliseconds backup{0}; // 0: backup_interval of each member counts
+    bool read_only = false;
+    UnixTime last_backup{}; // the last automatic one; 0: none
+    UnixTime dropped{};     // 0: it is not dropped
+    std::vector<Grant> grants;
+};
+
+// Whether the text begins like an access code, which a client takes as Config::invite.
+inline bool is_access_code(const std::string &text)
+{
+    return text.rfind("debros-code-", 0) == 0;
+}
+
+// Creates a key file, and returns its peer id. It never replaces a file. Throws Error.
+inline std::string new_identity(const std::string &path)
+{
+    char peer_id[64];
+    debros_detail detail{};
+    if (int err = debros_identity_new(path.c_str(), peer_id, &detail)) {
+        throw Error(err, detail);
+    }
+    return peer_id;
+}
+
+namespace detail
+{
+
+struct NsInputs {
+    std::string ns{};
+    std::string roles{};
+    std::string peer{};
+    std::string note{};
+    std::string setting{};
+    std::uint64_t value = 0;
+    std::uint32_t uses = 0;
+    std::chrono::seconds ttl{0};
+    bool now = false;
+
+    void fill(debros_ns &req) const
+    {
+        // A time that is out of range stays so, and the library refuses it.
+        bool fits = ttl.count() >= 0 && ttl.count() <= UINT32_MAX;
+        req.ns = ns.c_str();
+        req.roles = roles.c_str();
+        req.peer = peer.c_str();
+        req.note = note.c_str();
+        req.setting = setting.c_str();
+        req.value = value;
+        req.uses = uses;
+        req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
+        req.now = now;
+    }
+};
+
+inline Done read_ns_done(const debros_ns &)
+{
+    return {};
+}
+
+inline std::string read_code(const debros_ns &req)
+{
+    return text(req.code);
+}
+
+// A time from a peer can be any number. One that UnixTime cannot hold becomes 0.
+inline UnixTime from_unix_seconds(std::int64_t time)
+{
+    return UnixTime(std::chrono::seconds(time > 0 && time < INT64_MAX / 1000 ? time : 0));
+}
+
+inline std::vector<Grant> read_grants(const debros_ns &req)
+{
+    std::vector<Grant> grants;
+    for (std::size_t i = 0; i < req.info->n_grants; i++) {
+        const debros_grant &g = req.info->grants[i];
+        grants.push_back({text(g.ns), text(g.peer), text(g.roles),
+                          from_unix_seconds(g.since), text(g.by), text(g.note)});
+    }
+    return grants;
+}
+
+inline NamespaceInfo read_ns_info(const debros_ns &req)
+{
+    const debros_ns_info &info = *req.info;
+    return {info.size,
+            info.tables,
+            info.keys,
+            info.max_size,
+            std::chrono::milliseconds(info.backup_ms),
+            info.read_only,
+            from_unix_seconds(info.last_backup),
+            from_unix_seconds(info.dropped),
+            read_grants(req)};
+}
+
+} // namespace detail
+} // namespace debros

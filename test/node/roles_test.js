@@ -1,0 +1,62 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { after, before, test } = require('node:test');
+const debros = require('../../bindings/node');
+const { Nodes } = require('./nodes');
+
+let nodes, db;
+
+before(async () => {
+  nodes = await Nodes.start();
+  db = await debros.connect(nodes.folders[0]);
+  await db.createNamespace('shop');
+  await db.ns('shop').kv.put('a', 'b');
+});
+
+after(async () => {
+  await db.close();
+  await nodes.stop();
+});
+
+test('a role is granted and revoked', async () => {
+  const identity = `${nodes.top}/app.key`;
+  const peer = await debros.newIdentity(identity);
+  await assert.rejects(debros.newIdentity(identity), debros.ExistsError);
+  await db.grant('shop', 'reader', peer, { note: 'web 1' });
+  const app = await debros.connect(nodes.folders[0], { identity });
+  const [[{ since, ...grant }], [admin]] = [await app.whoami(), await db.whoami()];
+  assert.deepEqual(grant,
+    { namespace: 'shop', peer, roles: 'reader', by: admin.peer, note: 'web 1' });
+  assert(Math.abs(since - Date.now()) < 600_000);
+  assert.equal(admin.since, null);
+  await assert.rejects(app.ns('shop').kv.put('a', 'c'), { reason: debros.Reason.MISSING_ROLE });
+  await app.close();
+  await db.revoke('shop', peer);
+  assert.deepEqual((await db.showNamespace('shop')).grants, []);
+});
+
+test('an access code takes the place of an address', async () => {
+  const identity = `${nodes.top}/guest.key`;
+  const code = await db.accessCode('shop', 'writer', { ttl: 600 });
+  await assert.rejects(debros.connect(code), debros.InvalidError);
+  const guest = await debros.connect(code, { identity });
+  assert.equal((await guest.whoami())[0].peer, await debros.identity(identity));
+  await guest.close();
+  await assert.rejects(debros.connect(code, { identity: `${identity}2` }), debros.AccessError);
+});
+
+test('a namespace is set, copied and dropped', async () => {
+  const settings = { maxSize: 2 ** 33, backup: 3_600_000, readOnly: true };
+  await assert.rejects(db.setNamespace('shop', { readonly: true }), TypeError);
+  await db.setNamespace('shop', settings);
+  const info = await db.showNamespace('shop');
+  assert.deepEqual(info, { ...info, ...settings, tables: 0, keys: 1, dropped: null });
+  await assert.rejects(db.copyNamespace('shop', 'default'), debros.ExistsError);
+  await db.copyNamespace('shop', 'copy');
+  await db.dropNamespace('copy');
+  assert((await db.showNamespace('copy')).dropped instanceof Date);
+  await db.undropNamespace('copy');
+  assert.equal((await db.showNamespace('copy')).keys, 1);
+  await db.dropNamespace('copy', { now: true });
+  await assert.rejects(db.undropNamespace('copy'), debros.NotFoundError);
+});

@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""Roles and the life of a namespace, with a node for asyncio and blocking clients."""
+import tempfile
+import time
+import unittest
+
+import debros
+
+
+class Roles(unittest.IsolatedAsyncioTestCase):
+
+    async def asyncSetUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.key = f'{self.folder}/app.key'
+        self.node = await self.enterAsyncContext(
+            debros.Node(self.folder, create=True, listen=['/ip4/127.0.0.1/tcp/0']))
+        await self.node.create_namespace('shop')
+        await self.node.namespace('shop').kv.put('a', 'b')
+
+    async def test_grant_and_revoke(self):
+        peer = debros.new_identity(self.key)
+        self.assertRaises(debros.ExistsError, debros.new_identity, self.key)
+        await self.node.grant('shop', 'reader', peer, note='café 1')
+        with debros.connect(self.node.addresses, identity=self.key) as app:
+            [grant] = app.whoami()
+            self.assertEqual(grant._replace(since=0),
+                             ('shop', peer, 'reader', 0, self.node.peer_id, 'café 1'))
+            self.assertAlmostEqual(grant.since, time.time(), delta=600)
+            self.assertEqual(app.namespace('shop').kv.get('a'), b'b')
+            with self.assertRaises(debros.AccessError) as refusal:
+                app.namespace('shop').kv.put('a', 'c')
+            self.assertEqual(refusal.exception.reason, debros.Reason.MISSING_ROLE)
+        await self.node.revoke('shop', peer)
+        self.assertEqual((await self.node.show_namespace('shop')).grants, [])
+
+    async def test_access_code(self):
+        code = await self.node.access_code('shop', 'writer', ttl=600)
+        self.assertRaises(debros.InvalidError, debros.connect(code).open)
+        with debros.connect(code, identity=self.key) as app:
+            self.assertEqual(app.namespace('shop').fetch_value('SELECT debros_caller()'),
+                             debros.identity(self.key))
+        with self.assertRaises(debros.AccessError) as refusal:
+            debros.connect(code, identity=self.key + '2').open()
+        self.assertNotIn(code, str(refusal.exception))
+
+    async def test_life_of_a_namespace(self):
+        await self.node.set_namespace('shop', max_size=1 << 33, backup=3600, read_only=True)
+        self.assertEqual((await self.node.show_namespace('shop'))[1:6],
+                         (0, 1, 1 << 33, 3600, True))
+        await self.node.copy_namespace('shop', 'copy')
+        with debros.connect(self.node.addresses, identity=f'{self.folder}/operator.key') as db:
+            self.assertRaises(debros.ExistsError, db.copy_namespace, 'shop', 'default')
+            self.assertRaises(debros.InvalidError, db.drop_namespace, 'copy\0more')
+            self.assertRaises(debros.InvalidError, db.set_namespace, 'copy', max_size=-1)
+            db.drop_namespace('copy')
+            self.assertGreater(db.show_namespace('copy').dropped, 0)
+            db.undrop_namespace('copy')
+            self.assertEqual(db.namespace('copy').kv.get('a'), b'b')
+            db.drop_namespace('copy', now=True)
+            self.assertRaises(debros.NotFoundError, db.undrop_namespace, 'copy')
+
+
+if __name__ == '__main__':
+    unittest.main()
