@@ -1,6 +1,6 @@
 lib_store_fixture = static_library('dbr_store_fixture', 'fixture.c', 'workload.c',
   '../lib/sim_disk.c', '../lib/look.c', include_directories: [inc, include_directories('..')],
-  dependencies: [dep_cmocka, dep_threads])
+  dependencies: [dep_cmocka, dep_sqlite, dep_threads])
 dep_store_fixture = declare_dependency(link_with: lib_store_fixture,
   dependencies: [dep_inside, dep_test], include_directories: include_directories('.', '..'))
 # The whole store at once: the power goes, bits flip, operations and memory fail.
