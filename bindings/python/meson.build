@@ -18,6 +18,6 @@ if not (python_found and dep_pybind11.found() and dep_python.found())
   subdir_done()
 endif
 native_sources = files('src/blocking.cpp', 'src/config.cpp', 'src/connection.cpp', 'src/convert.cpp', 'src/feed.cpp', 'src/log.cpp',
-  'src/module.cpp', 'src/roles.cpp', 'src/seal.cpp', 'src/stream.cpp')
+  'src/module.cpp', 'src/roles.cpp', 'src/seal.cpp', 'src/stream.cpp', 'src/tx.cpp')
 blocking_py = files('blocking.py')
 subdir('debros')

@@ -17,6 +17,9 @@ async def main() -> None:
     async with debros.connect("folder", request_timeout=3.0) as db:
         rows: debros.Rows = await db.execute("SELECT ?", (1,), level="weak")
         value: bytes | None = await db.kv.get("a")
+        async def count(tx: debros.AsyncTx) -> int:
+            return len(await tx.execute("SELECT 1"))
+        print(await asyncio.create_task(db.transaction(count)) + 1)
         async for entry in db.kv.list():
             print(entry.key.hex(), rows[0]["a"], value)
         async with db.kv.lock("a", ttl=3.0) as lock:
@@ -42,7 +45,8 @@ debros._native.Lock.__init__
 """
 # These are added to the program, and each must be found.
 MISTAKES = ['node.execute("SELECT 1", level="strongest")', 'debros.connect("a", timeout=1)',
-            'debros.connect("a").open().status().leader.foo', 'node.kv.get(7)']
+            'debros.connect("a").open().status().leader.foo', 'node.kv.get(7)',
+            'node.transaction(lambda tx: tx.execute("SELECT 1").rowcount).upper()']
 
 
 def run(tools, *args, cwd, good=True):

@@ -10,9 +10,11 @@ With `with` instead of `async with`, the same calls block.
 from ._async import AsyncConnection, AsyncDht, AsyncNamespace, AsyncSealed, AsyncTransaction
 from ._async_feeds import AsyncStream, AsyncSubscription, AsyncWatch
 from ._async_kv import AsyncKv, AsyncKvTransaction, AsyncLock
+from ._async_tx import AsyncTx
 from ._blocking import Connection, Dht, Namespace, Sealed, Transaction
 from ._blocking_feeds import Stream, Subscription, Watch
 from ._blocking_kv import Kv, KvTransaction, Lock
+from ._blocking_tx import Tx
 from ._errors import (
     AccessError,
     AuthenticationError,
@@ -81,6 +83,7 @@ __all__ = [
     "AsyncStream",
     "AsyncSubscription",
     "AsyncTransaction",
+    "AsyncTx",
     "AsyncWatch",
     "AuthenticationError",
     "Backup",
@@ -141,6 +144,7 @@ __all__ = [
     "TimedOutError",
     "Topic",
     "Transaction",
+    "Tx",
     "UnreachableError",
     "Watch",
     "connect",

@@ -4,17 +4,19 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from types import TracebackType
-from typing import Any, Literal, Self
+from typing import Any, Literal, Self, TypeVar, overload
 
 from . import _native
 from ._async_feeds import AsyncStream, AsyncSubscription
 from ._async_kv import AsyncKv, Data, Level, Scope
 from ._async_roles import AsyncRoles
 from ._async_seal import AsyncSeal
+from ._async_tx import AsyncTx, repeat
 from ._errors import CanceledError, StateError
 from ._reply import Reply
+from ._retry import ATTEMPTS
 from ._sql import Params, in_order
 from ._values import (
     Backup,
@@ -31,6 +33,8 @@ from ._values import (
     Table,
     Topic,
 )
+
+T = TypeVar("T")
 
 Progress = Callable[[int, int], object]
 """Is called now and then with how much is done, and of how much; False ends the call."""
@@ -122,8 +126,34 @@ class AsyncNamespace:
         """
         return self._native.schema(self.name)
 
-    def transaction(self) -> AsyncTransaction:
-        """A block whose statements are one transaction. It is sent at the end of the block."""
+    def begin(self, *, read_only: bool = False) -> AsyncTx:
+        """A block with an interactive transaction: each statement returns its result."""
+        return AsyncTx(self._native, self.name, read_only)
+
+    @overload
+    def transaction(self) -> AsyncTransaction: ...
+    @overload
+    async def transaction(
+        self,
+        work: Callable[[AsyncTx], Awaitable[T]],
+        *,
+        read_only: bool = False,
+        attempts: int = ATTEMPTS,
+    ) -> T: ...
+    def transaction(
+        self, work: Any = None, *, read_only: bool = False, attempts: int = ATTEMPTS
+    ) -> Any:
+        """Calls `work` in an interactive transaction, commits, and returns its result.
+
+        After a conflict, it pauses and calls `work` again: `attempts` times at most in all.
+
+        Without `work`, it is a block that collects statements, and sends them as one
+        transaction at its end. This takes one request and never conflicts.
+        """
+        if work is not None:
+            return repeat(lambda: self.begin(read_only=read_only), work, attempts)
+        if read_only or attempts != ATTEMPTS:
+            raise TypeError("read_only and attempts need a function: pass one, or use begin()")
         return AsyncTransaction(self._native, self.name)
 
     def backup(

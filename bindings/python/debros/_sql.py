@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import operator
 import os
 import re
@@ -23,6 +24,19 @@ Params = Sequence[Any] | Mapping[str, Any]
 _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
 _WORD = r"[^\W\d][\w$]*"
 _NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
+_TOKENS = re.compile(rf"{_QUOTED}|{_WORD}|[^\s;]", re.S)
+
+
+def first_words(sql: str, count: int) -> tuple[str, ...]:
+    """The first tokens of a statement in upper case, without comments and semicolons."""
+    tokens = (found[0] for found in _TOKENS.finditer(sql))
+    words = (token.upper() for token in tokens if not token.startswith(("--", "/*")))
+    return tuple(itertools.islice(words, count))
+
+
+def may_insert(sql: str) -> bool:
+    """Whether a statement can have a lastrowid of its own."""
+    return first_words(sql, 1) in (("INSERT",), ("REPLACE",), ("WITH",))
 
 
 def in_order(sql: str, params: Params) -> Sequence[Any]:

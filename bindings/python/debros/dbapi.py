@@ -1,15 +1,19 @@
 """The standard interface PEP 249, for libraries that need it, such as pandas.read_sql().
 
-Each statement is a transaction of its own, and so is each executemany(). They are committed
-when the call returns.
+With connect(autocommit=False), the first statement begins a transaction, and commit() or
+rollback() ends it, as the standard says. By default, each statement outside BEGIN and COMMIT is
+a transaction of its own, and so is each executemany().
 """
 
 from __future__ import annotations
 
+import contextlib
 import sqlite3
 import sys
+import threading
 import time
 import warnings
+import weakref
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import date as Date  # noqa: N812  the names are the standard's
 from datetime import datetime as Timestamp  # noqa: N812
@@ -19,10 +23,11 @@ from typing import Any, Self, TypeVar, Unpack
 
 from . import _errors, _native
 from ._blocking import Namespace
+from ._blocking_tx import Tx
 from ._open import Folder
 from ._open import connect as _connect
 from ._settings import ClientSettings
-from ._sql import Params
+from ._sql import Params, first_words, in_order, may_insert
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -32,7 +37,23 @@ threadsafety = 2
 paramstyle = "qmark"
 
 
-_STAYS = "what was written stays: each statement was committed when execute() returned"
+_STAYS = (
+    "what was written stays: each statement was committed when execute() returned; "
+    "connect with autocommit=False for transactions"
+)
+_LOST = "a connection of debros.dbapi has ended without commit(): its writes are rolled back"
+
+# The statements that begin or end a transaction.
+_CONTROL = {
+    (*words.split(), *last): action
+    for action, forms in {
+        "begin": ("BEGIN", "BEGIN DEFERRED", "BEGIN IMMEDIATE", "BEGIN EXCLUSIVE"),
+        "commit": ("COMMIT", "END"),
+        "rollback": ("ROLLBACK",),
+    }.items()
+    for words in forms
+    for last in ((), ("TRANSACTION",))
+}
 
 
 class Warning(Exception):  # noqa: N818
@@ -62,6 +83,12 @@ class OperationalError(DatabaseError):
     """No node answered, or a statement failed."""
 
 
+class ConflictError(OperationalError):
+    """Another write has changed what the transaction has seen: roll back, and run it again."""
+
+    sqlstate = "40001"
+
+
 class IntegrityError(DatabaseError):
     """A constraint is violated."""
 
@@ -87,6 +114,7 @@ class ParameterRangeError(DataError, OverflowError):
 
 
 _CLASSES: dict[type[_errors.Error], type[DatabaseError]] = {
+    _errors.ConflictError: ConflictError,
     _errors.InternalError: InternalError,
     _errors.InvalidError: ProgrammingError,
     _errors.LimitError: DataError,
@@ -158,26 +186,44 @@ class Cursor:
         self.rowcount = -1
         self.lastrowid: int | None = None
         self._rows: Iterator[Row] | None = None
+        self._is_closed = False
 
-    def execute(self, sql: str, params: Params = ()) -> Self:
-        """Runs one statement, with a value for each ?."""
-        rows = _call(self.connection._database().execute, sql, params)
-        self.connection._has_written |= _native.is_write(sql)
-        self._take(rows, len(rows) if rows.columns else rows.rowcount)
+    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Self:
+        """Runs one statement, with a value for each ?.
+
+        With `lastrowid=False`, a transaction does not learn the rowid of an INSERT. Then it is
+        no conflict if another INSERT takes the same rowid first.
+        """
+        self._reset()
+        hides_id = not self.connection._commits_at_once()
+        hides_id = hides_id and not (lastrowid and _call(may_insert, sql))
+        rows = _call(self.connection._execute, sql, params, lastrowid)
+        if rows is not None:
+            self._take(rows, len(rows) if rows.columns else rows.rowcount)
+            self.lastrowid = None if hides_id else rows.lastrowid
         return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
-        """Runs one statement for each of `rows`, at most 250,000, as one transaction."""
-        results = _call(self.connection._database().executemany, sql, rows)
-        self.connection._has_written |= bool(results)
+        """Runs one statement for each of `rows`, at most 250,000, in one request."""
+        self._reset()
+        results = _call(self.connection._execute_many, sql, rows)
+        self.rowcount = sum(one.rowcount for one in results)
         if results:
-            self._take(results[-1], sum(one.rowcount for one in results))
+            self._take(results[-1], self.rowcount)
+            self.lastrowid = None if self.connection.in_transaction else results[-1].lastrowid
         return self
+
+    def _reset(self) -> None:
+        # Programs for versions before 0.7, which have autocommit, may use a closed cursor.
+        if self._is_closed and not self.connection.autocommit:
+            raise ProgrammingError("the cursor is closed: create a new one with cursor()")
+        self._rows = iter(())
+        self.description = None
+        self.rowcount = -1
 
     def _take(self, rows: Rows, count: int) -> None:
         self._rows = iter(rows)
         self.rowcount = count
-        self.lastrowid = rows.lastrowid
         self.description = [
             (name, kind, None, None, None, None, None)
             for name, kind in zip(rows.columns, rows.types, strict=True)
@@ -187,6 +233,9 @@ class Cursor:
         if self._rows is None:
             raise ProgrammingError("no statement has been executed")
         return self._rows
+
+    def __next__(self) -> Row:
+        return next(iter(self))
 
     def fetchone(self) -> Row | None:
         """Returns the next row; None if there is no other."""
@@ -210,17 +259,120 @@ class Cursor:
     def close(self) -> None:
         """Drops the remaining rows."""
         self._rows = None
+        self._is_closed = True
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
 
 
 class Connection:
-    """A client of a cluster, in one namespace."""
+    """A client of a cluster, in one namespace. Threads that share it share its transaction.
 
-    autocommit = True
+    The end of its block commits, unless an exception leaves the block, and then closes it.
+    """
 
-    def __init__(self, database: Namespace, close: Callable[[], None]) -> None:
+    Warning = Warning
+    Error = Error
+    InterfaceError = InterfaceError
+    DatabaseError = DatabaseError
+    DataError = DataError
+    OperationalError = OperationalError
+    IntegrityError = IntegrityError
+    InternalError = InternalError
+    ProgrammingError = ProgrammingError
+    NotSupportedError = NotSupportedError
+
+    _warns_of_lost_writes = True
+
+    def __init__(
+        self, database: Namespace, close: Callable[[], None], *, autocommit: bool = True
+    ) -> None:
         self._namespace: Namespace | None = database
         self._close = close
-        self._has_written = False  # since the last commit() or rollback()
+        self._autocommit = autocommit
+        self._has_written = False  # by autocommit, since the last commit() or rollback()
+        self._tx: Tx | None = None
+        self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()  # to use _tx
+        # It exists while the transaction has writes, and also runs when the program ends.
+        self._warning: weakref.finalize[Any, Any] | None = None
+
+    @property
+    def autocommit(self) -> bool:
+        """Whether each statement is committed at once. A change to True commits."""
+        return self._autocommit
+
+    @autocommit.setter
+    def autocommit(self, is_on: bool) -> None:
+        if is_on and not self._autocommit:
+            self.commit()
+        self._autocommit = bool(is_on)
+        self._has_written &= self._autocommit
+
+    @property
+    def in_transaction(self) -> bool:
+        """Whether a transaction has begun, and waits for commit() or rollback()."""
+        return self._tx is not None
+
+    def _commits_at_once(self) -> bool:
+        return self._autocommit and self._tx is None
+
+    def _begun(self) -> Tx:
+        if self._tx is None:
+            self._tx = self._database().begin().open()
+            self._has_written = False
+        return self._tx
+
+    def _note_write(self) -> None:
+        if self._warning is None and self._warns_of_lost_writes:
+            self._warning = weakref.finalize(self, warnings.warn, _LOST)
+
+    def _execute(self, sql: str, params: Params, lastrowid: bool) -> Rows | None:
+        words = first_words(sql, 4)
+        if words in _CONTROL and not params:
+            actions = {"begin": self._begin, "commit": self.commit, "rollback": self.rollback}
+            actions[_CONTROL[words]]()
+            return None
+        with self._turn:
+            if self._tx is not None or not (self._autocommit or words[:1] == ("VACUUM",)):
+                rows = self._begun().execute(sql, params, lastrowid=lastrowid)
+                if _native.is_write(sql):
+                    self._note_write()
+                return rows
+        rows = self._database().execute(sql, params)
+        self._has_written |= self._autocommit and _native.is_write(sql)
+        return rows
+
+    def _execute_many(self, sql: str, rows: Iterable[Params]) -> list[Rows]:
+        values = [in_order(sql, params) for params in rows]  # `rows` may use this connection
+        with self._turn:
+            if not self._commits_at_once():
+                results = self._begun().executemany(sql, values)
+                if results:
+                    self._note_write()
+                return results
+        results = self._database().executemany(sql, values)
+        self._has_written |= bool(results)
+        return results
+
+    def _begin(self) -> None:
+        with self._turn:
+            if self._autocommit and self._tx is not None:
+                raise OperationalError("BEGIN inside a transaction: use SAVEPOINT to nest one")
+            self._begun()
+
+    def _end(self, how: Callable[[Tx], object]) -> None:
+        self._database()
+        with self._turn:
+            tx, self._tx = self._tx, None
+            self._has_written = False
+            if self._warning is not None:
+                self._warning.detach()
+                self._warning = None
+            if tx is not None:
+                _call(how, tx)
 
     def _database(self) -> Namespace:
         if self._namespace is None:
@@ -232,28 +384,40 @@ class Connection:
         self._database()
         return Cursor(self)
 
+    def execute(self, sql: str, params: Params = ()) -> Cursor:
+        """Runs one statement with a new cursor, as in the module sqlite3."""
+        return self.cursor().execute(sql, params)
+
+    def executemany(self, sql: str, rows: Iterable[Params]) -> Cursor:
+        """Runs one statement for each of `rows` with a new cursor."""
+        return self.cursor().executemany(sql, rows)
+
     def commit(self) -> None:
-        """Does nothing: each statement was committed when execute() returned."""
-        self._database()
-        self._has_written = False
+        """Commits the transaction, if there is one. It also ends if this raises an error."""
+        self._end(Tx.commit)
 
     def rollback(self) -> None:
-        """Does nothing if nothing was written since commit().
+        """Undoes the transaction, if there is one.
 
-        Otherwise the writes stay, and NotSupportedError says so. While another exception is
+        Writes of autocommit stay, and NotSupportedError says so. While another exception is
         being handled, it is only a warning, so that the caller sees the first exception.
         """
-        self._database()
-        has_written, self._has_written = self._has_written, False
+        has_written = self._has_written
+        self._end(Tx.rollback)
         if has_written and sys.exc_info()[0] is None:
             raise NotSupportedError(_STAYS)
         if has_written:
             warnings.warn(_STAYS, stacklevel=2)
 
     def close(self) -> None:
-        """Closes the connection. You can call it twice."""
-        self._namespace = None
+        """Closes the connection. Writes without commit() are rolled back, with a warning."""
+        tx, self._tx, self._namespace = self._tx, None, None
+        if tx is not None:
+            with contextlib.suppress(_errors.Error):  # it has no effect in any case
+                tx.rollback()
         self._close()
+        if self._warning is not None:
+            self._warning()
 
     def __enter__(self) -> Self:
         return self
@@ -264,7 +428,9 @@ class Connection:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        self.close()
+        with contextlib.closing(self):
+            if self.in_transaction:
+                self._end(Tx.commit if error is None else Tx.rollback)
 
 
 def connect(
@@ -272,8 +438,9 @@ def connect(
     *,
     namespace: str = "default",
     identity: Folder | None = None,
+    autocommit: bool = True,
     **settings: Unpack[ClientSettings],
 ) -> Connection:
-    """Connects like debros.connect()."""
+    """Connects like debros.connect(). With `autocommit=False`, writes need commit()."""
     connection = _call(_connect(node, identity=identity, **settings).open)
-    return Connection(connection.namespace(namespace), connection.close)
+    return Connection(connection.namespace(namespace), connection.close, autocommit=autocommit)

@@ -6,6 +6,7 @@
 #include "roles.hpp"
 #include "seal.hpp"
 #include "stream.hpp"
+#include "tx.hpp"
 
 #include <cmath>
 
@@ -502,6 +503,7 @@ PYBIND11_MODULE(_native, m)
     py::class_<Connection, Shared> connection(m, "Connection");
     bind_life(connection);
     bind_sql(connection);
+    bind_transactions(connection);
     bind_kv(connection);
     bind_kv_reads(connection);
     bind_pubsub(connection);

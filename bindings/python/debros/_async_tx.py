@@ -1,0 +1,126 @@
+# mypy: disable-error-code="no-any-return"
+"""Interactive transactions. The build creates the blocking version from this file."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Awaitable, Callable, Iterable
+from types import TracebackType
+from typing import Any, Self, TypeVar
+
+from . import _native
+from ._errors import ConflictError, Error, StateError
+from ._reply import Reply
+from ._retry import AsyncRetry, finished
+from ._sql import Params, in_order, may_insert
+from ._values import Row, Rows
+
+T = TypeVar("T")
+
+
+class AsyncTx:
+    """An interactive transaction: the result of begin(). It runs one call at a time.
+
+    The end of its block commits it, and an exception rolls it back. ConflictError: another
+    write has changed a result that it has seen. Then nothing is written: run it again.
+    """
+
+    def __init__(self, native: _native.Connection, name: str, read_only: bool) -> None:
+        self._native = native
+        self._name = name
+        self._read_only = read_only
+        self._id: int | None = None
+        self._running: asyncio.Future[Any] | None = None
+
+    @property
+    def is_open(self) -> bool:
+        """Whether it has begun, and neither commit() nor rollback() was called."""
+        return self._id is not None
+
+    async def open(self) -> Self:
+        """Begins the transaction without a block. End it with commit() or rollback()."""
+        if self.is_open:
+            raise StateError("the transaction is already open: use SAVEPOINT to nest one")
+        self._id = await self._native.tx_begin(self._name, self._read_only)
+        return self
+
+    def _open_id(self) -> int:
+        if self._id is None:
+            raise StateError(
+                "the transaction is not open: use it in its block, or after open()"
+            )
+        return self._id
+
+    def _start(self, call: Callable[..., Any], *args: Any) -> Any:
+        """A second call fails here, and not in a future that nobody may read."""
+        if self._running is not None and not self._running.done():
+            raise StateError("another call of this transaction is running: `await` each call")
+        result = call(self._open_id(), *args)
+        self._running = result if asyncio.isfuture(result) else None
+        return result
+
+    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Reply[Rows]:
+        """Runs one statement. If it fails, the transaction goes on, as in SQLite.
+
+        With `lastrowid=False`, that attribute of the result is 0. Then it is no conflict if
+        another INSERT takes the same rowid first.
+        """
+        wants_id = lastrowid and may_insert(sql)
+        return self._start(self._native.tx_execute, sql, in_order(sql, params), wants_id)
+
+    def executemany(self, sql: str, rows: Iterable[Params]) -> Reply[list[Rows]]:
+        """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
+        values = [in_order(sql, params) for params in rows]
+        return self._start(self._native.tx_execute_many, sql, values)
+
+    async def fetch_one(self, sql: str, params: Params = ()) -> Row | None:
+        """Like execute(), but returns only the first row; None if there is no row."""
+        rows = await self.execute(sql, params, lastrowid=False)
+        return rows[0] if rows else None
+
+    async def fetch_value(self, sql: str, params: Params = ()) -> Any:
+        """Returns the first column of the first row; None if there is no row."""
+        row = await self.fetch_one(sql, params)
+        return None if row is None else row[0]
+
+    def commit(self) -> Reply[int]:
+        """Makes the writes durable, and returns their log index. An error also ends it."""
+        try:
+            return self._start(self._native.tx_commit)
+        finally:
+            self._id = None
+
+    def rollback(self) -> Reply[None]:
+        """Ends the transaction without any effect. It does nothing after the end."""
+        if self._running is not None:
+            self._running.cancel()
+        ending, self._id = self._id, None
+        return self._native.tx_rollback(ending or 0)  # no transaction has the id 0
+
+    async def __aenter__(self) -> Self:
+        return await self.open()
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        if error is not None:
+            with contextlib.suppress(Error):  # a closed connection must not hide `error`
+                await self.rollback()
+        elif self.is_open:
+            await self.commit()
+
+
+async def repeat(
+    begin: Callable[[], AsyncTx], work: Callable[[AsyncTx], Awaitable[T]], attempts: int
+) -> T:
+    """Runs `work` in new transactions until one has no conflict."""
+
+    async def once() -> T:
+        async with begin() as tx:
+            return finished(await work(tx))
+
+    return await AsyncRetry.run(once, lambda error: isinstance(error, ConflictError), attempts)

@@ -1,0 +1,81 @@
+#include "tx.hpp"
+
+namespace binding
+{
+namespace
+{
+
+debros::TxRef tx_of(const Connection &self, debros_tx id)
+{
+    return {self.node()->handle(), id};
+}
+
+debros::InsertId insert_id(bool is_wanted)
+{
+    return is_wanted ? debros::InsertId::wanted : debros::InsertId::hidden;
+}
+
+py::object id_of(debros::Result<debros::Tx> &&begun)
+{
+    return py::int_(std::move(begun).value().release().id());
+}
+
+py::object index_of(debros::Result<std::uint64_t> &&committed)
+{
+    return py::int_(committed.value());
+}
+
+py::object begin(Connection &self, const std::string &ns, bool read_only)
+{
+    auto mode = read_only ? debros::TxMode::read_only : debros::TxMode::read_write;
+    return self.run(self.node()->ns(ns).sql().begin(mode), id_of);
+}
+
+py::object execute(Connection &self, debros_tx id, const std::string &sql,
+                   py::handle params, bool wants_id)
+{
+    debros::Statement statement = statement_from(sql, params);
+    return self.run(tx_of(self, id).run(std::move(statement), insert_id(wants_id)));
+}
+
+py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
+                        py::handle rows)
+{
+    std::vector<debros::Statement> all;
+    for (py::handle params : rows) {
+        all.push_back(statement_from(sql, params));
+    }
+    debros::TxRef tx = tx_of(self, id);
+    if (!all.empty()) {
+        return self.run(tx.run(std::move(all), debros::InsertId::hidden));
+    }
+    if (!self.is_async()) {
+        return py::list();
+    }
+    py::object reply = self.future();
+    Connection::set_result(reply, py::list());
+    return reply;
+}
+
+py::object commit(Connection &self, debros_tx id)
+{
+    return self.run(tx_of(self, id).commit(), index_of);
+}
+
+py::object rollback(Connection &self, debros_tx id)
+{
+    return self.run(tx_of(self, id).rollback());
+}
+
+} // namespace
+
+void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
+{
+    c.def("tx_begin", &begin);
+    c.def("tx_execute", &execute);
+    c.def("tx_execute_many", &execute_many);
+    c.def("tx_commit", &commit);
+    c.def("tx_rollback", &rollback);
+}
+
+} // namespace binding
