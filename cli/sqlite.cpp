@@ -141,6 +141,21 @@ Database Database::temporary()
     return database;
 }
 
+void Database::define_constant(const char *name, const std::string &text)
+{
+    auto call = [](sqlite3_context *context, int, sqlite3_value **) {
+        auto *value = static_cast<const std::string *>(sqlite3_user_data(context));
+        sqlite3_result_text(context, value->c_str(), -1, SQLITE_TRANSIENT);
+    };
+    // SQLite also calls this when it cannot add the function.
+    auto destroy = [](void *value) { delete static_cast<std::string *>(value); };
+    if (sqlite3_create_function_v2(sql_.get(), name, 0, SQLITE_UTF8 | SQLITE_INNOCUOUS,
+                                   new std::string(text), call, nullptr, nullptr,
+                                   destroy) != SQLITE_OK) {
+        fail(sql_.get());
+    }
+}
+
 void Database::run(const std::string &sql)
 {
     if (sqlite3_exec(sql_.get(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) {

@@ -40,6 +40,8 @@ class Database
 
     // These functions throw Failure with SQLite's message.
     void run(const std::string &sql);
+    // Adds an SQL function without arguments that returns `text`.
+    void define_constant(const char *name, const std::string &text);
     Cursor query(const std::string &sql);
     // the values of the first column
     std::vector<std::string> texts(const std::string &sql);

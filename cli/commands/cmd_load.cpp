@@ -49,7 +49,7 @@ int load_file(const Args &args)
         csv.columns = declared_columns(target, csv.table);
     }
     std::vector<std::string> notes;
-    Database source = read_source(args.file, kind, csv, notes);
+    Database source = read_source(args.file, kind, csv, session.node().peer_id(), notes);
     for (const std::string &note : notes) {
         std::cerr << "debros: load: " << note << "\n";
     }

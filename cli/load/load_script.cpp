@@ -32,9 +32,11 @@ void check_end(const Database &database, const std::string &last)
 
 } // namespace
 
-Database run_script(const std::string &path, const std::string &encoding)
+Database run_script(const std::string &path, const std::string &encoding,
+                    const std::string &caller)
 {
     Database database = Database::temporary();
+    database.define_constant("debros_caller", caller);
     TextFile file(path, encoding);
     Progress progress("reading", file.size());
     std::string text, last;

@@ -8,7 +8,8 @@
 namespace cli
 {
 
-// "-" is stdin. Throws Failure with the line.
-Database run_script(const std::string &path, const std::string &encoding);
+// "-" is stdin. debros_caller() returns `caller`. Throws Failure with the line.
+Database run_script(const std::string &path, const std::string &encoding,
+                    const std::string &caller);
 
 } // namespace cli

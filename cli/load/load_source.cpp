@@ -85,7 +85,7 @@ std::string table_of(const std::string &path)
 }
 
 Database read_source(const std::string &path, SourceKind kind, const CsvOptions &options,
-                     std::vector<std::string> &notes)
+                     const std::string &caller, std::vector<std::string> &notes)
 {
     if (kind == SourceKind::database) {
         return Database::open(path);
@@ -97,8 +97,9 @@ Database read_source(const std::string &path, SourceKind kind, const CsvOptions 
                               (text.compare(0, 5, "line ") == 0 ? ", " : ": ") + text;
     };
     try {
-        Database database = kind == SourceKind::csv ? read_csv(path, options, notes)
-                                                    : run_script(path, options.encoding);
+        Database database = kind == SourceKind::csv
+                                ? read_csv(path, options, notes)
+                                : run_script(path, options.encoding, caller);
         std::transform(notes.begin(), notes.end(), notes.begin(), named);
         return database;
     } catch (const Failure &failure) {

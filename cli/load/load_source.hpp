@@ -21,8 +21,8 @@ std::string table_of(const std::string &path);
 
 // "-" reads stdin. For a script only the option for the encoding is used. `notes`
 // receives messages for the user about the result. Throws Failure with the file and the
-// line.
+// line. In a script, debros_caller() returns `caller`.
 Database read_source(const std::string &path, SourceKind kind, const CsvOptions &options,
-                     std::vector<std::string> &notes);
+                     const std::string &caller, std::vector<std::string> &notes);
 
 } // namespace cli

@@ -381,7 +381,8 @@ class Shell
         csv.table = given.size() > 1 ? given[1] : table_of(given[0]);
         csv.columns = declared_columns(target, csv.table);
         std::vector<std::string> notes;
-        Database source = read_source(given[0], kind, csv, notes);
+        Database source =
+            read_source(given[0], kind, csv, session_.node().peer_id(), notes);
         for (const std::string &note : notes) {
             std::cerr << note << "\n";
         }

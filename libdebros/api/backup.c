@@ -399,12 +399,16 @@ static int prepare(const struct talk *t)
     uint64_t n[2] = {0};
     int err = debros_ns_create(t->node, &net, NULL);
     err = err == 0 ? debros_wait(t->node, &net.base) : err;
-    if (err != 0 && err != DEBROS_EEXISTS) {
+    /* The admin of one namespace cannot create it, but can restore into it. */
+    if (err == DEBROS_EEXISTS || debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE) {
+        err = 0;
+    }
+    if (err != 0) {
         dbr_detail_set(t->detail, err, "%s",
                        net.base.detail != NULL ? net.base.detail : debros_strerror(err));
     }
     debros_release(t->node, &net.base);
-    if (err != 0 && err != DEBROS_EEXISTS) {
+    if (err != 0) {
         return err;
     }
     err = ask_two(t,

@@ -130,6 +130,14 @@ static void take_result(struct dbr_request *request,
     request->table = result->table;
 }
 
+/* An old member says this only in its text. Calls from before 0.7 keep their EINVAL. */
+static bool is_unknown_call(const struct dbr_request *request, int status,
+                            const char *detail)
+{
+    return request->type >= DBR_REQUEST_NS_GRANT && status == DEBROS_EINVAL &&
+           detail != NULL && strcmp(detail, "the member does not know this call") == 0;
+}
+
 static const char malformed[] = "the member's answer is malformed";
 
 /* The answer is decoded into the arena of the request. */
@@ -146,6 +154,14 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
     if (frame.result.status == DEBROS_ECONFLICT && request->type == DBR_REQUEST_DHT_PUT &&
         dbr_dht_request_raise(core, request, frame.result.payload)) {
         dbr_client_forward(core, op, now);
+        return;
+    }
+    if (is_unknown_call(request, frame.result.status, frame.result.detail)) {
+        request->reason = DEBROS_REASON_OLD_VERSION;
+        dbr_operation_done(core, op, DEBROS_ESTATE,
+                           "the member that answered is too old for this request: update "
+                           "it to libdebros " DEBROS_VERSION,
+                           now);
         return;
     }
     take_result(request, &frame.result);

@@ -246,7 +246,7 @@ class Usage(unittest.TestCase):
 
     def test_words_of_the_parser(self):
         self.says([], "a command is missing: init, invite, join, ")
-        self.says(["ns"], "debros: ns: a command is missing: create, list\n")
+        self.says(["ns"], "debros: ns: a command is missing: create, list, show, ")
         self.says(["query", "SELECT 1", "--node"], "--node needs a value: DIR|MULTIADDR\n")
         self.says(["node", "--data-dir", "a", "b"], "unknown argument b")
         self.says(["node", "--data-dir", "a", "--listen", "/ip4/127.0.0.1/tcp/0", "b"],
