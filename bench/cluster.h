@@ -184,8 +184,8 @@ static inline double rss_mib(void)
     return pages * (double)sysconf(_SC_PAGESIZE) / (1 << 20);
 }
 
-/* It knows the addresses of the first `n` nodes. */
-static inline debros_node *open_client(int n)
+/* It knows the addresses of the first `n` nodes. `key_file` is below `folder`. */
+static inline debros_node *open_client_as(int n, const char *key_file)
 {
     debros_config config;
     debros_node *client;
@@ -195,7 +195,7 @@ static inline debros_node *open_client(int n)
     for (int i = 0; i < n; i++) {
         bootstrap[i] = nodes[i].addr;
     }
-    snprintf(key, sizeof(key), "%s/node0/operator.key", folder);
+    snprintf(key, sizeof(key), "%s/%s", folder, key_file);
     debros_config_default(&config);
     config.client = true;
     config.identity_path = key;
@@ -205,6 +205,11 @@ static inline debros_node *open_client(int n)
     dbr_assert(debros_node_create(&client, &config, NULL) == 0);
     must(debros_start(client, &req, NULL), client, &req, "client");
     return client;
+}
+
+static inline debros_node *open_client(int n)
+{
+    return open_client_as(n, "node0/operator.key");
 }
 
 static inline void start_cluster(void)
