@@ -95,6 +95,9 @@ class Docs(ClusterCase):
     def test_seals(self):
         self.run_page('seals.md')
 
+    def test_security(self):
+        self.run_page('security.md')
+
     def test_network(self):
         self.run_page('network.md')
 

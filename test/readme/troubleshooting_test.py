@@ -74,6 +74,9 @@ def situations(guide):
     guide.says('Invite refused', run('join', invite + 'x', '--data-dir', 'new', code=2))
     guide.says('Key refused', run('query', 'SELECT 1', '--node', address, '--identity',
                                   'other/operator.key', code=3))
+    guest = ('--node', run('ns', 'code', 'default', 'reader').stdout.strip(), '--identity')
+    guide.says('Role missing', run('kv', 'put', 'a', 'b', *guest, 'first.key', code=3))
+    guide.says('Access code refused', run('status', *guest, 'second.key', code=3))
     shown = run('identity', 'show', 'other/identity.key', '-o', 'csv').stdout
     other = shown.splitlines()[1].split(',')[0]
     guide.says('Another peer answered', run('ping', where + '/p2p/' + other, '--identity',
@@ -104,7 +107,7 @@ def main(source, build):
             situations(guide)
         finally:
             guide.stop()
-    assert len(guide.seen) == 7, guide.seen
+    assert len(guide.seen) == 9, guide.seen
 
 
 if __name__ == '__main__':
