@@ -114,6 +114,8 @@ void dbr_tx_replay(struct dbr_run *out, struct dbr_db *db,
     struct trial t = {.db = db};
     bool is_equal = read_request(&t, item) == 0 && replay(&t) == 0;
     *out = is_equal ? (struct dbr_run){0} : t.run;
+    /* The client may have hidden it so far. Now it cannot change any more. */
+    out->last_insert_id = sqlite3_last_insert_rowid(db->sql);
     dbr_vfs_set_time(db->vfs, item->time_ms);
 }
 

@@ -119,7 +119,7 @@ static void a_hidden_insert_id_does_not_conflict(void **)
     hides.run(insert, debros::InsertId::hidden).get();
     sql.exec(insert).get();
     assert_int_equal(error_of([&] { sees.commit().get(); }), DEBROS_ECONFLICT);
-    hides.commit().get();
+    assert_int_equal(hides.commit_result().get().last_insert_id, 3);
 }
 
 int main()

@@ -25,6 +25,7 @@
 #include "detail/seal.hpp"
 #include "detail/sql.hpp"
 #include "detail/stream.hpp"
+#include "detail/tx.hpp"
 #include "detail/value.hpp"
 
 namespace debros

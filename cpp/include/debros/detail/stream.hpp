@@ -1,7 +1,7 @@
 // Results of any size: rows arrive while you read them.
 #pragma once
 #include "pubsub.hpp"
-#include "tx.hpp"
+#include "sql.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -88,6 +88,13 @@ inline std::uint64_t read_commit_index(const debros_sql &req)
     return req.index;
 }
 
+inline Rows read_commit(const debros_sql &req)
+{
+    Rows rows = read_rows(req);
+    rows.index = req.index; // a transaction without writes has no result
+    return rows;
+}
+
 } // namespace detail
 
 // Refers to a transaction without owning it. It is cheap to copy and must not outlive its
@@ -122,6 +129,12 @@ class TxRef
     {
         return {call(detail::TxCall::commits),
                 detail::answer<std::uint64_t, debros_sql, detail::read_commit_index>};
+    }
+    // Like commit(). The result also has the last_insert_id of the whole transaction.
+    Operation<Rows> commit_result() const
+    {
+        return {call(detail::TxCall::commits),
+                detail::answer<Rows, debros_sql, detail::read_commit>};
     }
     // It also succeeds if the transaction has ended.
     Operation<Done> rollback() const
@@ -182,6 +195,10 @@ class Tx : private TxRef
     Operation<std::uint64_t> commit()
     {
         return release().commit();
+    }
+    Operation<Rows> commit_result()
+    {
+        return release().commit_result();
     }
     Operation<Done> rollback()
     {
