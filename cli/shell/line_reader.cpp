@@ -6,17 +6,18 @@
 #include <algorithm>
 #include <csetjmp>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <iostream>
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #ifdef HAVE_LIBEDIT
-#include <cstdio>
-
 #include <editline/readline.h>
 #endif
 
@@ -165,6 +166,25 @@ std::optional<std::string> LineReader::next(const std::string &prompt)
         return typed_line(prompt);
     }
     return read_stdin_line(line_max);
+}
+
+bool LineReader::is_idle(int ms) const
+{
+    pollfd input{STDIN_FILENO, POLLIN, 0};
+    if (::poll(&input, 1, 0) != 0) {
+        return false;
+    }
+    // Only a read shows whether the buffer of stdin, which std::cin uses, is empty too.
+    int flags = ::fcntl(STDIN_FILENO, F_GETFL);
+    ::fcntl(STDIN_FILENO, F_SETFL, flags | O_NONBLOCK);
+    int c = std::getc(stdin);
+    ::fcntl(STDIN_FILENO, F_SETFL, flags);
+    if (c != EOF) {
+        std::ungetc(c, stdin);
+        return false;
+    }
+    std::clearerr(stdin);
+    return ::poll(&input, 1, ms) == 0;
 }
 
 } // namespace cli

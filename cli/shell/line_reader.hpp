@@ -26,6 +26,8 @@ class LineReader
     // Without the line end; empty: there are no more lines. At a terminal, Ctrl-C throws
     // Canceled.
     std::optional<std::string> next(const std::string &prompt);
+    // For a pipe: true if neither input nor its end arrives within this time.
+    bool is_idle(int ms) const;
     void remember(const std::string &statement);
 
     struct Canceled {

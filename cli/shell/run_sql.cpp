@@ -2,7 +2,11 @@
 
 #include "errors.hpp"
 
+#include <algorithm>
 #include <iostream>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 namespace cli
 {
@@ -20,6 +24,24 @@ Sheet write_record(const debros::Rows &rows)
     return {{"rows_affected", "last_insert_id", "index"},
             {debros::Value(rows.rows_affected), debros::Value(rows.last_insert_id),
              debros::Value(static_cast<std::int64_t>(rows.index))}};
+}
+
+size_t terminal_width()
+{
+    struct winsize size {
+    };
+    return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
+                                                                             : 80;
+}
+
+// The number of characters in the first line; all lines of a box have the same length.
+size_t first_line_width(const std::string &text)
+{
+    auto end = text.begin() +
+               static_cast<std::ptrdiff_t>(std::min(text.find('\n'), text.size()));
+    return static_cast<size_t>(std::count_if(text.begin(), end, [](char c) {
+        return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
+    }));
 }
 
 } // namespace
@@ -89,6 +111,13 @@ void print_result(Format format, const debros::Rows &rows)
         std::cerr << plural(rows.rows_affected, "row") << " affected, last insert id "
                   << rows.last_insert_id << "\n";
     }
+}
+
+void print_fitting(const debros::Rows &rows)
+{
+    Sheet sheet = sheet_of(rows);
+    std::string text = box(sheet);
+    write_stdout(first_line_width(text) <= terminal_width() ? text : lines(sheet));
 }
 
 } // namespace cli

@@ -24,4 +24,7 @@ debros::Rows print_statement(Session &session, const Options &options, Format fo
 // stderr for people.
 void print_result(Format format, const debros::Rows &rows);
 
+// Prints a box. If the rows are too wide for the terminal, each value gets its own line.
+void print_fitting(const debros::Rows &rows);
+
 } // namespace cli

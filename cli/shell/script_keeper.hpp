@@ -1,27 +1,47 @@
 // Keeps statements that only work together, until the one that ends them.
 #pragma once
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace cli
 {
 
+// What a statement does to a transaction.
+struct Control {
+    enum Kind { none, begin, commit, rollback, savepoint, release, rollback_to } kind;
+    std::string name{}; // of the savepoint, in capitals and without quotes
+};
+// `none` also for a statement with a syntax error, which SQLite then reports.
+Control control_of(std::string_view statement);
+
 class ScriptKeeper
 {
   public:
     // Adds a statement. True: all() must be sent now; false: more statements must follow.
+    // A SAVEPOINT outside a transaction gets a BEGIN, and its RELEASE gets a COMMIT.
     bool add(std::string statement);
     // Returns the statements and forgets them.
     std::vector<std::string> all();
+    // Keeps only the first `n` statements, as if the others were never added.
+    void truncate(size_t n);
+    const std::vector<std::string> &statements() const
+    {
+        return statements_;
+    }
     bool is_empty() const
     {
         return statements_.empty();
     }
 
   private:
+    bool follow_savepoints(const Control &control);
+
     std::vector<std::string> statements_;
-    bool has_begun_ = false; // BEGIN
-    bool keys_off_ = false;  // PRAGMA foreign_keys = OFF
+    std::vector<std::string> savepoints_;
+    bool has_begun_ = false;   // BEGIN
+    bool is_implicit_ = false; // the first savepoint has begun the transaction
+    bool keys_off_ = false;    // PRAGMA foreign_keys = OFF
 };
 
 } // namespace cli

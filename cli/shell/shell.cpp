@@ -9,8 +9,10 @@
 #include "load/load_source.hpp"
 #include "nearest.hpp"
 #include "schema.hpp"
+#include "shell/completer.hpp"
 #include "shell/earlier_writes.hpp"
 #include "shell/line_reader.hpp"
+#include "shell/live_transaction.hpp"
 #include "shell/run_sql.hpp"
 #include "shell/script_keeper.hpp"
 #include "shell/splitter.hpp"
@@ -18,11 +20,9 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstring>
 #include <iostream>
 #include <sstream>
-
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 namespace cli
 {
@@ -31,40 +31,18 @@ namespace
 
 const size_t max_kept = 16 << 20; // bytes of statements that wait for COMMIT
 const size_t max_script = 64 << 20; // for one statement, and for a file with all comments
+const int idle_ms = 100; // after this time, the writer of a pipe waits for a result
 const char *const too_long = "this is longer than a transaction can be (16 MiB): `debros "
                              "load` reads scripts of any size";
-
-const char *const words[] = {
-    "SELECT",     "FROM",    "WHERE",     "INSERT",  "INTO",   "VALUES",  "UPDATE",
-    "DELETE",     "CREATE",  "TABLE",     "INDEX",   "VIEW",   "TRIGGER", "DROP",
-    "ALTER",      "ORDER",   "GROUP",     "HAVING",  "LIMIT",  "OFFSET",  "JOIN",
-    "LEFT",       "UNION",   "DISTINCT",  "BEGIN",   "COMMIT", "PRAGMA",  "PRIMARY",
-    "REFERENCES", "EXPLAIN", "RETURNING", "ROLLBACK"};
-
-size_t terminal_width()
-{
-    struct winsize size {
-    };
-    return ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-                                                                             : 80;
-}
-
-// The number of characters in the first line; all lines of a box have the same length.
-size_t first_line_width(const std::string &text)
-{
-    auto end = text.begin() +
-               static_cast<std::ptrdiff_t>(std::min(text.find('\n'), text.size()));
-    return static_cast<size_t>(std::count_if(text.begin(), end, [](char c) {
-        return (static_cast<unsigned char>(c) & 0xc0) != 0x80;
-    }));
-}
 
 class Shell
 {
   public:
     Shell(Session &session, const Options &options)
         : session_(session), options_(options), format_(parse_format(options.format)),
-          reader_([this](const std::string &word) { return complete(word); }),
+          reader_([this](const std::string &word) {
+              return completer_.complete(session_.sql(options_.ns), word);
+          }),
           fits_(reader_.is_terminal() && format_ == Format::table)
     {
     }
@@ -85,14 +63,17 @@ class Shell
             } catch (const LineReader::Canceled &) {
                 std::cout << "\n";
                 text_.clear();
-                kept_.all();
+                roll_back();
                 continue;
             }
             if (!line) {
                 break;
             }
             line_++;
-            if (int code = attempt([&] { take(*line); })) {
+            if (int code = attempt([&] {
+                    take(*line);
+                    advance();
+                })) {
                 return code;
             }
         }
@@ -121,7 +102,7 @@ class Shell
         }
         if (code != 0) {
             text_.clear();
-            kept_.all();
+            live_.note_error();
             std::cerr << "debros: sql: "
                       << (reader_.is_terminal() ? ""
                                                 : "line " + std::to_string(line_) + ": ")
@@ -169,6 +150,7 @@ class Shell
         if (!kept_.is_empty() && !reader_.is_terminal()) {
             throw Failure(exit_failed, "the end is missing: there is no COMMIT");
         }
+        roll_back();
     }
 
     // ---- Statements
@@ -184,14 +166,54 @@ class Shell
         if (kept_bytes_ > max_kept) {
             throw Failure(exit_limit, too_long);
         }
-        if (kept_.add(std::move(statement))) {
+        if (!kept_.add(std::move(statement))) {
+            return;
+        }
+        auto began = std::chrono::steady_clock::now();
+        if (live_.is_open()) {
+            print_all(live_.end());
+        } else {
             send(kept_.all());
         }
+        finish_request(began);
+    }
+
+    // Runs the statements of an open transaction if somebody waits for their results.
+    void advance()
+    {
+        if (kept_.is_empty() || done_ || !(reader_.is_terminal() || awaits_rows())) {
+            return;
+        }
+        auto began = std::chrono::steady_clock::now();
+        auto results = live_.advance(session_.sql(options_.ns));
+        print_all(results);
+        if (reader_.is_terminal() && results.size() == 1 && results[0].columns.empty()) {
+            std::cerr << plural(results[0].rows_affected, "row") << " affected\n";
+        }
+        if (!results.empty()) {
+            finish_request(began);
+        }
+    }
+
+    bool awaits_rows() const
+    {
+        const std::string &last = kept_.statements().back();
+        return text_.empty() &&
+               (!debros_sql_is_write(last.c_str()) ||
+                ::strcasestr(last.c_str(), "RETURNING") != nullptr) &&
+               reader_.is_idle(live_.is_open() ? 0 : idle_ms);
+    }
+
+    void roll_back()
+    {
+        if (!kept_.is_empty()) {
+            std::cerr << "the transaction was rolled back\n";
+        }
+        live_.discard();
     }
 
     void send(const std::vector<std::string> &given)
     {
-        auto began = std::chrono::steady_clock::now();
         auto statements = earlier_.filled(given);
         std::vector<debros::Rows> results;
         if (statements.size() == 1 && !fits_) {
@@ -204,14 +226,23 @@ class Shell
         } else {
             std::vector<debros::Statement> all(statements.begin(), statements.end());
             results = session_.sql(options_.ns).exec(std::move(all)).get();
-            for (const auto &rows : results) {
-                if (!rows.columns.empty()) {
-                    print(rows);
-                }
-            }
+            print_all(results);
         }
         earlier_.note(given, results);
-        names_.clear();
+    }
+
+    void print_all(const std::vector<debros::Rows> &results)
+    {
+        for (const auto &rows : results) {
+            if (!rows.columns.empty()) {
+                print(rows);
+            }
+        }
+    }
+
+    void finish_request(std::chrono::steady_clock::time_point began)
+    {
+        completer_.forget();
         if (timer_) {
             std::chrono::duration<double, std::milli> time =
                 std::chrono::steady_clock::now() - began;
@@ -219,39 +250,13 @@ class Shell
         }
     }
 
-    // When rows are too wide for the terminal, each value is printed on its own line.
     void print(const debros::Rows &rows)
     {
-        if (!fits_ || rows.columns.empty()) {
+        if (fits_ && !rows.columns.empty()) {
+            print_fitting(rows);
+        } else {
             print_result(format_, rows);
-            return;
         }
-        Sheet sheet = sheet_of(rows);
-        std::string text = box(sheet);
-        write_stdout(first_line_width(text) <= terminal_width() ? text : lines(sheet));
-    }
-
-    std::vector<std::string> complete(const std::string &word)
-    {
-        if (names_.empty()) {
-            try {
-                names_ = names_of(session_.sql(options_.ns).schema().get(),
-                                  {"table", "view", "column", "index"});
-                std::sort(names_.begin(), names_.end());
-                names_.erase(std::unique(names_.begin(), names_.end()), names_.end());
-            // without the names, only keywords are completed
-            } catch (const debros::Error &) {
-            }
-            names_.insert(names_.end(), std::begin(words), std::end(words));
-        }
-        std::vector<std::string> found;
-        for (const auto &name : names_) {
-            if (name.size() >= word.size() &&
-                same_name(name.substr(0, word.size()), word)) {
-                found.push_back(name);
-            }
-        }
-        return found;
     }
 
     // ---- Commands
@@ -387,7 +392,7 @@ class Shell
             std::cerr << note << "\n";
         }
         Loaded loaded = load(target, source, kind == SourceKind::csv);
-        names_.clear();
+        completer_.forget();
         std::cerr << plural(loaded.rows, "row") << " loaded\n";
     }
 
@@ -412,15 +417,18 @@ class Shell
     void restore(const Words &given)
     {
         session_.node().restore(file(given[0]));
-        names_.clear();
+        completer_.forget();
     }
 
     void set_namespace(const Words &given)
     {
+        if (live_.is_open()) {
+            throw UsageError("a transaction is open: COMMIT or ROLLBACK first");
+        }
         // checks whether the namespace exists
         session_.sql(given[0]).query("SELECT 1").get();
         options_.ns = given[0];
-        names_.clear();
+        completer_.forget();
     }
 
     void level(const Words &given)
@@ -454,9 +462,7 @@ class Shell
             usage.resize(std::max<size_t>(usage.size(), 22), ' ');
             text += usage + " " + command.about + "\n";
         }
-        write_stdout(
-            text +
-            "Statements between BEGIN and COMMIT run together, as one transaction.\n");
+        write_stdout(text + "Statements between BEGIN and COMMIT are one transaction.\n");
     }
 
     void quit(const Words &)
@@ -473,8 +479,9 @@ class Shell
     bool has_begun_ = false; // text_ has more than spaces and comments
     ScriptKeeper kept_;
     EarlierWrites earlier_;
+    LiveTransaction live_{kept_, earlier_};
     size_t kept_bytes_ = 0;
-    std::vector<std::string> names_; // for Tab completion
+    Completer completer_;
     size_t line_ = 0;
     bool timer_ = false;
     bool done_ = false;

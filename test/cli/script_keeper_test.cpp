@@ -33,10 +33,39 @@ static void what_belongs_together_is_kept(void **)
     assert_string_equal(groups({"COMMIT", "BEGIN"}).c_str(), "1 ...");
 }
 
+static void a_savepoint_can_begin_the_transaction(void **)
+{
+    assert_string_equal(
+        groups({"SAVEPOINT a", "savepoint A", "RELEASE a", "ROLLBACK TO a", "RELEASE b",
+                "release savepoint [a]", "SELECT 1"})
+            .c_str(),
+        "8 1 ");
+    assert_string_equal(groups({"SAVEPOINT a", "ROLLBACK /* to */"}).c_str(), "3 ");
+    assert_string_equal(groups({"BEGIN", "SAVEPOINT a", "RELEASE a"}).c_str(), "...");
+
+    cli::ScriptKeeper keeper;
+    keeper.add("SAVEPOINT a");
+    keeper.add("SAVEPOINT a");
+    keeper.truncate(2);
+    assert_true(keeper.add("RELEASE a"));
+}
+
+static void a_missing_semicolon_ends_nothing(void **)
+{
+    for (const char *sql :
+         {"COMMIT DELETE FROM t", "ROLLBACK TO", "'END'", "END '", ""}) {
+        assert_int_equal(cli::control_of(sql).kind, cli::Control::none);
+    }
+    assert_int_equal(cli::control_of("begin immediate transaction t").kind,
+                     cli::Control::begin);
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
         cmocka_unit_test(what_belongs_together_is_kept),
+        cmocka_unit_test(a_savepoint_can_begin_the_transaction),
+        cmocka_unit_test(a_missing_semicolon_ends_nothing),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

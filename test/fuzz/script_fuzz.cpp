@@ -1,6 +1,7 @@
 // A script of SQL: whatever the bytes, it falls into statements that hold all of it but
 // the space, and translating what is translated changes nothing more.
 #include "errors.hpp"
+#include "shell/script_keeper.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
 #include "target.h"
@@ -12,12 +13,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     std::string_view text(reinterpret_cast<const char *>(data), size);
     size_t line = 1;
+    cli::ScriptKeeper keeper;
     for (const auto &statement : cli::split_script(text)) {
         if (statement.sql.empty() || statement.line < line) {
             std::cerr << "an empty statement, or one in the wrong place" << std::endl;
             std::abort();
         }
         line = statement.line;
+        if (keeper.add(statement.sql)) {
+            keeper.all();
+        }
         try {
             std::string sql = cli::portable_sql(statement.sql);
             (void)cli::clustered_sql(statement.sql);

@@ -18,7 +18,7 @@ process_env = {'DEBROS': debros.full_path(), 'DEBROS_LOAD': load.full_path(),
                'PYTHONDONTWRITEBYTECODE': '1'}
 process_depends = [debros, load, peer, power_loss]
 foreach name : ['advertise', 'backup', 'cluster', 'completion', 'config', 'copies', 'dev', 'dht', 'failover', 'errors', 'full', 'kv', 'large', 'load', 'lock', 'migrate',
-                'output', 'pubsub', 'seal', 'service', 'snapshot', 'sql']
+                'output', 'pubsub', 'seal', 'service', 'shell_tx', 'snapshot', 'sql']
   test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: process_env, suite: 'process', timeout: 600)
 endforeach

@@ -1,0 +1,100 @@
+"""Transactions in `debros sql`: at a terminal, in a dialogue over pipes, and in scripts."""
+import os
+import pty
+import select
+import subprocess
+import unittest
+
+from harness import DEBROS, ClusterCase, environment
+
+
+class ShellTransactions(ClusterCase):
+    nodes = 1
+
+    def setUp(self):
+        super().setUp()
+        self.script("DROP TABLE IF EXISTS t; CREATE TABLE t(n UNIQUE); INSERT INTO t VALUES (1);")
+
+    def script(self, text):
+        done = self.cluster.run(1, "sql", "-o", "csv", stdin=text)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout.split()
+
+    def committed(self):
+        return self.script("SELECT n FROM t ORDER BY n;")[1:]
+
+    def start(self, is_terminal):
+        if is_terminal:
+            self.input, stdin = pty.openpty()
+            self.output, stdout = os.dup(self.input), os.dup(stdin)
+        else:
+            stdin, self.input = os.pipe()
+            self.output, stdout = os.pipe()
+        process = subprocess.Popen(
+            [DEBROS, "sql", "-o", "csv", "--node", self.cluster.dir(1)], stdin=stdin,
+            stdout=stdout, stderr=stdout, env=environment(HOME=self.cluster.folder, TERM="dumb"))
+        for fd in (stdin, stdout, self.input, self.output):
+            self.addCleanup(os.close, fd)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def say(self, text, expected):
+        os.write(self.input, text.encode() + b"\n")
+        seen = b""
+        while expected.encode() not in seen:
+            self.assertTrue(select.select([self.output], [], [], 20)[0], seen)
+            seen += os.read(self.output, 4096)
+
+    def test_a_terminal_shows_results_before_the_commit(self):
+        self.start(True)
+        self.say("BEGIN;\nINSERT INTO t VALUES (2);", "1 row affected")
+        self.say("SAVEPOINT a;\nDELETE FROM t;", "2 rows affected")
+        self.say("ROLLBACK TO a;\nSELECT 'sum ' || sum(n) FROM t;", "sum 3")
+        self.assertEqual(self.committed(), ["1"])
+        self.say("ROLLBACK;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+
+    def test_another_insert_is_no_conflict(self):
+        self.start(True)
+        self.say("SAVEPOINT a;\nINSERT INTO t VALUES (2);", "1 row affected")
+        self.script("INSERT INTO t VALUES (3);")
+        self.say("RELEASE a;\nSELECT 'id ' || last_insert_rowid();", "id 3")
+        self.assertEqual(self.committed(), ["1", "2", "3"])
+
+    def test_a_pasted_script_with_an_error_is_not_committed(self):
+        self.start(True)
+        self.say("BEGIN;\nINSERT INTO t VALUES (1);\nINSERT INTO t VALUES (2);\nCOMMIT;",
+                 "not committed")
+        self.assertEqual(self.committed(), ["1"])
+        self.say("COMMIT;\nSELECT 'sum ' || sum(n) FROM t;", "sum 3")
+        self.assertEqual(self.committed(), ["1", "2"])
+
+    def test_nothing_is_written_after_a_conflict(self):
+        self.start(True)
+        self.say("BEGIN;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+        self.script("UPDATE t SET n = 5;")
+        self.say("UPDATE t SET n = 2;", "run the transaction again")
+        self.say("DELETE FROM t;", "earlier error")
+        self.say(".namespace default", "a transaction is open")
+        self.say(".quit", "was rolled back")
+        self.assertEqual(self.committed(), ["5"])
+
+    def test_a_program_reads_and_decides(self):
+        process = self.start(False)
+        self.say("BEGIN;\nUPDATE t SET n = 7;\nSELECT 'n ' || n FROM t;", "n 7")
+        self.say("UPDATE t SET n = 8 RETURNING 'n ' || n;", "n 8")
+        self.assertEqual(self.committed(), ["1"])
+        self.say("INSERT INTO t VALUES (9);\nCOMMIT;\n.quit", "")
+        self.assertEqual(process.wait(20), 0)
+        self.assertEqual(self.committed(), ["8", "9"])
+
+    def test_a_complete_script_is_one_request(self):
+        done = self.cluster.run(1, "sql", stdin=(
+            ".timer on\nSAVEPOINT a;\nSELECT 1;\nDELETE FROM t;\nROLLBACK TO a;\n"
+            "INSERT INTO t VALUES (2);\nSELECT 2;\nRELEASE a;\n"))
+        self.assertEqual(done.stderr.count(" ms\n"), 1, done.stderr)
+        self.assertEqual(self.committed(), ["1", "2"])
+
+
+if __name__ == "__main__":
+    unittest.main()
