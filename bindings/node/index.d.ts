@@ -1,6 +1,9 @@
 /** A replicated SQL database, a key-value store and pub/sub: see docs/node.md. */
 
 import type { ClientSettings, NodeSettings } from './lib/settings.js';
+import type { RetryOptions, Transaction, TransactionOptions } from './lib/transaction-types.js';
+
+export * from './lib/transaction-types.js';
 
 /** A value of an SQL column. Integers above 2^53 are BigInts. */
 export type Value = null | number | bigint | string | Buffer;
@@ -48,6 +51,9 @@ export interface Table {
   rows: Value[][];
   index: number;
 }
+
+/** The result with the option `arrays`. */
+export type ArrayResult = Table & Omit<Result, 'rows'>;
 
 export type Statement = string | [sql: string, params?: Params];
 
@@ -301,8 +307,14 @@ export class Namespace {
   sealed(seal: string): Sealed;
   /** Runs one statement as a transaction. */
   exec<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<Result<T>>;
+  /** Begins an interactive transaction. You commit it or roll it back. */
+  begin(options?: TransactionOptions): Promise<Transaction>;
+  /** Runs `work` and commits; an exception rolls back. After a conflict it runs `work` again. */
+  transaction<T>(work: (tx: Transaction) => T | PromiseLike<T>, options?: TransactionOptions & RetryOptions): Promise<T>;
+  transaction(statements: readonly Statement[], options: CallOptions & { arrays: true }): Promise<ArrayResult[]>;
   /** Runs all statements as one transaction, or none of them. */
   transaction(statements: readonly Statement[], options?: CallOptions): Promise<Result[]>;
+  run(sql: string, params: Params | undefined, options: QueryOptions & { arrays: true }): Promise<ArrayResult>;
   /** Runs a statement that reads or writes. The library finds out which. */
   run<T = Row>(sql: string, params?: Params, options?: QueryOptions): Promise<Result<T>>;
   /** Runs a statement that does not write, and returns its rows. */

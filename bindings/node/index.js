@@ -8,10 +8,12 @@ const { Kv } = require('./lib/kv');
 const { Lock } = require('./lib/lock');
 const { Namespace, Sealed } = require('./lib/namespace');
 const { Node, init, startNode } = require('./lib/node');
+const { retryOnConflict } = require('./lib/retry');
 const { Subscription } = require('./lib/subscription');
+const { Transaction } = require('./lib/transaction');
 
 module.exports = {
   connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Sealed,
-  Subscription, identity, newIdentity,
+  Subscription, Transaction, retryOnConflict, identity, newIdentity,
   ...classes,
 };

@@ -14,10 +14,6 @@ const LACKS = {
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',
-  debros_tx_begin: 'only in C so far',
-  debros_tx_run: 'only in C so far',
-  debros_tx_commit: 'only in C so far',
-  debros_tx_rollback: 'only in C so far',
 };
 
 test('what npm finds by a URL is the same package', () => {
@@ -25,6 +21,8 @@ test('what npm finds by a URL is the same package', () => {
   const outer = require('../../package.json');
   assert.equal(outer.version, inner.version);
   assert.deepEqual(outer.engines, inner.engines);
+  assert.deepEqual(outer.peerDependencies, inner.peerDependencies);
+  assert.deepEqual(outer.peerDependenciesMeta, inner.peerDependenciesMeta);
   const exported = JSON.stringify(outer.exports).replaceAll('bindings/node/', '');
   assert.deepEqual(JSON.parse(exported), inner.exports);
 });

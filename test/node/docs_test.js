@@ -44,6 +44,15 @@ test('docs/node.md', () => {
   assert.match(said, /^ESQL .*nowhere$/m);
 });
 
+for (const [page, tool] of [['drizzle', 'drizzle-orm'], ['kysely', 'kysely'], ['knex', 'knex']]) {
+  test(`docs/${page}.md`, () => {
+    fs.symlinkSync(path.join(root, 'bindings/node/node_modules', tool),
+      path.join(folder, 'node_modules', tool));
+    const text = fs.readFileSync(path.join(root, 'docs', `${page}.md`), 'utf8');
+    assert.match(run(/^```js\n(.*?)^```$/ms.exec(text)[1]), /^\[ \{ name: '\w+', count: 2 \} \]/);
+  });
+}
+
 test('examples/node/table.js', async () => {
   const example = path.join(root, 'examples', 'node', 'table.js');
   const program = path.join(folder, 'table.js');

@@ -17,3 +17,6 @@ test('eslint', () => check('eslint/bin/eslint.js', '-c', 'bindings/node/eslint.c
   'bindings/node', 'test/node', 'examples/node', 'bench'));
 
 test('tsc --strict', () => check('typescript/bin/tsc', '-p', 'test/node'));
+
+// Drizzle's own declarations need skipLibCheck.
+test('the types of the drivers', () => check('typescript/bin/tsc', '-p', 'test/node/drivers'));

@@ -313,4 +313,4 @@ class Link {
   }
 }
 
-module.exports = { Link };
+module.exports = { Link, copyOf };

@@ -3,10 +3,11 @@
 
 const { Kv } = require('./kv');
 const { levelOf } = require('./levels');
-const { byPosition } = require('./params');
-const { toObjects, toResult, toTable } = require('./rows');
+const { byPosition, flatten } = require('./params');
+const { resultReader, toObjects, toResult, toTable } = require('./rows');
 const { stream } = require('./stream');
 const { Subscription } = require('./subscription');
+const { Transaction } = require('./transaction');
 
 const toBackup = ([size, index]) => ({ size, index });
 
@@ -39,19 +40,25 @@ class Namespace {
 
   /**
    * Runs all statements or none. Each is a text or [text, parameters]. Returns a result for each.
+   * With a function: runs it in an interactive transaction, and again after a conflict.
    */
-  async transaction(statements, options) {
-    const flat = statements.flatMap((one) => {
-      const [sql, params = []] = typeof one === 'string' ? [one] : one;
-      return [sql, byPosition(sql, params)];
-    });
-    return this.#link.request('exec', [this.#name, flat], options,
-      (results) => results.map(toResult));
+  async transaction(work, options) {
+    if (typeof work === 'function') {
+      return Transaction.around(this.#link, this.#name, work, options);
+    }
+    return this.#link.request('exec', [this.#name, flatten(work)], options,
+      (results) => results.map(resultReader(options)));
+  }
+
+  /** Begins an interactive transaction. The caller commits it or rolls it back. */
+  begin(options) {
+    return Transaction.begin(this.#link, this.#name, options);
   }
 
   /** Runs a statement that reads or writes. The library finds out which. */
   async run(sql, params = [], options = {}) {
-    return this.#link.request('run', this.#toArgs(sql, params, options), options, toResult);
+    return this.#link.request('run', this.#toArgs(sql, params, options), options,
+      resultReader(options));
   }
 
   /** Runs a query and returns its rows as objects. */

@@ -30,4 +30,12 @@ function byPosition(sql, params) {
   return [...places.values()];
 }
 
-module.exports = { byPosition };
+/** Converts statements to the list of the compiled part: text, parameters, text, ... */
+function flatten(statements) {
+  return statements.flatMap((one) => {
+    const [sql, params = []] = typeof one === 'string' ? [one] : one;
+    return [sql, byPosition(sql, params)];
+  });
+}
+
+module.exports = { byPosition, flatten };

@@ -43,4 +43,12 @@ function toTable(answer) {
   return { columns: answer[COLUMNS], types: answer[TYPES], rows, index: answer[INDEX] };
 }
 
-module.exports = { toObjects, toResult, toTable };
+function toArrayResult(answer) {
+  return {
+    ...toTable(answer), rowsAffected: answer[ROWS_AFFECTED], lastInsertId: answer[LAST_INSERT_ID],
+  };
+}
+
+const resultReader = (options) => (options?.arrays ? toArrayResult : toResult);
+
+module.exports = { resultReader, toObjects, toResult, toTable };

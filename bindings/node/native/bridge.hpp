@@ -198,6 +198,28 @@ class Connection
         awaited_.erase(feed);
     }
 
+    // The answer is the transaction for the three calls below.
+    std::uint32_t tx_begin(std::uint32_t ms, const std::string &ns, bool read_only)
+    {
+        auto mode = read_only ? debros::TxMode::read_only : debros::TxMode::read_write;
+        return begin(node().ns(ns).sql().begin(mode), ms);
+    }
+    std::uint32_t tx_run(std::uint32_t ms, std::uint64_t tx,
+                         std::vector<debros::Statement> statements, bool insert_id)
+    {
+        auto id = insert_id ? debros::InsertId::wanted : debros::InsertId::hidden;
+        return begin(debros::TxRef(node().handle(), tx).run(std::move(statements), id),
+                     ms);
+    }
+    std::uint32_t tx_commit(std::uint32_t ms, std::uint64_t tx)
+    {
+        return begin(debros::TxRef(node().handle(), tx).commit(), ms);
+    }
+    std::uint32_t tx_rollback(std::uint32_t ms, std::uint64_t tx)
+    {
+        return begin(debros::TxRef(node().handle(), tx).rollback(), ms);
+    }
+
     // ---- Keys and values --------------------------------------------------------
     std::uint32_t kv_put(std::uint32_t ms, js::Scope ns, js::Bytes key, js::Bytes value,
                          std::chrono::milliseconds ttl)

@@ -82,6 +82,10 @@ inline Napi::Value to_js(Napi::Env env, debros::Stream &&stream)
 {
     return to_js(env, static_cast<std::uint64_t>(stream.release()));
 }
+inline Napi::Value to_js(Napi::Env env, debros::Tx &&tx)
+{
+    return to_js(env, tx.release().id());
+}
 
 Napi::Value to_js(Napi::Env env, const debros::Value &value);
 Napi::Value to_js(Napi::Env env, const debros::Rows &rows);

@@ -1,0 +1,12 @@
+'use strict';
+
+/** Checks the first argument of a driver. */
+function checkDatabase(database) {
+  if (typeof database?.begin !== 'function') {
+    const given = database instanceof Promise ? 'a promise' : typeof database;
+    throw new TypeError(`pass the result of "await connect(...)" or a namespace, not ${given}`);
+  }
+  return database;
+}
+
+module.exports = { checkDatabase };

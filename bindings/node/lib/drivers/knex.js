@@ -1,0 +1,124 @@
+'use strict';
+// The client for Knex: see docs/knex.md. Knex writes the SQL as it does for SQLite.
+
+const { pipeline } = require('node:stream/promises');
+const SqliteClient = require('knex/lib/dialects/sqlite3');
+const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
+const KnexTransaction = require('knex/lib/execution/transaction');
+const { checkDatabase } = require('./database');
+
+const POOL_MAX = 100; // a connection of the pool only remembers its transaction
+
+/** A Date becomes milliseconds, as in the SQLite clients of Knex. */
+const toParams = (bindings = []) => bindings.map((v) => (v instanceof Date ? v.getTime() : v));
+
+class Transaction extends KnexTransaction {
+  begin(connection) {
+    return this.query(connection, this.readOnly ? 'BEGIN READ ONLY;' : 'BEGIN;');
+  }
+}
+
+async function begin(connection, readOnly) {
+  connection.tx = await connection.database.begin({ readOnly });
+}
+
+function takeTx(connection) {
+  const { tx } = connection;
+  connection.tx = undefined;
+  return tx;
+}
+
+/** The statements that the class Transaction sends. */
+const CONTROLS = new Map([
+  ['BEGIN;', (connection) => begin(connection, false)],
+  ['BEGIN READ ONLY;', (connection) => begin(connection, true)],
+  ['COMMIT;', (connection) => takeTx(connection).commit()],
+  ['ROLLBACK', (connection) => takeTx(connection)?.rollback()],
+]);
+
+/**
+ * Knex changes a column by copying and dropping the table. Foreign keys must be off meanwhile, or
+ * the DROP deletes rows of other tables. Here that setting works only inside a transaction.
+ */
+class Ddl extends SqliteDdl {
+  async generateAlterCommands(...args) {
+    const { pre, sql, post } = await super.generateAlterCommands(...args);
+    return this.client.transacting
+      ? { pre, sql, post }
+      : { pre: [], sql: [...pre, ...sql], post: [] };
+  }
+
+  async alter(...args) {
+    const runner = this.client.runner(this.client.raw(''));
+    runner.connection = this.connection;
+    await runner.queryArray([{ statementsProducer: () => this.generateAlterCommands(...args) }]);
+  }
+}
+
+class Client extends SqliteClient {
+  _driver() {
+    return {};
+  }
+
+  poolDefaults() {
+    return { ...super.poolDefaults(), min: 0, max: POOL_MAX };
+  }
+
+  async acquireRawConnection() {
+    return this.connectionSettings.open();
+  }
+
+  async destroyRawConnection(connection) {
+    await takeTx(connection)?.rollback();
+  }
+
+  transaction(...args) {
+    return new Transaction(this, ...args);
+  }
+
+  ddl(...args) {
+    return new Ddl(this, ...args);
+  }
+
+  async _query(connection, query) {
+    const control = query.method === undefined && CONTROLS.get(query.sql);
+    if (control) {
+      await control(connection);
+      return query;
+    }
+    const insertId = connection.insertId && query.method === 'insert' && !query.returning;
+    const result = await (connection.tx ?? connection.database)
+      .run(query.sql, toParams(query.bindings), { insertId });
+    query.response = result.rows;
+    query.context = {
+      lastID: insertId ? result.lastInsertId : undefined, changes: result.rowsAffected,
+    };
+    return query;
+  }
+
+  async _stream(connection, query, stream) {
+    if (connection.tx || query.method !== 'select') {
+      await super._stream(connection, query, stream);
+      return;
+    }
+    try {
+      await pipeline(connection.database.stream(query.sql, toParams(query.bindings)), stream);
+    } catch (error) {
+      if (!['ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR'].includes(error.code)) { // the reader left
+        throw error;
+      }
+    }
+  }
+}
+
+function knexConfig(database, { insertId = true } = {}) {
+  checkDatabase(database);
+  return {
+    client: Client,
+    // Knex copies these settings, but not what a function refers to. It warns without a filename.
+    connection: { filename: database.name, open: () => ({ database, insertId, tx: undefined }) },
+    useNullAsDefault: true,
+  };
+}
+
+module.exports = { knexConfig };

@@ -1,0 +1,133 @@
+// The dialect for Kysely: see docs/kysely.md. Kysely itself is only an ES module.
+
+import { CompiledQuery, SqliteAdapter, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
+import { checkDatabase } from './database.js';
+
+const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
+
+// These pass through executeQuery() like statements, because Kysely logs only that method.
+const BEGIN = CompiledQuery.raw('begin');
+const BEGIN_READ_ONLY = CompiledQuery.raw('begin');
+const COMMIT = CompiledQuery.raw('commit');
+const ROLLBACK = CompiledQuery.raw('rollback');
+
+/** It only remembers its transaction, so there is no pool. */
+class Connection {
+  #database;
+  #insertId;
+  #tx;
+
+  constructor(database, insertId) {
+    this.#database = database;
+    this.#insertId = insertId;
+  }
+
+  async executeQuery(compiled) {
+    if (compiled === BEGIN || compiled === BEGIN_READ_ONLY) {
+      this.#tx = await this.#database.begin({ readOnly: compiled === BEGIN_READ_ONLY });
+    } else if (compiled === COMMIT || compiled === ROLLBACK) {
+      await (compiled === COMMIT ? this.#tx.commit() : this.#tx.rollback());
+      this.#tx = undefined; // after a failed commit, statements fail until the rollback
+    } else {
+      return this.#run(compiled);
+    }
+    return { rows: [] };
+  }
+
+  async #run({ sql, parameters, query }) {
+    const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
+      && !query.returning;
+    const result = await (this.#tx ?? this.#database).run(sql, parameters, { insertId });
+    if (result.rows.length > 0 || query.kind === 'SelectQueryNode') {
+      return { rows: result.rows };
+    }
+    return {
+      rows: [],
+      numAffectedRows: BigInt(result.rowsAffected),
+      insertId: insertId ? BigInt(result.lastInsertId) : undefined,
+    };
+  }
+
+  async* streamQuery(compiled) {
+    if (this.#tx || compiled.query.kind !== 'SelectQueryNode') {
+      yield await this.#run(compiled);
+      return;
+    }
+    for await (const row of this.#database.stream(compiled.sql, compiled.parameters)) {
+      yield { rows: [row] };
+    }
+  }
+}
+
+class Adapter extends SqliteAdapter {
+  #database;
+  #locks = new WeakMap(); // by the options, which are one object for each run of a migrator
+
+  constructor(database) {
+    super();
+    this.#database = database;
+  }
+
+  get supportsMultipleConnections() {
+    return true;
+  }
+
+  get supportsTransactionalDdl() {
+    return true;
+  }
+
+  async acquireMigrationLock(db, options) {
+    this.#locks.set(options, await this.#database.kv.lock(options.lockTable));
+  }
+
+  async releaseMigrationLock(db, options) {
+    await this.#locks.get(options)?.release();
+  }
+}
+
+class Introspector extends SqliteIntrospector {
+  async getTables(options) {
+    return (await super.getTables(options)).filter(({ name }) => !name.startsWith('_debros_'));
+  }
+}
+
+export class DebrosDialect {
+  #database;
+  #insertId;
+
+  constructor({ database, insertId = true }) {
+    this.#database = checkDatabase(database);
+    this.#insertId = insertId;
+  }
+
+  createDriver() {
+    const command = (verb) => async (connection, name) => {
+      await connection.executeQuery(CompiledQuery.raw(`${verb} ${quoted(name)}`));
+    };
+    return {
+      init: async () => {},
+      destroy: async () => {}, // the caller owns the database
+      acquireConnection: async () => new Connection(this.#database, this.#insertId),
+      releaseConnection: async () => {},
+      beginTransaction: (connection, settings) =>
+        connection.executeQuery(settings.accessMode === 'read only' ? BEGIN_READ_ONLY : BEGIN),
+      commitTransaction: (connection) => connection.executeQuery(COMMIT),
+      rollbackTransaction: (connection) => connection.executeQuery(ROLLBACK),
+      savepoint: command('savepoint'),
+      rollbackToSavepoint: command('rollback to'),
+      releaseSavepoint: command('release'),
+    };
+  }
+
+  createQueryCompiler() {
+    return new SqliteQueryCompiler();
+  }
+
+  createAdapter() {
+    return new Adapter(this.#database);
+  }
+
+  createIntrospector(db) {
+    return new Introspector(db);
+  }
+}

@@ -1,0 +1,48 @@
+import type { ArrayResult, CallOptions, Params, Result, Row, Statement, Table, Value } from '../index.js';
+
+export interface StatementOptions extends CallOptions {
+  /** false: lastInsertId is 0. Then it is no conflict if another INSERT takes that id. */
+  insertId?: boolean;
+}
+
+/** `signal`, `timeout` and `insertId` are the defaults of each call of the transaction. */
+export interface TransactionOptions extends StatementOptions {
+  /** All reads see one state. A write gets an AccessError. */
+  readOnly?: boolean;
+}
+
+export interface RetryOptions {
+  /** How often the function runs at most; default 50. */
+  attempts?: number;
+  signal?: AbortSignal;
+}
+
+/**
+ * A serializable transaction. Its calls run in the order in which you make them. After a
+ * ConflictError nothing is written: run the whole transaction again.
+ */
+export class Transaction {
+  private constructor();
+  run(sql: string, params: Params | undefined, options: StatementOptions & { arrays: true }): Promise<ArrayResult>;
+  /** Runs a statement that reads or writes. After an SqlError the transaction goes on. */
+  run<T = Row>(sql: string, params?: Params, options?: StatementOptions): Promise<Result<T>>;
+  /** Another name of run(). */
+  exec<T = Row>(sql: string, params?: Params, options?: StatementOptions): Promise<Result<T>>;
+  /** Runs statements in one request, until one fails. Those before it keep their effect. */
+  batch(statements: readonly Statement[], options?: StatementOptions): Promise<Result[]>;
+  query<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<T[]>;
+  queryOne<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<T | undefined>;
+  queryValue<T = Value>(sql: string, params?: Params, options?: CallOptions): Promise<T | undefined>;
+  table(sql: string, params?: Params, options?: CallOptions): Promise<Table>;
+  /** Returns the log index. The transaction also ends after an error. */
+  commit(options?: CallOptions): Promise<number>;
+  /** It never fails, and does nothing after commit(). */
+  rollback(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/**
+ * Calls `work` again, after a random pause, while it fails with a ConflictError or with an error
+ * whose `cause` is one. Use it around a transaction of Drizzle, Kysely or Knex.
+ */
+export function retryOnConflict<T>(work: () => T | PromiseLike<T>, options?: RetryOptions): Promise<T>;

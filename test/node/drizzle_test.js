@@ -1,0 +1,74 @@
+'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const os = require('node:os');
+const { test } = require('node:test');
+const { banks, moneyOf, need, times } = require('./project');
+
+const { retryOnConflict } = need('debros');
+const { drizzle, migrate } = need('debros/drizzle');
+const { TransactionRollbackError, eq, sql } = need('drizzle-orm');
+const { alias, integer, sqliteTable } = need('drizzle-orm/sqlite-core');
+
+const bank = banks();
+const account = sqliteTable('account', { id: integer().primaryKey(), money: integer() });
+const open = async () => drizzle(await bank(), { schema: { account } });
+
+test('each kind of query, alone and in a batch', async () => {
+  const db = await open();
+  const other = alias(account, 'other');
+  const queries = () => [
+    db.select().from(account).innerJoin(other, eq(other.id, sql`${account.id} + 1`)),
+    db.query.account.findFirst(),
+    db.query.account.findFirst({ where: eq(account.id, 9) }),
+    db.all(sql`select 1 as a`), db.get(sql`select 1 as a`), db.values(sql`select 1 as a`)];
+  const expected = [[{ account: { id: 1, money: 100 }, other: { id: 2, money: 0 } }],
+    { id: 1, money: 100 }, undefined, [{ a: 1 }], { a: 1 }, [[1]]];
+  assert.deepEqual(await Promise.all(queries()), expected);
+  assert.deepEqual(await db.batch(queries()), expected);
+  assert.deepEqual(await db.insert(account).values({}),
+    { rows: [], rowsAffected: 1, lastInsertId: 3 });
+  assert.throws(() => drizzle(Promise.resolve()), /await connect/);
+});
+
+test('nested and read-only transactions', async () => {
+  const db = await open();
+  await db.transaction(async (tx) => {
+    await tx.insert(account).values({ money: 7 });
+    await db.insert(account).values({ money: 6 });
+    await assert.rejects(tx.transaction(async (inner) => {
+      await inner.delete(account).where(eq(account.id, 1));
+      inner.rollback();
+    }), TransactionRollbackError);
+  });
+  await assert.rejects(db.transaction((tx) => tx.delete(account), { accessMode: 'read only' }),
+    (error) => error.cause.code === 'EACCES');
+  assert.deepEqual(await moneyOf(db.$client), [100, 0, 6, 7]);
+});
+
+test('concurrent transactions lose no update', async () => {
+  const db = await open();
+  await times(5, () => retryOnConflict(() => db.transaction(async (tx) => {
+    const { money } = await tx.query.account.findFirst();
+    await tx.update(account).set({ money: money + 1 });
+  })));
+  assert.deepEqual(await moneyOf(db.$client), [105, 105]);
+});
+
+test('concurrent programs apply a migration once', async (t) => {
+  const db = await open();
+  const folder = fs.mkdtempSync(`${os.tmpdir()}/debros-drizzle-`);
+  t.after(() => fs.rmSync(folder, { recursive: true }));
+  fs.mkdirSync(`${folder}/meta`);
+  fs.writeFileSync(`${folder}/meta/_journal.json`, '{"entries": [{"tag": "a", "when": 1}]}');
+  fs.writeFileSync(`${folder}/a.sql`, ['PRAGMA foreign_keys=OFF;',
+    'UPDATE account SET money = money + 1;', 'PRAGMA foreign_keys=ON;', '',
+  ].join('--> statement-breakpoint\n'));
+  await times(3, () => migrate(db, { migrationsFolder: folder }));
+  assert.deepEqual(await moneyOf(db.$client), [101, 1]);
+});
+
+test('import and require have the same types', () => {
+  const read = (end) => fs.readFileSync(need.resolve(`./lib/drivers/drizzle.${end}`), 'utf8');
+  assert.equal(read('d.ts'), read('d.mts'));
+});

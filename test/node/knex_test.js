@@ -1,0 +1,87 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { banks, moneyOf, need, times } = require('./project');
+
+const { ConflictError, retryOnConflict } = need('debros');
+const { knexConfig } = need('debros/knex');
+const knex = need('knex');
+
+const bank = banks();
+
+async function open(t, options) {
+  const database = await bank();
+  const db = knex(knexConfig(database, options));
+  t.after(() => db.destroy());
+  return [db, database];
+}
+
+test('results and streams', async (t) => {
+  const [db] = await open(t);
+  assert.deepEqual(await db('account').insert({ money: new Date(5) }), [3]);
+  assert.deepEqual(await db('account').insert({ money: true }, ['money']), [{ money: 1 }]);
+  assert.deepEqual(await db('account').pluck('money'), [100, 0, 5, 1]);
+  assert.equal(await db('account').where('id', '>', 1).del(), 3);
+  const ids = (from) => from('account').select('id').stream().toArray();
+  assert.deepEqual(await ids(db), [{ id: 1 }]);
+  assert.deepEqual(await db.transaction(ids), [{ id: 1 }]);
+  await assert.rejects(db('nowhere').stream().toArray(), { code: 'ESQL' });
+  const many = db.withRecursive('n', db.raw('select 1 union all select 1 from n')).from('n');
+  assert.equal((await many.limit(5000).stream().take(2).toArray()).length, 2);
+  await assert.rejects(db.raw('BEGIN;'), { code: 'EACCES' });
+  await db('account').truncate();
+  assert.deepEqual(Object.keys(await db('account').columnInfo()), ['id', 'money']);
+});
+
+test('nested, read-only, and inserts without an id', async (t) => {
+  const [db, raw] = await open(t, { insertId: false });
+  const failing = async (tx) => {
+    await tx('account').del();
+    throw new RangeError();
+  };
+  await db.transaction(async (tx) => {
+    await tx('account').insert({ money: 7 });
+    await db('account').insert({ money: 6 });
+    await assert.rejects(tx.transaction(failing), RangeError);
+  });
+  await assert.rejects(db.transaction(failing), RangeError);
+  await assert.rejects(db.transaction(failing, { readOnly: true }), { code: 'EACCES' });
+  assert.deepEqual(await moneyOf(raw), [100, 0, 6, 7]);
+});
+
+test('a conflict is reported, and concurrent transactions lose no update', async (t) => {
+  const [db, raw] = await open(t);
+  const add = (meanwhile) => db.transaction(async (tx) => {
+    await tx('account').update({ money: (await tx('account').first()).money + 1 });
+    await meanwhile?.();
+  });
+  await assert.rejects(add(add), ConflictError);
+  await times(5, () => retryOnConflict(add));
+  assert.deepEqual(await moneyOf(raw), [106, 106]);
+});
+
+for (const disableTransactions of [false, true]) {
+  test(`a new column type keeps child rows (no transaction: ${disableTransactions})`, async (t) => {
+    const [db, raw] = await open(t);
+    const up = async (to) => {
+      await to.schema.createTable('card', (table) => {
+        table.integer('owner').references('account.id').onDelete('CASCADE');
+      });
+      await to('card').insert([{ owner: 1 }, { owner: 2 }]);
+      await to.schema.alterTable('account', (table) => table.text('note'));
+      await to.schema.alterTable('account', (table) => table.text('money').alter());
+      await to.schema.alterTable('account', (table) => table.dropColumn('note'));
+      await to('account').where({ id: 2 }).del();
+    };
+    const migrationSource = {
+      getMigrations: async () => ['first'],
+      getMigrationName: (name) => name,
+      getMigration: async () => ({ up, down: (to) => to.schema.dropTable('card') }),
+    };
+    await db.migrate.latest({ migrationSource, disableTransactions });
+    assert.deepEqual(await db('card').pluck('owner'), [1]);
+    assert.deepEqual(await moneyOf(raw), ['100']);
+    await db.migrate.rollback({ migrationSource, disableTransactions });
+    assert.equal(await db.schema.hasTable('card'), false);
+  });
+}

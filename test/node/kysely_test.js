@@ -1,0 +1,63 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { banks, moneyOf, need, times } = require('./project');
+
+const { ConflictError, retryOnConflict } = need('debros');
+const { DebrosDialect } = need('debros/kysely');
+const { Kysely } = need('kysely');
+const { Migrator } = need('kysely/migration');
+
+const bank = banks();
+
+async function open(options) {
+  const database = await bank();
+  return [new Kysely({ dialect: new DebrosDialect({ database, ...options }) }), database];
+}
+
+test('results, streams and introspection', async () => {
+  const [db] = await open();
+  const [inserted] = await db.insertInto('account').values({ money: 5 }).execute();
+  assert.deepEqual({ ...inserted }, { insertId: 3n, numInsertedOrUpdatedRows: 1n });
+  assert.deepEqual(await db.deleteFrom('account').where('id', '=', 3).returning('money').execute(),
+    [{ money: 5 }]);
+  const ids = (from) => Array.fromAsync(from.selectFrom('account').select('id').stream());
+  assert.deepEqual(await ids(db), [{ id: 1 }, { id: 2 }]);
+  assert.deepEqual(await db.transaction().execute(ids), [{ id: 1 }, { id: 2 }]);
+  assert.deepEqual((await db.introspection.getTables()).map(({ name }) => name), ['account']);
+});
+
+test('savepoints, read-only, and inserts without an id', async () => {
+  const [db, raw] = await open({ insertId: false });
+  const tx = await db.startTransaction().execute();
+  await tx.insertInto('account').values({ money: 7 }).execute();
+  await db.insertInto('account').values({ money: 6 }).execute();
+  await tx.savepoint('a "b"').execute();
+  await tx.deleteFrom('account').execute();
+  await tx.rollbackToSavepoint('a "b"').execute();
+  await tx.commit().execute();
+  await assert.rejects(db.transaction().setAccessMode('read only')
+    .execute((reader) => reader.deleteFrom('account').execute()), { code: 'EACCES' });
+  assert.deepEqual(await moneyOf(raw), [100, 0, 6, 7]);
+});
+
+test('a conflict is reported, and concurrent transactions lose no update', async () => {
+  const [db, raw] = await open();
+  const add = (meanwhile) => db.transaction().execute(async (tx) => {
+    const { money } = await tx.selectFrom('account').select('money').executeTakeFirst();
+    await tx.updateTable('account').set({ money: money + 1 }).execute();
+    await meanwhile?.();
+  });
+  await assert.rejects(add(add), ConflictError);
+  await times(5, () => retryOnConflict(add));
+  assert.deepEqual(await moneyOf(raw), [106, 106]);
+});
+
+test('concurrent programs apply a migration once', async () => {
+  const [db, raw] = await open();
+  const up = (tx) => tx.insertInto('account').values({ money: 1 }).execute();
+  const provider = { getMigrations: async () => ({ first: { up } }) };
+  const all = await times(3, () => new Migrator({ db, provider }).migrateToLatest());
+  all.forEach(({ error }) => assert.ifError(error));
+  assert.deepEqual(await moneyOf(raw), [100, 0, 1]);
+});

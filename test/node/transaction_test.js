@@ -1,0 +1,87 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { banks, moneyOf, need, times } = require('./project');
+
+const { AccessError, ConflictError, SqlError, StateError, retryOnConflict } = need('debros');
+const bank = banks();
+
+test('others see the writes after the commit', async () => {
+  const db = await bank();
+  const tx = await db.begin();
+  assert.equal((await tx.exec('INSERT INTO account(money) VALUES (:n)', { n: 5 })).lastInsertId, 3);
+  await assert.rejects(tx.batch(['DELETE FROM account WHERE id = 2', 'wrong']), { statement: 2 });
+  assert.deepEqual(await moneyOf(tx), [100, 5]);
+  assert.deepEqual(await moneyOf(db), [100, 0]);
+  assert(await tx.commit() > 0);
+  assert.deepEqual(await moneyOf(db), [100, 5]);
+  await assert.rejects(tx.query('SELECT 1'), StateError);
+});
+
+test('an exception, a rollback and an abort write nothing', async () => {
+  const db = await bank();
+  const control = new AbortController();
+  const clear = (then) => db.transaction(async (tx) => {
+    await tx.exec('DELETE FROM account');
+    await then(tx);
+  }, { signal: control.signal });
+  await assert.rejects(clear((tx) => tx.exec('wrong')), SqlError);
+  await clear((tx) => tx[Symbol.asyncDispose]());
+  await assert.rejects(clear(() => control.abort()), { name: 'AbortError' });
+  assert.deepEqual(await moneyOf(db), [100, 0]);
+});
+
+test('concurrent functions lose no update', async () => {
+  const db = await bank();
+  const seen = await times(8, () => db.transaction(async (tx) => {
+    const money = await tx.queryValue('SELECT money FROM account WHERE id = 2');
+    await tx.exec('UPDATE account SET money = ? WHERE id = 2', [money + 1]);
+    return money;
+  }));
+  assert.deepEqual(seen.sort(), [0, 1, 2, 3, 4, 5, 6, 7]);
+});
+
+test('attempts are limited, and a hidden insert id needs only one', async () => {
+  const db = await bank();
+  let runs = 0;
+  const work = async (tx) => {
+    runs++;
+    await tx.exec('INSERT INTO account(money) VALUES (1)');
+    await db.exec('INSERT INTO account(money) VALUES (2)');
+  };
+  await assert.rejects(db.transaction(work, { attempts: 3 }), ConflictError);
+  await db.transaction(work, { insertId: false });
+  assert.equal(runs, 4);
+  await assert.rejects(retryOnConflict(work, { attempts: NaN }), RangeError);
+});
+
+test('the conflict of a key does not repeat the function', async () => {
+  const db = await bank();
+  const old = await db.kv.put('a', '1');
+  await db.kv.put('a', '2');
+  let runs = 0;
+  await assert.rejects(db.transaction(() => db.kv.cas('a', old, `${runs++}`)), ConflictError);
+  assert.equal(runs, 1);
+});
+
+test('a read-only transaction sees one state', async () => {
+  const db = await bank();
+  await db.transaction(async (tx) => {
+    await moneyOf(tx);
+    await db.exec('DELETE FROM account');
+    assert.deepEqual(await moneyOf(tx), [100, 0]);
+    await assert.rejects(tx.exec('DELETE FROM account'), AccessError);
+  }, { readOnly: true });
+});
+
+test('calls run in order, with the parameters that they were given', async () => {
+  const db = await bank();
+  const tx = await db.begin();
+  const params = [0];
+  const all = times(3, () => {
+    params[0]++;
+    return tx.exec('UPDATE account SET money = money * 10 + ? WHERE id = 2', params);
+  });
+  await Promise.all([all, tx.commit()]);
+  assert.deepEqual(await moneyOf(db), [100, 123]);
+});
