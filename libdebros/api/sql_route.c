@@ -10,6 +10,7 @@
 #include "api/sql.h"
 #include "base/check.h"
 #include "sql/codec.h"
+#include "sql/connection_state.h"
 #include "sql/token.h"
 
 /* The name of a parameter such as $a(...) can contain quotes and brackets. */
@@ -44,20 +45,6 @@ static struct dbr_sql_token skip_tables(struct dbr_sql_token token)
     return dbr_sql_token("");
 }
 
-/* The other pragmas that db/script.c allows do not change the file. */
-static bool stores_number(struct dbr_sql_token pragma)
-{
-    struct dbr_sql_token name = dbr_sql_token_after(pragma);
-    struct dbr_sql_token next = dbr_sql_token_after(name);
-    if (dbr_sql_token_is_sign(next, '.')) {
-        name = dbr_sql_token_after(next);
-        next = dbr_sql_token_after(name);
-    }
-    return (dbr_sql_token_names(name, "USER_VERSION") ||
-            dbr_sql_token_names(name, "APPLICATION_ID")) &&
-           (dbr_sql_token_is_sign(next, '=') || dbr_sql_token_is_sign(next, '('));
-}
-
 bool debros_sql_is_write(const char *sql)
 {
     static const char *const verbs[] = {"INSERT",  "UPDATE",   "DELETE",    "REPLACE",
@@ -66,7 +53,7 @@ bool debros_sql_is_write(const char *sql)
                                         "END",     "ROLLBACK", "SAVEPOINT", "RELEASE"};
     struct dbr_sql_token verb = dbr_sql_token(sql == NULL ? "" : sql);
     if (dbr_sql_token_is(verb, "PRAGMA")) {
-        return stores_number(verb);
+        return dbr_pragma_stores_number(verb);
     }
     if (dbr_sql_token_is(verb, "WITH")) {
         verb = skip_tables(verb);

@@ -26,6 +26,20 @@ static struct dbr_sql_token object_of(struct dbr_sql_token verb)
     return token;
 }
 
+/* The other pragmas that db/script.c allows do not change the file. */
+bool dbr_pragma_stores_number(struct dbr_sql_token pragma)
+{
+    struct dbr_sql_token name = dbr_sql_token_after(pragma);
+    struct dbr_sql_token next = dbr_sql_token_after(name);
+    if (dbr_sql_token_is_sign(next, '.')) {
+        name = dbr_sql_token_after(next);
+        next = dbr_sql_token_after(name);
+    }
+    return (dbr_sql_token_names(name, "USER_VERSION") ||
+            dbr_sql_token_names(name, "APPLICATION_ID")) &&
+           (dbr_sql_token_is_sign(next, '=') || dbr_sql_token_is_sign(next, '('));
+}
+
 static bool is_in_temp(struct dbr_sql_token verb)
 {
     /* DROP is how those go that an earlier version has made. */
@@ -36,6 +50,10 @@ static bool is_in_temp(struct dbr_sql_token verb)
         i++;
     }
     if (i == DBR_COUNT(verbs)) {
+        return false;
+    }
+    /* Readers answer PRAGMA temp.table_info(t), and a transaction replays its reads. */
+    if (dbr_sql_token_is(verb, "PRAGMA") && !dbr_pragma_stores_number(verb)) {
         return false;
     }
     struct dbr_sql_token next = dbr_sql_token_after(verb);

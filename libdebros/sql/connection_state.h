@@ -5,11 +5,15 @@
 #ifndef DBR_SQL_CONNECTION_STATE_H
 #define DBR_SQL_CONNECTION_STATE_H
 
+#include "sql/token.h"
 #include "sql/types.h"
 
 /* Why the transaction is refused, and in *statement which one of it, from 1; NULL: it is
  * not. *err is the error's code. */
 const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *transaction,
                                          size_t *statement, int *err);
+
+/* Whether the statement that begins with the word PRAGMA writes to the database. */
+bool dbr_pragma_stores_number(struct dbr_sql_token pragma);
 
 #endif

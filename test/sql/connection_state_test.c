@@ -63,6 +63,7 @@ static void objects_in_temp_are_refused(void **state)
         "UPDATE OR IGNORE temp.a SET b = 1",
         "DELETE FROM temp.a",
         "PRAGMA temp.user_version = 3",
+        "PRAGMA temp.'application_id'(3)",
     };
     each(all, DBR_COUNT(all), DEBROS_EACCES, 1);
     assert_int_equal(
@@ -75,6 +76,8 @@ static void what_only_looks_so_is_not(void **state)
     (void)state;
     static const char *const all[] = {
         "DROP TABLE temp.a",
+        "PRAGMA temp.table_info(a)",
+        "PRAGMA temp.user_version",
         "SELECT * FROM temp.sqlite_schema",
         "CREATE TABLE temp(a)",
         "CREATE TABLE main.temp(a)",
