@@ -11,7 +11,9 @@ import tempfile
 import venv
 
 PROGRAM = '''
-import debros
+import debros, importlib.metadata, importlib.util
+[dialect] = importlib.metadata.entry_points(group="sqlalchemy.dialects")
+assert importlib.util.find_spec(dialect.module)
 with debros.Node("data", create=True) as node:
     print(node.execute("SELECT 'it works'")[0][0])
 with open("/proc/self/maps") as maps:

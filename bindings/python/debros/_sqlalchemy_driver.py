@@ -1,0 +1,173 @@
+"""The connections of SQLAlchemy's pool: those of debros.dbapi, blocking or on an event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+from collections.abc import Callable, Iterator
+from typing import Any, Self, cast
+
+from sqlalchemy.util import concurrency
+
+from . import _native, _open, dbapi
+from ._async import AsyncNamespace
+from ._blocking import Namespace
+from ._blocking_feeds import Stream
+from ._errors import Error
+from ._sql import Params, first_words
+from ._values import Row
+from .dbapi import _call
+
+# SQLAlchemy 2.1 has renamed it.
+_await = getattr(concurrency, "await_", None) or concurrency.await_only
+
+
+class Cursor(dbapi.Cursor):
+    async def _async_soft_close(self) -> None:
+        """SQLAlchemy calls this before it leaves the greenlet. All rows are already here."""
+
+
+class StreamCursor(Cursor):
+    """Reads a result of any size in parts. A transaction cannot: it gets all rows at once."""
+
+    _stream: Stream | None = None
+
+    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Self:
+        is_query = first_words(sql, 1) in (("SELECT",), ("WITH",)) and not _native.is_write(sql)
+        if not is_query or not self.connection._commits_at_once():
+            return super().execute(sql, params, lastrowid=lastrowid)
+        stream = self._stream = _call(self.connection._database().stream, sql, params)
+        rows: Iterator[Row] = iter(lambda: _call(next, stream, None), None)
+        self._rows = itertools.chain(list(itertools.islice(rows, 1)), rows)
+        self.description = [(name, "", None, None, None, None, None) for name in stream.columns]
+        return self
+
+    def close(self) -> None:
+        if self._stream is not None:
+            self._stream.close()
+        super().close()
+
+
+class Connection(dbapi.Connection):
+    _warns_of_lost_writes = False  # the pool closes a connection to roll it back
+
+    def cursor(self, *, streams: bool = False) -> Cursor:
+        self._database()
+        return StreamCursor(self) if streams else Cursor(self)
+
+    def rollback(self) -> None:
+        """The pool also calls this after writes with AUTOCOMMIT, which is not an error."""
+        self._has_written = False
+        super().rollback()
+
+    def is_lost(self) -> bool:
+        """Whether it is closed, or belongs to the parent of this process."""
+        try:
+            self._database()._native.check()
+        except (Error, dbapi.Error):
+            return True
+        return False
+
+    def ping(self) -> bool:
+        return not self.is_lost() and bool(_call(self._database().execute, "SELECT 1"))
+
+    def drop_table(self, sql: str, params: Params) -> None:
+        """Drops a table without the actions of foreign keys. The commit checks these keys.
+
+        Alembic changes a table by a copy, DROP TABLE and RENAME. It expects SQLite's default,
+        which ignores foreign keys. Here ON DELETE CASCADE would empty other tables.
+        """
+        if self._commits_at_once():
+            self.execute("BEGIN")
+            try:
+                self.drop_table(sql, params)
+            except BaseException:
+                self.rollback()
+                raise
+            self.commit()
+            return
+        [(was_on,)] = self.execute("PRAGMA foreign_keys")
+        self.execute("PRAGMA foreign_keys = OFF")
+        try:
+            self.execute(sql, params)
+        finally:
+            self.execute(f"PRAGMA foreign_keys = {was_on}")
+
+
+class _Awaiting:
+    """Makes a native object for asyncio look like a blocking one, in SQLAlchemy's greenlets."""
+
+    def __init__(self, native: _native.Connection | _native.Feed) -> None:
+        self._native = native
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        function = getattr(self._native, name)
+
+        def call(*args: Any) -> Any:
+            result = function(*args)
+            if asyncio.isfuture(result):
+                result = _await(result)
+            return _Awaiting(result) if isinstance(result, _native.Feed) else result
+
+        return call
+
+
+class _TaskLock:
+    """Lets the tasks that share a connection take turns."""
+
+    def __init__(self) -> None:
+        self._lock = asyncio.Lock()
+
+    def __enter__(self) -> None:
+        _await(self._lock.acquire())
+
+    def __exit__(self, *error: object) -> None:
+        self._lock.release()
+
+
+class LoopConnection(Connection):
+    def __init__(self, database: AsyncNamespace, close: Callable[[], None]) -> None:
+        native = cast(_native.Connection, _Awaiting(database._native))
+        super().__init__(Namespace(native, database.name), close, autocommit=False)
+        self._turn = _TaskLock()
+        self._native = database._native
+        self._loop = asyncio.get_running_loop()
+
+    def _database(self) -> Namespace:
+        if self._loop.is_closed():  # the pool then replaces the connection
+            raise dbapi.ProgrammingError(
+                "the event loop of this connection is closed: "
+                "create an engine in each loop, or set pool_pre_ping=True"
+            )
+        return super()._database()
+
+    def close(self) -> None:
+        """Awaits nothing, because the garbage collector and canceled tasks call it too."""
+        tx, self._tx, self._namespace = self._tx, None, None
+        if tx is not None and not self._loop.is_closed():
+            with contextlib.suppress(Error):
+                ended = self._native.tx_rollback(tx._open_id())
+                ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
+        self._close()
+
+
+def connect(node: Any = None, *, namespace: str = "default", **settings: Any) -> Connection:
+    if isinstance(node, Namespace):
+        return Connection(_borrow(node, namespace), lambda: None, autocommit=False)
+    client = _call(_open.connect(node, **settings).open)
+    return Connection(client.namespace(namespace), client.close, autocommit=False)
+
+
+def connect_async(
+    node: Any = None, *, namespace: str = "default", **settings: Any
+) -> Connection:
+    if isinstance(node, AsyncNamespace):
+        return LoopConnection(_borrow(node, namespace), lambda: None)
+    client = _call(_await, _open.connect(node, **settings))
+    return LoopConnection(client.namespace(namespace), client._native.close)
+
+
+def _borrow(node: Any, namespace: str) -> Any:
+    """Uses an open connection or namespace of the program, which also closes it."""
+    return node if namespace == "default" else node.namespace(namespace)

@@ -1,0 +1,195 @@
+"""The dialect for SQLAlchemy. scripts/soak also runs try_dialect_suite.py and try_tools.py."""
+import installed  # isort: skip
+
+import asyncio
+import contextlib
+import io
+import itertools
+import re
+import unittest
+
+import package_test
+import sqlalchemy as sa
+from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
+from package_test import setUpModule  # noqa: F401  the same node
+from sqlalchemy import orm
+from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
+
+MEGABYTES = sa.text("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 17) "
+                    "SELECT zeroblob(1 << 20) AS part FROM n")
+numbers = itertools.count()
+
+
+class Base(orm.DeclarativeBase):
+    pass
+
+
+class Account(Base):
+    __tablename__ = "account"
+    id: orm.Mapped[int] = orm.mapped_column(primary_key=True)
+    money: orm.Mapped[int]
+
+
+class Card(Base):
+    __tablename__ = "card"
+    name: orm.Mapped[str] = orm.mapped_column(primary_key=True)
+    owner = orm.mapped_column(sa.ForeignKey(Account.id, ondelete="CASCADE"))
+
+
+class Bank:
+    """A new namespace with one account and its card. `other` is a second connection."""
+
+    def setUp(self):
+        name = f"bank{next(numbers)}"
+        package_test.node.create_namespace(name)
+        self.other = package_test.node.namespace(name)
+        self.url = f"debros:///{package_test.folder}?namespace={name}"
+        self.engine = sa.create_engine(self.url, pool_pre_ping=True)
+        self.addCleanup(self.engine.dispose)
+        with self.engine.begin() as connection:
+            Base.metadata.create_all(connection)
+            connection.execute(sa.insert(Account).values(money=0))
+            connection.execute(sa.insert(Card).values(name="a", owner=1))
+
+    def assert_stored(self, money, cards=1):
+        self.assertEqual([n for n, in self.other.execute("SELECT money FROM account")], money)
+        self.assertEqual(self.other.fetch_value("SELECT count(*) FROM card"), cards)
+
+
+class Blocking(Bank, unittest.TestCase):
+
+    def test_a_session_commits_and_rolls_back(self):
+        with orm.Session(self.engine) as session:
+            session.add(account := Account(money=5))
+            with self.assertRaises(sa.exc.IntegrityError), session.begin_nested():
+                account.money = 6
+                session.add(Card(name="b", owner=99))
+            self.assertEqual(account.id, 2)
+            self.assert_stored([0])
+            session.commit()
+            session.execute(sa.delete(Account))
+        self.assert_stored([0, 5])
+
+    def test_a_conflict_runs_the_function_again(self):
+        def work(session):
+            account = session.get(Account, 1)
+            self.other.execute("UPDATE account SET money = min(money + 1, 2)")
+            account.money += 10
+        sessions = orm.sessionmaker(self.engine)
+        with self.assertRaises(sa.exc.OperationalError) as caught:
+            run_transaction(sessions, work, attempts=1)
+        self.assertTrue(is_conflict(caught.exception))
+        run_transaction(sessions, work)
+        self.assert_stored([12])
+
+    def test_inserts_with_their_own_keys_do_not_conflict(self):
+        with orm.sessionmaker(self.engine).begin() as session:
+            session.add(Card(name="b"))
+            session.flush()
+            self.other.execute("INSERT INTO card VALUES ('c', 1)")
+        self.assert_stored([0], cards=3)
+
+    def test_autocommit_writes_at_once_and_streams(self):
+        with self.engine.connect() as connection:
+            connection.execution_options(isolation_level="AUTOCOMMIT", stream_results=True)
+            connection.execute(sa.update(Account).values(money=1))
+            self.assertEqual(sum(len(row.part) for row in connection.execute(MEGABYTES)), 17 << 20)
+            self.assertEqual(connection.execute(sa.select(Card).where(False)).all(), [])
+        with self.engine.connect() as connection:  # the pool has switched it off
+            connection.execute(sa.update(Account).values(money=2))
+        self.assert_stored([1])
+
+    def test_drop_table_deletes_no_rows_of_other_tables(self):
+        for level in ("SERIALIZABLE", "AUTOCOMMIT"):
+            with self.assertRaises(sa.exc.IntegrityError):
+                Account.__table__.drop(self.engine.execution_options(isolation_level=level))
+        with self.engine.begin() as connection:
+            for sql in ("CREATE TABLE new(id INTEGER PRIMARY KEY, money)",
+                        "INSERT INTO new SELECT id, 3 FROM account", "DROP TABLE account",
+                        "ALTER TABLE new RENAME TO account"):
+                connection.exec_driver_sql(sql)
+            self.assertEqual(connection.scalar(sa.text("PRAGMA foreign_keys")), 1)
+        self.assert_stored([3])
+
+    def test_the_pool_replaces_a_closed_connection(self):
+        with self.engine.connect() as connection:
+            connection.connection.dbapi_connection.close()
+            with self.assertRaises(sa.exc.DBAPIError) as caught:
+                connection.execute(sa.select(1))
+        self.assertTrue(caught.exception.connection_invalidated)
+        self.assertEqual(run_transaction(self.engine, lambda c: c.scalar(sa.select(1))), 1)
+
+    def test_the_pool_replaces_the_connection_of_a_closed_loop(self):
+        engine = create_async_engine(self.url, pool_pre_ping=True)
+        add = sa.update(Account).values(money=Account.money + 1)
+        for _ in range(2):
+            asyncio.run(run_transaction_async(engine, lambda c: c.execute(add)))
+        asyncio.run(engine.dispose())
+        self.assert_stored([2])
+
+    def test_ways_to_name_the_cluster(self):
+        self.other.kv.put("keys", "have a hidden table")
+        address = package_test.node.addresses[0]
+        url = (f"debros://?node={address}&node={address}&namespace={self.other.name}"
+               f"&identity={package_test.folder}/operator.key&request_timeout=20.5&mdns=false")
+        for engine in (sa.create_engine(url),
+                       sa.create_engine("debros://", connect_args={"node": self.other})):
+            self.assertEqual(sa.inspect(engine).get_table_names(), ["account", "card"])
+            engine.dispose()
+        self.assert_stored([0])
+        for rest in ("data/node", "/a?node=b", "/a?timeout=1", "/a?max_pending=many",
+                     "/a?namespace=a&namespace=b"):
+            self.assertRaises(sa.exc.ArgumentError, sa.create_engine, "debros://" + rest)
+
+
+class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
+
+    async def asyncSetUp(self):
+        asyncio.get_running_loop().set_debug(False)
+        self.engine = create_async_engine(self.url, pool_pre_ping=True)
+        self.addAsyncCleanup(self.engine.dispose)
+
+    async def test_tasks_lose_no_update(self):
+        async def work(session):
+            (await session.get(Account, 1)).money += 1
+        sessions = async_sessionmaker(self.engine)
+        await asyncio.gather(*(run_transaction_async(sessions, work) for _ in range(5)))
+        self.assert_stored([5])
+
+    async def test_tasks_share_a_connection(self):
+        add = sa.update(Account).values(money=Account.money + 1)
+        async with self.engine.begin() as connection:
+            await asyncio.gather(*(connection.execute(add) for _ in range(3)))
+        self.assert_stored([3])
+
+    async def test_a_canceled_task_writes_nothing(self):
+        with self.assertRaises(asyncio.CancelledError):
+            async with self.engine.begin() as connection:
+                await connection.execute(sa.delete(Card))
+                asyncio.current_task().cancel()
+                await connection.execute(sa.delete(Account))
+        self.assertEqual(self.engine.pool.checkedout(), 0)
+        self.assert_stored([0])
+
+    async def test_streams(self):
+        async with self.engine.connect() as connection:
+            self.assertEqual(await (await connection.stream(sa.select(Card))).all(), [("a", 1)])
+        async with self.engine.connect() as connection:
+            await connection.execution_options(isolation_level="AUTOCOMMIT")
+            self.assertEqual(sum([1 async for _ in await connection.stream(MEGABYTES)]), 17)
+
+
+class Page(unittest.TestCase):
+
+    def test_the_programs_of_the_page_run(self):
+        page = (installed.ROOT / "docs/sqlalchemy.md").read_text()
+        program = "".join(re.findall(r"^```python\n(.*?)^```$", page, re.M | re.S))
+        names = {"__name__": "__main__"}
+        with contextlib.redirect_stdout(io.StringIO()) as said:
+            exec(program.replace("data/dev/node1", package_test.folder), names)
+        names["engine"].dispose()
+        self.assertEqual(said.getvalue().splitlines(), re.findall(r"print.*# (.*)", program))
+
+
+if __name__ == "__main__":
+    unittest.main()
