@@ -1,11 +1,12 @@
 /* Topic messages as an application sees them: a node in a process of its own on loopback,
  * and two light clients in this one, of which one publishes and the other listens.
  *
- *   pubsub_bench [--size BYTES] [--seconds S] [--redis PORT]
+ *   pubsub_bench [--size BYTES] [--seconds S] [--redis PORT] [--namespace NAME]
  *
  * Messages that arrive in a second, with 16 requests of 64 messages in flight, and how
  * long one that is alone takes from publish to callback. --redis does the same with
- * PUBLISH and SUBSCRIBE of the redis server on that port, unencrypted, in turns. */
+ * PUBLISH and SUBSCRIBE of the redis server on that port, unencrypted, in turns.
+ * `--namespace _gossip` measures raw topics, whose messages are signed. */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
@@ -31,6 +32,7 @@
 
 static size_t size = 128; /* of a message */
 static double seconds = 2;
+static const char *ns;
 static char payload[SIZE_MAX_BYTES];
 static _Atomic uint64_t n_heard;
 static _Atomic uint64_t heard_at_ns;
@@ -155,6 +157,7 @@ static void fill(struct flight *flight, debros_node *client, size_t n)
         flight->posts[i] =
             (debros_post){.topic = "bench", .payload = {(const uint8_t *)payload, size}};
     }
+    flight->req.ns = ns;
     flight->req.posts = flight->posts;
     flight->req.n_posts = n;
 }
@@ -291,7 +294,7 @@ static void run(const char *addr, const char *key, int port)
     struct redis redis = {0};
     debros_node *listener = connect_client(addr, key);
     debros_node *publisher = connect_client(addr, key);
-    debros_pubsub in = {.pattern = "bench", .event = on_event};
+    debros_pubsub in = {.ns = ns, .pattern = "bench", .event = on_event};
     dbr_assert(debros_subscribe(listener, &in, NULL) == 0 &&
                debros_wait(listener, &in.base) == 0);
     fill(&one, publisher, 1);
@@ -324,6 +327,8 @@ int main(int argc, char **argv)
             seconds = strtod(argv[i + 1], NULL);
         } else if (strcmp(argv[i], "--redis") == 0) {
             port = atoi(argv[i + 1]);
+        } else if (strcmp(argv[i], "--namespace") == 0) {
+            ns = argv[i + 1];
         }
     }
     dbr_assert(size <= SIZE_MAX_BYTES && mkdtemp(folder) != NULL && pipe(fds) == 0);

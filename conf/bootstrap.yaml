@@ -42,6 +42,10 @@ node:
   # to 1TiB. If not set: a quarter of the memory of the machine. (default: none)
   max_memory: ""
 
+  # If true, other libp2p programs cannot use the raw topics of pub/sub at this member.
+  # (default: false)
+  disable_gossipsub: false
+
   # A join token from `debros invite`: the first start joins its cluster, later starts
   # ignore it. (default: none)
   invite: ""

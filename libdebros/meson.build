@@ -23,7 +23,7 @@ proto_gen = generator(protoc_c, output: ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c
 
 layers = []
 foreach layer : ['base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
-                 'dht', 'pubsub', 'core', 'requests', 'client', 'membership', 'discovery',
+                 'dht', 'pubsub', 'gossip', 'core', 'requests', 'client', 'membership', 'discovery',
                  'seal', 'files', 'log', 'db', 'store', 'driver', 'api']
   subdir(layer)
 endforeach

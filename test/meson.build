@@ -14,7 +14,7 @@ lsan_supp = meson.current_source_dir() / 'lib' / 'lsan.supp'
 # test/<folder>/meson.build `test_programs` says which files it has, how it is built, and how
 # its tests are run, some of them otherwise than the rest.
 foreach folder : ['lib', 'base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
-                  'dht', 'pubsub', 'core', 'requests', 'client', 'membership', 'discovery', 'seal', 'files', 'log', 'store', 'db', 'driver', 'api', 'cpp', 'cli', 'sim', 'mutants', 'headers',
+                  'dht', 'pubsub', 'gossip', 'core', 'requests', 'client', 'membership', 'discovery', 'seal', 'files', 'log', 'store', 'db', 'driver', 'api', 'cpp', 'cli', 'sim', 'mutants', 'headers',
                   'tidy', 'process', 'released', 'readme', 'interop', 'fuzz', 'python', 'node', 'languages']
   test_programs = {}
   subdir(folder)

@@ -93,6 +93,10 @@ int status(const Args &args)
         add("sending_bytes", integer(s.sending_bytes));
         add("sending_total", integer(s.sending_total));
     }
+    if (s.hubs > 0 && s.members > s.hubs) {
+        add("hubs", integer(s.hubs));
+        add("hub", s.hub);
+    }
     write_stdout(render_record(format, record));
     return exit_done;
 }

@@ -28,6 +28,7 @@ struct Args : SealOptions {
     std::string topic;
     std::string message = not_given;
     bool lines = false;
+    bool raw = false;
     std::uint32_t count = 0; // 0: no limit
     std::vector<std::string> headers;
     std::string duration;
@@ -36,6 +37,7 @@ struct Args : SealOptions {
     std::string group;
     std::string member;
     std::string reply;
+    std::string peer;
 };
 
 std::string read_message(const Args &args)
@@ -273,7 +275,9 @@ int subscribe(const Args &args)
     exit_quietly_on_interrupt();
     std::cerr << "subscribed to " << args.topic
               << (args.duration.empty() ? "; Ctrl-C stops it" : "") << "\n";
-    hint(args.topic);
+    if (!args.raw) {
+        hint(args.topic);
+    }
     for (;;) {
         auto left =
             std::chrono::duration_cast<std::chrono::milliseconds>(end - Clock::now());
@@ -338,6 +342,49 @@ int topics(const Args &args)
     return exit_done;
 }
 
+int peers(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    Sheet sheet{{"id", "agent", "topics", "accepted", "refused", "dropped"}, {}};
+    for (const auto &p :
+         session.node().ns(DEBROS_RAW_TOPICS).pubsub().gossip_peers().get()) {
+        sheet.cells.insert(sheet.cells.end(),
+                           {debros::Value(p.id), debros::Value(p.agent),
+                            integer(p.topics), integer(p.accepted), integer(p.refused),
+                            integer(p.dropped)});
+    }
+    write_stdout(render(format, sheet));
+    return exit_done;
+}
+
+int admit(const Args &args)
+{
+    Session session(args);
+    session.node().grant(DEBROS_RAW_TOPICS, "reader,publisher", args.peer).get();
+    std::cerr << args.peer << " may subscribe and publish on raw topics\n";
+    return exit_done;
+}
+
+int dismiss(const Args &args)
+{
+    Session session(args);
+    session.node().revoke(DEBROS_RAW_TOPICS, args.peer).get();
+    std::cerr << args.peer << " has lost its roles for raw topics\n";
+    return exit_done;
+}
+
+// Runs a command in the namespace that --raw or -n selects.
+template <int (*function)(const Args &)> int with_raw(const Args &given)
+{
+    Args args = given;
+    if (args.raw && args.ns != Options{}.ns) {
+        throw UsageError("raw topics have no namespace: omit -n or --raw");
+    }
+    args.ns = args.raw ? DEBROS_RAW_TOPICS : args.ns;
+    return function(args);
+}
+
 using Function = int (*)(const Args &);
 
 Command add(Command group, const char *name, const char *help, Function function,
@@ -347,9 +394,24 @@ Command add(Command group, const char *name, const char *help, Function function
     Command command = group.command(name, help);
     add_client_options(command, *args);
     add_namespace_option(command, *args);
+    if (function != ask) {
+        command.flag("--raw", args->raw,
+                     "use the topics that are shared with other libp2p programs");
+    }
     add_seal_option(command, *args);
     command.run(function, args);
     return command;
+}
+
+void add_for_peers(Command group, const char *name, const char *help, Function function)
+{
+    auto args = std::make_shared<Args>();
+    Command command = group.command(name, help);
+    add_client_options(command, *args);
+    if (function != peers) {
+        command.option("PEER_ID", args->peer, "the peer id of the program").required();
+    }
+    command.run(function, args);
 }
 
 } // namespace
@@ -359,7 +421,7 @@ void add_pubsub_commands(Command app)
     std::shared_ptr<Args> args;
     Command group = app.group("pubsub", "pub/sub");
     Command command =
-        add(group, "publish", "publish a message on a topic", publish, args);
+        add(group, "publish", "publish a message on a topic", with_raw<publish>, args);
     command
         .option("TOPIC", args->topic,
                 "words with dots between them, for example orders.eu.new")
@@ -368,7 +430,7 @@ void add_pubsub_commands(Command app)
     command.flag("--lines", args->lines, "publish each line of stdin as it arrives");
     command.option("--header", args->headers, "a header of the message: NAME=VALUE");
     command = add(group, "subscribe", "print the messages that match a pattern",
-                  subscribe, args);
+                  with_raw<subscribe>, args);
     command
         .option("PATTERN", args->topic,
                 "a topic; * stands for one word, > at the end for one or more words")
@@ -394,7 +456,11 @@ void add_pubsub_commands(Command app)
     command = add(group, "ask", "send a request and print the first reply", ask, args);
     command.option("TOPIC", args->topic, "the topic of the request").required();
     command.option("MESSAGE", args->message, "text, or - for stdin").required();
-    add(group, "topics", "list all subscriptions of the cluster", topics, args);
+    add(group, "topics", "list all subscriptions of the cluster", with_raw<topics>, args);
+    add_for_peers(group, "peers", "list the other libp2p programs at this member", peers);
+    add_for_peers(group, "admit", "let another libp2p program use the raw topics", admit);
+    add_for_peers(group, "dismiss", "take the raw topics away from such a program",
+                  dismiss);
 }
 
 } // namespace cli

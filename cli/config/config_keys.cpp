@@ -68,6 +68,10 @@ const Setting working[] = {
      "Bytes of memory for unsent and incomplete messages of all peers together. From"
      " 32MiB to 1TiB. If not set: a quarter of the memory of the machine.",
      Use::works, 33554432, 1099511627776, "max_memory", true, false, false},
+    {"node.disable_gossipsub", Kind::flag, "false",
+     "If true, other libp2p programs cannot use the raw topics of pub/sub at this "
+     "member.",
+     Use::works, 0, 0, "disable_gossipsub", true, false, false},
     {"node.invite", Kind::text, "",
      "A join token from `debros invite`: the first start joins its cluster, later "
      "starts ignore it.",

@@ -63,6 +63,7 @@ enum class Key {
     max_pending,
     busy_poll,
     max_memory,
+    disable_gossipsub,
     invite,
     request_timeout,
     election_timeout,
@@ -90,7 +91,7 @@ enum class Key {
     log_format,
     log_file,
 };
-constexpr std::size_t key_count = 34;
+constexpr std::size_t key_count = 35;
 // END keys
 // clang-format on
 

@@ -9,6 +9,9 @@ static const char *check(const debros_pubsub *req, enum dbr_request_type type)
     if (type == DBR_REQUEST_ASK && req->n_posts != 1) {
         return "a request has exactly one message";
     }
+    if (req->seal != NULL && req->ns != NULL && strcmp(req->ns, DEBROS_RAW_TOPICS) == 0) {
+        return "raw topics have no seals";
+    }
     if (type != DBR_REQUEST_SUBSCRIBE) {
         return NULL; /* messages are checked when they are read */
     }
@@ -100,4 +103,9 @@ int debros_ask(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb)
 int debros_topics(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_TOPICS);
+}
+
+int debros_gossip_peers(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_GOSSIP_PEERS);
 }

@@ -213,6 +213,8 @@ static void show_pubsub(debros_pubsub *out, const struct dbr_request *from)
     out->peers = from->peers_reached;
     out->topics = from->topics;
     out->n_topics = from->n_topics;
+    out->gossip_peers = from->gossip_peers;
+    out->n_gossip_peers = from->n_gossip_peers;
     out->reply = from->reply != NULL ? from->reply->event.message : NULL;
 }
 

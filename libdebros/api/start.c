@@ -162,6 +162,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .pool = c->client_connections,
         .dht_protocol = c->kad_protocol,
         .mdns = c->mdns,
+        .disable_gossipsub = c->disable_gossipsub,
         .logger = &node->logger,
     };
 }

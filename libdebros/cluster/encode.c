@@ -37,6 +37,8 @@ static void fill_node(DbrPb__NodeStatus *pb, const debros_status *node)
     pb->standbys = node->standbys;
     pb->health = (uint32_t)node->health;
     pb->known_peers = node->known_peers;
+    pb->hubs = node->hubs;
+    pb->hub = dbr_proto_text(node->hub);
     pb->buckets = (uint32_t *)(uintptr_t)node->buckets;
     pb->n_buckets = node->n_buckets;
     pb->values = node->values;

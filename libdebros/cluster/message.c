@@ -216,6 +216,8 @@ static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
     node->standbys = pb->standbys;
     node->health = state_of(pb->health);
     node->known_peers = pb->known_peers;
+    node->hubs = pb->hubs;
+    node->hub = text(arena, pb->hub);
     node->buckets =
         dbr_arena_memdup(arena, pb->buckets, pb->n_buckets * sizeof(pb->buckets[0]));
     node->n_buckets = pb->n_buckets;
@@ -223,7 +225,7 @@ static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
     node->providers = pb->providers;
     out->node = node;
     return node->node_id == NULL || node->cluster_id == NULL || node->leader == NULL ||
-                   (pb->n_buckets > 0 && node->buckets == NULL) ||
+                   node->hub == NULL || (pb->n_buckets > 0 && node->buckets == NULL) ||
                    pb->n_buckets > DBR_CLUSTER_MAX_BUCKETS
                ? DEBROS_EPROTO
                : 0;

@@ -11,6 +11,7 @@
 #define HAS(name)     "EXISTS(SELECT 1 FROM cluster WHERE key = " SETTING(name) ")"
 #define UNDER(kind)   "'" kind ":' || ?1 || "
 #define ALL_OF(kind)  "(key > " UNDER(kind) "':' AND key < " UNDER(kind) "';')"
+#define IS_BUILT_IN   "?1 IN ('*', '" DEBROS_RAW_TOPICS "')"
 #define GRANT_KEY     "'may:' || ?1 || ':' || ?2"
 #define ROLES         "substr(value, 1, instr(value, ' '))"
 /* clang-format off */
@@ -34,7 +35,7 @@ const char dbr_tenancy_show_query[] =
     "SELECT key, value FROM cluster WHERE " ALL_OF("may")
     " AND (key = " GRANT_KEY " OR " IS_ADMIN("?2") ") UNION ALL "
     "VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
-    "WHERE ?1 = '*' OR " IS_LISTED " OR " HAS("dropped");
+    "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
 
 static const char use_code[] =
     "UPDATE codes SET uses = uses - (NOT " HAS_ROLES ") "
@@ -83,7 +84,8 @@ static void need_feature_level(struct dbr_commands *c)
 static void need_namespace(struct dbr_commands *c, const debros_value *ns)
 {
     need_feature_level(c);
-    dbr_commands_add(c, &no_namespace, REQUIRE "(?1 = '*' OR " IS_LISTED ")", ns, 1);
+    dbr_commands_add(c, &no_namespace, REQUIRE "(" IS_BUILT_IN " OR " IS_LISTED ")", ns,
+                     1);
 }
 
 static void need_room_for_grants(struct dbr_commands *c)

@@ -56,6 +56,7 @@ struct dbr_core_config {
     const char *invite;          /* JOINER; CLIENT: an access code, or NULL; copied */
     const char *dht_protocol;    /* borrowed; NULL: DBR_DHT_PROTOCOL */
     bool mdns;                   /* find peers on the local network */
+    bool disable_gossipsub;
     uint32_t max_connections;    /* 0: default */
     uint32_t max_per_key;        /* connections of one client or member; 0: half of
                                     max_connections */

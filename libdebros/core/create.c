@@ -85,6 +85,10 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
     };
     for (uint32_t i = 0; i < DBR_PROTOCOLS; i++) {
         all[i] = *dbr_parts_protocol(i);
+        if (core->config.open && i >= DBR_PROTOCOL_MESHSUB_1_0 &&
+            i <= DBR_PROTOCOL_MESHSUB_1_2) {
+            all[i].min_class = DBR_PEER_STRANGER;
+        }
     }
     all[DBR_PROTOCOL_DHT].id = core->config.dht_protocol;
     all[DBR_PROTOCOL_DHT].min_class =

@@ -27,6 +27,7 @@
 #include "membership/tenants.h"
 #include "membership/voters.h"
 #include "pubsub/message.h"
+#include "requests/gossip_link.h"
 #include "requests/pubsub_link.h"
 #include "requests/result_cursor.h"
 #include "requests/transaction.h"
@@ -44,6 +45,11 @@ enum {
     JOINERS = 1u << DBR_CORE_JOINER,
     ALL = MEMBERS | CLIENTS | JOINERS
 };
+
+#define MESHSUB(minor)                                                                   \
+    .nodes = MEMBERS, .stream = dbr_gossip_link_stream,                                  \
+    .protocol = {DBR_PROTOCOL_MESHSUB_ID(minor), DBR_PEER_TENANT, DBR_GOSSIP_RPC_MAX,    \
+                 PUBSUB_SEND_QUEUE}
 
 /* ---- The list -------------------------------------------------------------------- */
 
@@ -104,6 +110,13 @@ static const struct dbr_part parts[] = {
                              .stream = dbr_pubsub_link_stream,
                              .protocol = {DBR_PROTOCOL_PUBSUB_ID, DBR_PEER_TENANT,
                                           DBR_PUBSUB_FRAME_MAX, PUBSUB_SEND_QUEUE}},
+    [DBR_PROTOCOL_MESHSUB_1_0] = {MESHSUB(0)},
+    [DBR_PROTOCOL_MESHSUB_1_1] = {MESHSUB(1)},
+    [DBR_PROTOCOL_MESHSUB_1_2] = {MESHSUB(2), .create = dbr_gossip_link_create,
+                                  .destroy = dbr_gossip_link_destroy,
+                                  .deadline = dbr_gossip_link_deadline,
+                                  .expire = dbr_gossip_link_expire,
+                                  .pump = dbr_gossip_link_pump},
     /* These have no protocol of their own: */
     {.nodes = MEMBERS, .deadline = dbr_peer_cache_deadline, .pump = dbr_peer_cache_pump},
     {.nodes = MEMBERS, .deadline = dbr_voters_deadline, .expire = dbr_voters_expire},

@@ -12,6 +12,8 @@
 #define DBR_PROTOCOL_SQL_ID    "/debros/sql/1.0.0"
 #define DBR_PROTOCOL_PUBSUB_ID "/debros/pubsub/1.0.0"
 
+#define DBR_PROTOCOL_MESHSUB_ID(minor) "/meshsub/1." #minor ".0"
+
 /* The protocols of the swarm. The part of a protocol has the same index. */
 enum {
     DBR_PROTOCOL_RAFT,
@@ -20,6 +22,9 @@ enum {
     DBR_PROTOCOL_SNAPSHOT,
     DBR_PROTOCOL_DHT,
     DBR_PROTOCOL_PUBSUB,
+    DBR_PROTOCOL_MESHSUB_1_0,
+    DBR_PROTOCOL_MESHSUB_1_1,
+    DBR_PROTOCOL_MESHSUB_1_2,
     DBR_PROTOCOLS
 };
 

@@ -55,6 +55,7 @@ enum dbr_request_type {
     DBR_REQUEST_TX_RUN,
     DBR_REQUEST_TX_COMMIT,
     DBR_REQUEST_TX_ROLLBACK,
+    DBR_REQUEST_GOSSIP_PEERS,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -145,6 +146,8 @@ struct dbr_request {
     const debros_topic *topics;
     struct dbr_event *reply; /* ASK; api/ frees it too */
     size_t n_topics;
+    const debros_gossip_peer *gossip_peers;
+    size_t n_gossip_peers;
     struct dbr_arena arena;
 };
 

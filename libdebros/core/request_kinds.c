@@ -6,6 +6,7 @@
 #include "core/request.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
+#include "requests/gossip_peers.h"
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/pubsub_link.h"
@@ -83,6 +84,10 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_PUBLISH]       = {TOPICS},
     [DBR_REQUEST_TOPICS]        = {TOPICS},
     [DBR_REQUEST_ASK]           = {TOPICS},
+    [DBR_REQUEST_GOSSIP_PEERS]  = {.run = dbr_gossip_peers_run, .is_remote = true,
+                                   .may_repeat = true, .needs = DBR_RIGHT_READ,
+                                   .write_result = dbr_gossip_peers_encode,
+                                   .read_result = dbr_gossip_peers_decode},
     [DBR_REQUEST_WATCH]         = {.run = dbr_sql_request_run},
     [DBR_REQUEST_STREAM]        = {.run = dbr_sql_request_run},
 

@@ -336,6 +336,9 @@ typedef struct debros_config {
      * DELETE and DROP work. The value of the leader counts. From 1MiB to 16TiB. If not
      * set: no limit. */
     uint64_t max_database_size;
+    /* If true, other libp2p programs cannot use the raw topics of pub/sub at this
+     * member. */
+    bool disable_gossipsub;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -733,6 +736,8 @@ typedef struct debros_status {
     size_t n_buckets;
     uint32_t values;    /* DHT values that the node stores, including its own */
     uint32_t providers; /* provider records that the node stores, including its own */
+    uint32_t hubs;      /* the oldest members, which carry pub/sub for the others */
+    const char *hub;    /* the hub of this node, or its own id; "" if it has none */
 } debros_status;
 
 /* The result of one health check. */
@@ -808,6 +813,7 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   leader_contact  ms since the last message from a leader; 0: this node is the leader
  *   peers           connected members, out of those that should always be connected: the
  *                   Raft group, and bootstrap peers that were reached before
+ *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
  *   queue           pending requests; EBUSY above max_pending
  *   schema          indexes on the current time, from version 0.1, which make writes fail
@@ -1364,8 +1370,22 @@ DEBROS_API int debros_kv_watch(debros_node *node, debros_watch *req, debros_watc
  * word, and `>` at the end for one or more words. You do not create topics. Each
  * namespace has its own topics.
  *
- * It works between members and their clients, in clusters of up to 64 members. Messages
- * are not stored on disk. docs/pubsub.md describes the guarantees. */
+ * It works between members and their clients. Messages are not stored on disk.
+ * docs/pubsub.md describes the guarantees. */
+
+/* The namespace of the topics that the cluster shares with other libp2p programs. They
+ * have no wildcards, headers, groups, presence or request-reply: docs/gossipsub.md. */
+#define DEBROS_RAW_TOPICS "_gossip"
+
+/* Such a program, with the counts since it has connected. */
+typedef struct debros_gossip_peer {
+    const char *id;
+    const char *agent; /* "" if unknown */
+    uint64_t topics;   /* that it subscribes to */
+    uint64_t accepted; /* new messages from it */
+    uint64_t refused;  /* its messages and subscriptions: invalid, forbidden, too many */
+    uint64_t dropped;  /* messages that could not be sent to it */
+} debros_gossip_peer;
 
 /* What happens to an event if the queue of a subscription is full. */
 enum debros_overflow {
@@ -1434,13 +1454,15 @@ struct debros_pubsub {
     const debros_message *reply; /* ask */
     debros_pubsub_cb cb; /* for the library */
     const char *seal;    /* in: encrypt and decrypt payloads: see "Seals"; NULL: do not */
-    void *reserved[7];
+    const debros_gossip_peer *gossip_peers; /* out: gossip_peers */
+    size_t n_gossip_peers;
+    void *reserved[5];
 };
 
 /* Status 0: every connected member knows the subscription. From now on, `feed` gets the
  * messages on topics that match `pattern`, and an event reports every loss. No event
  * comes before this callback has run. Errors: EINVAL, with detail; ELIMIT too many
- * subscriptions, or the cluster is too large; EUNREACHABLE the member of a client has a
+ * subscriptions; EACCES a role is missing; EUNREACHABLE the member of a client has a
  * version that is too old. */
 DEBROS_API int debros_subscribe(debros_node *node, debros_pubsub *req,
                                 debros_pubsub_cb cb);
@@ -1458,6 +1480,9 @@ DEBROS_API int debros_ask(debros_node *node, debros_pubsub *req, debros_pubsub_c
 /* The subscriptions of the cluster in `ns` that this node (a client: its member) knows;
  * at most 2,048. */
 DEBROS_API int debros_topics(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb);
+/* The programs that use gossipsub with this node (a client: with its member). */
+DEBROS_API int debros_gossip_peers(debros_node *node, debros_pubsub *req,
+                                   debros_pubsub_cb cb);
 
 /* ---- Seals: end-to-end encryption ------------------------------------------------- */
 

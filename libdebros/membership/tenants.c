@@ -95,6 +95,7 @@ static void classify_all(struct dbr_core *core, const struct dbr_access *old,
 {
     struct dbr_peer_info info;
     core->tenants->classify_at = DBR_TIME_NEVER;
+    core->pubsub->gossip.has_new_rights = true;
     for (size_t i = dbr_swarm_connected_count(core->swarm); i-- > 0;) {
         if (!dbr_swarm_peer_at(core->swarm, i, &info) || info.cls == DBR_PEER_MEMBER) {
             continue;

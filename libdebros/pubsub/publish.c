@@ -253,3 +253,18 @@ int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token, const char *ns
     }
     return err;
 }
+
+int dbr_pubsub_inject(struct dbr_pubsub *pubsub, const char *ns, const debros_post *post,
+                      dbr_time now)
+{
+    struct dbr_pubsub_pending waiter = {.posts = post, .n_posts = 1};
+    const char *why;
+    int err = dbr_publish_check(pubsub, dbr_bytes_str(ns), post, 1, &why);
+    if (err == 0) {
+        dbr_list_init(&waiter.unacked);
+        memcpy(waiter.ns, ns, strlen(ns));
+        err = dbr_publish_pending(pubsub, &waiter, NULL, now);
+        dbr_uplink_forget(pubsub, &waiter);
+    }
+    return err;
+}

@@ -154,6 +154,10 @@ int dbr_pubsub_topics(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
  * to the topic. */
 int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
                    const debros_post *post, const char **why, dbr_time now);
+/* On a member: publishes at once, without DONE. It does not wait for a full subscription.
+ * Returns the errors of dbr_pubsub_publish(). */
+int dbr_pubsub_inject(struct dbr_pubsub *pubsub, const char *ns, const debros_post *post,
+                      dbr_time now);
 /* Nobody waits for DONE any more. A subscription ends, and a client stops sending the
  * messages that no member has accepted yet. */
 void dbr_pubsub_cancel(struct dbr_pubsub *pubsub, uint64_t token, dbr_time now);

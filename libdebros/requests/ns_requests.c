@@ -61,7 +61,8 @@ static bool has_name(struct dbr_core *core, struct dbr_operation *op, dbr_time n
 
 static bool has_scope(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    return is_all(op) || has_name(core, op, now);
+    return is_all(op) || strcmp(op->request->target, DEBROS_RAW_TOPICS) == 0 ||
+           has_name(core, op, now);
 }
 
 static bool has_roles(struct dbr_core *core, struct dbr_operation *op, dbr_time now)

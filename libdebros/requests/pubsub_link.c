@@ -86,12 +86,15 @@ int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
     };
     dbr_pubsub_limits_default(&config.limits);
     core->pubsub->look_at = core->pubsub->rights.until = DBR_TIME_NEVER;
+    core->pubsub->raw.seen = (struct dbr_gossip_seen){.max = DBR_GOSSIP_SEEN_MAX,
+                                                      .ttl_ms = DBR_GOSSIP_SEEN_MS};
     return dbr_pubsub_create(&core->pubsub->machine, &config, core->rng, now);
 }
 
 void dbr_pubsub_link_destroy(struct dbr_core *core)
 {
     dbr_pubsub_destroy(core->pubsub->machine);
+    dbr_gossip_seen_finish(&core->pubsub->raw.seen);
 }
 
 /* ---- Whom to have a stream with -------------------------------------------------- */
@@ -241,6 +244,7 @@ void dbr_pubsub_link_identified(struct dbr_core *core, const struct dbr_peer_id 
     if (core->pubsub->is_leaf) { /* a hub dials again if its leaf does not answer */
         dbr_pubsub_verify(core->pubsub->machine, peer, now);
     }
+    dbr_gossip_link_identified(core, peer, now);
     core->pubsub->look_at = now;
 }
 
@@ -321,6 +325,12 @@ static int run(struct dbr_core *core, struct dbr_operation *op, const char **why
 {
     const struct dbr_request *request = op->request;
     uint64_t token = op->token;
+    int err = strcmp(request->ns, DEBROS_RAW_TOPICS) == 0
+                  ? dbr_raw_wrap(core, op->request, why)
+                  : 0;
+    if (err != 0) {
+        return err;
+    }
     switch (request->type) {
     case DBR_REQUEST_SUBSCRIBE:
         return dbr_pubsub_subscribe(core->pubsub->machine, token, request->feed,
@@ -366,8 +376,12 @@ static int copy_topics(struct dbr_request *request, const struct dbr_pubsub_even
         topics[i].peers = from->peers;
         topics[i].group = dbr_arena_strndup(
             &request->arena, (const char *)from->group.data, from->group.len);
-        topics[i].pattern = dbr_arena_strndup(
+        char *pattern = dbr_arena_strndup(
             &request->arena, (const char *)from->pattern.data, from->pattern.len);
+        if (pattern != NULL && strcmp(request->ns, DBR_RAW_NAMESPACE) == 0) {
+            dbr_raw_unescape(pattern);
+        }
+        topics[i].pattern = pattern;
         topics = topics[i].pattern != NULL && topics[i].group != NULL ? topics : NULL;
     }
     request->topics = topics;
@@ -400,17 +414,32 @@ static void done(struct dbr_core *core, const struct dbr_pubsub_event *event,
     dbr_free(event->refusal);
 }
 
+static void pass_on(struct dbr_core *core, struct dbr_event *event, dbr_time now)
+{
+    const debros_message *message = event->event.message;
+    struct dbr_effect effect = {.type = DBR_CORE_EVENT, .event = event};
+    if (message != NULL && strcmp(message->ns, DBR_RAW_NAMESPACE) == 0 &&
+        !dbr_raw_unwrap(&core->pubsub->raw, event, now)) {
+        dbr_pubsub_drained(core->pubsub->machine, event->event.feed, 1, event->size, now);
+        dbr_event_destroy(event);
+    } else {
+        dbr_core_effect(core, &effect);
+    }
+}
+
 bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now)
 {
     struct dbr_pubsub_event event;
     bool busy = dbr_pubsub_rights_pump(core, now);
     while (dbr_pubsub_poll(core->pubsub->machine, &event)) {
         busy = true;
+        if (dbr_gossip_link_take(core, &event, now)) {
+            continue;
+        }
         if (event.type == DBR_PUBSUB_DONE) {
             done(core, &event, now);
         } else {
-            struct dbr_effect effect = {.type = DBR_CORE_EVENT, .event = event.event};
-            dbr_core_effect(core, &effect);
+            pass_on(core, event.event, now);
         }
     }
     return busy;

@@ -6,7 +6,9 @@
 
 #include "base/clock.h"
 #include "multi/peer_id.h"
+#include "requests/gossip_link.h"
 #include "requests/pubsub_rights.h"
+#include "requests/raw_topics.h"
 
 #define DBR_PUBSUB_SILENT_MAX 64u
 
@@ -27,6 +29,8 @@ struct dbr_pubsub_link {
     struct dbr_peer_id silent[DBR_PUBSUB_SILENT_MAX];
     size_t n_silent;
     struct dbr_pubsub_rights rights;
+    struct dbr_raw_topics raw;
+    struct dbr_gossip_link gossip;
 };
 
 int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now);

@@ -31,6 +31,13 @@ int dbr_pubsub_rights_check(void *user, const struct dbr_peer_id *client,
     bool is_known = dbr_swarm_peer_info(core->swarm, client, &info);
     const struct dbr_caller caller =
         dbr_tenants_caller(core, client, is_known ? info.cls : DBR_PEER_STRANGER);
+    if (dbr_bytes_equal(ns, dbr_bytes_str(DBR_RAW_NAMESPACE))) {
+        if (core->config.open &&
+            (needs[action].right & (DBR_RIGHT_READ | DBR_RIGHT_PUBLISH)) != 0) {
+            return 0;
+        }
+        ns = dbr_bytes_str(DEBROS_RAW_TOPICS);
+    }
     if (caller.kind == DBR_CALLER_TENANT && !core->access->is_current) {
         return DEBROS_EAGAIN;
     }

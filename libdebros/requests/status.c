@@ -10,11 +10,13 @@
 #include "core/group.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "discovery/hubs.h"
 #include "membership/health.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "multi/base58.h"
 #include "requests/dht_views.h"
+#include "requests/pubsub_link.h"
 #include "requests/views.h"
 #include "swarm/swarm.h"
 #include "transfer/transfer.h"
@@ -47,6 +49,18 @@ static void count_places(const struct dbr_core *core,
         status->voters += raft->servers[i].role == DBR_SERVER_VOTER;
         status->standbys += raft->servers[i].role == DBR_SERVER_STANDBY;
     }
+}
+
+/* NULL: out of memory. */
+static const char *hub_text(const struct dbr_core *core, struct dbr_arena *arena)
+{
+    const struct dbr_pubsub_link *link = core->pubsub;
+    char text[DBR_PEER_ID_TEXT_SIZE];
+    if (link->is_leaf && !dbr_pubsub_has_server(link->machine)) {
+        return "";
+    }
+    return dbr_arena_strdup(
+        arena, dbr_peer_id_text(link->is_leaf ? &link->hub : &core->self, text));
 }
 
 static int view(const struct dbr_core *core, struct dbr_request *request, dbr_time now)
@@ -84,7 +98,9 @@ static int view(const struct dbr_core *core, struct dbr_request *request, dbr_ti
     status->known_peers = (uint32_t)dbr_view_count_peers(core);
     count_places(core, &raft, status);
     request->node_status = status;
-    if (dbr_dht_view_status(core, arena, status) != 0) {
+    status->hubs = (uint32_t)dbr_hubs_count(core);
+    status->hub = hub_text(core, arena);
+    if (status->hub == NULL || dbr_dht_view_status(core, arena, status) != 0) {
         return DEBROS_ENOMEM;
     }
     return status->node_id == NULL || status->cluster_id == NULL || status->leader == NULL

@@ -17,6 +17,7 @@ fuzz_targets = [
   'dht_table',
   'envelope',
   'frame',
+  'gossip',
   'identify',
   'mdns',
   'multiaddr_bytes',

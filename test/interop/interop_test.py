@@ -101,8 +101,8 @@ class Process:
 
 
 class JsPeer(Process):
-    def __init__(self, *options):
-        super().__init__([NODE_JS, os.path.join(HERE, 'peer.mjs'), *options])
+    def __init__(self, *options, script='peer.mjs'):
+        super().__init__([NODE_JS, os.path.join(HERE, script), *options])
         ready = self.wait_event('ready')
         self.id = ready['id']
         self.addrs = ready['addrs']

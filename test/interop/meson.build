@@ -7,6 +7,8 @@ swarm_peer = executable('swarm_peer', 'swarm_peer.c',
   dependencies: [dep_inside, dep_threads])
 test('interop', find_program('interop_test.py'), args: [debros, swarm_peer],
   env: ['PYTHONDONTWRITEBYTECODE=1'], suite: 'interop', timeout: 180)
+test('interop_gossip', find_program('gossip_interop_test.py'), args: [debros],
+  env: ['PYTHONDONTWRITEBYTECODE=1'], suite: 'interop', timeout: 180)
 # In a network namespace; skipped where these are not allowed.
 test('interop_mdns', find_program('mdns_interop_test.py'), args: [debros, swarm_peer],
   env: ['PYTHONDONTWRITEBYTECODE=1'], suite: 'interop', timeout: 180)

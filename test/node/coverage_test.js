@@ -10,6 +10,7 @@ const LACKS = {
   debros_version: 'package.json has the version',
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',
+  debros_gossip_peers: 'a matter for the program `debros`',
   debros_recover: 'a matter for the program `debros`',
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_exec_now: 'it blocks',

@@ -49,6 +49,7 @@ HAVE = {
 }
 # Those that Python does without, and why.
 WITHOUT = {
+    'gossip_peers': 'a matter for the program `debros`',
     'err_name': 'Error.code', 'strerror': 'the text of an Error',
     'log_level_name': 'levels are those of logging', 'role_name': 'roles are text',
     'health_name': 'states are text', 'config_init': 'settings have names',

@@ -280,7 +280,14 @@ static void hubs_and_leaves_reach_each_other(void **state)
     (void)state;
     assert_int_equal(by_age(0), 0);
     for (size_t i = 0; i < TREE; i++) {
+        char hub[DBR_PEER_ID_TEXT_SIZE];
+        struct sim_op *op = fixture_ask(&f, by_age(i), DBR_REQUEST_STATUS, "", 1000);
+        int node = i < HUBS ? by_age(i) : node_of(&link_of(by_age(i))->hub);
         assert_int_equal(link_of(by_age(i))->is_leaf, i >= HUBS);
+        assert_int_equal(op->request.node_status->hubs, HUBS);
+        assert_string_equal(op->request.node_status->hub,
+                            dbr_peer_id_text(&f.world.nodes[node].id, hub));
+        sim_op_free(op);
     }
     for (int i = 0; i <= TREE; i++) {
         assert_int_equal(subscribe(i, 1, "default", "t"), 0);

@@ -8,7 +8,7 @@ exception stands here with its reason or it does not exist.
 
 BELOW_SWARM = ['base', 'crypto', 'multi', 'conn']
 BELOW_NODE = BELOW_SWARM + ['swarm', 'consensus', 'dht', 'pubsub', 'kv', 'sql', 'cluster',
-                            'transfer', 'access']
+                            'transfer', 'access', 'gossip']
 NODE = ['core', 'requests', 'client', 'membership', 'discovery']
 
 MAY_INCLUDE = {
@@ -22,6 +22,7 @@ MAY_INCLUDE = {
     'consensus': ['base', 'crypto'],
     # Siblings: they meet in core/ and never include each other.
     'dht': BELOW_SWARM + ['swarm'],
+    'gossip': BELOW_SWARM + ['swarm'],
     'pubsub': BELOW_SWARM + ['swarm', 'access'],
     'kv': BELOW_SWARM + ['swarm', 'consensus'],
     'sql': BELOW_SWARM + ['swarm', 'consensus', 'access'],
@@ -81,7 +82,8 @@ CLIENTS = {
 
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.
-NO_CIRCLES = [NODE, ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
+NO_CIRCLES = [NODE, ['gossip'],
+              ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
               ['seal'], ['access'], ['driver']]
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------

@@ -52,6 +52,9 @@ export interface NodeSettings {
   /** Bytes of memory for unsent and incomplete messages of all peers together. From 32MiB
    * to 1TiB. If not set: a quarter of the memory of the machine. */
   maxMemory?: number;
+  /** If true, other libp2p programs cannot use the raw topics of pub/sub at this
+   * member. */
+  disableGossipsub?: boolean;
   /** A join token: the node joins its cluster first, with a new folder. */
   invite?: string;
   /** Silence of the leader after which another voter starts an election. From 100ms to

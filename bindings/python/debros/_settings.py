@@ -59,6 +59,9 @@ class NodeSettings(ClientSettings, total=False):
     max_memory: int
     """Bytes of memory for unsent and incomplete messages of all peers together. From
     32MiB to 1TiB. If not set: a quarter of the memory of the machine."""
+    disable_gossipsub: bool
+    """If true, other libp2p programs cannot use the raw topics of pub/sub at this
+    member."""
     invite: str
     """A join token: the node joins its cluster first, with a new folder."""
     election_timeout: float

@@ -138,6 +138,8 @@ struct Config {
     // DELETE and DROP work. The value of the leader counts. From 1MiB to 16TiB. If not
     // set: no limit.
     std::uint64_t max_database_size = 0;
+    // If true, other libp2p programs cannot use the raw topics of pub/sub at this member.
+    bool disable_gossipsub = false;
     // END settings
     // clang-format on
 };
@@ -163,6 +165,8 @@ template <typename Visit> void for_each_setting(Visit visit)
     visit("max_pending", &Config::max_pending, &debros_config::max_pending);
     visit("busy_poll", &Config::busy_poll, &debros_config::busy_poll);
     visit("max_memory", &Config::max_memory, &debros_config::max_memory);
+    visit("disable_gossipsub", &Config::disable_gossipsub,
+          &debros_config::disable_gossipsub);
     visit("invite", &Config::invite, &debros_config::invite);
     visit("request_timeout", &Config::request_timeout, &debros_config::request_timeout);
     visit("election_timeout", &Config::election_timeout,

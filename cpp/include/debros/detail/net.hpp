@@ -39,6 +39,8 @@ struct Status {
     std::vector<std::uint32_t> buckets;
     std::uint32_t values; // values that the node stores for the network
     std::uint32_t providers;
+    std::uint32_t hubs = 0; // of pub/sub
+    std::string hub{};      // of this node, or its own id; "": none
 };
 
 // One measurement; debros_health_get() describes the names.
@@ -150,7 +152,9 @@ inline Status read_status(const debros_net &req)
                   s.known_peers,
                   std::vector<std::uint32_t>(s.buckets, s.buckets + s.n_buckets),
                   s.values,
-                  s.providers};
+                  s.providers,
+                  s.hubs,
+                  text(s.hub)};
 }
 
 inline Check from_c(const debros_check &c)

@@ -77,6 +77,16 @@ struct Topic {
     std::string group; // queue group; "": none
 };
 
+// Another libp2p program on the raw topics; see debros_gossip_peer.
+struct GossipPeer {
+    std::string id;
+    std::string agent;
+    std::uint64_t topics;
+    std::uint64_t accepted;
+    std::uint64_t refused;
+    std::uint64_t dropped;
+};
+
 // In an expression with co_await, GCC 12 destroys an object twice that was created with
 // braces. So create the options in a variable first.
 struct SubscribeOptions {
@@ -245,6 +255,16 @@ inline Message read_reply(const debros_pubsub &req)
 inline Topic from_c(const debros_topic &topic)
 {
     return {text(topic.pattern), topic.peers, text(topic.group)};
+}
+
+inline GossipPeer from_c(const debros_gossip_peer &p)
+{
+    return {text(p.id), text(p.agent), p.topics, p.accepted, p.refused, p.dropped};
+}
+
+inline std::vector<GossipPeer> read_gossip_peers(const debros_pubsub &req)
+{
+    return list<GossipPeer>(req.gossip_peers, req.n_gossip_peers, from_c);
 }
 
 inline std::vector<Topic> read_topics(const debros_pubsub &req)
@@ -477,6 +497,11 @@ class Pubsub
     Operation<std::vector<Topic>> topics()
     {
         return run<std::vector<Topic>, detail::read_topics>(debros_topics, make(""));
+    }
+    Operation<std::vector<GossipPeer>> gossip_peers()
+    {
+        return run<std::vector<GossipPeer>, detail::read_gossip_peers>(
+            debros_gossip_peers, make(""));
     }
 
   private:
