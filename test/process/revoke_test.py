@@ -1,0 +1,108 @@
+"""Roles that end while a command runs, and access codes."""
+import subprocess
+import time
+
+from harness import DEBROS, environment, run
+from nodes import PATIENCE, eventually, main
+from tenants import TenantsCase, User
+
+LARGE = ("WITH RECURSIVE n(i) AS (VALUES (1) UNION ALL SELECT i + 1 FROM n) "
+           "SELECT i, printf('%1000s', '') AS text FROM n LIMIT 300000")
+
+
+class Revoke(TenantsCase):
+
+    def feeds(self, user, ns):
+        self.operator.ok("kv put k before -n", ns)
+        watch = self.start(user, f"kv watch --list -n {ns}")
+        subscription = self.start(user, f"pubsub subscribe a -n {ns}")
+        eventually(lambda: watch.stdout and subscription.stderr)
+        return watch, subscription
+
+    def ends(self, command, code, words):
+        command.process.wait(PATIENCE)
+        command.kill()
+        self.assertEqual(command.process.returncode, code, command.stderr)
+        self.assertRegex(command.stderr[-1], words)
+
+    def test_feeds_end_with_their_role(self):
+        other = self.namespace()
+        user = self.tenant("reader", self.ns, other)
+        first, second = self.feeds(user, self.ns), self.feeds(user, other)
+        self.operator.ok("ns revoke", self.ns, user.peer)
+        self.operator.ok("kv put k after -n", self.ns)
+        for feed in first:
+            self.ends(feed, 3, "needs the role reader")
+            self.assertNotIn("after", "".join(feed.stdout))
+
+        def others_continue():
+            self.operator.ok("kv put k after -n", other)
+            self.operator.ok("pubsub publish a after -n", other)
+            return all("after" in "".join(feed.stdout) for feed in second)
+        eventually(others_continue)
+        self.operator.ok("ns revoke", other, user.peer)
+        for feed in second:
+            self.ends(feed, 3, "key")
+
+    def test_a_streamed_result_ends(self):
+        user = self.tenant("reader", self.ns, "default")
+        with subprocess.Popen([DEBROS, *user.words(f"query -o csv -n {self.ns}"), LARGE],
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              env=environment()) as query:
+            self.assertEqual(query.stdout.read(6), b"i,text")
+            self.operator.ok("ns revoke", self.ns, user.peer)
+            error = query.communicate(timeout=PATIENCE)[1]
+        self.assertEqual(query.returncode, 3, error)
+        self.assertIn(b"needs the role reader", error)
+
+    def test_a_lock_is_lost(self):
+        user = self.tenant("writer")
+        holder = self.start(
+            user, f"kv lock turn -n {self.ns} --ttl 2s -- sh -c 'echo held; exec sleep 200'")
+        eventually(lambda: holder.stdout)
+        self.operator.ok("ns revoke", self.ns, user.peer)
+        self.ends(holder, 5, "the lock was lost")
+        self.operator.ok(f"kv lock turn -n {self.ns} -- true")
+
+    def test_each_member_logs_each_change(self):
+        def logged(text):
+            return all(text in self.cluster.said(n) for n in self.cluster.numbers())
+        peer, by = self.tenant("writer").peer, self.operator.json("identity whoami")[0]["peer_id"]
+        eventually(logged, f"granted writer in '{self.ns}' to {peer}, by {by}")
+        self.operator.ok("ns revoke", self.ns, peer)
+        eventually(logged, f"revoked writer in '{self.ns}' from {peer}")
+        self.operator.ok("ns drop --yes", self.ns)
+        eventually(logged, f"dropped the namespace '{self.ns}'")
+
+    def refuses(self, code):
+        done = User(code, self.path()).run("identity whoami")
+        self.fails(done, 3, "used up or expired")
+        self.assertNotIn(code, done.stderr)
+
+    def test_a_code_counts_keys(self):
+        code = self.operator.ok(f"ns code {self.ns} writer --uses 2 --ttl 365d")
+        self.fails(run("status", "--node", code), 2, "--identity")
+        self.fails(User(code[:30], self.path()).run("status"), 2, "damaged")
+        self.fails(run("join", code, "--data-dir", self.path()), 3, "needs a join token")
+        first, second = User(code, self.path()), User(code, self.path())
+        for user in first, first, second, first:
+            user.ok("kv add visits 1 -n", self.ns)
+        self.refuses(code)
+        done = run("kv", "get", "visits", "--raw", "-n", self.ns, DEBROS_NODE=code,
+                   DEBROS_IDENTITY=second.key)
+        self.assertEqual(done.stdout, "4")
+
+    def test_a_code_ends(self):
+        admin = self.tenant("admin")
+        late = self.operator.ok(f"ns code {self.ns} reader --ttl 1s")
+        canceled, orphan = (admin.ok(f"ns code {self.ns} reader") for _ in range(2))
+        admin.ok("ns revoke", self.ns, canceled)
+        self.refuses(canceled)
+        admin.ok("ns revoke", self.ns, admin.peer)
+        self.refuses(orphan)
+        time.sleep(1)
+        self.refuses(late)
+
+
+if __name__ == "__main__":
+    main()
