@@ -15,7 +15,7 @@ lsan_supp = meson.current_source_dir() / 'lib' / 'lsan.supp'
 # its tests are run, some of them otherwise than the rest.
 foreach folder : ['lib', 'base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
                   'dht', 'pubsub', 'gossip', 'core', 'requests', 'client', 'membership', 'discovery', 'seal', 'files', 'log', 'store', 'db', 'driver', 'api', 'cpp', 'cli', 'sim', 'mutants', 'headers',
-                  'tidy', 'process', 'released', 'readme', 'interop', 'fuzz', 'python', 'node', 'languages']
+                  'tidy', 'process', 'released', 'readme', 'interop', 'fuzz', 'python', 'node', 'languages', 'anchat']
   test_programs = {}
   subdir(folder)
   foreach name, program : test_programs
