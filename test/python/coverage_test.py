@@ -19,6 +19,8 @@ HAVE = {
     'sql_exec': 'Connection.execute', 'sql_query': 'Connection.execute',
     'sql_run': 'Connection.execute',
     'sql_schema': 'Connection.schema', 'sql_stream': 'Connection.stream',
+    'tx_begin': 'Connection.begin', 'tx_run': 'Tx.execute', 'tx_commit': 'Tx.commit',
+    'tx_rollback': 'Tx.rollback',
     'status_get': 'Connection.status', 'health_get': 'Connection.health',
     'peers': 'Connection.peers', 'find_peer': 'Connection.find_peer',
     'connect': 'Connection.dial', 'disconnect': 'Connection.disconnect',
@@ -60,10 +62,6 @@ WITHOUT = {
     'reason': 'Error.reason', 'detail_reason': 'Error.reason',
     'sql_is_write': 'execute() takes reads and writes',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
-    'tx_begin': 'only in C so far',
-    'tx_run': 'only in C so far',
-    'tx_commit': 'only in C so far',
-    'tx_rollback': 'only in C so far',
 }
 
 
