@@ -157,11 +157,14 @@ void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
                              dbr_sql_integer(DBR_CODES_MAX)};
     need_namespace(c, params);
     dbr_commands_add(c, NULL, create_codes, NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE FROM codes WHERE expires <= unixepoch('now')", NULL,
-                     0);
+    /* A used-up code stays while there is room, because its last user may ask again. */
+    dbr_commands_add(c, NULL,
+                     "DELETE FROM codes WHERE expires <= unixepoch('now') "
+                     "OR (uses = 0 AND (SELECT count(*) FROM codes) >= ?7)",
+                     params, DBR_COUNT(params));
     dbr_commands_add(c, &too_many,
                      "INSERT INTO codes SELECT ?2, ?1, ?3, unixepoch('now') + ?4, ?5, ?6 "
-                     "WHERE (SELECT count(*) FROM codes WHERE uses > 0) < ?7",
+                     "WHERE (SELECT count(*) FROM codes) < ?7",
                      params, DBR_COUNT(params));
 }
 

@@ -235,6 +235,14 @@ static void show_rows(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     debros_value params[2 + N_USAGE] = {
         dbr_sql_text(op->request->target),
         dbr_sql_text(dbr_peer_id_text(&op->caller.peer, id))};
+    if (usage->reason == DEBROS_REASON_OLD_VERSION) {
+        op->request->reason = usage->reason;
+        dbr_operation_done(core, op, DEBROS_ESTATE,
+                           "the leader is too old for this request: update it to "
+                           "libdebros 0.7 or later",
+                           now);
+        return;
+    }
     if (usage->status != 0 && usage->status != DEBROS_ENOTFOUND) {
         dbr_operation_sql_done(core, op, now);
         return;

@@ -144,6 +144,24 @@ static void no_role_and_no_drop_while_an_old_member_could_lead(void **state)
     assert_int_equal(run(), DEBROS_ESTATE);
 }
 
+static void used_up_codes_make_room(void **state)
+{
+    (void)state;
+    struct dbr_code made = code(DBR_RIGHT_READ);
+    dbr_tenancy_add_code(&c, &made, "ann");
+    assert_int_equal(run(), 0);
+    sql("UPDATE codes SET public_key = 0; WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+        "FROM n LIMIT 4095) INSERT INTO codes SELECT i, ns, roles, expires, uses, "
+        "made_by FROM n, codes");
+    dbr_tenancy_add_code(&c, &made, "ann");
+    assert_int_equal(run(), DEBROS_ELIMIT);
+    sql("UPDATE codes SET uses = 0 WHERE public_key = 5");
+    dbr_tenancy_add_code(&c, &made, "ann");
+    assert_int_equal(run(), 0);
+    sql("DELETE FROM codes");
+    assert_int_equal(sqlite3_changes(db), DBR_CODES_MAX);
+}
+
 static void grants_have_a_limit(void **state)
 {
     (void)state;
@@ -164,6 +182,7 @@ int main(void)
                                         up, down),
         cmocka_unit_test_setup_teardown(
             no_role_and_no_drop_while_an_old_member_could_lead, up, down),
+        cmocka_unit_test_setup_teardown(used_up_codes_make_room, up, down),
         cmocka_unit_test_setup_teardown(grants_have_a_limit, up, down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
