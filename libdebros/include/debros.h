@@ -262,7 +262,7 @@ typedef struct debros_config {
     /* With more connections than this, a node closes unused ones. max_connections limits
      * both water marks. From 1 to 65536. Default: 64. */
     uint32_t high_water;
-    /* A join token: the node joins its cluster first, with a new folder. */
+    /* A join token for a node with a new folder, or an access code for a client. */
     const char *invite;
     /* Maximum number of connections. From 1 to 65536. Default: 256. */
     uint32_t max_connections;

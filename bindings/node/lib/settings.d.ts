@@ -55,7 +55,7 @@ export interface NodeSettings {
   /** If true, other libp2p programs cannot use the raw topics of pub/sub at this
    * member. */
   disableGossipsub?: boolean;
-  /** A join token: the node joins its cluster first, with a new folder. */
+  /** A join token for a node with a new folder, or an access code for a client. */
   invite?: string;
   /** Silence of the leader after which another voter starts an election. From 100ms to
    * 1m. Default: 1s. In milliseconds. */

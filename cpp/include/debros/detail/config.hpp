@@ -45,7 +45,7 @@ struct Config {
     // Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64
     // multiaddrs.
     std::vector<std::string> bootstrap;
-    // A join token: the node joins its cluster first, with a new folder.
+    // A join token for a node with a new folder, or an access code for a client.
     std::string invite;
     // If true, the node finds members on the local network with multicast DNS (UDP port
     // 5353), and announces itself there. So nodes with changed addresses find each other.
