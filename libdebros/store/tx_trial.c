@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/reader.h"
+#include "db/pragma.h"
 
 /* One request while it runs. */
 struct trial {
@@ -70,8 +71,12 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
 
 static bool is_same(const struct trial *t, size_t i, debros_result *result,
                     uint64_t digest)
-{ /* Only a reader answers some PRAGMAs. They are about its connection, not about rows. */
-    if (i < t->head.n_reads && t->run.err == DEBROS_EACCES) {
+{
+    char text[DBR_PRAGMA_SIZE];
+    const char *sql = t->statements[i].sql;
+    /* Only a reader answers some PRAGMAs. They are about its connection, not rows. */
+    if (i < t->head.n_reads &&
+        (t->run.err == DEBROS_EACCES || dbr_pragma_question(text, sql) != sql)) {
         return true;
     }
     if (dbr_tx_digest(t->run.err, t->run.reason, result) == digest) {

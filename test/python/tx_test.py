@@ -172,6 +172,14 @@ class Dbapi(Tables, unittest.TestCase):
         connection.execute("END TRANSACTION -- b")
         self.assert_stored(2)
 
+    def test_the_usual_settings_of_sqlite_are_no_conflict(self):
+        with self.connect() as connection:
+            for pragma in ("journal_mode = WAL", "busy_timeout = 5000", "synchronous = NORMAL",
+                           "temp.table_info(note)", "foreign_keys = ON"):
+                connection.execute("PRAGMA " + pragma)
+            connection.execute(ADD)
+        self.assert_stored(1)
+
     def test_nothing_is_committed_after_a_conflict(self):
         connection = self.connect()
         connection.execute(READ)
