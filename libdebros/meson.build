@@ -1,6 +1,7 @@
 # One static archive for each folder, in the order of the layers; the last lines join them.
 inc = include_directories('include', '.')
-# pip shows it, too.
+# If a library is missing or too old, Meson builds it from its wrap in subprojects/.
+# pip shows this message, too.
 missing = 'libdebros needs its C libraries: ./scripts/setup build installs them'
 dep_uv = dependency('libuv', version: '>=1.40', not_found_message: missing)
 dep_sodium = dependency('libsodium', version: '>=1.0.18', not_found_message: missing)
@@ -15,11 +16,19 @@ dep_raft = dependency('raft', version: ['>=0.22.1', '<0.23'],
   not_found_message: 'libdebros needs libraft 0.22.1 (libraft-dev of Debian 13, or of bookworm-backports: scripts/setup installs it)')
 
 protoc_c = find_program('protoc-c', required: false)
-if not protoc_c.found()
-  error(missing)
+proto_output = ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c']
+# Only an archive of `meson dist` has this folder.
+proto_generated = meson.project_source_root() / 'generated'
+if protoc_c.found()
+  proto_gen = generator(protoc_c, output: proto_output,
+    arguments: ['--c_out=@BUILD_DIR@', '--proto_path=@CURRENT_SOURCE_DIR@', '@INPUT@'])
+  meson.add_dist_script(find_program('../scripts/dist-protobuf'), protoc_c.full_path())
+elif import('fs').is_dir(proto_generated)
+  proto_gen = generator(find_program('cp'), output: proto_output,
+    arguments: [proto_generated / proto_output[0], proto_generated / proto_output[1], '@BUILD_DIR@'])
+else
+  error('libdebros needs the program protoc-c: ./scripts/setup build installs it')
 endif
-proto_gen = generator(protoc_c, output: ['@BASENAME@.pb-c.h', '@BASENAME@.pb-c.c'],
-  arguments: ['--c_out=@BUILD_DIR@', '--proto_path=@CURRENT_SOURCE_DIR@', '@INPUT@'])
 
 layers = []
 foreach layer : ['base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensus', 'sql', 'cluster', 'transfer',
