@@ -53,6 +53,17 @@ for (const [page, tool] of [['drizzle', 'drizzle-orm'], ['kysely', 'kysely'], ['
   });
 }
 
+test('the knexfile of docs/knex.md', () => {
+  const text = fs.readFileSync(path.join(root, 'docs', 'knex.md'), 'utf8');
+  fs.writeFileSync(path.join(folder, 'knexfile.js'), /^```js\n(const .*?)^```$/ms.exec(text)[1]);
+  fs.mkdirSync(path.join(folder, 'migrations'));
+  fs.writeFileSync(path.join(folder, 'migrations', '1.js'),
+    'exports.up = exports.down = (db) => db.raw("CREATE TABLE migrated(a)");');
+  const done = spawnSync(process.execPath, ['node_modules/knex/bin/cli.js', 'migrate:latest'],
+    { cwd: folder, encoding: 'utf8', timeout: 30000 });
+  assert.match(done.stdout, /1 migrations/, done.stderr);
+});
+
 test('examples/node/table.js', async () => {
   const example = path.join(root, 'examples', 'node', 'table.js');
   const program = path.join(folder, 'table.js');

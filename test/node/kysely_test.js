@@ -57,7 +57,9 @@ test('concurrent programs apply a migration once', async () => {
   const [db, raw] = await open();
   const up = (tx) => tx.insertInto('account').values({ money: 1 }).execute();
   const provider = { getMigrations: async () => ({ first: { up } }) };
-  const all = await times(3, () => new Migrator({ db, provider }).migrateToLatest());
+  const other = new Kysely({ dialect: new DebrosDialect({ database: raw }) });
+  const all = await Promise.all(
+    [db, db, other].map((one) => new Migrator({ db: one, provider }).migrateToLatest()));
   all.forEach(({ error }) => assert.ifError(error));
   assert.deepEqual(await moneyOf(raw), [100, 0, 1]);
 });

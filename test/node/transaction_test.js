@@ -11,6 +11,7 @@ test('others see the writes after the commit', async () => {
   const tx = await db.begin();
   assert.equal((await tx.exec('INSERT INTO account(money) VALUES (:n)', { n: 5 })).lastInsertId, 3);
   await assert.rejects(tx.batch(['DELETE FROM account WHERE id = 2', 'wrong']), { statement: 2 });
+  await assert.rejects(async () => { await tx.exec('wrong'); }, { stack: /transaction_test/ });
   assert.deepEqual(await moneyOf(tx), [100, 5]);
   assert.deepEqual(await moneyOf(db), [100, 0]);
   assert(await tx.commit() > 0);

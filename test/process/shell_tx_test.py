@@ -79,6 +79,15 @@ class ShellTransactions(ClusterCase):
         self.say(".quit", "was rolled back")
         self.assertEqual(self.committed(), ["5"])
 
+    def test_foreign_keys_can_be_off(self):
+        self.script("CREATE TABLE child(n REFERENCES t(n) ON DELETE CASCADE);"
+                    "INSERT INTO child VALUES (1);")
+        self.start(True)
+        self.say("PRAGMA foreign_keys=OFF;\nBEGIN;\nDELETE FROM t;", "1 row affected")
+        self.say("INSERT INTO t VALUES (1), (2);\nCOMMIT;\n"
+                 "SELECT 'left ' || count(*) FROM child;", "left 1")
+        self.assertEqual(self.committed(), ["1", "2"])
+
     def test_a_program_reads_and_decides(self):
         process = self.start(False)
         self.say("BEGIN;\nUPDATE t SET n = 7;\nSELECT 'n ' || n FROM t;", "n 7")

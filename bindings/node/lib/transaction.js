@@ -76,10 +76,10 @@ class Transaction {
   }
 
   async commit(options) {
-    const committed = this.#call('txCommit', [], options);
+    this.#checkOpen();
     this.#isOpen = false;
     try {
-      return await committed;
+      return await this.#call('txCommit', [], options);
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
@@ -103,27 +103,39 @@ class Transaction {
   }
 
   #run(statements, options) {
+    this.#checkOpen();
     const insertId = options?.insertId ?? this.#defaults.insertId ?? true;
     return this.#call('txRun', [flatten(statements), Boolean(insertId)], options);
   }
 
   /** The library takes one call at a time, so a call waits for the one before it. */
-  #call(method, args, { signal = this.#defaults.signal, timeout = this.#defaults.timeout } = {}) {
-    if (!this.#isOpen) {
-      throw new classes.StateError('the transaction has ended: begin a new one', 'ESTATE');
-    }
-    const kept = this.#last ? copyOf(args) : args; // the caller may change them meanwhile
-    const send = () => this.#link.request(method, [this.#id, ...kept], { signal, timeout });
-    const answer = this.#last ? this.#last.then(send) : send();
-    const finish = (error) => {
+  async #call(method, args, options) {
+    const { signal = this.#defaults.signal, timeout = this.#defaults.timeout } = options ?? {};
+    const before = this.#last;
+    const kept = before ? copyOf(args) : args; // the caller may change them meanwhile
+    let end;
+    const ended = new Promise((resolve) => { end = resolve; });
+    this.#last = ended;
+    try {
+      if (before) {
+        await before;
+      }
+      return await this.#link.request(method, [this.#id, ...kept], { signal, timeout });
+    } catch (error) {
       this.#hasConflict ||= error?.code === 'ECONFLICT';
+      throw error;
+    } finally {
       if (this.#last === ended) {
         this.#last = undefined;
       }
-    };
-    const ended = answer.then(() => finish(), finish);
-    this.#last = ended;
-    return answer;
+      end();
+    }
+  }
+
+  #checkOpen() {
+    if (!this.#isOpen) {
+      throw new classes.StateError('the transaction has ended: begin a new one', 'ESTATE');
+    }
   }
 }
 

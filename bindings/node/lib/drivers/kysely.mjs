@@ -44,7 +44,7 @@ class Connection {
     return {
       rows: [],
       numAffectedRows: BigInt(result.rowsAffected),
-      insertId: insertId ? BigInt(result.lastInsertId) : undefined,
+      insertId: insertId && result.rowsAffected > 0 ? BigInt(result.lastInsertId) : undefined,
     };
   }
 
@@ -61,7 +61,8 @@ class Connection {
 
 class Adapter extends SqliteAdapter {
   #database;
-  #locks = new WeakMap(); // by the options, which are one object for each run of a migrator
+  #last; // a promise for the end of the last migrator
+  #turns = new WeakMap(); // by the options, which are one object for each run of a migrator
 
   constructor(database) {
     super();
@@ -76,12 +77,24 @@ class Adapter extends SqliteAdapter {
     return true;
   }
 
+  /** The migrators of one program wait in a queue, because each waiter of a lock has a thread. */
   async acquireMigrationLock(db, options) {
-    this.#locks.set(options, await this.#database.kv.lock(options.lockTable));
+    const turn = {};
+    const before = this.#last;
+    this.#turns.set(options, turn);
+    this.#last = new Promise((resolve) => { turn.end = resolve; });
+    await before;
+    turn.lock = await this.#database.kv.lock(options.lockTable);
   }
 
+  /** Kysely also calls it when it did not get the lock. */
   async releaseMigrationLock(db, options) {
-    await this.#locks.get(options)?.release();
+    const turn = this.#turns.get(options);
+    try {
+      await turn.lock?.release();
+    } finally {
+      turn.end();
+    }
   }
 }
 
