@@ -87,6 +87,30 @@ by_instruction(uint32_t crc, const uint8_t *p, size_t len)
     }
     return (uint32_t)sum;
 }
+#elif defined(__AARCH64EL__) && defined(__linux__) && !defined(__clang__)
+/* Only for gcc: older versions of clang offer these functions to whole files only. */
+#include <arm_acle.h>
+#include <sys/auxv.h>
+
+/* The instructions are optional in ARMv8.0. */
+static bool has_instruction(void)
+{
+    return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+}
+
+__attribute__((target("+crc"))) static uint32_t
+by_instruction(uint32_t crc, const uint8_t *p, size_t len)
+{
+    for (; len >= 8; len -= 8, p += 8) {
+        uint64_t word;
+        memcpy(&word, p, sizeof(word));
+        crc = __crc32cd(crc, word);
+    }
+    for (; len > 0; len--, p++) {
+        crc = __crc32cb(crc, *p);
+    }
+    return crc;
+}
 #else
 static bool has_instruction(void)
 {

@@ -118,6 +118,8 @@ PURE_HEADERS_ALSO = {
     ('multi', 'arpa/inet.h'): 'text forms of IP addresses',
     ('crypto', 'openssl/crypto.h'): 'a library context of our own',
     ('crypto', 'openssl/evp.h'): 'the cipher of large messages',
+    ('crypto', 'arm_acle.h'): 'CRC-32C in an arm64 processor',
+    ('crypto', 'sys/auxv.h'): 'whether an arm64 processor has CRC-32C',
     ('crypto', 'nmmintrin.h'): 'CRC-32C in the processor',
     ('crypto', 'immintrin.h'): 'CRC-32C in the processor',
     ('sql', 'stdatomic.h'): 'job.h: a reader at work learns that nobody waits any more',
@@ -132,7 +134,7 @@ PURE_SYMBOLS = [
     r'v?snprintf',
     r'qsort|bsearch',
     r'__(mem|str|v?snprintf)\w*_chk',  # the same, fortified
-    r'__stack_chk_fail|_GLOBAL_OFFSET_TABLE_|__tls_get_addr',
+    r'__stack_chk_(fail|guard)|_GLOBAL_OFFSET_TABLE_|__tls_get_addr',
     r'protobuf_c_\w+|__assert_fail',   # what protoc-c generates
 ]
 PURE_SYMBOLS_ALSO = {
@@ -140,7 +142,7 @@ PURE_SYMBOLS_ALSO = {
     ('base', r'abort|fprintf|__fprintf_chk|stderr'): 'base/check.c, when a check fails',
     ('crypto', r'(crypto|sodium|randombytes)_\w+'): 'libsodium',
     ('crypto', r'(EVP|OPENSSL|OSSL)_\w+'): 'libcrypto',
-    ('crypto', r'__cpu_\w+'): 'crc32c.c asks for the processor\'s instruction',
+    ('crypto', r'__cpu_\w+|getauxval'): 'crc32c.c asks for the processor\'s instruction',
     ('consensus', r'raft_\w+'): 'libraft',
     ('multi', r'inet_(pton|ntop)'): 'text forms of IP addresses',
 }
@@ -177,4 +179,4 @@ TESTED_ELSEWHERE = {
 }
 
 # Sources that no machine of ours wrote by hand, or that are data.
-NOT_OURS = ['subprojects/', 'test/vectors/', 'test/interop/node_modules/']
+NOT_OURS = ['subprojects/', 'generated/', 'test/vectors/', 'test/interop/node_modules/']
