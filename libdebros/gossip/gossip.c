@@ -6,6 +6,9 @@
 #define ARENA_CAP (8u << 20) /* memory for decoding an RPC */
 #define DELAY_MS  200u       /* see forward.c: this time, and up to as much again */
 
+/* Subscriptions, GRAFTs and PRUNEs in one RPC. Each needs a search. */
+#define CHANGES_MAX 5000u
+
 int dbr_gossip_create(struct dbr_gossip **out, const struct dbr_gossip_config *config,
                       struct dbr_rng *rng)
 {
@@ -101,6 +104,13 @@ static void recv_rpc(struct dbr_gossip *gossip, struct dbr_gossip_peer *peer,
     }
 }
 
+static size_t count_changes(const DbrPb__GossipRpc *rpc)
+{
+    const DbrPb__GossipControl *control = rpc->control;
+    return rpc->n_subscriptions +
+           (control != NULL ? control->n_graft + control->n_prune : 0);
+}
+
 void dbr_gossip_recv(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
                      uint64_t stream, debros_bytes bytes, dbr_time now)
 {
@@ -112,7 +122,7 @@ void dbr_gossip_recv(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
     dbr_arena_init(&arena, ARENA_CAP);
     const DbrPb__GossipRpc *rpc =
         dbr_proto_unpack(&dbr_pb__gossip_rpc__descriptor, &arena, bytes);
-    if (rpc != NULL) {
+    if (rpc != NULL && count_changes(rpc) <= CHANGES_MAX) {
         recv_rpc(gossip, peer, rpc, now);
     } else {
         dbr_gossip_strike(gossip, peer, DBR_GOSSIP_MALFORMED, now);

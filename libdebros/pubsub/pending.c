@@ -238,8 +238,7 @@ void dbr_pubsub_pending_look(struct dbr_pubsub *pubsub, dbr_time now)
         if (dbr_list_is_empty(&waiter->unacked)) {
             look_at(pubsub, waiter, known, holds_acks, now);
         } else if (pubsub->n_syncing == 0) {
-            break; /* there may be many more; the ACK of the server brings the next look
-                    */
+            break; /* the ACK of the server brings the next look */
         } else {
             holds_acks = true; /* a client expects them in order */
         }

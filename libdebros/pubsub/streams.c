@@ -7,6 +7,7 @@
 
 #define ARENA_CAP   (4u << 20)  /* memory for decoding the head of a frame */
 #define REPLIES_MAX (64u << 20) /* bytes for one peer */
+#define REPLY_COST  128u        /* the memory of a reply besides its frame */
 
 struct dbr_pubsub_stream *dbr_pubsub_stream_find(const struct dbr_pubsub *pubsub,
                                                  uint64_t stream)
@@ -72,7 +73,7 @@ struct reply {
 
 static void drop_reply(struct dbr_pubsub_stream *link, struct reply *reply)
 {
-    link->replies_size -= reply->frame.len;
+    link->replies_size -= reply->frame.len + REPLY_COST;
     dbr_list_remove(&reply->node);
     dbr_buf_finish(&reply->frame);
     dbr_free(reply);
@@ -121,7 +122,7 @@ static void add_reply(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     reply->frame = dbr_buf_take(frame);
     dbr_list_init(&reply->node);
     dbr_list_push_back(&link->replies, &reply->node);
-    link->replies_size += reply->frame.len;
+    link->replies_size += reply->frame.len + REPLY_COST;
     dbr_beats_use(pubsub, link, now);
     if (reply->frame.failed || link->replies_size > REPLIES_MAX) {
         dbr_pubsub_stream_end(

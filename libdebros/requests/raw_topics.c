@@ -1,5 +1,6 @@
 #include "requests/raw_topics.h"
 
+#include "base/text.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "multi/base58.h"
@@ -9,14 +10,30 @@
 
 /* ---- Names ------------------------------------------------------------------------- */
 
+/* Peers hear the topics of each other, and rust-libp2p cannot decode an RPC with invalid
+ * UTF-8. */
+static bool is_text(debros_bytes name)
+{
+    char text[DBR_TOPIC_MAX + 1] = {0};
+    if (name.len == 0 || name.len > DBR_TOPIC_MAX) {
+        return false;
+    }
+    memcpy(text, name.data, name.len);
+    dbr_text_clean(text);
+    return dbr_bytes_equal(dbr_bytes_str(text), name);
+}
+
 bool dbr_raw_escape(char out[DBR_TOPIC_MAX + 1], debros_bytes name)
 {
     size_t len = 0;
+    if (!is_text(name)) {
+        return false;
+    }
     for (size_t i = 0; i < name.len; i++) {
         char c = (char)name.data[i];
         bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
                         (c >= '0' && c <= '9') || strchr("/_:-", c) != NULL;
-        if (c == '\0' || len + (is_plain ? 1 : 3) > DBR_TOPIC_MAX) {
+        if (len + (is_plain ? 1 : 3) > DBR_TOPIC_MAX) {
             return false;
         }
         out[len++] = is_plain ? c : '%';
@@ -26,7 +43,7 @@ bool dbr_raw_escape(char out[DBR_TOPIC_MAX + 1], debros_bytes name)
         }
     }
     out[len] = '\0';
-    return len > 0;
+    return true;
 }
 
 void dbr_raw_unescape(char *word)
@@ -44,6 +61,7 @@ void dbr_raw_unescape(char *word)
         }
     }
     word[n] = '\0';
+    dbr_text_clean(word);
 }
 
 /* ---- Requests ---------------------------------------------------------------------- */
@@ -52,8 +70,8 @@ static int wrap_name(const char **name, struct dbr_arena *arena, const char **wh
 {
     char word[DBR_TOPIC_MAX + 1];
     if (*name == NULL || !dbr_raw_escape(word, dbr_bytes_str(*name))) {
-        *why = "a raw topic has 1 to 256 bytes; each byte other than letters, digits and "
-               "/_:- counts as three";
+        *why = "a raw topic is UTF-8 without control characters, and has 1 to 256 bytes; "
+               "each byte other than letters, digits and /_:- counts as three";
         return DEBROS_EINVAL;
     }
     *name = dbr_arena_strdup(arena, word);

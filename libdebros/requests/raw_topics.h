@@ -23,8 +23,8 @@ struct dbr_raw_topics {
         seen; /* for each feed: several members can bring one message */
 };
 
-/* Makes one word of a name: most bytes become %XX. False: the name is empty or too long,
- * or it contains a NUL. */
+/* Makes one word of a name: most bytes become %XX. False: the name is empty, too long, or
+ * not printable UTF-8. */
 bool dbr_raw_escape(char out[DBR_TOPIC_MAX + 1], debros_bytes name);
 /* Reverses that in place. */
 void dbr_raw_unescape(char *word);

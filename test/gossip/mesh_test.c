@@ -70,6 +70,20 @@ static void subscriptions_are_limited(void **state)
     assert_int_equal(rig.subscriptions, DBR_GOSSIP_TOPICS_MAX);
 }
 
+static void an_rpc_with_too_many_subscriptions_is_refused(void **state)
+{
+    (void)state;
+    rig_meet(0);
+    for (int i = 0; i < 10000; i++) {
+        dbr_buf_str(&rig.message, "\x0a\x05\x08\x01\x12\x01t");
+    }
+    rig_rpc(0, dbr_bytes(rig.message.data, rig.message.len));
+    assert_int_equal(rig_stats(0).refused, 1);
+    assert_got(0, "");
+    rig_rpc(0, dbr_bytes(rig.message.data, rig.message.len / 2));
+    assert_got(0, "SG");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -77,6 +91,7 @@ int main(void)
         RIG_TEST(a_backoff_also_holds_for_a_new_subscription),
         RIG_TEST(a_publisher_learns_the_topics_of_the_cluster),
         RIG_TEST(subscriptions_are_limited),
+        RIG_TEST(an_rpc_with_too_many_subscriptions_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

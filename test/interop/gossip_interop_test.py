@@ -67,14 +67,14 @@ class Gossip(unittest.TestCase):
         return process
 
     def test_peers_at_three_members_hear_each_other(self) -> None:
-        cluster = Process([interop_test.DEBROS, 'dev', '--nodes', '3', '--data-dir', self.folder])
+        cluster = Process([interop_test.DEBROS, 'dev', '--nodes', '3',
+                           '--data-dir', self.folder])
         self.addCleanup(cluster.stop)
         cluster.wait_line(lambda line: line.startswith('ready') or None)
         nodes = [os.path.join(self.folder, f'node{n}') for n in (1, 2, 3)]
         peers = [self.peer() for _ in nodes]
         for node, peer in zip(nodes, peers, strict=True):
             pubsub(node, 'admit', peer.id)
-        for node, peer in zip(nodes, peers, strict=True):
             peer.ask('dial', Path(node, 'peer.info').read_text().split()[0])
             peer.ask('subscribe', TOPIC)
         everybody = [{'topic': TOPIC, 'group': '', 'peers': 3}]
@@ -85,7 +85,8 @@ class Gossip(unittest.TestCase):
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda peer: peer.ask('publish', [TOPIC, texts]), peers))
         sent = [(peer.id, text) for peer in peers for text in texts]
-        self.assertCountEqual([(m['author'], m['payload']) for m in messages(ours, 3 * COUNT)], sent)
+        got = messages(ours, 3 * COUNT)
+        self.assertCountEqual([(m['author'], m['payload']) for m in got], sent)
         for node, peer in zip(nodes, peers, strict=True):
             self.assertCountEqual([(m['from'], m['data']) for m in messages(peer, 2 * COUNT)],
                                   [message for message in sent if message[0] != peer.id])

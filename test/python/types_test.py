@@ -84,6 +84,10 @@ def main(source, build):
         assert len(found) == len(MISTAKES), done.stdout
     run(tools, 'mypy', '--strict', *cache, 'scripts/settings.py', cwd=source)
     run(tools, 'ruff', 'check', 'bindings/python', 'scripts/settings.py', cwd=source)
+    gossip = 'test/interop/gossip_interop_test.py'
+    run(tools, 'mypy', '--strict', '--allow-untyped-calls', '--follow-imports', 'silent', *cache,
+        gossip, cwd=source)
+    run(tools, 'ruff', 'check', '--ignore', 'D', gossip, cwd=source)
     run(tools, 'ruff', 'format', '--check', 'bindings/python', cwd=source)
 
 

@@ -79,6 +79,8 @@ static void wrong_requests_are_refused(void **state)
     assert_int_equal(raw(0, DBR_REQUEST_PUBLISH, large), DEBROS_EINVAL);
     assert_int_equal(raw(0, DBR_REQUEST_PUBLISH, NULL), DEBROS_EINVAL);
     assert_int_equal(raw(0, DBR_REQUEST_SUBSCRIBE, ""), DEBROS_EINVAL);
+    assert_int_equal(raw(0, DBR_REQUEST_SUBSCRIBE, "a\xff"), DEBROS_EINVAL);
+    assert_int_equal(raw(0, DBR_REQUEST_SUBSCRIBE, "a\xc3\xbc"), 0);
     assert_int_equal(raw(0, DBR_REQUEST_ASK, "t"), DEBROS_EINVAL);
     assert_int_equal(run(0, DBR_REQUEST_PUBLISH, DEBROS_RAW_TOPICS, "t",
                          dbr_bytes(large, sizeof(large))),
