@@ -22,7 +22,8 @@ with open("/proc/self/maps") as maps:
 '''
 # What every system with Python has, besides Python's own.
 SYSTEM = ('libc.', 'libm.', 'libgcc_s', 'libstdc++', 'ld-linux', 'libpython', 'libpthread',
-          'libdl.', 'librt.', 'libz.', 'libexpat', 'libutil.', 'libssl.', 'libcrypto.')
+          'libdl.', 'librt.', 'libz.', 'libexpat', 'libutil.', 'libssl.', 'libcrypto.',
+          'libuuid.')
 
 
 def main():
