@@ -50,10 +50,10 @@ static size_t stream(debros_node *client, const debros_statement *statement)
 
 static size_t run(void *data, size_t work)
 {
-    static const uint8_t bytes[VALUE_LEN];
-    static const debros_value value = {.type = DEBROS_BLOB,
-                                       .as.bytes = {bytes, VALUE_LEN}};
-    static const debros_statement write = {"INSERT INTO w(v) VALUES (?)", &value, 1};
+    const debros_value value = {
+        .type = DEBROS_BLOB,
+        .as.bytes = {(const uint8_t *)work_value(), works[work].len}};
+    const debros_statement write = {"INSERT INTO w(v) VALUES (?)", &value, 1};
     debros_node *client = data;
     const debros_statement statement = {.sql = works[work].sql};
     if (works[work].sql == NULL) {
@@ -78,7 +78,10 @@ int main(void)
         {.sql = "CREATE TABLE t(id INTEGER PRIMARY KEY, name TEXT, n INTEGER)"},
         {.sql = "WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE "
                 "i < 1000000) INSERT INTO t SELECT i, 'the name of row ' || i, i * 7 "
-                "FROM c"}};
+                "FROM c"},
+        {.sql = "CREATE TABLE wide(id INTEGER PRIMARY KEY, name TEXT, n INTEGER)"},
+        {.sql = "INSERT INTO wide SELECT id, hex(randomblob(128)), n FROM t WHERE id <= "
+                "10000"}};
     dbr_assert(mkdtemp(folder) != NULL);
     start_cluster();
     debros_node *client = open_client(1);

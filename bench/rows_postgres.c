@@ -19,9 +19,8 @@ static PGresult *done(PGconn *conn, PGresult *result)
 
 static size_t run(void *data, size_t work)
 {
-    static const char bytes[VALUE_LEN];
-    static const char *const values[] = {bytes};
-    static const int lengths[] = {VALUE_LEN};
+    const char *const values[] = {work_value()};
+    const int lengths[] = {(int)works[work].len};
     static const int formats[] = {1};
     char name[8];
     snprintf(name, sizeof(name), "w%zu", work);
@@ -44,7 +43,9 @@ int main(int argc, char **argv)
         "CREATE TABLE t(id integer PRIMARY KEY, name text, n integer)",
         "INSERT INTO t SELECT i, 'the name of row ' || i, i * 7 FROM "
         "generate_series(1, 1000000) i",
-        "VACUUM ANALYZE t"};
+        "CREATE TABLE wide(id integer PRIMARY KEY, name text, n integer)",
+        "INSERT INTO wide SELECT id, repeat(md5(name), 8), n FROM t WHERE id <= 10000",
+        "VACUUM ANALYZE"};
     PGconn *conn = PQconnectdb(argc > 1 ? argv[1] : "");
     if (PQstatus(conn) != CONNECTION_OK || !PQsslInUse(conn)) {
         fprintf(stderr, "rows_postgres: %s\n", PQerrorMessage(conn));

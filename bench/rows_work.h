@@ -1,5 +1,6 @@
 /* The work of rows_bench.c and rows_postgres.c: the same statements, each figure the
- * median of as many runs as fit into a second, three at least. */
+ * median of as many runs as fit into a second, three at least, and their p99.
+ * The variable WORK chooses one work by its number, for a profiler. */
 #ifndef DBR_BENCH_ROWS_WORK_H
 #define DBR_BENCH_ROWS_WORK_H
 
@@ -8,20 +9,36 @@
 #include <time.h>
 
 #define ROWS      1000000
-#define RUNS_MAX  10000
-#define VALUE_LEN 2048
+#define RUNS_MAX  100000
+#define VALUE_MAX 25000
 
 static const struct {
     const char *name;
-    const char *sql; /* NULL: a write of VALUE_LEN bytes */
+    const char *sql; /* NULL: a write */
     size_t rows;
+    size_t len; /* of the written value */
 } works[] = {
-    {"query of 100 rows", "SELECT id, name, n FROM t WHERE id <= 100", 100},
-    {"query of 10,000 rows", "SELECT id, name, n FROM t WHERE id <= 10000", 10000},
-    {"query of 1,000,000 rows", "SELECT id, name, n FROM t", ROWS},
-    {"durable write of 2 KiB", NULL, 0},
+    {"read by key", "SELECT id, name, n FROM wide WHERE id = 5000", 1},
+    {"durable write of 256 B", NULL, 0, 256},
+    {"durable write of 2.5 KB", NULL, 0, 2500},
+    {"durable write of 25 KB", NULL, 0, VALUE_MAX},
+    {"100 rows of 256 B", "SELECT id, name, n FROM wide WHERE id <= 100", 100},
+    {"10,000 rows of 256 B", "SELECT id, name, n FROM wide", 10000},
+    {"1,000,000 short rows", "SELECT id, name, n FROM t", ROWS},
 };
 #define N_WORKS (sizeof(works) / sizeof(works[0]))
+
+/* Other random bytes each time: both products would store zeroes in less room. */
+static inline const char *work_value(void)
+{
+    static char bytes[40 * VALUE_MAX];
+    static size_t at;
+    for (size_t i = 0; at == 0 && i < sizeof(bytes); i++) {
+        bytes[i] = (char)rand();
+    }
+    at = 1 + (at + VALUE_MAX + 7) % (sizeof(bytes) - VALUE_MAX - 1);
+    return bytes + at;
+}
 
 static inline double work_now_ms(void)
 {
@@ -42,6 +59,9 @@ static inline void work_all(size_t (*run)(void *data, size_t work), void *data)
 {
     static double times[RUNS_MAX];
     for (size_t i = 0; i < N_WORKS; i++) {
+        if (getenv("WORK") != NULL && strtoul(getenv("WORK"), NULL, 10) != i) {
+            continue;
+        }
         size_t n = 0;
         (void)run(data, i); /* once before */
         double end = work_now_ms() + 1000;
@@ -55,7 +75,8 @@ static inline void work_all(size_t (*run)(void *data, size_t work), void *data)
             }
         }
         qsort(times, n, sizeof(times[0]), work_compare);
-        printf("{\"work\": \"%s\", \"ms\": %.4f}\n", works[i].name, times[n / 2]);
+        printf("{\"work\": \"%s\", \"ms\": %.4f, \"p99\": %.4f}\n", works[i].name,
+               times[n / 2], times[n * 99 / 100]);
         fflush(stdout);
     }
 }
