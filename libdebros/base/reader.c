@@ -2,37 +2,6 @@
 
 #define UVARINT_MAX_SIZE 9 /* multiformats allows 63 bits */
 
-void dbr_reader_init(struct dbr_reader *r, debros_bytes bytes)
-{
-    r->pos = bytes.data;
-    r->end = bytes.len == 0 ? bytes.data : bytes.data + bytes.len;
-    r->bad = false;
-}
-
-size_t dbr_reader_left(const struct dbr_reader *r)
-{
-    return (size_t)(r->end - r->pos);
-}
-
-static void turn_bad(struct dbr_reader *r)
-{
-    r->bad = true;
-    r->pos = r->end;
-}
-
-debros_bytes dbr_reader_bytes(struct dbr_reader *r, size_t len)
-{
-    if (len > dbr_reader_left(r)) {
-        turn_bad(r);
-        return dbr_bytes(NULL, 0);
-    }
-    debros_bytes bytes = dbr_bytes(r->pos, len);
-    if (len > 0) {
-        r->pos += len;
-    }
-    return bytes;
-}
-
 static uint64_t read_be(struct dbr_reader *r, size_t len)
 {
     debros_bytes bytes = dbr_reader_bytes(r, len);
@@ -83,7 +52,7 @@ uint64_t dbr_reader_long_uvarint(struct dbr_reader *r)
     uint64_t value;
     int used = dbr_uvarint_decode(r->pos, dbr_reader_left(r), &value);
     if (used < 0) {
-        turn_bad(r);
+        dbr_reader_fail(r);
         return 0;
     }
     r->pos += used;
@@ -100,7 +69,7 @@ uint64_t dbr_reader_long_varint(struct dbr_reader *r)
             return sum;
         }
     }
-    turn_bad(r);
+    dbr_reader_fail(r);
     return 0;
 }
 

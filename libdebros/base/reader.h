@@ -15,15 +15,43 @@ struct dbr_reader {
     bool bad;
 };
 
-void dbr_reader_init(struct dbr_reader *r, debros_bytes bytes);
-size_t dbr_reader_left(const struct dbr_reader *r);
+/* Inline: the decoders of rows and messages call these several times for each value. */
+static inline void dbr_reader_init(struct dbr_reader *r, debros_bytes bytes)
+{
+    r->pos = bytes.data;
+    r->end = bytes.len == 0 ? bytes.data : bytes.data + bytes.len;
+    r->bad = false;
+}
+
+static inline size_t dbr_reader_left(const struct dbr_reader *r)
+{
+    return (size_t)(r->end - r->pos);
+}
+
+static inline void dbr_reader_fail(struct dbr_reader *r)
+{
+    r->bad = true;
+    r->pos = r->end;
+}
+
+static inline debros_bytes dbr_reader_bytes(struct dbr_reader *r, size_t len)
+{
+    if (len > dbr_reader_left(r)) {
+        dbr_reader_fail(r);
+        return dbr_bytes(NULL, 0);
+    }
+    debros_bytes bytes = dbr_bytes(r->pos, len);
+    if (len > 0) {
+        r->pos += len;
+    }
+    return bytes;
+}
+
 uint8_t dbr_reader_u8(struct dbr_reader *r);
 uint16_t dbr_reader_be16(struct dbr_reader *r);
 uint32_t dbr_reader_be32(struct dbr_reader *r);
 uint32_t dbr_reader_le32(struct dbr_reader *r);
 uint64_t dbr_reader_le64(struct dbr_reader *r);
-debros_bytes dbr_reader_bytes(struct dbr_reader *r, size_t len);
-
 /* The bytes before the next `separator`, which is skipped; without one, the rest. */
 debros_bytes dbr_reader_until(struct dbr_reader *r, uint8_t separator);
 uint64_t dbr_reader_long_uvarint(struct dbr_reader *r);

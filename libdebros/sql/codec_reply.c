@@ -223,14 +223,13 @@ struct field {
 };
 
 /* False at the message's end, or where it is malformed. */
-static bool next_field(struct dbr_reader *r, struct field *out)
+static inline bool next_field(struct dbr_reader *r, struct field *out)
 {
     if (dbr_reader_left(r) == 0) {
         return false;
     }
     uint64_t tag = dbr_reader_varint(r);
-    out->number = tag >> 3;
-    out->type = (unsigned)(tag & 7);
+    *out = (struct field){.number = tag >> 3, .type = (unsigned)(tag & 7)};
     if (out->type == BYTES) {
         uint64_t len = dbr_reader_varint(r);
         out->bytes = dbr_reader_bytes(r, len > SIZE_MAX ? SIZE_MAX : (size_t)len);

@@ -24,8 +24,7 @@ static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *fram
     int err = frame->failed ? DEBROS_ENOMEM
               : frame->len > DBR_SQL_MAX_REQUEST
                   ? DEBROS_ELIMIT
-                  : dbr_swarm_send(sql->config.swarm, stream,
-                                   dbr_bytes(frame->data, frame->len), now);
+                  : dbr_swarm_send_buf(sql->config.swarm, stream, frame, now);
     dbr_buf_finish(frame);
     return err;
 }
@@ -211,8 +210,7 @@ void dbr_sql_answer(struct dbr_sql *sql, uint64_t stream, uint64_t id,
     struct dbr_buf frame = {0};
     dbr_sql_frame_reply(&frame, id, reply);
     int err = frame.failed ? DEBROS_ENOMEM
-                           : dbr_swarm_send(sql->config.swarm, stream,
-                                            dbr_bytes(frame.data, frame.len), now);
+                           : dbr_swarm_send_buf(sql->config.swarm, stream, &frame, now);
     dbr_buf_finish(&frame);
     if (err != 0 && err != DEBROS_ENOTFOUND) {
         dbr_swarm_reset(sql->config.swarm, stream, now); /* never leave it waiting */

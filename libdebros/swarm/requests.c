@@ -199,7 +199,19 @@ int dbr_swarm_send(struct dbr_swarm *swarm, uint64_t id, debros_bytes message,
 {
     struct dbr_stream *stream = find_stream(swarm, id);
     dbr_swarm_set_now(swarm, now);
-    return stream == NULL ? DEBROS_ENOTFOUND : dbr_stream_send(swarm, stream, message);
+    return stream == NULL ? DEBROS_ENOTFOUND
+                          : dbr_stream_send(swarm, stream, message, NULL);
+}
+
+int dbr_swarm_send_buf(struct dbr_swarm *swarm, uint64_t id, struct dbr_buf *message,
+                       dbr_time now)
+{
+    struct dbr_stream *stream = find_stream(swarm, id);
+    dbr_swarm_set_now(swarm, now);
+    return stream == NULL
+               ? DEBROS_ENOTFOUND
+               : dbr_stream_send(swarm, stream, dbr_bytes(message->data, message->len),
+                                 message);
 }
 
 void dbr_swarm_finish(struct dbr_swarm *swarm, uint64_t id, dbr_time now)

@@ -83,8 +83,9 @@ void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
 
 /* ---- Messages: stream_messages.c --------------------------------------------------- */
 
+/* `owner`: NULL, or the buffer that is `message`; the stream may take its memory. */
 int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
-                    debros_bytes message);
+                    debros_bytes message, struct dbr_buf *owner);
 void dbr_stream_finish(struct dbr_swarm *swarm, struct dbr_stream *stream);
 /* Returns the next complete message, and queues the event for the following one. False:
  * there is none. */

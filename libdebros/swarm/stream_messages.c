@@ -63,8 +63,29 @@ static int choke(struct dbr_stream *stream)
     return DEBROS_EBUSY;
 }
 
+/* A large message becomes the buffer of an idle stream, so that it is not copied. Its
+ * length goes to the stack first. False: nothing has happened. */
+static bool adopt(struct dbr_stream *stream, struct dbr_buf *message)
+{
+    struct dbr_buf length = {0};
+    if (message->len <= DBR_STREAM_KEEP_SIZE) {
+        return false;
+    }
+    dbr_buf_uvarint(&length, message->len);
+    bool is_sent =
+        !length.failed && dbr_stack_send(stream->conn->stack, stream->raw,
+                                         dbr_bytes(length.data, length.len)) == 0;
+    dbr_buf_finish(&length);
+    if (is_sent) {
+        dbr_buf_finish(&stream->out);
+        stream->out = dbr_buf_take(message);
+        stream->out_pos = 0;
+    }
+    return is_sent;
+}
+
 int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
-                    debros_bytes message)
+                    debros_bytes message, struct dbr_buf *owner)
 {
     const struct dbr_swarm_protocol *protocol = &swarm->protocols[stream->protocol];
     size_t size = dbr_uvarint_size(message.len) + message.len;
@@ -91,12 +112,14 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
         dbr_buf_consume(&stream->out, stream->out_pos);
         stream->out_pos = 0;
     }
-    if (dbr_buf_reserve(&stream->out, size) == NULL) {
-        stream->out.failed = false; /* the messages in it are complete */
-        return DEBROS_ENOMEM;
+    if (owner == NULL || before > 0 || !adopt(stream, owner)) {
+        if (dbr_buf_reserve(&stream->out, size) == NULL) {
+            stream->out.failed = false; /* the messages in it are complete */
+            return DEBROS_ENOMEM;
+        }
+        dbr_buf_uvarint(&stream->out, message.len);
+        dbr_buf_add(&stream->out, message.data, message.len);
     }
-    dbr_buf_uvarint(&stream->out, message.len);
-    dbr_buf_add(&stream->out, message.data, message.len);
     stream->owes = false;
     dbr_conn_touch(swarm, stream->conn);
     if (!dbr_stream_pump(swarm, stream)) {

@@ -219,6 +219,9 @@ int dbr_swarm_open(struct dbr_swarm *swarm, uint64_t *stream,
  * ENOMEM. */
 int dbr_swarm_send(struct dbr_swarm *swarm, uint64_t stream, debros_bytes message,
                    dbr_time now);
+/* Like dbr_swarm_send(), but it may take the memory of `message` and leave it empty. */
+int dbr_swarm_send_buf(struct dbr_swarm *swarm, uint64_t stream, struct dbr_buf *message,
+                       dbr_time now);
 void dbr_swarm_finish(struct dbr_swarm *swarm, uint64_t stream, dbr_time now);
 void dbr_swarm_reset(struct dbr_swarm *swarm, uint64_t stream, dbr_time now);
 
