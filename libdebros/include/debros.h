@@ -641,8 +641,9 @@ DEBROS_API int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags,
  * with a replica runs a version before 0.7. */
 DEBROS_API int debros_tx_run(debros_node *node, debros_tx tx, unsigned flags,
                              debros_sql *req, debros_sql_cb cb);
-/* Ends the transaction, with any status. 0: it is durable, and `index` is its log entry.
- * Errors: ECONFLICT, and those of debros_sql_exec(). A leader change leaves no doubt. */
+/* Ends the transaction, with any status. 0: it is durable, `index` is its log entry, and
+ * after a write results[0] has the final last_insert_id. Errors: ECONFLICT, and those of
+ * debros_sql_exec(). A leader change leaves no doubt. */
 DEBROS_API int debros_tx_commit(debros_node *node, debros_tx tx, debros_sql *req,
                                 debros_sql_cb cb);
 /* Ends the transaction without any effect. It also succeeds if it has ended before. */
