@@ -85,7 +85,7 @@ class Sources(unittest.TestCase):
         self.allow_include('"debros.h"', 'base')
 
     def test_siblings_never_meet(self):
-        siblings = ['dht', 'pubsub', 'kv', 'sql', 'cluster', 'access']
+        siblings = ['dht', 'pubsub', 'kv', 'sql', 'cluster', 'gossip']
         for one in siblings:
             for other in siblings:
                 if one != other:
