@@ -268,7 +268,8 @@ static int open_path(struct vfs_file *file, const char *name, int flags)
     dbr_path_format(file->path, "%s", name);
     if ((flags & SQLITE_OPEN_CREATE) != 0) {
         how |= DBR_FS_CREATE;
-        file->fresh = !fs->ops->exists(fs, name);
+        /* Also when it exists: its creator may have died before it synced the folder. */
+        file->fresh = true;
     }
     if ((flags & SQLITE_OPEN_READONLY) != 0) {
         how |= DBR_FS_READONLY;

@@ -379,6 +379,10 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
     if (err == 0) {
         err = fs->ops->sync_dir(fs, ".");
     }
+    if (err == 0) {
+        /* The last process may have named a file and died before it synced the name. */
+        err = fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
+    }
     if (err != 0) {
         dbr_detail_set(detail, err, "%s/%s: cannot be made: %s", fs->root, DBR_LOG_FOLDER,
                        debros_strerror(err));

@@ -83,8 +83,11 @@ static int make_folders(struct dbr_fs *fs, debros_detail *detail)
     if (err == 0) {
         err = dbr_vfs_make_temporary(fs);
     }
-    if (err == 0) {
-        err = fs->ops->sync_dir(fs, ".");
+    /* Recovery relies on the names it finds. The last process may not have synced them.
+     */
+    static const char *const folders[] = {".", DBR_DB_FOLDER, DBR_IMAGE_FOLDER};
+    for (size_t i = 0; err == 0 && i < DBR_COUNT(folders); i++) {
+        err = fs->ops->sync_dir(fs, folders[i]);
     }
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s: folders cannot be made: %s",

@@ -48,6 +48,43 @@ static void a_sync_covers_what_was_written_and_its_names(void **state)
     }
 }
 
+static void restart(struct db_fixture *f)
+{
+    struct dbr_vfs_clock clock = {0};
+    dbr_db_close(f->db);
+    dbr_vfs_destroy(f->vfs);
+    sim_disk_revive(f->disk);
+    assert_int_equal(dbr_vfs_create(&f->vfs, sim_disk_fs(f->disk), &clock), 0);
+    assert_int_equal(dbr_db_open(&f->db, f->vfs, DBR_DB_APPLIER, "db/x.db", false, NULL),
+                     0);
+}
+
+/* A process creates the WAL and dies. The next one fills it, and the power fails. */
+static void a_sync_covers_the_name_of_a_file_that_was_found(void **state)
+{
+    (void)state;
+    struct db_fixture f;
+    char text[64];
+    db_open(&f);
+    struct dbr_fs *fs = sim_disk_fs(f.disk);
+    assert_int_equal(dbr_builtin_exec(f.db, "CREATE TABLE t (a)"), SQLITE_OK);
+    for (int i = 0; i < 20; i++) {
+        dbr_db_close(f.db);
+        f.db = NULL;
+        assert_int_equal(fs->ops->sync_dir(fs, "db"), 0);
+        struct dbr_file *wal = NULL;
+        assert_int_equal(fs->ops->open(fs, &wal, "db/x.db-wal", DBR_FS_CREATE), 0);
+        fs->ops->close(fs, wal);
+        restart(&f);
+        assert_int_equal(dbr_builtin_exec(f.db, "INSERT INTO t VALUES (1)"), SQLITE_OK);
+        assert_int_equal(dbr_vfs_sync(f.vfs), 0);
+        sim_disk_crash(f.disk);
+        restart(&f);
+    }
+    assert_string_equal(db_ask(f.db, "SELECT count(*) FROM t", text), "20");
+    db_close(&f);
+}
+
 static void sizes_are_counted(void **state)
 {
     (void)state;
@@ -79,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_is_what_it_is_set_to),
         cmocka_unit_test(a_sync_covers_what_was_written_and_its_names),
+        cmocka_unit_test(a_sync_covers_the_name_of_a_file_that_was_found),
         cmocka_unit_test(sizes_are_counted),
         cmocka_unit_test(temporary_files_of_the_dead_are_removed),
     };
