@@ -34,7 +34,8 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
 
 int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags, debros_sql *req,
                     debros_sql_cb cb)
-{ /* One counter for all nodes, so that no node knows the transaction of another one. */
+{
+    /* One counter for all nodes, so that no node knows the transaction of another one. */
     static _Atomic debros_tx last;
     debros_tx id = *tx = atomic_fetch_add(&last, 1) + 1;
     return submit(node, req, cb, DBR_REQUEST_TX_BEGIN, id, flags);
