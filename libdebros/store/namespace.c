@@ -42,6 +42,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
         dbr_incoming_drop(dbr_pages_of(ns->db));
     }
     dbr_changes_cut(&ns->incoming.changes, NULL);
+    dbr_buf_finish(&ns->incoming.keys);
     /* The applier's connection is the last: it alone may checkpoint. */
     for (size_t i = 0; ns->readers != NULL && i < dbr_store_connections(store); i++) {
         dbr_db_close(ns->readers[i]);
