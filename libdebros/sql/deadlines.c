@@ -83,6 +83,11 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (sql->config.consensus == NULL) {
         dbr_sql_fail(sql, p, now, DEBROS_EUNREACHABLE,
                      "no member of the cluster could be reached in time");
+    } else if (sql->route == DBR_SQL_ROUTE_SELF && !dbr_sql_can_execute(sql)) {
+        dbr_sql_fail(
+            sql, p, now, DEBROS_EQUORUM,
+            "the request did not run: the writes before it were not committed in "
+            "time; try again, or use a longer timeout");
     } else {
         dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
                      "no leader was found in time: do most of the voters run?");

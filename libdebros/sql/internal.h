@@ -188,6 +188,9 @@ void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply);
 const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction);
 /* True: the write was refused, and its caller told why. */
 bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+/* A leader without disk space or memory refuses the writes of users that wait: the batch
+ * before them may not end until the resource is back. */
+void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now);
 /* True: it needs the cluster's clock, which does not run yet, or never will. */
 bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t clock_ms,
                          dbr_time now);

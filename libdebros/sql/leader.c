@@ -148,6 +148,7 @@ void dbr_sql_propose(struct dbr_sql *sql, dbr_time now)
     dbr_assert(sql->route == DBR_SQL_ROUTE_SELF);
     if (sql->feature_level >= DBR_FEATURE_PAGES) {
         dbr_sql_execute(sql, now);
+        dbr_sql_refuse_waiting(sql, now);
         return;
     }
     if (!dbr_sql_has_caught_up(sql)) {

@@ -101,9 +101,31 @@ static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_t
     return true;
 }
 
-bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+static bool refuse_exhausted(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     char why[DBR_SHORTAGE_REFUSAL];
+    if (sql->short_of == 0 || !p->transaction.for_user) {
+        return false;
+    }
+    int err = dbr_exhaustion_refuse(why, sql->short_of, "the leader");
+    dbr_sql_fail_for(sql, p, now, err, dbr_exhaustion_reason(err), "%s", why);
+    return true;
+}
+
+void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_list *item = sql->waiting.next;
+    while (sql->short_of != 0 && item != &sql->waiting) {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        item = item->next;
+        if (!p->is_query && !p->sent) {
+            (void)refuse_exhausted(sql, p, now);
+        }
+    }
+}
+
+bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
     if (p->sent) {
         return false;
     }
@@ -119,9 +141,7 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
                          DBR_SQL_OLD_STATEMENTS);
         return true;
     }
-    if (sql->short_of != 0 && p->transaction.for_user) {
-        int err = dbr_exhaustion_refuse(why, sql->short_of, "the leader");
-        dbr_sql_fail_for(sql, p, now, err, dbr_exhaustion_reason(err), "%s", why);
+    if (refuse_exhausted(sql, p, now)) {
         return true;
     }
     if (sql->is_crowded && makes_namespace(&p->transaction)) {

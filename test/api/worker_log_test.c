@@ -64,7 +64,7 @@ static void a_full_disk_delays_and_loses_nothing(void **state)
     /* Once the log waits for room, other writes are refused at once; reads go on. */
     int status;
     do {
-        refused.base.timeout = 200;
+        refused.base.timeout = 1000;
         assert_int_equal(debros_sql_exec(node, &refused, NULL), 0);
         status = debros_wait(node, &refused.base);
         assert_true(status == DEBROS_ENOSPC || status == DEBROS_ETIMEDOUT);

@@ -1,6 +1,7 @@
 /* What a leader refuses before it runs, and what it says. */
 #include <sqlite3.h>
 
+#include "base/exhaustion.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "fixture.h"
@@ -217,9 +218,26 @@ static void members_refuse_it_to_clients(void **state)
 
 #define with_sql(test) cmocka_unit_test_setup_teardown(test, open_sql, close_sql)
 
+static void a_full_disk_refuses_the_writes_that_wait(void **state)
+{
+    (void)state;
+    struct dbr_sql_event event;
+    admit(insert)->sent = true; /* it may be in the log */
+    admit(insert)->transaction.for_user = false;
+    admit("SELECT 1")->is_query = true;
+    (void)admit(insert);
+    dbr_sql_refuse_waiting(sql, NOW);
+    assert_false(dbr_sql_poll(sql, &event));
+    dbr_sql_set_short(sql, DEBROS_ENOSPC);
+    dbr_sql_refuse_waiting(sql, NOW);
+    assert_told(DEBROS_ENOSPC, dbr_exhaustion_reason(DEBROS_ENOSPC), "is full");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_full_disk_refuses_the_writes_that_wait,
+                                        open_sql, close_sql),
         with_sql(a_calm_leader_refuses_nothing),
         with_sql(old_rules_take_short_transactions),
         with_sql(a_short_leader_refuses_users),
