@@ -23,8 +23,7 @@
 #define DBR_WORKERS_MAX_MERGE    64u /* apply jobs that are merged into one */
 /* When the node thread flushes the log itself, two thread switches are saved, but nothing
  * else can run meanwhile. So it does this only on disks whose flushes take less than this
- * on average. */
-/* The same limit for applying entries and for queries. */
+ * on average. The same limit holds for applying entries and for queries. */
 #define DBR_WORKERS_INLINE_US    400u
 #define DBR_WORKERS_INLINE_BYTES 1024u /* limit for the entries that are flushed */
 #define DBR_WORKERS_QUICK_BYTES  4096u /* limit for the entries that are applied */
