@@ -88,10 +88,12 @@ struct dbr_sql_token dbr_sql_verb(const char *text)
     }
     size_t depth = 0;
     while (token.type != DBR_TOKEN_END) {
+        /* Elsewhere REPLACE is the name of a table expression. */
+        bool follows_table = depth == 0 && dbr_sql_token_is_sign(token, ')');
         token = dbr_sql_token_after(token);
         depth += dbr_sql_token_is_sign(token, '(') ? 1 : 0;
         depth -= dbr_sql_token_is_sign(token, ')') && depth > 0 ? 1 : 0;
-        if (depth == 0 && is_one_of(token, verbs, DBR_COUNT(verbs))) {
+        if (follows_table && is_one_of(token, verbs, DBR_COUNT(verbs))) {
             return token;
         }
     }

@@ -51,6 +51,9 @@ static void the_verb_may_stand_behind_with(void **state)
     assert_true(dbr_sql_token_is(
         dbr_sql_verb("WITH a AS (SELECT ')'), \"select\"(b) AS (SELECT 1) UPDATE t"),
         "UPDATE"));
+    assert_true(dbr_sql_token_is(
+        dbr_sql_verb("WITH a AS (SELECT 1), replace(b) AS (SELECT 1) SELECT 2"),
+        "SELECT"));
     assert_int_equal(dbr_sql_verb("WITH a AS (SELECT 1").type, DBR_TOKEN_END);
 }
 
