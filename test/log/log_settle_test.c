@@ -89,8 +89,8 @@ static void a_start_after_a_clean_end_writes_little(void **state)
     dbr_log_close(log);
     uint64_t before = sim_disk_ops(disk);
     assert_int_equal(try_open(disk, &log, NULL), 0);
-    /* The folder's sync, the spare's end, the slot written and synced. */
-    assert_int_equal(sim_disk_ops(disk) - before, 4);
+    /* The syncs of two folders, the spare's end, the slot written and synced. */
+    assert_int_equal(sim_disk_ops(disk) - before, 5);
     dbr_log_close(log);
     sim_disk_destroy(disk);
 }
