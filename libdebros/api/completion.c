@@ -220,8 +220,9 @@ int dbr_completion_dispatch(struct dbr_completion *c, size_t max)
     }
     if (!is_quiet(c)) {
         signal_rest(c);
-    } else if (n == 0) {
-        clear_signal(c); /* the byte came after everything was dispatched */
+    } else if (n == 0 || c->signaled) {
+        /* The byte came late, or a waiter took the last call during a callback. */
+        clear_signal(c);
     }
     pthread_mutex_unlock(&c->lock);
     return (int)n;

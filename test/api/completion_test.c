@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
+#include "api/internal.h"
 #include "with_node.h"
 
 static bool is_readable(void)
@@ -316,6 +317,35 @@ static void two_threads_submit_and_wait_at_once(void **state)
     }
 }
 
+static void wait_for_other(debros_net *req, int status)
+{
+    assert_int_equal(status, 0);
+    assert_int_equal(debros_wait(node, req->base.data), 0);
+}
+
+/* Node.js reads the byte itself, and the threads of its locks wait beside it. */
+static void a_waiter_that_takes_the_last_call_loses_no_signal(void **state)
+{
+    (void)state;
+    static debros_net first, second, third;
+    char bytes[16];
+    pthread_mutex_lock(&node->completion.lock);
+    node->completion.only_dispatch = true;
+    pthread_mutex_unlock(&node->completion.lock);
+    nothing_waits();
+    first.base.data = &second.base;
+    assert_int_equal(debros_status_get(node, &first, wait_for_other), 0);
+    assert_int_equal(debros_status_get(node, &second, NULL), 0);
+    assert_int_equal(debros_status_get(node, &third, NULL), 0);
+    assert_int_equal(debros_wait(node, &third.base), 0); /* the others are ready */
+    wait_readable();
+    assert_true(read(debros_event_fd(node), bytes, sizeof(bytes)) > 0);
+    assert_int_equal(debros_dispatch(node, 0), 1);
+    assert_int_equal(debros_status_get(node, &third, NULL), 0);
+    wait_readable();
+    assert_int_equal(debros_wait(node, &third.base), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -330,6 +360,7 @@ int main(void)
         TEST(the_callback_thread_runs_callbacks),
         TEST(callbacks_in_line_run_on_the_nodes_thread),
         TEST(callbacks_may_be_left_to_dispatch),
+        TEST(a_waiter_that_takes_the_last_call_loses_no_signal),
         TEST(two_threads_submit_and_wait_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
