@@ -31,6 +31,7 @@ constexpr int exit_not_run = 126;
 constexpr int exit_no_command = 127;
 // after the machine has slept, less time is left than poll() expects
 constexpr Time turn{100};
+constexpr Time look_interval{1000}; // between two searches for background jobs
 constexpr Time grace{2000}; // between SIGTERM and SIGKILL
 
 enum class What : int {
@@ -235,7 +236,7 @@ class Watch
         if (!is_ending() && now < look_at_) {
             return true;
         }
-        look_at_ = now + Time{1000}; // or when a child has ended
+        look_at_ = now + look_interval; // or when a child has ended
         auto left = descendants();
         if (!is_ending()) {
             auto is_daemon = [this](const ProcessInfo &process) {
@@ -251,7 +252,7 @@ class Watch
             terminate(now, now + grace);
         }
         ended_at_ = ended_at_ == Clock::time_point() ? now : ended_at_;
-        if (!is_ending() && !has_told_ && now - ended_at_ > Time{1000}) {
+        if (!is_ending() && !has_told_ && now - ended_at_ >= look_interval) {
             has_told_ = true;
             std::cerr << "debros: kv lock: the command has ended; its background jobs "
                          "keep the lock until they end: "

@@ -88,11 +88,12 @@ class Lock(ClusterCase):
         self.assertEqual(stopped.wait(30), 5)
 
     def test_what_is_left_in_the_background_keeps_it(self):
-        began = time.monotonic()
-        done = self.kv(1, "lock", "left", "--", "sh", "-c", "sleep 1.2 & exit 3")
-        self.assertEqual(done.returncode, 3)
-        self.assertGreater(time.monotonic() - began, 1.2)
-        self.assertIn("sleep (", done.stderr)
+        holder = self.start(1, "lock", "left", "--", "sh", "-c", "sleep 100 & echo $!; exit 3")
+        job = int(eventually(lambda: holder.stdout)[0])
+        eventually(lambda: any(f"({job})" in line for line in holder.stderr))
+        self.assertEqual(self.kv(2, "lock", "left", "--wait", "100ms", "--", "true").returncode, 5)
+        os.kill(job, signal.SIGKILL)
+        self.assertEqual(holder.process.wait(30), 3)
         path = os.path.join(self.folder, "daemon")
         done = self.kv(1, "lock", "left", "--", "setsid", "-f", "sh", "-c",
                        'echo $$ >"$1"; exec sleep 100 >/dev/null 2>&1', "sh", path)
