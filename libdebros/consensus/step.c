@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "consensus/internal.h"
 
+#define FIRST_MESSAGES 16u /* the size with which libraft would begin its queue */
 #define VOTE_VERSION 2 /* of a result that says whether it is about a pre-vote */
 
 struct dbr_step {
@@ -424,6 +425,13 @@ int dbr_step_create(struct dbr_consensus *c, uint64_t term, uint64_t vote)
         return DEBROS_ENOMEM;
     }
     c->step = s;
+    /* libraft frees the entries of a message twice if it has no memory for the answer. */
+    s->raft.messages = raft_calloc(FIRST_MESSAGES, sizeof(*s->raft.messages));
+    if (s->raft.messages == NULL) {
+        dbr_step_destroy(c);
+        return DEBROS_ENOMEM;
+    }
+    s->raft.n_messages_cap = FIRST_MESSAGES;
     set_up(c);
     check_result(c, c->members.n > 0 ? start_with_members(c, &event)
                                      : start_raft(c, &event));

@@ -198,6 +198,23 @@ static void no_memory_to_go_back_to_the_members_before(void **state)
     assert_true(n > 10);
 }
 
+static void no_memory_for_the_first_answer(void **state)
+{
+    (void)state;
+    const struct dbr_log_entry entry = {3, DBR_ENTRY_COMMAND, dbr_bytes("a", 1)};
+    const struct dbr_message m = {
+        .type = DBR_MESSAGE_APPEND, .term = 3, .append = {7, 1, 1, &entry, 1}};
+    bool more = true;
+    size_t n = 0;
+    for (; more; n++) {
+        struct rig rig;
+        rig_begin(&rig, 3, 0);
+        more = is_short(&rig, &m, n);
+        rig_finish(&rig);
+    }
+    assert_true(n > 3);
+}
+
 static void no_memory_to_install(void **state)
 {
     (void)state;
@@ -255,6 +272,7 @@ int main(void)
         cmocka_unit_test(a_leader_has_patience_with_slow_answers),
         cmocka_unit_test(bytes_that_nobody_wrote_reach_neither_disk_nor_servers),
         cmocka_unit_test(no_memory_to_lead),
+        cmocka_unit_test(no_memory_for_the_first_answer),
         cmocka_unit_test(no_memory_to_go_back_to_the_members_before),
         cmocka_unit_test(no_memory_to_install),
         cmocka_unit_test(no_memory_to_start),
