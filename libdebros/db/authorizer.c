@@ -85,7 +85,7 @@ static int check_pragma(struct dbr_db *db, const char *name, const char *value)
     static const char *const without_value[] = {"encoding", "page_size"};
     char what[64];
     /* FTS5 looks at it on its own; the table pragma_data_version is denied. */
-    if (!db->is_pragma && strcasecmp(name, "data_version") == 0) {
+    if (!db->asks_version && strcasecmp(name, "data_version") == 0) {
         return SQLITE_OK;
     }
     if (is_open_pragma(name) &&

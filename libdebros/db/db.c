@@ -357,10 +357,12 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     const char *word = dbr_sql_first_word(text);
     db->is_pragma =
         strncasecmp(word, "PRAGMA", 6) == 0 || strncasecmp(word, "EXPLAIN", 7) == 0;
+    db->asks_version = db->is_pragma && sqlite3_strlike("%data_version%", word, 0) == 0;
     db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
                                 SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
+    db->asks_version = false;
     bool is_word = db->script.word != DBR_SCRIPT_NONE;
     if (rc != SQLITE_OK || (stmt == NULL && !is_word)) {
         return rc;

@@ -63,6 +63,7 @@ struct dbr_db {
     bool trusted;        /* our own statement */
     bool is_restricted;  /* the caller is a writer, and not an admin */
     bool needs_admin;    /* the statement does */
+    bool asks_version;   /* a PRAGMA of the user names data_version */
     bool is_pragma;      /* the user's statement begins with PRAGMA or EXPLAIN */
     bool changes_schema; /* the statement does */
     bool schema_changed; /* since the transaction began */

@@ -85,6 +85,21 @@ static void refusals_are_in_words_for_writes_and_reads(void **state)
     fixture_finish(&f);
 }
 
+/* FTS5 asks for data_version when a connection uses its table for the first time. */
+static void a_pragma_may_open_a_search_index(void **state)
+{
+    (void)state;
+    static const char *const first[] = {"PRAGMA table_info(s)", "PRAGMA integrity_check",
+                                        "EXPLAIN QUERY PLAN SELECT * FROM s('x')"};
+    for (size_t i = 0; i < DBR_COUNT(first); i++) {
+        struct fixture f;
+        fixture_init_default(&f);
+        fixture_must(&f, "default", "CREATE VIRTUAL TABLE s USING fts5(a)");
+        assert_reply(fixture_query(&f, "default", first[i]), 0, "");
+        fixture_finish(&f);
+    }
+}
+
 static void triggers_and_views_reach_no_further(void **state)
 {
     (void)state;
@@ -164,6 +179,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(refusals_are_in_words_for_writes_and_reads),
+        cmocka_unit_test(a_pragma_may_open_a_search_index),
         cmocka_unit_test(triggers_and_views_reach_no_further),
         cmocka_unit_test(looking_at_the_schema_is_allowed),
         cmocka_unit_test(full_text_search_works),
