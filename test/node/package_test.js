@@ -31,7 +31,8 @@ test('it installs offline and brings its libraries', async () => {
     const others = [...libraries].filter((name) => !name.includes('/node_modules/debros/native/'));
     const system = /\/(ld-linux|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic))[-.]/;
     assert.deepEqual(others.filter((name) => !system.test(name)), []);
-    assert(libraries.size - others.length >= 7);
+    // A library from a wrap is inside libdebros. Jansson has no wrap.
+    assert([...libraries].some((name) => /\/debros\/native\/.*libjansson/.test(name)));
   } finally {
     await nodes.stop();
   }

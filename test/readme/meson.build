@@ -12,7 +12,8 @@ if with_cli and get_option('b_sanitize') == 'none'
           'PYTHONPATH': meson.project_source_root() / 'test/process'})
   test('install_test', find_program('install_test.py'), suite: 'process',
     args: [find_program('meson').full_path(), meson.project_build_root()], depends: [debros, libdebros, completions], timeout: 180)
-  if find_program('dpkg-shlibdeps', required: false).found()
+  # The package is made from Debian's libraft.
+  if find_program('dpkg-shlibdeps', required: false).found() and dep_raft.type_name() != 'internal'
     test('deb_test', find_program('deb_test.py'), suite: 'process', args: [meson.project_source_root(), debros_whole])
   endif
 endif
