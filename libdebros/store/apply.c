@@ -412,9 +412,21 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job)
     job->status = err;
 }
 
+static bool needs_checkpoint(const struct dbr_store *store)
+{
+    const struct dbr_namespace *ns = store->namespaces;
+    while (ns != NULL && ns->db->wal_pages < DBR_APPLY_WAL_PAGES) {
+        ns = ns->hh.next;
+    }
+    return ns != NULL;
+}
+
 bool dbr_apply_entries_quick(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_apply a = {.store = store, .job = job, .quick = true};
+    if (needs_checkpoint(store)) {
+        return false; /* only the applier's thread makes it */
+    }
     dbr_vfs_error(store->vfs, true);
     if (run_batch(&a) != 0) {
         /* Whatever it is, the applier's thread meets it again and tells. */

@@ -355,7 +355,8 @@ static int write_and_run(struct dbr_store *store, const struct dbr_log_op *op,
 int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops, bool ahead,
                         debros_detail *detail)
 {
-    if (ahead && is_next(ops)) {
+    if (ahead && is_next(ops) &&
+        store->proposed == NULL) { /* a proposal has run already */
         return write_and_run(store, ops, detail);
     }
     /* A snapshot is noted before the log says that it counts. */

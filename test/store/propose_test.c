@@ -333,10 +333,34 @@ static void what_sqlite_cannot_commit_changes_nothing(void **state)
     fixture_finish(&f);
 }
 
+/* The node thread makes no checkpoints, so it must not take every commit. */
+static void quick_commits_do_not_let_the_wal_grow(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open(&f);
+    for (int i = 0; i < DBR_APPLY_WAL_PAGES / 40; i++) { /* 50 pages each */
+        struct dbr_apply_job *job = leading_run(&f, LEADING_LARGE);
+        struct dbr_apply_job *commit = dbr_apply_job_create(DBR_APPLY_ENTRIES);
+        commit->entries = leading_parts(job, f.index + 1);
+        if (!dbr_store_apply_quick(f.store, commit)) {
+            dbr_store_apply(f.store, commit);
+        }
+        assert_true(commit->applied > f.index);
+        f.index = commit->applied;
+        dbr_apply_job_destroy(commit);
+        dbr_apply_job_destroy(job);
+    }
+    assert_true(dbr_namespace_find(f.store, "default")->db->wal_pages <
+                DBR_APPLY_WAL_PAGES);
+    fixture_finish(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(readers_see_a_write_once_it_is_committed),
+        cmocka_unit_test(quick_commits_do_not_let_the_wal_grow),
         cmocka_unit_test(each_runs_on_top_of_those_before),
         cmocka_unit_test(another_entry_in_its_place_leaves_no_trace),
         cmocka_unit_test(what_the_log_never_got_runs_anew),
