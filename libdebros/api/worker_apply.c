@@ -49,16 +49,16 @@ static size_t count_bytes(const struct dbr_apply_job *job)
 }
 
 /* Whether all jobs have few entries with few bytes. */
-static bool are_small_jobs(const struct dbr_apply_job *job)
+static bool are_small_jobs(const struct dbr_apply_job *job, size_t limit)
 {
     size_t bytes = 0;
-    for (; job != NULL && bytes <= DBR_WORKERS_QUICK_BYTES; job = job->next) {
+    for (; job != NULL && bytes <= limit; job = job->next) {
         if (job->type != DBR_APPLY_ENTRIES && job->type != DBR_APPLY_EXECUTE) {
             return false;
         }
         bytes += count_bytes(job);
     }
-    return bytes <= DBR_WORKERS_QUICK_BYTES;
+    return bytes <= limit;
 }
 
 static bool is_wanted(const struct dbr_apply_job *job)
@@ -133,7 +133,7 @@ void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,
     (void)thread;
     for (struct dbr_apply_job *job = jobs; job != NULL;) {
         uint64_t begin = dbr_loop_now_us();
-        bool is_small = job->next == NULL && are_small_jobs(job);
+        bool is_small = job->next == NULL && are_small_jobs(job, DBR_WORKERS_LONE_BYTES);
         struct dbr_apply_job *last = dbr_workers_merge(job);
         if (!apply_one(node, worker, job)) {
             return;
@@ -191,7 +191,8 @@ bool dbr_worker_apply_inline(debros_node *node)
         return false;
     }
     workers->gather_until = 0;
-    if (workers->calm >= DBR_WORKERS_CALM && are_small_jobs(job) &&
+    size_t limit = dbr_workers_inline_limit(node, DBR_WORKERS_QUICK_BYTES);
+    if (workers->calm >= DBR_WORKERS_CALM && are_small_jobs(job, limit) &&
         dbr_workers_is_short(&workers->apply_us) &&
         dbr_worker_is_idle(workers->worker[DBR_JOB_APPLY])) {
         uint64_t begin = dbr_loop_now_us();

@@ -107,10 +107,10 @@ bool dbr_workers_are_flushing(debros_node *node)
 /* ---- By the node thread ---------------------------------------------------------- */
 
 /* Changes of term and vote, and entries with few bytes. */
-static bool is_small(const struct dbr_log_op *op)
+static bool is_small(const struct dbr_log_op *op, size_t limit)
 {
     size_t bytes = 0;
-    for (; op != NULL && bytes <= DBR_WORKERS_INLINE_BYTES; op = op->next) {
+    for (; op != NULL && bytes <= limit; op = op->next) {
         if (op->type == DBR_LOG_INSTALL || op->type == DBR_LOG_SNAPSHOT) {
             return false;
         }
@@ -118,7 +118,7 @@ static bool is_small(const struct dbr_log_op *op)
             bytes += op->entries[i].data.len;
         }
     }
-    return bytes <= DBR_WORKERS_INLINE_BYTES;
+    return bytes <= limit;
 }
 
 /* The applier is idle, and short jobs run on the node thread. */
@@ -137,8 +137,9 @@ bool dbr_worker_log_inline(debros_node *node)
     if (queue->head == NULL) {
         return false;
     }
+    size_t limit = dbr_workers_inline_limit(node, DBR_WORKERS_INLINE_BYTES);
     bool is_calm =
-        is_small(queue->head) && dbr_worker_is_idle(workers->worker[DBR_JOB_LOG]);
+        is_small(queue->head, limit) && dbr_worker_is_idle(workers->worker[DBR_JOB_LOG]);
     workers->calm = !is_calm ? 0 : workers->calm + (workers->calm < DBR_WORKERS_CALM);
     if (workers->calm < DBR_WORKERS_CALM || atomic_load(&workers->log_status) != 0 ||
         atomic_load(&workers->log_short_of) != 0 ||

@@ -156,6 +156,13 @@ bool dbr_workers_is_short(_Atomic uint32_t *average)
     return atomic_load_explicit(average, memory_order_relaxed) <= DBR_WORKERS_INLINE_US;
 }
 
+size_t dbr_workers_inline_limit(const debros_node *node, size_t usual)
+{
+    bool is_lone =
+        node->phase == DBR_PHASE_RUNNING && dbr_core_sql_pending(node->core) == 1;
+    return is_lone ? DBR_WORKERS_LONE_BYTES : usual;
+}
+
 /* ---- Jobs ------------------------------------------------------------------------ */
 
 void dbr_workers_add(debros_node *node, enum dbr_job_kind kind, void *job)

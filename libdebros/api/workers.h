@@ -27,6 +27,8 @@
 #define DBR_WORKERS_INLINE_US    400u
 #define DBR_WORKERS_INLINE_BYTES 1024u /* limit for the entries that are flushed */
 #define DBR_WORKERS_QUICK_BYTES  4096u /* limit for the entries that are applied */
+/* Both limits for a request that is alone: no other request waits for the node thread. */
+#define DBR_WORKERS_LONE_BYTES (64u << 10)
 /* The node thread flushes only after so many small batches in a row found the log's
  * thread idle. With more work, the threads run in parallel, and a node thread that waits
  * for the disk would slow them down. */
@@ -104,6 +106,8 @@ void dbr_workers_give(debros_node *node, enum dbr_job_kind kind);
  * average is short enough for the node thread. */
 void dbr_workers_measure(_Atomic uint32_t *average, uint64_t begin);
 bool dbr_workers_is_short(_Atomic uint32_t *average);
+/* Returns `usual`, or DBR_WORKERS_LONE_BYTES. */
+size_t dbr_workers_inline_limit(const debros_node *node, size_t usual);
 void dbr_worker_log_run(void *data, struct dbr_worker *worker, size_t thread, void *jobs);
 void dbr_worker_log_done(void *data, void *jobs);
 void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,

@@ -229,6 +229,16 @@ void dbr_core_abort(struct dbr_core *core, int status)
 
 /* ---- Out ------------------------------------------------------------------------- */
 
+size_t dbr_core_sql_pending(const struct dbr_core *core)
+{
+    return core->sql == NULL ? 0 : dbr_sql_count_pending(core->sql);
+}
+
+bool dbr_core_take_effect(struct dbr_core *core, struct dbr_effect *effect)
+{
+    return dbr_ring_pop(&core->effects, effect);
+}
+
 bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time now)
 {
     if (dbr_ring_pop(&core->effects, effect)) {

@@ -232,6 +232,11 @@ struct dbr_effect {
 };
 
 bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time now);
+/* Takes an effect that is ready; the caller need not read the clock for it. False: call
+ * dbr_core_poll(). */
+bool dbr_core_take_effect(struct dbr_core *core, struct dbr_effect *effect);
+/* The number of reads and writes, of all callers, that wait for their answer here. */
+size_t dbr_core_sql_pending(const struct dbr_core *core);
 /* False: the databases in the store are left over from an earlier time as a replica. */
 bool dbr_core_has_replica(const struct dbr_core *core);
 /* Valid until the next call. */

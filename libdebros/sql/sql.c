@@ -499,3 +499,8 @@ bool dbr_sql_poll(struct dbr_sql *sql, struct dbr_sql_event *event)
     dbr_pending_destroy(p);
     return true;
 }
+
+size_t dbr_sql_count_pending(const struct dbr_sql *sql)
+{
+    return HASH_COUNT(sql->table);
+}

@@ -183,4 +183,6 @@ dbr_time dbr_sql_waits_since(const struct dbr_sql *sql);
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql);
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now);
 
+size_t dbr_sql_count_pending(const struct dbr_sql *sql);
+
 #endif

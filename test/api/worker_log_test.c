@@ -128,6 +128,8 @@ static void a_small_batch_is_flushed_in_line(void **state)
 {
     (void)state;
     assert_string_equal(who_writes(0, insert.sql), "debros-node");
+    assert_string_equal(who_writes(0, "INSERT INTO t VALUES (randomblob(9000))"),
+                        "debros-node");
 }
 
 static void a_slow_disk_has_its_own_thread(void **state)
@@ -141,7 +143,7 @@ static void a_large_batch_has_it_too(void **state)
     (void)state;
     char sql[64];
     (void)snprintf(sql, sizeof(sql), "INSERT INTO t VALUES (randomblob(%u))",
-                   2 * DBR_WORKERS_INLINE_BYTES);
+                   2 * DBR_WORKERS_LONE_BYTES);
     assert_string_equal(who_writes(0, sql), "debros-log");
 }
 
