@@ -10,6 +10,10 @@ cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(
   '-D_POSIX_C_SOURCE=200809L', '-fvisibility=hidden', '-Wshadow', '-Wstrict-prototypes',
   '-Wmissing-prototypes', '-Wpointer-arith', '-Wno-missing-field-initializers'), language: 'c')
+# gcc clears and copies structs with `rep stos` and `rep movs`, which need about 15 ns to
+# start. Vector instructions and the C library are faster.
+add_project_arguments(cc.get_supported_arguments('-fno-plt', '-mstringop-strategy=libcall'),
+  language: 'c')
 # -g1, lines only: whole debug information of the templates takes gcc half as long again.
 add_project_arguments('-fvisibility=hidden', '-Wno-missing-field-initializers',
   get_option('debug') ? '-g1' : [], language: 'cpp')

@@ -6,9 +6,9 @@
 
 #include "alloc.h"
 #include "check.h"
+#include "reader.h"
 
-#define CAP_MIN          64
-#define UVARINT_MAX_SIZE 10 /* for 64 bits */
+#define CAP_MIN 64
 
 void dbr_buf_init(struct dbr_buf *buf)
 {
@@ -154,14 +154,14 @@ void dbr_buf_le64(struct dbr_buf *buf, uint64_t value)
 
 void dbr_buf_uvarint(struct dbr_buf *buf, uint64_t value)
 {
-    uint8_t bytes[UVARINT_MAX_SIZE];
-    size_t len = 0;
-    while (value >= 0x80) {
-        bytes[len++] = (uint8_t)(value | 0x80);
-        value >>= 7;
+    uint8_t *place = dbr_buf_extend(buf, dbr_uvarint_size(value));
+    if (place == NULL) {
+        return;
     }
-    bytes[len++] = (uint8_t)value;
-    dbr_buf_add(buf, bytes, len);
+    for (; value >= 0x80; value >>= 7) {
+        *place++ = (uint8_t)(value | 0x80);
+    }
+    *place = (uint8_t)value;
 }
 
 void dbr_buf_str(struct dbr_buf *buf, const char *text)

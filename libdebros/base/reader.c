@@ -1,7 +1,5 @@
 #include "reader.h"
 
-#define UVARINT_MAX_SIZE 9 /* multiformats allows 63 bits */
-
 static uint64_t read_be(struct dbr_reader *r, size_t len)
 {
     debros_bytes bytes = dbr_reader_bytes(r, len);
@@ -12,19 +10,11 @@ static uint64_t read_be(struct dbr_reader *r, size_t len)
     return value;
 }
 
-static uint64_t read_le(struct dbr_reader *r, size_t len)
+/* Compilers make one load of this. */
+static uint32_t le32_at(const uint8_t *p)
 {
-    debros_bytes bytes = dbr_reader_bytes(r, len);
-    uint64_t value = 0;
-    for (size_t i = bytes.len; i > 0; i--) {
-        value = value << 8 | bytes.data[i - 1];
-    }
-    return value;
-}
-
-uint8_t dbr_reader_u8(struct dbr_reader *r)
-{
-    return (uint8_t)read_be(r, 1);
+    return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 |
+           (uint32_t)p[3] << 24;
 }
 
 uint16_t dbr_reader_be16(struct dbr_reader *r)
@@ -39,45 +29,21 @@ uint32_t dbr_reader_be32(struct dbr_reader *r)
 
 uint32_t dbr_reader_le32(struct dbr_reader *r)
 {
-    return (uint32_t)read_le(r, 4);
+    const uint8_t *p = dbr_reader_bytes(r, 4).data;
+    return p == NULL ? 0 : le32_at(p);
 }
 
 uint64_t dbr_reader_le64(struct dbr_reader *r)
 {
-    return read_le(r, 8);
-}
-
-uint64_t dbr_reader_long_uvarint(struct dbr_reader *r)
-{
-    uint64_t value;
-    int used = dbr_uvarint_decode(r->pos, dbr_reader_left(r), &value);
-    if (used < 0) {
-        dbr_reader_fail(r);
-        return 0;
-    }
-    r->pos += used;
-    return value;
-}
-
-uint64_t dbr_reader_long_varint(struct dbr_reader *r)
-{
-    uint64_t sum = 0;
-    for (unsigned shift = 0; shift < 70 && r->pos < r->end; shift += 7) {
-        uint8_t byte = *r->pos++;
-        sum |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return sum;
-        }
-    }
-    dbr_reader_fail(r);
-    return 0;
+    const uint8_t *p = dbr_reader_bytes(r, 8).data;
+    return p == NULL ? 0 : le32_at(p) | (uint64_t)le32_at(p + 4) << 32;
 }
 
 int dbr_uvarint_decode(const uint8_t *data, size_t len, uint64_t *value)
 {
     uint64_t sum = 0;
     *value = 0;
-    for (size_t i = 0; i < UVARINT_MAX_SIZE; i++) {
+    for (size_t i = 0; i < DBR_UVARINT_MAX_SIZE; i++) {
         if (i == len) {
             return DEBROS_EAGAIN;
         }

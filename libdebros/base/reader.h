@@ -9,6 +9,8 @@
 
 #include "bytes.h"
 
+#define DBR_UVARINT_MAX_SIZE 9 /* multiformats allows 63 bits */
+
 struct dbr_reader {
     const uint8_t *pos;
     const uint8_t *end;
@@ -47,26 +49,50 @@ static inline debros_bytes dbr_reader_bytes(struct dbr_reader *r, size_t len)
     return bytes;
 }
 
-uint8_t dbr_reader_u8(struct dbr_reader *r);
+static inline uint8_t dbr_reader_u8(struct dbr_reader *r)
+{
+    debros_bytes byte = dbr_reader_bytes(r, 1);
+    return byte.len == 1 ? byte.data[0] : 0;
+}
+
 uint16_t dbr_reader_be16(struct dbr_reader *r);
 uint32_t dbr_reader_be32(struct dbr_reader *r);
 uint32_t dbr_reader_le32(struct dbr_reader *r);
 uint64_t dbr_reader_le64(struct dbr_reader *r);
 /* The bytes before the next `separator`, which is skipped; without one, the rest. */
 debros_bytes dbr_reader_until(struct dbr_reader *r, uint8_t separator);
-uint64_t dbr_reader_long_uvarint(struct dbr_reader *r);
-/* The varint of multiformats: minimal, 63 bits. Most varints of both kinds have one
- * byte. */
-static inline uint64_t dbr_reader_uvarint(struct dbr_reader *r)
-{
-    return r->pos < r->end && *r->pos < 0x80 ? *r->pos++ : dbr_reader_long_uvarint(r);
-}
 
-uint64_t dbr_reader_long_varint(struct dbr_reader *r);
 /* The varint of protobuf: at most 10 bytes. */
 static inline uint64_t dbr_reader_varint(struct dbr_reader *r)
 {
-    return r->pos < r->end && *r->pos < 0x80 ? *r->pos++ : dbr_reader_long_varint(r);
+    const uint8_t *pos = r->pos;
+    uint64_t sum = 0;
+    if (pos < r->end && *pos < 0x80) { /* most have one byte */
+        return *r->pos++;
+    }
+    for (unsigned shift = 0; shift < 70 && pos < r->end; shift += 7) {
+        uint8_t byte = *pos++;
+        sum |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            r->pos = pos;
+            return sum;
+        }
+    }
+    dbr_reader_fail(r);
+    return 0;
+}
+
+/* The varint of multiformats: minimal, 63 bits. */
+static inline uint64_t dbr_reader_uvarint(struct dbr_reader *r)
+{
+    size_t left = dbr_reader_left(r);
+    uint64_t value = dbr_reader_varint(r);
+    size_t size = left - dbr_reader_left(r);
+    if (size > DBR_UVARINT_MAX_SIZE || (size > 1 && r->pos[-1] == 0)) {
+        dbr_reader_fail(r);
+        return 0;
+    }
+    return value;
 }
 
 /* Decodes one unsigned varint of multiformats (at most 9 bytes, minimal). Returns the

@@ -68,19 +68,50 @@ static uint32_t by_tables(uint32_t crc, const uint8_t *p, size_t len)
 }
 
 #if defined(__x86_64__) && defined(__GNUC__)
+#include <wmmintrin.h>
+
+/* The instruction takes three cycles, and one can start in each cycle. So three stripes
+ * are summed side by side. Three of them fit into a page of a database. */
+#define STRIPE        1352u
+#define STRIPE_FACTOR 0x397d84a1u /* x^(8 * STRIPE - 33) modulo the polynomial */
+
 static bool has_instruction(void)
 {
     return __builtin_cpu_supports("sse4.2");
+}
+
+__attribute__((target("sse4.2"))) static uint64_t add_word(uint64_t sum, const uint8_t *p)
+{
+    uint64_t word;
+    memcpy(&word, p, sizeof(word));
+    return __builtin_ia32_crc32di(sum, word);
+}
+
+/* The sum after a stripe of zeroes. The two instructions multiply by the missing x^33. */
+__attribute__((target("sse4.2,pclmul"))) static uint64_t skip_stripe(uint64_t sum)
+{
+    __m128i product = _mm_clmulepi64_si128(_mm_cvtsi64_si128((long long)sum),
+                                           _mm_cvtsi64_si128(STRIPE_FACTOR), 0);
+    return __builtin_ia32_crc32di(0, (uint64_t)_mm_cvtsi128_si64(product));
 }
 
 __attribute__((target("sse4.2"))) static uint32_t
 by_instruction(uint32_t crc, const uint8_t *p, size_t len)
 {
     uint64_t sum = crc;
+    for (; len >= 3 * STRIPE && __builtin_cpu_supports("pclmul");
+         len -= 3 * STRIPE, p += 3 * STRIPE) {
+        uint64_t second = 0;
+        uint64_t third = 0;
+        for (size_t i = 0; i < STRIPE; i += 8) {
+            sum = add_word(sum, p + i);
+            second = add_word(second, p + STRIPE + i);
+            third = add_word(third, p + 2 * STRIPE + i);
+        }
+        sum = skip_stripe(skip_stripe(sum) ^ second) ^ third;
+    }
     for (; len >= 8; len -= 8, p += 8) {
-        uint64_t word;
-        memcpy(&word, p, sizeof(word));
-        sum = __builtin_ia32_crc32di(sum, word);
+        sum = add_word(sum, p);
     }
     for (; len > 0; len--, p++) {
         sum = __builtin_ia32_crc32qi((uint32_t)sum, *p);

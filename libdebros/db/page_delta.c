@@ -6,6 +6,7 @@
 
 #define BODY  DBR_PAGE_BODY
 #define WORD  8u    /* fewer bytes are not worth a piece */
+#define BLOCK 256u  /* memcmp() is faster than words from this length on */
 #define SLOTS 4096u /* of the table, 2 to the SLOT_BITS */
 
 #define SLOT_BITS 12
@@ -24,7 +25,7 @@ struct encoder {
     size_t gap;    /* bytes before it have nothing that could move */
     size_t last;   /* where the last piece that moved ended in the old page */
     bool has_table;
-    uint16_t table[SLOTS]; /* 1 + offset of a word in the old page, by its hash */
+    uint16_t *table; /* 1 + offset of a word in the old page, by its hash */
 };
 
 static uint64_t word_at(const uint8_t *at)
@@ -43,6 +44,10 @@ static uint32_t slot_of(const uint8_t *at)
 static size_t count_same(const uint8_t *a, const uint8_t *b, size_t max)
 {
     size_t n = 0;
+    while (n + BLOCK <= max && word_at(a + n) == word_at(b + n) &&
+           memcmp(a + n, b + n, BLOCK) == 0) {
+        n += BLOCK;
+    }
     while (n + WORD <= max && word_at(a + n) == word_at(b + n)) {
         n += WORD;
     }
@@ -66,7 +71,7 @@ static size_t end_of_gap(const uint8_t *page)
 
 static void fill_table(struct encoder *e)
 {
-    memset(e->table, 0, sizeof(e->table));
+    memset(e->table, 0, SLOTS * sizeof(*e->table));
     for (size_t i = 0; i + WORD <= BODY; i += 4) {
         e->table[slot_of(e->old + i)] = (uint16_t)(i + 1);
     }
@@ -187,7 +192,9 @@ static bool encode_pieces(struct encoder *e)
 
 void dbr_page_delta_encode(struct dbr_buf *out, const uint8_t *old, const uint8_t *next)
 {
+    uint16_t table[SLOTS]; /* most changes never fill it */
     struct encoder e = {.out = out,
+                        .table = table,
                         .old = old == NULL ? zeroes : old,
                         .next = next,
                         .searches = old != NULL,

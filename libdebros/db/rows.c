@@ -76,13 +76,13 @@ static bool grow_cells(struct dbr_rows *rows)
 }
 
 /* The bytes of a TEXT or BLOB column. */
-static bool copy_bytes(struct dbr_rows *rows, sqlite3_stmt *stmt, int column,
-                       bool is_text, debros_bytes *out)
+static bool copy_bytes(struct dbr_rows *rows, sqlite3_value *value, bool is_text,
+                       debros_bytes *out)
 {
-    const void *data = is_text ? (const void *)sqlite3_column_text(stmt, column)
-                               : sqlite3_column_blob(stmt, column);
-    size_t len = (size_t)sqlite3_column_bytes(stmt, column);
-    if (data == NULL && sqlite3_errcode(sqlite3_db_handle(stmt)) == SQLITE_NOMEM) {
+    size_t len = (size_t)sqlite3_value_bytes(value);
+    const void *data =
+        is_text ? (const void *)sqlite3_value_text(value) : sqlite3_value_blob(value);
+    if (data == NULL && (is_text || len > 0)) {
         rows->failed = true;
         return false;
     }
@@ -95,25 +95,24 @@ static bool copy_bytes(struct dbr_rows *rows, sqlite3_stmt *stmt, int column,
     return out->data != NULL;
 }
 
-static bool read_cell(struct dbr_rows *rows, sqlite3_stmt *stmt, int column,
-                      debros_value *out)
+static bool read_cell(struct dbr_rows *rows, sqlite3_value *value, debros_value *out)
 {
     memset(out, 0, sizeof(*out));
-    switch (sqlite3_column_type(stmt, column)) {
+    switch (sqlite3_value_type(value)) {
     case SQLITE_INTEGER:
         out->type = DEBROS_INTEGER;
-        out->as.integer = sqlite3_column_int64(stmt, column);
+        out->as.integer = sqlite3_value_int64(value);
         return true;
     case SQLITE_FLOAT:
         out->type = DEBROS_REAL;
-        out->as.real = sqlite3_column_double(stmt, column);
+        out->as.real = sqlite3_value_double(value);
         return true;
     case SQLITE_TEXT:
         out->type = DEBROS_TEXT;
-        return copy_bytes(rows, stmt, column, true, &out->as.bytes);
+        return copy_bytes(rows, value, true, &out->as.bytes);
     case SQLITE_BLOB:
         out->type = DEBROS_BLOB;
-        return copy_bytes(rows, stmt, column, false, &out->as.bytes);
+        return copy_bytes(rows, value, false, &out->as.bytes);
     default:
         out->type = DEBROS_NULL;
         return true;
@@ -126,7 +125,10 @@ void dbr_rows_add(struct dbr_rows *rows, sqlite3_stmt *stmt)
         return;
     }
     for (size_t i = 0; i < rows->n_columns; i++) {
-        if (!read_cell(rows, stmt, (int)i, &rows->cells[rows->n_cells + i])) {
+        /* One call instead of three. The value needs no mutex, because only one thread at
+         * a time uses the connection. */
+        sqlite3_value *value = sqlite3_column_value(stmt, (int)i);
+        if (!read_cell(rows, value, &rows->cells[rows->n_cells + i])) {
             return;
         }
     }

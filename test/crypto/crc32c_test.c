@@ -73,11 +73,25 @@ static void it_continues_where_it_stopped(void **state)
     }
 }
 
+static void long_inputs_agree_with_the_tables(void **state)
+{
+    (void)state;
+    static uint8_t data[13000];
+    for (uint32_t i = 0; i < sizeof(data); i++) {
+        data[i] = (uint8_t)(i * i * 2654435761u >> 24);
+    }
+    for (uint32_t len = 4000; len < sizeof(data) - 8; len += len < 4100 ? 1 : 53) {
+        assert_int_equal(dbr_crc32c(len, data + len % 8, len),
+                         dbr_crc32c_portable(len, data + len % 8, len));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_gives_the_rfcs_sums),
         cmocka_unit_test(every_length_and_alignment_agrees),
+        cmocka_unit_test(long_inputs_agree_with_the_tables),
         cmocka_unit_test(it_continues_where_it_stopped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

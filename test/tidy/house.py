@@ -118,6 +118,7 @@ PURE_HEADERS_ALSO = {
     ('multi', 'arpa/inet.h'): 'text forms of IP addresses',
     ('crypto', 'openssl/crypto.h'): 'a library context of our own',
     ('crypto', 'openssl/evp.h'): 'the cipher of large messages',
+    ('crypto', 'wmmintrin.h'): 'CRC-32C in an x86-64 processor',
     ('crypto', 'arm_acle.h'): 'CRC-32C in an arm64 processor',
     ('crypto', 'sys/auxv.h'): 'whether an arm64 processor has CRC-32C',
     ('crypto', 'nmmintrin.h'): 'CRC-32C in the processor',
