@@ -82,6 +82,8 @@ void dbr_stack_refuse(struct dbr_stack *stack, uint32_t stream);
  * (an empty buffer accepts data of any size); DEBROS_ENOTFOUND the stream does not exist,
  * or our side is finished; DEBROS_ENOMEM. */
 int dbr_stack_send(struct dbr_stack *stack, uint32_t stream, debros_bytes data);
+/* The same, with the length of `data` as a uvarint before it. */
+int dbr_stack_send_message(struct dbr_stack *stack, uint32_t stream, debros_bytes data);
 /* `len` received bytes of `stream` were processed: the peer can send this number of bytes
  * again. */
 void dbr_stack_consume(struct dbr_stack *stack, uint32_t stream, size_t len);

@@ -291,14 +291,23 @@ void dbr_stack_refuse(struct dbr_stack *stack, uint32_t stream)
     }
 }
 
-int dbr_stack_send(struct dbr_stack *stack, uint32_t stream, debros_bytes data)
+static struct dbr_yamux_stream *find_writable(struct dbr_stack *stack, uint32_t stream)
 {
     struct dbr_yamux_stream *s = find(stack, stream);
     const struct dbr_stack_negotiation *n = s == NULL ? NULL : negotiation_of(s);
-    if (s == NULL || (n != NULL && !n->ours)) {
-        return DEBROS_ENOTFOUND;
-    }
-    return dbr_yamux_send(stack->yamux, s, data);
+    return n != NULL && !n->ours ? NULL : s;
+}
+
+int dbr_stack_send(struct dbr_stack *stack, uint32_t stream, debros_bytes data)
+{
+    struct dbr_yamux_stream *s = find_writable(stack, stream);
+    return s == NULL ? DEBROS_ENOTFOUND : dbr_yamux_send(stack->yamux, s, data);
+}
+
+int dbr_stack_send_message(struct dbr_stack *stack, uint32_t stream, debros_bytes data)
+{
+    struct dbr_yamux_stream *s = find_writable(stack, stream);
+    return s == NULL ? DEBROS_ENOTFOUND : dbr_yamux_send_message(stack->yamux, s, data);
 }
 
 void dbr_stack_consume(struct dbr_stack *stack, uint32_t stream, size_t len)

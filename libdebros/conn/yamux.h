@@ -68,6 +68,9 @@ int dbr_yamux_open(struct dbr_yamux *y, struct dbr_yamux_stream **out, dbr_time 
 /* Queues all of `data`, or nothing: 0, DEBROS_EBUSY, DEBROS_ENOTFOUND (our side is
  * finished), DEBROS_ENOMEM. */
 int dbr_yamux_send(struct dbr_yamux *y, struct dbr_yamux_stream *s, debros_bytes data);
+/* The same, with the length of `data` as a uvarint before it. */
+int dbr_yamux_send_message(struct dbr_yamux *y, struct dbr_yamux_stream *s,
+                           debros_bytes data);
 /* Queues bytes of a negotiation. They do not count for the limit, or as queued. */
 int dbr_yamux_send_extra(struct dbr_yamux *y, struct dbr_yamux_stream *s,
                          debros_bytes data);

@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/reader.h"
 #include "yamux_internal.h"
 
 /* Instead of a data frame smaller than this, the next message is started. */
@@ -84,18 +85,37 @@ static int queue(struct dbr_yamux *y, struct dbr_yamux_stream *s, debros_bytes d
     return 0;
 }
 
-int dbr_yamux_send(struct dbr_yamux *y, struct dbr_yamux_stream *s, debros_bytes data)
+static int check_room(const struct dbr_yamux *y, struct dbr_yamux_stream *s, size_t len)
 {
     if (s->dead || s->fin_wanted) {
         return DEBROS_ENOTFOUND;
     }
-    if (data.len == 0) {
-        return 0;
-    }
-    if (!fits(y, s, data.len)) {
-        s->wanted = data.len;
+    if (len > 0 && !fits(y, s, len)) {
+        s->wanted = len;
         return DEBROS_EBUSY;
     }
+    return 0;
+}
+
+int dbr_yamux_send(struct dbr_yamux *y, struct dbr_yamux_stream *s, debros_bytes data)
+{
+    int err = check_room(y, s, data.len);
+    return err != 0 || data.len == 0 ? err : queue(y, s, data);
+}
+
+int dbr_yamux_send_message(struct dbr_yamux *y, struct dbr_yamux_stream *s,
+                           debros_bytes data)
+{
+    size_t size = dbr_uvarint_size(data.len) + data.len;
+    int err = check_room(y, s, size);
+    if (err != 0) {
+        return err;
+    }
+    if (dbr_buf_reserve(&s->queue, size) == NULL) {
+        s->queue.failed = false;
+        return DEBROS_ENOMEM;
+    }
+    dbr_buf_uvarint(&s->queue, data.len);
     return queue(y, s, data);
 }
 

@@ -84,6 +84,26 @@ static bool adopt(struct dbr_stream *stream, struct dbr_buf *message)
     return is_sent;
 }
 
+/* Keeps a message that the stack cannot take at once. False: out of memory. */
+static bool keep(struct dbr_stream *stream, debros_bytes message, struct dbr_buf *owner)
+{
+    if (stream->out_pos > DBR_STREAM_CHUNK) {
+        dbr_buf_consume(&stream->out, stream->out_pos);
+        stream->out_pos = 0;
+    }
+    if (owner != NULL && adopt(stream, owner)) {
+        return true;
+    }
+    if (dbr_buf_reserve(&stream->out, dbr_uvarint_size(message.len) + message.len) ==
+        NULL) {
+        stream->out.failed = false; /* the messages in it are complete */
+        return false;
+    }
+    dbr_buf_uvarint(&stream->out, message.len);
+    dbr_buf_add(&stream->out, message.data, message.len);
+    return true;
+}
+
 int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
                     debros_bytes message, struct dbr_buf *owner)
 {
@@ -108,21 +128,19 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
     if (before == 0) {
         stream->moved_at = swarm->now;
     }
-    if (stream->out_pos > DBR_STREAM_CHUNK) {
-        dbr_buf_consume(&stream->out, stream->out_pos);
-        stream->out_pos = 0;
+    int err = DEBROS_EBUSY;
+    if (stream->out_pos == stream->out.len && size <= DBR_STREAM_CHUNK) {
+        err = dbr_stack_send_message(stream->conn->stack, stream->raw, message);
     }
-    if (owner == NULL || before > 0 || !adopt(stream, owner)) {
-        if (dbr_buf_reserve(&stream->out, size) == NULL) {
-            stream->out.failed = false; /* the messages in it are complete */
-            return DEBROS_ENOMEM;
-        }
-        dbr_buf_uvarint(&stream->out, message.len);
-        dbr_buf_add(&stream->out, message.data, message.len);
+    if (err == 0) {
+        stream->moved_at = swarm->now;
+    } else if (err == DEBROS_ENOMEM ||
+               !keep(stream, message, before == 0 ? owner : NULL)) {
+        return DEBROS_ENOMEM;
     }
     stream->owes = false;
     dbr_conn_touch(swarm, stream->conn);
-    if (!dbr_stream_pump(swarm, stream)) {
+    if (err != 0 && !dbr_stream_pump(swarm, stream)) {
         dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
         return DEBROS_ENOTFOUND;
     }
