@@ -5,6 +5,7 @@
 #include "base/proto.h"
 #include "codec_pb.h"
 #include "codec_reply.h"
+#include "codec_statement.h"
 
 /* Bytes besides texts and values: tags, lengths and numbers. */
 #define ENTRY_HEAD_MAX       30u  /* with the transaction's own tag and length */
@@ -98,16 +99,6 @@ static bool is_known(const void *message)
     return ((const ProtobufCMessage *)message)->n_unknown_fields == 0;
 }
 
-static bool knows_statement(const DbrPb__Statement *statement)
-{
-    for (size_t i = 0; i < statement->n_params; i++) {
-        if (!is_known(statement->params[i])) {
-            return false;
-        }
-    }
-    return is_known(statement);
-}
-
 /* A field that is skipped is a change that only some replicas make. */
 static bool knows_entry(const DbrPb__Entry *entry)
 {
@@ -118,11 +109,6 @@ static bool knows_entry(const DbrPb__Entry *entry)
         const DbrPb__Transaction *transaction = entry->transactions[i];
         if (!is_known(transaction)) {
             return false;
-        }
-        for (size_t j = 0; j < transaction->n_statements; j++) {
-            if (!knows_statement(transaction->statements[j])) {
-                return false;
-            }
         }
     }
     for (size_t i = 0; i < entry->n_pages; i++) {
@@ -220,7 +206,7 @@ int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
     }
     for (size_t i = 0; i < entry->n_transactions; i++) {
         err = dbr_sql_pb_read_transaction(&out->transactions[i], arena,
-                                          entry->transactions[i]);
+                                          entry->transactions[i], true);
         if (err != 0) {
             return err;
         }
@@ -257,7 +243,10 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     dbr_arena_init(&arena, 0);
     DbrPb__Query query = DBR_PB__QUERY__INIT;
     query.ns = dbr_proto_text(read->ns);
-    query.statement = dbr_sql_pb_statement(&arena, &read->statement);
+    ProtobufCBinaryData statement =
+        dbr_proto_bytes(dbr_sql_statement_encode(&arena, &read->statement));
+    query.statement = &statement;
+    query.n_statement = 1;
     query.level = (uint32_t)read->level;
     query.freshness_ms = read->freshness_ms;
     query.min_index = read->min_index;
@@ -269,16 +258,17 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.query = &query;
     frame.caller = id_of(&read->caller);
     frame.caller_kind = read->caller.kind;
-    pack(out, query.statement == NULL ? NULL : &frame);
+    pack(out, statement.data == NULL ? NULL : &frame);
     dbr_arena_finish(&arena);
 }
 
 void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id)
 {
-    DbrPb__Statement statement = DBR_PB__STATEMENT__INIT;
     DbrPb__Query query = DBR_PB__QUERY__INIT;
     DbrPb__Frame frame = DBR_PB__FRAME__INIT;
+    ProtobufCBinaryData statement = dbr_proto_text("");
     query.statement = &statement;
+    query.n_statement = 1;
     query.level = (uint32_t)DEBROS_NONE; /* of no concern to the leader */
     frame.id = id;
     frame.timeout_ms = 1;
@@ -297,7 +287,7 @@ void dbr_sql_frame_reply(struct dbr_buf *out, uint64_t id,
 static int decode_query(struct dbr_sql_frame *out, struct dbr_arena *arena,
                         const DbrPb__Query *query)
 {
-    if (query->statement == NULL || query->level > (uint32_t)DEBROS_AUTO) {
+    if (query->n_statement != 1 || query->level > (uint32_t)DEBROS_AUTO) {
         return DEBROS_EPROTO;
     }
     out->kind = DBR_SQL_FRAME_QUERY;
@@ -308,7 +298,8 @@ static int decode_query(struct dbr_sql_frame *out, struct dbr_arena *arena,
     if (err != 0) {
         return err;
     }
-    return dbr_sql_pb_read_statement(&out->query.statement, arena, query->statement);
+    return dbr_sql_statement_decode(&out->query.statement, arena,
+                                    dbr_proto_view(query->statement[0]), false);
 }
 
 int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
@@ -338,7 +329,7 @@ int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
     switch (frame->body_case) {
     case DBR_PB__FRAME__BODY_EXEC:
         out->kind = DBR_SQL_FRAME_EXEC;
-        err = dbr_sql_pb_read_transaction(&out->transaction, arena, frame->exec);
+        err = dbr_sql_pb_read_transaction(&out->transaction, arena, frame->exec, false);
         out->transaction.confirmed = frame->confirmed;
         out->transaction.for_user = frame->for_user;
         out->transaction.caller = caller;

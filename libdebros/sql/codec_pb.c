@@ -4,70 +4,16 @@
 
 #include "base/proto.h"
 #include "codec.h"
+#include "codec_statement.h"
 
 /* ---- Ours to protobuf's ---------------------------------------------------------- */
-
-static void build_value(DbrPb__Value *out, const debros_value *value)
-{
-    dbr_pb__value__init(out);
-    switch (value->type) {
-    case DEBROS_NULL:
-        break;
-    case DEBROS_INTEGER:
-        out->kind_case = DBR_PB__VALUE__KIND_INTEGER;
-        out->integer = value->as.integer;
-        break;
-    case DEBROS_REAL:
-        out->kind_case = DBR_PB__VALUE__KIND_REAL;
-        out->real = value->as.real;
-        break;
-    case DEBROS_TEXT:
-        out->kind_case = DBR_PB__VALUE__KIND_TEXT;
-        out->text = dbr_proto_bytes(value->as.bytes);
-        break;
-    case DEBROS_BLOB:
-        out->kind_case = DBR_PB__VALUE__KIND_BLOB;
-        out->blob = dbr_proto_bytes(value->as.bytes);
-        break;
-    }
-}
-
-/* An array of pointers to values, as protobuf-c wants them. */
-static DbrPb__Value **build_values(struct dbr_arena *arena, const debros_value *values,
-                                   size_t count)
-{
-    DbrPb__Value **pointers = dbr_arena_calloc(arena, count, sizeof(*pointers));
-    DbrPb__Value *built = dbr_arena_calloc(arena, count, sizeof(*built));
-    if (pointers == NULL || built == NULL) {
-        return NULL;
-    }
-    for (size_t i = 0; i < count; i++) {
-        build_value(&built[i], &values[i]);
-        pointers[i] = &built[i];
-    }
-    return pointers;
-}
-
-DbrPb__Statement *dbr_sql_pb_statement(struct dbr_arena *arena,
-                                       const debros_statement *statement)
-{
-    DbrPb__Statement *out = dbr_arena_alloc(arena, sizeof(*out));
-    if (out == NULL) {
-        return NULL;
-    }
-    dbr_pb__statement__init(out);
-    out->sql = dbr_proto_text(statement->sql);
-    out->n_params = statement->n_params;
-    out->params = build_values(arena, statement->params, statement->n_params);
-    return out->params == NULL ? NULL : out;
-}
 
 DbrPb__Transaction *dbr_sql_pb_transaction(struct dbr_arena *arena,
                                            const struct dbr_sql_transaction *transaction)
 {
     size_t count = transaction->n_statements;
     DbrPb__Transaction *out = dbr_arena_alloc(arena, sizeof(*out));
-    DbrPb__Statement **statements = dbr_arena_calloc(arena, count, sizeof(*statements));
+    ProtobufCBinaryData *statements = dbr_arena_calloc(arena, count, sizeof(*statements));
     if (out == NULL || statements == NULL) {
         return NULL;
     }
@@ -77,8 +23,9 @@ DbrPb__Transaction *dbr_sql_pb_transaction(struct dbr_arena *arena,
     out->seq = transaction->key.seq;
     out->ns = dbr_proto_text(transaction->ns);
     for (size_t i = 0; i < count; i++) {
-        statements[i] = dbr_sql_pb_statement(arena, &transaction->statements[i]);
-        if (statements[i] == NULL) {
+        statements[i] =
+            dbr_proto_bytes(dbr_sql_statement_encode(arena, &transaction->statements[i]));
+        if (statements[i].data == NULL) {
             return NULL;
         }
     }
@@ -138,48 +85,6 @@ int dbr_sql_pb_read_text(const char **out, struct dbr_arena *arena,
     return *out == NULL ? DEBROS_ENOMEM : 0;
 }
 
-static debros_value read_value(const DbrPb__Value *message)
-{
-    switch (message->kind_case) {
-    case DBR_PB__VALUE__KIND_INTEGER:
-        return (debros_value){.type = DEBROS_INTEGER, .as.integer = message->integer};
-    case DBR_PB__VALUE__KIND_REAL:
-        return (debros_value){.type = DEBROS_REAL, .as.real = message->real};
-    case DBR_PB__VALUE__KIND_TEXT:
-        return (debros_value){.type = DEBROS_TEXT,
-                              .as.bytes = dbr_proto_view(message->text)};
-    case DBR_PB__VALUE__KIND_BLOB:
-        return (debros_value){.type = DEBROS_BLOB,
-                              .as.bytes = dbr_proto_view(message->blob)};
-    default:
-        return (debros_value){.type = DEBROS_NULL};
-    }
-}
-
-int dbr_sql_pb_read_statement(debros_statement *out, struct dbr_arena *arena,
-                              const DbrPb__Statement *message)
-{
-    if (message->n_params > DBR_SQL_MAX_PARAMS) {
-        return DEBROS_EPROTO;
-    }
-    int err = dbr_sql_pb_read_text(&out->sql, arena, message->sql, DBR_SQL_MAX_TEXT);
-    if (err != 0) {
-        return err;
-    }
-    enum dbr_opcode op = dbr_opcode_of(out->sql);
-    out->sql = op != DBR_OP_SQL ? dbr_opcode_name(op) : out->sql;
-    debros_value *params = dbr_arena_calloc(arena, message->n_params, sizeof(*params));
-    if (params == NULL) {
-        return DEBROS_ENOMEM;
-    }
-    for (size_t i = 0; i < message->n_params; i++) {
-        params[i] = read_value(message->params[i]);
-    }
-    out->params = params;
-    out->n_params = message->n_params;
-    return 0;
-}
-
 int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind)
 {
     *out = (struct dbr_caller){0};
@@ -192,7 +97,7 @@ int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint3
 }
 
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
-                                const DbrPb__Transaction *message)
+                                const DbrPb__Transaction *message, bool is_strict)
 {
     size_t count = message->n_statements;
     if (message->client.len != DBR_SQL_CLIENT_SIZE || count == 0 ||
@@ -213,7 +118,8 @@ int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_aren
         return DEBROS_ENOMEM;
     }
     for (size_t i = 0; err == 0 && i < count; i++) {
-        err = dbr_sql_pb_read_statement(&statements[i], arena, message->statements[i]);
+        err = dbr_sql_statement_decode(&statements[i], arena,
+                                       dbr_proto_view(message->statements[i]), is_strict);
     }
     out->statements = statements;
     out->expect = message->n_expect == 0 ? NULL : message->expect;

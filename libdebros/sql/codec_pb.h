@@ -1,4 +1,4 @@
-/* Between sql.proto's generated structs and ours, for all but answers (codec_reply.h).
+/* Between sql.proto's generated structs and ours, for all but answers and statements.
  * Builders return NULL, readers ENOMEM, when the arena has no memory. */
 #ifndef DBR_SQL_CODEC_PB_H
 #define DBR_SQL_CODEC_PB_H
@@ -8,8 +8,6 @@
 #include "sql/types.h"
 #include "sql.pb-c.h"
 
-DbrPb__Statement *dbr_sql_pb_statement(struct dbr_arena *arena,
-                                       const debros_statement *statement);
 DbrPb__Transaction *dbr_sql_pb_transaction(struct dbr_arena *arena,
                                            const struct dbr_sql_transaction *transaction);
 
@@ -17,12 +15,10 @@ DbrPb__Transaction *dbr_sql_pb_transaction(struct dbr_arena *arena,
  * replica calls malformed must be malformed for all. */
 int dbr_sql_pb_unpack(void **out, const ProtobufCMessageDescriptor *type,
                       struct dbr_arena *arena, debros_bytes bytes);
-/* 0, EPROTO, ENOMEM. Values borrow from the message; texts are copied for their NUL. */
-int dbr_sql_pb_read_statement(debros_statement *out, struct dbr_arena *arena,
-                              const DbrPb__Statement *message);
 int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind);
+/* Errors and `is_strict` are those of dbr_sql_statement_decode(). */
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
-                                const DbrPb__Transaction *message);
+                                const DbrPb__Transaction *message, bool is_strict);
 /* A text without NUL, at most `max` bytes. */
 int dbr_sql_pb_read_text(const char **out, struct dbr_arena *arena,
                          ProtobufCBinaryData bytes, size_t max);

@@ -2,57 +2,15 @@
 
 #include <string.h>
 
-#include "base/reader.h"
 #include "codec.h"
-
-/* Wire types. */
-enum { VARINT = 0, FIXED64 = 1, BYTES = 2, FIXED32 = 5 };
+#include "codec_internal.h"
 
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };
 enum { STATUS = 1, DETAIL, FAILED, INDEX, RESULTS, LEADER, LEADER_ADDRS, REASON };
 enum { COLUMNS = 1, TYPES, CELLS, ROWS_AFFECTED, LAST_INSERT_ID, N_ROWS };
-enum { INTEGER = 1, REAL, TEXT, BLOB };
-#define FIELDS 9 /* above all of these */
-
-static uint64_t zigzag(int64_t n)
-{
-    return ((uint64_t)n << 1) ^ (n < 0 ? UINT64_MAX : 0);
-}
-
-static int64_t unzigzag(uint64_t n)
-{
-    return (int64_t)((n >> 1) ^ (~(n & 1) + 1));
-}
 
 /* ---- Sizes ------------------------------------------------------------------------- */
-
-static size_t bytes_size(size_t len)
-{
-    return 1 + dbr_uvarint_size(len) + len;
-}
-
-/* 0 is not written. */
-static size_t number_size(uint64_t n)
-{
-    return n == 0 ? 0 : 1 + dbr_uvarint_size(n);
-}
-
-static size_t value_size(const debros_value *value)
-{
-    switch (value->type) {
-    case DEBROS_INTEGER:
-        return 1 + dbr_uvarint_size(zigzag(value->as.integer));
-    case DEBROS_REAL:
-        return 9;
-    case DEBROS_TEXT:
-    case DEBROS_BLOB:
-        return bytes_size(value->as.bytes.len);
-    case DEBROS_NULL:
-        break;
-    }
-    return 0;
-}
 
 static size_t result_size(const debros_result *result)
 {
@@ -86,74 +44,7 @@ static size_t reply_size(const struct dbr_sql_reply *reply)
     return size;
 }
 
-/* ---- Writing: from the end to the beginning, where lengths are known --------------- */
-
-static void put_varint(uint8_t **at, uint64_t n)
-{
-    *at -= dbr_uvarint_size(n);
-    uint8_t *to = *at;
-    for (; n >= 0x80; n >>= 7) {
-        *to++ = (uint8_t)(n | 0x80);
-    }
-    *to = (uint8_t)n;
-}
-
-static void put_tag(uint8_t **at, unsigned field, unsigned type)
-{
-    *--*at = (uint8_t)(field << 3 | type);
-}
-
-static void put_number(uint8_t **at, unsigned field, uint64_t n)
-{
-    if (n != 0) {
-        put_varint(at, n);
-        put_tag(at, field, VARINT);
-    }
-}
-
-/* What was written behind `end` becomes a field. */
-static void put_length(uint8_t **at, unsigned field, const uint8_t *end)
-{
-    put_varint(at, (uint64_t)(end - *at));
-    put_tag(at, field, BYTES);
-}
-
-static void put_bytes(uint8_t **at, unsigned field, const void *data, size_t len)
-{
-    const uint8_t *end = *at;
-    *at -= len;
-    if (len > 0) {
-        memcpy(*at, data, len);
-    }
-    put_length(at, field, end);
-}
-
-static void put_value(uint8_t **at, const debros_value *value)
-{
-    const uint8_t *end = *at;
-    uint64_t bits;
-    switch (value->type) {
-    case DEBROS_INTEGER:
-        put_varint(at, zigzag(value->as.integer));
-        put_tag(at, INTEGER, VARINT);
-        break;
-    case DEBROS_REAL:
-        memcpy(&bits, &value->as.real, sizeof(bits));
-        for (int shift = 56; shift >= 0; shift -= 8) {
-            *--*at = (uint8_t)(bits >> shift);
-        }
-        put_tag(at, REAL, FIXED64);
-        break;
-    case DEBROS_TEXT:
-    case DEBROS_BLOB:
-        put_bytes(at, value->type == DEBROS_TEXT ? TEXT : BLOB, value->as.bytes.data,
-                  value->as.bytes.len);
-        break;
-    case DEBROS_NULL:
-        break;
-    }
-    put_length(at, CELLS, end);
-}
+/* ---- Writing ----------------------------------------------------------------------- */
 
 static void put_result(uint8_t **at, const debros_result *result)
 {
@@ -162,7 +53,7 @@ static void put_result(uint8_t **at, const debros_result *result)
     put_number(at, LAST_INSERT_ID, (uint64_t)result->last_insert_id);
     put_number(at, ROWS_AFFECTED, (uint64_t)result->rows_affected);
     for (size_t i = result->n_columns * result->n_rows; i > 0; i--) {
-        put_value(at, &result->cells[i - 1]);
+        put_value(at, CELLS, &result->cells[i - 1]);
     }
     for (size_t i = result->n_columns; i > 0; i--) {
         put_bytes(at, TYPES, result->types[i - 1], strlen(result->types[i - 1]));
@@ -215,90 +106,6 @@ void dbr_sql_reply_encode(struct dbr_buf *out, uint64_t id,
 
 /* ---- Reading ----------------------------------------------------------------------- */
 
-struct field {
-    uint64_t number;
-    unsigned type;
-    uint64_t value;     /* VARINT, FIXED64 */
-    debros_bytes bytes; /* BYTES */
-};
-
-/* False at the message's end, or where it is malformed. */
-static inline bool next_field(struct dbr_reader *r, struct field *out)
-{
-    if (dbr_reader_left(r) == 0) {
-        return false;
-    }
-    uint64_t tag = dbr_reader_varint(r);
-    *out = (struct field){.number = tag >> 3, .type = (unsigned)(tag & 7)};
-    if (out->type == BYTES) {
-        uint64_t len = dbr_reader_varint(r);
-        out->bytes = dbr_reader_bytes(r, len > SIZE_MAX ? SIZE_MAX : (size_t)len);
-    } else if (out->type == VARINT) {
-        out->value = dbr_reader_varint(r);
-    } else if (out->type == FIXED64) {
-        out->value = dbr_reader_le64(r);
-    } else if (out->type == FIXED32) {
-        out->value = dbr_reader_le32(r);
-    } else {
-        r->bad = true;
-    }
-    r->bad = r->bad || out->number == 0;
-    return !r->bad;
-}
-
-/* A field that we know, with its own type. */
-static bool is(const struct field *f, unsigned number, unsigned type)
-{
-    return f->number == number && f->type == type;
-}
-
-/* How often each field is there that has bytes. */
-static void count(size_t counts[FIELDS], debros_bytes message)
-{
-    struct dbr_reader r;
-    struct field f;
-    memset(counts, 0, FIELDS * sizeof(*counts));
-    dbr_reader_init(&r, message);
-    while (next_field(&r, &f)) {
-        if (f.type == BYTES && f.number < FIELDS) {
-            counts[f.number]++;
-        }
-    }
-}
-
-/* Borrows from the message. */
-static bool read_value(debros_value *out, debros_bytes message)
-{
-    struct dbr_reader r;
-    struct field f;
-    dbr_reader_init(&r, message);
-    while (next_field(&r, &f)) {
-        if (is(&f, INTEGER, VARINT)) {
-            *out = (debros_value){DEBROS_INTEGER, .as.integer = unzigzag(f.value)};
-        } else if (is(&f, REAL, FIXED64)) {
-            out->type = DEBROS_REAL;
-            memcpy(&out->as.real, &f.value, sizeof(f.value));
-        } else if (is(&f, TEXT, BYTES)) {
-            *out = (debros_value){DEBROS_TEXT, .as.bytes = f.bytes};
-        } else if (is(&f, BLOB, BYTES)) {
-            *out = (debros_value){DEBROS_BLOB, .as.bytes = f.bytes};
-        }
-    }
-    return !r.bad;
-}
-
-/* A text of ours ends with NUL and has no other. */
-static int read_text(const char **out, struct dbr_arena *arena, debros_bytes bytes,
-                     size_t max)
-{
-    if (bytes.len > max ||
-        (bytes.len > 0 && memchr(bytes.data, '\0', bytes.len) != NULL)) {
-        return DEBROS_EPROTO;
-    }
-    *out = dbr_arena_strndup(arena, (const char *)bytes.data, bytes.len);
-    return *out == NULL ? DEBROS_ENOMEM : 0;
-}
-
 /* What a result is filled into. */
 struct place {
     const char **columns;
@@ -313,7 +120,8 @@ static int read_result_field(debros_result *out, struct place *to,
                              struct dbr_arena *arena, const struct field *f)
 {
     if (is(f, CELLS, BYTES)) {
-        return read_value(&to->cells[to->n_cells++], f->bytes) ? 0 : DEBROS_EPROTO;
+        int err = read_value(&to->cells[to->n_cells++], f->bytes);
+        return err == DEBROS_ESTATE ? 0 : err;
     }
     if (is(f, COLUMNS, BYTES)) {
         return read_text(&to->columns[to->n_columns++], arena, f->bytes,

@@ -5,6 +5,7 @@ sql_sources = files(
   'codec.c',
   'codec_pb.c',
   'codec_reply.c',
+  'codec_statement.c',
   'connection_state.c',
   'deadlines.c',
   'direct.c',

@@ -16,6 +16,7 @@ REACHED_BY = {
     "dbr_maddr_value_parse": "dbr_multiaddr_parse",
     "dbr_sql_pb_unpack": "dbr_sql_frame_decode",
     "dbr_sql_reply_decode": "dbr_sql_frame_decode",
+    "dbr_sql_statement_decode": "dbr_sql_frame_decode",
     "dbr_proto_unpack": "dbr_cluster_frame_decode",
     "dbr_hex_decode": "dbr_cluster_file_read",
     "dbr_number_decode": "dbr_base58_decode",

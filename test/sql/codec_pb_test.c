@@ -10,8 +10,7 @@
 struct good {
     DbrPb__Value value;
     DbrPb__Value *values[4];
-    DbrPb__Statement statement;
-    DbrPb__Statement *statements[2];
+    ProtobufCBinaryData statements[2];
     DbrPb__Transaction transaction;
     ProtobufCBinaryData texts[2];
     DbrPb__Result result;
@@ -32,10 +31,7 @@ static void good_init(struct good *g)
     for (size_t i = 0; i < 4; i++) {
         g->values[i] = &g->value;
     }
-    dbr_pb__statement__init(&g->statement);
-    g->statement.sql = text("SELECT 1");
-    g->statements[0] = &g->statement;
-    g->statements[1] = &g->statement;
+    g->statements[0] = g->statements[1] = text("\x0a\x08SELECT 1");
     dbr_pb__transaction__init(&g->transaction);
     g->transaction.client = text("0123456789abcdef");
     g->transaction.ns = text("ns");
@@ -63,7 +59,7 @@ static int read_transaction(const struct good *g)
     struct dbr_arena arena;
     struct dbr_sql_transaction out;
     dbr_arena_init(&arena, 0);
-    int err = dbr_sql_pb_read_transaction(&out, &arena, &g->transaction);
+    int err = dbr_sql_pb_read_transaction(&out, &arena, &g->transaction, false);
     dbr_arena_finish(&arena);
     return err;
 }
@@ -107,9 +103,7 @@ static void transactions(void **state)
     expect_bad(read_transaction, g.transaction.n_expect = 1);
     expect_bad(read_transaction,
                (g.transaction.ns = text("n"), g.transaction.ns.len = 2));
-    expect_bad(read_transaction, g.statement.n_params = DBR_SQL_MAX_PARAMS + 1);
-    expect_bad(read_transaction,
-               (g.statement.sql = text("SELECT"), g.statement.sql.len = 7));
+    expect_bad(read_transaction, g.statements[1].len--);
     static char name[DBR_SQL_MAX_NAME + 2];
     memset(name, 'n', sizeof(name) - 1);
     expect_bad(read_transaction, g.transaction.ns = text(name));
