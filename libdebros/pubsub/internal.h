@@ -224,6 +224,11 @@ struct dbr_pubsub {
     struct dbr_subscription *subscriptions;
     struct dbr_sequences seen; /* of messages that were received or forwarded */
     struct dbr_recent recent;
+    uint64_t pumped; /* the offset of the ring when the streams were served last */
+    /* The last batch, because several streams usually send the same one. */
+    struct dbr_buf batch;
+    uint64_t batch_from;
+    uint32_t batch_count;
     /* For messages that this node publishes. */
     uint64_t session;
     uint64_t number;

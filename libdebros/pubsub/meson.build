@@ -1,4 +1,5 @@
 pubsub_sources = files(
+  'batch.c',
   'beats.c',
   'greeting.c',
   'groups.c',

@@ -152,7 +152,7 @@ int dbr_pubsub_frame_encode(struct dbr_buf *out, const struct dbr_pubsub_frame *
 
 /* ---- In ---------------------------------------------------------------------------- */
 
-static debros_bytes get_text(struct dbr_reader *reader)
+static inline debros_bytes get_text(struct dbr_reader *reader)
 {
     uint64_t len = dbr_reader_uvarint(reader);
     if (reader->bad || len > (size_t)(reader->end - reader->pos)) {
@@ -326,7 +326,7 @@ int dbr_pubsub_frame_decode(struct dbr_pubsub_frame *out, struct dbr_arena *aren
         out->message.payload = payload;
         return judge(&out->message, author);
     }
-    bool has_payload =
-        out->type == DBR_PUBSUB_REPLAYED || out->type == DBR_PUBSUB_TO_GROUP;
+    bool has_payload = out->type == DBR_PUBSUB_REPLAYED ||
+                       out->type == DBR_PUBSUB_TO_GROUP || out->type == DBR_PUBSUB_BATCH;
     return err == 0 && payload.len > 0 && !has_payload ? DEBROS_EPROTO : err;
 }

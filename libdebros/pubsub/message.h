@@ -7,7 +7,7 @@
 #include "multi/peer_id.h"
 #include "pubsub/topic.h"
 
-#define DBR_PUBSUB_REVISION     2u /* see PubsubHello */
+#define DBR_PUBSUB_REVISION     3u /* see PubsubHello */
 #define DBR_PUBSUB_PAYLOAD_MAX  ((1u << 20) - 4096u)
 #define DBR_PUBSUB_FRAME_MAX    (1u << 20)
 #define DBR_PUBSUB_HEADERS_MAX  64u
@@ -30,7 +30,8 @@ enum dbr_pubsub_frame_type {
     DBR_PUBSUB_REPLAYED,
     DBR_PUBSUB_TO_GROUP,
     DBR_PUBSUB_PRESENT,
-    DBR_PUBSUB_BEAT
+    DBR_PUBSUB_BEAT,
+    DBR_PUBSUB_BATCH
 };
 
 struct dbr_pubsub_header {
@@ -48,6 +49,9 @@ struct dbr_pubsub_message {
     uint64_t time_ms;
     uint64_t repeat_ms; /* PUBLISH: the age of a repeated message (uplink.h); 0: new */
     uint64_t leaf;      /* the stream of the leaf that sent it, or 0. Not on the wire */
+    /* Not on the wire: the caller relays more messages at once, and then calls
+     * dbr_pubsub_streams_pump(). */
+    bool has_next;
     struct dbr_peer_id author; /* empty in the PUBLISH of a client */
     debros_bytes ns;
     debros_bytes topic;
@@ -86,6 +90,7 @@ struct dbr_pubsub_frame {
     bool takes_tails;
     bool is_leaf;
     uint32_t revision;
+    uint32_t count;                       /* BATCH */
     bool is_answer;                       /* BEAT */
     const struct dbr_interest *interests; /* INTEREST */
     size_t n_interests;

@@ -92,6 +92,7 @@ struct parts {
     DbrPb__PubsubGiven given;
     DbrPb__PubsubPresent present;
     DbrPb__PubsubBeat beat;
+    DbrPb__PubsubBatch batch;
 };
 
 static void build_hello(DbrPb__PubsubHello *out, const struct dbr_pubsub_frame *frame)
@@ -217,6 +218,11 @@ static int build(DbrPb__PubsubFrame *out, struct parts *parts, struct dbr_arena 
         out->body_case = DBR_PB__PUBSUB_FRAME__BODY_TAKEN;
         out->taken = &parts->taken;
         return 0;
+    case DBR_PUBSUB_BATCH:
+        parts->batch.count = frame->count;
+        out->body_case = DBR_PB__PUBSUB_FRAME__BODY_BATCH;
+        out->batch = &parts->batch;
+        return 0;
     case DBR_PUBSUB_BEAT:
         parts->beat.answer = frame->is_answer;
         out->body_case = DBR_PB__PUBSUB_FRAME__BODY_BEAT;
@@ -243,6 +249,7 @@ int dbr_message_pb_write(struct dbr_buf *out, const struct dbr_pubsub_frame *fra
         .given = DBR_PB__PUBSUB_GIVEN__INIT,
         .present = DBR_PB__PUBSUB_PRESENT__INIT,
         .beat = DBR_PB__PUBSUB_BEAT__INIT,
+        .batch = DBR_PB__PUBSUB_BATCH__INIT,
     };
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
@@ -469,6 +476,11 @@ static int take(struct dbr_pubsub_frame *out, debros_bytes *author,
         out->id = frame->taken->number;
         out->subscribers = frame->taken->subscribers;
         out->peers = frame->taken->peers;
+        return 0;
+    case DBR_PB__PUBSUB_FRAME__BODY_BATCH:
+        out->type = DBR_PUBSUB_BATCH;
+        out->count = frame->batch->count;
+        out->inner = payload;
         return 0;
     case DBR_PB__PUBSUB_FRAME__BODY_BEAT:
         out->type = DBR_PUBSUB_BEAT;

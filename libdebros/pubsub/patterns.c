@@ -1,5 +1,6 @@
 #include "pubsub/patterns.h"
 
+#define FEW     8u /* comparing so many patterns takes less time than one hash */
 #define KEY_MAX (DBR_NAMESPACE_MAX + 1 + DBR_TOPIC_MAX + 1 + DBR_NAMESPACE_MAX)
 
 void dbr_patterns_init(struct dbr_patterns *patterns)
@@ -52,7 +53,16 @@ struct dbr_pattern *dbr_patterns_find(const struct dbr_patterns *patterns,
                                       debros_bytes group)
 {
     char key[KEY_MAX];
-    return find(patterns, key, make_key(key, ns, text, group));
+    if (HASH_COUNT(patterns->all) > FEW) {
+        return find(patterns, key, make_key(key, ns, text, group));
+    }
+    struct dbr_pattern *pattern = patterns->all;
+    while (pattern != NULL && !(dbr_bytes_equal(pattern->pattern, text) &&
+                                dbr_bytes_equal(pattern->ns, ns) &&
+                                dbr_bytes_equal(pattern->group, group))) {
+        pattern = pattern->hh.next;
+    }
+    return pattern;
 }
 
 struct dbr_pattern *dbr_patterns_add(struct dbr_patterns *patterns, debros_bytes ns,

@@ -34,15 +34,10 @@ static int number(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message)
 
 /* ---- What is published here -------------------------------------------------------- */
 
-/* `headers` has room for all headers. */
-static int take(struct dbr_pubsub_message *out, struct dbr_pubsub_header *headers,
-                debros_bytes ns, const debros_post *post, const char **why)
+/* `headers` has room for DBR_PUBSUB_HEADERS_MAX headers. False: one has no name. */
+static bool take(struct dbr_pubsub_message *out, struct dbr_pubsub_header *headers,
+                 debros_bytes ns, const debros_post *post)
 {
-    if (post->topic == NULL || (post->payload.data == NULL && post->payload.len > 0) ||
-        (post->headers == NULL && post->n_headers > 0)) {
-        *why = "a message needs a topic, and data that is not NULL if it has a length";
-        return DEBROS_EINVAL;
-    }
     *out = (struct dbr_pubsub_message){.ns = ns,
                                        .topic = dbr_bytes_str(post->topic),
                                        .payload = post->payload,
@@ -50,25 +45,38 @@ static int take(struct dbr_pubsub_message *out, struct dbr_pubsub_header *header
                                        .n_headers = post->n_headers};
     for (size_t i = 0; i < post->n_headers && i < DBR_PUBSUB_HEADERS_MAX; i++) {
         if (post->headers[i].name == NULL) {
-            *why = "the name of a header is missing";
-            return DEBROS_EINVAL;
+            return false;
         }
         headers[i].name = dbr_bytes_str(post->headers[i].name);
         headers[i].value = post->headers[i].value;
     }
+    return true;
+}
+
+static int check_one(debros_bytes ns, const debros_post *post, const char **why)
+{
+    struct dbr_pubsub_header headers[DBR_PUBSUB_HEADERS_MAX];
+    struct dbr_pubsub_message message;
+    if (post->topic == NULL || (post->payload.data == NULL && post->payload.len > 0) ||
+        (post->headers == NULL && post->n_headers > 0)) {
+        *why = "a message needs a topic, and data that is not NULL if it has a length";
+        return DEBROS_EINVAL;
+    }
+    if (!take(&message, headers, ns, post)) {
+        *why = "the name of a header is missing";
+        return DEBROS_EINVAL;
+    }
     if (post->n_headers > DBR_PUBSUB_HEADERS_MAX) {
-        out->n_headers = 0;
-        (void)dbr_pubsub_check(out, why);
+        message.n_headers = 0;
+        (void)dbr_pubsub_check(&message, why);
         return DEBROS_ELIMIT;
     }
-    return dbr_pubsub_check(out, why);
+    return dbr_pubsub_check(&message, why);
 }
 
 static int check_all(debros_bytes ns, const debros_post *posts, size_t n,
                      const char **why, size_t *size)
 {
-    struct dbr_pubsub_header headers[DBR_PUBSUB_HEADERS_MAX];
-    struct dbr_pubsub_message message;
     if (posts == NULL || n == 0 || n > DBR_PUBSUB_POSTS_MAX) {
         *why = "one call publishes 1 to 1,024 messages";
         return DEBROS_EINVAL;
@@ -76,7 +84,7 @@ static int check_all(debros_bytes ns, const debros_post *posts, size_t n,
     *why = dbr_topic_check_namespace(ns);
     int err = *why != NULL ? DEBROS_EINVAL : 0;
     for (size_t i = 0; err == 0 && i < n; i++) {
-        err = take(&message, headers, ns, &posts[i], why);
+        err = check_one(ns, &posts[i], why);
         *size += posts[i].payload.len;
     }
     if (err == 0 && *size > DBR_PUBSUB_POSTS_SIZE) {
@@ -117,16 +125,19 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
     struct dbr_pubsub_header headers[DBR_PUBSUB_HEADERS_MAX + 1];
     struct dbr_pubsub_message message;
     debros_bytes ns = dbr_bytes_str(waiter->ns);
-    const char *why;
     int err = 0;
     for (size_t i = 0; err == 0 && i < waiter->n_posts; i++) {
-        (void)take(&message, headers, ns, &waiter->posts[i], &why);
+        (void)take(&message, headers, ns, &waiter->posts[i]);
         if (reply_to != NULL) {
             headers[message.n_headers].name = dbr_bytes_str("reply-to");
             headers[message.n_headers++].value = dbr_bytes_str(reply_to);
         }
+        message.has_next = i + 1 < waiter->n_posts;
         err = number(pubsub, &message);
         err = err != 0 ? err : dbr_publish_accept(pubsub, &message, waiter, now);
+    }
+    if (err != 0) {
+        dbr_pubsub_streams_pump(pubsub, now); /* the last message did not come */
     }
     dbr_uplink_send(pubsub, now);
     return err;

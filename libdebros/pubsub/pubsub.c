@@ -95,6 +95,7 @@ void dbr_pubsub_destroy(struct dbr_pubsub *pubsub)
     dbr_sequences_finish(&pubsub->seen);
     dbr_sequences_finish(&pubsub->own);
     dbr_recent_finish(&pubsub->recent);
+    dbr_buf_finish(&pubsub->batch);
     dbr_free(pubsub);
 }
 

@@ -5,6 +5,7 @@
 #define CAP_MIN    64u
 #define BLOCK_SIZE 65536u
 #define BLOCKS_MIN 16u
+#define BATCHED_MAX 2048u /* a larger payload takes longer to copy than a batch saves */
 
 void dbr_recent_init(struct dbr_recent *recent, size_t max)
 {
@@ -148,6 +149,32 @@ static struct dbr_recent_message *create(struct dbr_recent *recent,
     return post;
 }
 
+/* Whether both have the same receivers, and differ only as messages of a batch do. */
+static bool is_next(const struct dbr_recent_message *last,
+                    const struct dbr_recent_message *post)
+{
+    return last != NULL && post->session == last->session &&
+           post->number == last->number + 1 && post->time_ms == last->time_ms &&
+           post->first_at == last->first_at && post->is_ours == last->is_ours &&
+           post->leaf == last->leaf && dbr_bytes_equal(post->topic, last->topic) &&
+           dbr_bytes_equal(post->ns, last->ns);
+}
+
+static void note_follows(struct dbr_recent *recent, struct dbr_recent_message *post,
+                         const struct dbr_pubsub_message *message)
+{
+    bool is_plain = message->n_headers == 0 && message->payload.len <= BATCHED_MAX;
+    post->payload_len = (uint32_t)message->payload.len;
+    post->follows = is_plain && recent->place != 0 &&
+                    message->place == recent->place + 1 &&
+                    is_next(dbr_recent_at(recent, post->position - 1), post) &&
+                    dbr_peer_id_equal(&message->author, &recent->author);
+    recent->place = is_plain ? message->place : 0;
+    if (!post->follows) {
+        recent->author = message->author;
+    }
+}
+
 struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
                                           struct dbr_pubsub_message *message,
                                           bool is_ours, dbr_time now)
@@ -167,6 +194,7 @@ struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
     post->first_at = first_at;
     post->leaf = message->leaf;
     post->offset = recent->offset;
+    note_follows(recent, post, message);
     recent->offset += post->size;
     *place(recent, recent->next++) = post;
     while (recent->size > recent->max && recent->first + 1 < recent->next) {

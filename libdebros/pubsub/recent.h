@@ -21,6 +21,8 @@ struct dbr_recent_message {
     bool is_ours;         /* published by this node or one of its clients, so this node
                              sends it to the members */
     bool is_given;        /* a queue group has received it */
+    bool follows;         /* it can share a batch with the message before it */
+    uint32_t payload_len; /* the payload is the end of `frame` */
     uint32_t subscribers; /* subscriptions on this node that have received it */
     uint32_t peers;       /* streams on which it was sent */
     debros_bytes ns;
@@ -51,6 +53,9 @@ struct dbr_recent {
     uint64_t offset;
     size_t size; /* of all blocks except the spare one */
     size_t max;
+    /* Of the newest message. Its place is 0 if no message can follow it in a batch. */
+    uint64_t place;
+    struct dbr_peer_id author;
 };
 
 /* The time `ms` before `now`, at least 0. */

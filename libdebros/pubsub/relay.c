@@ -1,3 +1,4 @@
+#include "pubsub/batch.h"
 #include "pubsub/internal.h"
 
 /* ---- Events ------------------------------------------------------------------------ */
@@ -47,39 +48,40 @@ static const char *find_header(const debros_header *headers, size_t n, const cha
 
 /* One block contains everything. An event about lost messages has no payload. */
 struct dbr_event *dbr_relay_make(struct dbr_pubsub *pubsub, enum debros_event_type type,
-                                 const struct dbr_pubsub_message *from)
+                                 const struct dbr_pubsub_message *message)
 {
-    struct dbr_pubsub_message message = *from;
-    debros_bytes author = dbr_bytes_str(author_text(pubsub, &message.author));
+    struct dbr_pubsub_message bare;
+    debros_bytes author = dbr_bytes_str(author_text(pubsub, &message->author));
     if (type == DEBROS_EVENT_GAP) {
-        message.n_headers = 0;
-        message.payload.len = 0;
+        bare = *message;
+        bare.n_headers = bare.payload.len = 0;
+        message = &bare;
     }
-    struct dbr_event *event = dbr_event_create(type, 0, event_size(&message, author));
+    struct dbr_event *event = dbr_event_create(type, 0, event_size(message, author));
     if (event == NULL) {
         return NULL;
     }
     debros_message *out = (debros_message *)(void *)event->data;
     debros_header *headers = (debros_header *)(void *)(out + 1);
-    uint8_t *to = (uint8_t *)(headers + message.n_headers);
-    for (size_t i = 0; i < message.n_headers; i++) {
-        headers[i].name = dbr_relay_copy(&to, message.headers[i].name);
-        size_t len = message.headers[i].value.len;
-        headers[i].value = dbr_bytes(dbr_relay_copy(&to, message.headers[i].value), len);
+    uint8_t *to = (uint8_t *)(headers + message->n_headers);
+    for (size_t i = 0; i < message->n_headers; i++) {
+        headers[i].name = dbr_relay_copy(&to, message->headers[i].name);
+        size_t len = message->headers[i].value.len;
+        headers[i].value = dbr_bytes(dbr_relay_copy(&to, message->headers[i].value), len);
     }
     *out = (debros_message){.headers = headers,
-                            .n_headers = message.n_headers,
-                            .session = message.session,
-                            .number = message.number,
-                            .time_ms = (int64_t)message.time_ms};
-    out->reply_to = find_header(headers, message.n_headers, "reply-to");
-    out->ns = dbr_relay_copy(&to, message.ns);
-    out->topic = dbr_relay_copy(&to, message.topic);
+                            .n_headers = message->n_headers,
+                            .session = message->session,
+                            .number = message->number,
+                            .time_ms = (int64_t)message->time_ms};
+    out->reply_to = find_header(headers, message->n_headers, "reply-to");
+    out->ns = dbr_relay_copy(&to, message->ns);
+    out->topic = dbr_relay_copy(&to, message->topic);
     out->author = dbr_relay_copy(&to, author);
-    if (message.payload.len > 0) {
-        memcpy(to, message.payload.data, message.payload.len);
+    if (message->payload.len > 0) {
+        memcpy(to, message->payload.data, message->payload.len);
     }
-    out->payload = dbr_bytes(to, message.payload.len);
+    out->payload = dbr_bytes(to, message->payload.len);
     event->event.message = out;
     return event;
 }
@@ -221,6 +223,13 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     return deliver(pubsub, message, lost, turn, now);
 }
 
+/* Whether enough messages wait for the streams. None may leave a small ring unsent. */
+static bool has_batch(const struct dbr_pubsub *pubsub)
+{
+    uint64_t waiting = pubsub->recent.offset - pubsub->pumped;
+    return waiting >= DBR_BATCH_SIZE || waiting >= pubsub->recent.max / 8;
+}
+
 struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
                                      struct dbr_pubsub_message *message, bool is_ours,
                                      dbr_time now)
@@ -250,7 +259,9 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
     }
     if (post != NULL) {
         post->subscribers = subscribers;
-        dbr_pubsub_streams_pump(pubsub, now);
+        if (!message->has_next || has_batch(pubsub)) {
+            dbr_pubsub_streams_pump(pubsub, now);
+        }
         if (is_ours && !is_double && !is_repeat && !pubsub->is_leaf) {
             dbr_groups_spread(pubsub, message, post, now);
         }

@@ -45,18 +45,30 @@ static size_t make_key(uint8_t key[KEY_MAX], uint64_t session, debros_bytes ns,
     return (size_t)(to - key) + topic.len;
 }
 
-static struct dbr_sequence *find(const struct dbr_sequences *sequences,
-                                 const uint8_t *key, size_t len)
+static bool has_key(const struct dbr_sequence *sequence, uint64_t session,
+                    debros_bytes ns, debros_bytes topic)
+{
+    const uint8_t *text = sequence->key + sizeof(session);
+    return sequence->key_len == sizeof(session) + ns.len + 1 + topic.len &&
+           dbr_sequence_session(sequence) == session && text[ns.len] == ' ' &&
+           dbr_bytes_equal(dbr_bytes(text, ns.len), ns) &&
+           dbr_bytes_equal(dbr_bytes(text + ns.len + 1, topic.len), topic);
+}
+
+static struct dbr_sequence *find(const struct dbr_sequences *sequences, uint64_t session,
+                                 debros_bytes ns, debros_bytes topic)
 {
     struct dbr_sequence *sequence;
+    uint8_t key[KEY_MAX];
     /* Usually it is one of those that the last message used. */
     const struct dbr_list *item = sequences->oldest.prev;
     for (int i = 0; i < 2 && item != &sequences->oldest; i++, item = item->prev) {
         sequence = DBR_LIST_ENTRY(item, struct dbr_sequence, node);
-        if (sequence->key_len == len && memcmp(sequence->key, key, len) == 0) {
+        if (has_key(sequence, session, ns, topic)) {
             return sequence;
         }
     }
+    size_t len = make_key(key, session, ns, topic);
     HASH_FIND(hh, sequences->all, key, len, sequence);
     return sequence;
 }
@@ -65,8 +77,7 @@ const struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequen
                                               uint64_t session, debros_bytes ns,
                                               debros_bytes topic)
 {
-    uint8_t key[KEY_MAX];
-    return find(sequences, key, make_key(key, session, ns, topic));
+    return find(sequences, session, ns, topic);
 }
 
 static struct dbr_sequence *add(struct dbr_sequences *sequences, const uint8_t *key,
@@ -95,9 +106,10 @@ struct dbr_sequence *dbr_sequences_take(struct dbr_sequences *sequences, uint64_
                                         debros_bytes ns, debros_bytes topic)
 {
     uint8_t key[KEY_MAX];
-    size_t len = make_key(key, session, ns, topic);
-    struct dbr_sequence *sequence = find(sequences, key, len);
-    sequence = sequence != NULL ? sequence : add(sequences, key, len);
+    struct dbr_sequence *sequence = find(sequences, session, ns, topic);
+    if (sequence == NULL) {
+        sequence = add(sequences, key, make_key(key, session, ns, topic));
+    }
     if (sequence != NULL) {
         dbr_list_remove(&sequence->node);
         dbr_list_push_back(&sequences->oldest, &sequence->node);

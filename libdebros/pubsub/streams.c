@@ -1,4 +1,5 @@
 #include "base/alloc.h"
+#include "pubsub/batch.h"
 #include "pubsub/beats.h"
 #include "pubsub/greeting.h"
 #include "pubsub/internal.h"
@@ -225,9 +226,8 @@ void dbr_pubsub_closed(struct dbr_pubsub *pubsub, uint64_t stream, dbr_time now)
 /* ---- In ---------------------------------------------------------------------------- */
 
 static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
-                        struct dbr_pubsub_frame *frame, dbr_time now)
+                        struct dbr_pubsub_message *message, dbr_time now)
 {
-    struct dbr_pubsub_message *message = &frame->message;
     if (link->kind == DBR_PUBSUB_CLIENT || dbr_peer_id_is_none(&message->author)) {
         return DEBROS_EPROTO;
     }
@@ -236,6 +236,20 @@ static int recv_message(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *lin
     message->repeat_ms = 0;
     (void)dbr_relay(pubsub, message, false, now);
     return 0;
+}
+
+static int recv_batch(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                      const struct dbr_pubsub_frame *frame, dbr_time now)
+{
+    struct dbr_batch_reader batch;
+    int err = dbr_batch_open(&batch, frame);
+    for (bool has_one = err == 0; has_one; has_one = err == 0 && dbr_batch_next(&batch)) {
+        batch.message.has_next = true;
+        err = recv_message(pubsub, link, &batch.message, now);
+        batch.message.position = link->had; /* the ring has put its own there */
+    }
+    dbr_pubsub_streams_pump(pubsub, now);
+    return err;
 }
 
 static int recv_publish(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
@@ -307,7 +321,9 @@ int dbr_pubsub_stream_take(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *
     case DBR_PUBSUB_SYNCED:
         return recv_synced(pubsub, link, frame, now);
     case DBR_PUBSUB_MESSAGE:
-        return recv_message(pubsub, link, frame, now);
+        return recv_message(pubsub, link, &frame->message, now);
+    case DBR_PUBSUB_BATCH:
+        return recv_batch(pubsub, link, frame, now);
     case DBR_PUBSUB_PUBLISH:
         return recv_publish(pubsub, link, frame, now);
     case DBR_PUBSUB_ACK:
@@ -364,9 +380,34 @@ static bool is_for(const struct dbr_pubsub_stream *link,
            dbr_patterns_want(&link->wants, post->ns, post->topic, post->first_at);
 }
 
-static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_time now)
+/* Sends `first`, and in a batch the messages that follow it. *last gets the position of
+ * the last one. */
+static int send_from(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *link,
+                     const struct dbr_recent_message *first, uint64_t *last, dbr_time now)
 {
     const struct dbr_pubsub_wire *wire = &pubsub->config.wire;
+    struct dbr_buf *batch = &pubsub->batch;
+    uint32_t n = link->revision >= DBR_BATCH_REVISION
+                     ? dbr_batch_count(&pubsub->recent, first)
+                     : 1;
+    if (n > 1 && (pubsub->batch_from != first->position || pubsub->batch_count != n)) {
+        dbr_buf_clear(batch);
+        batch->failed = false;
+        n = dbr_batch_encode(batch, &pubsub->recent, first, n) == 0 ? n : 1;
+        pubsub->batch_from = first->position;
+        pubsub->batch_count = n;
+    }
+    int err = wire->send(wire->user, link->stream,
+                         n > 1 ? dbr_bytes(batch->data, batch->len) : first->frame, now);
+    for (uint32_t i = 0; err == 0 && i < n; i++) {
+        dbr_recent_at(&pubsub->recent, first->position + i)->peers++;
+    }
+    *last = first->position + n - 1;
+    return err;
+}
+
+static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_time now)
+{
     send_replies(pubsub, link, now);
     while (!link->is_blocked && !link->is_dead &&
            link->position + 1 < pubsub->recent.next) {
@@ -377,9 +418,8 @@ static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_
                                                 the next one arrives, */
         }
         struct dbr_recent_message *post = dbr_recent_at(&pubsub->recent, position);
-        int err = is_for(link, post)
-                      ? wire->send(wire->user, link->stream, post->frame, now)
-                      : DEBROS_EAGAIN;
+        int err = is_for(link, post) ? send_from(pubsub, link, post, &position, now)
+                                     : DEBROS_EAGAIN;
         if (err == DEBROS_EBUSY) {
             link->is_blocked = true;
             return;
@@ -389,7 +429,6 @@ static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_
             return;
         }
         if (err == 0) {
-            post->peers++;
             dbr_beats_use(pubsub, link, now);
         }
         link->position = position;
@@ -401,6 +440,7 @@ static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_
 
 void dbr_pubsub_streams_pump(struct dbr_pubsub *pubsub, dbr_time now)
 {
+    pubsub->pumped = pubsub->recent.offset;
     for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
         if (link->has_greeted && !link->is_catching_up &&

@@ -1,0 +1,82 @@
+#include "pubsub/batch.h"
+
+#define ARENA_CAP 4096u /* a valid first message needs none of it */
+
+uint32_t dbr_batch_count(const struct dbr_recent *recent,
+                         const struct dbr_recent_message *first)
+{
+    const struct dbr_recent_message *next;
+    uint32_t n = 1;
+    while ((next = dbr_recent_at(recent, first->position + n)) != NULL && next->follows &&
+           next->offset - first->offset < DBR_BATCH_SIZE) {
+        n++;
+    }
+    return n >= DBR_BATCH_MIN ? n : 1;
+}
+
+int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
+                     const struct dbr_recent_message *first, uint32_t count)
+{
+    const struct dbr_pubsub_frame head = {.type = DBR_PUBSUB_BATCH, .count = count};
+    int err = dbr_pubsub_frame_encode(out, &head);
+    size_t padded = out->len + (size_t)count * DBR_BATCH_SHARE;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct dbr_recent_message *post =
+            dbr_recent_at(recent, first->position + i);
+        size_t len = i == 0 ? post->frame.len : post->payload_len;
+        dbr_buf_uvarint(out, len);
+        dbr_buf_add(out, post->frame.data + post->frame.len - len, len);
+    }
+    size_t missing = padded > out->len ? padded - out->len : 0;
+    uint8_t *padding = dbr_buf_extend(out, missing);
+    if (padding == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    memset(padding, 0, missing);
+    return err;
+}
+
+static debros_bytes read_part(struct dbr_reader *reader)
+{
+    uint64_t len = dbr_reader_uvarint(reader);
+    return dbr_reader_bytes(reader,
+                            len <= DBR_PUBSUB_PAYLOAD_MAX ? (size_t)len : SIZE_MAX);
+}
+
+int dbr_batch_open(struct dbr_batch_reader *out, const struct dbr_pubsub_frame *frame)
+{
+    struct dbr_pubsub_frame first;
+    struct dbr_arena arena;
+    if (frame->count == 0 || frame->count > frame->inner.len / DBR_BATCH_SHARE) {
+        return DEBROS_EPROTO;
+    }
+    dbr_reader_init(&out->rest, frame->inner);
+    dbr_arena_init(&arena, ARENA_CAP);
+    int err = dbr_pubsub_frame_decode(&first, &arena, read_part(&out->rest));
+    bool is_plain = arena.used == 0; /* no headers and no unknown fields */
+    dbr_arena_finish(&arena);
+    out->message = first.message;
+    out->left = frame->count - 1;
+    struct dbr_reader ahead = out->rest;
+    for (uint32_t i = 0; i < out->left; i++) {
+        (void)read_part(&ahead);
+    }
+    uint64_t max = (uint64_t)INT64_MAX - out->left;
+    bool is_valid = err == 0 && is_plain && first.type == DBR_PUBSUB_MESSAGE &&
+                    !ahead.bad && first.message.number <= max &&
+                    first.message.position <= max;
+    return is_valid ? 0 : DEBROS_EPROTO;
+}
+
+bool dbr_batch_next(struct dbr_batch_reader *batch)
+{
+    if (batch->left == 0) {
+        return false;
+    }
+    batch->left--;
+    batch->message.position++;
+    batch->message.number++;
+    batch->message.place++;
+    batch->message.payload = read_part(&batch->rest);
+    return true;
+}
