@@ -12,6 +12,7 @@
 #include <csignal>
 #include <iostream>
 
+#include <sqlite3.h>
 #include <sys/resource.h>
 
 namespace
@@ -174,6 +175,8 @@ int main(int argc, char **argv)
     std::signal(SIGPIPE, SIG_IGN); // a closed stdout is reported by write()
     cli::exit_on_interrupt();
     raise_file_limit();
+    // Without statistics, SQLite takes no global mutex for each allocation.
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
 
     cli::Run chosen;
     CLI::App app("A node of a replicated SQL database, and its tools.", "debros");

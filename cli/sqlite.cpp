@@ -116,7 +116,7 @@ void Cursor::reset()
 Database::Database(const std::string &path, int flags) : sql_(nullptr, sqlite3_close_v2)
 {
     sqlite3 *sql = nullptr;
-    int rc = sqlite3_open_v2(path.c_str(), &sql, flags, nullptr);
+    int rc = sqlite3_open_v2(path.c_str(), &sql, flags | SQLITE_OPEN_NOMUTEX, nullptr);
     sql_.reset(sql);
     if (rc != SQLITE_OK) {
         throw Failure(exit_failed, path + ": " + sqlite3_errmsg(sql));

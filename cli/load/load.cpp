@@ -110,6 +110,7 @@ class Loader
                 batch.emplace_back(insert_rows(table, columns, values.size() / columns),
                                    std::move(values));
                 values.clear();
+                values.reserve(rows * columns);
             }
         };
         while (cursor.next()) {
@@ -120,8 +121,10 @@ class Loader
             }
             bytes += size;
             loaded_.rows++;
-            bool is_full = bytes >= max_bytes;
-            if (is_full || values.size() == rows * columns) {
+            // The leader has to prepare each statement that has another number of rows.
+            bool is_whole = values.size() == rows * columns;
+            bool is_full = bytes >= (is_whole ? max_bytes : 2 * max_bytes);
+            if (is_full || is_whole) {
                 flush();
             }
             if (is_full) {

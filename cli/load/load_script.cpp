@@ -1,12 +1,13 @@
 #include "load/load_script.hpp"
 
 #include "errors.hpp"
+#include "load/plain_insert.hpp"
 #include "load/text_file.hpp"
 #include "progress.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
 
-#include <algorithm>
+#include <map>
 
 namespace cli
 {
@@ -15,8 +16,55 @@ namespace
 
 size_t lines(std::string_view text)
 {
-    return static_cast<size_t>(std::count(text.begin(), text.end(), '\n'));
+    size_t n = 0;
+    for (size_t at = 0; (at = text.find('\n', at)) != text.npos; at++) {
+        n++;
+    }
+    return n;
 }
+
+// Runs statements, and keeps the prepared form of plain INSERTs.
+class Runner
+{
+  public:
+    explicit Runner(Database &database) : database_(database)
+    {
+    }
+
+    void run(std::string sql)
+    {
+        if (!read_plain_insert(insert_, sql)) {
+            database_.run(portable_sql(std::move(sql)));
+            return;
+        }
+        Cursor &cursor = prepared(insert_.sql);
+        int at = 0;
+        for (const debros::Value &value : insert_.params) {
+            cursor.bind(++at, value);
+        }
+        while (cursor.next()) { // PRAGMA count_changes gives a row
+        }
+        cursor.reset();
+    }
+
+  private:
+    Cursor &prepared(const std::string &sql)
+    {
+        auto found = prepared_.find(sql);
+        if (found != prepared_.end()) {
+            return found->second;
+        }
+        if (prepared_.size() == max_prepared) {
+            prepared_.clear();
+        }
+        return prepared_.emplace(sql, database_.query(sql)).first->second;
+    }
+
+    static constexpr size_t max_prepared = 16; // each keeps the values of its last row
+    Database &database_;
+    PlainInsert insert_;
+    std::map<std::string, Cursor> prepared_;
+};
 
 // An earlier transaction may have ended correctly; only the last one counts.
 void check_end(const Database &database, const std::string &last)
@@ -37,6 +85,7 @@ Database run_script(const std::string &path, const std::string &encoding,
 {
     Database database = Database::temporary();
     database.define_constant("debros_caller", caller);
+    Runner runner(database);
     TextFile file(path, encoding);
     Progress progress("reading", file.size());
     std::string text, last;
@@ -62,7 +111,7 @@ Database run_script(const std::string &path, const std::string &encoding,
         check_text(sql, file.encoding(), where);
         try {
             last = sql.empty() ? last : first_keyword(sql);
-            database.run(portable_sql(std::move(sql)));
+            runner.run(std::move(sql));
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());
         }

@@ -1,7 +1,5 @@
 #include "shell/sql_tokens.hpp"
 
-#include <cctype>
-
 namespace cli
 {
 namespace
@@ -9,8 +7,8 @@ namespace
 
 bool is_word(char c)
 {
-    return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '$' ||
-           static_cast<unsigned char>(c) >= 0x80;
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           c == '_' || c == '$' || static_cast<unsigned char>(c) >= 0x80;
 }
 
 // Two quotes in a row are part of the text.
@@ -74,7 +72,7 @@ std::string upper_case(std::string_view text)
 {
     std::string out(text);
     for (char &c : out) {
-        c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+        c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     }
     return out;
 }

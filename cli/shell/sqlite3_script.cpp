@@ -180,6 +180,19 @@ std::vector<std::string> first_words(std::string_view sql, size_t count)
     return words;
 }
 
+// It runs for each row of a dump, and find() is much faster than a loop over all letters.
+bool mentions_unistr(std::string_view sql)
+{
+    for (char first : {'u', 'U'}) {
+        for (size_t at = sql.find(first); at != sql.npos; at = sql.find(first, at + 1)) {
+            if (upper_case(sql.substr(at, 6)) == "UNISTR") {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool is_schema(const std::string &table)
 {
     return table == "SQLITE_SCHEMA" || table == "SQLITE_MASTER";
@@ -196,8 +209,8 @@ std::string portable_sql(std::string statement)
         check_command(statement);
         return "";
     }
-    bool is_plain = statement.find("Inf") == statement.npos &&
-                    upper_case(statement).find("UNISTR") == std::string::npos;
+    bool is_plain =
+        statement.find("Inf") == statement.npos && !mentions_unistr(statement);
     return is_plain ? statement : Translator(statement).run();
 }
 

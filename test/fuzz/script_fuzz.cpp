@@ -1,6 +1,7 @@
 // A script of SQL: whatever the bytes, it falls into statements that hold all of it but
 // the space, and translating what is translated changes nothing more.
 #include "errors.hpp"
+#include "load/plain_insert.hpp"
 #include "shell/script_keeper.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
@@ -20,6 +21,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             std::abort();
         }
         line = statement.line;
+        cli::PlainInsert insert;
+        if (cli::read_plain_insert(insert, statement.sql) &&
+            cli::split_script(insert.sql).size() != 1) {
+            std::cerr << "not one statement: " << insert.sql << std::endl;
+            std::abort();
+        }
         if (keeper.add(statement.sql)) {
             keeper.all();
         }
