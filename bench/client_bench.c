@@ -7,11 +7,12 @@
  *
  * Without --flight: with 1, 64 and 256. Beside each figure stands its limit, measured in
  * the same run: a round trip over loopback, and for a write an fdatasync of 256 bytes.
- * --json prints one line for each figure, for bench/compare. */
+ * --json prints one line for each figure, for bench/compare. The variable VALUE_SIZE
+ * sets another size. */
 #include "load.h"
 
 #define ROWS       10000
-#define VALUE_SIZE 256
+#define VALUE_MAX  65536
 
 /* ---- The client ------------------------------------------------------------------ */
 
@@ -37,7 +38,8 @@ struct slot {
 };
 
 static struct slot slots[MAX_FLIGHT];
-static char value[VALUE_SIZE];
+static char value[VALUE_MAX];
+static size_t value_size = 256;
 static int64_t next_key;
 static const struct work *work; /* of the present run */
 
@@ -53,7 +55,7 @@ static void submit(int number)
     int64_t key = work->is_write ? ++next_key : (int64_t)(draw() % ROWS) + 1;
     slot->params[0] = (debros_value){.type = DEBROS_INTEGER, .as.integer = key};
     slot->params[1] = (debros_value){.type = DEBROS_TEXT,
-                                     .as.bytes = {(const uint8_t *)value, VALUE_SIZE}};
+                                     .as.bytes = {(const uint8_t *)value, value_size}};
     slot->statement = (debros_statement){
         .sql = work->sql, .params = slot->params, .n_params = work->is_write ? 2 : 1};
     slot->sql = (debros_sql){
@@ -88,6 +90,9 @@ static void bench(debros_node *client, int flight, double sync_us, double trip_u
 int main(int argc, char **argv)
 {
     int flight = load_arguments(argc, argv, "client_bench");
+    const char *size = getenv("VALUE_SIZE");
+    value_size = size == NULL ? value_size : strtoul(size, NULL, 10);
+    dbr_assert(value_size <= VALUE_MAX);
     memset(value, 'v', sizeof(value));
     dbr_assert(mkdtemp(folder) != NULL);
     double sync_us = 1e6 / fdatasyncs(folder, 0.5);

@@ -32,6 +32,19 @@ static void exec(debros_node *client, const debros_statement *statement)
     debros_release(client, &req.base);
 }
 
+static void burst(debros_node *client, const debros_statement *statement)
+{
+    debros_sql reqs[BURST];
+    for (size_t i = 0; i < BURST; i++) {
+        reqs[i] = (debros_sql){.statements = statement, .n_statements = 1};
+        check(client, debros_sql_exec(client, &reqs[i], NULL), &reqs[i].base, "burst");
+    }
+    for (size_t i = 0; i < BURST; i++) {
+        check(client, debros_wait(client, &reqs[i].base), &reqs[i].base, "burst");
+        debros_release(client, &reqs[i].base);
+    }
+}
+
 static size_t stream(debros_node *client, const debros_statement *statement)
 {
     debros_stream req = {.statement = statement};
@@ -57,7 +70,7 @@ static size_t run(void *data, size_t work)
     debros_node *client = data;
     const debros_statement statement = {.sql = works[work].sql};
     if (works[work].sql == NULL) {
-        exec(client, &write);
+        (works[work].is_burst ? burst : exec)(client, &write);
         return 0;
     }
     if (works[work].rows > 10000) {

@@ -5,7 +5,10 @@
 
 #include "rows_work.h"
 
+#define INSERT "INSERT INTO w(v) VALUES ($1)"
+
 static long long sum;
+static PGconn *writers[BURST]; /* only commits of several connections share a flush */
 
 static PGresult *done(PGconn *conn, PGresult *result)
 {
@@ -22,6 +25,16 @@ static size_t run(void *data, size_t work)
     const char *const values[] = {work_value()};
     const int lengths[] = {(int)works[work].len};
     static const int formats[] = {1};
+    if (works[work].is_burst) {
+        for (size_t i = 0; i < BURST; i++) {
+            PQsendQueryPrepared(writers[i], "w", 1, values, lengths, formats, 0);
+        }
+        for (size_t i = 0; i < BURST; i++) {
+            PQclear(done(writers[i], PQgetResult(writers[i])));
+            PQclear(PQgetResult(writers[i])); /* the end */
+        }
+        return 0;
+    }
     char name[8];
     snprintf(name, sizeof(name), "w%zu", work);
     int n_params = works[work].sql == NULL;
@@ -57,11 +70,18 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < N_WORKS; i++) {
         char name[8];
         const char *sql = works[i].sql;
-        sql = sql == NULL ? "INSERT INTO w(v) VALUES ($1)" : sql;
+        sql = sql == NULL ? INSERT : sql;
         snprintf(name, sizeof(name), "w%zu", i);
         PQclear(done(conn, PQprepare(conn, name, sql, 0, NULL)));
     }
+    for (size_t i = 0; i < BURST; i++) {
+        writers[i] = PQconnectdb(argc > 1 ? argv[1] : "");
+        PQclear(done(writers[i], PQprepare(writers[i], "w", INSERT, 0, NULL)));
+    }
     work_all(run, conn);
+    for (size_t i = 0; i < BURST; i++) {
+        PQfinish(writers[i]);
+    }
     PQfinish(conn);
     return sum == 0;
 }

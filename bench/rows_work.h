@@ -4,12 +4,15 @@
 #ifndef DBR_BENCH_ROWS_WORK_H
 #define DBR_BENCH_ROWS_WORK_H
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <time.h>
 
 #define ROWS      1000000
 #define RUNS_MAX  100000
+#define BURST     16
 #define VALUE_MAX 25000
 
 static const struct {
@@ -17,6 +20,7 @@ static const struct {
     const char *sql; /* NULL: a write */
     size_t rows;
     size_t len; /* of the written value */
+    bool is_burst; /* BURST writes at once, until the last one is done */
 } works[] = {
     {"read by key", "SELECT id, name, n FROM wide WHERE id = 5000", 1},
     {"durable write of 256 B", NULL, 0, 256},
@@ -25,6 +29,7 @@ static const struct {
     {"100 rows of 256 B", "SELECT id, name, n FROM wide WHERE id <= 100", 100},
     {"10,000 rows of 256 B", "SELECT id, name, n FROM wide", 10000},
     {"1,000,000 short rows", "SELECT id, name, n FROM t", ROWS},
+    {"16 writes of 25 KB at once", NULL, 0, VALUE_MAX, true},
 };
 #define N_WORKS (sizeof(works) / sizeof(works[0]))
 
@@ -75,8 +80,10 @@ static inline void work_all(size_t (*run)(void *data, size_t work), void *data)
             }
         }
         qsort(times, n, sizeof(times[0]), work_compare);
-        printf("{\"work\": \"%s\", \"ms\": %.4f, \"p99\": %.4f}\n", works[i].name,
-               times[n / 2], times[n * 99 / 100]);
+        struct rusage usage;
+        getrusage(RUSAGE_SELF, &usage);
+        printf("{\"work\": \"%s\", \"ms\": %.4f, \"p99\": %.4f, \"client_mib\": %ld}\n",
+               works[i].name, times[n / 2], times[n * 99 / 100], usage.ru_maxrss >> 10);
         fflush(stdout);
     }
 }

@@ -90,8 +90,10 @@ static void on_event(void *data, const debros_event *event)
     dbr_assert(event->message->payload.len == size);
     memcpy(&stamp, event->message->payload.data, sizeof(stamp));
     dbr_assert(stamp.number == me->n);
-    me->times[stamp.number % TIMES_MAX] = now_s() - stamp.at;
-    me->n++;
+    if (stamp.at > 0) {
+        me->times[stamp.number % TIMES_MAX] = now_s() - stamp.at;
+    }
+    atomic_store_explicit(&me->n, stamp.number + 1, memory_order_release);
 }
 
 static void listen_main(int number, int in)
@@ -172,14 +174,14 @@ static void on_published(debros_pubsub *req, int status)
     sem_post(&flight->is_free);
 }
 
-/* `times` NULL: now. */
+/* `times` NULL: nobody reads the clock for these messages. */
 static void publish(debros_node *node, size_t n, const double *times)
 {
     static size_t next;
     struct flight *flight = &flights[next++ % FLIGHT];
     sem_wait(&flight->is_free);
     for (size_t i = 0; i < n; i++) {
-        const struct stamp stamp = {n_published++, times != NULL ? times[i] : now_s()};
+        const struct stamp stamp = {n_published++, times != NULL ? times[i] : 0};
         memcpy(flight->payloads + i * size, &stamp, sizeof(stamp));
         flight->posts[i] = (debros_post){.topic = "bench",
                                          .payload = {flight->payloads + i * size, size}};
@@ -275,7 +277,7 @@ int main(int argc, char **argv)
         sem_init(&flights[i].is_free, 0, 1);
     }
     double cpu, p50, p99;
-    (void)run_fast(node, 0.2, &cpu);
+    (void)run_fast(node, 1, &cpu); /* the rings of recent messages get their memory */
     double per_s = run_fast(node, seconds, &cpu);
     double half = per_s / (double)n_listeners / 2;
     run_paced(node, half < PACED_PER_S ? half : PACED_PER_S, &p50, &p99);
