@@ -163,6 +163,37 @@ static int check_transaction(struct dbr_db *db, const char *word, int rc)
                              : refuse(db, word, "send the statements as one transaction");
 }
 
+/* For CREATE ... temp.x, SQLite reports the actions without TEMP. */
+static int check_temp(struct dbr_db *db, int action, const char *name, const char *schema)
+{
+    /* Entries of old logs must run as they did. */
+    bool is_temp = db->proposes != 0 && schema != NULL && strcmp(schema, "temp") == 0;
+    switch (action) {
+    case SQLITE_INSERT: /* each new object is a row of temp.sqlite_schema */
+        return is_temp && !db->script.has_temp
+                   ? refuse(db, "TEMP", "use an interactive transaction")
+                   : SQLITE_OK;
+    case SQLITE_CREATE_TEMP_TABLE:
+    case SQLITE_CREATE_TEMP_INDEX:
+    case SQLITE_CREATE_TEMP_TRIGGER:
+    case SQLITE_CREATE_TEMP_VIEW:
+        if (!db->script.has_temp) {
+            return refuse(db, "TEMP", "it would live on one replica only");
+        }
+        return action != SQLITE_CREATE_TEMP_TRIGGER
+                   ? SQLITE_OK
+                   : refuse(db, "a TEMP trigger", "use an ordinary table");
+    case SQLITE_CREATE_TABLE:
+        /* temp.sqlite_sequence would hide the real one, and nobody can drop it. */
+        return is_temp && strcmp(name, "sqlite_sequence") == 0
+                   ? refuse(db, "AUTOINCREMENT in a TEMP table",
+                            "use INTEGER PRIMARY KEY alone")
+                   : SQLITE_OK;
+    default:
+        return SQLITE_OK;
+    }
+}
+
 /* An action that a later SQLite adds needs an admin. */
 static bool is_for_writers(int action)
 {
@@ -187,12 +218,14 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner)
 {
     struct dbr_db *db = data;
-    (void)schema;
     if (db->trusted || db->kv.is_named) {
         return SQLITE_OK;
     }
     if (!is_for_writers(action) &&
         dbr_db_need_admin(db, "a change of the schema") != SQLITE_OK) {
+        return SQLITE_DENY;
+    }
+    if (check_temp(db, action, a, schema) != SQLITE_OK) {
         return SQLITE_DENY;
     }
     switch (action) {
@@ -209,11 +242,6 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
         return check_pragma(db, a, b);
     case SQLITE_FUNCTION:
         return check_function(db, b, inner);
-    case SQLITE_CREATE_TEMP_TABLE:
-    case SQLITE_CREATE_TEMP_INDEX:
-    case SQLITE_CREATE_TEMP_TRIGGER:
-    case SQLITE_CREATE_TEMP_VIEW:
-        return refuse(db, "TEMP", "it would live on one replica only");
     case SQLITE_CREATE_VTABLE:
         db->changes_schema = true;
         return check_names(db, a, NULL) == SQLITE_OK ? check_module(db, b) : SQLITE_DENY;

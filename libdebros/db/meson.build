@@ -30,6 +30,7 @@ lib_db = static_library('dbr_db', files(
   'schema_dates.c',
   'scratch.c',
   'script.c',
+  'temp.c',
   'tokenizers.c',
   'unload.c',
   'vfs.c',

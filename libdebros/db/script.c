@@ -232,7 +232,7 @@ void dbr_script_end(struct dbr_db *db)
         set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, true);
         set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, false);
     }
-    db->script.is_one = db->script.is_loading = false;
+    db->script.is_one = db->script.is_loading = db->script.has_temp = false;
 }
 
 static int go_back(struct dbr_db *db)

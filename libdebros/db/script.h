@@ -36,6 +36,7 @@ struct dbr_script {
     bool is_on;                /* and the value of that setting */
     bool is_loading;           /* all of it is rows for tables _load_ */
     bool has_begun;
+    bool has_temp;  /* it may have temporary objects: see temp.h */
     bool unchecked; /* foreign keys were off, or put off: nobody has looked yet */
 };
 

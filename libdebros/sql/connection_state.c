@@ -1,30 +1,11 @@
 #include "sql/connection_state.h"
 
-#include "base/check.h"
 #include "internal.h"
 #include "sql/token.h"
 
 enum { SQLITE_ERROR = 1, SQLITE_AUTH = 23 }; /* sqlite3.h is for the databases alone */
 
 /* ---- Objects in temp ------------------------------------------------------------- */
-
-/* The name that the statement makes, changes or fills: behind CREATE TABLE IF NOT EXISTS,
- * INSERT OR IGNORE INTO and the like. */
-static struct dbr_sql_token object_of(struct dbr_sql_token verb)
-{
-    static const char *const words[] = {
-        "UNIQUE", "VIRTUAL", "TABLE",  "INDEX",   "VIEW", "TRIGGER",
-        "IF",     "NOT",     "EXISTS", "INTO",    "OR",   "ROLLBACK",
-        "ABORT",  "FAIL",    "IGNORE", "REPLACE", "FROM"};
-    struct dbr_sql_token token = dbr_sql_token_after(verb);
-    for (size_t i = 0; i < DBR_COUNT(words); i++) {
-        if (dbr_sql_token_is(token, words[i])) {
-            token = dbr_sql_token_after(token);
-            i = (size_t)-1; /* from the first word again */
-        }
-    }
-    return token;
-}
 
 /* The other pragmas that db/script.c allows do not change the file. */
 bool dbr_pragma_stores_number(struct dbr_sql_token pragma)
@@ -40,30 +21,29 @@ bool dbr_pragma_stores_number(struct dbr_sql_token pragma)
            (dbr_sql_token_is_sign(next, '=') || dbr_sql_token_is_sign(next, '('));
 }
 
-static bool is_in_temp(struct dbr_sql_token verb)
+/* An interactive transaction may have what db/temp.c removes at its end. */
+static const char *temp_refusal(const struct dbr_sql_transaction *transaction,
+                                struct dbr_sql_token verb)
 {
-    /* DROP is how those go that an earlier version has made. */
-    static const char *const verbs[] = {"CREATE", "ALTER",  "INSERT", "REPLACE",
-                                        "UPDATE", "DELETE", "PRAGMA"};
-    size_t i = 0;
-    while (i < DBR_COUNT(verbs) && !dbr_sql_token_is(verb, verbs[i])) {
-        i++;
-    }
-    if (i == DBR_COUNT(verbs)) {
-        return false;
+    if (!dbr_sql_is_in_temp(verb)) {
+        return NULL;
     }
     /* Readers answer PRAGMA temp.table_info(t), and a transaction replays its reads. */
     if (dbr_sql_token_is(verb, "PRAGMA") && !dbr_pragma_stores_number(verb)) {
-        return false;
+        return NULL;
     }
-    struct dbr_sql_token next = dbr_sql_token_after(verb);
-    if (i == 0 &&
-        (dbr_sql_token_is(next, "TEMP") || dbr_sql_token_is(next, "TEMPORARY"))) {
-        return true;
+    struct dbr_sql_token kind = dbr_sql_token_after(verb);
+    if (dbr_sql_token_is(kind, "TEMP") || dbr_sql_token_is(kind, "TEMPORARY")) {
+        kind = dbr_sql_token_after(kind);
     }
-    struct dbr_sql_token name = object_of(verb);
-    return dbr_sql_token_names(name, "TEMP") &&
-           dbr_sql_token_is_sign(dbr_sql_token_after(name), '.');
+    if (dbr_sql_token_is(verb, "PRAGMA") || dbr_sql_token_is(kind, "TRIGGER") ||
+        dbr_sql_token_is(kind, "VIRTUAL")) {
+        return "TEMP is not allowed for triggers, virtual tables and settings";
+    }
+    enum dbr_tx_step step = dbr_tx_step_of(transaction->statements);
+    return step == DBR_TX_TRY || step == DBR_TX_COMMIT
+               ? NULL
+               : "TEMP is not allowed here: use an interactive transaction";
 }
 
 /* ---- Functions that tell of earlier writes ---------------------------------------- */
@@ -154,9 +134,10 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
             continue;
         }
         struct dbr_sql_token verb = dbr_sql_verb(text);
-        if (is_in_temp(verb)) {
+        const char *why = temp_refusal(transaction, verb);
+        if (why != NULL) {
             *err = DEBROS_EACCES;
-            return "TEMP is not allowed: it would live on one replica only";
+            return why;
         }
         if (names_store_table(verb)) {
             *err = DEBROS_EACCES;

@@ -1,7 +1,7 @@
 /* What SQLite keeps for a connection: objects in temp, and what last_insert_rowid() and
  * changes() tell. Here each request is a transaction of its own, which any connection of
  * any member may run, so statements that count on such state are refused before they are
- * in the log. */
+ * in the log. An interactive transaction has such state until it ends. */
 #ifndef DBR_SQL_CONNECTION_STATE_H
 #define DBR_SQL_CONNECTION_STATE_H
 

@@ -126,3 +126,43 @@ bool dbr_sql_returns_rows(const char *text)
     return is_one_of(verb, readers, DBR_COUNT(readers)) ||
            (is_one_of(verb, writers, DBR_COUNT(writers)) && has_returning(verb));
 }
+
+/* The name that the statement makes, changes or fills: behind CREATE TABLE IF NOT EXISTS,
+ * INSERT OR IGNORE INTO and the like. */
+static struct dbr_sql_token object_of(struct dbr_sql_token verb)
+{
+    static const char *const words[] = {
+        "UNIQUE", "VIRTUAL", "TABLE",  "INDEX",   "VIEW", "TRIGGER",
+        "IF",     "NOT",     "EXISTS", "INTO",    "OR",   "ROLLBACK",
+        "ABORT",  "FAIL",    "IGNORE", "REPLACE", "FROM"};
+    struct dbr_sql_token token = dbr_sql_token_after(verb);
+    for (size_t i = 0; i < DBR_COUNT(words); i++) {
+        if (dbr_sql_token_is(token, words[i])) {
+            token = dbr_sql_token_after(token);
+            i = (size_t)-1; /* from the first word again */
+        }
+    }
+    return token;
+}
+
+bool dbr_sql_is_in_temp(struct dbr_sql_token verb)
+{
+    /* DROP is how those go that an earlier version has made. */
+    static const char *const verbs[] = {"CREATE", "ALTER",  "INSERT", "REPLACE",
+                                        "UPDATE", "DELETE", "PRAGMA"};
+    size_t i = 0;
+    while (i < DBR_COUNT(verbs) && !dbr_sql_token_is(verb, verbs[i])) {
+        i++;
+    }
+    if (i == DBR_COUNT(verbs)) {
+        return false;
+    }
+    struct dbr_sql_token next = dbr_sql_token_after(verb);
+    if (i == 0 &&
+        (dbr_sql_token_is(next, "TEMP") || dbr_sql_token_is(next, "TEMPORARY"))) {
+        return true;
+    }
+    struct dbr_sql_token name = object_of(verb);
+    return dbr_sql_token_names(name, "TEMP") &&
+           dbr_sql_token_is_sign(dbr_sql_token_after(name), '.');
+}

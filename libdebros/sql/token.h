@@ -34,4 +34,7 @@ struct dbr_sql_token dbr_sql_verb(const char *text);
 /* Whether a statement returns rows, be it none, with names of columns. */
 bool dbr_sql_returns_rows(const char *text);
 
+/* Whether the statement that begins with `verb` says that its object is in temp. */
+bool dbr_sql_is_in_temp(struct dbr_sql_token verb);
+
 #endif

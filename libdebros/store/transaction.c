@@ -62,7 +62,7 @@ static int run_one(struct attempt *t, size_t i)
     const struct dbr_sql_transaction *transaction = t->item->transaction;
     struct dbr_run run;
     if (t->is_replay) {
-        dbr_tx_replay(&run, t->ns->db, t->item);
+        dbr_tx_replay(&run, t->ns, t->item);
     } else {
         dbr_run(&run, t->ns->db, t->a->store->vfs, &transaction->statements[i],
                 t->reply == NULL ? NULL : &t->rows);

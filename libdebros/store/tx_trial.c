@@ -4,6 +4,7 @@
 
 #include "base/reader.h"
 #include "db/pragma.h"
+#include "db/temp.h"
 
 /* One request while it runs. */
 struct trial {
@@ -47,10 +48,27 @@ static int read_request(struct trial *t, const struct dbr_apply_item *item)
     return 0;
 }
 
+/* Takes the code of a function of db/temp.h. */
+static int check_temp(struct trial *t, int rc)
+{
+    char why[128];
+    if (rc == SQLITE_OK) {
+        return 0;
+    }
+    int trouble = dbr_run_trouble(rc, dbr_vfs_error(t->db->vfs, false));
+    t->run.trouble = trouble != 0;
+    t->run.undone = sqlite3_get_autocommit(t->db->sql) != 0;
+    (void)snprintf(why, sizeof(why), "TEMP tables have failed: %s", sqlite3_errstr(rc));
+    return fail(t, trouble != 0 ? trouble : DEBROS_ESQL, why);
+}
+
 /* Returns 0 also if the statement fails in a way that a replay repeats: see t->run. */
 static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
                          debros_result *out)
 {
+    if (check_temp(t, dbr_temp_allow(t->db, t->statements[i].sql)) != 0) {
+        return t->run.err;
+    }
     dbr_rng_seed(&t->db->rng, t->head.seed + t->head.first + i);
     dbr_vfs_set_time(t->db->vfs, t->head.time_ms);
     if (dbr_run(&t->run, t->db, t->db->vfs, &t->statements[i], rows) != 0) {
@@ -113,11 +131,16 @@ static int replay(struct trial *t)
     return err;
 }
 
-void dbr_tx_replay(struct dbr_run *out, struct dbr_db *db,
+void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
                    const struct dbr_apply_item *item)
 {
+    struct dbr_db *db = ns->db;
     struct trial t = {.db = db};
     bool is_equal = read_request(&t, item) == 0 && replay(&t) == 0;
+    if (is_equal && db->script.has_temp) {
+        is_equal = check_temp(&t, dbr_temp_drop(db)) == 0;
+        ns->is_stale = true; /* only a new connection gives their file back */
+    }
     *out = is_equal ? (struct dbr_run){0} : t.run;
     /* The client may have hidden it so far. Now it cannot change any more. */
     out->last_insert_id = sqlite3_last_insert_rowid(db->sql);

@@ -11,7 +11,7 @@
 /* Runs a job with `is_trial`. 0 or ENOMEM. */
 int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry);
 /* Runs the statements of a COMMIT, within the transaction of its batch. */
-void dbr_tx_replay(struct dbr_run *out, struct dbr_db *db,
+void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
                    const struct dbr_apply_item *item);
 /* Rolls back the open trial, if there is one. */
 void dbr_tx_drop(struct dbr_namespace *ns);

@@ -193,6 +193,105 @@ static void a_read_only_transaction_sees_one_state(void **state)
     }
 }
 
+/* It is a write, so it runs on the connection that had the temporary objects. */
+static void assert_no_temp(void)
+{
+    OK(harness_exec(node, "REPLACE INTO t SELECT 0, count(*) FROM sqlite_temp_schema"));
+    assert_int_equal(harness_count(node, "SELECT count(*) FROM t WHERE k + v = 0"), 1);
+    OK(harness_exec(node, "DELETE FROM t WHERE k = 0"));
+}
+
+static void each_transaction_has_its_own_temp_tables(void **state)
+{
+    (void)state;
+    debros_tx a = begin(0);
+    debros_tx b = begin(0);
+    OK(run(a, "CREATE TEMP TABLE t AS SELECT 7 AS k, 1 AS v"));
+    OK(run(a, "CREATE INDEX i ON t(v)"));
+    OK(run(b, "CREATE VIEW temp.t AS SELECT 2 AS v"));
+    assert_no_temp();
+    OK(run(a, "UPDATE temp.t SET v = v + 2"));
+    OK(run(b, SUM));
+    assert_int_equal(number, 2);
+    OK(run(a, "INSERT INTO main.t SELECT * FROM t"));
+    OK(commit(a));
+    assert_no_temp();
+    OK(run(b, SUM));
+    rollback(b);
+    assert_no_temp();
+    assert_int_equal(harness_count(node, SUM), 33);
+}
+
+static void writes_right_behind_a_commit_see_no_temp_table(void **state)
+{
+    (void)state;
+    debros_tx txs[8];
+    debros_sql commits[8] = {0};
+    for (size_t i = 0; i < 8; i++) {
+        txs[i] = begin(0);
+        OK(run(txs[i], "UPDATE t SET v = v + 1"));
+        OK(run(txs[i], "CREATE TEMP TABLE t(v PRIMARY KEY)"));
+        OK(run(txs[i], "CREATE TEMP TABLE 'a\"b'(v REFERENCES t)"));
+        OK(run(txs[i], "CREATE TEMP VIEW w AS SELECT 1"));
+        OK(run(txs[i], "INSERT INTO t VALUES(1)"));
+        OK(run(txs[i], "INSERT INTO 'a\"b' VALUES(1)"));
+        OK(run(txs[i], "ANALYZE temp"));
+    }
+    for (size_t i = 0; i < 8; i++) {
+        OK(debros_tx_commit(client, txs[i], &commits[i], NULL));
+    }
+    for (size_t i = 0; i < 8; i++) {
+        OK(finish(0, &commits[i]));
+    }
+    assert_int_equal(harness_count(node, SUM), 46);
+    assert_no_temp();
+}
+
+static void a_temp_table_hides_nothing_from_triggers_and_checks(void **state)
+{
+    (void)state;
+    OK(harness_exec(node, "CREATE TABLE u(a REFERENCES t)"));
+    OK(harness_exec(node, "CREATE TRIGGER g INSERT ON u BEGIN UPDATE t SET v = 1; END"));
+    debros_tx tx = begin(0);
+    OK(run(tx, "CREATE TEMP TABLE t(k, v)"));
+    OK(run(tx, "INSERT INTO u VALUES(1)"));
+    OK(commit(tx));
+    assert_int_equal(harness_count(node, SUM), 2);
+    tx = begin(0);
+    OK(run(tx, "PRAGMA foreign_keys = OFF"));
+    OK(run(tx, "INSERT INTO u VALUES(99)"));
+    OK(run(tx, "CREATE TEMP TABLE u(a)"));
+    assert_int_equal(commit(tx), DEBROS_ESQL);
+    assert_no_temp();
+}
+
+static void temp_objects_that_could_do_harm_are_refused(void **state)
+{
+    (void)state;
+    static const char *const refused[] = {
+        "CREATE TEMP TRIGGER g INSERT ON t BEGIN SELECT 1; END",
+        "CREATE TRIGGER temp.g INSERT ON t BEGIN SELECT 1; END",
+        "CREATE TRIGGER g INSERT ON x BEGIN SELECT 1; END",
+        "CREATE VIRTUAL TABLE temp.y USING fts5(a)",
+        "CREATE TEMP TABLE y(a INTEGER PRIMARY KEY AUTOINCREMENT)",
+        "CREATE TEMP TABLE _debros_requests(a)",
+        "CREATE VIEW temp._debros_meta AS SELECT 1",
+        "ALTER TABLE x RENAME TO _debros_kv",
+        "PRAGMA temp.user_version = 1",
+        "PRAGMA temp.max_page_count = 1000000"};
+    debros_tx tx = begin(0);
+    OK(run(tx, "CREATE TEMP TABLE x AS " SUM));
+    for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++) {
+        assert_int_equal(run(tx, refused[i]), DEBROS_EACCES);
+    }
+    OK(run(tx, "SELECT * FROM x"));
+    OK(harness_exec(node, "UPDATE t SET v = 1"));
+    assert_int_equal(commit(tx), DEBROS_ECONFLICT);
+    assert_int_equal(harness_exec(node, "CREATE TEMP TABLE x AS " SUM), DEBROS_EACCES);
+    assert_int_equal(harness_exec(node, "ANALYZE temp"), DEBROS_EACCES);
+    assert_no_temp();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +311,14 @@ int main(void)
                                         up, tear_down),
         cmocka_unit_test_setup_teardown(a_read_only_transaction_sees_one_state, up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(
+            each_transaction_has_its_own_temp_tables, up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            writes_right_behind_a_commit_see_no_temp_table, up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_temp_table_hides_nothing_from_triggers_and_checks, up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            temp_objects_that_could_do_harm_are_refused, up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -171,9 +171,9 @@ class Sql(ClusterCase):
     def test_nothing_lives_in_temp(self):
         for statement in ("CREATE TABLE temp.a(b)", "CREATE VIEW 'temp'.a AS SELECT 1",
                           "CREATE TEMP TABLE a(b)"):
-            self.fails(self.cluster.run(1, "query", statement), 3, "one replica only")
+            self.fails(self.cluster.run(1, "query", statement), 3, "interactive")
         path = self.file("temp.sql", b"CREATE TABLE kept(a);\nCREATE TABLE temp.a(b);\n")
-        self.fails(self.cluster.run(1, "tx", path), 3, "line 2", "one replica only")
+        self.fails(self.cluster.run(1, "tx", path), 3, "line 2", "interactive")
         self.assertEqual(self.cell("SELECT count(*) FROM pragma_table_info('kept')"), "0")
 
     def test_the_shell_in_a_pipe(self):

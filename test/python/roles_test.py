@@ -39,6 +39,9 @@ class Roles(unittest.IsolatedAsyncioTestCase):
         with debros.connect(code, identity=self.key) as app:
             self.assertEqual(app.namespace('shop').fetch_value('SELECT debros_caller()'),
                              debros.identity(self.key))
+            with app.namespace('shop').begin() as tx:
+                self.assertRaisesRegex(debros.AccessError, 'admin',
+                                       tx.execute, 'CREATE TEMP TABLE t(a)')
         with self.assertRaises(debros.AccessError) as refusal:
             debros.connect(code, identity=self.key + '2').open()
         self.assertNotIn(code, str(refusal.exception))

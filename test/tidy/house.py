@@ -175,6 +175,7 @@ MAX_FUNCTION_LINES = 60
 
 # Sources of libdebros/ without a test of the same name -> where they are tested.
 TESTED_ELSEWHERE = {
+    'db/temp.c': 'test/api/tx_test.c',
     'store/tx_snapshot.c': 'test/api/tx_test.c',
     'store/tx_trial.c': 'test/api/tx_test.c',
 }
