@@ -13,6 +13,7 @@ import sqlalchemy as sa
 from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
 from package_test import setUpModule  # noqa: F401  the same node
 from sqlalchemy import orm
+from sqlalchemy.dialects import sqlite
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 
 MEGABYTES = sa.text("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 17) "
@@ -138,8 +139,57 @@ class Blocking(Bank, unittest.TestCase):
             engine.dispose()
         self.assert_stored([0])
         for rest in ("data/node", "/a?node=b", "/a?timeout=1", "/a?max_pending=many",
-                     "/a?namespace=a&namespace=b"):
+                     "/a?namespace=a&namespace=b", "/a?schema=main", "/a?schema=a.b"):
             self.assertRaises(sa.exc.ArgumentError, sa.create_engine, "debros://" + rest)
+
+
+class Schemas(Bank, unittest.TestCase):
+    """A second table `account`, in the schema `shop`, refers to the first one."""
+
+    def setUp(self):
+        super().setUp()
+        engine = sa.create_engine(self.url + "&schema=shop&schema=Other-1")
+        self.addCleanup(engine.dispose)
+        self.db = self.enterContext(engine.connect())
+        tables = sa.MetaData()
+        self.plain = Account.__table__.to_metadata(tables)
+        self.table = sa.Table(
+            "account", tables, sa.Column("id", sa.ForeignKey("account.id"), primary_key=True),
+            sa.Column("money", sa.Integer), sa.Index("rich", "money"), schema="shop")
+        tables.create_all(self.db)
+        self.db.execute(self.table.insert().values(id=1, money=5))
+
+    def test_statements_reach_the_table_of_their_schema(self):
+        both = sa.select(self.plain.c.money, self.table.c.money).join(self.table)
+        more = sa.select(self.table.alias().c.money + 1).scalar_subquery()
+        self.db.execute(sqlite.insert(self.table).values(id=1).on_conflict_do_update(
+            ["id"], set_={"money": more}))
+        self.assertEqual(self.db.execute(both).all(), [(0, 6)])
+        with self.assertRaises(sa.exc.IntegrityError):
+            self.db.execute(self.table.insert(), [{"id": 8}, {"id": 9}])
+        self.db.execution_options(schema_translate_map={"shop": "Other-1", None: None})
+        self.table.create(self.db)
+        self.assertEqual(self.db.execute(both).all(), [])
+        self.db.commit()
+        self.assertEqual(self.other.fetch_value('SELECT money FROM "shop.account"'), 6)
+
+    def test_text_changes_only_in_its_names(self):
+        run = self.db.exec_driver_sql
+        self.assertEqual(run("SELECT /* ' */ 'a''shop.b', money FROM SHOP . [account]").all(),
+                         [("a'shop.b", 5)])
+        self.assertRaises(sa.exc.OperationalError, run, "SELECT shop.id FROM account AS shop")
+
+    def test_reflection(self):
+        self.db.exec_driver_sql("ALTER TABLE shop.account RENAME TO till")
+        self.db.exec_driver_sql("CREATE TABLE sale(till REFERENCES shop.till(id))")
+        found = sa.inspect(self.db)
+        self.assertEqual({name: found.get_table_names(name) for name in found.get_schema_names()},
+                         {"main": ["account", "card", "sale"], "shop": ["till"], "Other-1": []})
+        self.assertEqual([one["name"] for one in found.get_indexes("till", "shop")], ["rich"])
+        tables = sa.MetaData()
+        sa.Table("sale", tables, autoload_with=self.db)
+        self.assertEqual([one.fullname for one in tables.sorted_tables],
+                         ["account", "shop.till", "sale"])
 
 
 class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):

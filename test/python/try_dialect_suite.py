@@ -36,7 +36,8 @@ def run(url):
 def run_at_node(driver):
     with (tempfile.TemporaryDirectory() as folder,
           debros.Node(folder, create=True, listen=["/ip4/127.0.0.1/tcp/0"]) as node):
-        return run(f"debros+{driver}://?node={node.addresses[0]}&identity={folder}/operator.key")
+        return run(f"debros+{driver}://?node={node.addresses[0]}&identity={folder}/operator.key"
+                   "&schema=test_schema")  # with SQLite, the suite attaches it
 
 
 def compare(wanted, outcomes):

@@ -10,7 +10,7 @@ import flask_sqlalchemy
 import pandas
 import sqlalchemy as sa
 import sqlmodel
-from alembic import command, config
+from alembic import autogenerate, command, config, migration, operations
 from package_test import setUpModule  # noqa: F401  the same node
 from sqlalchemy_test import Bank, Base
 
@@ -86,6 +86,26 @@ class Tools(Bank, unittest.TestCase):
         command.downgrade(settings, "base")
         self.assertFalse(sa.inspect(self.engine).get_columns("account")[1]["nullable"])
         self.assert_stored([4])
+
+    def test_alembic_with_a_schema(self):
+        engine = sa.create_engine(self.url + "&schema=shop")
+        self.addCleanup(engine.dispose)
+        wanted = sa.MetaData()
+        wanted.reflect(engine)
+        sa.Table("owner", wanted, sa.Column("id", sa.Integer, primary_key=True), schema="shop")
+        item = sa.Table("item", wanted, sa.Column("n", sa.Integer, nullable=False, index=True),
+                        sa.Column("owner", sa.ForeignKey("shop.owner.id")), schema="shop")
+        with engine.begin() as connection:
+            wanted.create_all(connection)
+            connection.execute(item.insert().values(n=1))
+            context = migration.MigrationContext.configure(
+                connection, opts={"include_schemas": True})
+            item.c.n.nullable = True
+            self.assertEqual(len(autogenerate.compare_metadata(context, wanted)), 1)
+            with operations.Operations(context).batch_alter_table("item", "shop") as batch:
+                batch.alter_column("n", nullable=True)
+            self.assertEqual(autogenerate.compare_metadata(context, wanted), [])
+        self.assertEqual(self.other.fetch_value('SELECT n FROM "shop.item"'), 1)
 
     def test_alembic(self):
         self.migrate("generic")

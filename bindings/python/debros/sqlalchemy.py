@@ -5,12 +5,13 @@ The same URL works with create_async_engine(). SQLAlchemy finds this module by a
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Protocol, TypeVar, get_type_hints
 
 from sqlalchemy import URL, Connection, Table, exc, pool, util
-from sqlalchemy.dialects.sqlite.base import SQLiteDialect, SQLiteExecutionContext
+from sqlalchemy.dialects.sqlite.base import SQLiteExecutionContext
 from sqlalchemy.engine.interfaces import IsolationLevel
 
 from . import _sqlalchemy_driver
@@ -18,14 +19,31 @@ from . import dbapi as _dbapi
 from ._retry import ATTEMPTS, AsyncRetry, Retry, finished
 from ._settings import ClientSettings
 from ._sql import first_words
+from ._sqlalchemy_schemas import SchemaDialect
 
 __all__ = ["AsyncDialect", "Dialect", "is_conflict", "run_transaction", "run_transaction_async"]
 
 T = TypeVar("T")
 Scope_co = TypeVar("Scope_co", covariant=True)
 
-_OPTIONS = {"node": str, "namespace": str, "identity": str, **get_type_hints(ClientSettings)}
+_OPTIONS = {
+    "node": str,
+    "namespace": str,
+    "identity": str,
+    "schema": str,
+    **get_type_hints(ClientSettings),
+}
+_OF_SQLITE = ("main", "temp", "new", "old", "excluded")
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
+
+
+def _schema(name: str) -> str:
+    if not re.fullmatch(r"[\w-]+", name) or name.lower() in _OF_SQLITE:
+        raise exc.ArgumentError(
+            f"the URL option schema is {name!r}: use letters, digits, _ and -, "
+            f"and none of the names {', '.join(_OF_SQLITE)}"
+        )
+    return name
 
 
 def _option(name: str, text: str | tuple[str, ...]) -> Any:
@@ -37,6 +55,8 @@ def _option(name: str, text: str | tuple[str, ...]) -> Any:
         )
     if name == "node":
         return text
+    if name == "schema":
+        return tuple(map(_schema, dict.fromkeys(util.to_list(text))))
     if not isinstance(text, str):
         raise exc.ArgumentError(f"the URL has the option {name} {len(text)} times: keep one")
     try:
@@ -60,7 +80,7 @@ def _needs_lastrowid(context: Any) -> bool:
     return not isinstance(table, Table) or table.autoincrement_column is not None
 
 
-class Dialect(SQLiteDialect):
+class Dialect(SchemaDialect):
     """The dialect of create_engine().
 
     Its `name` is "sqlite", because Alembic, pandas and with_variant() choose their SQL by it.
@@ -95,6 +115,7 @@ class Dialect(SQLiteDialect):
         if url.database and "node" in url.query:
             raise exc.ArgumentError(f"the URL has a folder and the option node: {_URLS}")
         options = {name: _option(name, text) for name, text in url.query.items()}
+        self._declare(options.pop("schema", ()))
         return [], {"node": url.database or None, **options}
 
     def connect(self, *args: Any, **options: Any) -> Any:
@@ -133,6 +154,7 @@ class Dialect(SQLiteDialect):
         self, cursor: Any, statement: str, parameters: Any, context: Any = None
     ) -> None:
         """Runs one statement."""
+        statement = self._stored(statement)
         if first_words(statement, 2) == ("DROP", "TABLE"):
             cursor.connection.drop_table(statement, parameters)
         else:
@@ -142,10 +164,11 @@ class Dialect(SQLiteDialect):
         """Runs one statement without parameters."""
         self.do_execute(cursor, statement, (), context)
 
-    def get_table_names(self, *args: Any, **options: Any) -> list[str]:
-        """Lists the tables without those of the library, which Alembic would try to drop."""
-        names = super().get_table_names(*args, **options)  # type: ignore[no-untyped-call]
-        return [name for name in names if not name.startswith("_debros_")]
+    def do_executemany(
+        self, cursor: Any, statement: str, parameters: Any, context: Any = None
+    ) -> None:
+        """Runs one statement for each row of parameters."""
+        cursor.executemany(self._stored(statement), parameters)
 
 
 class AsyncDialect(Dialect):

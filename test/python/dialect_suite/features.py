@@ -6,7 +6,7 @@ from sqlalchemy.testing.requirements import SuiteRequirements
 OF_SQLITE = """
     autocommit boolean_col_expressions check_constraint_reflection computed_columns
     computed_columns_reflect_persisted computed_columns_stored computed_columns_virtual
-    create_table_as ctes ctes_with_update_delete date_historic
+    create_table_as create_temp_table_as ctes ctes_with_update_delete date_historic
     datetime_historic datetime_literals dbapi_lastrowid emulated_lastrowid except_
     expression_server_defaults fk_constraint_option_reflection_ondelete_restrict
     fk_constraint_option_reflection_onupdate_restrict foreign_key_constraint_name_reflection
@@ -28,11 +28,8 @@ NOT_OF_SQLITE = """
     parens_in_union_contained_select_wo_limit_offset
 """.split()
 # Only a local SQLite has these. The fixtures of many other tests would fail with them.
-ONLY_LOCAL = {
-    "schemas": "needs ATTACH",
-    **dict.fromkeys(("create_temp_table_as", "has_temp_table", "temp_table_names",
-                     "temp_table_reflection", "temporary_tables", "temporary_views"), "needs TEMP"),
-}
+ONLY_LOCAL = dict.fromkeys(("has_temp_table", "temp_table_names", "temp_table_reflection",
+                            "temporary_views"), "needs TEMP")
 
 
 class Requirements(SuiteRequirements):
