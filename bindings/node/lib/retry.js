@@ -9,10 +9,11 @@ const MAX_CAUSES = 8; // a chain of causes can be a circle
 
 /** Query builders wrap our error in one of their own. */
 function isConflict(error) {
-  for (let depth = 0; error && depth < MAX_CAUSES; depth++, error = error.cause) {
+  for (let depth = 0; error && depth < MAX_CAUSES; depth++) {
     if (error.code === 'ECONFLICT') {
       return true;
     }
+    error = error.cause ?? error.meta?.driverAdapterError; // the second is Prisma's
   }
   return false;
 }

@@ -43,6 +43,6 @@ export class Transaction {
 
 /**
  * Calls `work` again, after a random pause, while it fails with a ConflictError or with an error
- * whose `cause` is one. Use it around a transaction of Drizzle, Kysely or Knex.
+ * whose `cause` is one. Use it around a transaction of Drizzle, Kysely, Knex or Prisma.
  */
 export function retryOnConflict<T>(work: () => T | PromiseLike<T>, options?: RetryOptions): Promise<T>;

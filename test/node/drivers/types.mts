@@ -3,6 +3,7 @@ import { connect, retryOnConflict } from 'debros';
 import { drizzle, migrate } from 'debros/drizzle';
 import { knexConfig } from 'debros/knex';
 import { DebrosDialect } from 'debros/kysely';
+import { PrismaDebros } from 'debros/prisma';
 import { integer, sqliteTable } from 'drizzle-orm/sqlite-core';
 import knex from 'knex';
 import { Kysely } from 'kysely';
@@ -27,3 +28,7 @@ new DebrosDialect({ database: 'a' });
 knex({ ...knexConfig(database), debug: true });
 // @ts-expect-error
 knexConfig(connect('a'));
+
+const adapter = await new PrismaDebros(database, { timestampFormat: 'unixepoch-ms' }).connect();
+// @ts-expect-error
+adapter.queryRaw('SELECT 1');

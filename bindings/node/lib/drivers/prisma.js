@@ -1,0 +1,145 @@
+'use strict';
+// The driver adapter for Prisma: see docs/prisma.md. It stores values in the same form as
+// Prisma's adapter for better-sqlite3, so a loaded SQLite file works.
+
+const { classes } = require('../errors');
+const { checkDatabase } = require('./database');
+
+const OPTIONS = { arrays: true, insertId: false }; // Prisma reads new ids with RETURNING
+
+// Declared types, with the numbers of Prisma's ColumnTypeEnum.
+const TYPES = {
+  INTEGER: 0, INT: 0, BIGINT: 1, FLOAT: 2, REAL: 3, DOUBLE: 3, DECIMAL: 4, BOOLEAN: 5, TEXT: 7,
+  DATE: 8, TIME: 9, DATETIME: 10, TIMESTAMP: 10, JSONB: 11, BLOB: 13,
+};
+
+const TIMESTAMPS = {
+  'iso8601': (date) => date.toISOString().replace('Z', '+00:00'),
+  'unixepoch-ms': (date) => date.getTime(),
+};
+
+// Prisma passes these parameters as text.
+const PARSERS = {
+  int: Number, float: Number, decimal: Number, bigint: BigInt,
+  datetime: (text) => new Date(text), bytes: (text) => Buffer.from(text, 'base64'),
+};
+
+/** An expression has no declared type, so its values decide. */
+function typeOfValues(values) {
+  const first = values.find((value) => value !== null) ?? 0;
+  if (typeof first === 'string' || typeof first === 'object') {
+    return typeof first === 'string' ? TYPES.TEXT : TYPES.BLOB;
+  }
+  const isReal = (value) => typeof value === 'number' && !Number.isSafeInteger(value);
+  return values.some(isReal) ? TYPES.REAL : TYPES.BIGINT;
+}
+
+function toCell(value, type) {
+  if (typeof value === 'number' && type === TYPES.DATETIME) {
+    return new Date(value).toISOString();
+  }
+  if (typeof value === 'number' && (type === TYPES.INTEGER || type === TYPES.BIGINT)) {
+    return Math.trunc(value);
+  }
+  // SQLite stores a JSON number as a number.
+  const isText = typeof value === 'bigint' || (typeof value === 'number' && type === TYPES.JSONB);
+  return isText ? String(value) : value;
+}
+
+const fieldsOf = (list) => ({ fields: list.split(', ').map((name) => name.split('.').pop()) });
+
+// Messages of SQLite, and what Prisma needs for its error codes.
+const KINDS = [
+  [/UNIQUE constraint failed: (.*)/,
+    (list) => ({ kind: 'UniqueConstraintViolation', constraint: fieldsOf(list) })],
+  [/NOT NULL constraint failed: (.*)/,
+    (list) => ({ kind: 'NullConstraintViolation', constraint: fieldsOf(list) })],
+  [/FOREIGN KEY constraint failed/,
+    () => ({ kind: 'ForeignKeyConstraintViolation', constraint: { foreignKey: {} } })],
+  [/no such table: (.*)/, (table) => ({ kind: 'TableDoesNotExist', table })],
+  [/(?:no such column:|has no column named) (.*)/,
+    (column) => ({ kind: 'ColumnNotFound', column })],
+];
+
+function kindOf({ code, message, sqliteCode }) {
+  if (code === 'ECONFLICT') {
+    return { kind: 'TransactionWriteConflict' };
+  }
+  const [pattern, describe] = KINDS.find(([one]) => one.test(message)) ?? [];
+  return describe?.(pattern.exec(message)[1])
+    ?? { kind: 'sqlite', extendedCode: sqliteCode, message };
+}
+
+/** Prisma knows the error of an adapter by its name. `cause.cause` is our own error. */
+function rethrow(error) {
+  if (!(error instanceof classes.DebrosError)) {
+    throw error;
+  }
+  const cause =
+    { ...kindOf(error), originalCode: error.code, originalMessage: error.message, cause: error };
+  throw Object.assign(new Error(error.message, { cause }), { name: 'DriverAdapterError' });
+}
+
+/** The methods that a namespace and a transaction share. */
+function queryable(target, toTimestamp) {
+  const run = ({ sql, args, argTypes }) => target.run(sql, args.map((arg, i) => {
+    const value = typeof arg === 'string' ? PARSERS[argTypes[i].scalarType]?.(arg) ?? arg : arg;
+    return value instanceof Date ? toTimestamp(value) : value;
+  }), OPTIONS).catch(rethrow);
+
+  return {
+    provider: 'sqlite',
+    adapterName: 'debros',
+    executeRaw: async (query) => (await run(query)).rowsAffected,
+    async queryRaw(query) {
+      const { columns, types, rows } = await run(query);
+      const columnTypes = types.map(
+        (name, i) => TYPES[name.toUpperCase()] ?? typeOfValues(rows.map((row) => row[i])));
+      return {
+        columnNames: columns,
+        columnTypes,
+        rows: rows.map((row) => row.map((value, i) => toCell(value, columnTypes[i]))),
+      };
+    },
+  };
+}
+
+function transaction(tx, toTimestamp) {
+  const command = (verb) => (name) => tx.run(`${verb} ${name}`).catch(rethrow);
+  return {
+    ...queryable(tx, toTimestamp),
+    options: { usePhantomQuery: true }, // Prisma calls commit(), and sends no COMMIT
+    commit: () => tx.commit().catch(rethrow),
+    rollback: () => tx.rollback(),
+    createSavepoint: command('SAVEPOINT'),
+    rollbackToSavepoint: command('ROLLBACK TO'),
+    releaseSavepoint: command('RELEASE'),
+  };
+}
+
+class PrismaDebros {
+  provider = 'sqlite';
+  adapterName = 'debros';
+  #database;
+  #toTimestamp;
+
+  constructor(database, { timestampFormat = 'iso8601' } = {}) {
+    if (!Object.hasOwn(TIMESTAMPS, timestampFormat)) {
+      throw new RangeError(`timestampFormat is ${timestampFormat}: use iso8601 or unixepoch-ms`);
+    }
+    this.#database = checkDatabase(database);
+    this.#toTimestamp = TIMESTAMPS[timestampFormat];
+  }
+
+  async connect() {
+    return {
+      ...queryable(this.#database, this.#toTimestamp),
+      startTransaction: async () =>
+        transaction(await this.#database.begin().catch(rethrow), this.#toTimestamp),
+      executeScript: () => Promise.reject(new Error('apply scripts with "debros migrate"')),
+      dispose: async () => {}, // the caller owns the database
+    };
+  }
+}
+
+module.exports = { PrismaDebros };

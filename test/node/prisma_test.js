@@ -1,0 +1,124 @@
+'use strict';
+const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { after, before, test } = require('node:test');
+const { banks, moneyOf, need, times } = require('./project');
+
+const { retryOnConflict } = need('debros');
+const { PrismaDebros } = need('debros/prisma');
+
+const MODELS = `
+model account {
+  id    Int @id @default(autoincrement())
+  money Int
+  cards card[]
+}
+model card {
+  name    String @id
+  owner   Int
+  account account @relation(fields: [owner], references: [id])
+  big     BigInt?
+  rate    Float?
+  price   Decimal?
+  valid   Boolean?
+  at      DateTime?
+  photo   Bytes?
+  more    Json?
+}`;
+const CARD = `CREATE TABLE card(name TEXT PRIMARY KEY, owner INTEGER REFERENCES account,
+  big BIGINT, rate REAL, price DECIMAL, valid BOOLEAN, at DATETIME, photo BLOB, more JSONB)`;
+
+const modules = path.join(__dirname, '../../bindings/node/node_modules');
+const page = fs.readFileSync(path.join(__dirname, '../../docs/prisma.md'), 'utf8');
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'debros-node-'));
+const bank = banks();
+let Prisma, PrismaClient;
+
+before(() => {
+  fs.symlinkSync(modules, path.join(folder, 'node_modules'));
+  fs.writeFileSync(path.join(folder, 'schema.prisma'), /```prisma(.*?)```/s.exec(page)[1] + MODELS);
+  // So Prisma sends no statistics, and does not download the program for migrations.
+  const env =
+    { HOME: folder, CI: '1', CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false' };
+  execFileSync(process.execPath, ['node_modules/prisma/build/index.js', 'generate', '--no-hints'],
+    { cwd: folder, env, stdio: 'pipe' });
+  ({ Prisma, PrismaClient } = require(path.join(folder, 'generated')));
+});
+after(() => fs.rmSync(folder, { recursive: true }));
+
+/** Prisma's own time limits are too short for a busy machine. */
+function PatientClient(options) {
+  return new PrismaClient({ ...options, transactionOptions: { maxWait: 60000, timeout: 60000 } });
+}
+
+async function open(options) {
+  const database = await bank();
+  await database.exec(CARD);
+  return [new PatientClient({ adapter: new PrismaDebros(database, options) }), database];
+}
+
+for (const [timestampFormat, stored] of
+  [[undefined, '1970-01-01T00:00:01.500+00:00'], ['unixepoch-ms', 1500]]) {
+  test(`each type comes back, with the time stored as ${stored}`, async () => {
+    const [db, raw] = await open({ timestampFormat });
+    const card = {
+      name: '007', big: 2n ** 62n + 1n, rate: 0.5, price: new Prisma.Decimal('1.25'), valid: false,
+      at: new Date(1500), photo: Uint8Array.of(0, 255), more: { a: [1] },
+    };
+    await db.account.create({ data: { money: 5, cards: { create: card } } });
+    assert.deepEqual(await db.card.findMany({ where: { at: card.at } }), [{ ...card, owner: 3 }]);
+    assert.deepEqual(await db.$queryRaw`SELECT at, count(*) n, rate / 2 r, ${'a'} t FROM card`,
+      [{ at: card.at, n: 1n, r: 0.25, t: 'a' }]);
+    assert.equal(await raw.queryValue('SELECT at FROM card'), stored);
+    assert.equal((await db.card.update({ where: { name: '007' }, data: { more: 7 } })).more, 7);
+    assert.deepEqual(await db.account.aggregate({ _avg: { money: true }, _count: true }),
+      { _avg: { money: 35 }, _count: 3 });
+  });
+}
+
+test('errors have the codes of Prisma, and roll back', async () => {
+  const [db, raw] = await open();
+  const create = (to, id) => to.account.create({ data: { id, money: id } });
+  await assert.rejects(db.$transaction([create(db, 3), create(db, 1)]), { code: 'P2002' });
+  await assert.rejects(db.card.create({ data: { name: 'a', owner: 9 } }), { code: 'P2003' });
+  await assert.rejects(db.shelf.findMany(), { code: 'P2021' });
+  await db.$transaction(async (tx) => {
+    await create(tx, 4);
+    await assert.rejects(tx.$transaction(async (inner) => {
+      assert.deepEqual(await inner.account.deleteMany(), { count: 3 });
+      await inner.$executeRaw`nonsense`;
+    }), { code: 'P2010' });
+  });
+  assert.deepEqual(await moneyOf(raw), [100, 0, 4]);
+});
+
+test('a conflict of a statement or of the commit runs the transaction again', async () => {
+  const [db, raw] = await open();
+  const add = ({ early, late } = {}) => db.$transaction(async (tx) => {
+    const { money } = await tx.account.findFirst();
+    await early?.();
+    await tx.account.updateMany({ data: { money: money + 1 } });
+    await late?.();
+  });
+  await assert.rejects(add({ early: add }), { code: 'P2034' });
+  await assert.rejects(add({ late: add }), { name: 'DriverAdapterError' });
+  const rivals = [{ early: add }, { late: add }];
+  await retryOnConflict(() => add(rivals.pop()));
+  await times(5, () => retryOnConflict(add));
+  assert.deepEqual(await moneyOf(raw), [110, 110]);
+});
+
+test('docs/prisma.md', async (t) => {
+  const database = Object.assign(await bank(), { close() {} });
+  const log = t.mock.fn();
+  const names = {
+    connect: () => database, console: { log }, retryOnConflict, PrismaDebros,
+    PrismaClient: PatientClient,
+  };
+  const program = /```js(.*?)```/s.exec(page)[1].replace(/^import .*/gm, '');
+  await new open.constructor(...Object.keys(names), program)(...Object.values(names));
+  assert.deepEqual(log.mock.calls[0].arguments, [[{ name: 'pot', count: 2 }]]);
+});
