@@ -121,9 +121,10 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     (void)sqlite3_busy_timeout(sql,
                                db->kind == DBR_DB_APPLIER ? DBR_VFS_HOLD_MS : BUSY_MS);
     (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
-    (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+    /* Otherwise SQLite 3.40 cannot read a schema with JSON functions. An entry of an
+     * old level switches it off for its own statements. */
+    dbr_db_trust_schema(db, true);
     if (db->kind == DBR_DB_READER) {
-        dbr_db_trust_schema(db, true);
         db->script.is_known = true;
     }
     (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);

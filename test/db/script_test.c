@@ -275,6 +275,16 @@ static void older_rules_know_none_of_it(void **state)
     assert_string_equal(rows("SELECT count(*) FROM orders"), "0");
 }
 
+static void a_schema_with_json_functions_opens_again(void **state)
+{
+    (void)state;
+    must("CREATE TABLE doc(body CHECK (json_valid(body)))");
+    must("CREATE INDEX title ON doc(json_extract(body, '$.title'))");
+    fixture_reopen(&f);
+    must("INSERT INTO doc VALUES('{}')");
+    assert_int_equal(script("INSERT INTO doc VALUES('{')")->status, DEBROS_ESQL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -291,6 +301,7 @@ int main(void)
         TEST(triggers_and_views_use_full_text_search),
         TEST(columns_with_conditions_are_added),
         TEST(references_of_loaded_rows_count_at_the_end),
+        TEST(a_schema_with_json_functions_opens_again),
         TEST(older_rules_know_none_of_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
