@@ -16,3 +16,4 @@ foreach part : ['', '_feeds', '_kv', '_roles', '_seal', '_tx']
     output: '_blocking' + part + '.py', command: [python_module, '@INPUT@', '@OUTPUT@'], build_by_default: install_python,
     install: install_python, install_dir: package_dir, install_tag: 'python-runtime')
 endforeach
+subdir('django')

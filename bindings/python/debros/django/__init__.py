@@ -1,0 +1,40 @@
+"""The database backend for Django: "ENGINE": "debros.django"."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+from django.db import transaction
+
+from .. import dbapi
+from .._retry import ATTEMPTS, Retry, finished
+
+__all__ = ["is_conflict", "run_transaction"]
+
+T = TypeVar("T")
+
+
+def is_conflict(error: BaseException) -> bool:
+    """Whether an error of Django means: nothing is written, run the transaction again."""
+    return isinstance(error.__cause__, dbapi.ConflictError)
+
+
+def run_transaction(
+    work: Callable[[], T], *, using: str | None = None, attempts: int = ATTEMPTS
+) -> T:
+    """Calls `work` in atomic(), and again after each conflict. Returns its result."""
+    # Only the outermost block can begin again.
+    can_repeat = transaction.get_autocommit(using)
+
+    def committed() -> None:
+        nonlocal can_repeat
+        can_repeat = False  # a later conflict comes from a function of on_commit()
+
+    def once() -> T:
+        with transaction.atomic(using):
+            if can_repeat:
+                transaction.on_commit(committed, using)
+            return finished(work())
+
+    return Retry.run(once, lambda error: can_repeat and is_conflict(error), attempts)

@@ -1,0 +1,208 @@
+"""Django's backend for SQLite, with a connection of debros.dbapi."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Self, cast
+
+from django.core.exceptions import ImproperlyConfigured
+from django.db import transaction
+from django.db.backends.base.client import BaseDatabaseClient
+from django.db.backends.base.creation import BaseDatabaseCreation
+from django.db.backends.sqlite3 import base as sqlite
+from django.utils.asyncio import async_unsafe
+from django.utils.dateparse import parse_date, parse_datetime, parse_time
+
+from .. import _open, dbapi
+from .._sql import Params
+from .._values import Row, Rows
+from .operations import DatabaseOperations
+
+# Django expects Python's types for these declared types, also from raw SQL.
+_CONVERTERS: dict[str, Callable[[str], object]] = {
+    "bool": "1".__eq__,
+    "date": parse_date,
+    "datetime": parse_datetime,
+    "time": parse_time,
+    "timestamp": parse_datetime,
+}
+
+
+def _with_marks(sql: str, params: Params) -> str:
+    """Replaces %s and %(name)s by the marks of SQLite."""
+    if isinstance(params, Mapping):
+        return sql % {name: f":{name}" for name in params}
+    return "%".join(part.replace("%s", "?") for part in sql.split("%%"))
+
+
+class _Cursor(dbapi.Cursor):
+    def execute(
+        self, sql: str, params: Params | None = None, *, lastrowid: bool = False
+    ) -> Self:
+        """Django reads new keys with RETURNING. A rowid would only cause conflicts."""
+        sql = sql if params is None else _with_marks(sql, params)
+        return super().execute(sql, params or (), lastrowid=lastrowid)
+
+    def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
+        rows = list(rows)
+        if rows:
+            return super().executemany(_with_marks(sql, rows[0]), rows)
+        self._reset()
+        self.rowcount = 0
+        return self
+
+    def _reset(self) -> None:
+        if self._is_closed:
+            raise dbapi.ProgrammingError("the cursor is closed: create a new one with cursor()")
+        super()._reset()
+
+    def _take(self, rows: Rows, count: int) -> None:
+        super()._take(rows, count)
+        kinds = [_CONVERTERS.get(kind.lower()) for kind in rows.types]
+
+        def convert(kind: Callable[[str], object] | None, value: object) -> object:
+            return value if kind is None or value is None else kind(str(value))
+
+        self._rows = (cast(Row, tuple(map(convert, kinds, row))) for row in rows)
+
+
+class DatabaseFeatures(sqlite.DatabaseFeatures):
+    can_clone_databases = False
+    can_return_columns_from_insert = True
+    supports_json_field = True
+
+
+class DatabaseIntrospection(sqlite.DatabaseIntrospection):
+    def get_table_list(self, cursor: Any) -> list[Any]:
+        tables = super().get_table_list(cursor)
+        return [table for table in tables if not table.name.startswith("_debros_")]
+
+
+class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
+    def __exit__(self, *error: Any) -> None:
+        """Also ends the transaction if the check fails, for example after a conflict."""
+        with contextlib.ExitStack() as stack:
+            stack.callback(self.connection.enable_constraint_checking)
+            end = super(sqlite.DatabaseSchemaEditor, self).__exit__
+            if error[0] is not None:
+                end(*error)
+                return
+            stack.push(end)
+            self.connection.check_constraints()
+
+    def _remake_table(self, *args: Any, **options: Any) -> None:
+        """Foreign keys can be off only in a transaction, which a migration may not have."""
+        with transaction.atomic(self.connection.alias, savepoint=False):
+            super()._remake_table(*args, **options)
+
+
+class DatabaseCreation(BaseDatabaseCreation):
+    """The database of `manage.py test` is a namespace."""
+
+    def _create_test_db(self, verbosity: int, autoclobber: bool, keepdb: bool = False) -> str:
+        name: str = self._get_test_db_name()
+        with self._cluster() as cluster:
+            if name in cluster.namespaces():
+                if keepdb:
+                    return name
+                question = f"The namespace '{name}' exists. Type 'yes' to delete it: "
+                if not autoclobber and input(question) != "yes":
+                    sys.exit("The tests are canceled.")
+                cluster.drop_namespace(name, now=True)
+            cluster.create_namespace(name)
+        return name
+
+    def _destroy_test_db(self, test_database_name: str, verbosity: int) -> None:
+        with self._cluster() as cluster:
+            cluster.drop_namespace(test_database_name, now=True)
+
+    def _cluster(self) -> Any:
+        options = self.connection.get_connection_params()
+        del options["namespace"]
+        return _open.connect(**options)
+
+
+class DatabaseClient(BaseDatabaseClient):
+    """`manage.py dbshell` starts `debros sql`."""
+
+    executable_name = "debros"
+
+    @classmethod
+    def settings_to_cmd_args_env(cls, settings_dict: Any, parameters: Any) -> Any:
+        node = settings_dict["HOST"]
+        options = {
+            "namespace": settings_dict["NAME"],
+            "node": node[0] if isinstance(node, list | tuple) else node,
+            "identity": settings_dict["OPTIONS"].get("identity"),
+        }
+        words = [f"--{name}={value}" for name, value in options.items() if value]
+        return [cls.executable_name, "sql", *words, *parameters], None
+
+
+class DatabaseWrapper(sqlite.DatabaseWrapper):
+    """Its `vendor` stays "sqlite", because expressions choose their SQL by it."""
+
+    Database = dbapi
+    SchemaEditorClass = DatabaseSchemaEditor
+    client_class = DatabaseClient
+    creation_class = DatabaseCreation
+    features_class = DatabaseFeatures
+    introspection_class = DatabaseIntrospection
+    ops_class = DatabaseOperations
+
+    _checks_keys = True
+
+    def get_connection_params(self) -> dict[str, Any]:
+        given = self.settings_dict
+        if not given["NAME"]:
+            raise ImproperlyConfigured(
+                'DATABASES has no NAME: use a namespace, such as "default"'
+            )
+        return {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
+
+    @async_unsafe
+    def get_new_connection(self, conn_params: dict[str, Any]) -> dbapi.Connection:
+        connection = dbapi.connect(**conn_params)
+        connection._warns_of_lost_writes = False  # Django closes it to roll back
+        return connection
+
+    def get_database_version(self) -> tuple[int, ...]:
+        self.ensure_connection()
+        with self.wrap_database_errors:
+            [(version,)] = self.connection.execute("SELECT sqlite_version()")
+        return tuple(map(int, version.split(".")))
+
+    def create_cursor(self, name: str | None = None) -> dbapi.Cursor:
+        return _Cursor(self.connection)
+
+    def is_in_memory_db(self) -> bool:
+        return False
+
+    def _set_autocommit(self, autocommit: bool) -> None:
+        with self.wrap_database_errors:
+            self.connection.autocommit = autocommit
+
+    def _start_transaction_under_autocommit(self) -> None:
+        self.cursor().execute("BEGIN")
+        if not self._checks_keys:
+            try:
+                with self.wrap_database_errors:
+                    self.connection.execute("PRAGMA foreign_keys = OFF")
+            except BaseException:
+                self._rollback()  # atomic() has not begun, so it would not end it
+                raise
+
+    def _rollback(self) -> None:
+        if self.connection is not None and self.connection.in_transaction:
+            super()._rollback()
+
+    def disable_constraint_checking(self) -> bool:
+        """Each later transaction checks foreign keys only when it commits."""
+        if self.get_autocommit():
+            self._checks_keys = False
+        return not self._checks_keys
+
+    def enable_constraint_checking(self) -> None:
+        self._checks_keys = True
