@@ -48,7 +48,7 @@ debros::Rows schema_like(const debros::Rows &schema, const std::string &pattern)
     found.columns = schema.columns;
     found.types = schema.types;
     for (const auto &row : schema) {
-        bool is_column = row["kind"] == debros::Value("column");
+        bool is_column = row["kind"].as<std::string>() == "column";
         if (is_like(row["table"], pattern) ||
             (!is_column && is_like(row["name"], pattern))) {
             for (size_t i = 0; i < row.size(); i++) {
