@@ -35,8 +35,8 @@
  *       database, 16 MiB in a result. A result: 16 MiB, or any size with
  *       debros_sql_stream(). A key: 1 KiB, its value: 1 MiB. A message: 1 MiB less 4 KiB.
  *   Which SQL is refused?  Statements that use something outside of the database (ATTACH,
- *       TEMP tables, load_extension()), and an index on the current time. docs/sql.md has
- *       the list. The error is EACCES, with the reason.
+ *       load_extension()), and an index on the current time. docs/sql.md has the list.
+ *       The error is EACCES, with the reason.
  *   Can a callback submit a request?  Yes, also the request that has just completed.
  *   In which order are concurrent writes applied?  In the order in which a thread submits
  *       them, if the leader does not change and has room. Otherwise some are sent again,
