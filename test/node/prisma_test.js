@@ -31,7 +31,7 @@ model card {
 const CARD = `CREATE TABLE card(name TEXT PRIMARY KEY, owner INTEGER REFERENCES account,
   big BIGINT, rate REAL, price DECIMAL, valid BOOLEAN, at DATETIME, photo BLOB, more JSONB)`;
 
-const modules = path.join(__dirname, '../../bindings/node/node_modules');
+const modules = path.join(__dirname, 'prisma/node_modules');
 const page = fs.readFileSync(path.join(__dirname, '../../docs/prisma.md'), 'utf8');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'debros-node-'));
 const bank = banks();
