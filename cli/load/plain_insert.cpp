@@ -13,7 +13,8 @@ const size_t max_params = 999; // every build of SQLite allows so many
 
 bool skip(std::string_view &rest, std::string_view text)
 {
-    bool is_there = rest.substr(0, text.size()) == text;
+    bool is_there = !rest.empty() && rest[0] == text[0] &&
+                    (text.size() == 1 || rest.substr(0, text.size()) == text);
     rest.remove_prefix(is_there ? text.size() : 0);
     return is_there;
 }

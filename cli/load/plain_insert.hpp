@@ -1,5 +1,5 @@
 // A dump has one INSERT for each row. With parameters in the place of its literals,
-// SQLite prepares one statement for a whole table, which takes a third of the time.
+// SQLite prepares one statement for a whole table.
 #pragma once
 #include <debros/debros.hpp>
 

@@ -48,6 +48,11 @@ class Trigger
             break;
         }
     }
+    // No later word changes where the statement ends.
+    bool is_plain() const
+    {
+        return state_ == plain;
+    }
     // Call it after feed() of a ';'.
     bool inside() const
     {
@@ -57,6 +62,13 @@ class Trigger
   private:
     enum { start, explain, create, body, body_semicolon, body_end, plain } state_ = start;
 };
+
+// Whether it can end a statement, or begin a quote or a comment.
+bool is_special(char c)
+{
+    return c == ';' || c == '\'' || c == '"' || c == '`' || c == '[' || c == '-' ||
+           c == '/';
+}
 
 std::string trimmed(std::string_view text)
 {
@@ -100,6 +112,9 @@ Piece first_piece(std::string_view sql)
             }
         }
         at += token.text.size();
+        while (trigger.is_plain() && at < sql.size() && !is_special(sql[at])) {
+            at++;
+        }
     }
 }
 
