@@ -8,6 +8,8 @@ dep_inside = declare_dependency(link_whole: layers,
   dependencies: [dep_uv, dep_crypto, dep_sqlite, dep_proto, dep_raft, dep_threads, dep_cmocka])
 vectors_dir = meson.current_source_dir() / 'vectors'
 lsan_supp = meson.current_source_dir() / 'lib' / 'lsan.supp'
+# A libraft from its wrap is static, so its allocations fail in the simulations too.
+poor_env = dep_raft.type_name() == 'internal' ? {'LSAN_OPTIONS': 'suppressions=' + lsan_supp} : {}
 
 # test/<folder>/<name>_test.c for each source file. Those of a folder that need the same
 # flags are one program, and each file is a test of its own: <program> <name>. In

@@ -7,7 +7,7 @@ foreach part : [['three', '3', '140', []], ['five', '5', '50', '--twice'], ['sev
   test('sim-' + part[0], sim_test, suite: 'sim', timeout: 300, priority: 1,
     args: ['--nodes', part[1], '--first', '1', '--count', part[2], part[3]])
 endforeach
-test('sim-poor', sim_test, suite: 'sim', timeout: 300,
+test('sim-poor', sim_test, suite: 'sim', timeout: 300, env: poor_env,
   args: ['--nodes', '3', '--first', '700001', '--count', '40', '--poor'])
 if get_option('b_sanitize') == 'none'
   # Seeds that once found a fault: add those that do.

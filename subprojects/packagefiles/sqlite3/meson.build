@@ -15,6 +15,11 @@ foreach name : ['ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_VTAB', 'ENABLE_FTS3_PAR
                 'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
   args += '-DSQLITE_' + name
 endforeach
+if get_option('b_sanitize') == 'thread'
+  # Readers compare the header of the WAL index without a lock, on purpose (wal.c).
+  # With -O2 they call no memcmp(), which the sanitizer would still see.
+  args += ['-fno-sanitize=thread', '-O2']
+endif
 lib = static_library('sqlite3', amalgamation, c_args: args,
   dependencies: [dependency('threads'), dependency('dl'), meson.get_compiler('c').find_library('m')],
   pic: true, gnu_symbol_visibility: 'hidden', override_options: 'c_std=gnu11')
