@@ -3,6 +3,7 @@
 #pragma once
 #include <debros.h>
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
