@@ -17,7 +17,6 @@ Option finish(CLI::Option &option)
     if (option.get_positional() && option.get_type_name() == "TEXT") {
         option.type_name("");
     }
-    option.transform(as_typed);
     return Option(option);
 }
 
@@ -66,7 +65,7 @@ void Command::footer(const std::string &text)
 template <class Value>
 Option Command::add(const std::string &name, Value &value, const std::string &about)
 {
-    return finish(*app_->add_option(name, value, about));
+    return finish(*app_->add_option(name, value, about)->transform(as_typed));
 }
 
 Option Command::option(const std::string &name, std::string &value,
@@ -92,12 +91,15 @@ Option Command::option(const std::string &name, std::int64_t &value,
 }
 
 // Takes each word exactly as it was typed; CLI11's conversion to a vector would read {}
-// as "none".
+// as "none", and CLI11 2.4 adds a word behind a {} that has lost its mark.
 Option Command::option(const std::string &name, std::vector<std::string> &values,
                        const std::string &about)
 {
     CLI::callback_t keep = [&values](const CLI::results_t &given) {
-        values = given;
+        values.clear();
+        for (const std::string &word : given) {
+            values.push_back(as_typed(word));
+        }
         return true;
     };
     CLI::Option *option = app_->add_option(name, keep, about)->type_name("TEXT");

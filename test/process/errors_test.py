@@ -251,7 +251,7 @@ class Usage(unittest.TestCase):
         self.says(["node", "--data-dir", "a", "b"], "unknown argument b")
         self.says(["node", "--data-dir", "a", "--listen", "/ip4/127.0.0.1/tcp/0", "b"],
                   "unknown argument b")
-        self.says(["dev", "--data-dir", "a", "--nodes", "0"], "--nodes", "1 to 100")
+        self.says(["dev", "--data-dir", "a", "--nodes", "0"], "--nodes", "range", "100")
 
     def test_flags_that_are_none(self):
         self.says(["--nod", "a", "query", "SELECT 1"], "unknown flag --nod", "mean --node?")
