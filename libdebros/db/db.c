@@ -12,6 +12,7 @@
 #include "dates.h"
 #include "dedup.h"
 #include "leader_file.h"
+#include "sql/token.h"
 #include "page.h"
 
 #define BUSY_MS 10000
@@ -324,6 +325,20 @@ static int name_column(struct dbr_db *db, sqlite3_stmt **stmt)
                               SQLITE_PREPARE_PERSISTENT, stmt, NULL);
 }
 
+/* Whether it is [EXPLAIN [QUERY PLAN]] PRAGMA [schema.]data_version. */
+static bool is_data_version(const char *text)
+{
+    struct dbr_sql_token verb = dbr_sql_token(text);
+    while (dbr_sql_token_is(verb, "EXPLAIN") || dbr_sql_token_is(verb, "QUERY") ||
+           dbr_sql_token_is(verb, "PLAN")) {
+        verb = dbr_sql_token_after(verb);
+    }
+    struct dbr_sql_token name = dbr_sql_token_after(verb);
+    struct dbr_sql_token dot = dbr_sql_token_after(name);
+    name = dbr_sql_token_is_sign(dot, '.') ? dbr_sql_token_after(dot) : name;
+    return dbr_sql_token_is(verb, "PRAGMA") && dbr_sql_token_names(name, "DATA_VERSION");
+}
+
 int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool *more)
 {
     size_t len = strlen(text);
@@ -358,7 +373,7 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     const char *word = dbr_sql_first_word(text);
     db->is_pragma =
         strncasecmp(word, "PRAGMA", 6) == 0 || strncasecmp(word, "EXPLAIN", 7) == 0;
-    db->asks_version = db->is_pragma && sqlite3_strlike("%data_version%", word, 0) == 0;
+    db->asks_version = db->is_pragma && is_data_version(word);
     db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,

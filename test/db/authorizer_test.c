@@ -31,6 +31,10 @@ static const struct refusal refusals[] = {
      "statement 1: PRAGMA encoding is not allowed: the store decides its settings"},
     {"PRAGMA data_version",
      "statement 1: PRAGMA data_version is not allowed: the store decides its settings"},
+    {"; pragma main . /* */ 'data_version'",
+     "statement 1: PRAGMA data_version is not allowed: the store decides its settings"},
+    {"EXPLAIN QUERY PLAN PRAGMA [main].`data_version`",
+     "statement 1: PRAGMA data_version is not allowed: the store decides its settings"},
     {"EXPLAIN PRAGMA data_version",
      "statement 1: PRAGMA data_version is not allowed: the store decides its settings"},
     {"SELECT count(*) FROM pragma_data_version",
@@ -89,12 +93,14 @@ static void refusals_are_in_words_for_writes_and_reads(void **state)
 static void a_pragma_may_open_a_search_index(void **state)
 {
     (void)state;
-    static const char *const first[] = {"PRAGMA table_info(s)", "PRAGMA integrity_check",
-                                        "EXPLAIN QUERY PLAN SELECT * FROM s('x')"};
+    static const char *const first[] = {
+        "PRAGMA table_info(s)", "PRAGMA table_info(data_version)",
+        "PRAGMA integrity_check", "EXPLAIN QUERY PLAN SELECT * FROM s('x')"};
     for (size_t i = 0; i < DBR_COUNT(first); i++) {
         struct fixture f;
         fixture_init_default(&f);
         fixture_must(&f, "default", "CREATE VIRTUAL TABLE s USING fts5(a)");
+        fixture_must(&f, "default", "CREATE VIRTUAL TABLE data_version USING fts5(a)");
         assert_reply(fixture_query(&f, "default", first[i]), 0, "");
         fixture_finish(&f);
     }
