@@ -4,6 +4,7 @@ crash leaves them, with something of each kind in them.
 
     DEBROS=PROGRAM make.py node FOLDER.tar.xz        one node, as 0.1/ has it
     DEBROS=PROGRAM make.py cluster FOLDER.tar.xz     three members, as 0.4/ has them
+    DEBROS=PROGRAM make.py tenants FOLDER.tar.xz     three members with roles, as 0.7/ has them
 """
 import os
 import pathlib
@@ -47,6 +48,7 @@ def must(*args):
     done = harness.run(*args)
     if done.returncode != 0:
         sys.exit(f"{args}: {done.stderr}")
+    return done.stdout.strip()
 
 
 def make_node(out):
@@ -129,5 +131,88 @@ def make_cluster(out):
             archive.add(folder, "data")
 
 
+# An access code contains addresses. The system gives these ports to no other test.
+TENANTS_PORT = 21700
+BANK = ["CREATE TABLE counter(n INTEGER)", "INSERT INTO counter VALUES(41)",
+        "CREATE TABLE note(id INTEGER PRIMARY KEY, author TEXT DEFAULT (debros_caller()), "
+        "body TEXT)"]
+
+
+def fill_tenants(node, keys):
+    """Roles, an access code with a use left, a join token, a seal and a dropped namespace.
+    The folder `keys` gets the secrets."""
+    ids = {name: must("identity", "new", keys / f"{name}.key")
+           for name in ("owner", "web", "revoked", "deputy")}
+    must("ns", "create", "--node", node, "bank")
+    for sql in BANK:
+        must("query", "--node", node, "-n", "bank", sql)
+    must("ns", "set", "--node", node, "bank", "max_size=64MiB")
+    must("ns", "grant", "--node", node, "bank", "admin", ids["owner"])
+    must("ns", "grant", "--node", node, "bank", "writer", ids["web"], "--note", "web server")
+    must("ns", "grant", "--node", node, "bank", "writer", ids["revoked"])
+    must("ns", "revoke", "--node", node, "bank", ids["revoked"])
+    must("ns", "grant", "--node", node, "*", "admin", ids["deputy"])
+    code = must("ns", "code", "--node", node, "bank", "reader", "--uses", "2")
+    (keys / "code.txt").write_text(code, encoding="utf-8")
+    must("query", "--node", code, "--identity", keys / "guest.key", "-n", "bank", "SELECT 1")
+    (keys / "token.txt").write_text(must("invite", "--node", node), encoding="utf-8")
+    owner = ("--node", node, "--identity", keys / "owner.key", "-n", "bank")
+    must("seal", "create", *owner, "cards", ids["web"], ids["revoked"])
+    must("kv", "put", *owner, "--seal", "cards", "card/1", "4111")
+    must("seal", "remove", *owner, "cards", ids["revoked"])
+    must("ns", "create", "--node", node, "old")
+    must("query", "--node", node, "-n", "old", "CREATE TABLE kept AS SELECT 'still here' AS x")
+    must("ns", "drop", "--node", node, "old", "--yes")
+    return owner
+
+
+def lose_an_admin_key(node, parent, keys):
+    """A member that removes itself leaves an admin key that 0.7 does not list."""
+    folder = pathlib.Path(parent, "leaver")
+    must("join", must("invite", "--node", node), "--data-dir", folder)
+    leaver = harness.Process("node", "--data-dir", folder, "--listen",
+                             "/ip4/127.0.0.1/tcp/0").wait_ready()
+    peer = (folder / "peer.info").read_text(encoding="utf-8").split()[0].rpartition("/")[2]
+    must("cluster", "remove", "--node", node, "--identity", folder / "operator.key", peer)
+    leaver.kill()
+    shutil.copy(folder / "operator.key", keys / "lost.key")
+
+
+def make_tenants(out):
+    """All members have pages in their WALs. The WALs of node2 and node3 end early, as after
+    a power failure: only their logs have the pages of the last writes."""
+    with tempfile.TemporaryDirectory() as parent:
+        folder = pathlib.Path(parent, "data")
+        cluster = harness.Cluster(str(folder), base_port=TENANTS_PORT).start()
+        node, keys = cluster.dir(1), folder / "keys"
+        keys.mkdir()
+        fill(cluster, parent)
+        lose_an_admin_key(node, parent, keys)
+        cluster.stop()
+        cluster.start()
+        owner = fill_tenants(node, keys)
+        time.sleep(2)  # the followers are idle when their files are copied
+        for n in (2, 3):
+            shutil.copytree(folder / f"node{n}" / "db", pathlib.Path(parent, f"db{n}"))
+        must("query", "--node", node, "UPDATE account SET balance = balance + 7")
+        must("query", "--node", node, "INSERT INTO account(owner, balance) "
+             "SELECT 'Linus', count(*) FROM history")
+        must("kv", "add", "--node", node, "visits", "1")
+        must("kv", "put", *owner, "--seal", "cards", "card/2", "5500")
+        must("query", "--node", node, "--identity", keys / "web.key", "-n", "bank",
+             "INSERT INTO note(body) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+             "FROM n LIMIT 500) SELECT 'note ' || i FROM n")
+        for n in cluster.numbers():
+            os.kill(cluster.pid(n), signal.SIGKILL)
+        cluster.stop()
+        for n in (2, 3):
+            shutil.rmtree(folder / f"node{n}" / "db")
+            shutil.move(pathlib.Path(parent, f"db{n}"), folder / f"node{n}" / "db")
+        for n in cluster.numbers():
+            os.remove(folder / f"node{n}" / "node.log")
+        with tarfile.open(out, "w:xz") as archive:
+            archive.add(folder, "data")
+
+
 if __name__ == "__main__":
-    {"node": make_node, "cluster": make_cluster}[sys.argv[1]](sys.argv[2])
+    {"node": make_node, "cluster": make_cluster, "tenants": make_tenants}[sys.argv[1]](sys.argv[2])

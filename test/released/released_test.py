@@ -1,5 +1,6 @@
 """What released versions have written opens whole, and programs that were written for them
-run. Each version's folder has data as a crash has left it (made by make.py) and the header."""
+run. Each version's folder has data as a crash has left it (made by make.py) and the header.
+The nodes see the date on which the data was made, unless a test asks for a later one."""
 import os
 import pathlib
 import subprocess
@@ -10,21 +11,31 @@ import unittest
 
 HERE = pathlib.Path(__file__).parent
 sys.path.insert(0, str(HERE.parent / "process"))
+import calendar_date  # noqa: E402
 import harness  # noqa: E402
 import make  # noqa: E402
+from nodes import eventually  # noqa: E402
+
+MINUTE = 60
+TEN_YEARS = 10 * 365 * 24 * 3600
 
 
-def extract(version, parent):
+def extract(version, add_cleanup, later=MINUTE):
+    """Returns the folder. Programs that start from now on see the time `later` seconds after
+    its last change."""
+    parent = tempfile.TemporaryDirectory()
+    add_cleanup(parent.cleanup)
     with tarfile.open(HERE / version / "data.tar.xz") as archive:
-        archive.extractall(parent)
-    return pathlib.Path(parent, "data")
+        archive.extractall(parent.name)
+        date = calendar_date.starting_at(max(file.mtime for file in archive) + later)
+    date.start()
+    add_cleanup(date.stop)
+    return pathlib.Path(parent.name, "data")
 
 
 class Node01(unittest.TestCase):
     def setUp(self):
-        parent = tempfile.TemporaryDirectory()
-        self.addCleanup(parent.cleanup)
-        self.folder = extract("0.1", parent.name)
+        self.folder = extract("0.1", self.addCleanup)
 
     def start(self):
         node = harness.Process("node", "--data-dir", self.folder, "--listen",
@@ -61,6 +72,13 @@ class Node01(unittest.TestCase):
         self.ask("VACUUM")
         node.stop()
 
+    def test_ten_years_later_only_the_value_in_the_dht_is_gone(self):
+        self.folder = extract("0.1", self.addCleanup, TEN_YEARS)
+        self.start()
+        self.assertEqual(self.ask("SELECT count(*), sum(id) FROM bulk"), ["200,201000"])
+        got = harness.run("dht", "get", "--node", self.folder, "greeting")
+        self.assertEqual(got.returncode, 4, got.stderr)
+
     def test_an_index_of_then_is_named(self):
         self.start()
         self.assertEqual(self.ask("SELECT at FROM event", "faulty"), ["2020-01-01"])
@@ -79,14 +97,15 @@ class Node01(unittest.TestCase):
         self.assertEqual((done.stdout, done.returncode), ("201\nleader\n", 0), done.stderr)
 
 
-class Cluster04(unittest.TestCase):
-    """Three members whose logs end with entries that were never applied."""
+class Members:
+    """Three members whose logs end with entries that their databases lack."""
+    version = None
+    later = MINUTE
 
     @classmethod
     def setUpClass(cls):
-        parent = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(parent.cleanup)
-        cls.cluster = harness.Cluster(str(extract("0.4", parent.name)))
+        cls.folder = extract(cls.version, cls.addClassCleanup, cls.later)
+        cls.cluster = harness.Cluster(str(cls.folder))
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
 
@@ -115,11 +134,96 @@ class Cluster04(unittest.TestCase):
             done = self.cluster.run(1, "migrate", folder)
             self.assertEqual(done.returncode, 0, done.stderr)
 
+
+class Cluster04(Members, unittest.TestCase):
+    version = "0.4"
+
     def test_a_client_of_then_runs(self):
         done = subprocess.run([os.environ["CLIENT_0_4"], self.cluster.dir(1) + "/operator.key",
                                self.cluster.read(2, "peer.info").splitlines()[0]], text=True,
                               capture_output=True, timeout=60, check=False)
         self.assertEqual((done.stdout, done.returncode), ("hello\n3 members\n", 0), done.stderr)
+
+
+class Tenants07(Members):
+    version = "0.7"
+
+    def run_as(self, key, *args, node=None):
+        return harness.run(*args, "--node", node or self.cluster.dir(2), "--identity",
+                           self.folder / "keys" / f"{key}.key")
+
+    def secret(self, name):
+        return (self.folder / "keys" / name).read_text(encoding="utf-8")
+
+    def test_keys_have_their_roles(self):
+        for key, sql, code in (("owner", "CREATE TABLE more(x)", 0),
+                               ("web", "CREATE TABLE most(x)", 3),
+                               ("web", "INSERT INTO more VALUES(1)", 0),
+                               ("guest", "INSERT INTO more VALUES(2)", 3),
+                               ("guest", "SELECT * FROM more", 0),
+                               ("revoked", "SELECT * FROM more", 3),
+                               ("deputy", "DROP TABLE more", 0)):
+            done = self.run_as(key, "query", "-n", "bank", sql)
+            self.assertEqual(done.returncode, code, f"{key}: {sql}: {done.stderr}")
+        shown = self.cluster.run(1, "ns", "show", "bank").stdout
+        self.assertIn("web server", shown)
+        self.assertRegex(shown, r"max_size.*(64 ?MiB|67108864)")
+
+    def test_every_member_holds_the_rows_of_a_tenant(self):
+        web = self.run_as("web", "identity", "whoami").stdout
+        index = self.cluster.status(1)["applied_index"]
+        for n in self.cluster.numbers():
+            self.cluster.wait_applied(n, index)
+            row, = self.cluster.query(n, "SELECT author, count(*) AS n FROM note GROUP BY 1",
+                                      "-n", "bank", "--level", "none")
+            self.assertEqual(row["n"], 500)
+            self.assertIn(row["author"], web)
+
+    def test_sealed_values_of_both_epochs_open(self):
+        for key, value in (("card/1", "4111"), ("card/2", "5500")):
+            done = self.run_as("owner", "kv", "get", "-n", "bank", "--seal", "cards", "--raw", key)
+            self.assertEqual(done.stdout, value, done.stderr)
+
+    def use_the_code(self, key):
+        return self.run_as(key, "query", "-n", "bank", "SELECT 1",
+                           node=self.secret("code.txt")).returncode
+
+
+class Cluster07(Tenants07, unittest.TestCase):
+    def test_the_access_code_has_one_use_left(self):
+        self.assertEqual([self.use_the_code(key) for key in ("guest", "second", "third")],
+                         [0, 0, 3])
+
+    def test_the_join_token_admits_a_member(self):
+        done = harness.run("join", self.secret("token.txt"), "--data-dir", self.folder / "new")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_the_dropped_namespace_comes_back(self):
+        self.assertEqual(self.cluster.run(1, "query", "-n", "old", "SELECT 1").returncode, 4)
+        done = self.cluster.run(1, "ns", "undrop", "old")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.cluster.query(3, "SELECT x FROM kept", "-n", "old"),
+                         [{"x": "still here"}])
+
+    def test_a_client_of_then_runs(self):
+        done = subprocess.run([os.environ["CLIENT_0_7"], self.folder / "keys" / "web.key",
+                               self.cluster.read(2, "peer.info").splitlines()[0]], text=True,
+                              capture_output=True, timeout=60, check=False)
+        self.assertEqual((done.stdout.splitlines(), done.returncode),
+                         (["committed 42", "rolled back 43", "committed 43", "after 42: conflict",
+                           "read 43, write refused"], 0), done.stderr)
+
+
+class Cluster07TenYearsLater(Tenants07, unittest.TestCase):
+    later = TEN_YEARS
+
+    def test_the_access_code_has_ended(self):
+        self.assertEqual(self.use_the_code("second"), 3)
+
+    def test_the_name_of_the_dropped_namespace_is_free(self):
+        eventually(lambda: self.cluster.run(1, "ns", "create", "old").returncode == 0)
+        self.assertEqual(self.cluster.run(1, "query", "-n", "old", "SELECT * FROM kept").returncode,
+                         1)
 
 
 if __name__ == "__main__":
