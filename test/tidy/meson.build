@@ -8,3 +8,4 @@ tidy_env = ['PYTHONDONTWRITEBYTECODE=1']
 test('tidy', find_program('tidy.py'), args: tidy_args, env: tidy_env, suite: 'tidy', timeout: 120)
 test('tidy_test', find_program('tidy_test.py'), env: tidy_env, suite: 'tidy', timeout: 120)
 test('settings_generated', find_program('../../scripts/settings.py'), args: '--check', suite: 'tidy')
+test('lint', find_program('lint_test.py'), args: meson.project_source_root(), suite: 'tidy')
