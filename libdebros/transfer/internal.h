@@ -10,7 +10,9 @@
 #define DBR_TRANSFER_COPIES_MAX   2u
 #define DBR_TRANSFER_STREAMS_MAX  64u
 #define DBR_TRANSFER_EVENTS_MAX   65536u
-#define DBR_TRANSFER_FETCHES_MAX  1024u
+#define DBR_TRANSFER_FETCHES_MAX  8192u
+#define DBR_TRANSFER_ASKED_MAX    16u     /* fetches of a receiver without an answer: a
+                                             sender before 0.8 takes no more */
 #define DBR_TRANSFER_CREDIT_LEAST 1048576 /* bytes that may be sent after a pause, at
                                              least */
 #define DBR_TRANSFER_DAMAGES_MAX  2u      /* of one snapshot; after that the receiver
@@ -85,6 +87,7 @@ struct dbr_receiver {
     uint64_t written;  /* bytes that are on the disk */
     uint64_t received; /* bytes that were given to the disk worker */
     uint64_t asked;
+    uint32_t n_asked; /* fetches on the stream without an answer */
     uint32_t jobs; /* disk jobs that still run */
     uint32_t damages;
     dbr_time open_at;

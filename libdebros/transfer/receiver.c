@@ -85,17 +85,20 @@ static uint32_t chunk_at(const struct dbr_transfer *t, uint64_t offset)
     return left < t->config.limits.chunk ? (uint32_t)left : t->config.limits.chunk;
 }
 
+/* Small files fill the window with many fetches, so their number has a limit too. */
 static void ask_for_more(struct dbr_transfer *t)
 {
     struct dbr_receiver *r = &t->receiver;
     uint64_t window = (uint64_t)t->config.limits.window * t->config.limits.chunk;
     while (r->stream != 0 && r->state == DBR_RECEIVER_FETCHING &&
-           r->asked < r->descriptor.total && r->asked - r->written < window) {
+           r->asked < r->descriptor.total && r->asked - r->written < window &&
+           r->n_asked < DBR_TRANSFER_ASKED_MAX) {
         struct dbr_transfer_message message = {.type = DBR_TRANSFER_FETCH,
                                                .offset = r->asked,
                                                .length = chunk_at(t, r->asked)};
         memcpy(message.id, r->descriptor.id, sizeof(message.id));
         r->asked += message.length;
+        r->n_asked++;
         dbr_transfer_push_message(t, r->stream, &message);
     }
 }
@@ -121,6 +124,7 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
     r->open_at = DBR_TIME_NEVER;
     r->talked = t->now;
     r->asked = r->received;
+    r->n_asked = 0;
     ask_for_more(t);
 }
 
@@ -249,6 +253,7 @@ static int take_chunk(struct dbr_transfer *t, const struct dbr_transfer_message 
     DBR_FAILPOINT("transfer.receiver.take_chunk");
     r->heard = r->talked = t->now;
     r->received += message->data.len;
+    r->n_asked--;
     give_job(t, DBR_BULK_WRITE, message->offset, message->data);
     return 0;
 }

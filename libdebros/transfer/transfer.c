@@ -10,7 +10,7 @@ void dbr_transfer_limits_default(struct dbr_transfer_limits *limits)
                                            .chunk = DBR_TRANSFER_CHUNK,
                                            .window = 4,
                                            .reads = 4,
-                                           .fetches = 16,
+                                           .fetches = 512,
                                            .streams = 16,
                                            .keep_ms = 60000,
                                            .retry_ms = 500,

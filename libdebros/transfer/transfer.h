@@ -33,7 +33,8 @@ struct dbr_transfer_limits {
     uint32_t window;     /* chunks that a receiver has asked for and not yet received;
                             default 4 */
     uint32_t reads;      /* disk reads of the sender at the same time; default 4 */
-    uint32_t fetches;    /* fetches of one stream that may wait; default 16 */
+    uint32_t fetches;    /* fetches of one stream that may wait; default 512: a
+                            receiver before 0.8 asks for all files of its window */
     uint32_t streams;    /* receivers at the same time; default 16 */
     uint32_t keep_ms;    /* life of a copy that nobody fetches from; default 60,000 */
     uint32_t retry_ms;   /* pause before a stream is opened again; default 500 */

@@ -14,6 +14,7 @@ from nodes import Nodes, eventually
 
 MIB = int(os.environ.get("DEBROS_SNAPSHOT_MIB",
                          "1024" if "DEBROS_LONG" in os.environ else "64"))
+NAMESPACES = 1000 if "DEBROS_LONG" in os.environ else 40
 GROWTH_MIB = 40  # of either node's memory: windows, caches, what is kept of the log
 BLOB = 480 * 1024
 
@@ -86,6 +87,18 @@ class Snapshot(FolderCase):
         return status["role"] in ("standby", "follower", "leader") and (
             status["applied_index"] > 0 and
             status["applied_index"] >= self.nodes.status(1)["applied_index"] - 100)
+
+    def test_a_member_gets_many_small_namespaces(self):
+        names = [f"tenant{i}" for i in range(NAMESPACES)]
+        for name in names:
+            self.assertEqual(self.nodes.run(1, "ns", "create", name).returncode, 0)
+        self.nodes.query(1, "CREATE TABLE t AS SELECT 7 AS x", "-n", names[-1])
+        self.join(2)
+        self.nodes.processes[2].wait_ready()
+        eventually(self.has_replica, 2)
+        self.assertIn("received a snapshot", self.nodes.said(2))
+        self.assertEqual(self.nodes.cell(2, "SELECT x FROM t", "-n", names[-1], "--level", "none"),
+                         7)
 
     def test_a_member_joins_while_writes_go_on(self):
         wanted = self.count(1)

@@ -5,6 +5,7 @@
 #define DBR_TEST_TRANSFER_RIG_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
 #include "test.h"
 
@@ -29,6 +30,7 @@ struct side {
     uint8_t disk[TOTAL];
     uint64_t staged; /* valid bytes in `disk` */
     int fail_write;  /* the error of the next WRITE */
+    size_t n_files;  /* so many small files instead of "a" and "b"; 0: these */
 };
 
 struct rig {
@@ -165,6 +167,19 @@ static inline void rig_event(struct rig *rig, struct side *side,
     }
 }
 
+static inline void rig_describe_small_files(const struct side *side,
+                                            struct dbr_bulk_job *job)
+{
+    size_t n = side->n_files;
+    struct dbr_descriptor_file *files = dbr_calloc(n, sizeof(*files));
+    for (size_t i = 0; i < n; i++) {
+        snprintf(files[i].name, sizeof(files[i].name), "%05zu", i);
+        files[i].size = TOTAL / n + (i == 0 ? TOTAL % n : 0);
+    }
+    assert_int_equal(dbr_descriptor_encode(&job->data, 10, files, n), 0);
+    dbr_free(files);
+}
+
 static inline void rig_copy(struct side *side, struct dbr_bulk_job *job)
 {
     struct dbr_descriptor_file files[2] = {{.name = "a", .size = A_SIZE},
@@ -178,7 +193,9 @@ static inline void rig_copy(struct side *side, struct dbr_bulk_job *job)
     dbr_blake2b_add(&b, dbr_bytes(side->disk + A_SIZE, B_SIZE));
     dbr_blake2b_end(&b, files[1].hash);
     job->index = 10;
-    if (job->done) {
+    if (job->done && side->n_files > 0) {
+        rig_describe_small_files(side, job);
+    } else if (job->done) {
         assert_int_equal(dbr_descriptor_encode(&job->data, 10, files, 2), 0);
     }
 }

@@ -138,6 +138,21 @@ static void too_much_at_once_is_refused(void **state)
     rig_finish(&rig);
 }
 
+/* It asks for its whole window at once, and a database has at least one page. */
+static void a_receiver_of_0_7_is_served(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_init(&rig, NULL);
+    rig_offer(&rig);
+    rig.busy = true;
+    struct dbr_transfer_message m = fetch_of(&rig, 0);
+    for (size_t i = 0; i <= 4 * DBR_TRANSFER_CHUNK / 4096; i++) {
+        assert_int_equal(ask(&rig, 5, &m), 0);
+    }
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -147,6 +162,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_frozen_is_not_offered),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(too_much_at_once_is_refused),
+        cmocka_unit_test(a_receiver_of_0_7_is_served),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,6 +57,26 @@ static void many_cuts_do_not_stop_it(void **state)
     rig_finish(&rig);
 }
 
+static void a_thousand_small_files_come_from_a_sender_of_0_7(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_transfer_limits limits;
+    dbr_transfer_limits_default(&limits);
+    limits.fetches = 16;
+    rig_init(&rig, &limits);
+    rig.from.n_files = 1000;
+    rig_offer(&rig);
+    rig_fetch(&rig);
+    rig.busy = true;
+    rig_run(&rig, 100000);
+    rig.busy = false;
+    rig_run(&rig, 100000);
+    assert_received(&rig);
+    assert_int_equal(rig.to.counts[DBR_TRANSFER_OPEN], 1);
+    rig_finish(&rig);
+}
+
 static void a_stranger_to_it_says_nothing(void **state)
 {
     (void)state;
@@ -76,6 +96,7 @@ int main(void)
         cmocka_unit_test(a_snapshot_travels),
         cmocka_unit_test(it_goes_on_after_every_cut),
         cmocka_unit_test(many_cuts_do_not_stop_it),
+        cmocka_unit_test(a_thousand_small_files_come_from_a_sender_of_0_7),
         cmocka_unit_test(a_stranger_to_it_says_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
