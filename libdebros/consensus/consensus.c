@@ -246,6 +246,7 @@ static void tick(struct dbr_consensus *c)
     dbr_repair_forget_leader(c);
     look_at_clock(c);
     dbr_reads_tick(c);
+    dbr_lag_tick(c);
 }
 
 void dbr_consensus_expire(struct dbr_consensus *c, dbr_time now)

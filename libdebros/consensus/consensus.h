@@ -188,6 +188,7 @@ struct dbr_consensus_status {
     uint64_t leader;            /* server id, 0 unknown */
     const char *leader_address; /* "" unknown */
     uint64_t commit_index;
+    uint64_t leader_commit; /* as last heard from a leader; 0: never */
     uint64_t last_index;
     uint64_t snapshot_index;
     uint64_t last_command; /* index of the newest one that is committed here */
@@ -206,6 +207,10 @@ void dbr_consensus_status(const struct dbr_consensus *c,
                           struct dbr_consensus_status *out);
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
+/* When this server leads: whether `id` is far behind (lag.h); else false. */
+bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);
+/* How many voters are far behind, as the leader says. */
+uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c);
 
 /* ---- Time ------------------------------------------------------------------ */
 

@@ -148,6 +148,7 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *m)
         v->leader == m->server) {
         dbr_absence_note(c, m->server, true);
         dbr_reads_heard(c, m->append.commit);
+        dbr_lag_heard(c, &m->append);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "consensus/divergence.h"
 #include "consensus/entries.h"
 #include "consensus/inbox.h"
+#include "consensus/lag.h"
 #include "consensus/log_bytes.h"
 #include "consensus/log_queue.h"
 #include "consensus/outbox.h"
@@ -87,6 +88,7 @@ struct dbr_consensus {
     struct dbr_snapshots snapshots;
     struct dbr_requests requests;
     struct dbr_reads reads;
+    struct dbr_lag lag;
     bool role_changed;
     struct dbr_role_told told;
 };

@@ -6,6 +6,7 @@ consensus_sources = files(
   'entries.c',
   'events.c',
   'inbox.c',
+  'lag.c',
   'log_bytes.c',
   'log_queue.c',
   'log_state.c',

@@ -42,6 +42,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.prev_term = a->prev_term;
     body.commit = a->commit;
     body.prev_sum = a->prev_sum;
+    body.lagging = a->lagging;
     body.n_entry_term = body.n_entry_type = body.n_entry_size = n;
     body.entry_term = terms;
     body.entry_type = types;
@@ -240,7 +241,8 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
         .prev_index = b->prev_index,
         .prev_term = b->prev_term,
         .commit = b->commit,
-        .prev_sum = b->prev_sum};
+        .prev_sum = b->prev_sum,
+        .lagging = b->lagging};
     rv = take_entries(&m->append, b, payload);
     return rv != 0 ? rv : check_changes(&m->append);
 }

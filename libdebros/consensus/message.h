@@ -38,6 +38,7 @@ struct dbr_message {
             const struct dbr_log_entry *entries;
             size_t n_entries;
             uint32_t prev_sum; /* see dbr_entries_sum(); 0: not known */
+            uint32_t lagging;  /* voters; see lag.h */
         } append;
         struct {
             uint64_t rejected; /* index, 0: accepted */

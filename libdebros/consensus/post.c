@@ -121,6 +121,7 @@ void dbr_post_append(struct dbr_consensus *c, struct dbr_message *message, size_
         }
     }
     message->append.prev_sum = dbr_entries_sum(&c->entries, message->append.prev_index);
+    message->append.lagging = dbr_consensus_lagging_voters(c);
     dbr_post(c, message);
     dbr_free(entries);
 }

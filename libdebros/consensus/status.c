@@ -37,6 +37,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .leader_address =
             v->leader != 0 && v->leader_address != NULL ? v->leader_address : "",
         .commit_index = v->commit,
+        .leader_commit = c->lag.leader_commit,
         .last_index = dbr_entries_last(&c->entries),
         .snapshot_index = c->snapshot.index,
         .last_command = c->last_command,

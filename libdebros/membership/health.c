@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/exhaustion.h"
 #include "base/hash.h"
 #include "base/text.h"
@@ -26,12 +27,15 @@
 #include "membership/quorum.h"
 #include "membership/sqlite_builds.h"
 #include "requests/pubsub_link.h"
+#include "sql/sql.h"
 #include "swarm/swarm.h"
+#include "transfer/transfer.h"
 
-#define CHECKS       16u
+#define CHECKS       24u
 #define REASON_SIZE  320
 #define NAMES_MAX    4 /* peers named in a reason; the others are only counted */
 #define SHORT_ID_LEN DBR_LOG_PEER_LEN
+#define WAIT_FOR_IT  "wait before you stop another member"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)
 {
@@ -41,6 +45,7 @@ void dbr_health_limits_default(struct dbr_health_limits *limits)
                                          .disk_free = 256u << 20,
                                          .contact_elections = 1,
                                          .contact_lost = 3,
+                                         .catch_up_elections = 2,
                                          .apply_lag = 10000,
                                          .apply_stuck_ms = 10000,
                                          .queue_percent = 80};
@@ -83,6 +88,7 @@ judge(struct view *v, enum debros_health_state state, const char *reason, ...)
 static void add(struct view *v, const char *name, const char *unit, uint64_t value,
                 uint64_t limit)
 {
+    dbr_assert(v->n < CHECKS);
     v->checks[v->n++] = (debros_check){
         .name = name, .unit = unit, .value = value, .limit = limit, .reason = ""};
 }
@@ -325,6 +331,63 @@ static void check_apply(struct view *v)
     }
 }
 
+/* An operator restarts the next machine when this one is healthy. So it must have the
+ * data, not only a connection with the leader. */
+static void check_catch_up(struct view *v)
+{
+    const struct dbr_consensus_status *raft = &v->raft;
+    struct dbr_transfer_progress snapshot;
+    dbr_time fresh_at = dbr_sql_fresh_at(v->core->sql);
+    dbr_time heard_at = v->core->raft->leader_heard_at;
+    uint64_t applied = v->core->applier->applied;
+    /* A new member learns of its place only with the data. */
+    bool gets_place = raft->leader_commit != 0 && v->now - heard_at <= v->election_ms;
+    bool follows = (v->has_place || gets_place) && raft->role != DBR_CONSENSUS_LEADER;
+    /* The time without a leader counts in leader_contact. */
+    bool is_older = follows && fresh_at != 0 && heard_at > fresh_at;
+    uint64_t ms = is_older ? heard_at - fresh_at : 0;
+    uint64_t limit = v->election_ms * v->limits->catch_up_elections;
+    add(v, "catch_up", "ms", ms, limit);
+    dbr_transfer_progress(v->core->transfer, &snapshot);
+    if (snapshot.in_total > 0) {
+        judge(v, DEBROS_DEGRADED,
+              "this member is far behind, and has fetched %" PRIu64 " of %" PRIu64
+              " bytes of a snapshot: " WAIT_FOR_IT,
+              snapshot.in_done, snapshot.in_total);
+    } else if (follows && raft->leader_commit == 0 && fresh_at == 0) {
+        judge(v, DEBROS_DEGRADED,
+              "this member has not compared its data with a leader's yet: " WAIT_FOR_IT);
+    } else if (follows && (fresh_at == 0 || ms > limit)) {
+        judge(v, DEBROS_DEGRADED,
+              "this member is far behind: its databases have entry %" PRIu64
+              ", and the leader has committed entry %" PRIu64 ": " WAIT_FOR_IT,
+              applied, raft->leader_commit);
+    }
+}
+
+/* The leader knows their names, other members only the number of voters. */
+static void check_followers(struct view *v)
+{
+    const struct dbr_consensus *consensus = v->core->consensus;
+    struct names behind = {.text = ""};
+    uint32_t voters = v->has_place ? dbr_consensus_lagging_voters(consensus) : 0;
+    for (size_t i = 0; i < v->raft.n_servers; i++) {
+        if (dbr_consensus_lags(consensus, v->raft.servers[i].id)) {
+            name(&behind, v->raft.servers[i].address);
+        }
+    }
+    add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
+    if (behind.n > 0) {
+        judge(v, DEBROS_DEGRADED,
+              "members are far behind this leader: %s; " WAIT_FOR_IT, names_end(&behind));
+    } else if (voters > 0) {
+        judge(v, DEBROS_DEGRADED,
+              "%" PRIu32 " of the voters are far behind the leader, whose health names "
+              "them: " WAIT_FOR_IT,
+              voters);
+    }
+}
+
 static void check_schema(struct view *v)
 {
     const char *bad = v->core->applier->bad_index;
@@ -477,6 +540,8 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_schema(&v);
     check_sqlite(&v);
     check_copies(&v);
+    check_catch_up(&v);
+    check_followers(&v);
     check_backup(&v);
     check_bootstrap(&v);
     check_replica(&v);

@@ -19,6 +19,8 @@ struct dbr_health_limits {
     uint32_t contact_elections; /* election timeouts without a leader; default 1 */
     uint32_t contact_lost;      /* election timeouts without a leader, for unhealthy;
                                    default 3 */
+    uint32_t catch_up_elections; /* election timeouts by which the databases are older
+                                    than the leader's; default 2 */
     uint32_t apply_lag;         /* entries; default 10,000 */
     uint32_t apply_stuck_ms;    /* without progress while entries wait; default 10 s */
     uint32_t queue_percent;     /* of max_pending; default 80 */

@@ -226,6 +226,11 @@ void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index)
     }
 }
 
+dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql)
+{
+    return sql->fresh_at;
+}
+
 void dbr_sql_applied(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
                      uint64_t applied, dbr_time now)
 {

@@ -70,6 +70,8 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
+/* The databases are as the leader's were at this time, or later; 0: not known. */
+dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql);
 /* Whether dbr_sql_expire() looks for requests whose time is up. */
 bool dbr_sql_is_due(const struct dbr_sql *sql, dbr_time now);
 /* Before that: how many voters this node can reach, of how many. They are told. */

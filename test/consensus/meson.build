@@ -9,7 +9,7 @@ test('consensus-sim', executable('consensus_sim_test', 'consensus_sim_test.c',
   link_with: lib_consensus_sim, dependencies: [dep_consensus_test, dep_fault]),
   suite: ['consensus', 'sim'], timeout: 300, env: poor_env)
 test_programs += {'consensus_tests': {'files': ['absence', 'configuration', 'consensus', 'divergence', 'entries', 'events', 'inbox',
-                'log_bytes', 'log_queue', 'log_state', 'message', 'outbox', 'post', 'reads', 'repair_append',
+                'lag', 'log_bytes', 'log_queue', 'log_state', 'message', 'outbox', 'post', 'reads', 'repair_append',
                 'repair_commit', 'repair_election', 'repair_refuse', 'requests', 'snapshot', 'start', 'status',
                 'step', 'writes'],
   'dependencies': [dep_consensus_test, dep_fault,

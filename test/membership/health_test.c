@@ -46,7 +46,7 @@ static void a_calm_cluster_is_healthy(void **state)
         const debros_health *health = op->request.health;
         assert_int_equal(health->state, DEBROS_HEALTHY);
         assert_string_equal(health->node_id, dbr_peer_id_text(&f.world.nodes[i].id, id));
-        assert_int_equal(health->n_checks, 12);
+        assert_int_equal(health->n_checks, 14);
         for (size_t c = 0; c < health->n_checks; c++) {
             assert_string_equal(health->checks[c].reason, "");
         }
@@ -117,6 +117,54 @@ static void one_lost_node_degrades_and_its_return_heals(void **state)
         assert_int_equal(state_of(i), DEBROS_HEALTHY);
     }
     fixture_down(&f);
+}
+
+static bool reports(int node, const char *name, const char *words)
+{
+    struct sim_op *op = ask(node);
+    const debros_check *check = find(op->request.health, name);
+    bool does = check->state == DEBROS_DEGRADED && strstr(check->reason, words) != NULL;
+    sim_op_free(op);
+    return does;
+}
+
+/* With few missed writes from the log, with many by a snapshot. */
+static void nobody_is_healthy_until_a_voter_has_caught_up(void **state)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    (void)state;
+    for (int writes = 2; writes <= 200; writes *= 100) {
+        fixture_up(&f, 3);
+        int leader = fixture_leader(&f);
+        int away = (leader + 1) % 3, other = (leader + 2) % 3;
+        const struct sim_node *node = &f.world.nodes[away];
+        dbr_peer_id_text(&node->id, id);
+        sim_crash_node(&f.world, away, false);
+        fixture_status(&f, leader, DBR_REQUEST_EXEC, "CREATE TABLE big(a)");
+        for (int i = 0; i < writes; i++) {
+            assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_EXEC,
+                                            "INSERT INTO big VALUES(randomblob(4000))"),
+                             0);
+        }
+        sim_step_until(&f.world, f.world.now + 2500);
+        assert_true(reports(leader, "followers", id + strlen(id) - 8));
+        assert_true(reports(other, "followers", "1 of the voters"));
+        uint64_t goal = f.world.nodes[leader].core->applier->applied;
+        bool has_fetched = false;
+        sim_start_node(&f.world, away);
+        for (int i = 0; i < 5000 && node->core->applier->applied < goal; i++) {
+            bool is_behind = reports(away, "catch_up", "wait before you stop");
+            assert_true(is_behind || node->core->applier->applied >= goal);
+            has_fetched = has_fetched || reports(away, "catch_up", "of a snapshot");
+            sim_step_until(&f.world, f.world.now + 5);
+        }
+        assert_int_equal(has_fetched, writes == 200);
+        sim_step_until(&f.world, f.world.now + 8000);
+        for (int i = 0; i < 3; i++) {
+            assert_int_equal(state_of(i), DEBROS_HEALTHY);
+        }
+        fixture_down(&f);
+    }
 }
 
 /* A leader's servers that are connected but silent, as stopped processes are. */
@@ -300,7 +348,7 @@ static void a_client_hears_its_member(void **state)
     const debros_health *health = op->request.health;
     assert_string_not_equal(health->node_id,
                             dbr_peer_id_text(&f.world.nodes[f.client].id, id));
-    assert_int_equal(health->n_checks, 12);
+    assert_int_equal(health->n_checks, 14);
     assert_string_equal(find(health, "disk_free")->unit, "bytes");
     assert_true(find(health, "disk_free")->is_floor);
     assert_true(find(health, "disk_free")->value == UINT64_MAX);
@@ -366,6 +414,7 @@ int main(void)
         cmocka_unit_test(a_calm_cluster_is_healthy),
         cmocka_unit_test(a_lone_survivor_is_unhealthy_and_answers),
         cmocka_unit_test(one_lost_node_degrades_and_its_return_heals),
+        cmocka_unit_test(nobody_is_healthy_until_a_voter_has_caught_up),
         cmocka_unit_test(silence_is_no_quorum),
         cmocka_unit_test(a_full_disk_is_unhealthy_until_there_is_room),
         cmocka_unit_test(each_measure_has_its_limit),

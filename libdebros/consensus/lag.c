@@ -1,0 +1,39 @@
+#include "consensus/lag.h"
+
+#include "consensus/internal.h"
+
+void dbr_lag_tick(struct dbr_consensus *c)
+{
+    struct dbr_lag *lag = &c->lag;
+    if (dbr_time_add(lag->marked_at, c->config.election_ms) <= c->now) {
+        lag->due = lag->next_due;
+        lag->next_due = c->view.commit;
+        lag->marked_at = c->now;
+    }
+}
+
+void dbr_lag_heard(struct dbr_consensus *c, const struct dbr_message_append *append)
+{
+    c->lag.leader_commit = append->commit;
+    c->lag.voters = append->lagging;
+}
+
+bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id)
+{
+    return dbr_consensus_leads(c) && id != c->config.id &&
+           dbr_step_match_index(c, id) < c->lag.due;
+}
+
+uint32_t dbr_consensus_lagging_voters(const struct dbr_consensus *c)
+{
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    uint32_t n = 0;
+    if (!dbr_consensus_leads(c)) {
+        return c->lag.voters;
+    }
+    for (size_t i = 0; i < members->n; i++) {
+        const struct dbr_server *server = &members->servers[i];
+        n += server->role == DBR_SERVER_VOTER && dbr_consensus_lags(c, server->id);
+    }
+    return n;
+}

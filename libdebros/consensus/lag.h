@@ -1,0 +1,26 @@
+/* Which servers are far behind. Entries differ in size, so the measure is time: a server
+ * lags if it lacks an entry that was committed one to two election timeouts ago. The
+ * leader knows who they are, and its heartbeats tell the others how many of them vote. */
+#ifndef DBR_CONSENSUS_LAG_H
+#define DBR_CONSENSUS_LAG_H
+
+#include <stdint.h>
+
+#include "base/clock.h"
+
+struct dbr_consensus;
+struct dbr_message_append;
+
+struct dbr_lag {
+    uint64_t due;      /* the commit index at the mark before the last one */
+    uint64_t next_due; /* at the last mark */
+    dbr_time marked_at;
+    /* From the last AppendEntries: */
+    uint64_t leader_commit; /* 0: none has come since the start */
+    uint32_t voters;
+};
+
+void dbr_lag_tick(struct dbr_consensus *c);
+void dbr_lag_heard(struct dbr_consensus *c, const struct dbr_message_append *append);
+
+#endif
