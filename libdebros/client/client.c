@@ -200,6 +200,21 @@ static bool may_grow(const struct dbr_core *core, dbr_time now)
            dbr_contacts_active(&core->client->contacts) < pool_size(core);
 }
 
+/* The near member is dialed even if the pool is full. It may be down for long, so a
+ * reserve is closed only when it has answered. */
+static struct dbr_contact *lost_near(const struct dbr_core *core)
+{
+    return pool_size(core) > 1 && !core->is_stopping && dbr_sql_wants_near(core->sql)
+               ? dbr_contacts_lost_near(&core->client->contacts)
+               : NULL;
+}
+
+static bool is_crowded(const struct dbr_core *core)
+{
+    return dbr_contacts_active(&core->client->contacts) > pool_size(core) &&
+           pool_size(core) > 1 && dbr_contacts_near(&core->client->contacts) != NULL;
+}
+
 /* The member has a call, a request or the rest of a result to answer, or it sends pub/sub
  * messages. */
 static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *contact)
@@ -216,29 +231,42 @@ static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *co
            dbr_pubsub_has(core->pubsub->machine, &contact->peer);
 }
 
+/* Closes a connection that is only a reserve, or else the one with the near member. */
+static void drop_reserve(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_contacts *contacts = &core->client->contacts;
+    const struct dbr_contact *near =
+        dbr_sql_wants_near(core->sql) ? dbr_contacts_near(contacts) : NULL;
+    struct dbr_contact *reserve = NULL;
+    for (size_t i = 0; i < contacts->n && (reserve == NULL || reserve == near); i++) {
+        struct dbr_contact *contact = &contacts->items[i];
+        if (contact->state == DBR_CONTACT_READY &&
+            !dbr_peer_id_equal(&contact->peer, &core->client->route) &&
+            !is_at_work(core, contact)) {
+            reserve = contact;
+        }
+    }
+    if (reserve == NULL || (reserve == near && is_crowded(core))) {
+        core->client->grow_at = dbr_time_add(now, ROOM_MS);
+        return;
+    }
+    reserve->state = DBR_CONTACT_IDLE;
+    reserve->stream = 0;
+    reserve->until = dbr_time_add(now, core->config.retry_delay_ms);
+    dbr_swarm_disconnect(core->swarm, &reserve->peer, now);
+}
+
 /* A connection to the leader is more useful than one that is only a reserve. */
 static void make_room(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_contact *leader =
         dbr_contacts_find(&core->client->contacts, &core->client->leader);
-    if (leader == NULL || leader->state != DBR_CONTACT_IDLE || leader->until > now ||
-        core->client->grow_at > now || pool_size(core) < 2 ||
-        dbr_contacts_active(&core->client->contacts) < pool_size(core)) {
-        return;
+    bool needs_room = leader != NULL && leader->state == DBR_CONTACT_IDLE &&
+                      leader->until <= now && pool_size(core) > 1 &&
+                      dbr_contacts_active(&core->client->contacts) >= pool_size(core);
+    if (core->client->grow_at <= now && (needs_room || is_crowded(core))) {
+        drop_reserve(core, now);
     }
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
-        struct dbr_contact *contact = &core->client->contacts.items[i];
-        if (contact->state == DBR_CONTACT_READY &&
-            !dbr_peer_id_equal(&contact->peer, &core->client->route) &&
-            !is_at_work(core, contact)) {
-            contact->state = DBR_CONTACT_IDLE;
-            contact->stream = 0;
-            contact->until = dbr_time_add(now, core->config.retry_delay_ms);
-            dbr_swarm_disconnect(core->swarm, &contact->peer, now);
-            return;
-        }
-    }
-    core->client->grow_at = dbr_time_add(now, ROOM_MS);
 }
 
 static void drop_silent(struct dbr_core *core, dbr_time now)
@@ -283,6 +311,9 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
                                   ? leader->until
                                   : core->client->grow_at);
     }
+    const struct dbr_contact *near = lost_near(core);
+    at = near != NULL ? dbr_time_min(at, near->until) : at;
+    at = is_crowded(core) ? dbr_time_min(at, core->client->grow_at) : at;
     return dbr_time_min(at, stall_at(core, core->now));
 }
 
@@ -318,6 +349,10 @@ static void act(struct dbr_core *core, dbr_time now)
     while (may_grow(core, now) &&
            (next = dbr_contacts_next(&core->client->contacts, &core->client->leader,
                                      now)) != NULL) {
+        dial(core, next, now);
+    }
+    next = lost_near(core);
+    if (next != NULL && next->until <= now) {
         dial(core, next, now);
     }
 }

@@ -258,6 +258,34 @@ struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
     return best;
 }
 
+struct dbr_contact *dbr_contacts_near(const struct dbr_contacts *contacts)
+{
+    /* They were added first, and keep their order. */
+    for (size_t i = 0; i < contacts->n && contacts->items[i].given; i++) {
+        struct dbr_contact *contact = &contacts->items[i];
+        if (contact->state == DBR_CONTACT_READY && !contact->no_database) {
+            return contact;
+        }
+    }
+    return NULL;
+}
+
+struct dbr_contact *dbr_contacts_lost_near(const struct dbr_contacts *contacts)
+{
+    struct dbr_contact *first = NULL;
+    for (size_t i = 0; i < contacts->n && contacts->items[i].given; i++) {
+        struct dbr_contact *contact = &contacts->items[i];
+        if (contact->no_database) {
+            continue;
+        }
+        if (contact->state != DBR_CONTACT_IDLE) {
+            return NULL;
+        }
+        first = first == NULL || contact->until < first->until ? contact : first;
+    }
+    return first;
+}
+
 /* ---- Failures -------------------------------------------------------------------- */
 
 const struct dbr_multiaddr *dbr_contact_addr(const struct dbr_contact *contact)

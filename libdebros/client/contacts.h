@@ -79,6 +79,12 @@ dbr_time dbr_contacts_deadline(const struct dbr_contacts *contacts);
 struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
                                       const struct dbr_peer_id *leader,
                                       const struct dbr_peer_id *current, dbr_time now);
+/* The near member (sql/near.h): the first contact from the configuration that is ready
+ * and can have a database. NULL: none. */
+struct dbr_contact *dbr_contacts_near(const struct dbr_contacts *contacts);
+/* If all contacts from the configuration are idle: the one that can be dialed first. Else
+ * NULL. */
+struct dbr_contact *dbr_contacts_lost_near(const struct dbr_contacts *contacts);
 
 /* It is being dialed at an address that has not answered for a long time, and there are
  * hints: dial these instead. Near peers answer sooner. */

@@ -148,7 +148,12 @@ void dbr_sql_part_route(struct dbr_core *core, dbr_time now)
 {
     if (core->consensus != NULL) {
         route_member(core, now);
-    } else if (dbr_peer_id_is_none(&core->client->route)) {
+        return;
+    }
+    const struct dbr_contact *near = dbr_contacts_near(&core->client->contacts);
+    dbr_sql_set_near(core->sql, near != NULL ? &near->peer : NULL,
+                     near != NULL && near->votes);
+    if (dbr_peer_id_is_none(&core->client->route)) {
         dbr_sql_set_route(core->sql, DBR_SQL_ROUTE_NONE, NULL, now);
     } else {
         dbr_sql_set_route(core->sql, DBR_SQL_ROUTE_PEER, &core->client->route, now);

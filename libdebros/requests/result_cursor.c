@@ -273,7 +273,8 @@ static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step 
     struct dbr_sql_read read = {.ns = request->ns,
                                 .level = request->level,
                                 .freshness_ms = request->freshness_ms,
-                                .min_index = request->min_index};
+                                .min_index = request->min_index,
+                                .may_be_near = dbr_sql_level_is_local(request->level)};
     if (step == STEP_BEGIN) {
         size_t n = statement->n_params;
         debros_value *params = dbr_arena_calloc(&request->arena, n + 2, sizeof(*params));

@@ -38,6 +38,7 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
                                     .level = request->level,
                                     .freshness_ms = request->freshness_ms,
                                     .min_index = request->min_index};
+        read.may_be_near = dbr_sql_level_is_local(request->level);
         err = dbr_sql_query(core->sql, op->token, &read, false, request->deadline, now);
     }
     if (err != 0) {

@@ -1,5 +1,6 @@
 /* Questions that one certain peer alone can answer: the next part of a result whose first
- * one it gave. They have streams of their own, which outlive the route. */
+ * one it gave. They have streams of their own, which outlive the route. The reads of
+ * near.c use these streams too. */
 #include "base/alloc.h"
 #include "internal.h"
 
@@ -35,9 +36,10 @@ static struct direct *find_stream(const struct dbr_sql *sql, uint64_t stream)
     return NULL;
 }
 
-bool dbr_sql_is_direct(const struct dbr_sql *sql, uint64_t stream)
+const struct dbr_peer_id *dbr_sql_direct_peer(const struct dbr_sql *sql, uint64_t stream)
 {
-    return find_stream(sql, stream) != NULL;
+    const struct direct *direct = find_stream(sql, stream);
+    return direct != NULL ? &direct->peer : NULL;
 }
 
 static void forget(struct direct *direct)
@@ -83,16 +85,16 @@ static void lose(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                  "the connection with the member that answers was lost");
 }
 
-void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
+                          const struct dbr_peer_id *peer, dbr_time now)
 {
     uint64_t stream = 0;
-    int err = open_stream(sql, &p->only, &stream, now);
+    int err = open_stream(sql, peer, &stream, now);
     if (err == 0) {
         err = dbr_sql_send_request(sql, stream, p, now);
     }
     if (err != 0) {
-        lose(sql, p, now);
-        return;
+        return err;
     }
     p->sent = true;
     p->attempts++;
@@ -100,6 +102,14 @@ void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     p->upstream = stream;
     p->leave_at = DBR_TIME_NEVER;
     dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
+    return 0;
+}
+
+void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (dbr_sql_send_directly(sql, p, &p->only, now) != 0) {
+        lose(sql, p, now);
+    }
 }
 
 bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
@@ -117,6 +127,8 @@ bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->only.len > 0 && dbr_peer_id_equal(&p->only, &peer)) {
             lose(sql, p, now);
+        } else if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream) {
+            dbr_near_take_back(sql, p, now);
         }
     }
     return true;

@@ -378,6 +378,13 @@ static bool is_early(const struct dbr_pending *p, const struct dbr_sql_reply *re
     return p->is_query && reply->status == 0 && reply->index < p->min_index;
 }
 
+/* NULL: this node has not opened the stream. */
+static const struct dbr_peer_id *asked_peer(const struct dbr_sql *sql, uint64_t stream)
+{
+    const struct dbr_peer_id *peer = dbr_upstream_peer(sql, stream);
+    return peer != NULL ? peer : dbr_sql_direct_peer(sql, stream);
+}
+
 static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_frame *frame,
                        dbr_time now)
 {
@@ -386,6 +393,11 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
     if (p == NULL || p->state != DBR_PENDING_FORWARDED || stream != p->upstream) {
         dbr_sql_reply_destroy(frame->reply); /* late: it was sent again or gave up */
+        return;
+    }
+    if (is_retriable(frame->reply->status) && dbr_near_has(sql, p)) {
+        dbr_sql_reply_destroy(frame->reply);
+        dbr_near_take_back(sql, p, now);
         return;
     }
     if (is_early(p, frame->reply) && p->only.len == 0) {
@@ -397,8 +409,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     if (p->only.len == 0 && tries_again(sql, p, frame->reply, now)) {
         return;
     }
-    const struct dbr_peer_id *by = dbr_upstream_peer(sql, stream);
-    frame->reply->by = by != NULL ? *by : p->only;
+    frame->reply->by = *asked_peer(sql, stream);
     if (frame->reply->reason == 0 && frame->reply->status != 0) {
         frame->reply->reason =
             dbr_sql_reason_of_text(frame->reply->status, frame->reply->detail);
@@ -425,8 +436,7 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller 
     struct dbr_sql_frame frame;
     dbr_arena_init(&arena, MESSAGE_ARENA_MAX);
     int err = dbr_sql_frame_decode(&frame, &arena, message);
-    bool is_ours =
-        dbr_upstream_peer(sql, stream) != NULL || dbr_sql_is_direct(sql, stream);
+    bool is_ours = asked_peer(sql, stream) != NULL;
     if (err != 0 || (is_ours != (frame.kind == DBR_SQL_FRAME_REPLY))) {
         if (err == 0 && frame.kind == DBR_SQL_FRAME_REPLY) {
             dbr_sql_reply_destroy(frame.reply); /* of a stream that we have left */

@@ -2,11 +2,12 @@
  * deadlines.c (requests whose time is up), leader.c (log, reads), outcomes.c (answers of
  * writes), expiry.c (the cluster's clock, what ends by it), watch.c (who waits for
  * changes of keys), forward.c (peers), direct.c (one certain peer, and results that are
- * read in parts). */
+ * read in parts), near.c (reads of a client that need no leader). */
 #ifndef DBR_SQL_INTERNAL_H
 #define DBR_SQL_INTERNAL_H
 
 #include "sql/answers.h"
+#include "sql/near.h"
 #include "sql/pending.h"
 #include "sql/sql.h"
 #include "sql/tx.h"
@@ -95,6 +96,7 @@ struct dbr_sql {
     struct dbr_sql_reply *redirect; /* to be told */
     struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
+    struct dbr_near near;
     struct dbr_list directs; /* direct.c's: streams to certain peers */
     dbr_time sweep_at;       /* the same: for results that nobody reads; NEVER: none */
     dbr_time next_deadline;  /* no later than any pending's deadline */
@@ -242,7 +244,11 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
 
 /* direct.c */
 void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
-bool dbr_sql_is_direct(const struct dbr_sql *sql, uint64_t stream);
+/* 0, or what the swarm says: then `p` still waits. */
+int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
+                          const struct dbr_peer_id *peer, dbr_time now);
+/* The peer at the other end. NULL: the stream is none of these. */
+const struct dbr_peer_id *dbr_sql_direct_peer(const struct dbr_sql *sql, uint64_t stream);
 /* True: it was one of them, and who waited for its answers has been told. */
 bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now);
 void dbr_sql_directs_finish(struct dbr_sql *sql);

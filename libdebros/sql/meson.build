@@ -15,6 +15,7 @@ sql_sources = files(
   'full.c',
   'job.c',
   'leader.c',
+  'near.c',
   'opcode.c',
   'outcomes.c',
   'pending.c',

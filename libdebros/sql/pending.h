@@ -50,6 +50,7 @@ struct dbr_pending {
     uint32_t freshness_ms;
     uint64_t min_index;
     struct dbr_peer_id only; /* nobody else may answer: see direct.c; none: anybody */
+    bool may_be_near;        /* see near.h */
     struct dbr_query_job *job;              /* QUERYING: the executor's */
     struct dbr_sql_reply
         *reply; /* done; or of a trial, which waits for earlier entries */

@@ -292,6 +292,7 @@ int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read
     p->is_local = true;
     p->token = token;
     p->internal = internal;
+    p->may_be_near = read->may_be_near && sql->config.consensus == NULL;
     refuse(sql, p, internal, now);
     return 0;
 }
@@ -446,7 +447,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             dbr_sql_read_here(sql, p, now);
         } else if (p->is_expiry && sql->route != DBR_SQL_ROUTE_SELF) {
             dbr_sql_finish(sql, p, NULL, now); /* the next leader has its own clock */
-        } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now) {
+        } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now &&
+                   !dbr_near_ask(sql, p, now)) {
             dbr_sql_forward(sql, p, now);
         }
     }

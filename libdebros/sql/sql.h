@@ -64,6 +64,9 @@ void dbr_sql_destroy(struct dbr_sql *sql);
 /* `peer` for ROUTE_PEER. Requests that were on their way elsewhere start again. */
 void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
                        const struct dbr_peer_id *peer, dbr_time now);
+/* A client's: the member for reads that need no leader (near.h); NULL: none. */
+void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes);
+bool dbr_sql_wants_near(const struct dbr_sql *sql); /* there was such a read */
 /* Whether local reads are possible: this node holds the databases; and whether it votes.
  */
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);

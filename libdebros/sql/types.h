@@ -135,7 +135,14 @@ struct dbr_sql_read {
     uint32_t freshness_ms;
     uint64_t min_index; /* who answers waits until it holds this entry; 0: any */
     struct dbr_caller caller; /* of a request that a member passes on */
+    bool may_be_near;         /* see near.h; it does not travel */
 };
+
+/* Whether an application that reads at this level takes the state of any replica. */
+static inline bool dbr_sql_level_is_local(enum debros_level level)
+{
+    return level == DEBROS_NONE || level == DEBROS_AUTO;
+}
 
 /* An answer; owns its memory. */
 struct dbr_sql_reply {

@@ -1,0 +1,48 @@
+#include "sql/near.h"
+
+#include "base/check.h"
+#include "internal.h"
+
+void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes)
+{
+    struct dbr_peer_id next = peer != NULL ? *peer : (struct dbr_peer_id){0};
+    if (!dbr_peer_id_equal(&next, &sql->near.peer)) {
+        sql->near.peer = next;
+        sql->near.paused_until = 0;
+    }
+    sql->near.votes = votes;
+}
+
+bool dbr_sql_wants_near(const struct dbr_sql *sql)
+{
+    return sql->near.is_wanted;
+}
+
+bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_near *near = &sql->near;
+    if (!p->may_be_near) {
+        return false;
+    }
+    near->is_wanted = true;
+    /* A voter would pass AUTO on to the leader. */
+    return !dbr_peer_id_is_none(&near->peer) && near->paused_until <= now &&
+           !(p->level == DEBROS_AUTO && near->votes) &&
+           !dbr_peer_id_equal(&near->peer, &sql->route_peer) &&
+           dbr_sql_send_directly(sql, p, &near->peer, now) == 0;
+}
+
+bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    return p->may_be_near && p->state == DBR_PENDING_FORWARDED &&
+           dbr_sql_direct_peer(sql, p->upstream) != NULL;
+}
+
+void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    dbr_assert(p->may_be_near && p->attempts > 0);
+    sql->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
+    p->may_be_near = false;
+    p->attempts--;
+    dbr_sql_wait(sql, p, now);
+}
