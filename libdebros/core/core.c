@@ -37,7 +37,8 @@ void dbr_core_wall(struct dbr_core *core, int64_t wall_ms)
 /* The time at which a stop ends at the latest. */
 static dbr_time ends_at(const struct dbr_core *core)
 {
-    bool may_end = core->stop.at == DBR_TIME_NEVER || dbr_peer_cache_is_saved(core);
+    bool may_end = core->stop.at == DBR_TIME_NEVER ||
+                   (dbr_peer_cache_is_saved(core) && !core->stop.has_messages);
     return may_end ? core->stop.at : core->stop.by;
 }
 
@@ -50,6 +51,13 @@ dbr_time dbr_core_deadline(const struct dbr_core *core)
 static void stopped(struct dbr_core *core)
 {
     DBR_FAILPOINT("core.core.stopped");
+    if (core->stop.has_messages) {
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "pubsub",
+                "the node stops, and a peer has not confirmed its last messages in %u "
+                "ms: they may be lost",
+                DBR_STOP_MS);
+    }
+    core->stop.has_messages = false;
     core->stop.at = DBR_TIME_NEVER;
     struct dbr_effect effect = {.type = DBR_CORE_STOPPED};
     dbr_core_effect(core, &effect);
@@ -206,6 +214,7 @@ void dbr_core_short(struct dbr_core *core, int of, dbr_time now)
 void dbr_core_stop(struct dbr_core *core, dbr_time now)
 {
     core->is_stopping = true;
+    core->stop.has_messages = core->pubsub->machine != NULL; /* until the pump knows */
     core->stop.by = dbr_time_add(now, DBR_STOP_MS);
     core->stop.at = hand_over(core, now) ? core->stop.by : now;
     dbr_peer_cache_stop(core, now);

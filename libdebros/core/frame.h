@@ -38,8 +38,10 @@ struct dbr_core {
     struct dbr_ring effects;
     struct dbr_operations *operations;
     struct {
-        dbr_time at; /* when STOPPED is due if everything is written; else at `by` */
+        dbr_time at; /* when STOPPED is due if everything is written and sent;
+                        else at `by` */
         dbr_time by;
+        bool has_messages; /* of pub/sub, which peers may not have received yet */
     } stop;
     bool is_stopping;
     bool is_fatal;

@@ -49,7 +49,7 @@ enum {
 #define MESHSUB(minor)                                                                   \
     .nodes = MEMBERS, .stream = dbr_gossip_link_stream,                                  \
     .protocol = {DBR_PROTOCOL_MESHSUB_ID(minor), DBR_PEER_TENANT, DBR_GOSSIP_RPC_MAX,    \
-                 PUBSUB_SEND_QUEUE}
+                 PUBSUB_SEND_QUEUE, .splits = true}
 
 /* ---- The list -------------------------------------------------------------------- */
 

@@ -5,6 +5,7 @@
 #define PEER_RATE      500u
 #define BURST_S        2u
 #define IDONTWANT_SIZE 1024u /* the smallest message that is worth one */
+#define UNDER_WAY_MS   30000u /* an older message has arrived, or never will */
 
 /* `from` is NULL for the cluster. With `floods` the message goes to all subscribers,
  * otherwise to the mesh. */
@@ -122,11 +123,33 @@ dbr_time dbr_gossip_forward_deadline(const struct dbr_gossip *gossip)
                : dbr_time_add(first_delayed(gossip)->at, gossip->delay_ms);
 }
 
+static void deliver_first(struct dbr_gossip *gossip, dbr_time now)
+{
+    struct dbr_gossip_cached *cached = first_delayed(gossip);
+    dbr_list_remove(&cached->in_delayed);
+    (void)gossip->config.deliver(gossip->config.user, &cached->message, now);
+}
+
 void dbr_gossip_forward_expire(struct dbr_gossip *gossip, dbr_time now)
 {
     while (dbr_gossip_forward_deadline(gossip) <= now) {
-        struct dbr_gossip_cached *cached = first_delayed(gossip);
-        dbr_list_remove(&cached->in_delayed);
-        (void)gossip->config.deliver(gossip->config.user, &cached->message, now);
+        deliver_first(gossip, now);
     }
+}
+
+bool dbr_gossip_flush(struct dbr_gossip *gossip, dbr_time now)
+{
+    bool is_flushed = true;
+    while (!dbr_list_is_empty(&gossip->delayed)) {
+        deliver_first(gossip, now);
+    }
+    for (const struct dbr_gossip_peer *peer = gossip->peers; peer != NULL;
+         peer = peer->hh.next) {
+        if (peer->out != 0 && peer->posted_at != 0 &&
+            now <= dbr_time_add(peer->posted_at, UNDER_WAY_MS) &&
+            !gossip->config.flush(gossip->config.user, peer->out, now)) {
+            is_flushed = false;
+        }
+    }
+    return is_flushed;
 }

@@ -12,7 +12,7 @@
 #include "base/rng.h"
 #include "gossip/message.h"
 
-#define DBR_GOSSIP_RPC_MAX     (1u << 20) /* bytes from a peer */
+#define DBR_GOSSIP_RPC_MAX     (1u << 20) /* bytes; the swarm splits a larger one */
 #define DBR_GOSSIP_PEERS_MAX   1024u
 #define DBR_GOSSIP_TOPICS_MAX  1024u /* of all peers together */
 #define DBR_GOSSIP_PEER_TOPICS 100u  /* rust-libp2p takes no more from us */
@@ -37,6 +37,8 @@ struct dbr_gossip_config {
      */
     uint64_t (*subscribe)(void *user, debros_bytes topic, dbr_time now);
     void (*unsubscribe)(void *user, uint64_t handle, dbr_time now);
+    /* True: the peer has received all RPCs. Only dbr_gossip_flush() calls it. */
+    bool (*flush)(void *user, uint64_t stream, dbr_time now);
 };
 
 /* `rng` is borrowed. Returns 0 or ENOMEM. */
@@ -50,8 +52,12 @@ void dbr_gossip_meet(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
                      dbr_time now);
 void dbr_gossip_recv(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
                      uint64_t stream, debros_bytes rpc, dbr_time now);
-/* `status` is EUNREACHABLE if the connection was lost, and ELIMIT if an RPC was too
- * large. */
+/* The swarm has left out `n` messages that were too large. Other libraries allow them, so
+ * this is no misbehaviour. */
+void dbr_gossip_too_large(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
+                          uint32_t n);
+/* `status` is EUNREACHABLE if the connection was lost, and ELIMIT if its incomplete RPCs
+ * have needed too much memory. */
 void dbr_gossip_closed(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
                        uint64_t stream, int status, dbr_time now);
 
@@ -61,6 +67,9 @@ void dbr_gossip_want(struct dbr_gossip *gossip, const debros_bytes *topics, size
 /* A message from the cluster, which is not verified yet. */
 void dbr_gossip_give(struct dbr_gossip *gossip, const struct dbr_gossip_message *message,
                      dbr_time now);
+/* For a node that stops. True: the cluster and the peers have the messages that it has
+ * accepted. Otherwise ask again after the next events. */
+bool dbr_gossip_flush(struct dbr_gossip *gossip, dbr_time now);
 
 struct dbr_gossip_stats {
     uint32_t topics;   /* that the peer subscribes to */

@@ -58,6 +58,7 @@ struct dbr_gossip_peer {
     uint32_t n_told;
     uint32_t strikes;
     dbr_time strikes_until;
+    dbr_time posted_at; /* when it was last sent a message; 0: never */
     struct dbr_token_bucket signatures;
     struct dbr_gossip_seen unwanted; /* IDONTWANT */
     struct dbr_gossip_seen served;   /* answers to IWANT */

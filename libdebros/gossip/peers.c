@@ -127,6 +127,15 @@ void dbr_gossip_meet(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
     }
 }
 
+void dbr_gossip_too_large(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
+                          uint32_t n)
+{
+    struct dbr_gossip_peer *peer = dbr_gossip_peer_find(gossip, id);
+    if (peer != NULL) {
+        peer->stats.refused += n;
+    }
+}
+
 /* Subscriptions outlive a stream, because rust-libp2p does not send them again. */
 void dbr_gossip_closed(struct dbr_gossip *gossip, const struct dbr_peer_id *id,
                        uint64_t stream, int status, dbr_time now)

@@ -33,6 +33,7 @@ void dbr_gossip_send_message(struct dbr_gossip *gossip, struct dbr_gossip_peer *
     bool fits = peer->form != DBR_GOSSIP_RUST || message.len <= RUST_MESSAGE_MAX;
     rpc.publish = &data;
     rpc.n_publish = 1;
+    peer->posted_at = now;
     peer->stats.dropped += !fits || !send(gossip, peer, &rpc, now);
 }
 

@@ -48,6 +48,9 @@ static void hand_over(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                                            .pattern = key->pattern,
                                            .group = key->group,
                                            .inner = frame};
+    if (link != NULL) {
+        link->posted_at = now;
+    }
     dbr_pubsub_stream_reply(pubsub, link, &given, now);
 }
 

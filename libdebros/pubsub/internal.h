@@ -13,6 +13,7 @@
  *   incarnations.c   members that are gone, and what others have received from them
  *   missing.c        a member that may lack messages of others tells its clients
  *   tail.c           tail announcements: the last sequence number of an author
+ *   flush.c          what a node that stops must still send
  *   topics.c         the list of all subscriptions in the cluster */
 #ifndef DBR_PUBSUB_INTERNAL_H
 #define DBR_PUBSUB_INTERNAL_H
@@ -68,6 +69,7 @@ struct dbr_pubsub_stream {
     uint64_t had;      /* position up to which we have received its messages */
     dbr_time greet_by; /* until then the node waits for its subscriptions */
     dbr_time heard_at;
+    dbr_time posted_at; /* when it was last sent a topic message; 0: never */
     dbr_time missing_since; /* it has received all earlier messages */
     dbr_time opened_at;
     dbr_time asked_since; /* client: messages since then were requested again from the

@@ -1,6 +1,7 @@
 pubsub_sources = files(
   'batch.c',
   'beats.c',
+  'flush.c',
   'greeting.c',
   'groups.c',
   'incarnations.c',

@@ -53,6 +53,8 @@ struct dbr_pubsub_wire {
     /* Called each second while a member does not answer on a stream. May be NULL. */
     void (*silent)(void *user, uint64_t stream, const struct dbr_peer_id *peer,
                    dbr_time now);
+    /* True: the peer has received all frames. Only dbr_pubsub_flush() calls it. */
+    bool (*flush)(void *user, uint64_t stream, dbr_time now);
 };
 
 /* What a client wants to do. */
@@ -118,6 +120,9 @@ void dbr_pubsub_forget(struct dbr_pubsub *pubsub, debros_bytes ns);
 void dbr_pubsub_expect(struct dbr_pubsub *pubsub, size_t members, dbr_time now);
 bool dbr_pubsub_has(const struct dbr_pubsub *pubsub, const struct dbr_peer_id *peer);
 bool dbr_pubsub_has_server(const struct dbr_pubsub *pubsub);
+/* For a node that stops. True: its peers have received the messages that it has accepted.
+ * Otherwise ask again after the next events. */
+bool dbr_pubsub_flush(struct dbr_pubsub *pubsub, dbr_time now);
 /* For a client: whether it publishes or subscribes, so that it needs a server. */
 bool dbr_pubsub_is_used(const struct dbr_pubsub *pubsub);
 

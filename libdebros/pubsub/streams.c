@@ -429,6 +429,7 @@ static void pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link, dbr_
             return;
         }
         if (err == 0) {
+            link->posted_at = now;
             dbr_beats_use(pubsub, link, now);
         }
         link->position = position;

@@ -37,6 +37,12 @@ static void reset(void *user, uint64_t stream, dbr_time now)
     dbr_swarm_reset(core->swarm, stream, now);
 }
 
+static bool flush(void *user, uint64_t stream, dbr_time now)
+{
+    struct dbr_core *core = user;
+    return dbr_swarm_flush(core->swarm, stream, now);
+}
+
 static bool may(void *user, const struct dbr_peer_id *peer, enum dbr_gossip_right right)
 {
     debros_detail why;
@@ -102,7 +108,8 @@ static void meet(struct dbr_core *core, const struct dbr_peer_id *peer,
                                              .may = may,
                                              .deliver = deliver,
                                              .subscribe = subscribe,
-                                             .unsubscribe = unsubscribe};
+                                             .unsubscribe = unsubscribe,
+                                             .flush = flush};
     struct dbr_gossip_link *link = &core->pubsub->gossip;
     struct dbr_peer_info info = {0};
     if (link->machine == NULL &&
@@ -153,6 +160,35 @@ bool dbr_gossip_link_pump(struct dbr_core *core, dbr_time now)
     return is_due;
 }
 
+static void recv(struct dbr_core *core, const struct dbr_swarm_event *event, dbr_time now)
+{
+    struct dbr_gossip *machine = core->pubsub->gossip.machine;
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    if (event->n_too_large > 0) {
+        dbr_peer_id_text(&event->peer, peer);
+        dbr_log_peer(core->config.logger, DEBROS_LOG_WARN, "gossip", peer,
+                     "a message of %s is dropped: it has more than %u bytes", peer,
+                     DBR_GOSSIP_RPC_MAX);
+        dbr_gossip_too_large(machine, &event->peer, event->n_too_large);
+    }
+    dbr_gossip_recv(machine, &event->peer, event->stream, event->message, now);
+}
+
+/* If the swarm has reset the stream of js-libp2p, that opens no new one. It would be
+ * connected and silent for ever. */
+static void closed(struct dbr_core *core, const struct dbr_swarm_event *event,
+                   dbr_time now)
+{
+    struct dbr_peer_info info;
+    dbr_gossip_closed(core->pubsub->gossip.machine, &event->peer, event->stream,
+                      event->status, now);
+    if ((event->status == DEBROS_ELIMIT || event->status == DEBROS_ENOMEM) &&
+        dbr_swarm_peer_info(core->swarm, &event->peer, &info) &&
+        dbr_gossip_form_of(info.agent) == DBR_GOSSIP_JS) {
+        dbr_swarm_disconnect(core->swarm, &event->peer, now);
+    }
+}
+
 void dbr_gossip_link_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
                             dbr_time now)
 {
@@ -164,9 +200,9 @@ void dbr_gossip_link_stream(struct dbr_core *core, const struct dbr_swarm_event 
     } else if (event->type == DBR_SWARM_STREAM_FINISHED) {
         dbr_swarm_reset(core->swarm, event->stream, now);
     } else if (event->type == DBR_SWARM_STREAM_MESSAGE && machine != NULL) {
-        dbr_gossip_recv(machine, &event->peer, event->stream, event->message, now);
+        recv(core, event, now);
     } else if (event->type == DBR_SWARM_STREAM_CLOSED && machine != NULL) {
-        dbr_gossip_closed(machine, &event->peer, event->stream, event->status, now);
+        closed(core, event, now);
     }
 }
 
@@ -206,6 +242,12 @@ bool dbr_gossip_link_take(struct dbr_core *core, const struct dbr_pubsub_event *
     }
     dbr_event_destroy(event->event);
     return true;
+}
+
+bool dbr_gossip_link_flush(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_gossip *machine = core->pubsub->gossip.machine;
+    return machine == NULL || dbr_gossip_flush(machine, now);
 }
 
 /* ---- Time -------------------------------------------------------------------------- */

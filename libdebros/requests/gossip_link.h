@@ -25,6 +25,7 @@ void dbr_gossip_link_stream(struct dbr_core *core, const struct dbr_swarm_event 
 bool dbr_gossip_link_take(struct dbr_core *core, const struct dbr_pubsub_event *event,
                           dbr_time now);
 bool dbr_gossip_link_pump(struct dbr_core *core, dbr_time now);
+bool dbr_gossip_link_flush(struct dbr_core *core, dbr_time now); /* dbr_gossip_flush() */
 dbr_time dbr_gossip_link_deadline(const struct dbr_core *core);
 void dbr_gossip_link_expire(struct dbr_core *core, dbr_time now);
 

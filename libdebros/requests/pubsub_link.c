@@ -45,6 +45,12 @@ static void reset(void *user, uint64_t stream, dbr_time now)
     dbr_swarm_reset(core->swarm, stream, now);
 }
 
+static bool flush(void *user, uint64_t stream, dbr_time now)
+{
+    struct dbr_core *core = user;
+    return dbr_swarm_flush(core->swarm, stream, now);
+}
+
 /* Removes a hub from the silent ones. False: it was not among them. */
 static bool take_silent(struct dbr_pubsub_link *link, const struct dbr_peer_id *peer)
 {
@@ -79,7 +85,7 @@ int dbr_pubsub_link_create(struct dbr_core *core, dbr_time now)
     struct dbr_pubsub_config config = {
         .self = core->self,
         .is_client = core->config.mode == DBR_CORE_CLIENT,
-        .wire = {.user = core, .send = send_frame, .reset = reset, .silent = silent},
+        .wire = {core, send_frame, reset, silent, flush},
         .check = dbr_pubsub_rights_check,
         .refresh = dbr_pubsub_rights_refresh,
         .logger = core->config.logger,
@@ -214,7 +220,7 @@ static void look_for_host(struct dbr_core *core, dbr_time now)
 static void look(struct dbr_core *core, dbr_time now)
 {
     core->pubsub->look_at = DBR_TIME_NEVER;
-    if (core->is_stopping || core->is_fatal) {
+    if ((core->is_stopping && !core->stop.has_messages) || core->is_fatal) {
         return;
     }
     if (core->config.mode == DBR_CORE_CLIENT) {
@@ -441,6 +447,11 @@ bool dbr_pubsub_link_pump(struct dbr_core *core, dbr_time now)
         } else {
             pass_on(core, event.event, now);
         }
+    }
+    if (core->stop.has_messages) {
+        bool is_flushed = dbr_gossip_link_flush(core, now);
+        is_flushed = dbr_pubsub_flush(core->pubsub->machine, now) && is_flushed;
+        core->stop.has_messages = !is_flushed;
     }
     return busy;
 }

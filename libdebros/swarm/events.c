@@ -23,6 +23,8 @@ static bool tell_stream(struct dbr_swarm *swarm, struct dbr_stream *stream,
     event->peer = stream->peer;
     event->conn = stream->conn != NULL ? stream->conn->id : 0;
     if (event->type == DBR_SWARM_STREAM_MESSAGE) {
+        event->n_too_large = stream->splitter.n_too_large;
+        stream->splitter.n_too_large = 0;
         return dbr_stream_take_message(swarm, stream, &event->message);
     }
     if (event->type == DBR_SWARM_STREAM_CLOSED) {

@@ -21,6 +21,7 @@ swarm_sources = files(
   'peers.c',
   'ping.c',
   'requests.c',
+  'splitter.c',
   'stream.c',
   'stream_memory.c',
   'stream_messages.c',

@@ -61,6 +61,7 @@ static void start_ping(struct dbr_swarm *swarm, struct dbr_conn *conn)
         return;
     }
     pinger->waiting = true;
+    pinger->n_started++;
     pinger->got = 0;
     pinger->sent_at = swarm->now;
     move_all(&pinger->flying, &pinger->queued);
@@ -81,6 +82,19 @@ void dbr_ping_request(struct dbr_swarm *swarm, struct dbr_conn *conn,
         pinger->retried = false;
         start_ping(swarm, conn);
     }
+}
+
+bool dbr_ping_await(struct dbr_swarm *swarm, struct dbr_conn *conn, uint64_t number)
+{
+    struct dbr_pinger *pinger = &conn->pinger;
+    if (pinger->answered >= number || pinger->refused) {
+        return true;
+    }
+    if (!pinger->waiting) {
+        pinger->retried = false;
+        start_ping(swarm, conn);
+    }
+    return false;
 }
 
 void dbr_ping_abort(struct dbr_swarm *swarm, struct dbr_conn *conn, int status,
@@ -161,6 +175,7 @@ static void succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn)
                                                : (uint32_t)ms;
     pinger->waiting = false;
     pinger->retried = false;
+    pinger->answered = pinger->n_started;
     conn->peer->rtt_us = rtt_ms * 1000;
     dbr_peer_store_rtt(&swarm->peer_store, &conn->peer->id, rtt_ms * 1000);
     DBR_LIST_FOREACH(item, tmp, &pinger->flying)

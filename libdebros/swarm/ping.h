@@ -31,6 +31,8 @@ struct dbr_pinger {
     bool retried; /* with a new stream, because the peer had closed the old one */
     bool refused; /* the peer does not support ping */
     uint8_t sent[DBR_PING_SIZE];
+    uint64_t n_started;
+    uint64_t answered; /* the number of the last ping that was, counted from 1 */
     size_t got; /* bytes of the answer so far */
     dbr_time sent_at;
     dbr_time tried_at;      /* last start, successful or not */
@@ -42,6 +44,9 @@ void dbr_pinger_init(struct dbr_pinger *pinger);
 /* Adds a request; PING_DONE follows. */
 void dbr_ping_request(struct dbr_swarm *swarm, struct dbr_conn *conn,
                       struct dbr_swarm_request *request);
+/* True if ping `number` or a later one was answered, or the peer answers none. Otherwise
+ * a ping is running now. */
+bool dbr_ping_await(struct dbr_swarm *swarm, struct dbr_conn *conn, uint64_t number);
 /* Completes all requests of a connection that ends. */
 void dbr_ping_abort(struct dbr_swarm *swarm, struct dbr_conn *conn, int status,
                     const char *detail);

@@ -180,6 +180,13 @@ static struct dbr_stream *find_stream(struct dbr_swarm *swarm, uint64_t id)
     return stream;
 }
 
+bool dbr_swarm_flush(struct dbr_swarm *swarm, uint64_t id, dbr_time now)
+{
+    struct dbr_stream *stream = find_stream(swarm, id);
+    dbr_swarm_set_now(swarm, now);
+    return stream == NULL || stream->conn == NULL || dbr_stream_flush(swarm, stream);
+}
+
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
                      dbr_time now)
 {

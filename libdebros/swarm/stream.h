@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "conn/stack.h"
 #include "pending_event.h"
+#include "splitter.h"
 
 struct dbr_conn;
 struct dbr_swarm;
@@ -42,6 +43,7 @@ struct dbr_stream {
     struct dbr_peer_id peer;
     struct dbr_buf in; /* received part of an incomplete message */
     size_t in_pos;
+    struct dbr_splitter splitter; /* before `in`, if the protocol splits */
     struct dbr_buf out; /* bytes that the stack has not accepted yet */
     size_t out_pos;
     bool inbound;   /* the peer opened it */
@@ -55,6 +57,7 @@ struct dbr_stream {
     size_t queued;     /* its share of conn->queued */
     size_t partial;    /* its share of conn->partial */
     dbr_time moved_at; /* when the stack has last accepted bytes of `out` */
+    uint64_t flush_ping; /* the ping that follows its bytes; 0: none was needed */
     struct dbr_pending_event opened;
     struct dbr_pending_event message;
     struct dbr_pending_event finished;
@@ -86,6 +89,7 @@ void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
 /* `owner`: NULL, or the buffer that is `message`; the stream may take its memory. */
 int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
                     debros_bytes message, struct dbr_buf *owner);
+bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream);
 void dbr_stream_finish(struct dbr_swarm *swarm, struct dbr_stream *stream);
 /* Returns the next complete message, and queues the event for the following one. False:
  * there is none. */

@@ -147,6 +147,19 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
     return 0;
 }
 
+/* A connection keeps the order of its bytes, and so the answer to a later ping is a
+ * receipt. It is needed: a socket that is closed with unread input loses its output. */
+bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream)
+{
+    if (stream->flush_ping == 0 && waiting(stream) > 0) {
+        return false;
+    }
+    if (stream->flush_ping == 0) {
+        stream->flush_ping = stream->conn->pinger.n_started + 1;
+    }
+    return dbr_ping_await(swarm, stream->conn, stream->flush_ping);
+}
+
 void dbr_stream_finish(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     stream->finish_asked = true;
@@ -228,6 +241,20 @@ bool dbr_stream_take_message(struct dbr_swarm *swarm, struct dbr_stream *stream,
     return true;
 }
 
+static int add_input(const struct dbr_swarm *swarm, struct dbr_stream *stream,
+                     debros_bytes data)
+{
+    const struct dbr_swarm_protocol *protocol = &swarm->protocols[stream->protocol];
+    int err = 0;
+    if (protocol->splits) {
+        err = dbr_splitter_parse(&stream->splitter, &stream->in, data,
+                                 protocol->max_message);
+    } else {
+        dbr_buf_add(&stream->in, data.data, data.len);
+    }
+    return stream->in.failed ? DEBROS_ENOMEM : err;
+}
+
 /* The length of a message is checked as soon as it has arrived, and the buffer grows only
  * by bytes that have arrived. */
 void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
@@ -241,9 +268,9 @@ void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
         dbr_buf_consume(&stream->in, stream->in_pos);
         stream->in_pos = 0;
     }
-    dbr_buf_add(&stream->in, data.data, data.len);
+    int err = add_input(swarm, stream, data);
     dbr_stream_account(swarm, stream);
-    int err = stream->in.failed ? DEBROS_ENOMEM : next_frame(swarm, stream, &body, &used);
+    err = err != 0 ? err : next_frame(swarm, stream, &body, &used);
     uint64_t *met = err == 0 ? dbr_stream_met_limit_in(swarm, stream) : NULL;
     if (met != NULL) {
         (*met)++;
@@ -258,7 +285,7 @@ void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
 
 void dbr_stream_message_end(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
-    if (stream->in_pos < stream->in.len) {
+    if (stream->in_pos < stream->in.len || !dbr_splitter_is_idle(&stream->splitter)) {
         bad_frame(swarm, stream, DEBROS_EPROTO);
         return;
     }

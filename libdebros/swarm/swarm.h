@@ -42,6 +42,7 @@ struct dbr_swarm_protocol {
                                       refused */
     size_t max_message;            /* bytes of one frame's body */
     size_t send_queue;             /* maximum number of bytes that wait on one stream */
+    bool splits; /* a larger frame is split (splitter.h), and does not end the stream */
 };
 
 struct dbr_swarm_limits {
@@ -210,6 +211,10 @@ void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t stream, uint32_t silent_ms,
                      dbr_time now);
 
+/* For the end of a node. True: the peer has received all that was sent on `stream` before
+ * the first call, or the stream has ended. Otherwise ask again after the next events. */
+bool dbr_swarm_flush(struct dbr_swarm *swarm, uint64_t stream, dbr_time now);
+
 /* Opens a stream to a connected peer. You can send messages at once. 0, or EUNREACHABLE
  * not connected, ELIMIT, ENOMEM. Stream ids are unique in the swarm. */
 int dbr_swarm_open(struct dbr_swarm *swarm, uint64_t *stream,
@@ -259,6 +264,7 @@ struct dbr_swarm_event {
     int reason; /* of `status`: DEBROS_REASON_*, or 0 */
     bool inbound;
     uint32_t rtt_ms;
+    uint32_t n_too_large; /* STREAM_MESSAGE: fields that the splitter has left out */
     struct dbr_peer_id peer;
     struct dbr_multiaddr addr;
     debros_bytes message; /* valid until the next call on this machine */

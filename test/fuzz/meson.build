@@ -38,6 +38,7 @@ fuzz_targets = [
   'record',
   'seal',
   'segment',
+  'splitter',
   'sql',
   'sql_token',
   'stack',

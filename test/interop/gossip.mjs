@@ -29,6 +29,16 @@ const commands = {
   subscribers: (topic) => pubsub.getSubscribers(topic).map(String),
   mesh: (topic) => pubsub.getMeshPeers(topic),
   score: (id) => pubsub.getScore(id),
+  // Messages of these sizes in one RPC, as it answers an IWANT
+  batch: async ([topic, sizes]) => {
+    const [peer] = pubsub.getSubscribers(topic)
+    const send = pubsub.sendRpc
+    const messages = []
+    pubsub.sendRpc = (id, rpc) => { messages.push(...rpc.messages ?? []); return true }
+    for (const size of sizes) await pubsub.publish(topic, Buffer.alloc(size, 'x'))
+    pubsub.sendRpc = send
+    return pubsub.sendRpc(String(peer), { subscriptions: [], messages })
+  },
   // 100 messages a second
   publish: async ([topic, texts]) => {
     for (const text of texts) {

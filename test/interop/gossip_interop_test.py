@@ -129,6 +129,17 @@ class Gossip(unittest.TestCase):
         self.assertEqual([(m['author'], m['payload']) for m in messages(ours, 2)],
                          [(near.id, 'near'), (far.id, 'far')])
 
+    def test_a_large_rpc_loses_only_messages_above_the_limit(self) -> None:
+        node, peer = self.node('--open'), self.peer()
+        ours = self.subscribe(node.folder)
+        peer.ask('dial', node.addrs[0])
+        eventually(lambda: peer.ask('subscribers', TOPIC)['result'])
+        eventually(lambda: peer.ask('batch', [TOPIC, []])['result'])  # its stream is open
+        peer.ask('batch', [TOPIC, [60000] * 20 + [1200000] * 2 + [7]])
+        peer.ask('publish', [TOPIC, ['after']])
+        self.assertEqual([len(m['payload']) for m in messages(ours, 22)],
+                         [60000] * 20 + [7, 5])
+
     def test_it_can_be_turned_off(self) -> None:
         node = self.node('--open', '--set', 'node.disable_gossipsub=true')
         protocols = run_debros('identify', node.addrs[0])[0]
