@@ -21,9 +21,9 @@ def environment(**more):
     return {**kept, **more}
 
 
-def run(*args, stdin=None, timeout=120, inside=(), **env):
+def run(*args, stdin=None, timeout=120, inside=(), program=DEBROS, **env):
     """Runs debros to its end; stdout and stderr are text, without changed newlines."""
-    done = subprocess.run([*inside, DEBROS, *map(str, args)], input=stdin and stdin.encode(),
+    done = subprocess.run([*inside, program, *map(str, args)], input=stdin and stdin.encode(),
                           stdin=None if stdin else subprocess.DEVNULL,
                           capture_output=True, timeout=timeout, env=environment(**env),
                           check=False)
@@ -35,9 +35,9 @@ def run(*args, stdin=None, timeout=120, inside=(), **env):
 class Process:
     """A debros that goes on running: its output is gathered by threads."""
 
-    def __init__(self, *args, inside=(), **env):
+    def __init__(self, *args, inside=(), program=DEBROS, **env):
         """`inside` are the words of a command that runs debros, such as nsenter's."""
-        self.process = subprocess.Popen([*inside, DEBROS, *map(str, args)],
+        self.process = subprocess.Popen([*inside, program, *map(str, args)],
                                         env=environment(**env), stdin=subprocess.DEVNULL,
                                         stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True)

@@ -133,7 +133,8 @@ class Load:
     """load.c, `writers` of them for each node that it talks to first."""
     first = 0  # no writer is used twice: what one of them sent may come late
 
-    def __init__(self, nodes, writers=3, pace_ms=10, timeout_ms=4000, mode="move", at=None):
+    def __init__(self, nodes, writers=3, pace_ms=10, timeout_ms=4000, mode="move", at=None,
+                 binary=LOAD):
         self.lines, self.words, self.programs, self.threads = [], [], [], []
         numbers = list(nodes.numbers())
         addresses = [nodes.read(n, "peer.info").splitlines()[0] for n in numbers]
@@ -142,7 +143,7 @@ class Load:
         for i, n in enumerate(at or numbers):
             turned = addresses[n - 1:] + addresses[:n - 1]
             program = subprocess.Popen(
-                [LOAD, os.path.join(nodes.dir(n), "operator.key"),
+                [binary, os.path.join(nodes.dir(n), "operator.key"),
                  str(self.writers[i * writers]), str(writers), str(pace_ms), str(timeout_ms), mode, *turned],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                 text=True, env=environment())

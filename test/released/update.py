@@ -1,0 +1,128 @@
+#!/usr/bin/env python3
+"""Builds released versions from the history. A real cluster of each is updated under load, one
+member after the other, as docs/cli.md says. Clients of that version and of today write and read
+meanwhile.
+
+    update.py BUILD_FOLDER [UNITTEST ARGUMENT]...
+"""
+
+import itertools
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(sys.argv[1] if sys.argv[1:] else sys.exit(__doc__)).resolve()
+os.environ["DEBROS"] = str(BUILD / "cli/debros")
+os.environ["DEBROS_LOAD"] = str(BUILD / "test/process/load")
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "test/process"))
+import harness  # noqa: E402
+from nodes import Load, Nodes, NodesCase, eventually  # noqa: E402
+
+NAMESPACES = 20
+WRITES_BETWEEN_STEPS = 300
+
+
+def build(commit):
+    """Returns the build folder of that commit."""
+    tree = BUILD / "released" / commit
+    if not (tree / "meson.build").exists():
+        tree.mkdir(parents=True, exist_ok=True)
+        archive = subprocess.check_output(["git", "-C", ROOT, "archive", commit])
+        subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
+    options = ["-Doptimization=1", "-Dcpp_args=-O0", "-Ddebug=false", "--wrap-mode=nodownload"]
+    targets = ["cli/debros", "test/process/load"]
+    command = [tree / "scripts/build", "build", *options, "--", "--quiet", *targets]
+    subprocess.run(command, check=True)
+    return tree / "build"
+
+
+class Updating(Nodes):
+    """The members in `updated` run today's program, the others run `old`."""
+
+    old = None
+
+    def __init__(self, folder, nodes, *_):
+        super().__init__(folder, nodes, env=self.program_of)
+        self.updated = set()
+
+    def program_of(self, n):
+        return {"program": harness.DEBROS if n in self.updated else self.old}
+
+    def is_healthy(self, n):
+        return self.run(n, "health").stdout.startswith("healthy")
+
+    def update(self, n):
+        assert self.processes[n].stop() == 0, self.said(n)
+        self.updated.add(n)
+        self.start(n)
+        eventually(self.is_healthy, n)
+
+
+class Update:
+    commit = None
+    kind = Updating
+    leader_first = True
+
+    @classmethod
+    def setUpClass(cls):
+        cls.old = build(cls.commit)
+        Updating.old = cls.old / "cli/debros"
+        super().setUpClass()
+
+    def old_program(self, n, *args):
+        done = self.cluster.run(n, *args, program=Updating.old)
+        self.assertEqual(done.returncode, 0, f"{args}: {done.stderr}")
+        return done.stdout
+
+    def test_nothing_is_lost(self):
+        cluster = self.cluster
+        for i in range(NAMESPACES):
+            self.old_program(1, "ns", "create", f"app{i}")
+            self.old_program(1, "query", "-n", f"app{i}", f"CREATE TABLE t AS SELECT {i} AS x")
+        loads = [Load(cluster, binary=self.old / "test/process/load"), Load(cluster)]
+        for load in loads:
+            self.addCleanup(load.kill)
+            load.more(WRITES_BETWEEN_STEPS)
+        leader = eventually(cluster.leads)
+        for n in sorted(cluster.numbers(), key=lambda n: (n == leader) != self.leader_first):
+            cluster.update(n)
+            for load in loads:
+                load.more(WRITES_BETWEEN_STEPS)
+            self.old_program(n, "kv", "add", "updates", "1")
+        for load in loads:
+            writes, _ = self.check(load)
+            ends = sorted(write.ended for write in writes if write.status == 0)
+            pause = max(b - a for a, b in itertools.pairwise(ends))
+            print(f"{len(ends)} of {len(writes)} writes, longest pause {pause // 1000} ms")
+        for n in cluster.numbers():
+            self.assertEqual(self.old_program(n, "kv", "get", "--raw", "updates"), "3")
+            for i in range(NAMESPACES):
+                rows = cluster.query(n, "SELECT x FROM t", "--level", "none", "-n", f"app{i}")
+                self.assertEqual(rows, [{"x": i}])
+            self.assertNotRegex(cluster.said(n), "differs from the leader|damaged")
+            eventually(cluster.is_healthy, n)
+
+
+class From04LeaderFirst(Update, NodesCase):
+    commit = "99f47bbb"
+
+
+class From04LeaderLast(From04LeaderFirst):
+    leader_first = False
+
+
+class From07LeaderFirst(Update, NodesCase):
+    commit = "81fe4cad"
+
+
+class From07LeaderLast(From07LeaderFirst):
+    leader_first = False
+
+
+if __name__ == "__main__":
+    subprocess.run([ROOT / "scripts/setup", "released"], check=True)
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)
