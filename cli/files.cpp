@@ -80,6 +80,12 @@ bool is_directory(const std::string &path)
     return std::filesystem::is_directory(path, error);
 }
 
+bool is_pipe(const std::string &path)
+{
+    std::error_code error;
+    return std::filesystem::is_other(path, error);
+}
+
 bool exists(const std::string &path)
 {
     bool found = ::access(path.c_str(), F_OK) == 0;

@@ -13,6 +13,7 @@ namespace cli
 // All functions except is_directory() throw Failure when the system refuses access. The
 // message names the owner of the file.
 bool is_directory(const std::string &path);
+bool is_pipe(const std::string &path); // or a socket or device: it can be read only once
 bool exists(const std::string &path);
 void make_directory(const std::string &path); // creates parents too; throws Failure
 

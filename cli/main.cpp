@@ -3,6 +3,7 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "nearest.hpp"
+#include "secrets.hpp"
 #include "signals.hpp"
 #include "words.hpp"
 
@@ -32,7 +33,7 @@ const AddCommands commands[] = {
 const char *const environment_help =
     "Environment\n"
     "  DEBROS_NODE      the node, where --node is not given\n"
-    "  DEBROS_IDENTITY  the caller's key file, for a node given by its multiaddr\n"
+    "  DEBROS_IDENTITY  the caller's key file or key text, for a multiaddr or a code\n"
     "  DEBROS_CONFIG    the node's YAML file, where --config is not given\n"
     "  DEBROS_NODE_DATA_DIR, DEBROS_LOGGING_LEVEL, ...: any key of that file;\n"
     "                   `debros config show` says where each value comes from\n"
@@ -173,6 +174,7 @@ int main(int argc, char **argv)
         std::setlocale(LC_CTYPE, "");
     }
     std::signal(SIGPIPE, SIG_IGN); // a closed stdout is reported by write()
+    cli::hide_secrets_on_stderr();
     cli::exit_on_interrupt();
     raise_file_limit();
     // Without statistics, SQLite takes no global mutex for each allocation.

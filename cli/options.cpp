@@ -62,8 +62,8 @@ void add_client_options(Command command, Options &options)
     add_set_option(command, options.assigned, "client.connect_timeout=10s");
     command
         .option("--identity", options.identity,
-                "your key file (default: operator.key in the folder of the node, else "
-                "DEBROS_IDENTITY)")
+                "your key: a file, a pipe or its text (default: operator.key in the "
+                "folder of the node, else DEBROS_IDENTITY)")
         .type("FILE");
     command.option("-t,--timeout", options.timeout, "for example 500ms, 30s or 2m")
         .type("TIME");

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <iostream>
 
 namespace cli
 {
@@ -231,7 +232,7 @@ std::string render_record(Format format, const Sheet &record)
 void report_done(Format format, const std::string &sentence, const Sheet &record)
 {
     if (format == Format::table) {
-        std::fprintf(stderr, "%s\n", sentence.c_str());
+        std::cerr << sentence + "\n";
     } else {
         write_stdout(render_record(format, record));
     }

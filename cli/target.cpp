@@ -57,13 +57,19 @@ std::string resolve_key(const Options &options, const std::string &own)
     std::string key = !options.identity.empty() ? options.identity
                       : !own.empty()            ? own
                                                 : environment("DEBROS_IDENTITY");
+    if (debros::is_key_text(key)) {
+        return key;
+    }
     if (!key.empty() && !exists(key)) {
+        if (debros::hide_secrets(key) != key) {
+            debros::identity(key); // the library says what is wrong with this secret
+        }
         throw Failure(exit_not_found,
                       "the key file does not exist: " + key +
                           "; select an admin key, such as DIR/operator.key, with "
                           "--identity or DEBROS_IDENTITY");
     }
-    if (!key.empty()) {
+    if (!key.empty() && !is_pipe(key)) {
         read_some(key, 1);
     }
     return key;

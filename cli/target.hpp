@@ -9,7 +9,7 @@ namespace cli
 
 struct Target {
     std::string address;  // multiaddr with /p2p/ID
-    std::string identity; // key file; "": a key that exists only in memory
+    std::string identity; // file or text; "": a key that exists only in memory
     std::string dir; // data folder of the node; "": the target is a multiaddr
     std::string code{}; // an access code, in place of the address
 };

@@ -122,8 +122,8 @@ discovery:
 
 security:
 
-  # The key file of the node. If not set: identity.key in the folder of the node.
-  # (default: none)
+  # The key of the node: its file, a pipe, or its text from `debros identity export`. If
+  # not set: identity.key in the folder of the node. (default: none)
   identity_file: ""
 
   # If true, unauthenticated peers can use the standard protocols of libp2p, and nothing

@@ -305,6 +305,8 @@ export class Namespace {
   readonly kv: Kv;
   /** Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME. */
   sealed(seal: string): Sealed;
+  /** Lists the seals. One whose keys no owner has signed has the epoch 0. */
+  seals(options?: CallOptions): Promise<SealInfo[]>;
   /** Runs one statement as a transaction. */
   exec<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<Result<T>>;
   /** Begins an interactive transaction. You commit it or roll it back. */
@@ -349,7 +351,7 @@ export class Namespace {
 export interface SealInfo {
   /** The full name, CREATOR/NAME. */
   name: string;
-  /** The number of keys: each removal adds one. */
+  /** The number of keys: each removal or rotation adds one. */
   epoch: number;
   /** Peer ids, including the owners. */
   readers: string[];
@@ -369,6 +371,8 @@ export class Sealed extends Namespace {
   add(peers: string[], options?: CallOptions & { owner?: boolean }): Promise<SealInfo>;
   /** Removes readers, and gives the others a new key. It takes one second. */
   remove(peers: string[], options?: CallOptions): Promise<SealInfo>;
+  /** Gives the same readers a new key. It takes one second. */
+  rotate(options?: CallOptions): Promise<SealInfo>;
   show(options?: CallOptions): Promise<SealInfo>;
 }
 
@@ -500,8 +504,8 @@ export interface LogRecord {
 export interface ConnectOptions extends ClientSettings {
   /** Cancels the connect. */
   signal?: AbortSignal;
-  /** A key file that the cluster knows; the default is operator.key in the folder. */
-  identity?: string;
+  /** A key that the cluster knows; the default is operator.key in the folder. */
+  identity?: Key;
   log?: (record: LogRecord) => void;
 }
 
@@ -588,8 +592,13 @@ export class Connection extends Namespace {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** Returns the peer id of a key file. */
-export function identity(path: string): Promise<string>;
+/** A key: the path of a file or pipe, its text, or the content of its file. */
+export type Key = string | Uint8Array;
+
+/** Returns the peer id of a key. */
+export function identity(key: Key): Promise<string>;
+/** Returns the text of a key, which works in the place of its file. It is a secret. */
+export function exportIdentity(key: Key): Promise<string>;
 /** Creates a key file, and returns its peer id. ExistsError: the file exists. */
 export function newIdentity(path: string): Promise<string>;
 

@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "output.hpp"
+#include "secrets.hpp"
 #include "session.hpp"
 
 #include <algorithm>
@@ -15,11 +16,9 @@ namespace cli
 namespace
 {
 
-constexpr size_t invite_max = 8192; // characters
-
 struct Args : Options {
     ConfigArgs node; // of init and join: --data-dir, --config
-    std::string invite;
+    std::vector<std::string> invite; // the shell splits it at line breaks
     std::string ttl;
 };
 
@@ -92,12 +91,14 @@ int join(const Args &args)
 {
     Format format = parse_format(args.format);
     debros::Config config = folder_config(args);
-    config.invite = args.invite;
-    if (args.invite == "-") {
-        config.invite = read_stdin_line(invite_max).value_or("");
+    for (const std::string &part : args.invite) {
+        config.invite += part;
+    }
+    if (config.invite == "-") {
+        config.invite = read_secret();
     }
     // this happens when the command in "$(debros invite)" fails
-    if (config.invite.empty()) {
+    if (config.invite.find_first_not_of(" \t\r\n") == std::string::npos) {
         throw UsageError("the invite is empty: paste all that `debros invite` printed");
     }
     config.callback_thread = false;

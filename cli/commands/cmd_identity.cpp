@@ -1,4 +1,4 @@
-// identity new, show, whoami: key files, their peer ids and their roles.
+// identity new, show, export, whoami: key files, their peer ids and their roles.
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
@@ -21,8 +21,11 @@ int show(const Args &args)
     Format format = parse_format(args.format);
     std::string path = args.path.empty() ? args.node : args.path;
     path = path.empty() ? environment("DEBROS_NODE") : path;
-    if (path.empty() || is_multiaddr(path) ||
-        (args.path.empty() && debros::is_access_code(path))) {
+    if (args.path.empty() &&
+        (path.empty() || is_multiaddr(path) || debros::is_access_code(path))) {
+        path = environment("DEBROS_IDENTITY");
+    }
+    if (path.empty() || is_multiaddr(path)) {
         throw UsageError("name a key file, or the folder of a node");
     }
     Sheet sheet{{"peer_id", "file"}, {}};
@@ -35,7 +38,7 @@ int show(const Args &args)
     }
     for (const auto &file : files) {
         sheet.cells.push_back(debros::Value(debros::identity(file)));
-        sheet.cells.push_back(debros::Value(file));
+        sheet.cells.push_back(debros::Value(debros::hide_secrets(file)));
     }
     write_stdout(render(format, sheet));
     return exit_done;
@@ -47,6 +50,16 @@ int create(const Args &args)
     std::string id = debros::new_identity(args.path);
     Sheet record{{"peer_id", "file"}, {debros::Value(id), debros::Value(args.path)}};
     write_stdout(format == Format::table ? id + "\n" : render_record(format, record));
+    return exit_done;
+}
+
+int export_text(const Args &args)
+{
+    Format format = parse_format(args.format);
+    std::string text = debros::export_identity(args.path);
+    Sheet record{{"peer_id", "key"},
+                 {debros::Value(debros::identity(text)), debros::Value(text)}};
+    write_stdout(format == Format::table ? text + "\n" : render_record(format, record));
     return exit_done;
 }
 
@@ -75,6 +88,13 @@ void add_identity_commands(Command app)
     command.option("FILE", args->path, "the new file; only you can read it").required();
     add_format_option(command, *args);
     command.run(create, args);
+
+    command = group.command("export", "print a key as text, which is a secret");
+    command.option("FILE", args->path, "the key file").required();
+    add_format_option(command, *args);
+    command.run(export_text, args);
+    command.footer("The text works in the place of the file: in DEBROS_IDENTITY, through "
+                   "a pipe, and in programs.");
 
     command = group.command("whoami", "print the roles of your key");
     add_client_options(command, *args);

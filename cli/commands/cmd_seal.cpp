@@ -1,9 +1,10 @@
-// seal create, add, remove, renew, show: manage end-to-end encryption.
+// seal create, add, remove, rotate, renew, show, list: manage end-to-end encryption.
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "load/kv_files.hpp"
 #include "output.hpp"
 
+#include <algorithm>
 #include <memory>
 
 namespace cli
@@ -17,6 +18,7 @@ struct Args : Options {
     std::string name;
     std::vector<std::string> peers;
     std::string prefix;
+    std::string reader;
     bool owner = false;
 };
 
@@ -44,6 +46,46 @@ int add_readers(const Args &args)
 int remove(const Args &args)
 {
     return report(args, [&](auto seal) { return seal.remove(args.peers); });
+}
+
+int rotate(const Args &args)
+{
+    return report(args, [](auto seal) { return seal.rotate(); });
+}
+
+// What the key `me` can do with the seal.
+const char *access_of(const debros::SealInfo &info, const std::string &me)
+{
+    auto has = [&](const std::vector<std::string> &peers) {
+        return std::find(peers.begin(), peers.end(), me) != peers.end();
+    };
+    return info.epoch == 0     ? "damaged"
+           : has(info.owners)  ? "owner"
+           : has(info.readers) ? "reader"
+                               : "none";
+}
+
+int list(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    Sheet sheet{{"name", "epoch", "access", "owners", "readers"}, {}};
+    for (const debros::SealInfo &info : session.node().ns(args.ns).seals().get()) {
+        if (!args.reader.empty() &&
+            std::count(info.readers.begin(), info.readers.end(), args.reader) == 0) {
+            continue;
+        }
+        sheet.cells.push_back(debros::Value(info.name));
+        sheet.cells.push_back(integer(info.epoch));
+        sheet.cells.push_back(debros::Value(access_of(info, session.node().peer_id())));
+        for (const auto *peers : {&info.owners, &info.readers}) {
+            sheet.cells.push_back(format == Format::json || format == Format::jsonl
+                                      ? Cell(*peers)
+                                      : Cell(integer(peers->size())));
+        }
+    }
+    write_stdout(render(format, sheet));
+    return exit_done;
 }
 
 int show(const Args &args)
@@ -124,10 +166,18 @@ void add_seal_commands(Command app)
     add("remove", "remove readers, and give the others a new key", remove)
         .option("PEER", args->peers, "peer ids")
         .required();
+    add("rotate", "give the same readers a new key", rotate);
     add("renew", "encrypt the values of keys again, with the newest key of the seal",
         renew)
         .option("PREFIX", args->prefix, "prefix of the keys (default: all keys)");
     add("show", "print the owners and readers", show);
+
+    command = group.command("list", "print the seals of a namespace");
+    command.option("--reader", args->reader, "only the seals that this peer id can read")
+        .type("PEER");
+    add_client_options(command, *args);
+    add_namespace_option(command, *args);
+    command.run(list, args);
 }
 
 } // namespace cli

@@ -416,7 +416,9 @@ std::string shown_value(const Setting &setting, const Entry &entry)
     if (is_list(setting)) {
         return joined(entry.items);
     }
-    return setting.secret && !entry.text.empty() ? "(not shown)" : entry.text;
+    bool is_secret = setting.secret || debros::is_key_text(entry.text);
+    return is_secret && !entry.text.empty() ? "(not shown)"
+                                            : debros::hide_secrets(entry.text);
 }
 
 std::vector<std::string> environment_names()

@@ -153,7 +153,8 @@ const Setting working[] = {
      "node.max_connections limits both water marks. From 1 to 65536.",
      Use::works, 1, 65536, "high_water", true, false, false},
     {"security.identity_file", Kind::path, "",
-     "The key file of the node. If not set: identity.key in the folder of the node.",
+     "The key of the node: its file, a pipe, or its text from `debros identity "
+     "export`. If not set: identity.key in the folder of the node.",
      Use::works, 0, 0, "identity_path", true, false, false},
     {"security.open", Kind::flag, "false",
      "If true, unauthenticated peers can use the standard protocols of libp2p, and "

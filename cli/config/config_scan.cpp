@@ -2,6 +2,10 @@
 
 #include "config/config_keys.hpp"
 
+#include <debros/debros.hpp>
+
+#include <algorithm>
+
 #include <yaml.h>
 
 namespace cli
@@ -324,6 +328,10 @@ std::string Scanner::value(const Setting &setting, FileValue &value, const Event
     if (event.type() == YAML_SCALAR_EVENT) {
         value.text = event.text();
         value.empty = event.is_null();
+        if (debros_secret_kind(value.text.c_str()) != DEBROS_SECRET_NONE) {
+            auto is_space = [](char c) { return c >= '\t' && c <= '\r'; };
+            std::replace_if(value.text.begin(), value.text.end(), is_space, ' ');
+        }
         return text_error(value.text);
     }
     skip(event);

@@ -119,8 +119,13 @@ std::string library_error(const Setting &setting, const std::string &text)
     }
 }
 
-std::string path_error(const std::string &text)
+std::string path_error(const Setting &setting, const std::string &text)
 {
+    bool is_key = &setting == &cli::setting(Key::identity_path);
+    if (!is_key && text.find_first_of("/.") == text.npos &&
+        debros::hide_secrets(text) != text) {
+        return "this is a secret, not the name of a file or folder";
+    }
     if (text.size() > max_path) {
         return "a path of " + std::to_string(text.size()) + " bytes; at most " +
                std::to_string(max_path);
@@ -170,7 +175,7 @@ std::string value_error(const Setting &setting, const std::string &text)
     case Kind::protocol:
         return library_error(setting, text);
     case Kind::path:
-        return path_error(text);
+        return path_error(setting, text);
     default:
         return "";
     }

@@ -75,6 +75,11 @@ static int check_kind(const debros_config *c, debros_detail *detail)
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "data_dir is missing: a node needs a folder for its state");
     }
+    if (c->data_dir != NULL && dbr_secret_is_name(c->data_dir)) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "data_dir is a secret, not the name of a folder: a join "
+                              "token belongs in invite");
+    }
     if (c->client && c->invite != NULL && !dbr_invite_is_code(c->invite)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "only a node can have an invite, not a client: a client "

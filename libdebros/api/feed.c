@@ -157,6 +157,7 @@ static void finish(struct dbr_feeds *feeds, struct dbr_feed *feed, int status, i
         feed->status = status;
         feed->reason = reason;
         snprintf(feed->detail, sizeof(feed->detail), "%s", detail);
+        debros_hide_secrets(feed->detail);
         arrive(feeds, feed);
     }
 }

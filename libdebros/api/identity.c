@@ -5,16 +5,18 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/key_source.h"
 #include "base/detail.h"
+#include "base/secret.h"
 #include "crypto/hash.h"
 #include "crypto/system.h"
 #include "files/denied.h"
+#include "multi/multibase.h"
 #include "multi/peer_id.h"
 
-#define FILE_MAX 256 /* larger than any form of a key */
+#define TEXT_SIZE 128 /* of debros_identity_export() */
 
 static int fail(debros_detail *detail, const char *what, const char *path)
 {
@@ -29,49 +31,72 @@ static int fail(debros_detail *detail, const char *what, const char *path)
                           strerror(errno));
 }
 
-/* Returns the bytes read, or -1. */
-static ssize_t read_all(int fd, uint8_t *out, size_t size)
+int dbr_identity_parse(struct dbr_keypair *out, const char *text)
 {
-    size_t len = 0;
-    while (len < size) {
-        ssize_t n = read(fd, out + len, size - len);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            return -1;
-        }
-        if (n == 0) {
-            break;
-        }
-        len += (size_t)n;
+    const size_t prefix = strlen(DBR_KEY_PREFIX);
+    char plain[DBR_KEY_SOURCE_MAX + 1];
+    uint8_t message[DBR_PRIVATE_KEY_MESSAGE_SIZE];
+    if (strlen(text) >= sizeof(plain) || debros_secret_kind(text) != DEBROS_SECRET_KEY) {
+        return DEBROS_EINVAL;
     }
-    return (ssize_t)len;
+    size_t len = dbr_secret_strip(plain, text);
+    int n = dbr_base64url_decode(message, sizeof(message), plain + prefix, len - prefix);
+    int err = n < 0 ? DEBROS_EINVAL
+                    : dbr_private_key_decode(out, dbr_bytes(message, (size_t)n));
+    dbr_wipe(plain, sizeof(plain));
+    dbr_wipe(message, sizeof(message));
+    return err;
+}
+
+/* `path` is a secret, but not a complete key. */
+static int refuse_secret(const char *path, debros_detail *detail)
+{
+    enum debros_secret kind = debros_secret_kind(path);
+    if (kind == DEBROS_SECRET_JOIN_TOKEN || kind == DEBROS_SECRET_ACCESS_CODE) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "the identity is %s, not a key: name a key file, or use "
+                              "the text from `debros identity export FILE`",
+                              kind == DEBROS_SECRET_JOIN_TOKEN ? "a join token"
+                                                               : "an access code");
+    }
+    return dbr_detail_set(detail, DEBROS_EINVAL,
+                          "the text of the key is damaged: copy all that `debros "
+                          "identity export FILE` printed, without quotes");
+}
+
+static int load_file(struct dbr_keypair *out, const char *path, debros_detail *detail)
+{
+    struct dbr_key_bytes bytes;
+    if (!dbr_key_source_read(&bytes, path)) {
+        return dbr_secret_is_name(path) && errno != EACCES
+                   ? refuse_secret(path, detail)
+                   : fail(detail, errno == EISDIR ? "read" : "open", path);
+    }
+    bool is_empty = bytes.len == 0;
+    bool is_key = dbr_private_key_decode(out, dbr_bytes(bytes.data, bytes.len)) == 0 ||
+                  dbr_identity_parse(out, bytes.data) == 0;
+    dbr_wipe(&bytes, sizeof(bytes));
+    if (is_key) {
+        return 0;
+    }
+    if (dbr_key_source_is_pipe(path)) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "'%s' %s: send a key file through it, or the text from "
+                              "`debros identity export FILE`",
+                              path, is_empty ? "is empty" : "has a damaged key");
+    }
+    return dbr_detail_set(detail, DEBROS_EINVAL,
+                          "key file '%s' is damaged: restore it from a copy; the "
+                          "node never replaces it with a new key",
+                          path);
 }
 
 int dbr_identity_load(struct dbr_keypair *out, const char *path, debros_detail *detail)
 {
-    uint8_t bytes[FILE_MAX];
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return fail(detail, "open", path);
+    if (debros_secret_kind(path) != DEBROS_SECRET_KEY) {
+        return load_file(out, path, detail);
     }
-    ssize_t len = read_all(fd, bytes, sizeof(bytes));
-    if (len < 0) {
-        int err = fail(detail, "read", path);
-        close(fd);
-        return err;
-    }
-    close(fd);
-    int err = dbr_private_key_decode(out, dbr_bytes(bytes, (size_t)len));
-    dbr_wipe(bytes, sizeof(bytes));
-    if (err != 0) {
-        return dbr_detail_set(detail, DEBROS_EINVAL,
-                              "key file '%s' is damaged: restore it from a copy; the "
-                              "node never replaces it with a new key",
-                              path);
-    }
-    return 0;
+    return dbr_identity_parse(out, path) == 0 ? 0 : refuse_secret(path, detail);
 }
 
 static bool write_all(int fd, const uint8_t *data, size_t len)
@@ -109,6 +134,11 @@ int dbr_identity_save(const struct dbr_keypair *keypair, const char *path,
                       debros_detail *detail)
 {
     char temporary[PATH_MAX];
+    if (dbr_secret_is_name(path) || debros_secret_kind(path) == DEBROS_SECRET_KEY) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "the name of the new key file is a secret: choose a name "
+                              "such as app.key");
+    }
     if (snprintf(temporary, sizeof(temporary), "%s.new", path) >=
         (int)sizeof(temporary)) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
@@ -153,17 +183,36 @@ int dbr_identity_load_or_create(struct dbr_keypair *out, const char *path,
     return err;
 }
 
+static int load_alone(struct dbr_keypair *out, const char *path, debros_detail *detail)
+{
+    int err = path == NULL ? dbr_detail_set(detail, DEBROS_EINVAL, "no path")
+                           : dbr_crypto_init();
+    return err != 0 ? err : dbr_identity_load(out, path, detail);
+}
+
+int debros_identity_export(const char *path, char text[128], debros_detail *detail)
+{
+    const size_t prefix = strlen(DBR_KEY_PREFIX);
+    struct dbr_keypair keypair;
+    uint8_t message[DBR_PRIVATE_KEY_MESSAGE_SIZE];
+    int err = load_alone(&keypair, path, detail);
+    if (err != 0) {
+        return err;
+    }
+    dbr_private_key_encode(message, &keypair);
+    memcpy(text, DBR_KEY_PREFIX, sizeof(DBR_KEY_PREFIX));
+    dbr_base64url_encode(text + prefix, TEXT_SIZE - prefix,
+                         dbr_bytes(message, sizeof(message)));
+    dbr_wipe(message, sizeof(message));
+    dbr_keypair_wipe(&keypair);
+    return 0;
+}
+
 int debros_identity_read(const char *path, char peer_id[64], debros_detail *detail)
 {
     struct dbr_keypair keypair;
     struct dbr_peer_id id;
-    int err = path == NULL ? dbr_detail_set(detail, DEBROS_EINVAL, "no path") : 0;
-    if (err == 0) {
-        err = dbr_crypto_init();
-    }
-    if (err == 0) {
-        err = dbr_identity_load(&keypair, path, detail);
-    }
+    int err = load_alone(&keypair, path, detail);
     if (err != 0) {
         return err;
     }

@@ -79,6 +79,10 @@ struct debros_node {
     char agent[DBR_DB_BUILD_MAX + 32]; /* the program's name and version for other
                                           members */
     struct dbr_keypair identity;
+    /* Without a key file, debros_node_create() sets `identity` or finds this error. */
+    bool has_key_file;
+    int identity_status;
+    debros_detail identity_detail;
     struct dbr_keypair operator_key;
     struct dbr_cluster_file cluster;
     struct dbr_endpoint listening[DBR_CONFIG_MAX_LISTEN]; /* the addresses of its

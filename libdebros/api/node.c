@@ -1,4 +1,5 @@
 #include "api/internal.h"
+#include "api/key_source.h"
 
 #include "api/failpoints.h"
 #include "api/fork.h"
@@ -29,10 +30,18 @@ static void init_logger(debros_node *node)
 static void look_at_identity(debros_node *node)
 {
     struct dbr_keypair keypair;
-    if (node->config.identity_path == NULL) {
+    const char *path = node->config.identity_path;
+    node->has_key_file = path != NULL && !dbr_key_source_is_pipe(path);
+    if (path == NULL) {
         dbr_keypair_generate(&node->identity, &node->rng);
         dbr_start_publish_peer_id(node, &node->identity);
-    } else if (dbr_identity_load(&keypair, node->config.identity_path, NULL) == 0) {
+    } else if (!node->has_key_file) {
+        node->identity_status =
+            dbr_identity_load(&node->identity, path, &node->identity_detail);
+        if (node->identity_status == 0) {
+            dbr_start_publish_peer_id(node, &node->identity);
+        }
+    } else if (dbr_identity_load(&keypair, path, NULL) == 0) {
         dbr_start_publish_peer_id(node, &keypair);
         dbr_keypair_wipe(&keypair);
     }

@@ -6,6 +6,7 @@
 #include "api/ns.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/secret.h"
 
 struct dbr_call *dbr_call_create(enum dbr_call_kind kind, debros_req *req)
 {
@@ -224,8 +225,21 @@ static void show_cluster(debros_cluster *out, const struct dbr_request *from)
     out->n_members = from->n_members;
 }
 
+/* An error repeats wrong arguments, and one of them can be a secret. */
+static void hide_secrets(struct dbr_request *request)
+{
+    if (request->detail != NULL && dbr_secret_is_in(request->detail)) {
+        char *copy = dbr_arena_strdup(&request->arena, request->detail);
+        if (copy != NULL) {
+            debros_hide_secrets(copy);
+        }
+        request->detail = copy;
+    }
+}
+
 void dbr_call_show(struct dbr_call *call)
 {
+    hide_secrets(&call->request);
     call->req->detail = call->request.detail;
     if (call->kind == DBR_CALL_SQL) {
         show_sql((debros_sql *)call->req, call->request.sql);

@@ -49,7 +49,7 @@ static const char *check(const debros_sealed *req, enum dbr_seal_op op, int *err
         return "a value to seal has at most 16 MiB";
     }
     *err = DEBROS_EINVAL;
-    if (req->seal == NULL) {
+    if (req->seal == NULL && op != DBR_SEAL_OP_LIST) {
         return "the name of the seal is missing";
     }
     if ((req->place.len > 0 && req->place.data == NULL) ||
@@ -76,7 +76,8 @@ static int submit(debros_node *node, debros_sealed *req, debros_sealed_cb cb,
     }
     struct dbr_call *call =
         dbr_call_begin(DBR_CALL_SEAL, &req->base, DBR_REQUEST_EXEC, cb != NULL);
-    err = call == NULL ? DEBROS_ENOMEM : dbr_seal_attach(call, req->ns, req->seal);
+    const char *seal = op == DBR_SEAL_OP_LIST ? "all" : req->seal; /* any valid name */
+    err = call == NULL ? DEBROS_ENOMEM : dbr_seal_attach(call, req->ns, seal);
     if (err != 0) {
         return err;
     }
@@ -91,6 +92,9 @@ static int submit(debros_node *node, debros_sealed *req, debros_sealed_cb cb,
         !dbr_seal_values_add(call, &call->sealed->result, place, 1)) {
         return dbr_seal_refuse(call, DEBROS_ENOMEM, "out of memory");
     }
+    if (op == DBR_SEAL_OP_LIST && !dbr_seal_list_begin(call)) {
+        return dbr_seal_refuse(call, DEBROS_ENOMEM, "out of memory");
+    }
     return dbr_call_submit(node, call);
 }
 
@@ -99,6 +103,8 @@ void dbr_seal_show(struct dbr_call *call)
     debros_sealed *out = (debros_sealed *)call->req;
     out->result = call->status == 0 ? call->sealed->result : dbr_bytes(NULL, 0);
     out->info = call->status == 0 ? call->sealed->info : NULL;
+    out->seals = call->status == 0 ? call->sealed->seals : NULL;
+    out->n_seals = call->status == 0 ? call->sealed->n_seals : 0;
 }
 
 int debros_seal(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
@@ -124,6 +130,16 @@ int debros_seal_add(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
 int debros_seal_remove(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
 {
     return submit(node, req, cb, DBR_SEAL_OP_REMOVE);
+}
+
+int debros_seal_rotate(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_ROTATE);
+}
+
+int debros_seal_list(debros_node *node, debros_sealed *req, debros_sealed_cb cb)
+{
+    return submit(node, req, cb, DBR_SEAL_OP_LIST);
 }
 
 int debros_seal_show(debros_node *node, debros_sealed *req, debros_sealed_cb cb)

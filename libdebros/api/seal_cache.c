@@ -3,9 +3,6 @@
 #include "api/seal_internal.h"
 #include "base/detail.h"
 
-/* SQLITE_ERROR. For the query of a load, it means that the table does not exist. */
-#define REASON_SQL_ERROR 1
-
 void dbr_seal_cache_drop(debros_node *node, struct dbr_cached_seal *seal)
 {
     dbr_assert(seal->n_users == 0);
@@ -148,8 +145,7 @@ static int take_answer(debros_node *node, struct dbr_cached_seal *seal,
                        const struct dbr_call *call)
 {
     const struct dbr_request *request = &call->request;
-    seal->lacks_table =
-        call->status == DEBROS_ESQL && request->reason == REASON_SQL_ERROR;
+    seal->lacks_table = dbr_seal_table_is_missing(call);
     if (seal->lacks_table) {
         return report_missing(seal);
     }

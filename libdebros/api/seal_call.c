@@ -12,7 +12,8 @@ static struct dbr_call *call_at(struct dbr_list *item)
 static bool is_change(const struct dbr_call *call)
 {
     enum dbr_seal_op op = call->sealed->op;
-    return op == DBR_SEAL_OP_CREATE || op == DBR_SEAL_OP_ADD || op == DBR_SEAL_OP_REMOVE;
+    return op == DBR_SEAL_OP_CREATE || op == DBR_SEAL_OP_ADD ||
+           dbr_seal_op_replaces_key(op);
 }
 
 /* Removes everything that was not verified. */
@@ -170,6 +171,10 @@ void dbr_seals_submit(debros_node *node, struct dbr_call *call)
         finish(node, call, node->end_status, &node->end_detail);
         return;
     }
+    if (sealed->op == DBR_SEAL_OP_LIST) {
+        dbr_lifecycle_submit(node, call);
+        return;
+    }
     sealed->seal = dbr_seal_cache_use(node, &sealed->id);
     if (sealed->seal == NULL) {
         finish_with(node, call, DEBROS_ENOMEM, "");
@@ -203,7 +208,7 @@ static void change_answered(debros_node *node, struct dbr_call *call)
     }
     if (err == DEBROS_ECONFLICT && ++sealed->n_conflicts < DBR_SEAL_CONFLICTS_MAX) {
         wait_for_load(node, call);
-    } else if (err == 0 && sealed->op == DBR_SEAL_OP_REMOVE) {
+    } else if (err == 0 && dbr_seal_op_replaces_key(sealed->op)) {
         /* Clocks count whole milliseconds, and their speeds differ a little. */
         sealed->not_before =
             dbr_time_add(dbr_loop_now(), DBR_SEAL_LEASE_MS + DBR_SEAL_LEASE_MS / 100);
@@ -213,10 +218,25 @@ static void change_answered(debros_node *node, struct dbr_call *call)
     }
 }
 
+static void list_answered(debros_node *node, struct dbr_call *call)
+{
+    debros_detail detail = {.text = ""};
+    int err = dbr_seal_list_answered(node, call, &detail);
+    if (err != DEBROS_EAGAIN) {
+        finish(node, call, err, &detail);
+    } else if (call->sealed->is_canceled) {
+        finish_with(node, call, DEBROS_ECANCELED, "canceled");
+    } else {
+        dbr_lifecycle_submit(node, call);
+    }
+}
+
 void dbr_seals_answered(debros_node *node, struct dbr_call *call)
 {
     if (call->sealed->op == DBR_SEAL_OP_LOAD) {
         dbr_seal_cache_loaded(node, call);
+    } else if (call->sealed->op == DBR_SEAL_OP_LIST) {
+        list_answered(node, call);
     } else if (is_change(call)) {
         change_answered(node, call);
     } else if (call->status == 0) {
@@ -273,7 +293,7 @@ static void work_on(debros_node *node, struct dbr_cached_seal *seal, dbr_time no
     }
     dbr_seal_feeds_continue(node, seal);
     (void)expire(node, &seal->removals,
-                 "the readers were removed, but other programs can use the old key for "
+                 "the seal has a new key, but other programs can use the old key for "
                  "one more second",
                  now);
     dbr_time last = expire(node, &seal->waiting,

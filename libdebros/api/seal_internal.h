@@ -50,7 +50,9 @@ enum dbr_seal_op {
     DBR_SEAL_OP_SHOW,
     DBR_SEAL_OP_CREATE,
     DBR_SEAL_OP_ADD,
-    DBR_SEAL_OP_REMOVE
+    DBR_SEAL_OP_REMOVE,
+    DBR_SEAL_OP_ROTATE,
+    DBR_SEAL_OP_LIST
 };
 
 /* A value to encrypt. */
@@ -69,12 +71,20 @@ struct dbr_sealed_call {
     struct dbr_cached_seal *seal; /* NULL when the call is complete */
     uint64_t load;                /* the load that it waits for; 0: none */
     bool is_answered;             /* only the decryption is left */
-    dbr_time not_before;          /* REMOVE */
+    dbr_time not_before;          /* REMOVE, ROTATE */
     bool is_canceled;
-    unsigned n_conflicts; /* ADD, REMOVE: other changes that came first */
+    unsigned n_conflicts; /* of a change: other changes that came first */
     debros_bytes result;  /* SEAL, OPEN */
     const debros_seal_info *info;
+    struct dbr_seal_listing *listing; /* LIST */
+    const debros_seal_info **seals;
+    size_t n_seals;
 };
+
+static inline bool dbr_seal_op_replaces_key(enum dbr_seal_op op)
+{
+    return op == DBR_SEAL_OP_REMOVE || op == DBR_SEAL_OP_ROTATE;
+}
 
 /* seal.c: frees a call that was not submitted. Returns `err`; `why` is static. */
 int dbr_seal_refuse(struct dbr_call *call, int err, const char *why);
@@ -105,15 +115,27 @@ uint32_t dbr_seal_values_epoch(struct dbr_call *call);
 int dbr_seal_values_decrypt(struct dbr_call *call, debros_detail *detail);
 
 /* seal_table.c */
+/* Whether the query of the call has failed because the table does not exist. */
+bool dbr_seal_table_is_missing(const struct dbr_call *call);
+/* NULL: out of memory. */
+const debros_seal_info *dbr_seal_table_info(struct dbr_arena *arena,
+                                            const struct dbr_keyring *ring);
 /* Sets the `info` of the call. Errors: ENOMEM. */
 int dbr_seal_table_describe(struct dbr_call *call, const struct dbr_keyring *ring);
 /* Builds the query of a load. False: out of memory. */
 bool dbr_seal_table_select(struct dbr_call *call);
-/* Builds the transaction of CREATE, ADD or REMOVE. Errors: see dbr_seal_change(). */
+/* Builds the transaction of a change. Errors: see dbr_seal_change(). */
 int dbr_seal_table_change(debros_node *node, struct dbr_call *call,
                           debros_detail *detail);
 /* The outcome of that transaction. ECONFLICT: another change came first. */
 int dbr_seal_table_outcome(const struct dbr_call *call, debros_detail *detail);
+
+/* seal_list.c */
+/* Builds the query for the first page. False: out of memory. */
+bool dbr_seal_list_begin(struct dbr_call *call);
+/* Takes a page. EAGAIN: submit the call again, for the next page. */
+int dbr_seal_list_answered(debros_node *node, struct dbr_call *call,
+                           debros_detail *detail);
 
 /* seal_feed.c */
 /* Errors: ENOMEM. */

@@ -6,6 +6,9 @@
 #include "base/detail.h"
 #include "seal/change.h"
 
+/* SQLITE_ERROR. For the query of a load, it means that the table does not exist. */
+#define REASON_SQL_ERROR 1
+
 #define REFUSE " BEGIN SELECT RAISE(ABORT, 'only an owner can change a seal'); END"
 
 /* Signatures protect the content of a keyring. The triggers keep other writers from
@@ -80,10 +83,17 @@ bool dbr_seal_table_select(struct dbr_call *call)
     return build(call, 0, SELECT, NULL);
 }
 
-int dbr_seal_table_describe(struct dbr_call *call, const struct dbr_keyring *ring)
+bool dbr_seal_table_is_missing(const struct dbr_call *call)
+{
+    return call->status == DEBROS_ESQL && call->request.reason == REASON_SQL_ERROR;
+}
+
+const debros_seal_info *dbr_seal_table_info(struct dbr_arena *arena,
+                                            const struct dbr_keyring *ring)
 {
     enum { NAME_SIZE = DBR_PEER_ID_TEXT_SIZE + DBR_SEAL_NAME_MAX + 1 };
-    struct dbr_arena *arena = &call->request.arena;
+    struct dbr_peer_id id;
+    char creator[DBR_PEER_ID_TEXT_SIZE];
     debros_seal_info *info = dbr_arena_calloc(arena, 1, sizeof(*info));
     char *name = dbr_arena_alloc(arena, NAME_SIZE);
     const char **readers = dbr_arena_calloc(arena, ring->n_readers, sizeof(*readers));
@@ -91,24 +101,29 @@ int dbr_seal_table_describe(struct dbr_call *call, const struct dbr_keyring *rin
     char *texts = dbr_arena_calloc(arena, ring->n_readers, DBR_PEER_ID_TEXT_SIZE);
     if (info == NULL || name == NULL || readers == NULL || owners == NULL ||
         texts == NULL) {
-        return DEBROS_ENOMEM;
+        return NULL;
     }
-    snprintf(name, NAME_SIZE, "%s/%s", call->sealed->seal->creator, ring->name.text);
+    dbr_peer_id_from_key(&id, ring->name.creator);
+    snprintf(name, NAME_SIZE, "%s/%s", dbr_peer_id_text(&id, creator), ring->name.text);
     *info = (debros_seal_info){.name = name,
                                .epoch = ring->keys.epoch,
                                .readers = readers,
                                .n_readers = ring->n_readers,
                                .owners = owners};
     for (size_t i = 0; i < ring->n_readers; i++) {
-        struct dbr_peer_id id;
         dbr_peer_id_from_key(&id, ring->readers[i].public_key);
         readers[i] = dbr_peer_id_text(&id, texts + i * DBR_PEER_ID_TEXT_SIZE);
         if (ring->readers[i].appointed != 0) {
             owners[info->n_owners++] = readers[i];
         }
     }
-    call->sealed->info = info;
-    return 0;
+    return info;
+}
+
+int dbr_seal_table_describe(struct dbr_call *call, const struct dbr_keyring *ring)
+{
+    call->sealed->info = dbr_seal_table_info(&call->request.arena, ring);
+    return call->sealed->info != NULL ? 0 : DEBROS_ENOMEM;
 }
 
 static bool build_write(debros_node *node, struct dbr_call *call,
@@ -138,8 +153,8 @@ int dbr_seal_table_change(debros_node *node, struct dbr_call *call, debros_detai
         .name = &sealed->id.name,
         .from = sealed->op == DBR_SEAL_OP_CREATE ? NULL : &sealed->seal->ring,
         .peers = req->peers,
-        .n_peers = req->n_peers,
-        .removes = sealed->op == DBR_SEAL_OP_REMOVE,
+        .n_peers = sealed->op == DBR_SEAL_OP_ROTATE ? 0 : req->n_peers,
+        .removes = dbr_seal_op_replaces_key(sealed->op),
         .as_owner = req->as_owner,
         .me = &node->identity,
         .rng = &node->rng};

@@ -103,8 +103,11 @@ static int load_identity(debros_node *node, bool may_create, debros_detail *deta
 {
     const char *path = node->config.identity_path;
     int err;
-    if (path == NULL) {
-        err = 0; /* debros_node_create() has made the key, in memory */
+    if (!node->has_key_file) {
+        err = node->identity_status;
+        if (err != 0) {
+            dbr_detail_set(detail, err, "%s", node->identity_detail.text);
+        }
     } else if (may_create) {
         err = dbr_identity_load_or_create(&node->identity, path, &node->rng, detail);
     } else {

@@ -9,6 +9,7 @@ int dbr_detail_vset(debros_detail *detail, int err, const char *format, va_list 
 {
     if (detail != NULL) {
         dbr_text_format(detail->text, DBR_DETAIL_SIZE, format, args);
+        debros_hide_secrets(detail->text);
     }
     return dbr_detail_reason(detail, 0, err);
 }

@@ -40,6 +40,7 @@ static void write_line(const struct dbr_logger *logger, enum debros_log_level le
 {
     char line[LINE_SIZE];
     dbr_text_format(line, sizeof(line), format, args);
+    debros_hide_secrets(line);
     dbr_text_clean(line);
     debros_log_record record = {
         .level = level, .module = module, .peer = short_peer(peer), .message = line};

@@ -77,27 +77,36 @@ static int from_bytes(struct dbr_invite *out, debros_bytes bytes)
     return err;
 }
 
+static int from_text(struct dbr_invite *out, const char *text, size_t prefix)
+{
+    size_t size = strlen(text) + 1;
+    char *plain = size <= DBR_INVITE_MAX_TEXT + 1 ? dbr_malloc(2 * size) : NULL;
+    if (plain == NULL) {
+        return DEBROS_EINVAL;
+    }
+    uint8_t *bytes = (uint8_t *)plain + size;
+    size_t len = dbr_secret_strip(plain, text);
+    int n = dbr_base64url_decode(bytes, size, plain + prefix, len - prefix);
+    int err = n < 0 ? n : from_bytes(out, dbr_bytes(bytes, (size_t)n));
+    dbr_free(plain);
+    return err;
+}
+
 bool dbr_invite_is_code(const char *text)
 {
-    return strncmp(text, DBR_CODE_PREFIX, strlen(DBR_CODE_PREFIX)) == 0;
+    return debros_secret_kind(text) == DEBROS_SECRET_ACCESS_CODE;
 }
 
 int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *detail)
 {
     bool is_code = dbr_invite_is_code(text);
-    size_t prefix = strlen(is_code ? DBR_CODE_PREFIX : DBR_INVITE_PREFIX);
     *out = (struct dbr_invite){0};
-    if (!is_code && strncmp(text, DBR_INVITE_PREFIX, prefix) != 0) {
+    if (!is_code && debros_secret_kind(text) != DEBROS_SECRET_JOIN_TOKEN) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "an invite begins with \"" DBR_INVITE_PREFIX
                               "\": copy all that `debros invite` printed");
     }
-    size_t len = strlen(text);
-    uint8_t *bytes = len <= DBR_INVITE_MAX_TEXT ? dbr_malloc(len) : NULL;
-    int n = bytes == NULL ? DEBROS_EINVAL
-                          : dbr_base64url_decode(bytes, len, text + prefix, len - prefix);
-    int err = n < 0 ? n : from_bytes(out, dbr_bytes(bytes, (size_t)n));
-    dbr_free(bytes);
+    int err = from_text(out, text, strlen(is_code ? DBR_CODE_PREFIX : DBR_INVITE_PREFIX));
     if (is_code && (err != 0 || out->rights == 0)) {
         return dbr_detail_set(
             detail, DEBROS_EINVAL,

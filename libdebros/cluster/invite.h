@@ -12,11 +12,10 @@
 #define DBR_CLUSTER_INVITE_H
 
 #include "base/buf.h"
+#include "base/secret.h"
 #include "crypto/keypair.h"
 #include "multi/multiaddr.h"
 
-#define DBR_INVITE_PREFIX      "debros-invite-"
-#define DBR_CODE_PREFIX        "debros-code-"
 #define DBR_INVITE_MAX_MEMBERS 8
 #define DBR_INVITE_MAX_TEXT    8192
 
@@ -32,7 +31,7 @@ struct dbr_invite {
 
 /* Appends the text and a NUL. Returns 0 or ENOMEM. */
 int dbr_invite_encode(struct dbr_buf *out, const struct dbr_invite *invite);
-/* Returns 0, EINVAL (with detail) or ENOMEM. */
+/* Ignores white space. Returns 0, EINVAL (with detail) or ENOMEM. */
 int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *detail);
 
 /* Whether the text begins like an access code. */

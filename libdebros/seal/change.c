@@ -23,8 +23,9 @@ static int check(const struct dbr_seal_change *change, debros_detail *detail)
     const struct dbr_seal_reader *me = dbr_keyring_find(from, change->me->public_key);
     if (me == NULL || me->appointed == 0) {
         return dbr_detail_set(detail, DEBROS_EACCES,
-                              "only an owner of the seal %s can change its readers",
-                              change->name->text);
+                              "only an owner of the seal %s can change its %s",
+                              change->name->text,
+                              change->n_peers > 0 ? "readers" : "key");
     }
     if (from->revision == UINT32_MAX ||
         (change->removes && from->keys.epoch == DBR_SEAL_EPOCHS_MAX)) {

@@ -93,12 +93,33 @@ static void a_folder_that_is_missing_is_an_error(void **state)
                      DEBROS_ENOTFOUND);
 }
 
+static void the_text_of_a_key_stands_for_its_file(void **state)
+{
+    (void)state;
+    char peer[64], again[64], text[128];
+    debros_detail detail;
+    const char *path = harness_path(&folder, "debros-key-text");
+    assert_int_equal(debros_identity_new(path, peer, NULL), 0);
+    assert_int_equal(debros_identity_export(path, text, NULL), 0);
+    assert_int_equal(debros_identity_read(text, again, NULL), 0);
+    assert_string_equal(again, peer);
+    assert_int_equal(debros_identity_new(text, again, NULL), DEBROS_EINVAL);
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        char right = text[i];
+        text[i] = right == 'A' ? 'B' : 'A';
+        assert_int_not_equal(debros_identity_read(text, again, &detail), 0);
+        assert_null(strstr(detail.text, text + 80));
+        text[i] = right;
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_made_once_and_kept),
         cmocka_unit_test(a_file_is_never_replaced),
         cmocka_unit_test(the_public_call_tells_the_peer_id),
+        cmocka_unit_test(the_text_of_a_key_stands_for_its_file),
         cmocka_unit_test(a_folder_that_is_missing_is_an_error),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

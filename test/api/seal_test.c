@@ -40,10 +40,28 @@ static void wrong_arguments_are_refused_at_once(void **state)
     assert_int_equal(put(node, "", "a", dbr_bytes_str("b")), DEBROS_EINVAL);
 }
 
+static void an_owner_rotates_the_key(void **state)
+{
+    (void)state;
+    create_seal("rotated");
+    assert_int_equal(put(client, seal, "old", dbr_bytes_str("one")), 0);
+    assert_int_equal(manage(debros_seal_rotate, client, NULL), DEBROS_EACCES);
+    const char *ignored = ABSENT;
+    debros_sealed req = {.seal = seal, .peers = &ignored, .n_peers = 1};
+    assert_int_equal(RUN(debros_seal_rotate, node, req), 0);
+    assert_int_equal(req.info->epoch, 2);
+    assert_int_equal(req.info->n_readers, 3);
+    assert_int_equal(put(client, seal, "new", dbr_bytes_str("two")), 0);
+    assert_int_equal(get(node, NULL, "new", 0).data[1], 2); /* the epoch */
+    assert_text(get(node, seal, "new", 0), "two");
+    assert_text(get(node, seal, "old", 0), "one");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(another_reader_opens_a_value_in_its_place),
+        cmocka_unit_test(an_owner_rotates_the_key),
         cmocka_unit_test(wrong_arguments_are_refused_at_once),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -37,6 +37,7 @@ fuzz_targets = [
   'reader',
   'record',
   'seal',
+  'secret',
   'segment',
   'splitter',
   'sql',

@@ -53,3 +53,10 @@ test('readers change', async () => {
   assert.deepEqual(await cards.show(),
     { name: `${me}/cards`, epoch: 2, readers: [me], owners: [me] });
 });
+
+test('a seal gets a new key, and is listed', async () => {
+  const { epoch } = await cards.show();
+  const info = await cards.rotate();
+  assert.equal(info.epoch, epoch + 1);
+  assert.deepEqual(await db.seals(), [info]);
+});

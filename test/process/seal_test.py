@@ -63,6 +63,20 @@ class Seals(ClusterCase):
         self.assertEqual((pair["value"], pair["ttl_ms"] > 3_000_000), ("one", True))
         self.fails(self.at(3, "seal", "renew", name), 3, "is not a reader")
 
+    def test_list_and_rotate(self):
+        self.ok(1, "ns", "create", "listed")
+        there, second = ("-n", "listed"), self.peer(2)
+        self.assertEqual(self.seal(1, "list", *there), [])
+        self.seal(1, "create", "alone", *there)
+        name = self.seal(1, "create", "shared", second, *there)["name"]
+        self.fails(self.at(2, "seal", "rotate", name, *there), 3, "only an owner")
+        info = self.seal(1, "rotate", "shared", *there)
+        self.assertEqual((info["epoch"], info["readers"][1:]), (2, [second]))
+        self.assertEqual([row["access"] for row in self.seal(2, "list", *there)],
+                         ["none", "reader"])
+        self.assertEqual(self.seal(1, "list", "--reader", second, *there),
+                         [{**info, "access": "owner"}])
+
     def test_another_admin_restores_a_seal_under_another_name(self):
         self.ok(1, "ns", "create", "shop")
         info = self.seal(1, "create", "cards", "-n", "shop")

@@ -48,6 +48,12 @@ class Seals(unittest.IsolatedAsyncioTestCase):
         await self.cards.add(both[1], owner=True)
         self.assertEqual(self.theirs.show(), (f'{both[0]}/cards', 2, both, both))
 
+    async def test_list_and_rotate(self):
+        info = await self.cards.rotate()
+        self.assertEqual((info.epoch, len(info.readers)), (2, 2))
+        self.assertEqual((self.client.seals(), await self.node.seals()), ([info], [info]))
+        self.assertRaises(debros.AccessError, self.theirs.rotate)
+
 
 if __name__ == '__main__':
     unittest.main()

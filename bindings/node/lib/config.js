@@ -11,7 +11,8 @@ const known = Object.getOwnPropertyNames(native.Config.prototype)
 
 function levelNumber(name) {
   if (!LOG_LEVELS.includes(name)) {
-    throw new TypeError(`there is no '${name}'; there are: ${LOG_LEVELS.join(', ')}`);
+    throw new TypeError(
+      `there is no '${native.hideSecrets(String(name))}'; there are: ${LOG_LEVELS.join(', ')}`);
   }
   return LOG_LEVELS.indexOf(name);
 }

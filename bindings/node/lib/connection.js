@@ -6,6 +6,7 @@ const os = require('node:os');
 const path = require('node:path');
 const { makeConfig } = require('./config');
 const { Dht } = require('./dht');
+const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
 const { findCluster } = require('./target');
@@ -158,7 +159,7 @@ class Connection extends Namespace {
  * an access code.
  */
 async function connect(where, { signal, identity, ...options } = {}) {
-  const fixed = { client: true, ...findCluster(where, identity) };
+  const fixed = { client: true, ...findCluster(where, pathOrText(identity)) };
   return new Connection(await Link.open(makeConfig(options, fixed), signal));
 }
 

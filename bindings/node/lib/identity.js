@@ -1,8 +1,20 @@
 'use strict';
-// Key files.
+// Keys, in files and as text.
 
 const native = require('./native');
 const { fromNative } = require('./errors');
+
+const KEY_FILE_START = Buffer.from([0x08, 0x01, 0x12, 0x40]);
+
+/** Converts the content of a key file to the text of the key. Other values stay as they are. */
+function pathOrText(key) {
+  if (!(key instanceof Uint8Array)) {
+    return key;
+  }
+  const bytes = Buffer.from(key);
+  return bytes.indexOf(KEY_FILE_START) === 0
+    ? `debros-key-${bytes.toString('base64url')}` : bytes.toString();
+}
 
 async function call(name, path) {
   try {
@@ -12,10 +24,13 @@ async function call(name, path) {
   }
 }
 
-/** Returns the peer id of a key file. */
-const identity = (path) => call('identity', path);
+/** Returns the peer id of a key. */
+const identity = (key) => call('identity', pathOrText(key));
+
+/** Returns the text of a key, which works in the place of its file. It is a secret. */
+const exportIdentity = (key) => call('exportIdentity', pathOrText(key));
 
 /** Creates a key file, and returns its peer id. */
 const newIdentity = (path) => call('newIdentity', path);
 
-module.exports = { identity, newIdentity };
+module.exports = { exportIdentity, identity, newIdentity, pathOrText };

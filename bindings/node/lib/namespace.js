@@ -28,6 +28,11 @@ class Namespace {
     return new Sealed(this.#link, this.#name, seal);
   }
 
+  /** Lists the seals. One whose keys no owner has signed has the epoch 0. */
+  seals(options) {
+    return this.#link.request('sealList', [this.#name], options);
+  }
+
   get name() {
     return this.#name;
   }
@@ -175,6 +180,10 @@ class Sealed extends Namespace {
 
   remove(peers, options) {
     return this.#request('sealRemove', [peers], options);
+  }
+
+  rotate(options) {
+    return this.#request('sealRotate', [], options);
   }
 
   show(options) {

@@ -5,6 +5,7 @@ const native = require('./native');
 const { makeConfig } = require('./config');
 const { Connection } = require('./connection');
 const { fromNative } = require('./errors');
+const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 
 class Node extends Connection {
@@ -44,8 +45,9 @@ async function init(dataDir) {
 }
 
 /** Starts the node in a folder, or a new node with options.invite. */
-async function startNode(dataDir, { signal, ...options } = {}) {
-  return new Node(await Link.open(makeConfig(options, { dataDir }), signal));
+async function startNode(dataDir, { signal, identity, ...options } = {}) {
+  const config = makeConfig({ identityPath: pathOrText(identity), ...options }, { dataDir });
+  return new Node(await Link.open(config, signal));
 }
 
 module.exports = { Node, init, startNode };

@@ -101,7 +101,8 @@ export interface NodeSettings {
   /** With more connections than this, a node closes unused ones. maxConnections limits
    * both water marks. From 1 to 65536. Default: 64. */
   highWater?: number;
-  /** The key file of the node. If not set: identity.key in the folder of the node. */
+  /** The key of the node: its file, a pipe, or its text from `debros identity export`. If
+   * not set: identity.key in the folder of the node. */
   identityPath?: string;
   /** If true, unauthenticated peers can use the standard protocols of libp2p, and nothing
    * else. */

@@ -20,7 +20,8 @@ function firstLine(file) {
 function ofFolder(folder) {
   if (!fs.existsSync(folder)) {
     throw new classes.NotFoundError(
-      `no node has its data in ${folder}: there is no such folder`, 'ENOTFOUND');
+      `no node has its data in ${native.hideSecrets(folder)}: there is no such folder`,
+      'ENOTFOUND');
   }
   const address = firstLine(path.join(folder, 'peer.info'));
   if (!address) {

@@ -49,6 +49,14 @@ inline bool is_access_code(const std::string &text)
 {
     return debros::is_access_code(text);
 }
+inline std::string export_identity(const std::string &path)
+{
+    return debros::export_identity(path);
+}
+inline std::string hide_secrets(const std::string &message)
+{
+    return debros::hide_secrets(message);
+}
 
 // A node or a client, for one JavaScript thread. Each call returns the number of a
 // request, or throws debros::Error when it is refused at once. After drain() has returned
@@ -359,6 +367,14 @@ class Connection
                               std::vector<std::string> peers)
     {
         return begin(sealed(ns).remove(std::move(peers)), ms);
+    }
+    std::uint32_t seal_rotate(std::uint32_t ms, js::Scope ns)
+    {
+        return begin(sealed(ns).rotate(), ms);
+    }
+    std::uint32_t seal_list(std::uint32_t ms, js::Scope ns)
+    {
+        return begin(node().ns(ns.ns).seals(), ms);
     }
     std::uint32_t seal_show(std::uint32_t ms, js::Scope ns)
     {

@@ -92,6 +92,7 @@ Napi::Value to_js(Napi::Env env, const debros::Rows &rows);
 Napi::Value to_js(Napi::Env env, const debros::Pair &pair);
 Napi::Value to_js(Napi::Env env, const std::optional<debros::Pair> &pair);
 Napi::Value to_js(Napi::Env env, const debros::Topic &topic);
+Napi::Value to_js(Napi::Env env, const debros::SealInfo &info);
 Napi::Value to_js(Napi::Env env, const std::vector<debros::Header> &items);
 Napi::Value to_js(Napi::Env env, const debros::Check &check);
 Napi::Value to_js(Napi::Env env, const debros::Peer &peer);

@@ -42,8 +42,18 @@ from ._errors import (
     UnreachableError,
 )
 from ._native import version
-from ._open import Node, Opening, connect, identity, init, new_identity, recover
+from ._open import (
+    Node,
+    Opening,
+    connect,
+    export_identity,
+    identity,
+    init,
+    new_identity,
+    recover,
+)
 from ._reply import Reply
+from ._secret import hide_secrets
 from ._values import (
     Backup,
     Bucket,
@@ -148,6 +158,8 @@ __all__ = [
     "UnreachableError",
     "Watch",
     "connect",
+    "export_identity",
+    "hide_secrets",
     "identity",
     "init",
     "new_identity",

@@ -28,6 +28,7 @@ from ._values import (
     Record,
     Row,
     Rows,
+    SealInfo,
     Status,
     Stored,
     Table,
@@ -52,6 +53,10 @@ class AsyncNamespace:
     def sealed(self, seal: str) -> AsyncSealed:
         """Returns this namespace with end-to-end encryption. `seal` is NAME or CREATOR/NAME."""
         return AsyncSealed(self._native, self.name, seal)
+
+    def seals(self) -> Reply[list[SealInfo]]:
+        """Lists the seals. One whose keys no owner has signed has the epoch 0."""
+        return self._native.seal_list(self.name)
 
     def execute(
         self,

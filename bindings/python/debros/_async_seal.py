@@ -35,6 +35,10 @@ class AsyncSeal:
         """Removes readers, and gives the others a new key. It takes one second."""
         return self._native.seal_remove(*self._seal, peers)
 
+    def rotate(self) -> Reply[SealInfo]:
+        """Gives the same readers a new key. It takes one second."""
+        return self._native.seal_rotate(*self._seal)
+
     def show(self) -> Reply[SealInfo]:
         """Returns the full name, the owners and the readers of the seal."""
         return self._native.seal_show(*self._seal)

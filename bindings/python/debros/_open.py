@@ -16,6 +16,7 @@ from ._async import AsyncConnection
 from ._blocking import Connection
 from ._errors import AccessError, ExistsError, InvalidError, NotFoundError, UnreachableError
 from ._loop import OnLoop
+from ._secret import Key, Secret, hide_secrets, is_code, is_key, path_or_text
 from ._settings import CONNECT_TIMEOUT, ClientSettings, NodeSettings
 from ._values import Recovery
 
@@ -42,7 +43,7 @@ class Opening:
         self, settings: Callable[[], dict[str, Any]], where: str, patience: float
     ) -> None:
         self._settings = settings
-        self._where = where
+        self._where = hide_secrets(where)
         self._patience = patience
         self._opened: Connection | None = None
         self._async_opened: AsyncConnection | None = None
@@ -106,8 +107,11 @@ class Opening:
             await self._async_opened.close()
 
 
-def _find_node(folder: Path) -> tuple[str, str]:
+def find_node(folder: Path) -> tuple[str, str]:
     """Returns the address of the node in `folder`, and a key that it accepts."""
+    name = hide_secrets(str(folder))
+    if not os.path.isdir(folder) and name != str(folder):  # an OSError would show it
+        raise NotFoundError(f"there is no folder {name}: name that of a node, or an address")
     try:
         address = (folder / "peer.info").read_text(encoding="utf-8").split("\n")[0]
     except (FileNotFoundError, NotADirectoryError):
@@ -125,24 +129,29 @@ def _find_node(folder: Path) -> tuple[str, str]:
 def _with_code(code: str, key: str) -> dict[str, Any]:
     if not key:  # a key in memory would waste a use of the code
         raise InvalidError("an access code gives roles to a key: name its file with identity=")
-    return {"client": True, "invite": code, "identity_path": key}
+    return {"client": True, "invite": Secret(code), "identity_path": key}
 
 
-def _is_code(text: str) -> bool:
-    return text.isascii() and _native.is_access_code(text) and not os.path.exists(text)
+def _check_key(key: str) -> None:
+    """The library would create a missing key file."""
+    if not key or is_key(key) or os.path.exists(key):
+        return
+    if hide_secrets(key) != key:
+        _native.identity(key)  # it says what is wrong with this secret
+    raise NotFoundError(f"there is no key file {key}")
 
 
 def connect(
     node: Folder | Sequence[str] | None = None,
     *,
-    identity: Folder | None = None,
+    identity: Key | None = None,
     **settings: Unpack[ClientSettings],
 ) -> Opening:
     """Connects to a cluster as a client. If its node fails, the client uses another one.
 
     `node` is the folder of a node on this machine, an address that ends in /p2p/ID, or a list
-    of them; default: the variable DEBROS_NODE. `identity` is the file of a key that the cluster
-    knows; default: operator.key in the folder, then DEBROS_IDENTITY.
+    of them; default: the variable DEBROS_NODE. `identity` is a key that the cluster knows: its
+    file, a pipe, or its text; default: operator.key in the folder, then DEBROS_IDENTITY.
 
     `node` can also be an access code. It gives its roles to the key in `identity`. If that file
     does not exist, it is created.
@@ -152,26 +161,25 @@ def connect(
         where = node if node is not None else os.environ.get("DEBROS_NODE", "")
         if not where:
             raise InvalidError("no node is given: name a folder or an address")
-        key = "" if identity is None else os.fspath(identity)
+        key = "" if identity is None else path_or_text(identity)
         if isinstance(where, str | os.PathLike):
             text = os.fspath(where)
-            if _is_code(text):
-                key = key or os.environ.get("DEBROS_IDENTITY", "")
+            if is_code(text):
+                key = key or Secret(os.environ.get("DEBROS_IDENTITY", ""))
                 return {**_with_code(text, key), **settings}
             if "/p2p/" in text and text.startswith("/"):
                 addresses = [text]
             else:
-                address, own = _find_node(Path(text))
+                address, own = find_node(Path(text))
                 addresses, key = [address], key or own
         else:
             addresses = [os.fspath(one) for one in where]
-        key = key or os.environ.get("DEBROS_IDENTITY", "")
-        if key and not os.path.exists(key):  # the library would create a new key
-            raise NotFoundError(f"there is no key file {key}")
+        key = key or Secret(os.environ.get("DEBROS_IDENTITY", ""))
+        _check_key(key)
         return {"client": True, "bootstrap": addresses, "identity_path": key, **settings}
 
     where = str(node or os.environ.get("DEBROS_NODE", ""))
-    if _is_code(where):  # it is a secret, so errors do not repeat it
+    if is_code(where):  # it is a secret, so errors do not repeat it
         where = "the cluster of the access code"
     return Opening(find, where, settings.get("connect_timeout", CONNECT_TIMEOUT) + _MARGIN)
 
@@ -207,9 +215,14 @@ def recover(folder: Folder, *, only_look: bool = False) -> Recovery:
     return found
 
 
-def identity(path: Folder) -> str:
-    """Returns the peer id of a key file."""
-    return _native.identity(os.fspath(path))
+def identity(path: Key) -> str:
+    """Returns the peer id of a key: a file, a pipe or a text."""
+    return _native.identity(path_or_text(path))
+
+
+def export_identity(path: Key) -> str:
+    """Returns the text of a key, which connect() takes as `identity`. It is a secret."""
+    return Secret(_native.export_identity(path_or_text(path)))
 
 
 def new_identity(path: Folder) -> str:

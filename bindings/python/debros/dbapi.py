@@ -26,6 +26,7 @@ from ._blocking import Namespace
 from ._blocking_tx import Tx
 from ._open import Folder
 from ._open import connect as _connect
+from ._secret import Key
 from ._settings import ClientSettings
 from ._sql import Params, first_words, in_order, may_insert
 from ._values import Row, Rows
@@ -437,7 +438,7 @@ def connect(
     node: Folder | Sequence[str] | None = None,
     *,
     namespace: str = "default",
-    identity: Folder | None = None,
+    identity: Key | None = None,
     autocommit: bool = True,
     **settings: Unpack[ClientSettings],
 ) -> Connection:

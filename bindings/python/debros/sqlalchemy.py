@@ -10,13 +10,14 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Protocol, TypeVar, get_type_hints
 
-from sqlalchemy import URL, Connection, Table, exc, pool, util
+from sqlalchemy import URL, Connection, Engine, Table, exc, pool, util
 from sqlalchemy.dialects.sqlite.base import SQLiteExecutionContext
 from sqlalchemy.engine.interfaces import IsolationLevel
 
 from . import _sqlalchemy_driver
 from . import dbapi as _dbapi
 from ._retry import ATTEMPTS, AsyncRetry, Retry, finished
+from ._secret import Secret, hide_secrets, is_key
 from ._settings import ClientSettings
 from ._sql import first_words
 from ._sqlalchemy_schemas import SchemaDialect
@@ -29,7 +30,7 @@ Scope_co = TypeVar("Scope_co", covariant=True)
 _OPTIONS = {
     "node": str,
     "namespace": str,
-    "identity": str,
+    "identity": Secret,
     "schema": str,
     **get_type_hints(ClientSettings),
 }
@@ -40,7 +41,7 @@ _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?
 def _schema(name: str) -> str:
     if not re.fullmatch(r"[\w-]+", name) or name.lower() in _OF_SQLITE:
         raise exc.ArgumentError(
-            f"the URL option schema is {name!r}: use letters, digits, _ and -, "
+            f"the URL option schema is {hide_secrets(name)!r}: use letters, digits, _ and -, "
             f"and none of the names {', '.join(_OF_SQLITE)}"
         )
     return name
@@ -51,7 +52,7 @@ def _option(name: str, text: str | tuple[str, ...]) -> Any:
     kind = _OPTIONS.get(name)
     if kind is None:
         raise exc.ArgumentError(
-            f"the URL option {name!r} is unknown: use {', '.join(_OPTIONS)}"
+            f"the URL option {hide_secrets(name)!r} is unknown: use {', '.join(_OPTIONS)}"
         )
     if name == "node":
         return text
@@ -63,8 +64,19 @@ def _option(name: str, text: str | tuple[str, ...]) -> Any:
         return util.asbool(text) if kind is bool else kind(text)
     except ValueError:
         raise exc.ArgumentError(
-            f"the URL option {name} is {text!r}: use a value of the type {kind.__name__}"
+            f"the URL option {name} is {hide_secrets(text)!r}: "
+            f"use a value of the type {kind.__name__}"
         ) from None
+
+
+class _QuietURL(URL):
+    """Hides keys and access codes wherever SQLAlchemy hides a password."""
+
+    __slots__ = ()
+
+    def render_as_string(self, hide_password: bool = True) -> str:
+        text = super().render_as_string(hide_password)
+        return hide_secrets(text) if hide_password else text
 
 
 class _Context(SQLiteExecutionContext):
@@ -108,8 +120,17 @@ class Dialect(SchemaDialect):
         """Lets create_async_engine() take the same URL."""
         return AsyncDialect
 
+    @classmethod
+    def engine_created(cls, engine: Engine) -> None:
+        """Keeps secrets out of the repr of the engine and of its URL."""
+        if hide_secrets(str(engine.url)) != str(engine.url):
+            engine.url = _QuietURL(*engine.url)
+
     def create_connect_args(self, url: URL) -> tuple[list[Any], dict[str, Any]]:
         """Converts a URL to the arguments of connect()."""
+        if is_key(str(url.password)):  # debros://:KEY@/folder
+            query = {**url.query, "identity": str(url.password)}
+            url = URL.create(url.drivername, url.username, None, *url[3:6], query)
         if url.host or url.port or url.username or url.password:
             raise exc.ArgumentError(f"the URL has a host, port, user or password: {_URLS}")
         if url.database and "node" in url.query:

@@ -13,7 +13,8 @@ using debros::Config;
 
 [[noreturn]] void refuse(const char *name, py::handle value, const char *wanted)
 {
-    PyErr_Format(PyExc_ValueError, "%s is %s, and not %R", name, wanted, value.ptr());
+    std::string shown = debros::hide_secrets(py::repr(value));
+    PyErr_Format(PyExc_ValueError, "%s is %s, and not %s", name, wanted, shown.c_str());
     throw py::error_already_set();
 }
 

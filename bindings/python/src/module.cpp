@@ -480,7 +480,11 @@ void bind_module(py::module_ &m)
         return to_python(found);
     });
     m.def("new_identity", &debros::new_identity);
+    m.def("export_identity", &debros::export_identity);
     m.def("is_access_code", &debros::is_access_code);
+    m.def("is_key_text", &debros::is_key_text);
+    m.def("hide_secrets",
+          [](const std::string &text) { return to_bytes(debros::hide_secrets(text)); });
     m.def("identity", [](const std::string &path) { return debros::identity(path); });
 }
 

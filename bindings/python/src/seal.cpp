@@ -16,11 +16,24 @@ debros::Sealed::Peers peers_from(py::handle peers)
     return all;
 }
 
-py::object info_of(debros::Result<debros::SealInfo> &&result)
+py::object from_info(const debros::SealInfo &info)
 {
-    const debros::SealInfo &info = result.value();
     py::object type = py::module_::import("debros._values").attr("SealInfo");
     return type(info.name, info.epoch, to_python(info.readers), to_python(info.owners));
+}
+
+py::object info_of(debros::Result<debros::SealInfo> &&result)
+{
+    return from_info(result.value());
+}
+
+py::object infos_of(debros::Result<std::vector<debros::SealInfo>> &&result)
+{
+    py::list all;
+    for (const debros::SealInfo &info : result.value()) {
+        all.append(from_info(info));
+    }
+    return all;
 }
 
 py::object sealed_of(debros::Result<debros::Blob> &&result)
@@ -79,6 +92,14 @@ void bind_seals(py::class_<Connection, std::shared_ptr<Connection>> &c)
         "seal_remove", +[](Connection &self, Text ns, Text seal, py::handle peers) {
             return self.run(self.node()->ns(ns).sealed(seal).remove(peers_from(peers)),
                             info_of);
+        });
+    c.def(
+        "seal_rotate", +[](Connection &self, Text ns, Text seal) {
+            return self.run(self.node()->ns(ns).sealed(seal).rotate(), info_of);
+        });
+    c.def(
+        "seal_list", +[](Connection &self, Text ns) {
+            return self.run(self.node()->ns(ns).seals(), infos_of);
         });
     c.def(
         "seal_show", +[](Connection &self, Text ns, Text seal) {

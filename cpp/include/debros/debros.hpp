@@ -23,6 +23,7 @@
 #include "detail/pubsub.hpp"
 #include "detail/roles.hpp"
 #include "detail/seal.hpp"
+#include "detail/secret.hpp"
 #include "detail/sql.hpp"
 #include "detail/stream.hpp"
 #include "detail/tx.hpp"
@@ -54,6 +55,12 @@ class Namespace
     Sealed sealed(std::string seal) const
     {
         return Sealed(node_, name_, std::move(seal));
+    }
+    // All seals of the namespace. One whose keys no owner has signed has the epoch 0.
+    Operation<std::vector<SealInfo>> seals() const
+    {
+        return {detail::make_call(node_, debros_seal_list, detail::SealInputs{name_, ""}),
+                detail::answer<std::vector<SealInfo>, debros_sealed, detail::read_seals>};
     }
     const std::string &name() const noexcept
     {
@@ -380,7 +387,7 @@ inline void check(const Config &config)
     }
 }
 
-// Returns the peer id of a key file. Throws Error.
+// Returns the peer id of a key: a file, a pipe or a text. Throws Error.
 inline std::string identity(const std::string &path)
 {
     char peer_id[64];

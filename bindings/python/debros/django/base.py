@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import sys
 from collections.abc import Callable, Iterable, Mapping
+from pathlib import Path
 from typing import Any, Self, cast
 
 from django.core.exceptions import ImproperlyConfigured
@@ -16,6 +18,7 @@ from django.utils.asyncio import async_unsafe
 from django.utils.dateparse import parse_date, parse_datetime, parse_time
 
 from .. import _open, dbapi
+from .._secret import is_code, is_key, path_or_text
 from .._sql import Params
 from .._values import Row, Rows
 from .operations import DatabaseOperations
@@ -124,6 +127,13 @@ class DatabaseCreation(BaseDatabaseCreation):
         return _open.connect(**options)
 
 
+def _identity(settings: Any) -> str:
+    """The key in OPTIONS, or else a key's text in PASSWORD; "": there is none."""
+    password = str(settings.get("PASSWORD"))
+    key = settings["OPTIONS"].get("identity") or (password if is_key(password) else "")
+    return path_or_text(key)
+
+
 class DatabaseClient(BaseDatabaseClient):
     """`manage.py dbshell` starts `debros sql`."""
 
@@ -135,10 +145,19 @@ class DatabaseClient(BaseDatabaseClient):
         options = {
             "namespace": settings_dict["NAME"],
             "node": node[0] if isinstance(node, list | tuple) else node,
-            "identity": settings_dict["OPTIONS"].get("identity"),
+            "identity": _identity(settings_dict),
         }
+        # All users of the machine can see the arguments of a process, but not its variables.
+        variables = {}
+        if is_key(options["identity"]):
+            variables["DEBROS_IDENTITY"] = options.pop("identity")
+            folder = Path(options["node"] or os.environ.get("DEBROS_NODE", ""))
+            if os.path.exists(folder / "peer.info"):  # its operator.key would come first
+                options["node"] = _open.find_node(folder)[0]
+        if is_code(str(options["node"])):
+            variables["DEBROS_NODE"] = options.pop("node")
         words = [f"--{name}={value}" for name, value in options.items() if value]
-        return [cls.executable_name, "sql", *words, *parameters], None
+        return [cls.executable_name, "sql", *words, *parameters], variables or None
 
 
 class DatabaseWrapper(sqlite.DatabaseWrapper):
@@ -154,13 +173,26 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
 
     _checks_keys = True
 
+    def __init__(self, settings_dict: Any, *args: Any, **options: Any) -> None:
+        # Django's error pages and mails show the reprs of these settings.
+        for place, name in (
+            (settings_dict, "HOST"),
+            (settings_dict.get("OPTIONS", {}), "identity"),
+        ):
+            if isinstance(value := place.get(name), str | bytes) and value:
+                place[name] = path_or_text(value)
+        super().__init__(settings_dict, *args, **options)
+
     def get_connection_params(self) -> dict[str, Any]:
         given = self.settings_dict
         if not given["NAME"]:
             raise ImproperlyConfigured(
                 'DATABASES has no NAME: use a namespace, such as "default"'
             )
-        return {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
+        params = {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
+        if key := _identity(given):
+            params["identity"] = key
+        return params
 
     @async_unsafe
     def get_new_connection(self, conn_params: dict[str, Any]) -> dbapi.Connection:

@@ -27,12 +27,6 @@ struct NamespaceInfo {
     std::vector<Grant> grants;
 };
 
-// Whether the text begins like an access code, which a client takes as Config::invite.
-inline bool is_access_code(const std::string &text)
-{
-    return text.rfind("debros-code-", 0) == 0;
-}
-
 // Creates a key file, and returns its peer id. It never replaces a file. Throws Error.
 inline std::string new_identity(const std::string &path)
 {

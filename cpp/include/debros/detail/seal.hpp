@@ -7,7 +7,7 @@ namespace debros
 
 struct SealInfo {
     std::string name;                 // the full name, CREATOR/NAME
-    std::uint32_t epoch = 0;          // the number of keys: each removal adds one
+    std::uint32_t epoch = 0;          // keys so far: a removal or rotation adds one
     std::vector<std::string> readers; // peer ids, including the owners
     std::vector<std::string> owners;  // the creator is the first one
 };
@@ -49,11 +49,24 @@ inline std::string read_opened(const debros_sealed &req)
     return to_string(req.result);
 }
 
-inline SealInfo read_seal_info(const debros_sealed &req)
+inline SealInfo to_seal_info(const debros_seal_info &info)
 {
-    const debros_seal_info &info = *req.info;
     return {text(info.name), info.epoch, strings(info.readers, info.n_readers),
             strings(info.owners, info.n_owners)};
+}
+
+inline SealInfo read_seal_info(const debros_sealed &req)
+{
+    return to_seal_info(*req.info);
+}
+
+inline std::vector<SealInfo> read_seals(const debros_sealed &req)
+{
+    std::vector<SealInfo> seals;
+    for (std::size_t i = 0; i < req.n_seals; i++) {
+        seals.push_back(to_seal_info(*req.seals[i]));
+    }
+    return seals;
 }
 
 } // namespace detail
@@ -111,6 +124,11 @@ class Sealed
     Operation<SealInfo> remove(Peers peers) const
     {
         return manage(debros_seal_remove, std::move(peers), false);
+    }
+    // Gives the same readers a new key. It takes one second.
+    Operation<SealInfo> rotate() const
+    {
+        return manage(debros_seal_rotate, {}, false);
     }
     Operation<SealInfo> show() const
     {

@@ -1,0 +1,46 @@
+// Secrets as text: join tokens, access codes and keys. White space in them is ignored.
+#pragma once
+#include "error.hpp"
+
+#include <string>
+
+namespace debros
+{
+
+// Whether the text begins like an access code, which a client takes as Config::invite.
+inline bool is_access_code(const std::string &text)
+{
+    return debros_secret_kind(text.c_str()) == DEBROS_SECRET_ACCESS_CODE;
+}
+
+// Whether the text begins like a key, which can stand in the place of a key file.
+inline bool is_key_text(const std::string &text)
+{
+    return debros_secret_kind(text.c_str()) == DEBROS_SECRET_KEY;
+}
+
+// Returns the text of a key, for Config::identity_path. It is a secret. Throws Error.
+inline std::string export_identity(const std::string &path)
+{
+    char text[128];
+    debros_detail detail{};
+    if (int err = debros_identity_export(path.c_str(), text, &detail)) {
+        throw Error(err, detail);
+    }
+    return text;
+}
+
+// Returns a message with "(not shown)" in the place of each secret.
+inline std::string hide_secrets(const std::string &message)
+{
+    std::string shown;
+    for (std::size_t at = 0; at <= message.size();) {
+        std::string part = message.c_str() + at; // up to a NUL
+        at += part.size() + 1;
+        debros_hide_secrets(part.data());
+        shown.append(part.c_str()).append(at <= message.size() ? 1 : 0, '\0');
+    }
+    return shown;
+}
+
+} // namespace debros

@@ -1,0 +1,92 @@
+#include "base/secret.h"
+
+#include <stdio.h>
+
+#include "base/detail.h"
+#include "test.h"
+
+#define LINE1 "ChBq0n3yTfXo4KZb1Rr8sVwAEiD7mPz2LhQe9uJc5NgYxW6tBdK0aSvR3i"
+#define LINE2 "FoH8lCjU4pMhiAq5rNBiIyBH8AAAEGD6GlAyYAJAgBEiBk"
+#define BODY  LINE1 LINE2
+#define PEER  "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN"
+
+static void assert_shown(const char *message, const char *expected)
+{
+    char text[1024];
+    snprintf(text, sizeof(text), "%s", message);
+    assert_int_equal(dbr_secret_is_in(text), strcmp(message, expected) != 0);
+    for (int i = 0; i < 2; i++) { /* several layers hide the same message */
+        debros_hide_secrets(text);
+        assert_string_equal(text, expected);
+    }
+}
+
+static void white_space_is_ignored(void **state)
+{
+    (void)state;
+    char text[] = "\xef\xbb\xbf debros-\r\n\tcode-\xc2\xa0x\xe2\x80\x8by\xc3\xa9\xe2\x80";
+    assert_int_equal(debros_secret_kind(text), DEBROS_SECRET_ACCESS_CODE);
+    assert_int_equal(dbr_secret_strip(text, text), 18);
+    assert_string_equal(text, "debros-code-xy\xc3\xa9\xe2\x80");
+    assert_int_equal(debros_secret_kind("\ndebros-invite-"), DEBROS_SECRET_JOIN_TOKEN);
+    assert_int_equal(debros_secret_kind("debros-key-CA ESQ"), DEBROS_SECRET_KEY);
+    assert_int_equal(debros_secret_kind("debros-key-web.key"), DEBROS_SECRET_NONE);
+    assert_int_equal(debros_secret_kind(" "), DEBROS_SECRET_NONE);
+}
+
+static void a_secret_is_hidden_in_every_form(void **state)
+{
+    (void)state;
+    assert_shown("no node in debros-code-" BODY ": the folder does not exist",
+                 "no node in debros-code-(not shown): the folder does not exist");
+    assert_shown("\"debros-invite-ChBq0n3yTfXo4KZb\" is not a peer id",
+                 "\"debros-invite-(not shown)\" is not a peer id");
+    assert_shown("'debros-code-" LINE1 "\r\n> " LINE2 "'", "'debros-code-(not shown)'");
+    assert_shown("debros-code-" LINE1 "\\n" LINE2, "debros-code-(not shown)");
+    assert_shown("debros-\ncode-\nChBq 0n3y tfxo 4KZb 1Rr8", "debros-\ncode-(not shown)");
+    assert_shown("debros-key-CAESQ!" LINE2 "/peer.info",
+                 "debros-key-(not shown)/peer.info");
+    assert_shown("folder bros-code-" BODY " is missing", "folder (not shown) is missing");
+    assert_shown("folder " BODY, "folder (not shown)");
+    assert_shown("debros-key-" BODY " of " PEER " and debros-code-" BODY,
+                 "debros-key-(not shown) of " PEER " and debros-code-(not shown)");
+    assert_shown("file '\x08\x01\x12\x40\xf3z\x91 k\xee\x07pq", "file '(not shown)");
+}
+
+static void other_texts_stay(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "",
+        "debros-code-",
+        "an invite begins with \"debros-invite-\": copy all",
+        "no node in debros-code-review-2026: use DEBROS_NODE",
+        "/ip4/127.0.0.1/tcp/1/p2p/" PEER,
+        "the seal " PEER "/to-" PEER,
+        "no such index: FK_AspNetUserRoles_AspNetRoles_RoleId_AspNetUsers_UserId_OrgId",
+        "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_shown(texts[i], texts[i]);
+    }
+}
+
+static void a_detail_has_no_secret(void **state)
+{
+    (void)state;
+    debros_detail detail;
+    dbr_detail_set(&detail, DEBROS_EINVAL, "'%.40s' is wrong", "debros-code-" BODY);
+    assert_string_equal(detail.text, "'debros-code-(not shown)' is wrong");
+    assert_true(dbr_secret_is_name("'debros-code-" BODY "'"));
+    assert_false(dbr_secret_is_name("/tmp/" BODY));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(white_space_is_ignored),
+        cmocka_unit_test(a_secret_is_hidden_in_every_form),
+        cmocka_unit_test(other_texts_stay),
+        cmocka_unit_test(a_detail_has_no_secret),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
