@@ -5,7 +5,7 @@ endif
 anchat_env = environment({'PYTHONDONTWRITEBYTECODE': '1', 'DEBROS': debros.full_path()})
 anchat_env.set('PYTHONPATH', meson.project_build_root() / 'bindings/python',
   meson.project_source_root() / 'examples/anchat', meson.project_source_root() / 'test/process')
-foreach name : ['chat', 'failover', 'rules', 'source', 'wallet']
+foreach name : ['admin', 'chat', 'failover', 'layout', 'rules', 'screen', 'source', 'wallet']
   test('anchat_' + name, python_module, args: files(name + '_test.py'), suite: 'anchat',
     depends: [python_package, debros], env: anchat_env, timeout: 300)
 endforeach

@@ -18,10 +18,10 @@ ROWS, COLUMNS = 120, 160
 
 class Terminal:
 
-    def __init__(self, args, env):
+    def __init__(self, args, env, columns):
         self.fd, theirs = pty.openpty()
-        termios.tcsetwinsize(theirs, (ROWS, COLUMNS))
-        self.screen = pyte.Screen(COLUMNS, ROWS)
+        termios.tcsetwinsize(theirs, (ROWS, columns))
+        self.screen = pyte.Screen(columns, ROWS)
         self.screen.write_process_input = self.press  # the position of the cursor
         self.lock = threading.Lock()
         self.process = subprocess.Popen([*ANCHAT, *args], stdin=theirs, stdout=theirs,
@@ -40,7 +40,8 @@ class Terminal:
     def text(self):
         with self.lock:
             rows = [self.screen.buffer[y] for y in range(self.screen.cursor.y + 1)]
-            return "\n".join("".join(row[x].data for x in range(COLUMNS)).rstrip() for row in rows)
+            columns = range(self.screen.columns)
+            return "\n".join("".join(row[x].data for x in columns).rstrip() for row in rows)
 
     def messages(self):
         """(name, text) of each message on the screen."""
@@ -61,10 +62,13 @@ class Terminal:
         return self.sees(expected)
 
     def close(self):
+        if self.fd is None:
+            return
         self.process.kill()
         self.process.wait()
         self.thread.join()
         os.close(self.fd)
+        self.fd = None
 
 
 class ChatCase(ClusterCase):
@@ -85,12 +89,12 @@ class ChatCase(ClusterCase):
         return environment(ANCHAT_HOME=f"{cls.folder}/{user}", TERM="xterm", PYTHONUTF8="1")
 
     @classmethod
-    def anchat(cls, user, *args):
-        return subprocess.run([*ANCHAT, *args], env=cls.env(user), stdin=subprocess.DEVNULL,
+    def anchat(cls, user, *args, env=None):
+        return subprocess.run([*ANCHAT, *args], env=env or cls.env(user), stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=120, check=False)
 
-    def start(self, user, *args):
-        terminal = Terminal(args, self.env(user))
+    def start(self, user, *args, columns=COLUMNS):
+        terminal = Terminal(args, self.env(user), columns)
         self.addCleanup(terminal.close)
         return terminal
 

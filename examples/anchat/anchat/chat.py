@@ -2,7 +2,6 @@
 
 import contextlib
 import re
-from pathlib import Path
 from typing import NamedTuple
 
 import debros
@@ -25,7 +24,7 @@ ROOMS = """SELECT id, (SELECT coalesce(max(number), 0) FROM message WHERE room =
 
 
 class Line(NamedTuple):
-    """A message. `text` is None if its seal does not open it."""
+    """A message. `text` is None if its seal does not open it, and "" if it was deleted."""
 
     number: int
     author: str
@@ -43,18 +42,6 @@ def check_name(name: str) -> str:
     if not re.fullmatch(r"[A-Za-z0-9_]{1,20}", name):
         raise ChatError(f"'{name}' is not a valid name: use 1 to 20 letters, digits and _")
     return name
-
-
-async def init(connection: debros.AsyncConnection) -> None:
-    """Creates the namespace and its tables. It needs an admin, and can run again."""
-    if NAMESPACE not in await connection.namespaces():
-        await connection.create_namespace(NAMESPACE)
-    db = connection.namespace(NAMESPACE)
-    async with db.transaction() as transaction:
-        for sql in Path(__file__).with_name("schema.sql").read_text("utf-8").split("\n\n"):
-            transaction.execute(sql)
-    with contextlib.suppress(debros.ExistsError):
-        await db.sealed("first").create()  # creates the table of seals, which writers cannot
 
 
 class Chat:
@@ -163,7 +150,7 @@ class Chat:
 
     async def say(self, room: str, text: str) -> None:
         """Appends a message. A sealed one is bound to its number, so nobody can move it."""
-        plain = text.encode(errors="replace")
+        plain = text.encode(errors="replace") or b" "  # an empty message is a deleted one
         if len(plain) > TEXT_MAX:
             raise ChatError(f"a message has at most {TEXT_MAX} bytes, not {len(plain)}")
         for _ in range(ATTEMPTS):
@@ -177,12 +164,12 @@ class Chat:
                 return
         raise ChatError("the message was not sent, because the room is too busy: try again")
 
-    async def read(self, room: str, after: int) -> list[Line]:
-        """The next messages, up to the last one that refresh() has seen."""
+    async def read(self, room: str, after: int, last: int | None = None) -> list[Line]:
+        """The next messages, up to `last`, or to the last one that refresh() has seen."""
         rows = await self.db.execute(
             "SELECT number, author, time, body FROM message"
             " WHERE room = ? AND number > ? AND number <= ? ORDER BY number LIMIT ?",
-            (room, after, self.rooms[room], PAGE),
+            (room, after, self.rooms[room] if last is None else last, PAGE),
         )
         return [
             Line(number, author, time, await self._open(room, body, f"{number} {author}"))
@@ -190,7 +177,7 @@ class Chat:
         ]
 
     async def _open(self, room: str, body: bytes, place: str) -> str | None:
-        if is_private(room):
+        if body and is_private(room):
             try:
                 body = await self.db.sealed(room).open(body, place=place)
             except (debros.AuthenticationError, debros.AccessError, debros.NotFoundError):

@@ -2,8 +2,10 @@
 
 import asyncio
 import contextlib
+import os
+import re
+import sys
 import time
-import unicodedata
 from collections import Counter
 
 import debros
@@ -11,30 +13,37 @@ from prompt_toolkit import PromptSession
 from prompt_toolkit.completion import WordCompleter
 from prompt_toolkit.patch_stdout import StdoutProxy
 
-from . import ChatError, wallet
+from . import ChatError, layout, wallet
 from .chat import BELL, LEFT, LOBBY, Chat, Line, check_name, is_private
+from .contacts import Contacts
 
 HISTORY = 20  # messages that a user sees after entering a room
+UNREAD_MAX = 200  # the same, if there are more unread ones
 POLL_SECONDS = 3.0  # a sender can fail between its write and the bell
 
 
-def show(text: str) -> None:
-    """Prints one line. Other people must not send control characters to this terminal."""
-    print("".join("?" if unicodedata.category(c) in ("Cc", "Cs") else c for c in text))
+def show(head: str, mark: str, text: str) -> None:
+    """Prints a text of any length, which can come from other people."""
+    columns = os.get_terminal_size(sys.stdin.fileno()).columns or 80
+    print("\n".join(layout.rows(head, mark, text, columns)))
 
 
 def note(text: str) -> None:
     """Prints a line that is not a message."""
-    show(f"      -- {text}")
+    show("     ", "--", debros.hide_secrets(text))
 
 
 class Screen:
     """The current room, and the commands. The method do_X is the command /X."""
 
-    def __init__(self, chat: Chat) -> None:
+    def __init__(self, chat: Chat, contacts: Contacts) -> None:
         self.chat = chat
+        self.contacts = contacts
+        self.warnings: dict[str, str] = {}  # of this run, by name in lower case
         self.room = LOBBY
         self.shown: dict[str, int] = {}  # the number of the last message on the screen
+        self.earlier: dict[str, int] = {}  # the number before the first one on the screen
+        self.day = ""  # of the last message on the screen
         self.present: Counter[str] = Counter()  # programs in the room, by peer id
         self.presence: asyncio.Task[None] | None = None
         self.changed = asyncio.Event()
@@ -88,6 +97,10 @@ class Screen:
         word, _, rest = line.partition(" ")
         if word in self.commands:
             await self.chat.refresh()
+            name = rest.strip().partition(" ")[0].removeprefix("@").lower()
+            if word in ("/msg", "/invite") and name in self.contacts.warnings(self.chat.names):
+                await self.catch_up()
+                raise ChatError(f"nothing was sent: repeat {word} if you trust the new key")
             await self.commands[word](rest.strip())
         elif word.startswith("/"):
             raise ChatError(f"there is no command {word}: see /help")
@@ -122,40 +135,75 @@ class Screen:
         """Shows the messages after the last one on the screen."""
         chat = self.chat
         await chat.refresh()
+        for text in self.contacts.renamed(chat.names):
+            note(text)
+        warnings = self.contacts.warnings(chat.names)
+        try:
+            await self.show_messages()
+        finally:  # last, so that messages do not push a warning off the screen
+            for text in warnings.values():
+                note(text)
+            self.warnings |= warnings
+            self.contacts.accept(chat.names)
+        self.input.app.invalidate()
+
+    async def show_messages(self) -> None:
+        """Shows what the last refresh() has found in the current room."""
+        chat = self.chat
         for room in self.shown.keys() - chat.rooms.keys():
-            del self.shown[room]
+            del self.shown[room], self.earlier[room]
             note(f"you were removed from {chat.label(room)}")
         # Two users who write to each other at the same moment create two rooms.
         for room in [r for r in chat.rooms if chat.label(r) == chat.label(self.room)]:
-            self.shown.setdefault(room, max(0, chat.rooms[room] - HISTORY))
+            if room not in self.shown:
+                self.begin(room)
             while lines := await chat.read(room, after=self.shown[room]):
                 for line in lines:
                     self.print(line)
                 self.shown[room] = lines[-1].number
             await chat.mark(room, self.shown[room])
-        self.input.app.invalidate()
 
-    def print(self, line: Line) -> None:
+    def begin(self, room: str) -> None:
+        """Chooses the first message: the first unread one, or an older one."""
+        unread = self.chat.unread(room)
+        count = max(HISTORY, min(unread, UNREAD_MAX))
+        self.shown[room] = self.earlier[room] = max(0, self.chat.rooms[room] - count)
+        if self.earlier[room]:
+            new = f", {unread - count} of them unread" if unread > count else ""
+            note(f"earlier messages: {self.earlier[room]}{new}; /history shows them")
+
+    def print(self, line: Line, *, numbered: bool = False) -> None:
         """Prints a message. A diamond means that a wallet has signed for the name."""
-        clock = time.strftime("%H:%M", time.localtime(line.time))
+        when = time.localtime(line.time)
+        if self.day != (day := time.strftime("%A, %Y-%m-%d", when)):
+            self.day = day
+            note(day)
         name = self.chat.name(line.author)
-        start = f"{clock} {name:>10} {'◆' if line.author in self.chat.wallets else ' '}"
-        if line.text is None:
-            note(f"a message of {name} cannot be opened")
+        head = f"#{line.number:<4} " if numbered else ""
+        head += f"{time.strftime('%H:%M', when)} {name:>10} "
+        head += "◆" if line.author in self.chat.wallets else " "
+        if not line.text:
+            fate = "cannot be opened" if line.text is None else "was deleted"
+            note(f"message {line.number} of {name} {fate}")
         elif line.text.startswith("/me "):
-            show(f"{start} * {line.text[4:]}")
+            show(head, "*", line.text[4:])
         else:
-            show(f"{start} | {line.text}")
+            show(head, "|", line.text)
 
     async def enter(self, room: str) -> None:
         """Makes `room` the current room."""
         if self.presence is not None:
             self.presence.cancel()
         self.room, self.shown, self.present = room, {}, Counter()
+        self.earlier, self.day = {}, ""
         self.presence = asyncio.create_task(self.watch_presence(room))
         encrypted = ", which is end-to-end encrypted" if is_private(room) else ""
         note(f"you are in {self.chat.label(room)}{encrypted}")
+        owner = self.chat.label(room).removeprefix("@").partition("/")[0]
+        warning = self.warnings.get(owner.lower()) if is_private(room) else None
         await self.catch_up()
+        if warning:
+            note(warning)
 
     async def watch_presence(self, room: str) -> None:
         """Reports who comes and goes. The cluster proves the peer id, but not `member`."""
@@ -183,6 +231,27 @@ class Screen:
     async def do_join(self, label: str) -> None:
         """ROOM: Enter a room, such as lobby, alice/ops or @bob."""
         await self.enter(await self.chat.find(label))
+
+    async def do_history(self, text: str) -> None:
+        """[--numbers] [COUNT]: Show 20 earlier messages, or the last COUNT."""
+        words = text.split()
+        count = " ".join(word for word in words if word != "--numbers")
+        if not re.fullmatch(r"[0-9]{0,9}", count):
+            raise ChatError(f"'{count}' is not a number of messages: use /history 100")
+        await self.catch_up()
+        if not any((self.shown if count else self.earlier).values()):
+            note("there are no earlier messages")
+        for room, earlier in self.earlier.items():
+            last = self.shown[room] if count else earlier
+            after = max(0, last - int(count or HISTORY))
+            if after < last:
+                note(f"messages {after + 1} to {last} of {self.shown[room]}")
+            self.earlier[room], self.day = min(earlier, after), ""
+            while lines := await self.chat.read(room, after, last):
+                for line in lines:
+                    self.print(line, numbered="--numbers" in words)
+                after = lines[-1].number
+        self.day = ""
 
     async def do_leave(self, _: str) -> None:
         """Stop counting the messages of this room, and go to the lobby."""
@@ -244,7 +313,7 @@ class Screen:
         """List the commands."""
         for word, method in self.commands.items():
             operands, _, effect = (method.__doc__ or "").rpartition(": ")
-            note(f"{word + ' ' + operands:25} {effect}")
+            note(f"{word + ' ' + operands:29} {effect}")
 
     async def do_quit(self, _: str) -> None:
         """End the program."""
