@@ -200,6 +200,9 @@ int main(int argc, char **argv)
     } catch (const CLI::ParseError &error) {
         wrong = parser_text(app, line, error);
     }
+    if (wrong.rfind("unknown ", 0) == 0 && cli::has_split_secret(words_of(argc, argv))) {
+        wrong = "a token, code or key has several words: put all of it in quotes";
+    }
     return wrong.empty() ? run(chosen, line.name)
                          : complain(line.name, wrong, cli::exit_usage);
 }

@@ -60,6 +60,18 @@ void hide_secrets_on_stderr()
     std::cerr.rdbuf(hiding);
 }
 
+bool has_split_secret(const std::vector<std::string> &words)
+{
+    for (std::size_t i = 1; i < words.size(); i++) {
+        std::string first = debros::hide_secrets(words[i - 1]);
+        std::string both = debros::hide_secrets(words[i - 1] + " " + words[i]);
+        if (first != words[i - 1] && both == first) {
+            return true;
+        }
+    }
+    return false;
+}
+
 std::string read_secret()
 {
     std::string text;

@@ -66,7 +66,7 @@ class Secrets(ClusterCase):
         self.ok("query", "SELECT 1", "--identity", self.new_key()[2], DEBROS_NODE=code)
         self.ok("ns", "revoke", "default", wrapped(self.ok("ns", "code", "default", "reader")))
         words = wrapped(self.ok("invite")).split()
-        joined = self.ok("join", *words, "--data-dir", f"{self.folder}/a", "-o", "json")
+        joined = self.ok("join", "--data-dir", f"{self.folder}/a", "-o", "json", "--", *words)
         self.ok("cluster", "remove", json.loads(joined)["node_id"])
         with subprocess.Popen([DEBROS, "join", "-", "--data-dir", f"{self.folder}/b", "-ojson"],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
@@ -84,6 +84,7 @@ class Secrets(ClusterCase):
                   "config show --listen @", "config show --set logging.output_file=@",
                   f"query x --node {code[:-9]} --identity @"]
         forms = [str, wrapped, lambda s: s[:70], lambda s: f'"{s}"', lambda s: s[3:]]
+        self.fails(run("status", "--node", code[:40], code[40:80], code[80:]), 2, "in quotes")
         here = pathlib.Path(self.folder, "empty")
         here.mkdir()
         for i, secret in enumerate([self.ok("invite"), code, self.new_key()[2]]):

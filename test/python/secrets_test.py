@@ -69,6 +69,12 @@ class Secrets(unittest.TestCase):
                 else:
                     self.fail("no error")
 
+    def test_the_bytes_of_a_key_file_in_a_variable_are_refused(self):
+        raw = os.fsdecode(b"\x08\x01\x12\x40" + b"\xf3k" * 32)
+        for node in self.address, self.code:
+            with self.assertRaisesRegex(debros.InvalidError, "identity export"):
+                debros.connect(node, identity=raw).open()
+
     def test_sqlalchemy(self):
         for url in (f"debros://?node={self.code}&identity={self.key}",
                     f"debros://:{self.key}@/?node={self.address}"):

@@ -129,6 +129,8 @@ def find_node(folder: Path) -> tuple[str, str]:
 def _with_code(code: str, key: str) -> dict[str, Any]:
     if not key:  # a key in memory would waste a use of the code
         raise InvalidError("an access code gives roles to a key: name its file with identity=")
+    if not key.isprintable() and hide_secrets(key) != key:
+        _check_key(key)  # the bytes of a key file in a variable are not text
     return {"client": True, "invite": Secret(code), "identity_path": key}
 
 
@@ -137,7 +139,7 @@ def _check_key(key: str) -> None:
     if not key or is_key(key) or os.path.exists(key):
         return
     if hide_secrets(key) != key:
-        _native.identity(key)  # it says what is wrong with this secret
+        _native.identity(os.fsencode(key))  # it says what is wrong with this secret
     raise NotFoundError(f"there is no key file {key}")
 
 
@@ -217,12 +219,12 @@ def recover(folder: Folder, *, only_look: bool = False) -> Recovery:
 
 def identity(path: Key) -> str:
     """Returns the peer id of a key: a file, a pipe or a text."""
-    return _native.identity(path_or_text(path))
+    return _native.identity(os.fsencode(path_or_text(path)))
 
 
 def export_identity(path: Key) -> str:
     """Returns the text of a key, which connect() takes as `identity`. It is a secret."""
-    return Secret(_native.export_identity(path_or_text(path)))
+    return Secret(_native.export_identity(os.fsencode(path_or_text(path))))
 
 
 def new_identity(path: Folder) -> str:

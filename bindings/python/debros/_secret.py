@@ -14,12 +14,15 @@ _KEY_FILE_START = b"\x08\x01\x12\x40"
 
 
 def _utf8(text: str) -> bytes:
-    return text.encode(errors="backslashreplace")
+    try:
+        return text.encode(errors="surrogateescape")  # the bytes of a variable or file name
+    except UnicodeEncodeError:
+        return text.encode(errors="replace")
 
 
 def hide_secrets(message: str) -> str:
     """Returns a message with "(not shown)" in the place of each secret."""
-    return _native.hide_secrets(_utf8(message)).decode(errors="replace")
+    return _native.hide_secrets(_utf8(message)).decode(errors="surrogateescape")
 
 
 class Secret(str):
