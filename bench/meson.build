@@ -7,6 +7,7 @@ benchmark('store', executable('store_bench', 'store_bench.c', dependencies: dep_
 benchmark('snapshot', executable('snapshot_bench', 'snapshot_bench.c', dependencies: dep_inside,
   c_args: '-D_XOPEN_SOURCE=700'), timeout: 120)
 benchmark('sql', executable('sql_bench', 'sql_bench.c', dependencies: dep_inside), timeout: 120)
+benchmark('functions', executable('functions_bench', 'functions_bench.c', dependencies: dep_inside), timeout: 120)
 benchmark('rows', executable('rows_bench', 'rows_bench.c', dependencies: dep_inside), timeout: 120)
 client_bench = executable('client_bench', 'client_bench.c', dependencies: dep_inside)
 kv_bench = executable('kv_bench', 'kv_bench.c', dependencies: dep_inside)

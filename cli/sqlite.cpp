@@ -1,5 +1,6 @@
 #include "sqlite.hpp"
 
+#include "db/supplied.h"
 #include "errors.hpp"
 
 namespace cli
@@ -118,6 +119,8 @@ Database::Database(const std::string &path, int flags) : sql_(nullptr, sqlite3_c
     sqlite3 *sql = nullptr;
     int rc = sqlite3_open_v2(path.c_str(), &sql, flags | SQLITE_OPEN_NOMUTEX, nullptr);
     sql_.reset(sql);
+    // The schema may call the functions that a node supplies.
+    rc = rc == SQLITE_OK ? dbr_supplied_add(sql) : rc;
     if (rc != SQLITE_OK) {
         throw Failure(exit_failed, path + ": " + sqlite3_errmsg(sql));
     }

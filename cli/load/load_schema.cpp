@@ -128,6 +128,25 @@ void rename(Database &model, LoadTable &table)
     table.indexes = model.texts("SELECT sql" + of + "'index' ORDER BY rowid");
 }
 
+// Keeps the settings of FTS5 tables, such as the weights of their columns. Only those
+// that every supported SQLite knows.
+void keep_search_settings(Database &source, LoadSchema &schema)
+{
+    for (const auto &name : source.texts(
+             "SELECT t.name FROM pragma_table_list t JOIN pragma_table_list c ON "
+             "c.name = t.name || '_config' WHERE t.type = 'virtual' AND "
+             "c.type = 'shadow'")) {
+        for (const auto &values :
+             source.texts("SELECT quote(k) || ', ' || quote(v) FROM " +
+                          quoted(name + "_config") +
+                          " WHERE k IN ('rank', 'pgsz', 'automerge', 'usermerge', "
+                          "'crisismerge', 'hashsize')")) {
+            schema.last.emplace_back("INSERT INTO " + quoted(name) + "(" + quoted(name) +
+                                     ", rank) VALUES (" + values + ")");
+        }
+    }
+}
+
 // Keeps the counters of AUTOINCREMENT, so that ids of deleted rows are not used again.
 void keep_sequences(Database &source, LoadSchema &schema)
 {
@@ -183,6 +202,7 @@ LoadSchema read_schema(Database &source)
         }
         schema.tables.push_back(std::move(table));
     }
+    keep_search_settings(source, schema);
     keep_sequences(source, schema);
     for (const auto &sql : source.texts("SELECT sql FROM sqlite_schema WHERE type IN "
                                         "('view', 'trigger') ORDER BY rowid")) {

@@ -6,6 +6,7 @@
 
 #include "access/roles.h"
 #include "base/check.h"
+#include "cached_settings.h"
 #include "db.h"
 #include "sql/types.h"
 
@@ -218,6 +219,9 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner)
 {
     struct dbr_db *db = data;
+    if (action == SQLITE_INSERT) {
+        dbr_cached_settings_see_insert(db, a);
+    }
     if (db->trusted || db->kv.is_named) {
         return SQLITE_OK;
     }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "crypto/hash.h"
+#include "supplied.h"
 #include "vfs_internal.h"
 
 /* 0: this SQLite has no mathematical functions. */
@@ -42,7 +43,11 @@ void dbr_db_build(char out[DBR_DB_BUILD_MAX])
 int64_t dbr_db_build_number(struct dbr_vfs *vfs)
 {
     if (vfs->build == 0) {
-        vfs->build = (int64_t)sqlite3_libversion_number() << 32 | math_checksum();
+        /* Without the supplied functions, the same SQLite has filled an index on 'subsec'
+         * with NULL. */
+        int64_t supplied = dbr_supplied_is_needed() ? INT64_C(1) << 62 : 0;
+        vfs->build =
+            supplied | (int64_t)sqlite3_libversion_number() << 32 | math_checksum();
     }
     return vfs->build;
 }

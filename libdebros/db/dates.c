@@ -1,70 +1,35 @@
 #include "dates.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <strings.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
-
-#define MAX_ARGS  10
-#define N_KINDS   6
-#define TEXT_SIZE 96
-
-static const char *const names[N_KINDS] = {"date",      "time",     "datetime",
-                                           "julianday", "strftime", "unixepoch"};
+#include "date_call.h"
 
 struct dates;
 
-struct date_kind {
+struct function {
     struct dates *dates;
-    size_t number;
-    sqlite3_stmt *stmts[MAX_ARGS + 1]; /* by the number of arguments */
+    enum dbr_date_function which;
 };
 
 struct dates {
-    bool no_now;  /* see DBR_DATES_MODIFIED */
-    sqlite3 *sql; /* in memory; opened when it is needed */
-    const char *vfs;
-    const uint64_t *proposes;
+    struct dbr_dates_set set;
+    const uint64_t *proposes; /* NULL: the connection writes no replica */
+    bool lacks_subsec;
     size_t refs; /* functions that still exist */
-    struct date_kind kinds[N_KINDS];
+    struct function functions[DBR_DATE_FUNCTIONS];
+    struct dbr_date_caller caller;
 };
 
-static int prepare(struct date_kind *kind, int argc)
-{
-    struct dates *dates = kind->dates;
-    int rc = SQLITE_OK;
-    if (dates->sql == NULL) {
-        rc = sqlite3_open_v2(":memory:", &dates->sql,
-                             SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, dates->vfs);
-    }
-    if (rc == SQLITE_OK && kind->stmts[argc] == NULL) {
-        char text[TEXT_SIZE];
-        int len = snprintf(text, sizeof(text), "SELECT %s(", names[kind->number]);
-        for (int i = 0; i < argc; i++) {
-            len += snprintf(text + len, sizeof(text) - (size_t)len, "%s?%d",
-                            i == 0 ? "" : ",", i + 1);
-        }
-        (void)snprintf(text + len, sizeof(text) - (size_t)len, ")");
-        rc = sqlite3_prepare_v3(dates->sql, text, -1, SQLITE_PREPARE_PERSISTENT,
-                                &kind->stmts[argc], NULL);
-    }
-    return rc;
-}
-
-/* The number of the first modifier. */
-static int first_modifier(size_t kind)
-{
-    return strcmp(names[kind], "strftime") == 0 ? 2 : 1;
-}
+/* ---- What is refused --------------------------------------------------------------- */
 
 /* A modifier that means this machine's time zone. */
-static const char *local_modifier(const struct date_kind *kind, int argc,
-                                  sqlite3_value **argv)
+static const char *local_modifier(const struct dbr_date_call *call)
 {
-    for (int i = first_modifier(kind->number); i < argc; i++) {
-        const char *text = (const char *)sqlite3_value_text(argv[i]);
+    for (int i = dbr_date_time_at(call->function) + 1; i < call->argc; i++) {
+        const char *text = (const char *)sqlite3_value_text(call->argv[i]);
         if (text != NULL &&
             (strcasecmp(text, "localtime") == 0 || strcasecmp(text, "utc") == 0)) {
             return text;
@@ -73,150 +38,159 @@ static const char *local_modifier(const struct date_kind *kind, int argc,
     return NULL;
 }
 
-static void answer_value(sqlite3_context *context, sqlite3_stmt *stmt)
-{
-    switch (sqlite3_column_type(stmt, 0)) {
-    case SQLITE_INTEGER:
-        sqlite3_result_int64(context, sqlite3_column_int64(stmt, 0));
-        break;
-    case SQLITE_FLOAT:
-        sqlite3_result_double(context, sqlite3_column_double(stmt, 0));
-        break;
-    case SQLITE_TEXT:
-        sqlite3_result_text(context, (const char *)sqlite3_column_text(stmt, 0),
-                            sqlite3_column_bytes(stmt, 0), SQLITE_TRANSIENT);
-        break;
-    default:
-        sqlite3_result_null(context);
-        break;
-    }
-}
-
-static void refuse(sqlite3_context *context, const char *modifier)
+static void refuse_zone(const struct dbr_date_call *call, const char *modifier)
 {
     char text[160];
     (void)snprintf(text, sizeof(text),
                    "the modifier '%.10s' is not allowed in a write: replicas may live in "
                    "different time zones",
                    modifier);
-    sqlite3_result_error(context, text, -1);
+    sqlite3_result_error(call->context, text, -1);
 }
 
-/* The time is the present one, and an index may be about to keep what comes of it. */
-static bool is_kept_now(const struct date_kind *kind, int argc, sqlite3_value **argv)
+/* Whether its time is the present one, in a value of this type. */
+static bool is_now(const struct dbr_date_call *call, int type)
 {
-    int time_at = first_modifier(kind->number) - 1;
-    if (!kind->dates->no_now || argc <= time_at ||
-        sqlite3_value_type(argv[time_at]) != SQLITE_TEXT) {
+    int time_at = dbr_date_time_at(call->function);
+    if (call->argc <= time_at || sqlite3_value_type(call->argv[time_at]) != type) {
         return false;
     }
-    const char *text = (const char *)sqlite3_value_text(argv[time_at]);
+    const char *text = (const char *)sqlite3_value_text(call->argv[time_at]);
     return text != NULL && dbr_schema_is_now(text);
 }
 
-static void date_function(sqlite3_context *context, int argc, sqlite3_value **argv)
+static void refuse_kept_now(const struct dbr_date_call *call)
 {
-    struct date_kind *kind = sqlite3_user_data(context);
-    const char *modifier = local_modifier(kind, argc, argv);
-    if (modifier != NULL && *kind->dates->proposes == 0) {
-        refuse(context, modifier);
-        return;
-    }
-    if (is_kept_now(kind, argc, argv)) {
-        sqlite3_result_error(context,
+    char text[256];
+    bool has_modifier = call->argc > dbr_date_time_at(call->function) + 1;
+    const char *advice = has_modifier ? "'subsec' as the time, without modifiers"
+                                      : "the two arguments 'now', 'subsec'";
+    (void)snprintf(text, sizeof(text),
+                   "SQLite %s cannot tell whether %s() gives the current time to an "
+                   "index or a generated column: write CURRENT_TIMESTAMP, or %s",
+                   sqlite3_libversion(), dbr_date_name(call->function), advice);
+    sqlite3_result_error(call->context, text, -1);
+}
+
+/* True: the call has its error. */
+static bool refuse(const struct dates *dates, const struct dbr_date_call *call)
+{
+    const char *modifier = *dates->proposes == 0 ? local_modifier(call) : NULL;
+    if (modifier != NULL) {
+        refuse_zone(call, modifier);
+    } else if (dates->set.mode == DBR_DATES_MODIFIED && is_now(call, SQLITE_TEXT)) {
+        sqlite3_result_error(call->context,
                              "'now' with a modifier is not allowed in a write where an "
                              "index has a date with a modifier: write CURRENT_TIMESTAMP "
                              "instead of 'now'",
                              -1);
-        return;
-    }
-    if (argc > MAX_ARGS) {
-        sqlite3_result_error(context, "too many modifiers of a date", -1);
-        return;
-    }
-    int rc = prepare(kind, argc);
-    sqlite3_stmt *stmt = rc == SQLITE_OK ? kind->stmts[argc] : NULL;
-    for (int i = 0; rc == SQLITE_OK && i < argc; i++) {
-        rc = sqlite3_bind_value(stmt, i + 1, argv[i]);
-    }
-    if (rc == SQLITE_OK && sqlite3_step(stmt) == SQLITE_ROW) {
-        answer_value(context, stmt);
-    } else if (rc == SQLITE_ERROR) {
-        sqlite3_result_error(context, sqlite3_errmsg(kind->dates->sql), -1);
+    } else if ((dates->set.kept & dbr_date_form(call->function, call->argc)) != 0 &&
+               (is_now(call, SQLITE_TEXT) || is_now(call, SQLITE_BLOB))) {
+        refuse_kept_now(call);
+    } else if (call->argc > DBR_DATE_MAX_ARGS) {
+        sqlite3_result_error(call->context, "too many modifiers of a date", -1);
     } else {
-        sqlite3_result_error_nomem(context);
+        return false;
     }
-    if (stmt != NULL) {
-        (void)sqlite3_reset(stmt);
-        (void)sqlite3_clear_bindings(stmt);
+    return true;
+}
+
+static void date_function(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+    const struct function *function = sqlite3_user_data(context);
+    struct dates *dates = function->dates;
+    struct dbr_date_call call = {&dates->caller, context, function->which, argc, argv};
+    if (dates->proposes != NULL && refuse(dates, &call)) {
+        return;
+    }
+    /* An entry with statements does what it did before 'subsec' was supplied. */
+    if (dates->lacks_subsec && (dates->proposes == NULL || *dates->proposes != 0)) {
+        dbr_date_call_with_subsec(&call);
+    } else {
+        dbr_date_call(&call);
     }
 }
 
-/* Called for each function when the connection goes. */
-static void drop_kind(void *data)
+/* ---- Adding them ------------------------------------------------------------------- */
+
+static void release(struct dates *dates)
 {
-    struct date_kind *kind = data;
-    struct dates *dates = kind->dates;
-    for (size_t i = 0; i <= MAX_ARGS; i++) {
-        (void)sqlite3_finalize(kind->stmts[i]);
-        kind->stmts[i] = NULL;
-    }
     dbr_assert(dates->refs > 0);
     if (--dates->refs == 0) {
-        (void)sqlite3_close(dates->sql);
+        dbr_date_caller_finish(&dates->caller);
         dbr_free(dates);
     }
 }
 
-/* Registers one function for `argc` arguments, or for any number. On failure SQLite
- * drops it. */
-static int add_function(sqlite3 *sql, struct date_kind *kind, int argc)
+static void drop_function(void *data)
 {
-    /* As SQLite's own they may stand in indexes. */
-    return sqlite3_create_function_v2(sql, names[kind->number], argc,
-                                      SQLITE_UTF8 | SQLITE_INNOCUOUS |
-                                          SQLITE_DETERMINISTIC,
-                                      kind, date_function, NULL, NULL, drop_kind);
+    release(((struct function *)data)->dates);
 }
 
-static int add_kind(sqlite3 *sql, struct date_kind *kind, enum dbr_dates_mode mode)
+/* Registers it for `argc` arguments, or for any number. On failure SQLite drops it. */
+static int add_function(sqlite3 *sql, struct function *function, int argc)
 {
-    if (mode == DBR_DATES_OURS) {
-        return add_function(sql, kind, -1);
+    function->dates->refs++;
+    /* As SQLite's own they may stand in indexes. */
+    return sqlite3_create_function_v2(sql, dbr_date_name(function->which), argc,
+                                      SQLITE_UTF8 | SQLITE_INNOCUOUS |
+                                          SQLITE_DETERMINISTIC,
+                                      function, date_function, NULL, NULL, drop_function);
+}
+
+/* For a call that has a time, where not all calls are ours. */
+static bool is_ours(const struct dates *dates, enum dbr_date_function which, int argc)
+{
+    const struct dbr_dates_set *set = &dates->set;
+    unsigned form = dbr_date_form(which, argc);
+    if (dates->proposes == NULL) {
+        return (set->subsec & form) != 0;
     }
+    if (set->kept != 0) {
+        return (set->kept & form) == 0 || (set->subsec & form) != 0;
+    }
+    return set->mode != DBR_DATES_SQLITE && argc > dbr_date_time_at(which) + 1;
+}
+
+static int add_forms(sqlite3 *sql, struct function *function)
+{
+    const struct dates *dates = function->dates;
     int rc = SQLITE_OK;
-    int first = first_modifier(kind->number) + 1;
-    kind->dates->refs += (size_t)(MAX_ARGS - first);
-    for (int argc = first; argc <= MAX_ARGS; argc++) {
-        if (rc != SQLITE_OK) {
-            drop_kind(kind);
-        } else {
-            rc = add_function(sql, kind, argc);
+    if (dates->proposes != NULL && dates->set.mode == DBR_DATES_OURS) {
+        return add_function(sql, function, -1);
+    }
+    for (int argc = dbr_date_time_at(function->which) + 1;
+         rc == SQLITE_OK && argc <= DBR_DATE_MAX_ARGS; argc++) {
+        if (is_ours(dates, function->which, argc)) {
+            rc = add_function(sql, function, argc);
+            rc = rc == SQLITE_BUSY ? SQLITE_OK : rc; /* an earlier attempt has added it */
         }
     }
     return rc;
 }
 
-int dbr_dates_add(sqlite3 *sql, const char *vfs, enum dbr_dates_mode mode,
+int dbr_dates_add(sqlite3 *sql, const char *vfs, struct dbr_dates_set set,
                   const uint64_t *proposes)
 {
     int rc = SQLITE_OK;
-    struct dates *dates = dbr_calloc(1, sizeof(*dates));
+    struct dates *dates = dbr_malloc(sizeof(*dates));
     if (dates == NULL) {
         return SQLITE_NOMEM;
     }
-    dates->vfs = vfs;
-    dates->proposes = proposes;
-    dates->no_now = mode == DBR_DATES_MODIFIED;
-    dates->refs = N_KINDS;
-    for (size_t i = 0; i < N_KINDS; i++) {
-        struct date_kind *kind = &dates->kinds[i];
-        *kind = (struct date_kind){.dates = dates, .number = i};
-        if (rc == SQLITE_OK) {
-            rc = add_kind(sql, kind, mode);
-        } else {
-            drop_kind(kind);
-        }
+    *dates = (struct dates){.set = set,
+                            .proposes = proposes,
+                            .lacks_subsec = dbr_date_lacks_subsec(),
+                            .refs = 1,
+                            .caller = {.vfs = vfs}};
+    for (int i = 0; rc == SQLITE_OK && i < DBR_DATE_FUNCTIONS; i++) {
+        dates->functions[i] = (struct function){dates, (enum dbr_date_function)i};
+        rc = add_forms(sql, &dates->functions[i]);
     }
+    release(dates);
     return rc;
+}
+
+int dbr_dates_add_subsec(sqlite3 *sql, const char *vfs, unsigned forms)
+{
+    return dbr_dates_add(sql, vfs, (struct dbr_dates_set){.subsec = forms}, NULL);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "date_call.h"
 #include "dates.h"
 #include "db.h"
 #include "sql/types.h"
@@ -17,12 +18,18 @@ static void note_fault(struct dbr_db *db, const char *type, const char *name)
     }
 }
 
+static void add_needs(struct dbr_dates_set *set, const struct dbr_schema_dates *found)
+{
+    set->mode = found->mode > set->mode ? found->mode : set->mode;
+    set->kept |= found->kept;
+}
+
 static int look_at_schema(struct dbr_db *db)
 {
-    static const char text[] = "SELECT type, name, sql FROM sqlite_schema WHERE type IN "
-                               "('table', 'index') AND sql IS NOT NULL";
+    static const char text[] =
+        "SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL";
     sqlite3_stmt *stmt = NULL;
-    db->schema_dates = DBR_DATES_OURS;
+    db->schema_dates = DBR_DATES_FIRST_SET;
     db->dates_fault[0] = '\0';
     db->trusted = true;
     int rc = sqlite3_prepare_v2(db->sql, text, -1, &stmt, NULL);
@@ -32,8 +39,12 @@ static int look_at_schema(struct dbr_db *db)
         rc = sql == NULL ? SQLITE_NOMEM : SQLITE_OK;
         if (rc == SQLITE_OK) {
             dbr_schema_dates(sql, &found);
-            db->schema_dates =
-                found.mode > db->schema_dates ? found.mode : db->schema_dates;
+            add_needs(&db->schema_dates, &found);
+            if (dbr_date_lacks_subsec()) {
+                struct dbr_subsec_forms forms = dbr_schema_subsec(sql);
+                db->schema_dates.subsec |=
+                    db->kind == DBR_DB_READER ? forms.possible : forms.certain;
+            }
             if (found.is_current) {
                 note_fault(db, (const char *)sqlite3_column_text(stmt, 0),
                            (const char *)sqlite3_column_text(stmt, 1));
@@ -53,11 +64,38 @@ static bool changes_schema(const char *sql)
     return strncasecmp(word, "CREATE", 6) == 0 || strncasecmp(word, "ALTER", 5) == 0;
 }
 
+/* A parameter 'subsec' may be for any form. */
+static unsigned forms_of_params(const debros_statement *statement)
+{
+    for (size_t i = 0; i < statement->n_params; i++) {
+        const debros_value *value = &statement->params[i];
+        char text[sizeof("subsecond")] = "";
+        if (value->type == DEBROS_TEXT && value->as.bytes.len >= strlen("subsec") &&
+            value->as.bytes.len < sizeof(text)) {
+            memcpy(text, value->as.bytes.data, value->as.bytes.len);
+        }
+        if (dbr_date_is_subsec(text)) {
+            return DBR_DATE_ALL_FORMS;
+        }
+    }
+    return 0;
+}
+
+static unsigned subsec_forms(const struct dbr_sql_transaction *transaction)
+{
+    unsigned forms = 0;
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        const debros_statement *statement = &transaction->statements[i];
+        forms |= dbr_schema_subsec(statement->sql).certain | forms_of_params(statement);
+    }
+    return forms;
+}
+
 int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
                      const struct dbr_sql_transaction *transaction,
-                     enum dbr_dates_mode *out)
+                     struct dbr_dates_set *out)
 {
-    *out = DBR_DATES_OURS;
+    *out = DBR_DATES_FIRST_SET;
     if (feature_level < DBR_FEATURE_DATES) {
         return SQLITE_OK;
     }
@@ -68,12 +106,17 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
         if (changes_schema(sql)) {
             struct dbr_schema_dates found;
             dbr_schema_dates(sql, &found);
-            *out = found.mode > *out ? found.mode : *out;
+            add_needs(out, &found);
         }
     }
-    if (*out == DBR_DATES_MODIFIED && feature_level >= DBR_FEATURE_PAGES) {
-        *out = DBR_DATES_SQLITE;
+    if (out->mode == DBR_DATES_MODIFIED && feature_level >= DBR_FEATURE_PAGES) {
+        out->mode = DBR_DATES_SQLITE;
     }
+    if (feature_level < DBR_FEATURE_PAGES || !dbr_date_lacks_subsec()) {
+        out->kept = 0;
+    }
+    out->subsec =
+        out->kept == 0 ? 0 : (out->subsec | subsec_forms(transaction)) & out->kept;
     return rc;
 }
 
@@ -100,4 +143,45 @@ const char *dbr_dates_refusal(const struct dbr_db *db, const char *sql)
                  "generated columns: the next leader may live in another time zone; "
                  "store UTC, and convert it in queries"
                : NULL;
+}
+
+/* ---- Readers ----------------------------------------------------------------------- */
+
+static bool may_need_subsec(const struct dbr_db *db)
+{
+    return db->kind == DBR_DB_READER && dbr_date_lacks_subsec();
+}
+
+static int supply(struct dbr_db *db, unsigned forms)
+{
+    forms &= ~db->subsec_forms;
+    if (forms == 0) {
+        return SQLITE_OK;
+    }
+    dbr_db_clear_cache(db); /* its statements call SQLite's functions */
+    int rc = dbr_dates_add_subsec(db->sql, dbr_vfs_reader(db->vfs), forms);
+    db->subsec_forms |= rc == SQLITE_OK ? forms : 0;
+    return rc;
+}
+
+int dbr_dates_read_schema(struct dbr_db *db, sqlite3_stmt *first)
+{
+    int n_schemas = sqlite3_stmt_status(first, SQLITE_STMTSTATUS_REPREPARE, 0) + 1;
+    if (n_schemas == db->schemas_seen || !may_need_subsec(db)) {
+        return SQLITE_OK;
+    }
+    int rc = look_at_schema(db);
+    rc = rc == SQLITE_OK ? supply(db, db->schema_dates.subsec) : rc;
+    db->schemas_seen = rc == SQLITE_OK ? n_schemas : 0;
+    return rc;
+}
+
+int dbr_dates_read_text(struct dbr_db *db, const char *sql)
+{
+    return may_need_subsec(db) ? supply(db, dbr_schema_subsec(sql).possible) : SQLITE_OK;
+}
+
+int dbr_dates_read_params(struct dbr_db *db, const debros_statement *statement)
+{
+    return may_need_subsec(db) ? supply(db, forms_of_params(statement)) : SQLITE_OK;
 }

@@ -14,6 +14,7 @@
 #include "leader_file.h"
 #include "sql/token.h"
 #include "page.h"
+#include "supplied.h"
 
 #define BUSY_MS 10000
 
@@ -135,8 +136,10 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     if (rc == SQLITE_OK) {
         rc = dbr_kv_add_functions(db);
     }
-    if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER && db->dates != DBR_DATES_SQLITE) {
-        rc = dbr_dates_add(sql, vfs, db->dates, &db->proposes);
+    if (rc == SQLITE_OK) {
+        rc = db->kind == DBR_DB_APPLIER
+                 ? dbr_dates_add(sql, vfs, db->dates, &db->proposes)
+                 : dbr_supplied_switch(sql, true);
     }
     if (rc == SQLITE_OK) {
         rc = dbr_builtin_exec(db, db->kind == DBR_DB_APPLIER ? applier : reader);
@@ -164,7 +167,7 @@ static int open_checkpointer(struct dbr_db *db, const char *path)
 }
 
 static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
-                   const char *path, bool system, enum dbr_dates_mode dates,
+                   const char *path, bool system, struct dbr_dates_set dates,
                    debros_detail *detail)
 {
     struct dbr_db *db = dbr_calloc(1, sizeof(*db));
@@ -207,11 +210,11 @@ static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind ki
 int dbr_db_open(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
                 const char *path, bool system, debros_detail *detail)
 {
-    return open_db(out, vfs, kind, path, system, DBR_DATES_OURS, detail);
+    return open_db(out, vfs, kind, path, system, DBR_DATES_FIRST_SET, detail);
 }
 
 int dbr_db_open_applier(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
-                        bool system, enum dbr_dates_mode dates, debros_detail *detail)
+                        bool system, struct dbr_dates_set dates, debros_detail *detail)
 {
     return open_db(out, vfs, DBR_DB_APPLIER, path, system, dates, detail);
 }
@@ -376,8 +379,10 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     db->asks_version = db->is_pragma && is_data_version(word);
     db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
-    int rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
-                                SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
+    int rc = dbr_dates_read_text(db, sql);
+    rc = rc != SQLITE_OK ? rc
+                         : sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
+                                              SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
     db->asks_version = false;
     bool is_word = db->script.word != DBR_SCRIPT_NONE;
     if (rc != SQLITE_OK || (stmt == NULL && !is_word)) {

@@ -73,18 +73,24 @@ struct dbr_db {
     char refusal[192]; /* "" or why the last statement was denied */
     /* dates_needed.c */
     uint32_t feature_level;           /* of the entry that runs */
-    enum dbr_dates_mode dates;        /* the functions that the connection has; set at
+    struct dbr_dates_set dates;       /* the functions that the connection has; set at
                                          open */
     bool dates_known;                 /* the next two are as the schema is */
-    enum dbr_dates_mode schema_dates; /* the functions that it needs */
+    struct dbr_dates_set schema_dates; /* the functions that it needs */
+    unsigned subsec_forms;            /* a reader: those that are ours, */
+    int schemas_seen;                 /* and how many schemas it has looked at */
     char dates_fault[120]; /* "index NAME", which is on the current time; or "" */
     struct dbr_kv kv;
+    /* cached_settings.c */
+    bool may_set_search; /* FTS5 may have a statement that stores a setting */
+    bool is_outdated;    /* the next batch needs a new connection */
     /* changes.c */
     const char *ns;             /* whose file it is; "": nobody's */
     struct dbr_changes changes; /* of keys, since the last commit */
     uint32_t deletions;         /* of keys, in the transaction */
     bool lost_changes;          /* memory was short for one */
     /* functions.c */
+    bool has_supplied; /* applier: the functions of supplied.h */
     struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */
@@ -108,9 +114,9 @@ struct dbr_db {
 /* Opens `path`; an applier creates it. 0, ENOMEM, ENOSPC, EIO. */
 int dbr_db_open(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
                 const char *path, bool system, debros_detail *detail);
-/* An applier's, with other date functions than DBR_DATES_OURS. */
+/* An applier's, with other date functions than DBR_DATES_FIRST_SET. */
 int dbr_db_open_applier(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
-                        bool system, enum dbr_dates_mode dates, debros_detail *detail);
+                        bool system, struct dbr_dates_set dates, debros_detail *detail);
 void dbr_db_close(struct dbr_db *db); /* NULL allowed */
 /* Why the last call failed: SQLite's words, or which file is damaged and where. */
 const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
@@ -147,5 +153,8 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
+/* Sets `proposes`, between transactions, with the functions that belong to it. SQLite's
+ * code. */
+int dbr_db_propose(struct dbr_db *db, uint64_t index);
 
 #endif

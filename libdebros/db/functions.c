@@ -2,6 +2,7 @@
 #include "base/alloc.h"
 #include "changes.h"
 #include "db.h"
+#include "supplied.h"
 #include "tokenizers.h"
 
 static struct dbr_db *db_of(sqlite3_context *context)
@@ -134,4 +135,20 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
         rc = dbr_changes_add_function(db);
     }
     return rc == SQLITE_OK ? dbr_tokenizers_repair(db->sql) : rc;
+}
+
+/* Every member runs an entry with statements, and some have run it without the supplied
+ * functions. So only the leader's own runs have them. */
+int dbr_db_propose(struct dbr_db *db, uint64_t index)
+{
+    bool is_wanted = index != 0;
+    db->proposes = index;
+    if (is_wanted == db->has_supplied) {
+        return SQLITE_OK;
+    }
+    int rc = dbr_supplied_switch(db->sql, is_wanted);
+    if (rc == SQLITE_OK) {
+        db->has_supplied = is_wanted;
+    }
+    return rc;
 }

@@ -7,6 +7,7 @@
 
 #include "base/exhaustion.h"
 #include "base/text.h"
+#include "cached_settings.h"
 #include "pragma.h"
 #include "sql/types.h"
 #include "unload.h"
@@ -166,6 +167,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
         return out->err;
     }
     int rc = db->kv.is_named && db->kind == DBR_DB_APPLIER ? dbr_kv_make(db) : SQLITE_OK;
+    rc = rc == SQLITE_OK ? dbr_dates_read_params(db, statement) : rc;
     if (rc == SQLITE_OK) {
         rc = dbr_db_prepare(db, statement->sql, stmt, &more);
     }
@@ -273,6 +275,11 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         gives_version ? db->kv.given : sqlite3_last_insert_rowid(db->sql);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
+    rc = dbr_cached_settings_publish(db, statement->sql);
+    if (rc != SQLITE_OK) {
+        explain(out, db, vfs, rc);
+        out->undone = sqlite3_get_autocommit(db->sql) != 0;
+    }
     if (db->changes_schema) {
         /* Kept statements would prepare anew in their middle. */
         db->schema_changed = true;
@@ -316,9 +323,12 @@ int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     const char *raw = begin_raw(db, statement->sql);
     asked.sql = raw != NULL ? raw : asked.sql;
     dbr_kv_begin(db, asked.sql);
+    dbr_vfs_hold_reader_time(true);
     int err = run_statement(out, db, vfs, &asked, rows);
+    dbr_vfs_hold_reader_time(false);
     db->kv.is_named = false;
     if (raw != NULL) {
+        db->is_outdated = true; /* FTS5 does not know what its tables have got */
         (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     }
     return err;
@@ -359,8 +369,8 @@ static bool add_row(struct dbr_rows *rows, sqlite3_stmt *stmt)
     return false;
 }
 
-int dbr_run_part(struct dbr_run *out, struct dbr_run_cursor *cursor,
-                 struct dbr_rows *rows, size_t size)
+static int read_part(struct dbr_run *out, struct dbr_run_cursor *cursor,
+                     struct dbr_rows *rows, size_t size)
 {
     memset(out, 0, sizeof(*out));
     if (cursor->is_over) {
@@ -385,6 +395,15 @@ int dbr_run_part(struct dbr_run *out, struct dbr_run_cursor *cursor,
     }
     cursor->is_over = true;
     return 0;
+}
+
+int dbr_run_part(struct dbr_run *out, struct dbr_run_cursor *cursor,
+                 struct dbr_rows *rows, size_t size)
+{
+    dbr_vfs_hold_reader_time(true);
+    int err = read_part(out, cursor, rows, size);
+    dbr_vfs_hold_reader_time(false);
+    return err;
 }
 
 void dbr_run_end(struct dbr_run_cursor *cursor)

@@ -3,8 +3,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/check.h"
-
 #define DEPTH_MAX 100 /* of parentheses that are looked into */
 #define TEXT_MAX  16  /* of a literal that means something here */
 
@@ -15,10 +13,12 @@ struct frame {
     bool is_date;
     bool is_kept;    /* what it gives is stored: in an index, a generated column */
     bool is_literal; /* the present argument is one string and nothing else */
-    int time_at;     /* number of the argument that is the time */
+    enum dbr_date_function function;
     int n_args;      /* finished */
     int n_tokens;    /* of the present argument */
     bool is_now;
+    bool has_subsec;
+    bool has_computed; /* modifier */
     char text[TEXT_MAX];
 };
 
@@ -29,6 +29,8 @@ struct scan {
     char text[TEXT_MAX]; /* STRING: without quotes; "" when it is longer */
     struct frame frames[DEPTH_MAX];
     int depth;
+    struct dbr_subsec_forms subsec;
+    size_t n_loose; /* texts 'subsec' that are not an argument of a date function */
     struct dbr_schema_dates *out;
 };
 
@@ -120,19 +122,37 @@ static bool take_word(struct scan *s, const char *word)
 /* ---- Calls ----------------------------------------------------------------------------
  */
 
+const char *dbr_date_name(enum dbr_date_function function)
+{
+    static const char *const names[DBR_DATE_FUNCTIONS] = {
+        "date", "time", "datetime", "julianday", "strftime", "unixepoch"};
+    return names[function];
+}
+
+bool dbr_date_is_subsec(const char *text)
+{
+    return (text[0] | 0x20) == 's' &&
+           (strcasecmp(text, "subsec") == 0 || strcasecmp(text, "subsecond") == 0);
+}
+
 bool dbr_schema_is_now(const char *text)
 {
-    return strcasecmp(text, "now") == 0 || strcasecmp(text, "subsec") == 0 ||
-           strcasecmp(text, "subsecond") == 0;
+    return strcasecmp(text, "now") == 0 || dbr_date_is_subsec(text);
 }
 
 static void end_argument(struct scan *s, struct frame *frame)
 {
     bool is_text = frame->n_tokens == 1 && frame->is_literal;
     if (frame->is_date && frame->n_tokens > 0) {
-        if (frame->n_args == frame->time_at) {
+        int time_at = dbr_date_time_at(frame->function);
+        if (is_text && dbr_date_is_subsec(frame->text)) {
+            frame->has_subsec = true;
+            s->n_loose--;
+        }
+        frame->has_computed |= !is_text && frame->n_args > time_at;
+        if (frame->n_args == time_at) {
             frame->is_now = is_text && dbr_schema_is_now(frame->text);
-        } else if (frame->n_args > frame->time_at && is_text &&
+        } else if (frame->n_args > time_at && is_text &&
                    (strcasecmp(frame->text, "localtime") == 0 ||
                     strcasecmp(frame->text, "utc") == 0)) {
             s->out->is_local = true;
@@ -146,27 +166,31 @@ static void end_call(struct scan *s)
 {
     struct frame *frame = &s->frames[s->depth - 1];
     end_argument(s, frame);
+    if (frame->has_subsec || frame->has_computed) {
+        unsigned form = dbr_date_form(frame->function, frame->n_args);
+        s->subsec.certain |= frame->has_subsec ? form : 0;
+        s->subsec.possible |= form;
+    }
     if (frame->is_date && frame->is_kept) {
-        bool is_modified = frame->n_args > frame->time_at + 1;
+        int time_at = dbr_date_time_at(frame->function);
+        bool is_modified = frame->n_args > time_at + 1;
         enum dbr_dates_mode mode = is_modified ? DBR_DATES_MODIFIED : DBR_DATES_INDEXED;
         s->out->mode = mode > s->out->mode ? mode : s->out->mode;
+        s->out->kept |= dbr_date_form(frame->function, frame->n_args);
         s->out->is_current =
-            s->out->is_current || frame->is_now || frame->n_args <= frame->time_at;
+            s->out->is_current || frame->is_now || frame->n_args <= time_at;
     }
     s->depth--;
 }
 
-/* The number of the time's argument; below 0: no date function. */
-static int time_argument(const struct scan *s)
+/* DBR_DATE_FUNCTIONS: the word names none of them. */
+static enum dbr_date_function date_function(const struct scan *s)
 {
-    static const char *const names[] = {"date", "time", "datetime", "julianday",
-                                        "unixepoch"};
-    for (size_t i = 0; i < DBR_COUNT(names); i++) {
-        if (is_word(s, names[i])) {
-            return 0;
-        }
+    enum dbr_date_function function = DBR_DATE_DATE;
+    while (function < DBR_DATE_FUNCTIONS && !is_word(s, dbr_date_name(function))) {
+        function++;
     }
-    return is_word(s, "strftime") ? 1 : -1;
+    return function;
 }
 
 static bool is_clock(const struct scan *s)
@@ -184,7 +208,7 @@ static bool begins_query(const struct scan *s)
 static void look_at_text(struct scan *s, bool is_kept, bool is_table)
 {
     struct frame outside = {.is_kept = is_kept};
-    int time_at = -1; /* of the word before */
+    enum dbr_date_function function = DBR_DATE_FUNCTIONS; /* of the word before */
     bool is_as = false;
     int too_deep = 0;
     for (enum token token; (token = next_token(s)) != TOKEN_END;) {
@@ -198,8 +222,8 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
             frame->n_tokens++;
             frame->is_literal = false;
             s->frames[s->depth++] =
-                (struct frame){.is_date = time_at >= 0,
-                               .time_at = time_at,
+                (struct frame){.is_date = function != DBR_DATE_FUNCTIONS,
+                               .function = function,
                                .is_kept = frame->is_kept || (is_table && is_as)};
         } else if (c == ')' && s->depth > 0) {
             end_call(s);
@@ -209,11 +233,12 @@ static void look_at_text(struct scan *s, bool is_kept, bool is_table)
             frame->n_tokens++;
             frame->is_literal = token == TOKEN_STRING;
             memcpy(frame->text, s->text, sizeof(frame->text));
+            s->n_loose += dbr_date_is_subsec(s->text);
             s->out->is_current = s->out->is_current || (frame->is_kept && is_clock(s));
         }
         is_table =
             is_table && !(s->depth == 0 && begins_query(s)); /* TABLE t AS SELECT */
-        time_at = token == TOKEN_WORD ? time_argument(s) : -1;
+        function = token == TOKEN_WORD ? date_function(s) : DBR_DATE_FUNCTIONS;
         is_as = token == TOKEN_WORD && is_word(s, "AS");
     }
 }
@@ -237,4 +262,13 @@ void dbr_schema_dates(const char *sql, struct dbr_schema_dates *out)
             look_at_text(&s, false, false);
         }
     }
+}
+
+struct dbr_subsec_forms dbr_schema_subsec(const char *sql)
+{
+    struct dbr_schema_dates unused = {0};
+    struct scan s = {.at = sql, .out = &unused};
+    look_at_text(&s, false, false);
+    s.subsec.possible |= s.n_loose > 0 ? DBR_DATE_ALL_FORMS : 0;
+    return s.subsec;
 }

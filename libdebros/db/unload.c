@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "supplied.h"
 
 #define STATEMENTS  900u         /* of one batch; a transaction takes 1,000 */
 #define BATCH_BYTES (1u << 20)   /* or so: one row more, whatever its size */
@@ -35,6 +36,16 @@ static const char unload_list[] =
                  "'table' "
                  "AND m.name NOT LIKE 'sqlite!_%' ESCAPE '!' "
                  "AND m.name NOT LIKE '!_debros!_%' ESCAPE '!' ORDER BY m.rowid";
+
+/* For each FTS5 table, a statement that lists the commands which set its settings. Only
+ * those that every supported SQLite knows. */
+static const char settings[] =
+    "SELECT printf('INSERT INTO temp.unload_settings SELECT printf(%Q, %Q, %Q, k, "
+    "quote(v)) FROM main.\"%w_config\" WHERE k IN (''rank'', ''pgsz'', ''automerge'', "
+    "''usermerge'', ''crisismerge'', ''hashsize'')', "
+    "'INSERT INTO \"%w\"(\"%w\", rank) VALUES(%Q, %s)', t.name, t.name, t.name) "
+    "FROM temp.unload_list t JOIN pragma_table_list l ON l.schema = 'main' AND "
+    "l.type = 'shadow' AND l.name = t.name || '_config' WHERE t.type = 'virtual'";
 
 /* Numbers that applications keep in the file's head. */
 static const char head[] =
@@ -64,6 +75,7 @@ static const char is_shadow[] =
 /* What follows the rows. Each is a transaction of its own: an index may take long. */
 static const char after[] =
     "SELECT sql, 1 AS part, rowid AS n FROM main.sqlite_schema WHERE type = 'view' "
+    "UNION ALL SELECT sql, 0, rowid FROM temp.unload_settings "
     "UNION ALL SELECT 'INSERT INTO \"' || replace(name, '\"', '\"\"') || '\"(\"' || "
     "replace(name, '\"', '\"\"') || '\") VALUES(''rebuild'')', 2, n FROM "
     "temp.unload_list "
@@ -137,6 +149,20 @@ static uint64_t size_of(struct dbr_unload *u)
     return (uint64_t)size;
 }
 
+static int list_settings(struct dbr_unload *u)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc =
+        sqlite3_exec(u->sql, "CREATE TEMP TABLE unload_settings(sql)", NULL, NULL, NULL);
+    rc = rc == SQLITE_OK ? sqlite3_prepare_v2(u->sql, settings, -1, &stmt, NULL) : rc;
+    while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
+        const char *text = (const char *)sqlite3_column_text(stmt, 0);
+        rc = text == NULL ? SQLITE_NOMEM : sqlite3_exec(u->sql, text, NULL, NULL, NULL);
+    }
+    (void)sqlite3_finalize(stmt);
+    return rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
 int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail)
 {
     struct dbr_unload *u = dbr_calloc(1, sizeof(*u));
@@ -150,9 +176,11 @@ int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *de
     u->path = copy;
     int rc =
         sqlite3_open_v2(path, &u->sql, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
+    rc = rc == SQLITE_OK ? dbr_supplied_add(u->sql) : rc;
     int err = rc == SQLITE_OK ? check_database(u, detail) : trouble(u, rc, detail);
     if (err == 0) {
         rc = sqlite3_exec(u->sql, unload_list, NULL, NULL, NULL);
+        rc = rc == SQLITE_OK ? list_settings(u) : rc;
         err = rc == SQLITE_OK ? 0 : trouble(u, rc, detail);
     }
     u->total = size_of(u);

@@ -70,6 +70,10 @@ static int vfs_sleep(sqlite3_vfs *base, int us)
 
 /* SQLite does not say which connection asks for the time. */
 static _Thread_local int64_t reader_time_ms;
+static _Thread_local struct {
+    bool is_on;
+    int64_t ms; /* 0: nobody has asked yet */
+} held_time;
 
 static int vfs_time_ms(sqlite3_vfs *base, sqlite3_int64 *out)
 {
@@ -80,8 +84,11 @@ static int vfs_time_ms(sqlite3_vfs *base, sqlite3_int64 *out)
         now = side->vfs->time_ms;
     } else if (reader_time_ms != 0) {
         now = reader_time_ms;
+    } else if (held_time.ms != 0) {
+        now = held_time.ms;
     } else if (clock->wall_ms != NULL) {
         now = clock->wall_ms(clock->data);
+        held_time.ms = held_time.is_on ? now : 0;
     }
     *out = now + JULIAN_UNIX_MS;
     return SQLITE_OK;
@@ -225,6 +232,12 @@ const char *dbr_vfs_reader(const struct dbr_vfs *vfs)
 void dbr_vfs_set_reader_time(int64_t time_ms)
 {
     reader_time_ms = time_ms;
+}
+
+void dbr_vfs_hold_reader_time(bool is_on)
+{
+    held_time.is_on = is_on;
+    held_time.ms = 0;
 }
 
 void dbr_vfs_set_time(struct dbr_vfs *vfs, int64_t time_ms)

@@ -51,6 +51,9 @@ const char *dbr_vfs_damage(struct dbr_vfs *vfs, char out[DBR_VFS_DAMAGE]);
 void dbr_vfs_set_time(struct dbr_vfs *vfs, int64_t time_ms);
 /* The time for the queries of this thread; 0: the clock again. */
 void dbr_vfs_set_reader_time(int64_t time_ms);
+/* While it is on, the queries of this thread read the clock only once. So all date
+ * functions of a statement agree, also those of date_call.h. */
+void dbr_vfs_hold_reader_time(bool is_on);
 /* The first error of a file since the last call with `clear`; 0: none. */
 int dbr_vfs_error(struct dbr_vfs *vfs, bool clear);
 /* Makes everything durable that the applier's connections have written. */

@@ -82,9 +82,30 @@ bool dbr_full_grows(const struct dbr_sql_transaction *transaction)
     return false;
 }
 
+/* ---- Keys ------------------------------------------------------------------------ */
+
+#define SHORT_TTL_MS   3600000
+#define LOCK_PREFIX    "_lock/"
+#define LOCK_VALUE_MAX 128u /* bytes that name the holder */
+
+/* The places of parameters: see db/kv.c. */
+enum { KEY = 0, VALUE = 1, TTL = 2, TOUCH_TTL = 1, TOUCH_VERSION = 2 };
+
+/* NULL: the statement has no such parameter of this type. */
+static const debros_value *param(const debros_statement *s, size_t at,
+                                 enum debros_value_type type)
+{
+    return at < s->n_params && s->params[at].type == type ? &s->params[at] : NULL;
+}
+
+static bool is_short(const debros_statement *s, size_t at)
+{
+    const debros_value *ttl = param(s, at, DEBROS_INTEGER);
+    return ttl != NULL && ttl->as.integer <= SHORT_TTL_MS;
+}
+
 static bool stores_key(const debros_statement *s)
 {
-    enum { TTL_PARAM = 2, SHORT_TTL_MS = 3600000 };
     switch (dbr_opcode_of(s->sql)) {
     case DBR_OP_PUT:
     case DBR_OP_CREATE:
@@ -94,19 +115,87 @@ static bool stores_key(const debros_statement *s)
     case DBR_OP_PUT_TTL:
     case DBR_OP_CREATE_TTL:
     case DBR_OP_CAS_TTL:
-        return s->n_params <= TTL_PARAM || s->params[TTL_PARAM].type != DEBROS_INTEGER ||
-               s->params[TTL_PARAM].as.integer > SHORT_TTL_MS;
+        return !is_short(s, TTL);
+    case DBR_OP_TOUCH:
+        return !is_short(s, TOUCH_TTL);
     default:
         return false;
     }
+}
+
+static bool takes_lock(const debros_statement *s)
+{
+    const debros_value *value = param(s, VALUE, DEBROS_BLOB);
+    return dbr_opcode_of(s->sql) == DBR_OP_CREATE_TTL && value != NULL &&
+           value->as.bytes.len <= LOCK_VALUE_MAX && param(s, TTL, DEBROS_INTEGER) != NULL;
+}
+
+static bool renews_lock(const debros_statement *s)
+{
+    return dbr_opcode_of(s->sql) == DBR_OP_TOUCH &&
+           param(s, TOUCH_TTL, DEBROS_INTEGER) != NULL &&
+           param(s, TOUCH_VERSION, DEBROS_BLOB) != NULL;
+}
+
+/* As cpp/ takes and renews the lock NAME: the key _lock/NAME, and mostly NAME too. */
+static bool is_lock(const struct dbr_sql_transaction *t)
+{
+    size_t len = sizeof(LOCK_PREFIX) - 1;
+    const debros_statement *s = t->statements;
+    const debros_value *key = t->n_statements == 0 ? NULL : param(s, KEY, DEBROS_BLOB);
+    if (key == NULL || t->n_statements > 2 || key->as.bytes.len <= len ||
+        memcmp(key->as.bytes.data, LOCK_PREFIX, len) != 0) {
+        return false;
+    }
+    const debros_statement *last = &s[t->n_statements - 1];
+    const debros_value *name = param(last, KEY, DEBROS_BLOB);
+    bool is_one_lock =
+        last == s ||
+        (name != NULL &&
+         dbr_bytes_equal(name->as.bytes, dbr_bytes(key->as.bytes.data + len,
+                                                   key->as.bytes.len - len)));
+    return is_one_lock &&
+           ((takes_lock(s) && takes_lock(last)) || (renews_lock(s) && renews_lock(last)));
 }
 
 bool dbr_full_stores_keys(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
         if (stores_key(&transaction->statements[i])) {
-            return true;
+            return !is_lock(transaction);
         }
     }
     return false;
+}
+
+static enum dbr_full_use use_of(const debros_statement *s)
+{
+    switch (dbr_opcode_of(s->sql)) {
+    case DBR_OP_SQL:
+        return DBR_FULL_STATEMENTS;
+    case DBR_OP_CREATE_TTL:
+        return takes_lock(s) ? DBR_FULL_LOCK : DBR_FULL_KEYS;
+    case DBR_OP_PUT:
+    case DBR_OP_CREATE:
+    case DBR_OP_CAS:
+    case DBR_OP_ADD:
+    case DBR_OP_PUT_TTL:
+    case DBR_OP_CAS_TTL:
+        return DBR_FULL_KEYS;
+    default:
+        return DBR_FULL_NOTHING;
+    }
+}
+
+enum dbr_full_use dbr_full_use_of(const struct dbr_sql_transaction *transaction)
+{
+    enum dbr_full_use most = DBR_FULL_NOTHING;
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        enum dbr_full_use use = use_of(&transaction->statements[i]);
+        if (use == DBR_FULL_KEYS || (use == DBR_FULL_LOCK && i > 1)) {
+            return DBR_FULL_KEYS;
+        }
+        most = use > most ? use : most;
+    }
+    return most;
 }

@@ -22,8 +22,18 @@ void dbr_full_destroy(struct dbr_full *list); /* all of it */
 /* Whether a statement of it may need new pages. As it is written: nobody asks whether it
  * would find a row. */
 bool dbr_full_grows(const struct dbr_sql_transaction *transaction);
-/* Whether it stores a value for more than an hour. Locks do not, and the migration that
- * makes room needs one. */
+/* Whether it stores or keeps a key for more than an hour. Locks do not count: the
+ * migration that makes room needs one. */
 bool dbr_full_stores_keys(const struct dbr_sql_transaction *transaction);
+
+/* For what a transaction may need new pages (store/reserve.h). */
+enum dbr_full_use {
+    DBR_FULL_NOTHING,   /* it reads, deletes or renews keys */
+    DBR_FULL_LOCK,      /* it creates small keys that expire */
+    DBR_FULL_KEYS,      /* it stores other keys */
+    DBR_FULL_STATEMENTS /* it runs SQL */
+};
+
+enum dbr_full_use dbr_full_use_of(const struct dbr_sql_transaction *transaction);
 
 #endif

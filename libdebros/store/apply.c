@@ -49,7 +49,7 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->begun) {
         return 0;
     }
-    if (a->quick && (ns->is_stale || ns->db->trial != 0)) {
+    if (a->quick && (ns->is_stale || ns->db->is_outdated || ns->db->trial != 0)) {
         return DBR_APPLY_LATER;
     }
     dbr_tx_drop(ns);
@@ -57,10 +57,10 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (err != 0) {
         return err;
     }
-    ns->db->proposes = a->proposes;
     ns->proposed_at = a->proposes != 0 ? a->proposes : ns->proposed_at;
-    int rc = SQLITE_OK;
-    if (sqlite3_get_autocommit(ns->db->sql) == 0) { /* a rollback had no memory */
+    int rc = dbr_db_propose(ns->db, a->proposes);
+    if (rc == SQLITE_OK && sqlite3_get_autocommit(ns->db->sql) == 0) {
+        /* A rollback had no memory. */
         rc = dbr_builtin_run(ns->db, DBR_BUILTIN_ROLLBACK);
     }
     if (rc == SQLITE_OK) {

@@ -63,7 +63,8 @@ int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     int err = dbr_apply_commit(a);
     if (err == 0) { /* the old connection has triggers on the table of keys */
-        err = dbr_namespace_open_again(a->store, ns, DBR_DATES_OURS, &a->job->detail);
+        err = dbr_namespace_open_again(a->store, ns, DBR_DATES_FIRST_SET,
+                                       &a->job->detail);
     }
     if (err != 0) {
         return err;

@@ -38,6 +38,7 @@ struct dbr_namespace {
     uint64_t size;    /* bytes of its pages in use, committed; 0: without a limit nobody
                          counts them */
     uint64_t max_size; /* its own limit; 0: that of the node counts */
+    uint64_t reserve_from; /* reserve.h; 0: it has not reached its own limit */
                        /* of the batch under way */
     bool begun;
     bool in_entry;    /* the present entry touched it */
@@ -161,7 +162,7 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
 /* Another connection in the applier's place, with other date functions. No transaction is
  * under way. */
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
-                             enum dbr_dates_mode dates, debros_detail *detail);
+                             struct dbr_dates_set dates, debros_detail *detail);
 /* The same, where entries have brought pages below the connection, or those that it has
  * changed were dropped. */
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,

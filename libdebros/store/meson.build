@@ -16,6 +16,7 @@ store_sources = files(
   'propose.c',
   'query.c',
   'replicate.c',
+  'reserve.c',
   'snapfile.c',
   'stage.c',
   'store.c',

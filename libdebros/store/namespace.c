@@ -82,7 +82,7 @@ static void namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
 
 /* The applier's connection. */
 static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
-                        enum dbr_dates_mode dates, uint64_t applied, uint64_t *reached,
+                        struct dbr_dates_set dates, uint64_t applied, uint64_t *reached,
                         struct dbr_db **out, debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
@@ -116,8 +116,8 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
     if (ns == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "namespace %s: out of memory", name);
     }
-    int err =
-        open_applier(store, ns, DBR_DATES_OURS, applied, &ns->applied, &ns->db, detail);
+    int err = open_applier(store, ns, DBR_DATES_FIRST_SET, applied, &ns->applied, &ns->db,
+                           detail);
     if (err != 0) {
         namespace_remove(store, ns);
         return err;
@@ -130,7 +130,7 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
 }
 
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
-                             enum dbr_dates_mode dates, debros_detail *detail)
+                             struct dbr_dates_set dates, debros_detail *detail)
 {
     struct dbr_db *db = NULL;
     uint64_t applied = 0;
@@ -148,7 +148,7 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail)
 {
-    if (!ns->is_stale) {
+    if (!ns->is_stale && !ns->db->is_outdated) {
         return 0;
     }
     int err = dbr_namespace_open_again(store, ns, ns->db->dates, detail);

@@ -178,6 +178,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     db->caller = job->caller;
     db->kv.clock_ms = dbr_store_clock(store);
     int rc = dbr_dedup_applied(db, meta, &seen);
+    rc = rc == SQLITE_OK ? dbr_dates_read_schema(db, *meta) : rc;
     *index = seen > floor ? seen : floor;
     if (rc != SQLITE_OK) {
         char words[DBR_VFS_DAMAGE];

@@ -11,6 +11,7 @@
 #include "db/changes.h"
 #include "freeze.h"
 #include "propose.h"
+#include "reserve.h"
 #include "stage.h"
 #include "internal.h"
 
@@ -298,12 +299,12 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
     return expiry;
 }
 
-struct dbr_full *dbr_store_full(const struct dbr_store *store)
+struct dbr_full *dbr_store_full(struct dbr_store *store)
 {
     struct dbr_full *list = NULL;
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         uint64_t limit = dbr_namespace_limit(store, ns);
+        dbr_reserve_update(ns);
         /* If there is no memory for an item, the next job reports it. */
         if (limit != 0 && ns != store->system && ns->visible && ns->size >= limit &&
             dbr_full_add(&list, ns->name, ns->size, limit)) {

@@ -70,7 +70,7 @@ uint32_t dbr_store_feature_level(const struct dbr_store *store);
 /* What expires next, as the databases said at open. */
 struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
-struct dbr_full *dbr_store_full(const struct dbr_store *store);
+struct dbr_full *dbr_store_full(struct dbr_store *store);
 /* What the node knew of the network before; valid until dbr_store_forget_peer_cache(). */
 const struct dbr_peer_cache_batch *dbr_store_peer_cache(const struct dbr_store *store);
 void dbr_store_forget_peer_cache(struct dbr_store *store);

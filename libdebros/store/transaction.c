@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "reserve.h"
 #include "tx_trial.h"
 
 #define QUICK_STATEMENTS 4
@@ -128,6 +129,36 @@ static int run_all(struct attempt *t)
         return attempt_fail(t, DEBROS_ESQL, reason, count, wrong);
     }
     return t->pairs.failed ? out_of_memory(t->a) : 0;
+}
+
+/* Like run_all(). It fails if it needs more pages than a full namespace has left. */
+static int run_within_reserve(struct attempt *t)
+{
+    struct dbr_namespace *ns = t->ns;
+    uint64_t before = 0;
+    uint64_t after = 0;
+    uint64_t ceiling =
+        t->a->proposes == 0 ? 0 : dbr_reserve_ceiling(ns, t->item->transaction);
+    int rc = ceiling == 0 ? SQLITE_OK : dbr_db_size(ns->db, &before);
+    int err = rc == SQLITE_OK ? run_all(t) : dbr_apply_trouble(t->a, ns, rc);
+    if (ceiling == 0 || err != 0 || t->err != 0) {
+        return err;
+    }
+    rc = dbr_db_size(ns->db, &after);
+    if (rc != SQLITE_OK) {
+        return dbr_apply_trouble(t->a, ns, rc);
+    }
+    if (after > before && after > ceiling) {
+        t->err = DEBROS_ENOSPC;
+        t->reason = DEBROS_REASON_DATABASE_FULL;
+        (void)snprintf(t->detail, sizeof(t->detail),
+                       "the database of the namespace %s would have %llu bytes, its "
+                       "limit is %llu: delete rows or keys, or raise max_size (debros "
+                       "ns set)",
+                       ns->name, (unsigned long long)after,
+                       (unsigned long long)ns->max_size);
+    }
+    return 0;
 }
 
 /* It has run, and gives nothing. */
@@ -296,22 +327,22 @@ static void note_bad_index(struct dbr_store *store, const struct dbr_namespace *
 static int use_dates(struct dbr_apply *a, const struct dbr_apply_item *item,
                      struct dbr_namespace *ns)
 {
-    enum dbr_dates_mode mode = DBR_DATES_OURS;
+    struct dbr_dates_set dates = DBR_DATES_FIRST_SET;
     bool is_known = ns->db->dates_known;
-    int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &mode);
+    int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &dates);
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);
     }
     if (!is_known && ns->db->dates_known) {
         note_bad_index(a->store, ns);
     }
-    if (mode != ns->db->dates) {
+    if (!dbr_dates_equal(dates, ns->db->dates)) {
         if (a->quick) {
             return DBR_APPLY_LATER;
         }
         int err = dbr_apply_commit(a);
         if (err == 0) {
-            err = dbr_namespace_open_again(a->store, ns, mode, &a->job->detail);
+            err = dbr_namespace_open_again(a->store, ns, dates, &a->job->detail);
         }
         if (err == 0) {
             err = dbr_apply_begin(a, ns);
@@ -341,7 +372,7 @@ static int run_statements(struct attempt *t)
     bool is_image = dbr_apply_is_command(t->a, t->item, DBR_SQL_IMAGE) ||
                     dbr_apply_is_command(t->a, t->item, DBR_SQL_ERASE);
     t->ns->image_at = is_image ? t->a->proposes : t->ns->image_at;
-    int err = is_image || dbr_vacuum_is(t->item) ? note_vacuum(t) : run_all(t);
+    int err = is_image || dbr_vacuum_is(t->item) ? note_vacuum(t) : run_within_reserve(t);
     db->quick = db->is_restricted = false;
     dbr_script_end(db);
     return err;

@@ -171,30 +171,30 @@ static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
                        const struct dbr_apply_item *item)
 {
     struct dbr_db *db = ns->db;
-    enum dbr_dates_mode dates;
+    struct dbr_dates_set dates;
     return db->trial != 0 && db->trial == t->head.resumes && !ns->is_stale &&
            dbr_peer_id_equal(&db->caller, &item->transaction->caller.peer) &&
            dbr_dates_needed(db, item->feature_level, item->transaction, &dates) ==
                SQLITE_OK &&
-           dates <= db->dates;
+           dbr_dates_cover(db->dates, dates);
 }
 
 static int begin(struct dbr_apply *a, struct dbr_namespace *ns,
                  const struct dbr_apply_item *item)
 {
-    enum dbr_dates_mode dates = DBR_DATES_OURS;
+    struct dbr_dates_set dates = DBR_DATES_FIRST_SET;
     dbr_tx_drop(ns);
     int err = dbr_namespace_renew(a->store, ns, &a->job->detail);
     if (err != 0) {
         return err;
     }
     int rc = dbr_dates_needed(ns->db, item->feature_level, item->transaction, &dates);
-    if (rc == SQLITE_OK && dates != ns->db->dates &&
+    if (rc == SQLITE_OK && !dbr_dates_equal(dates, ns->db->dates) &&
         (err = dbr_namespace_open_again(a->store, ns, dates, &a->job->detail)) != 0) {
         return err;
     }
-    ns->db->proposes = a->proposes;
     ns->db->trial = 1;
+    rc = rc == SQLITE_OK ? dbr_db_propose(ns->db, a->proposes) : rc;
     rc = rc == SQLITE_OK ? dbr_builtin_run(ns->db, DBR_BUILTIN_BEGIN) : rc;
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);

@@ -43,6 +43,7 @@ fuzz_targets = [
   'sql',
   'sql_token',
   'stack',
+  'supplied',
   'swarm',
   'transfer',
   'tx',

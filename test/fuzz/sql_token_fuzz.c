@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "db/pragma.h"
+#include "db/schema_dates.h"
 #include "fuzz.h"
 #include "sql/connection_state.h"
 #include "sql/full.h"
@@ -30,6 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     text[size] = '\0';
     walk(text, strlen(text));
     (void)debros_sql_is_write(text);
+    struct dbr_subsec_forms forms = dbr_schema_subsec(text);
+    dbr_assert((forms.certain & ~forms.possible) == 0);
     const char *question = dbr_pragma_question(out, text);
     dbr_assert(question != out || memchr(out, '\0', sizeof(out)) != NULL);
     const debros_statement statements[] = {{.sql = text}, {.sql = text}};

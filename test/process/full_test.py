@@ -85,6 +85,24 @@ class Full(FolderCase):
         self.start(2 * LIMIT)
         self.works("query", ROWS)
 
+    def test_no_key_outlasts_an_hour_and_locks_work(self):
+        self.dir = os.path.join(self.folder, "keys")
+        self.assertEqual(run("init", "--data-dir", self.dir).returncode, 0)
+        self.start(100 * LIMIT)
+        self.works("ns", "set", "default", "max_size=1MiB")
+        self.works("query", "CREATE TABLE t AS SELECT zeroblob(20 << 20) AS v")
+        self.works("kv", "put", "key", "value", "--ttl", "59m")
+        touch = '{"op": "touch", "key": "key"}'
+        for args in (["touch", "key"], ["touch", "key", "--ttl", "2h"], ["add", "key"],
+                     ["put", "_lock/a", "value", "--ttl", "2h"], ["commit", "-"]):
+            self.fails(self.run_here("kv", *args, stdin=touch), 5, "max_size")
+        self.works("kv", "touch", "key", "--ttl", "1h")
+        taken = [self.run_here("kv", "put", f"large{i}", "-", "--ttl", "1m",
+                               stdin="x" * 1000000).returncode for i in range(6)]
+        self.assertEqual(taken, [0, 0, 0, 0, 5, 5])
+        self.works("kv", "lock", "short", "--", "true")
+        self.works("kv", "lock", "long", "--ttl", "2h", "--", "true")
+
 
 if __name__ == "__main__":
     unittest.main()

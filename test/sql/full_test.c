@@ -67,6 +67,32 @@ static void what_makes_room_or_reads_does_not(void **state)
     }
 }
 
+/* ttl_ms 0: none. With `name`, a second statement touches that key too. */
+static bool touch_lasts(const char *key, const char *name, uint64_t ttl_ms)
+{
+    debros_value ttl = ttl_ms == 0 ? (debros_value){0} : dbr_sql_integer(ttl_ms);
+    const debros_value version = dbr_sql_blob("123456789012", 12);
+    const debros_value first[] = {dbr_sql_blob(key, strlen(key)), ttl, version};
+    const debros_value second[] = {dbr_sql_blob(name, name == NULL ? 0 : strlen(name)),
+                                   ttl, version};
+    const debros_statement statements[] = {{dbr_opcode_name(DBR_OP_TOUCH), first, 3},
+                                           {dbr_opcode_name(DBR_OP_TOUCH), second, 3}};
+    return dbr_full_stores_keys(&(struct dbr_sql_transaction){
+        .statements = statements, .n_statements = name == NULL ? 1 : 2});
+}
+
+static void only_a_lock_is_renewed_for_more_than_an_hour(void **state)
+{
+    (void)state;
+    assert_false(touch_lasts("a", NULL, 3600000));
+    assert_true(touch_lasts("a", NULL, 3600001));
+    assert_true(touch_lasts("a", NULL, 0));
+    assert_false(touch_lasts("_lock/a", NULL, 7200000));
+    assert_false(touch_lasts("_lock/a", "a", 7200000));
+    assert_true(touch_lasts("_lock/a", "b", 7200000));
+    assert_true(touch_lasts("_lock/a", "a", 0));
+}
+
 static void a_list_has_names(void **state)
 {
     struct dbr_full *list = NULL;
@@ -149,6 +175,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_adds_rows_grows),
         cmocka_unit_test(what_makes_room_or_reads_does_not),
+        cmocka_unit_test(only_a_lock_is_renewed_for_more_than_an_hour),
         cmocka_unit_test(a_list_has_names),
         cmocka_unit_test(each_leader_refuses_what_grows),
         cmocka_unit_test(a_node_that_starts_refuses_at_once),

@@ -92,4 +92,41 @@ static inline size_t leading_write(struct fixture *f, struct fixture *follower,
     return (size_t)(f->index - before);
 }
 
+/* "default" without tables, in a cluster that uses the newest feature level. */
+static inline void leading_open_newest(struct fixture *f)
+{
+    fixture_init_default(f);
+    f->feature_level = DBR_FEATURE_KNOWN;
+}
+
+/* Runs a small transaction and commits it. The reply is valid until the next call. */
+static inline const struct dbr_sql_reply *
+leading_exec_list(struct fixture *f, const debros_statement *list, size_t count)
+{
+    struct dbr_sql_transaction t = fixture_transaction(f, "default", list, count);
+    struct dbr_apply_job *job =
+        leading_run_entry(f, fixture_entry_by(f->feature_level, f->index + 1, &t, 1));
+    assert_string_equal(job->detail.text, "");
+    assert_false(job->has_more);
+    assert_int_equal(leading_commit(f, job), 0);
+    dbr_apply_job_destroy(job);
+    assert_non_null(f->job->outcomes);
+    return f->job->outcomes->reply;
+}
+
+static inline const struct dbr_sql_reply *leading_exec(struct fixture *f, const char *sql)
+{
+    return leading_exec_list(f, &(debros_statement){.sql = sql}, 1);
+}
+
+/* The same, which must succeed: its rows as fixture_rows() gives them. */
+static inline const char *leading_rows(struct fixture *f, const char *sql)
+{
+    const struct dbr_sql_reply *reply = leading_exec(f, sql);
+    if (reply->status != 0) {
+        fail_msg("%s: %s", sql, reply->detail);
+    }
+    return fixture_result_text(f, &reply->results[0]);
+}
+
 #endif

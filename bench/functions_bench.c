@@ -1,0 +1,60 @@
+/* The SQL functions that a node supplies to an older SQLite (db/supplied.h), beside what
+ * SQLite's own functions need for the same result. In processor time. A query without
+ * 'subsec' and without computed modifiers keeps SQLite's date functions (db/dates.h). */
+#include <sqlite3.h>
+
+#include "db/supplied.h"
+#include "limits.h"
+
+#define ROUNDS 5
+#define ROWS   200000
+
+static sqlite3 *open_rows(bool supplies)
+{
+    sqlite3 *sql = NULL;
+    char text[256];
+    dbr_assert(sqlite3_open_v2(":memory:", &sql,
+                               SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX,
+                               NULL) == SQLITE_OK);
+    dbr_assert(!supplies || dbr_supplied_add(sql) == SQLITE_OK);
+    snprintf(text, sizeof(text),
+             "CREATE TABLE t AS WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "
+             "LIMIT %d) SELECT datetime(i * 997, 'unixepoch') AS at FROM n",
+             ROWS);
+    dbr_assert(sqlite3_exec(sql, text, NULL, NULL, NULL) == SQLITE_OK);
+    return sql;
+}
+
+static double rows_per_second(sqlite3 *sql, const char *expression)
+{
+    double figures[ROUNDS];
+    char text[256];
+    snprintf(text, sizeof(text), "SELECT %s FROM t", expression);
+    for (size_t i = 0; i < ROUNDS; i++) {
+        double start = process_cpu_s();
+        dbr_assert(sqlite3_exec(sql, text, NULL, NULL, NULL) == SQLITE_OK);
+        figures[i] = ROWS / (process_cpu_s() - start);
+    }
+    return median(figures, ROUNDS);
+}
+
+int main(void)
+{
+    static const char *const pairs[][2] = {
+        {"count(date(at))", "count(date(at))"},
+        {"count(strftime('%Y', at))", "count(strftime('%Y', at))"},
+        {"count(unixepoch(at, 'subsec'))", "count(julianday(at) * 86400)"},
+        {"count(datetime(at, 'subsec'))", "count(strftime('%Y-%m-%d %H:%M:%f', at))"},
+        {"count(concat(at, '-', at))", "count(at || '-' || at)"},
+        {"length(string_agg(at, ','))", "length(group_concat(at, ','))"}};
+    sqlite3 *ours = open_rows(true);
+    sqlite3 *plain = open_rows(false);
+    printf("SQLite %s\n", sqlite3_libversion());
+    for (size_t i = 0; i < DBR_COUNT(pairs); i++) {
+        report_limit(pairs[i][0], rows_per_second(ours, pairs[i][0]),
+                     rows_per_second(plain, pairs[i][1]), "rows/s");
+    }
+    sqlite3_close(ours);
+    sqlite3_close(plain);
+    return 0;
+}

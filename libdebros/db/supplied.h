@@ -1,0 +1,27 @@
+/* SQL functions of a newer SQLite, for a connection of an older one: concat(),
+ * concat_ws(), octet_length(), string_agg(), unhex(), and 'subsec' in dates. What the
+ * linked SQLite has is never replaced. The program debros includes this header too, for
+ * the files that it opens. */
+#ifndef DBR_DB_SUPPLIED_H
+#define DBR_DB_SUPPLIED_H
+
+#include <sqlite3.h>
+#include <stdbool.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Adds all of them to a new connection to a file of a user. SQLite's code. */
+int dbr_supplied_add(sqlite3 *sql);
+/* Adds or removes those that are not about dates, while no statement runs. SQLite's code.
+ */
+int dbr_supplied_switch(sqlite3 *sql, bool is_on);
+/* Whether the linked SQLite lacks one of them. */
+bool dbr_supplied_is_needed(void);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif
