@@ -97,6 +97,7 @@ int status(const Args &args)
         add("hubs", integer(s.hubs));
         add("hub", s.hub);
     }
+    add("sqlite_version", s.sqlite_version);
     write_stdout(render_record(format, record));
     return exit_done;
 }

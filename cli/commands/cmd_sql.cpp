@@ -124,9 +124,6 @@ std::vector<ScriptStatement> read_script(const std::string &file)
     script.erase(std::remove_if(script.begin(), script.end(),
                                 [](const auto &s) { return s.sql.empty(); }),
                  script.end());
-    if (script.empty()) {
-        throw UsageError(file + " holds no statement");
-    }
     return script;
 }
 

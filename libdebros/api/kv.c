@@ -48,8 +48,8 @@ static debros_kv_op as_op(const debros_kv *req, enum dbr_kv_op op)
 
 static const char *check_ops(const debros_kv *req, enum dbr_kv_op op, int *err)
 {
-    if (req->n_ops == 0 || req->ops == NULL) {
-        return "the list of operations is empty";
+    if (req->n_ops > 0 && req->ops == NULL) {
+        return "the request has n_ops, but ops is NULL";
     }
     if (req->n_ops > OPS_MAX) {
         *err = DEBROS_ELIMIT;

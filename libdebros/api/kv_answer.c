@@ -169,6 +169,9 @@ int dbr_kv_answer(struct dbr_call *call, const char **detail)
     const struct dbr_sql_reply *reply = call->request.sql;
     bool is_commit = call->kv_op == DBR_KV_COMMIT;
     bool is_many = call->kv_op == DBR_KV_GET_MANY;
+    if ((is_commit || is_many) && req->n_ops == 0) {
+        return 0;
+    }
     if (call->kv_parts != NULL) {
         call->pairs = dbr_kv_parts_pairs(call);
         call->n_pairs = req->n_ops;

@@ -110,7 +110,8 @@ int dbr_seal_attach_pubsub(struct dbr_call *call, const char *seal)
 {
     struct dbr_request *request = &call->request;
     size_t n = request->n_posts;
-    if (seal == NULL || request->type == DBR_REQUEST_TOPICS) {
+    if (seal == NULL || request->type == DBR_REQUEST_TOPICS ||
+        (request->type == DBR_REQUEST_PUBLISH && n == 0)) {
         return 0;
     }
     int err = dbr_seal_attach(call, request->ns, seal);

@@ -50,9 +50,14 @@ static const char *check_statement(const debros_statement *statement)
 const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type)
 {
     bool query = type == DBR_REQUEST_QUERY;
-    if (req->statements == NULL || req->n_statements < 1 ||
-        req->n_statements > (query ? 1 : DBR_SQL_MAX_STATEMENTS)) {
-        return query ? "a query takes 1 statement" : "exec takes 1 to 250,000 statements";
+    if (query && (req->statements == NULL || req->n_statements != 1)) {
+        return "a query takes 1 statement";
+    }
+    if (req->n_statements > DBR_SQL_MAX_STATEMENTS) {
+        return "exec takes at most 250,000 statements";
+    }
+    if (req->statements == NULL && req->n_statements > 0) {
+        return "the request has n_statements, but statements is NULL";
     }
     if (query && (req->level < DEBROS_LINEARIZABLE || req->level > DEBROS_AUTO)) {
         return "the consistency level of the query is not valid";

@@ -26,7 +26,8 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
     call->request.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns;
     call->request.statements = req->statements;
     call->request.n_statements = req->n_statements;
-    call->request.is_write = is_run && debros_sql_is_write(req->statements->sql);
+    call->request.is_write =
+        is_run && req->n_statements > 0 && debros_sql_is_write(req->statements->sql);
     call->request.tx = tx;
     call->request.tx_flags = flags;
     return dbr_call_submit(node, call);

@@ -26,6 +26,7 @@ static void fill_node(DbrPb__NodeStatus *pb, const debros_status *node)
     pb->commit_index = node->commit_index;
     pb->applied_index = node->applied_index;
     pb->peer_count = node->peer_count;
+    pb->sqlite_version = node->sqlite_version;
     pb->database_size = node->database_size;
     pb->uptime_ms = node->uptime_ms;
     pb->receiving_bytes = node->receiving_bytes;

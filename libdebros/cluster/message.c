@@ -205,6 +205,7 @@ static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
     node->commit_index = pb->commit_index;
     node->applied_index = pb->applied_index;
     node->peer_count = pb->peer_count;
+    node->sqlite_version = pb->sqlite_version;
     node->database_size = pb->database_size;
     node->uptime_ms = pb->uptime_ms;
     node->receiving_bytes = pb->receiving_bytes;

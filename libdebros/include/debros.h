@@ -569,7 +569,7 @@ struct debros_sql {
     debros_req base;
     const char *ns; /* namespace; NULL: "default" */
     const debros_statement *statements;
-    size_t n_statements;      /* exec: 1 to 250,000, one transaction; query: 1 */
+    size_t n_statements;      /* exec: 0 to 250,000, one transaction; query: 1 */
     enum debros_level level;  /* query */
     debros_msec freshness;    /* query, NONE and AUTO: the maximum age of the state.
                                  ESTATE if the node has not had the state of the leader
@@ -741,8 +741,9 @@ typedef struct debros_status {
     uint64_t term;
     uint64_t commit_index;
     uint64_t applied_index;
-    uint32_t peer_count;    /* connected peers */
-    uint64_t database_size; /* bytes of all namespaces on disk */
+    uint32_t peer_count;     /* connected peers */
+    uint32_t sqlite_version; /* 3040001 is 3.40.1; 0: a member before 0.8 does not say */
+    uint64_t database_size;  /* bytes of all namespaces on disk */
     uint64_t uptime_ms;
     uint32_t members;  /* nodes of the cluster that this node knows */
     uint32_t voters;   /* in the Raft group */
@@ -1466,7 +1467,7 @@ struct debros_pubsub {
     debros_bytes meta;  /* additional data for `member`; at most 1,024 bytes */
     /* in: publish */
     const debros_post *posts;
-    size_t n_posts; /* 1 to 1,024, with 16 MiB in total */
+    size_t n_posts; /* 0 to 1,024, with 16 MiB in total */
     /* out */
     debros_feed feed;     /* subscribe */
     uint32_t subscribers; /* publish: subscriptions on this node that have received the

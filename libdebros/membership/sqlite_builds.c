@@ -37,6 +37,12 @@ static uint32_t read_version(const char *text)
     return version;
 }
 
+uint32_t dbr_sqlite_version_of(const char *agent)
+{
+    const char *text = find_word(agent, " sqlite/");
+    return text == NULL ? 0 : read_version(text);
+}
+
 struct comparison {
     struct dbr_sql_builds builds;
     const char *math; /* of the first member */
@@ -45,9 +51,8 @@ struct comparison {
 /* False: the member has not reported it. */
 static bool compare(struct comparison *c, const char *agent)
 {
-    const char *text = find_word(agent, " sqlite/");
     const char *math = find_word(agent, " math/");
-    uint32_t version = text == NULL ? 0 : read_version(text);
+    uint32_t version = dbr_sqlite_version_of(agent);
     if (version == 0 || math == NULL) {
         return false;
     }
@@ -88,20 +93,18 @@ void dbr_sqlite_builds(const struct dbr_core *core, struct dbr_sql_builds *out,
 static uint64_t find_older(struct dbr_core *core,
                            const struct dbr_consensus_status *status)
 {
-    const char *ours = find_word(core->config.agent, " sqlite/");
-    uint32_t oldest = ours == NULL ? 0 : read_version(ours);
+    uint32_t oldest = dbr_sqlite_version_of(core->config.agent);
     uint64_t found = 0;
     for (size_t i = 0; i < status->n_servers; i++) {
         const struct dbr_server *server = &status->servers[i];
         struct dbr_peer_info info = {0};
         struct dbr_peer_id peer;
-        const char *theirs = NULL;
+        uint32_t version = 0;
         if (server->id != core->server && server->role == DBR_SERVER_VOTER &&
             dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0 &&
             dbr_swarm_peer_info(core->swarm, &peer, &info) && info.connected) {
-            theirs = find_word(info.agent, " sqlite/");
+            version = dbr_sqlite_version_of(info.agent);
         }
-        uint32_t version = theirs == NULL ? 0 : read_version(theirs);
         uint64_t match = dbr_consensus_match_index(core->consensus, server->id);
         if (version != 0 && version < oldest && match + LAG_MAX >= status->last_index) {
             oldest = version;

@@ -9,6 +9,8 @@
 struct dbr_consensus_status;
 struct dbr_core;
 
+/* 3040001 for "sqlite/3.40.1"; 0: the agent string, which may be NULL, has none. */
+uint32_t dbr_sqlite_version_of(const char *agent);
 /* All replicas whose version this node knows, including itself. Members before 0.6 do not
  * report it: *n_silent is their number. */
 void dbr_sqlite_builds(const struct dbr_core *core, struct dbr_sql_builds *out,

@@ -358,6 +358,10 @@ void dbr_pubsub_request_run(struct dbr_core *core, struct dbr_operation *op, dbr
     const char *why = NULL;
     int err;
     bool is_client = core->config.mode == DBR_CORE_CLIENT;
+    if (op->request->type == DBR_REQUEST_PUBLISH && op->request->n_posts == 0) {
+        dbr_operation_done(core, op, 0, NULL, now);
+        return;
+    }
     op->state = DBR_OPERATION_TELLING;
     if (is_client && core->client->contacts.n == 0) {
         err = DEBROS_ESTATE;

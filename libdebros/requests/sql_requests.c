@@ -25,6 +25,10 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         dbr_operation_done(core, op, DEBROS_EINVAL, detail.text, now);
         return;
     }
+    if (request->type == DBR_REQUEST_EXEC && request->n_statements == 0) {
+        dbr_operation_done(core, op, 0, NULL, now);
+        return;
+    }
     op->state = DBR_OPERATION_IN_SQL;
     if (request->type == DBR_REQUEST_STREAM) {
         err = dbr_result_cursor_look(core, op, now);

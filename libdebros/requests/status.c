@@ -14,6 +14,7 @@
 #include "membership/health.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/sqlite_builds.h"
 #include "multi/base58.h"
 #include "requests/dht_views.h"
 #include "requests/pubsub_link.h"
@@ -87,6 +88,7 @@ static int view(const struct dbr_core *core, struct dbr_request *request, dbr_ti
                                 ? raft.commit_index
                                 : core->applier->applied;
     status->peer_count = (uint32_t)dbr_swarm_connected_count(core->swarm);
+    status->sqlite_version = dbr_sqlite_version_of(core->config.agent);
     status->database_size = core->applier->database_size;
     status->uptime_ms = now - core->started;
     dbr_transfer_progress(core->transfer, &progress);

@@ -351,6 +351,10 @@ void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     if (!may_go_on(core, tx, op, now)) {
         return;
     }
+    if (request->n_statements == 0) {
+        dbr_operation_done(core, op, 0, NULL, now);
+        return;
+    }
     if (!tx->is_read_only &&
         (tx->n + request->n_statements >= DBR_SQL_MAX_STATEMENTS ||
          tx->size + size_of(request->statements, request->n_statements) >

@@ -236,6 +236,8 @@ static void arguments_are_checked(void **state)
     req.pattern = "a";
     req.overflow = (enum debros_overflow)9;
     assert_int_equal(run(node, &req, debros_subscribe), DEBROS_EINVAL);
+    assert_int_equal(run(node, &req, debros_publish), 0); /* no message */
+    req.n_posts = 1;
     assert_int_equal(run(node, &req, debros_publish), DEBROS_EINVAL);
     assert_non_null(strstr(req.base.detail, "1 to 1,024"));
     req.ns = "No";

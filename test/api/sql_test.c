@@ -17,9 +17,10 @@ static void arguments_are_checked_before_anything_happens(void **state)
     debros_value value = {.type = (enum debros_value_type)99};
     debros_statement statements[2] = {{.sql = "SELECT 1"}, {.sql = "SELECT 2"}};
     debros_sql req = {.statements = statements};
-    assert_invalid(&req, "exec takes 1 to 250,000 statements");
+    assert_invalid(&(debros_sql){.n_statements = 1},
+                   "the request has n_statements, but statements is NULL");
     req.n_statements = 250001;
-    assert_invalid(&req, "exec takes 1 to 250,000 statements");
+    assert_invalid(&req, "exec takes at most 250,000 statements");
     req.n_statements = 2;
     assert_int_equal(debros_sql_query(node, &req, NULL), DEBROS_EINVAL);
     assert_string_equal(req.base.detail, "a query takes 1 statement");

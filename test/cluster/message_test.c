@@ -251,6 +251,7 @@ static void peers_and_status_tell_of_the_network(void **state)
     debros_status node = {.node_id = "n",
                           .cluster_id = "c",
                           .leader = "",
+                          .sqlite_version = 3040001,
                           .known_peers = 8,
                           .buckets = sizes,
                           .n_buckets = 3,
@@ -266,6 +267,7 @@ static void peers_and_status_tell_of_the_network(void **state)
     assert_true(out.peers[0].since == peer.since);
     assert_int_equal(out.peers[0].n_services, 2);
     assert_string_equal(out.peers[0].services[1], "dht");
+    assert_int_equal(out.node->sqlite_version, 3040001);
     assert_int_equal(out.node->known_peers, 8);
     assert_int_equal(out.node->n_buckets, 3);
     assert_memory_equal(out.node->buckets, sizes, sizeof(sizes));

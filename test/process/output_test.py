@@ -176,7 +176,8 @@ class Output(ClusterCase):
                                         "known_peers", "buckets", "values", "providers",
                                         "database_size", "uptime", "receiving_bytes",
                                         "receiving_total", "sending_bytes",
-                                        "sending_total"])
+                                        "sending_total", "sqlite_version"])
+        self.assertRegex(status["sqlite_version"], r"^3\.\d+\.\d+$")
         self.assertEqual(status["role"], "leader")
         self.assertEqual(status["leader"], status["node_id"])
         self.assertEqual(len(status["cluster_id"]), 32)

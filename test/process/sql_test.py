@@ -26,6 +26,15 @@ CREATE VIEW names AS SELECT what FROM orders;
 INSERT INTO notes VALUES ('hello world');
 INSERT INTO search(search) VALUES ('rebuild');
 """
+NEWER = """
+CREATE TABLE t(a CHECK (octet_length(a) > 0), b AS (concat(date(a), '!')) STORED,
+  c NOT NULL AS (unixepoch(a, 'subsec')));
+CREATE INDEX i ON t(concat_ws('-', a, b));
+INSERT INTO t VALUES ('1970-01-01 00:00:00.25');
+CREATE VIRTUAL TABLE book USING fts5(title, body);
+INSERT INTO book VALUES ('fox', 'a b'), ('x', 'fox fox');
+INSERT INTO book(book, rank) VALUES ('rank', 'bm25(100.0, 1.0)');
+"""
 REBUILD = """PRAGMA foreign_keys=OFF;
 CREATE TABLE customer_new(id INTEGER PRIMARY KEY, name TEXT NOT NULL);
 INSERT INTO customer_new SELECT id, name FROM customer;
@@ -64,6 +73,26 @@ class Sql(ClusterCase):
         self.assertEqual(self.cell("SELECT count(*) FROM orders", ns), "2")
         self.command("query", "-n", ns, "INSERT INTO orders(customer, what) VALUES (1, 'cake')")
         self.assertEqual(self.cell("SELECT rowid FROM search WHERE search MATCH 'cake'", ns), "8")
+
+    def test_an_empty_script_does_nothing(self):
+        for text in (b"", b"-- nothing\n;"):
+            self.assertEqual(self.command("tx", "-ojson", self.file("empty.sql", text)),
+                             '{"index": 0, "results": []}\n')
+
+    def test_copies_keep_newer_functions_and_the_weights_of_a_search(self):
+        ns = self.namespace()
+        self.command("tx", "-n", ns, "-", stdin=NEWER)
+        backup = os.path.join(self.cluster.folder, "newer.db")
+        self.command("backup", "-n", ns, backup)
+        self.command("restore", "-n", "restored", backup)
+        dump = self.file("newer.sql", self.command("dump", "-n", ns).encode())
+        for copy, source in (("from_file", backup), ("from_dump", dump)):
+            self.command("ns", "create", copy)
+            self.command("load", "-n", copy, source)
+        for copy in ("restored", "from_file", "from_dump"):
+            self.assertEqual(self.cell("SELECT concat(b, c) FROM t", copy), "1970-01-01!0.25")
+            self.assertEqual(self.cell("SELECT rowid FROM book('fox') ORDER BY rank", copy), "1",
+                             copy)
 
     def test_errors_have_the_line(self):
         path = self.file("wrong.sql", b"SELECT 1;\n\n-- here\nSELECT\n missing;")

@@ -41,6 +41,7 @@ struct Status {
     std::uint32_t providers;
     std::uint32_t hubs = 0; // of pub/sub
     std::string hub{};      // of this node, or its own id; "": none
+    std::string sqlite_version{}; // such as "3.40.1"; "": a member before 0.8
 };
 
 // One measurement; debros_health_get() describes the names.
@@ -128,6 +129,14 @@ inline Peer from_c(const debros_peer &peer)
     return out;
 }
 
+inline std::string version_text(std::uint32_t number)
+{
+    return number == 0 ? ""
+                       : std::to_string(number / 1000000) + "." +
+                             std::to_string(number / 1000 % 1000) + "." +
+                             std::to_string(number % 1000);
+}
+
 inline Status read_status(const debros_net &req)
 {
     const debros_status &s = *req.status;
@@ -154,7 +163,8 @@ inline Status read_status(const debros_net &req)
                   s.values,
                   s.providers,
                   s.hubs,
-                  text(s.hub)};
+                  text(s.hub),
+                  version_text(s.sqlite_version)};
 }
 
 inline Check from_c(const debros_check &c)
