@@ -32,6 +32,7 @@ class Async(unittest.IsolatedAsyncioTestCase):
             self.assertEqual([row["title"] for row in
                               await db.execute("SELECT * FROM async_book")], ["a", "b"])
             self.assertEqual(await db.execute("WITH a AS (SELECT 1) SELECT * FROM a"), [(1,)])
+            self.assertEqual(await db.executemany("DELETE FROM async_book", []), [])
             await db.kv.put("async/1", "x")
             self.assertEqual(await db.kv.get("async/1"), b"x")
             self.assertIsNone(await db.kv.get("async/2"))

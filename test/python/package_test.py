@@ -18,6 +18,7 @@ import unittest
 import uuid
 
 import debros
+import debros.dbapi
 
 LISTEN = ["/ip4/127.0.0.1/tcp/0"]
 
@@ -126,6 +127,46 @@ class Blocking(unittest.TestCase):
                     db.execute("SELECT ?", (value,))
             with self.assertRaisesRegex(TypeError, "str()"):
                 db.kv.put("number", np.int64(5))
+
+    def test_an_empty_list_does_nothing(self):
+        with self.connect() as db:
+            self.assertEqual(db.executemany("INSERT INTO nowhere VALUES (?)", iter(())), [])
+            with db.begin() as tx:
+                self.assertEqual(tx.executemany("INSERT INTO nowhere VALUES (?)", []), [])
+            self.assertEqual(db.kv.get_many([]), [])
+            db.publish_all([])
+        with debros.dbapi.connect(folder) as connection:
+            self.assertEqual(connection.executemany("DELETE FROM nowhere", []).rowcount, 0)
+
+    def test_an_error_names_the_parameter(self):
+        with self.connect() as db, db.begin() as tx:
+            for target in (db, tx):
+                with self.assertRaisesRegex(TypeError, "^parameter 2 is of the type list"):
+                    target.execute("SELECT ?, ?", (1, []))
+                with self.assertRaisesRegex(OverflowError, "^parameter :b is 1844674407370955"):
+                    target.execute("SELECT :a, :b", {"b": 1 << 64, "a": 1})
+                with self.assertRaisesRegex(UnicodeError, r"\(parameter 1\)"):
+                    target.execute("SELECT ?", ("\ud800",))
+                for rows, words in (([{"a": 1}, {"a": {}}], "parameter @a is of the type dict"),
+                                    ([{"a": 1}, {}], "there is no value for the parameter @a"),
+                                    ([(1,), "x"], "parameters are a sequence")):
+                    with self.assertRaisesRegex((TypeError, debros.Error), "^row 2: " + words):
+                        target.executemany("SELECT @a", rows)
+            with self.assertRaisesRegex(TypeError, "^statement 2: parameter 1 is of the type"):
+                with db.transaction() as batch:
+                    batch.execute("SELECT 1")
+                    batch.execute("SELECT ?", (object(),))
+
+    def test_subsec_may_be_a_parameter(self):
+        with self.connect() as db:
+            for time_value, size in (("01:02", 8), ("subsec", 12)) * 3:
+                self.assertEqual(db.fetch_value("SELECT length(time(?))", (time_value,)), size)
+
+    def test_the_status_names_the_version_of_sqlite(self):
+        with self.connect() as db:
+            version = db.fetch_value("SELECT sqlite_version()")
+            self.assertEqual([db.status().sqlite_version, node.status().sqlite_version],
+                             [version, version])
 
     def test_one_call_gives_one_row_or_one_value(self):
         with self.connect() as db:

@@ -57,6 +57,16 @@ class Bank:
         self.assertEqual(self.other.fetch_value("SELECT count(*) FROM card"), cards)
 
 
+def run_without_rows(connection):
+    for sql in ("CREATE TABLE t(a)", "CREATE INDEX i ON t(a)", "INSERT INTO t VALUES (1)",
+                "WITH n AS (SELECT 2) INSERT INTO t SELECT * FROM n", "UPDATE t SET a = 3",
+                "ALTER TABLE t ADD b", "PRAGMA user_version = 1", "DELETE FROM t",
+                "DROP INDEX i", "DROP TABLE t", "DROP TABLE IF EXISTS t"):
+        assert not connection.exec_driver_sql(sql).returns_rows, sql
+    Card.__table__.drop(connection)
+    Card.__table__.create(connection)
+
+
 class Blocking(Bank, unittest.TestCase):
 
     def test_a_session_commits_and_rolls_back(self):
@@ -99,6 +109,12 @@ class Blocking(Bank, unittest.TestCase):
         with self.engine.connect() as connection:  # the pool has switched it off
             connection.execute(sa.update(Account).values(money=2))
         self.assert_stored([1])
+
+    def test_statements_without_rows_run_with_streaming(self):
+        for level in ("SERIALIZABLE", "AUTOCOMMIT"):
+            engine = self.engine.execution_options(isolation_level=level, stream_results=True)
+            with engine.begin() as connection:
+                run_without_rows(connection)
 
     def test_drop_table_deletes_no_rows_of_other_tables(self):
         for level in ("SERIALIZABLE", "AUTOCOMMIT"):
@@ -205,6 +221,11 @@ class Asyncio(Bank, unittest.IsolatedAsyncioTestCase):
         sessions = async_sessionmaker(self.engine)
         await asyncio.gather(*(run_transaction_async(sessions, work) for _ in range(5)))
         self.assert_stored([5])
+
+    async def test_statements_without_rows_run_with_streaming(self):
+        engine = self.engine.execution_options(isolation_level="AUTOCOMMIT", stream_results=True)
+        async with engine.begin() as connection:
+            await connection.run_sync(run_without_rows)
 
     async def test_tasks_share_a_connection(self):
         add = sa.update(Account).values(money=Account.money + 1)

@@ -17,7 +17,7 @@ from ._async_tx import AsyncTx, repeat
 from ._errors import CanceledError, StateError
 from ._reply import Reply
 from ._retry import ATTEMPTS
-from ._sql import Params, in_order
+from ._sql import Params, in_order, rows_in_order
 from ._values import (
     Backup,
     Health,
@@ -120,8 +120,7 @@ class AsyncNamespace:
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, at most 250,000, as one transaction."""
-        statements = [(sql, in_order(sql, params)) for params in rows]
-        return self._native.transaction(self.name, statements)
+        return self._native.execute_many(self.name, sql, rows_in_order(sql, rows))
 
     def schema(self) -> Reply[Rows]:
         """Lists tables and views, each followed by its columns, indexes and triggers.
@@ -261,8 +260,7 @@ class AsyncTransaction:
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> None:
         """Adds a statement for each of `rows`."""
-        for params in rows:
-            self.execute(sql, params)
+        self._statements += [(sql, values) for values in rows_in_order(sql, rows)]
 
     async def __aenter__(self) -> Self:
         return self

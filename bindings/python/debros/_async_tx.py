@@ -13,7 +13,7 @@ from . import _native
 from ._errors import ConflictError, Error, StateError
 from ._reply import Reply
 from ._retry import AsyncRetry, finished
-from ._sql import Params, in_order, may_insert
+from ._sql import Params, in_order, may_insert, rows_in_order
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -71,8 +71,7 @@ class AsyncTx:
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
-        values = [in_order(sql, params) for params in rows]
-        return self._start(self._native.tx_execute_many, sql, values)
+        return self._start(self._native.tx_execute_many, sql, rows_in_order(sql, rows))
 
     async def fetch_one(self, sql: str, params: Params = ()) -> Row | None:
         """Like execute(), but returns only the first row; None if there is no row."""

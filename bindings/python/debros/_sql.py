@@ -8,7 +8,7 @@ import operator
 import os
 import re
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
 from enum import Enum
@@ -39,16 +39,53 @@ def may_insert(sql: str) -> bool:
     return first_words(sql, 1) in (("INSERT",), ("REPLACE",), ("WITH",))
 
 
-def in_order(sql: str, params: Params) -> Sequence[Any]:
-    """Puts named parameters (:name, @name, $name) in the order in which SQLite numbers them."""
+class _Named(list[Any]):
+    """Values that came with names, which errors use."""
+
+    names: list[str]
+
+
+def in_order(sql: str, params: Params, row: int = 0) -> Sequence[Any]:
+    """Puts named parameters (:name, @name, $name) in the order in which SQLite numbers them.
+
+    `row` counts from 1 if there are several.
+    """
     if not isinstance(params, Mapping):
         return params
     # Including the sign: :a and $a are two parameters.
-    names = dict.fromkeys(found for found in _NAMES.findall(sql) if found[1])
-    for sign, name in names:
-        if name not in params:
-            raise InvalidError(f"there is no value for the parameter {sign}{name}")
-    return [params[name] for _, name in names]
+    names = list(dict.fromkeys(sign + name for sign, name in _NAMES.findall(sql) if name))
+    for name in names:
+        if name[1:] not in params:
+            where = f"row {row}: " if row else ""
+            raise InvalidError(f"{where}there is no value for the parameter {name}")
+    values = _Named(params[name[1:]] for name in names)
+    values.names = names
+    return values
+
+
+def rows_in_order(sql: str, rows: Iterable[Params]) -> list[Sequence[Any]]:
+    """Like in_order(), for each of `rows`."""
+    return [in_order(sql, params, row) for row, params in enumerate(rows, 1)]
+
+
+def blame(error: BaseException, params: object, index: int, noun: str, number: int) -> None:
+    """Says in `error` which of `params` has caused it; an `index` of -1: all of them.
+
+    `noun` and `number` name one of several statements; 0: there is only one.
+    """
+    where = f"{noun} {number}: " if number else ""
+    text = str(error)
+    if index < 0:
+        if isinstance(error, TypeError):
+            error.args = (where + text,)
+        return
+    where += f"parameter {params.names[index] if isinstance(params, _Named) else index + 1}"
+    if text.startswith("a parameter "):
+        error.args = (where + text.removeprefix("a parameter"),)
+    elif isinstance(error, UnicodeEncodeError):
+        error.reason += f" ({where})"
+    else:
+        error.add_note(f"It is about {where}.")
 
 
 _ONE_FOR_EACH = "write a ? for each of its values, or json.dumps() for JSON"

@@ -24,6 +24,13 @@ _await = getattr(concurrency, "await_", None) or concurrency.await_only
 
 
 class Cursor(dbapi.Cursor):
+    connection: Connection
+
+    def drop_table(self, sql: str, params: Params) -> None:
+        """Runs DROP TABLE. SQLAlchemy fetches from a streaming cursor after any statement."""
+        self._reset()
+        self.connection.drop_table(sql, params)
+
     async def _async_soft_close(self) -> None:
         """SQLAlchemy calls this before it leaves the greenlet. All rows are already here."""
 

@@ -186,6 +186,8 @@ class Status(NamedTuple):
     buckets: list[int]
     values: int
     providers: int
+    sqlite_version: str = ""
+    """Such as "3.40.1". A member before 0.8 does not say it."""
 
 
 class Check(NamedTuple):

@@ -28,7 +28,7 @@ from ._open import Folder
 from ._open import connect as _connect
 from ._secret import Key
 from ._settings import ClientSettings
-from ._sql import Params, first_words, in_order, may_insert
+from ._sql import Params, first_words, may_insert, rows_in_order
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -347,7 +347,7 @@ class Connection:
         return rows
 
     def _execute_many(self, sql: str, rows: Iterable[Params]) -> list[Rows]:
-        values = [in_order(sql, params) for params in rows]  # `rows` may use this connection
+        values = rows_in_order(sql, rows)  # `rows` may use this connection
         with self._turn:
             if not self._commits_at_once():
                 results = self._begun().executemany(sql, values)

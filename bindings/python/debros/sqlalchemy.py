@@ -177,7 +177,7 @@ class Dialect(SchemaDialect):
         """Runs one statement."""
         statement = self._stored(statement)
         if first_words(statement, 2) == ("DROP", "TABLE"):
-            cursor.connection.drop_table(statement, parameters)
+            cursor.drop_table(statement, parameters)
         else:
             cursor.execute(statement, parameters, lastrowid=_needs_lastrowid(context))
 

@@ -24,6 +24,14 @@ py::handle adapter()
     return adapt;
 }
 
+// Says in an exception which parameter has caused it.
+py::handle blame()
+{
+    static const py::handle function =
+        py::object(py::module_::import("debros._sql").attr("blame")).release();
+    return function;
+}
+
 // Owned text and numbers, as items of a record.
 py::object item(const std::string &text)
 {
@@ -157,6 +165,7 @@ void load_classes()
     type_named("Row");
     class_of(0);
     adapter();
+    blame();
 }
 
 // ---- From Python ----------------------------------------------------------------------
@@ -200,7 +209,8 @@ debros::Value value_from(py::handle object)
         int overflow = 0;
         long long value = PyLong_AsLongLongAndOverflow(o, &overflow);
         if (overflow != 0) {
-            PyErr_Format(PyExc_OverflowError, "%R is not a 64-bit integer", o);
+            PyErr_Format(PyExc_OverflowError,
+                         "a parameter is %R, which is not a 64-bit integer", o);
             throw py::error_already_set();
         }
         return static_cast<std::int64_t>(value);
@@ -215,18 +225,36 @@ debros::Value value_from(py::handle object)
     return value_from(adapter()(object)); // one of those above
 }
 
-debros::Statement statement_from(const std::string &sql, py::handle params)
+debros::Statement statement_from(const std::string &sql, py::handle params, Place place)
 {
     debros::Statement statement(sql);
-    if (PyUnicode_Check(params.ptr()) || PyBytes_Check(params.ptr())) {
-        throw py::type_error("parameters are a sequence: write (value,) for one");
-    }
-    py::object items = own(PySequence_Fast(params.ptr(), "parameters are a sequence"));
-    Py_ssize_t size = PySequence_Fast_GET_SIZE(items.ptr());
-    for (Py_ssize_t i = 0; i < size; i++) {
-        statement.params.push_back(value_from(PySequence_Fast_GET_ITEM(items.ptr(), i)));
+    Py_ssize_t i = -1;
+    try {
+        if (PyUnicode_Check(params.ptr()) || PyBytes_Check(params.ptr())) {
+            PyErr_SetString(PyExc_TypeError,
+                            "parameters are a sequence: write (value,) for one");
+            throw py::error_already_set();
+        }
+        py::object items =
+            own(PySequence_Fast(params.ptr(), "parameters are a sequence"));
+        for (i = 0; i < PySequence_Fast_GET_SIZE(items.ptr()); i++) {
+            statement.params.push_back(
+                value_from(PySequence_Fast_GET_ITEM(items.ptr(), i)));
+        }
+    } catch (py::error_already_set &error) {
+        blame()(error.value(), params, i, place.noun, place.number);
+        throw;
     }
     return statement;
+}
+
+std::vector<debros::Statement> statements_from(const std::string &sql, py::handle rows)
+{
+    std::vector<debros::Statement> all;
+    for (py::handle params : rows) {
+        all.push_back(statement_from(sql, params, {"row", all.size() + 1}));
+    }
+    return all;
 }
 
 // ---- To Python ------------------------------------------------------------------------
@@ -367,7 +395,8 @@ py::object to_python(const debros::Status &s)
                   s.term, s.commit_index, s.applied_index, s.peer_count, s.database_size,
                   s.uptime, s.members, s.voters, s.standbys, debros_health_name(s.health),
                   s.receiving_bytes, s.receiving_total, s.sending_bytes, s.sending_total,
-                  s.known_peers, std::move(buckets), s.values, s.providers);
+                  s.known_peers, std::move(buckets), s.values, s.providers,
+                  s.sqlite_version);
 }
 
 py::object to_python(const debros::Health &health)

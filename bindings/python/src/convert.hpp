@@ -21,7 +21,15 @@ void load_classes();
 std::string bytes_from(py::handle object);
 // What SQLite has a type for. Throws TypeError, OverflowError.
 debros::Value value_from(py::handle object);
-debros::Statement statement_from(const std::string &sql, py::handle params);
+// For errors: which one of several statements it is.
+struct Place {
+    const char *noun = "";
+    std::size_t number = 0; // from 1; 0: it is the only one
+};
+debros::Statement statement_from(const std::string &sql, py::handle params,
+                                 Place place = {});
+// One for each of `rows`.
+std::vector<debros::Statement> statements_from(const std::string &sql, py::handle rows);
 debros::Config config_from(const py::dict &settings);
 
 // ---- To Python ------------------------------------------------------------------------

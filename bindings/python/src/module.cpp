@@ -81,10 +81,16 @@ void bind_sql(py::class_<Connection, Shared> &c)
         "transaction", +[](Connection &self, const std::string &ns, py::list statements) {
             std::vector<debros::Statement> all;
             for (py::handle one : statements) {
-                all.push_back(
-                    statement_from(bytes_from(one[py::int_(0)]), one[py::int_(1)]));
+                all.push_back(statement_from(bytes_from(one[py::int_(0)]),
+                                             one[py::int_(1)],
+                                             {"statement", all.size() + 1}));
             }
             return self.run(self.node()->ns(ns).sql().exec(std::move(all)));
+        });
+    c.def(
+        "execute_many", +[](Connection &self, const std::string &ns,
+                            const std::string &sql, py::handle rows) {
+            return self.run(self.node()->ns(ns).sql().exec(statements_from(sql, rows)));
         });
 }
 

@@ -41,20 +41,8 @@ py::object execute(Connection &self, debros_tx id, const std::string &sql,
 py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
                         py::handle rows)
 {
-    std::vector<debros::Statement> all;
-    for (py::handle params : rows) {
-        all.push_back(statement_from(sql, params));
-    }
-    debros::TxRef tx = tx_of(self, id);
-    if (!all.empty()) {
-        return self.run(tx.run(std::move(all), debros::InsertId::hidden));
-    }
-    if (!self.is_async()) {
-        return py::list();
-    }
-    py::object reply = self.future();
-    Connection::set_result(reply, py::list());
-    return reply;
+    auto all = statements_from(sql, rows);
+    return self.run(tx_of(self, id).run(std::move(all), debros::InsertId::hidden));
 }
 
 py::object commit(Connection &self, debros_tx id)
