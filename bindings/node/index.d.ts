@@ -405,6 +405,8 @@ export interface Status {
   buckets: number[];
   values: number;
   providers: number;
+  /** Such as '3.40.1'; '' from a member before 0.8. */
+  sqliteVersion: string;
 }
 
 export interface Check {

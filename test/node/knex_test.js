@@ -33,6 +33,16 @@ test('results and streams', async (t) => {
   assert.deepEqual(Object.keys(await db('account').columnInfo()), ['id', 'money']);
 });
 
+test('a key that a row does not have is NULL', async (t) => {
+  const [db] = await open(t);
+  await db.raw('CREATE TABLE book(title, year)');
+  const rows = [{ title: 'a', year: 1 }, { title: 'b' }, { year: undefined }];
+  await db('book').insert(rows);
+  await db.batchInsert('book', rows);
+  assert.deepEqual(await db('book').pluck('year'), [1, null, null, 1, null, null]);
+  await assert.rejects(async () => db('book').where({ year: undefined }).del(), /Undefined/);
+});
+
 test('nested, read-only, and inserts without an id', async (t) => {
   const [db, raw] = await open(t, { insertId: false });
   const failing = async (tx) => {

@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('node:assert/strict');
+const { getEventListeners } = require('node:events');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
@@ -111,6 +112,61 @@ test('parameters have names where they are given as an object', async () => {
     [{ a: 1, b: ':b', $d: 'x', f: 1, g: 7 }]);
   await db.exec('INSERT INTO item(name) VALUES ($name)', { name: 'plate' });
   await assert.rejects(db.query('SELECT :a, :toString', { a: 1 }), /no value for :toString/);
+});
+
+test('an error names the parameter, and what was given', async () => {
+  const tx = await db.begin();
+  for (const [value, name, words] of [
+    [undefined, 'TypeError', 'is undefined'], [[1], 'TypeError', 'is an array'],
+    [Promise.resolve(), 'TypeError', 'is a promise'], [NaN, 'RangeError', 'is NaN'],
+    [2n ** 63n, 'RangeError', 'is 9223372036854775808'],
+    [new Date(NaN), 'RangeError', 'is an invalid Date']]) {
+    const says = (where) => ({ name, message: new RegExp(`^${where} ${words}`) });
+    await assert.rejects(db.query('SELECT ?, ?', [1, value]), says('parameter 2'));
+    await assert.rejects(db.stream('SELECT :a', { a: value }).next(), says('parameter :a'));
+    await assert.rejects(db.transaction(['SELECT 1', ['SELECT ?', [value]]]),
+      says('statement 2: parameter 1'));
+    await Promise.all([tx.query('SELECT 1'), // the next call waits, with a copy of its values
+      assert.rejects(tx.query('SELECT @a, @b', { b: value, a: 1 }), says('parameter @b'))]);
+  }
+  await assert.rejects(tx.batch(['SELECT 1', ['SELECT :a', {}]]), /statement 2: there is no/);
+  await tx.rollback();
+});
+
+test('an empty list does nothing', async () => {
+  assert.deepEqual(await db.transaction([]), []);
+  assert.deepEqual(await db.transaction((tx) => tx.batch([])), []);
+  assert.deepEqual(await db.kv.getMany([]), []);
+  assert.deepEqual(await db.kv.commit([]), []);
+  await db.publishAll([]);
+});
+
+test('calls that share a signal share one listener, and leave none', async () => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const listeners = () => getEventListeners(signal, 'abort').length;
+  const times = (call) => Array.from({ length: 12 }, (_, i) => call(i));
+  const calls = [
+    ...times(() => db.query('SELECT 1', [], { signal })),
+    ...times(() => db.transaction((tx) => tx.query('SELECT 1'), { signal })),
+    ...times(async (i) => (await db.kv.lock(`shared${i}`, { signal })).release())];
+  assert.equal(listeners(), 1);
+  await Promise.all(calls);
+  assert.equal(listeners(), 0);
+
+  const streams = times(() => db.stream('VALUES (1), (2)', [], { signal }));
+  const feeds = await Promise.all([...times(() => db.subscribe('a', { signal })),
+    ...times(() => db.kv.watch('a', { signal }))]);
+  await Promise.all(streams.map((stream) => stream.next()));
+  assert.equal(listeners(), 1);
+  const ends = feeds.map((feed) => assert.rejects(feed.next(), { name: 'AbortError' }));
+  controller.abort();
+  await Promise.all([...ends, ...streams.map((stream) => stream.return())]);
+  assert.equal(listeners(), 0);
+});
+
+test('the status names the version of SQLite', async () => {
+  assert.equal((await db.status()).sqliteVersion, await db.queryValue('SELECT sqlite_version()'));
 });
 
 test('a transaction happens whole or not at all', async () => {

@@ -3,6 +3,7 @@
 // when there are answers and events. Node.js polls it only while somebody waits for them.
 
 const net = require('node:net');
+const { offAbort, onAbort } = require('./abort');
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
 
@@ -14,7 +15,8 @@ const LEAVE_MS = 3000; // limit for waiting requests when the connection is clos
 
 function copyOf(value) {
   if (Array.isArray(value)) {
-    return value.map(copyOf);
+    const copy = value.map(copyOf);
+    return value.names ? Object.assign(copy, { names: value.names }) : copy; // see params.js
   }
   if (ArrayBuffer.isView(value)) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
@@ -104,7 +106,7 @@ class Link {
     }
     if (signal) {
       request.abort = () => this.#native.cancel(number);
-      signal.addEventListener('abort', request.abort);
+      onAbort(signal, request.abort);
     }
     this.#waiting[number] = request;
     this.#underWay++;
@@ -120,7 +122,7 @@ class Link {
         this.#dequeue(request);
         reject(signal.reason);
       };
-      signal.addEventListener('abort', request.abort);
+      onAbort(signal, request.abort);
     }
     this.#queue.add(request);
     this.hold();
@@ -128,7 +130,7 @@ class Link {
 
   #dequeue(request) {
     this.#queue.delete(request);
-    request.signal?.removeEventListener('abort', request.abort);
+    offAbort(request.signal, request.abort);
     this.release();
     this.#tellIdle();
   }
@@ -187,7 +189,7 @@ class Link {
           tell(what);
           return;
         }
-        signal?.removeEventListener('abort', giveUp);
+        offAbort(signal, giveUp);
         this.#native.forget(call);
         if (failure !== undefined) {
           reject(failure);
@@ -202,7 +204,7 @@ class Link {
       } catch (error) {
         throw fromNative(error);
       }
-      signal?.addEventListener('abort', giveUp);
+      onAbort(signal, giveUp);
     });
   }
 
@@ -299,7 +301,7 @@ class Link {
   #finish(number, status, answer) {
     const { resolve, reject, read, signal, abort } = this.#waiting[number];
     this.#waiting[number] = undefined;
-    signal?.removeEventListener('abort', abort);
+    offAbort(signal, abort);
     this.#underWay--;
     this.release();
     if (status === 0) {

@@ -11,8 +11,11 @@ const NAME = new RegExp([
   /[:@$]([\w$\u0080-\uffff]+)/,
 ].map((part) => part.source).join('|'), 'g');
 
-/** An array is not changed; the values of an object are sorted by the places of their names. */
-function byPosition(sql, params) {
+/**
+ * An array is not changed; the values of an object are sorted by the places of their names. The
+ * result keeps these `names` for the errors of the compiled part. `where` begins an error.
+ */
+function byPosition(sql, params, where = '') {
   if (Array.isArray(params) || typeof params !== 'object' || params === null
       || typeof sql !== 'string') {
     return params;
@@ -23,18 +26,18 @@ function byPosition(sql, params) {
       continue;
     }
     if (!Object.hasOwn(params, name)) {
-      throw new classes.InvalidError(`there is no value for ${whole}`, 'EINVAL');
+      throw new classes.InvalidError(`${where}there is no value for ${whole}`, 'EINVAL');
     }
     places.set(whole, params[name]);
   }
-  return [...places.values()];
+  return Object.assign([...places.values()], { names: [...places.keys()] });
 }
 
 /** Converts statements to the list of the compiled part: text, parameters, text, ... */
 function flatten(statements) {
-  return statements.flatMap((one) => {
+  return statements.flatMap((one, i) => {
     const [sql, params = []] = typeof one === 'string' ? [one] : one;
-    return [sql, byPosition(sql, params)];
+    return [sql, byPosition(sql, params, statements.length > 1 ? `statement ${i + 1}: ` : '')];
   });
 }
 

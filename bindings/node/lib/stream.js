@@ -1,6 +1,7 @@
 'use strict';
 // The rows of a result of any size. They stay on the member until they are read.
 
+const { offAbort, onAbort } = require('./abort');
 const { toObjects } = require('./rows');
 
 /** `args` are those of a query. The query begins when the first row is read. */
@@ -10,7 +11,7 @@ async function* stream(link, args, options) {
   let wake = () => {};
   const number = link.listen(() => wake());
   const abort = () => wake();
-  signal?.addEventListener('abort', abort);
+  onAbort(signal, abort);
   link.hold();
   try {
     for (;;) {
@@ -32,7 +33,7 @@ async function* stream(link, args, options) {
     }
   } finally {
     link.release();
-    signal?.removeEventListener('abort', abort);
+    offAbort(signal, abort);
     link.unlisten(number);
     link.ask('endRows', feed);
   }

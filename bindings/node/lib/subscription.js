@@ -2,6 +2,7 @@
 // A subscription: an async iterator over its events.
 
 const native = require('./native');
+const { offAbort, onAbort } = require('./abort');
 const { makeError } = require('./errors');
 const { EventQueue } = require('./queue');
 
@@ -104,8 +105,8 @@ class Subscription {
     if (signal?.aborted) {
       abort();
     } else if (signal) {
-      signal.addEventListener('abort', abort);
-      this.#forgetSignal = () => signal.removeEventListener('abort', abort);
+      onAbort(signal, abort);
+      this.#forgetSignal = () => offAbort(signal, abort);
     }
   }
 

@@ -133,7 +133,8 @@ inline debros::Value number_to_sql(const Napi::Value &value)
 {
     double number = value.As<Napi::Number>().DoubleValue();
     if (std::isnan(number)) {
-        throw Napi::RangeError::New(value.Env(), "SQL has no NaN: use null");
+        throw Napi::RangeError::New(value.Env(),
+                                    "is NaN, which SQL does not have: use null");
     }
     bool is_integer = number == std::floor(number) &&
                       std::fabs(number) <= 9007199254740991 &&
@@ -145,6 +146,9 @@ inline debros::Value number_to_sql(const Napi::Value &value)
 // With a space, like CURRENT_TIMESTAMP, so that both sort correctly as text.
 inline std::string date_to_sql(const Napi::Object &date)
 {
+    if (std::isnan(date.As<Napi::Date>().ValueOf())) {
+        throw Napi::RangeError::New(date.Env(), "is an invalid Date: use null");
+    }
     auto to_text = date.Get("toISOString").As<Napi::Function>();
     std::string text = to_text.Call(date, {}).As<Napi::String>().Utf8Value();
     std::size_t at = text.find('T');
@@ -156,17 +160,20 @@ inline std::string date_to_sql(const Napi::Object &date)
     std::string type = value.Type() == napi_undefined  ? "undefined"
                        : value.Type() == napi_function ? "a function"
                        : value.Type() == napi_symbol   ? "a symbol"
+                       : value.IsPromise()             ? "a promise"
                        : value.IsArray()               ? "an array"
                                                        : "an object";
     const char *hint = value.Type() == napi_undefined ? "use null"
+                       : value.IsPromise()            ? "use await"
                        : value.IsArray() ? "write a ? for each of its values, or use "
                                            "JSON.stringify()"
                        : value.Type() == napi_object ? "use JSON.stringify() or String()"
                                                      : "use a string";
-    throw Napi::TypeError::New(value.Env(), "a parameter is " + type +
-                                                ", which SQL does not have: " + hint);
+    throw Napi::TypeError::New(value.Env(),
+                               "is " + type + ", which SQL does not have: " + hint);
 }
 
+// The message of an error continues "parameter 7 ".
 inline debros::Value to_sql(const Napi::Value &value)
 {
     switch (value.Type()) {
@@ -182,9 +189,9 @@ inline debros::Value to_sql(const Napi::Value &value)
         bool fits = false;
         std::int64_t number = value.As<Napi::BigInt>().Int64Value(&fits);
         if (!fits) {
-            throw Napi::RangeError::New(value.Env(), "an SQL integer has 64 bits: " +
-                                                         value.ToString().Utf8Value() +
-                                                         " has more");
+            throw Napi::RangeError::New(value.Env(),
+                                        "is " + value.ToString().Utf8Value() +
+                                            ", but an SQL integer has 64 bits");
         }
         return number;
     }
@@ -203,25 +210,53 @@ inline debros::Value to_sql(const Napi::Value &value)
     }
 }
 
+// Throws the error again, with `words` in front of its message.
+[[noreturn]] inline void rethrow(const Napi::Error &error, const std::string &words)
+{
+    Napi::Object thrown = error.Value();
+    thrown.Set("message", words + error.Message());
+    throw Napi::Error(error.Env(), thrown);
+}
+
+// An array; lib/params.js may have added the `names` of its values.
+inline std::vector<debros::Value> to_params(const Napi::Value &given)
+{
+    if (!given.IsArray()) {
+        throw Napi::TypeError::New(given.Env(), "parameters come as an array");
+    }
+    auto params = given.As<Napi::Array>();
+    std::uint32_t length = params.Length();
+    std::vector<debros::Value> values;
+    values.reserve(length);
+    try {
+        for (std::uint32_t i = 0; i < length; i++) {
+            values.push_back(to_sql(params[i]));
+        }
+    } catch (const Napi::Error &error) {
+        auto at = static_cast<std::uint32_t>(values.size());
+        Napi::Value names = params.Get("names");
+        std::string name = names.IsArray() ? to_text(names.As<Napi::Array>().Get(at))
+                                           : std::to_string(at + 1);
+        rethrow(error, "parameter " + name + " ");
+    }
+    return values;
+}
+
 // An array that contains each text followed by the array of its parameters.
 inline std::vector<debros::Statement> to_statements(const Napi::Value &value)
 {
     std::vector<debros::Statement> statements;
     auto array = value.As<Napi::Array>();
     std::uint32_t length = array.Length();
-    for (std::uint32_t i = 0; i + 1 < length; i += 2) {
-        debros::Statement statement(to_text(array[i]));
-        Napi::Value given = array[i + 1];
-        if (!given.IsArray()) {
-            throw Napi::TypeError::New(value.Env(), "parameters come as an array");
+    try {
+        for (std::uint32_t i = 0; i + 1 < length; i += 2) {
+            debros::Statement statement(to_text(array[i]));
+            statement.params = to_params(array[i + 1]);
+            statements.push_back(std::move(statement));
         }
-        auto params = given.As<Napi::Array>();
-        std::uint32_t n_params = params.Length();
-        statement.params.reserve(n_params);
-        for (std::uint32_t p = 0; p < n_params; p++) {
-            statement.params.push_back(to_sql(params[p]));
-        }
-        statements.push_back(std::move(statement));
+    } catch (const Napi::Error &error) {
+        std::string number = std::to_string(statements.size() + 1);
+        rethrow(error, length > 2 ? "statement " + number + ": " : "");
     }
     return statements;
 }

@@ -350,6 +350,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Status &s)
     object("receivingBytes", s.receiving_bytes)("receivingTotal", s.receiving_total);
     object("sendingBytes", s.sending_bytes)("sendingTotal", s.sending_total);
     object("knownPeers", s.known_peers)("buckets", s.buckets);
+    object("sqliteVersion", s.sqlite_version);
     return object("values", s.values)("providers", s.providers);
 }
 

@@ -9,8 +9,12 @@ const { checkDatabase } = require('./database');
 
 const POOL_MAX = 100; // a connection of the pool only remembers its transaction
 
-/** A Date becomes milliseconds, as in the SQLite clients of Knex. */
-const toParams = (bindings = []) => bindings.map((v) => (v instanceof Date ? v.getTime() : v));
+/**
+ * As in the SQLite clients of Knex, a Date becomes milliseconds, and undefined becomes NULL. Knex
+ * passes it for a key that a row of an insert does not have, and refuses it in conditions.
+ */
+const toParams = (bindings = []) =>
+  bindings.map((value) => (value instanceof Date ? value.getTime() : value ?? null));
 
 class Transaction extends KnexTransaction {
   begin(connection) {
