@@ -37,7 +37,8 @@ static bool has_set_search(struct dbr_db *db)
 
 int dbr_cached_settings_publish(struct dbr_db *db, const char *sql)
 {
-    bool is_set = db->may_set_search && has_set_search(db);
+    /* CREATE VIRTUAL TABLE stores a setting too, with a new schema of its own. */
+    bool is_set = db->may_set_search && has_set_search(db) && !db->changes_schema;
     if (db->proposes == 0) {
         return SQLITE_OK; /* what an entry with statements does never changes */
     }

@@ -67,6 +67,24 @@ static void weights_that_were_rolled_back_are_forgotten(void **state)
     fixture_finish(&f);
 }
 
+static void rows_around_weights_that_are_rolled_back_are_found(void **state)
+{
+    const debros_statement list[] = {{.sql = "INSERT INTO book VALUES('dog', 'first')"},
+                                     {.sql = "SAVEPOINT a"},
+                                     {.sql = WEIGHTS("bm25(100.0, 1.0)")},
+                                     {.sql = "INSERT INTO book VALUES('dog', 'undone')"},
+                                     {.sql = "ROLLBACK TO a"},
+                                     {.sql = "INSERT INTO book VALUES('dog', 'last')"}};
+    struct fixture f;
+    (void)state;
+    open_books(&f);
+    assert_reply(leading_exec_list(&f, list, DBR_COUNT(list)), 0, "");
+    assert_string_equal(fixture_rows(&f, "default", "SELECT body FROM book('dog')"),
+                        "first;last");
+    (void)leading_rows(&f, "INSERT INTO book(book) VALUES('integrity-check')");
+    fixture_finish(&f);
+}
+
 static void readers_plan_with_new_statistics(void **state)
 {
     static const char plan[] = "EXPLAIN QUERY PLAN SELECT * FROM t WHERE a = 1 AND b = 1";
@@ -108,6 +126,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_next_read_has_the_new_weights),
         cmocka_unit_test(weights_that_were_rolled_back_are_forgotten),
+        cmocka_unit_test(rows_around_weights_that_are_rolled_back_are_found),
         cmocka_unit_test(readers_plan_with_new_statistics),
         cmocka_unit_test(other_writes_leave_the_schema_as_it_is),
     };
