@@ -121,7 +121,9 @@ test('an error names the parameter, and what was given', async () => {
     [Promise.resolve(), 'TypeError', 'is a promise'], [NaN, 'RangeError', 'is NaN'],
     [2n ** 63n, 'RangeError', 'is 9223372036854775808'],
     [new Date(NaN), 'RangeError', 'is an invalid Date']]) {
-    const says = (where) => ({ name, message: new RegExp(`^${where} ${words}`) });
+    const says = (where) => ({
+      name, message: new RegExp(`^${where} ${words}`), stack: new RegExp(`: ${where} ${words}`),
+    });
     await assert.rejects(db.query('SELECT ?, ?', [1, value]), says('parameter 2'));
     await assert.rejects(db.stream('SELECT :a', { a: value }).next(), says('parameter :a'));
     await assert.rejects(db.transaction(['SELECT 1', ['SELECT ?', [value]]]),

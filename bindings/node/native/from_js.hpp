@@ -210,10 +210,16 @@ inline debros::Value to_sql(const Napi::Value &value)
     }
 }
 
-// Throws the error again, with `words` in front of its message.
+// Throws the error again, with `words` in front of its message. Node.js prints `stack`,
+// which has a copy of the message.
 [[noreturn]] inline void rethrow(const Napi::Error &error, const std::string &words)
 {
     Napi::Object thrown = error.Value();
+    std::string stack = thrown.Get("stack").ToString();
+    std::size_t at = stack.find(error.Message());
+    if (at != stack.npos) {
+        thrown.Set("stack", stack.insert(at, words));
+    }
     thrown.Set("message", words + error.Message());
     throw Napi::Error(error.Env(), thrown);
 }
