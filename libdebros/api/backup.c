@@ -7,6 +7,7 @@
 
 #include "api/backup.h"
 #include "api/internal.h"
+#include "api/sql.h"
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
@@ -361,7 +362,7 @@ static int write_batch(const struct talk *t, struct writes *writes,
                           .ns = t->ns,
                           .statements = w->batch.statements,
                           .n_statements = w->batch.n};
-    err = debros_sql_exec(t->node, &w->req, NULL);
+    err = dbr_sql_exec_as_is(t->node, &w->req);
     w->asked = err == 0;
     if (err != 0) {
         dbr_unload_batch_finish(&w->batch);

@@ -48,7 +48,7 @@ int debros_sql_stream(debros_node *node, debros_stream *req, debros_stream_cb cb
     call->request.level = req->level;
     call->request.freshness_ms = req->freshness;
     call->request.feed = id;
-    int err = dbr_call_submit(node, call);
+    int err = dbr_sql_submit(node, call);
     if (err != 0) {
         pthread_mutex_lock(&node->completion.lock);
         dbr_feed_open(&node->completion.feeds, id, false);

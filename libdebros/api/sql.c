@@ -1,11 +1,14 @@
 /* The calls that run SQL: each checks its arguments and submits a call. */
 #include "api/sql.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/internal.h"
 #include "base/check.h"
 #include "sql/codec.h"
+
+#define TOO_LONG "a statement is longer than 1 MiB"
 
 /* Returns NULL, or what is wrong with the value. */
 static const char *check_value(const debros_value *value)
@@ -30,7 +33,7 @@ static const char *check_statement(const debros_statement *statement)
         return "a statement has no SQL";
     }
     if (strnlen(statement->sql, DBR_SQL_MAX_TEXT + 1) > DBR_SQL_MAX_TEXT) {
-        return "a statement is longer than 1 MiB";
+        return TOO_LONG;
     }
     if (statement->params == NULL && statement->n_params > 0) {
         return "a statement has n_params, but params is NULL";
@@ -75,9 +78,76 @@ const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type)
     return NULL;
 }
 
+/* ---- The setting strict_names ------------------------------------------------------ */
+
+/* The text stays as it is if it has no name in double quotes, or is the library's own. */
+static bool lacks_mark(const debros_node *node, const char *sql)
+{
+    return node->config.c.strict_names && sql[0] != '@' && !dbr_sql_is_strict(sql) &&
+           strchr(sql, '"') != NULL;
+}
+
+/* False: out of memory. */
+static bool mark(const debros_node *node, struct dbr_arena *arena, debros_statement *s)
+{
+    if (!lacks_mark(node, s->sql)) {
+        return true;
+    }
+    size_t size = sizeof(DEBROS_STRICT_NAMES) + strlen(s->sql);
+    char *text = dbr_arena_alloc(arena, size);
+    if (text != NULL) {
+        (void)snprintf(text, size, "%s%s", DEBROS_STRICT_NAMES, s->sql);
+        s->sql = text;
+    }
+    return text != NULL;
+}
+
+int dbr_sql_submit(debros_node *node, struct dbr_call *call)
+{
+    struct dbr_request *request = &call->request;
+    size_t n = request->n_statements;
+    if (!node->config.c.strict_names || n == 0) {
+        return dbr_call_submit(node, call);
+    }
+    debros_statement *all =
+        dbr_arena_memdup(&request->arena, request->statements, n * sizeof(*all));
+    int err = all == NULL ? DEBROS_ENOMEM : 0;
+    for (size_t i = 0; err == 0 && i < n; i++) {
+        err = !mark(node, &request->arena, &all[i])   ? DEBROS_ENOMEM
+              : strlen(all[i].sql) > DBR_SQL_MAX_TEXT ? DEBROS_EINVAL
+                                                      : 0;
+    }
+    if (err != 0) {
+        debros_req *req = call->req;
+        dbr_call_destroy(call);
+        return dbr_call_refuse(req, err,
+                               err == DEBROS_EINVAL ? TOO_LONG : "out of memory");
+    }
+    request->statements = all;
+    return dbr_call_submit(node, call);
+}
+
+/* False: the query must take the usual way. */
+static bool read_here(debros_node *node, debros_sql *req, debros_statement statement)
+{
+    if (req->level != DEBROS_NONE || !lacks_mark(node, statement.sql)) {
+        return dbr_local_read(node, req, &statement);
+    }
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    bool is_read =
+        mark(node, &arena, &statement) && dbr_local_read(node, req, &statement);
+    dbr_arena_finish(&arena);
+    return is_read;
+}
+
+/* ---- Calls ------------------------------------------------------------------------- */
+
+enum { MAY_WRITE = 1, AS_IS = 2 };
+
 /* `in` is the request, or a copy with other statements. */
 static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
-                  enum dbr_request_type type, const debros_sql *in, bool may_write)
+                  enum dbr_request_type type, const debros_sql *in, unsigned flags)
 {
     dbr_assert(node != NULL && req != NULL);
     const char *wrong = dbr_sql_check(in, type);
@@ -85,7 +155,7 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
         return dbr_call_refuse(&req->base, DEBROS_EINVAL, wrong);
     }
     if (type == DBR_REQUEST_QUERY && cb == NULL &&
-        dbr_local_read(node, req, in->statements)) {
+        read_here(node, req, *in->statements)) {
         return 0;
     }
     struct dbr_call *call = dbr_call_begin(DBR_CALL_SQL, &req->base, type, cb != NULL);
@@ -93,23 +163,29 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
         return DEBROS_ENOMEM;
     }
     call->callback.sql = cb;
-    call->may_write = may_write;
+    call->may_write = (flags & MAY_WRITE) != 0;
     call->request.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns;
     call->request.statements = in->statements;
     call->request.n_statements = in->n_statements;
     call->request.level = req->level;
     call->request.freshness_ms = req->freshness;
-    return dbr_call_submit(node, call);
+    return (flags & AS_IS) != 0 ? dbr_call_submit(node, call)
+                                : dbr_sql_submit(node, call);
 }
 
 int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_EXEC, req, true);
+    return submit(node, req, cb, DBR_REQUEST_EXEC, req, MAY_WRITE);
+}
+
+int dbr_sql_exec_as_is(debros_node *node, debros_sql *req)
+{
+    return submit(node, req, NULL, DBR_REQUEST_EXEC, req, MAY_WRITE | AS_IS);
 }
 
 int debros_sql_query(debros_node *node, debros_sql *req, debros_sql_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_QUERY, req, false);
+    return submit(node, req, cb, DBR_REQUEST_QUERY, req, 0);
 }
 
 int debros_sql_run(debros_node *node, debros_sql *req, debros_sql_cb cb)
@@ -121,7 +197,7 @@ int debros_sql_run(debros_node *node, debros_sql *req, debros_sql_cb cb)
     }
     bool writes = debros_sql_is_write(req->statements[0].sql);
     return submit(node, req, cb, writes ? DBR_REQUEST_EXEC : DBR_REQUEST_QUERY, req,
-                  true);
+                  MAY_WRITE);
 }
 
 /* It is an ordinary query, so that members of every version can answer it. It does not
@@ -159,7 +235,7 @@ int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb)
     debros_sql in = *req;
     in.statements = &schema;
     in.n_statements = 1;
-    return submit(node, req, cb, DBR_REQUEST_QUERY, &in, false);
+    return submit(node, req, cb, DBR_REQUEST_QUERY, &in, 0);
 }
 
 /* ---- For threads that have nothing else to do -------------------------------------- */

@@ -228,6 +228,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.committed = dbr_store_committed(node->store);
     config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
+    config.unreadable = dbr_store_unreadable(node->store);
     config.network = dbr_store_peer_cache(node->store);
     int err = create_core(node, &config, detail);
     if (err == 0) {

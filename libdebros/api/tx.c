@@ -30,7 +30,7 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
         is_run && req->n_statements > 0 && debros_sql_is_write(req->statements->sql);
     call->request.tx = tx;
     call->request.tx_flags = flags;
-    return dbr_call_submit(node, call);
+    return is_run ? dbr_sql_submit(node, call) : dbr_call_submit(node, call);
 }
 
 int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags, debros_sql *req,

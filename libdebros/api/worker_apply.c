@@ -35,6 +35,7 @@ void dbr_workers_split(struct dbr_apply_job *first, struct dbr_apply_job *last)
         job->feature_level = first->feature_level;
         job->expiry = first->expiry;
         job->database_size = first->database_size;
+        job->unreadable = first->unreadable;
     }
 }
 

@@ -18,6 +18,7 @@ struct dbr_applier {
     uint64_t database_size;
     dbr_time moved_at;             /* when work came to an idle one, or some was done */
     char bad_index[DBR_BAD_INDEX]; /* see job.h */
+    struct dbr_unreadable_schemas unreadable;
 };
 
 void dbr_applier_add(struct dbr_core *core, const struct dbr_consensus_event *event,

@@ -81,6 +81,7 @@ struct dbr_core_config {
     uint64_t committed; /* the newest entry that any database holds */
     uint32_t feature_level;   /* feature level of the cluster, from the databases */
     struct dbr_expiry expiry; /* expiry of keys, from the databases */
+    struct dbr_unreadable_schemas unreadable; /* from the databases too */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */
     /* The peer cache from the disk. NULL: nothing stores it, so there are no jobs for

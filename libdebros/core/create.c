@@ -30,6 +30,7 @@
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
+#include "membership/sqlite_builds.h"
 #include "membership/tenants.h"
 #include "membership/voters.h"
 #include "requests/pubsub_link.h"
@@ -292,6 +293,7 @@ int dbr_core_create(struct dbr_core **out, const struct dbr_core_config *config,
         dbr_sql_wall(core->sql, wall_ms);
         dbr_feature_level_set(core, config->feature_level);
         dbr_sql_set_expiry(core->sql, &config->expiry);
+        dbr_sqlite_builds_set_unreadable(core, &config->unreadable, now);
         dbr_sql_begin(core->sql, core->applier->applied);
         dbr_sql_applied(core->sql, NULL, core->applier->applied, now);
     }

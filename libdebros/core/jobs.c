@@ -14,6 +14,7 @@
 #include "discovery/peer_cache.h"
 #include "membership/event_log.h"
 #include "membership/membership.h"
+#include "membership/sqlite_builds.h"
 #include "membership/tenants.h"
 #include "sql/job.h"
 #include "sql/sql.h"
@@ -42,6 +43,7 @@ static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
     core->applier->database_size = job->database_size;
     dbr_feature_level_set(core, job->feature_level);
     dbr_resync_look(core, job, now);
+    dbr_sqlite_builds_set_unreadable(core, &job->unreadable, now);
     memcpy(core->applier->bad_index, job->bad_index, sizeof(core->applier->bad_index));
     dbr_sql_set_expiry(core->sql, &job->expiry);
     if (job->tells_full) {
@@ -81,6 +83,7 @@ static void execute_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
 {
     if (job->status == 0) {
         dbr_resync_look(core, job, now);
+        dbr_sqlite_builds_set_unreadable(core, &job->unreadable, now);
         dbr_sql_set_expiry(core->sql, &job->expiry);
         if (job->tells_full) {
             dbr_sql_set_full(core->sql, job->full);

@@ -59,6 +59,14 @@ static bool is_open_pragma(const char *name)
     return is_one_of(name, names, DBR_COUNT(names));
 }
 
+/* They would leave out what SQLite could not read. */
+static bool needs_whole_schema(const char *name)
+{
+    return starts_with(name, "table_") || starts_with(name, "index_") ||
+           starts_with(name, "foreign_key_") || strcasecmp(name, "quick_check") == 0 ||
+           strcasecmp(name, "integrity_check") == 0;
+}
+
 /* Their content differs between replicas, or shows the file behind SQL's back. */
 static bool is_local_table(const struct dbr_db *db, const char *name)
 {
@@ -88,6 +96,9 @@ static int check_pragma(struct dbr_db *db, const char *name, const char *value)
     /* FTS5 looks at it on its own; the table pragma_data_version is denied. */
     if (!db->asks_version && strcasecmp(name, "data_version") == 0) {
         return SQLITE_OK;
+    }
+    if (dbr_db_is_unreadable(db) && needs_whole_schema(name)) {
+        return SQLITE_DENY;
     }
     if (is_open_pragma(name) &&
         (value == NULL || !is_one_of(name, without_value, DBR_COUNT(without_value)))) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "page.h"
+#include "unreadable.h"
 
 /* journal_mode answers with the old mode where it could not change it. */
 static int check_mode(sqlite3 *sql)
@@ -46,6 +47,7 @@ int dbr_checkpointer_open(sqlite3 **out, struct dbr_vfs *vfs, const char *path)
     (void)sqlite3_extended_result_codes(*out, 1);
     (void)sqlite3_busy_timeout(*out, DBR_VFS_HOLD_MS);
     (void)sqlite3_db_config(*out, SQLITE_DBCONFIG_LOOKASIDE, NULL, 0, 0);
+    dbr_unreadable_ignore(*out);
     rc = sqlite3_file_control(*out, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
     if (rc == SQLITE_OK) {
         rc = sqlite3_exec(*out, setup, NULL, NULL, NULL);

@@ -9,6 +9,7 @@ int dbr_copy_open_file(sqlite3 **out, const struct dbr_vfs *vfs, const char *pat
                                  SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
                              dbr_vfs_reader(vfs));
     if (rc == SQLITE_OK) {
+        dbr_unreadable_ignore(*out);
         rc = sqlite3_exec(*out, "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF",
                           NULL, NULL, NULL);
     }

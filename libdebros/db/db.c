@@ -14,6 +14,7 @@
 #include "leader_file.h"
 #include "sql/token.h"
 #include "page.h"
+#include "strict_names.h"
 #include "supplied.h"
 
 #define BUSY_MS 10000
@@ -141,8 +142,12 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
                  ? dbr_dates_add(sql, vfs, db->dates, &db->proposes)
                  : dbr_supplied_switch(sql, true);
     }
-    if (rc == SQLITE_OK) {
-        rc = dbr_builtin_exec(db, db->kind == DBR_DB_APPLIER ? applier : reader);
+    const char *setup = db->kind == DBR_DB_APPLIER ? applier : reader;
+    rc = rc == SQLITE_OK ? dbr_builtin_exec(db, setup) : rc;
+    /* Of these, only the applier's settings load the schema. */
+    if (rc != SQLITE_OK && !system && dbr_unreadable_is_met(db)) {
+        rc = dbr_unreadable_load(db);
+        rc = rc == SQLITE_OK ? dbr_builtin_exec(db, setup) : rc;
     }
     /* Members must find each other after a power cut, before the log can come again. */
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER && system) {
@@ -342,12 +347,35 @@ static bool is_data_version(const char *text)
     return dbr_sql_token_is(verb, "PRAGMA") && dbr_sql_token_names(name, "DATA_VERSION");
 }
 
+static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
+                        bool *more)
+{
+    struct dbr_buf copy = {0};
+    const char *tail = "";
+    const char *word = dbr_sql_first_word(text);
+    db->is_pragma =
+        strncasecmp(word, "PRAGMA", 6) == 0 || strncasecmp(word, "EXPLAIN", 7) == 0;
+    db->asks_version = db->is_pragma && is_data_version(word);
+    db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
+    const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
+    int rc = dbr_dates_read_text(db, sql);
+    rc = rc == SQLITE_OK ? dbr_strict_names_check(db, &sql, &copy) : rc;
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
+                                SQLITE_PREPARE_PERSISTENT, out, &tail);
+    }
+    db->asks_version = false;
+    *more = rc == SQLITE_OK && (*out != NULL || db->script.word != DBR_SCRIPT_NONE) &&
+            *dbr_sql_first_word(tail) != '\0';
+    dbr_buf_finish(&copy);
+    return rc;
+}
+
 int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool *more)
 {
     size_t len = strlen(text);
     struct dbr_db_cached *place = NULL;
     struct dbr_db_cached *cached = cache_find(db, text, len, &place);
-    const char *tail = "";
     *out = NULL;
     *more = false;
     db->refusal[0] = '\0';
@@ -373,25 +401,10 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
         return SQLITE_OK;
     }
     sqlite3_stmt *stmt = NULL;
-    const char *word = dbr_sql_first_word(text);
-    db->is_pragma =
-        strncasecmp(word, "PRAGMA", 6) == 0 || strncasecmp(word, "EXPLAIN", 7) == 0;
-    db->asks_version = db->is_pragma && is_data_version(word);
-    db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
-    const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
-    int rc = dbr_dates_read_text(db, sql);
-    rc = rc != SQLITE_OK ? rc
-                         : sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
-                                              SQLITE_PREPARE_PERSISTENT, &stmt, &tail);
-    db->asks_version = false;
-    bool is_word = db->script.word != DBR_SCRIPT_NONE;
-    if (rc != SQLITE_OK || (stmt == NULL && !is_word)) {
-        return rc;
-    }
-    *more = *dbr_sql_first_word(tail) != '\0';
-    if (*more || is_word) {
+    int rc = prepare_anew(db, text, &stmt, more);
+    if (stmt == NULL || *more || db->script.word != DBR_SCRIPT_NONE) {
         (void)sqlite3_finalize(stmt);
-        return SQLITE_OK;
+        return rc;
     }
     rc = name_column(db, &stmt);
     if (rc == SQLITE_OK) {

@@ -14,6 +14,7 @@
 #include "rows.h"
 #include "script.h"
 #include "sql/job.h"
+#include "unreadable.h"
 #include "vfs.h"
 
 #define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
@@ -28,6 +29,9 @@
 #define DBR_DB_CALLER "debros_caller"
 #define DBR_DB_CALLER_TOO_EARLY                                                          \
     "all members with a replica must run libdebros 0.7 or later"
+
+/* Begins a read transaction, without the schema. */
+#define DBR_DB_PIN "BEGIN; PRAGMA schema_version"
 
 enum dbr_db_kind { DBR_DB_APPLIER, DBR_DB_READER };
 
@@ -71,6 +75,7 @@ struct dbr_db {
     bool trusts_schema;  /* triggers and views may use full text search */
     struct dbr_script script;
     char refusal[192]; /* "" or why the last statement was denied */
+    struct dbr_unreadable unreadable;
     /* dates_needed.c */
     uint32_t feature_level;           /* of the entry that runs */
     struct dbr_dates_set dates;       /* the functions that the connection has; set at
@@ -118,6 +123,11 @@ int dbr_db_open(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind kind,
 int dbr_db_open_applier(struct dbr_db **out, struct dbr_vfs *vfs, const char *path,
                         bool system, struct dbr_dates_set dates, debros_detail *detail);
 void dbr_db_close(struct dbr_db *db); /* NULL allowed */
+/* Whether the connection has left out a part of the schema: see unreadable.h. */
+static inline bool dbr_db_is_unreadable(const struct dbr_db *db)
+{
+    return db->unreadable.why[0] != '\0';
+}
 /* Why the last call failed: SQLite's words, or which file is damaged and where. */
 const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
 

@@ -47,7 +47,7 @@ int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
                               sqlite3_db_filename(db->sql, "main"));
     }
     int rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, &stmt);
-    if (rc == SQLITE_ERROR) {
+    if (rc == SQLITE_ERROR && !dbr_db_is_unreadable(db)) {
         rc = dbr_dedup_make(db);
         if (rc == SQLITE_OK && applied > 0) {
             rc = dbr_dedup_set_applied(db, applied, false);
@@ -76,13 +76,21 @@ int dbr_dedup_open(struct dbr_db *db, uint64_t applied, uint64_t *out,
                : report_trouble(db, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, detail);
 }
 
-int dbr_dedup_applied(struct dbr_db *db, sqlite3_stmt **stmt, uint64_t *out)
+static int step_meta(struct dbr_db *db, sqlite3_stmt **stmt)
 {
     int rc = dbr_builtin_get(db, DBR_BUILTIN_META_GET, stmt);
-    if (rc != SQLITE_OK) {
-        return rc;
+    return rc == SQLITE_OK ? dbr_builtin_step(db, *stmt) : rc;
+}
+
+int dbr_dedup_applied(struct dbr_db *db, sqlite3_stmt **stmt, uint64_t *out)
+{
+    int rc = dbr_db_is_unreadable(db) ? dbr_unreadable_load(db) : SQLITE_OK;
+    rc = rc == SQLITE_OK ? step_meta(db, stmt) : rc;
+    if (rc != SQLITE_ROW && dbr_unreadable_is_met(db)) {
+        (void)sqlite3_reset(*stmt);
+        rc = dbr_unreadable_load(db);
+        rc = rc == SQLITE_OK ? step_meta(db, stmt) : rc;
     }
-    rc = dbr_builtin_step(db, *stmt);
     *out = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(*stmt, 1) : 0;
     return rc == SQLITE_ROW ? SQLITE_OK : rc == SQLITE_DONE ? SQLITE_CORRUPT : rc;
 }

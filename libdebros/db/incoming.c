@@ -14,7 +14,8 @@
 #include "sql/types.h"
 #include "vfs_internal.h"
 
-#define OLD_PAGES (DBR_PAGE_NEAR + 1)
+#define OLD_PAGES      (DBR_PAGE_NEAR + 1)
+#define SCHEMA_VERSION 40 /* in page 1: be32 */
 
 struct dbr_incoming {
     struct dbr_page_set pages;
@@ -220,6 +221,20 @@ bool dbr_incoming_is_partial(const struct dbr_pages *pages)
 bool dbr_incoming_is_there(const struct dbr_pages *pages)
 {
     return node_of(pages)->incoming != NULL;
+}
+
+bool dbr_incoming_changes_schema(struct dbr_pages *pages)
+{
+    struct dbr_incoming *in = node_of(pages)->incoming;
+    const struct dbr_set_page *first = dbr_page_set_find(&in->pages, 1);
+    uint8_t before[4];
+    uint8_t after[4];
+    return first != NULL &&
+           (in->is_image ||
+            dbr_page_set_read(&in->pages, first, after, SCHEMA_VERSION, 4) != SQLITE_OK ||
+            dbr_pages_read(pages, DBR_PAGES_COMMITTED, 1, before, SCHEMA_VERSION, 4) !=
+                SQLITE_OK ||
+            memcmp(before, after, 4) != 0);
 }
 
 int dbr_incoming_show(struct dbr_pages *pages)

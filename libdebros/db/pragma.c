@@ -37,18 +37,32 @@ static const struct setting {
     {"DATABASE_LIST", "SELECT 0 AS seq, 'main' AS name, '' AS file", NULL, NULL},
 };
 
+/* END: it is no PRAGMA. */
+static struct dbr_sql_token name_of(const char *sql)
+{
+    struct dbr_sql_token verb = dbr_sql_token(sql);
+    if (!dbr_sql_token_is(verb, "PRAGMA")) {
+        return dbr_sql_token("");
+    }
+    struct dbr_sql_token name = dbr_sql_token_after(verb);
+    struct dbr_sql_token dot = dbr_sql_token_after(name); /* main.journal_mode */
+    return dbr_sql_token_is_sign(dot, '.') ? dbr_sql_token_after(dot) : name;
+}
+
+bool dbr_pragma_asks(const char *sql, const char *name)
+{
+    struct dbr_sql_token token = name_of(sql);
+    return dbr_sql_token_names(token, name) &&
+           dbr_sql_token_after(token).type == DBR_TOKEN_END;
+}
+
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql)
 {
-    struct dbr_sql_token name = dbr_sql_token(sql);
-    if (!dbr_sql_token_is(name, "PRAGMA")) {
+    struct dbr_sql_token name = name_of(sql);
+    if (name.type == DBR_TOKEN_END) {
         return sql;
     }
-    name = dbr_sql_token_after(name);
     struct dbr_sql_token after = dbr_sql_token_after(name);
-    if (dbr_sql_token_is_sign(after, '.')) { /* main.journal_mode */
-        name = dbr_sql_token_after(after);
-        after = dbr_sql_token_after(name);
-    }
     bool has_value =
         dbr_sql_token_is_sign(after, '=') || dbr_sql_token_is_sign(after, '(');
     for (size_t i = 0; i < DBR_COUNT(settings); i++) {

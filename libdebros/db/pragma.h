@@ -4,9 +4,13 @@
 #ifndef DBR_DB_PRAGMA_H
 #define DBR_DB_PRAGMA_H
 
+#include <stdbool.h>
+
 #define DBR_PRAGMA_SIZE 128
 
 /* The text to run in place of `sql`: written to `out`, or `sql` itself. */
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql);
+/* Whether `sql` reads the setting `name`, which is in capitals. */
+bool dbr_pragma_asks(const char *sql, const char *name);
 
 #endif

@@ -49,6 +49,16 @@ int dbr_run_trouble(int rc, int disk)
     }
 }
 
+static int refuse_unreadable(struct dbr_run *out, const struct dbr_db *db,
+                             const char *what)
+{
+    return fail(out, DEBROS_ESTATE, SQLITE_CORRUPT,
+                "%.80s: SQLite %s of this member cannot read the schema of the "
+                "namespace: %s: update its SQLite, or drop this object with one "
+                "statement alone",
+                what, sqlite3_libversion(), db->unreadable.why);
+}
+
 /* Puts SQLite's code into words. */
 static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, int rc)
 {
@@ -67,6 +77,10 @@ static int explain(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs, 
         bool lacks_role = db->needs_admin && db->is_restricted;
         return fail(out, DEBROS_EACCES, lacks_role ? DEBROS_REASON_MISSING_ROLE : rc,
                     "%s", db->refusal);
+    }
+    if (dbr_db_is_unreadable(db) && !db->kv.is_named &&
+        (rc == SQLITE_ERROR || rc == SQLITE_AUTH)) {
+        return refuse_unreadable(out, db, sqlite3_errmsg(db->sql));
     }
     switch (rc & 0xff) {
     case SQLITE_AUTH:
@@ -288,6 +302,28 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     return out->err;
 }
 
+/* A statement of a user for an applier that has left out a part of the schema. */
+static int run_unreadable(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                          const char *sql, struct dbr_rows *rows)
+{
+    if (db->proposes == 0) { /* the other members have run it */
+        refuse_unreadable(out, db, "an entry of statements cannot be applied");
+        out->trouble = true;
+        return out->err = DEBROS_EIO;
+    }
+    db->refusal[0] = '\0';
+    int rc = db->script.is_one || !dbr_unreadable_can_drop(sql) ? SQLITE_NOTFOUND
+             : dbr_db_need_admin(db, "a change of the schema") != SQLITE_OK
+                 ? SQLITE_AUTH
+                 : dbr_unreadable_drop(db, sql);
+    if (rc == SQLITE_OK && rows != NULL) {
+        dbr_rows_none(rows);
+    }
+    return rc == SQLITE_OK         ? 0
+           : rc == SQLITE_NOTFOUND ? refuse_unreadable(out, db, "nothing is written")
+                                   : explain(out, db, vfs, rc);
+}
+
 /* The text without DBR_RAW, and such rows may be written; NULL: it is another one, or
  * there is no restore. */
 static const char *begin_raw(struct dbr_db *db, const char *text)
@@ -320,6 +356,10 @@ int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     char text[DBR_PRAGMA_SIZE];
     debros_statement asked = question(db, text, statement);
     memset(out, 0, sizeof(*out));
+    if (db->kind == DBR_DB_APPLIER && dbr_db_is_unreadable(db) &&
+        dbr_opcode_of(statement->sql) == DBR_OP_SQL) {
+        return run_unreadable(out, db, vfs, statement->sql, rows);
+    }
     const char *raw = begin_raw(db, statement->sql);
     asked.sql = raw != NULL ? raw : asked.sql;
     dbr_kv_begin(db, asked.sql);
@@ -327,6 +367,7 @@ int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     int err = run_statement(out, db, vfs, &asked, rows);
     dbr_vfs_hold_reader_time(false);
     db->kv.is_named = false;
+    dbr_script_note(db, asked.sql);
     if (raw != NULL) {
         db->is_outdated = true; /* FTS5 does not know what its tables have got */
         (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);

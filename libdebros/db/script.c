@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "changes.h"
 #include "db.h"
+#include "pragma.h"
 #include "sql/types.h"
 
 #define SAVEPOINT "debros_begin" /* BEGIN of a script */
@@ -244,6 +245,58 @@ static int go_back(struct dbr_db *db)
     return rc;
 }
 
+void dbr_script_note(struct dbr_db *db, const char *sql)
+{
+    db->script.asked_for_keys = db->script.is_one && dbr_pragma_asks(sql, "FOREIGN_KEYS");
+}
+
+static enum dbr_script_keys keys_after_off(const struct dbr_script *script)
+{
+    enum dbr_script_keys keys = script->keys;
+    if (script->has_begun) {
+        return keys == DBR_KEYS_HELD || keys == DBR_KEYS_OFF ? keys : DBR_KEYS_IN_BEGIN;
+    }
+    /* Knex and SQLAlchemy read the setting, switch it off for each table that they copy,
+     * and put it back. Their transaction goes on with statements of the application. */
+    return keys == DBR_KEYS_ON && script->asked_for_keys ? DBR_KEYS_OFF : DBR_KEYS_HELD;
+}
+
+static enum dbr_script_keys keys_after_on(const struct dbr_script *script)
+{
+    return script->keys == DBR_KEYS_OFF && !script->has_begun ? DBR_KEYS_ON
+           : script->keys == DBR_KEYS_IN_BEGIN                ? DBR_KEYS_ENDING
+                                                              : script->keys;
+}
+
+/* PRAGMA foreign_keys itself would do nothing in the transaction of the store. */
+static void switch_keys(struct dbr_db *db)
+{
+    struct dbr_script *script = &db->script;
+    bool is_on = script->is_on;
+    if (db->proposes != 0) { /* entries of statements must run as they did */
+        script->keys = is_on ? keys_after_on(script) : keys_after_off(script);
+        is_on = script->keys == DBR_KEYS_ON;
+    }
+    set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, is_on);
+    script->ignored_on = script->ignored_on || is_on != script->is_on;
+    script->unchecked = script->unchecked || !is_on;
+}
+
+/* What the COMMIT or ROLLBACK of a script does to the settings. */
+static int end_transaction(struct dbr_db *db)
+{
+    struct dbr_script *script = &db->script;
+    script->has_begun = false;
+    if (script->keys == DBR_KEYS_ENDING) {
+        script->keys = DBR_KEYS_ON;
+        set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, true);
+    }
+    script->keys = script->keys == DBR_KEYS_ON ? DBR_KEYS_ON : DBR_KEYS_OFF;
+    bool defers = script->defers;
+    script->defers = false;
+    return defers ? dbr_builtin_exec(db, "PRAGMA defer_foreign_keys = OFF") : SQLITE_OK;
+}
+
 int dbr_script_do(struct dbr_db *db, const char **wrong)
 {
     struct dbr_script *script = &db->script;
@@ -255,24 +308,25 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
     if (*wrong != NULL) {
         return SQLITE_OK;
     }
+    int rc = ends ? end_transaction(db) : SQLITE_OK;
+    if (rc != SQLITE_OK) {
+        return rc;
+    }
     switch (script->word) {
     case DBR_SCRIPT_BEGIN:
         script->has_begun = true;
         return dbr_builtin_exec(db, "SAVEPOINT " SAVEPOINT);
     case DBR_SCRIPT_COMMIT:
-        script->has_begun = false;
         return dbr_builtin_exec(db, "RELEASE " SAVEPOINT);
     case DBR_SCRIPT_ROLLBACK:
-        script->has_begun = false;
         return go_back(db);
     case DBR_SCRIPT_FOREIGN_KEYS:
-        /* PRAGMA foreign_keys itself does nothing in a transaction. */
-        set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, script->is_on);
-        script->unchecked = script->unchecked || !script->is_on;
+        switch_keys(db);
         return SQLITE_OK;
     case DBR_SCRIPT_DEFER_FOREIGN_KEYS:
         /* Switched off, it forgets which references are open. */
         script->unchecked = true;
+        script->defers = script->is_on && db->proposes != 0;
         return dbr_builtin_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
                                                   : "PRAGMA defer_foreign_keys = OFF");
     case DBR_SCRIPT_LEGACY_ALTER_TABLE:
@@ -298,9 +352,12 @@ static int check_table(struct dbr_db *db, sqlite3_stmt *check, const char *table
         (void)snprintf(
             words, (size_t)size,
             "FOREIGN KEY constraint failed: row %.24s of %.100s refers to a row "
-            "of %.100s that is not there",
+            "of %.100s that is not there%s",
             has_id ? (const char *)sqlite3_column_text(check, 0) : "?", table,
-            (const char *)sqlite3_column_text(check, 1));
+            (const char *)sqlite3_column_text(check, 1),
+            db->script.ignored_on
+                ? " (PRAGMA foreign_keys = ON has no effect inside a transaction)"
+                : "");
     }
     (void)sqlite3_reset(check);
     return rc;

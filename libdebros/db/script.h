@@ -28,6 +28,16 @@ enum dbr_script_word {
     DBR_SCRIPT_LEGACY_ALTER_TABLE
 };
 
+/* PRAGMA foreign_keys. SQLite ignores it inside a transaction, and tools rely on that for
+ * ON. OFF counts anywhere: a script cannot say it before its request has begun. */
+enum dbr_script_keys {
+    DBR_KEYS_ON,
+    DBR_KEYS_HELD,     /* off, and ON has no effect; OFF from the script's next COMMIT */
+    DBR_KEYS_OFF,      /* ON works, but not between BEGIN and COMMIT */
+    DBR_KEYS_IN_BEGIN, /* HELD, and they were on at BEGIN: after ON, */
+    DBR_KEYS_ENDING    /* they are on again from COMMIT */
+};
+
 /* A connection's, for the transaction that it runs. */
 struct dbr_script {
     bool is_known;             /* the entry's level has scripts; readers always do */
@@ -35,6 +45,10 @@ struct dbr_script {
     enum dbr_script_word word; /* of the text that was prepared last, */
     bool is_on;                /* and the value of that setting */
     bool is_loading;           /* all of it is rows for tables _load_ */
+    enum dbr_script_keys keys;
+    bool asked_for_keys; /* the last statement has read PRAGMA foreign_keys */
+    bool ignored_on;     /* a PRAGMA foreign_keys = ON had no effect */
+    bool defers;
     bool has_begun;
     bool has_temp;  /* it may have temporary objects: see temp.h */
     bool unchecked; /* foreign keys were off, or put off: nobody has looked yet */
@@ -62,6 +76,8 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
 void dbr_script_end(struct dbr_db *db);
 /* Does what the last text says. SQLite's code; *wrong is why it cannot be, or NULL. */
 int dbr_script_do(struct dbr_db *db, const char **wrong);
+/* Behind each statement. */
+void dbr_script_note(struct dbr_db *db, const char *sql);
 /* Behind the last statement: what is wrong with the whole goes to `words`, "" if nothing,
  * and to `reason` as a code of SQLite. Returns SQLite's code. */
 int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size);

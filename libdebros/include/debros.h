@@ -340,6 +340,9 @@ typedef struct debros_config {
     /* If true, other libp2p programs cannot use the raw topics of pub/sub at this
      * member. */
     bool disable_gossipsub;
+    /* If true, a name in double quotes is never a text in the SQL of this program: an
+     * unknown column is an error. */
+    bool strict_names;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -522,6 +525,10 @@ typedef struct debros_value {
         debros_bytes bytes; /* TEXT (UTF-8) and BLOB */
     } as;
 } debros_value;
+
+/* SQLite takes "name" for a text if there is no such column. In a statement that begins
+ * with this comment, that is an error. The setting `strict_names` adds it to all. */
+#define DEBROS_STRICT_NAMES "/*strict_names*/"
 
 /* One SQL statement of at most 1 MiB. The parameters replace ?, ?NNN and named parameters
  * by position, and their number must match. */
@@ -841,7 +848,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
  *   queue           pending requests; EBUSY above max_pending
- *   schema          indexes on the current time, from version 0.1, which make writes fail
+ *   schema          namespaces whose schema this member's SQLite cannot read; indexes on
+ *                   the current time, from version 0.1, which make writes fail
  *   copies          members whose folders were copied, or restored to an older state
  *   backup          with `backup_interval`: ms since a backup has failed, until one
  *                   succeeds

@@ -391,8 +391,14 @@ static void check_followers(struct view *v)
 static void check_schema(struct view *v)
 {
     const char *bad = v->core->applier->bad_index;
-    add(v, "schema", "faults", bad[0] != '\0', 0);
-    if (bad[0] != '\0') {
+    const struct dbr_unreadable_schemas *unreadable = &v->core->applier->unreadable;
+    add(v, "schema", "faults", (bad[0] != '\0') + unreadable->n, 0);
+    if (unreadable->n > 0) {
+        judge(v, DEBROS_DEGRADED,
+              "this member's SQLite cannot read the schema of the namespace %s: %s: "
+              "update its SQLite, or drop this object",
+              unreadable->ns, unreadable->why);
+    } else if (bad[0] != '\0') {
         judge(v, DEBROS_DEGRADED,
               "%s uses the current time, so writes to its table fail: drop this index, "
               "and create one on a column with the time",

@@ -1,8 +1,10 @@
 #include "membership/sqlite_builds.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "consensus/consensus.h"
+#include "core/applier.h"
 #include "core/frame.h"
 #include "core/feature_level.h"
 #include "membership/voters.h"
@@ -88,12 +90,15 @@ void dbr_sqlite_builds(const struct dbr_core *core, struct dbr_sql_builds *out,
     *out = all.builds;
 }
 
-/* A voter with the oldest SQLite, older than ours, that holds nearly all of the log; 0:
- * there is none. */
-static uint64_t find_older(struct dbr_core *core,
-                           const struct dbr_consensus_status *status)
+/* The voter with the oldest SQLite that holds nearly all of the log; 0: there is none.
+ * Its SQLite is older than ours, or newer if ours cannot read a schema. */
+static uint64_t find_next(struct dbr_core *core,
+                          const struct dbr_consensus_status *status)
 {
-    uint32_t oldest = dbr_sqlite_version_of(core->config.agent);
+    uint32_t ours = dbr_sqlite_version_of(core->config.agent);
+    bool is_too_old = core->applier->unreadable.n > 0;
+    uint32_t above = is_too_old ? ours : 0;
+    uint32_t oldest = is_too_old ? UINT32_MAX : ours;
     uint64_t found = 0;
     for (size_t i = 0; i < status->n_servers; i++) {
         const struct dbr_server *server = &status->servers[i];
@@ -106,7 +111,8 @@ static uint64_t find_older(struct dbr_core *core,
             version = dbr_sqlite_version_of(info.agent);
         }
         uint64_t match = dbr_consensus_match_index(core->consensus, server->id);
-        if (version != 0 && version < oldest && match + LAG_MAX >= status->last_index) {
+        if (version > above && version < oldest &&
+            match + LAG_MAX >= status->last_index) {
             oldest = version;
             found = server->id;
         }
@@ -125,6 +131,29 @@ void dbr_sqlite_builds_look(struct dbr_core *core)
     dbr_sql_set_builds(core->sql, &builds);
 }
 
+void dbr_sqlite_builds_set_unreadable(struct dbr_core *core,
+                                      const struct dbr_unreadable_schemas *unreadable,
+                                      dbr_time now)
+{
+    char agent[DBR_SWARM_AGENT_MAX + 1];
+    const char *ours = core->config.agent;
+    bool was_unreadable = core->applier->unreadable.n > 0;
+    core->applier->unreadable = *unreadable;
+    if (was_unreadable == (unreadable->n > 0)) {
+        return;
+    }
+    (void)snprintf(agent, sizeof(agent), "%.*s schema/unreadable",
+                   (int)strcspn(ours, " "), ours);
+    dbr_swarm_set_agent(core->swarm, was_unreadable ? ours : agent, now);
+    if (!was_unreadable) {
+        core->voters->hand_over_at = 0;
+        core->voters->look_at = now;
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "cluster",
+                "this member's SQLite cannot read the schema of the namespace %s: %s",
+                unreadable->ns, unreadable->why);
+    }
+}
+
 void dbr_sqlite_builds_hand_over(struct dbr_core *core,
                                  const struct dbr_consensus_status *status, dbr_time now)
 {
@@ -132,10 +161,11 @@ void dbr_sqlite_builds_hand_over(struct dbr_core *core,
         core->voters->hand_over_at > now) {
         return;
     }
-    uint64_t older = find_older(core, status);
-    if (older != 0 && dbr_consensus_transfer(core->consensus, older, now) == 0) {
+    uint64_t next = find_next(core, status);
+    if (next != 0 && dbr_consensus_transfer(core->consensus, next, now) == 0) {
         core->voters->hand_over_at = dbr_time_add(now, HAND_OVER_MS);
         dbr_log(core->config.logger, DEBROS_LOG_INFO, "cluster",
-                "another member leads from now on, for its SQLite is older");
+                "another member leads from now on, for its SQLite is %s",
+                core->applier->unreadable.n > 0 ? "newer" : "older");
     }
 }

@@ -48,6 +48,15 @@ enum dbr_apply_job_type {
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */
 #define DBR_DIFFERS   200u
 
+#define DBR_UNREADABLE_WHY 112u
+
+/* Namespaces whose schema this member's SQLite cannot read (db/unreadable.h). */
+struct dbr_unreadable_schemas {
+    uint32_t n;
+    char ns[DBR_SQL_MAX_NAME + 1]; /* one of them */
+    char why[DBR_UNREADABLE_WHY];  /* SQLite's words about it */
+};
+
 /* What the databases know of keys that expire, by the cluster's clock (sql/expiry.c). */
 struct dbr_expiry {
     uint64_t clock_ms;             /* the newest that any of them was counted by */
@@ -87,6 +96,7 @@ struct dbr_apply_job {
     bool tells_full;
     struct dbr_full *full; /* if so: the databases that have reached their limit */
     char bad_index[DBR_BAD_INDEX]; /* one that makes writes fail, in words; "": none */
+    struct dbr_unreadable_schemas unreadable;
 };
 
 struct dbr_apply_job *dbr_apply_job_create(enum dbr_apply_job_type type);

@@ -164,6 +164,12 @@ struct dbr_sql_reply {
 /* Whether a statement of it needs the clock of the cluster. */
 bool dbr_sql_needs_clock(const struct dbr_sql_transaction *transaction);
 
+/* Whether the text begins with DEBROS_STRICT_NAMES. */
+static inline bool dbr_sql_is_strict(const char *text)
+{
+    return strncmp(text, DEBROS_STRICT_NAMES, sizeof(DEBROS_STRICT_NAMES) - 1) == 0;
+}
+
 /* The first word of a text behind blanks and comments. */
 const char *dbr_sql_first_word(const char *text);
 

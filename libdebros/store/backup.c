@@ -130,7 +130,7 @@ static int freeze(struct step *s, struct dbr_backup *b)
         return err;
     }
     atomic_fetch_add(&s->store->n_pins, 1);
-    int rc = dbr_builtin_exec(b->pin, "BEGIN; SELECT count(*) FROM sqlite_schema");
+    int rc = dbr_builtin_exec(b->pin, DBR_DB_PIN);
     if (rc == SQLITE_OK) {
         rc = dbr_dedup_applied(b->pin, &meta, &seen);
         (void)sqlite3_reset(meta);

@@ -92,7 +92,7 @@ static int pin(struct dbr_store *store, struct dbr_freeze *freeze,
     }
     atomic_fetch_add(&store->n_pins, 1);
     memcpy(freeze->files[freeze->n_files++].name, ns->name, sizeof(ns->name));
-    int rc = dbr_builtin_exec(f->pin, "BEGIN; SELECT count(*) FROM sqlite_schema");
+    int rc = dbr_builtin_exec(f->pin, DBR_DB_PIN);
     if (rc == SQLITE_OK) {
         rc = dbr_pages_get(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, 1, f->first);
     }

@@ -39,9 +39,23 @@ static void note_difference(struct dbr_store *store, struct dbr_namespace *ns,
     forget(ns);
 }
 
+/* A member that cannot read the schema must know that before it is asked to lead. The
+ * pages are applied in any case: after an error, its first write as a leader looks. */
+static void read_schema(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    debros_detail detail;
+    (void)dbr_namespace_renew(store, ns, &detail);
+    (void)dbr_vfs_error(store->vfs, true);
+}
+
 static int show(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     struct dbr_namespace_incoming *in = &ns->incoming;
+    bool has_new_schema =
+        ns != a->store->system && dbr_incoming_changes_schema(dbr_pages_of(ns->db));
+    if (has_new_schema && a->quick) {
+        return DBR_APPLY_LATER;
+    }
     if (ns->differs) {
         dbr_keep_different(a->store, ns);
     }
@@ -65,6 +79,9 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         a->store->registry_stale = true;
     }
     forget(ns);
+    if (has_new_schema) {
+        read_schema(a->store, ns);
+    }
     return 0;
 }
 

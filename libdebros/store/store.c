@@ -299,6 +299,19 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
     return expiry;
 }
 
+struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store)
+{
+    struct dbr_unreadable_schemas all = {0};
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        if (ns->visible && dbr_db_is_unreadable(ns->db) && all.n++ == 0) {
+            memcpy(all.ns, ns->name, sizeof(all.ns));
+            memcpy(all.why, ns->db->unreadable.why, sizeof(all.why));
+        }
+    }
+    return all;
+}
+
 struct dbr_full *dbr_store_full(struct dbr_store *store)
 {
     struct dbr_full *list = NULL;
@@ -503,6 +516,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     dbr_full_destroy(job->full); /* of an attempt before */
     job->full = dbr_store_full(store);
     job->tells_full = true;
+    job->unreadable = dbr_store_unreadable(store);
     if (store->bad_index[0] != '\0') {
         memcpy(job->bad_index, store->bad_index, sizeof(job->bad_index));
     }

@@ -69,6 +69,8 @@ uint64_t dbr_store_committed(const struct dbr_store *store);
 uint32_t dbr_store_feature_level(const struct dbr_store *store);
 /* What expires next, as the databases said at open. */
 struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
+/* The namespaces whose schema SQLite could not read at open. */
+struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
 struct dbr_full *dbr_store_full(struct dbr_store *store);
 /* What the node knew of the network before; valid until dbr_store_forget_peer_cache(). */

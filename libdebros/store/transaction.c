@@ -31,6 +31,7 @@ struct attempt {
     int reason; /* of `err`: it is told, and not remembered */
     size_t failed;
     bool is_replay; /* the COMMIT of an interactive transaction: it has one result */
+    bool is_vacuum;
     bool saved;     /* inside a savepoint of its own */
     bool undone; /* SQLite has rolled back the whole batch */
     char detail[450];
@@ -118,7 +119,7 @@ static int run_all(struct attempt *t)
         return attempt_fail(t, DEBROS_ESQL, SQLITE_CONSTRAINT_FOREIGNKEY, count,
                             "FOREIGN KEY constraint failed");
     }
-    char wrong[300] = "";
+    char wrong[400] = "";
     int reason = 0;
     int rc = t->err == 0 ? dbr_script_check(t->ns->db, &reason, wrong, sizeof(wrong))
                          : SQLITE_OK;
@@ -372,7 +373,9 @@ static int run_statements(struct attempt *t)
     bool is_image = dbr_apply_is_command(t->a, t->item, DBR_SQL_IMAGE) ||
                     dbr_apply_is_command(t->a, t->item, DBR_SQL_ERASE);
     t->ns->image_at = is_image ? t->a->proposes : t->ns->image_at;
-    int err = is_image || dbr_vacuum_is(t->item) ? note_vacuum(t) : run_within_reserve(t);
+    bool was_unreadable = dbr_db_is_unreadable(db);
+    int err = is_image || t->is_vacuum ? note_vacuum(t) : run_within_reserve(t);
+    t->ns->is_stale = t->ns->is_stale || (was_unreadable && db->schema_changed);
     db->quick = db->is_restricted = false;
     dbr_script_end(db);
     return err;
@@ -385,8 +388,8 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     struct attempt t = {.a = a, .item = item, .ns = ns};
     t.is_replay = a->proposes != 0 &&
                   dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT;
-    bool is_vacuum = dbr_vacuum_is(item);
-    int err = is_vacuum                                      ? dbr_vacuum_run(a, ns)
+    t.is_vacuum = dbr_vacuum_is(item) && !dbr_db_is_unreadable(ns->db);
+    int err = t.is_vacuum                                    ? dbr_vacuum_run(a, ns)
               : dbr_apply_is_command(a, item, DBR_SQL_ERASE) ? dbr_erase_run(a, ns)
                                                              : use_dates(a, item, ns);
     bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/logger.h"
 #include "internal.h"
 #include "peer_record.h"
@@ -31,6 +32,14 @@ void dbr_identify_server_changed(struct dbr_swarm *swarm)
 void dbr_swarm_wall(struct dbr_swarm *swarm, int64_t wall_ms)
 {
     swarm->identify_server.wall_ms = wall_ms;
+}
+
+void dbr_swarm_set_agent(struct dbr_swarm *swarm, const char *agent, dbr_time now)
+{
+    dbr_swarm_set_now(swarm, now);
+    dbr_assert(strlen(agent) <= DBR_SWARM_AGENT_MAX);
+    memcpy(swarm->agent, agent, strlen(agent) + 1);
+    dbr_identify_server_changed(swarm);
 }
 
 static size_t find_addr(const struct dbr_multiaddr *addrs, size_t n,

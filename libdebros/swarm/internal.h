@@ -21,7 +21,6 @@
 #define DBR_SWARM_MODULE          "swarm"
 #define DBR_SWARM_PROTOCOL_ID_MAX 80 /* short enough that all of them fit into an identify
                                         answer */
-#define DBR_SWARM_AGENT_MAX       128
 #define DBR_SWARM_LISTEN_MAX      20
 #define DBR_SWARM_LOST_MAX        32
 
@@ -35,7 +34,7 @@ struct dbr_swarm {
     const struct dbr_keypair *identity;
     const struct dbr_aead_library *aead; /* or NULL */
     struct dbr_peer_id self;
-    char *agent;
+    char agent[DBR_SWARM_AGENT_MAX + 1];
     bool open;
     struct dbr_swarm_protocol *protocols;
     size_t n_protocols;

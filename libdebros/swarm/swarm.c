@@ -70,9 +70,9 @@ static bool config_is_good(const struct dbr_swarm_config *config)
 
 static int copy_config(struct dbr_swarm *swarm, const struct dbr_swarm_config *config)
 {
-    swarm->agent = dbr_strdup(config->agent);
+    memcpy(swarm->agent, config->agent, strlen(config->agent) + 1);
     swarm->protocols = dbr_calloc(config->n_protocols + 1, sizeof(swarm->protocols[0]));
-    if (swarm->agent == NULL || swarm->protocols == NULL) {
+    if (swarm->protocols == NULL) {
         return DEBROS_ENOMEM;
     }
     for (size_t i = 0; i < config->n_protocols; i++) {
@@ -187,7 +187,6 @@ void dbr_swarm_destroy(struct dbr_swarm *swarm)
     }
     dbr_free(swarm->told);
     dbr_free(swarm->protocols);
-    dbr_free(swarm->agent);
     dbr_free(swarm);
 }
 

@@ -24,6 +24,7 @@
 struct dbr_swarm;
 
 #define DBR_SWARM_PROTOCOLS_MAX 32
+#define DBR_SWARM_AGENT_MAX     128
 
 /* The rights of a peer. A STRANGER is an unauthenticated peer: it can use identify, ping,
  * and protocols of class STRANGER. It is disconnected after `stranger_ms`, unless the
@@ -152,6 +153,8 @@ void dbr_swarm_advertise(struct dbr_swarm *swarm, const struct dbr_multiaddr *ad
 /* Unix time, which is the sequence number of our signed records. Call it before the first
  * connection, and then from time to time. */
 void dbr_swarm_wall(struct dbr_swarm *swarm, int64_t wall_ms);
+/* Replaces the agent string; connected peers get a push. */
+void dbr_swarm_set_agent(struct dbr_swarm *swarm, const char *agent, dbr_time now);
 void dbr_swarm_accepted(struct dbr_swarm *swarm, uint64_t conn,
                         const struct dbr_multiaddr *remote, dbr_time now);
 void dbr_swarm_dialed(struct dbr_swarm *swarm, uint64_t conn, dbr_time now);

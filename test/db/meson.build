@@ -4,7 +4,8 @@ test_programs += {'db_tests': {
             'date_call', 'dates', 'dates_needed', 'db', 'dedup', 'dedup_row', 'fork', 'functions', 'incoming', 'builtin', 'kv',
             'leader_file', 'page', 'page_delta', 'page_encoder', 'page_set', 'page_sum', 'pages',
             'pragma', 'proposals', 'reindex', 'rows', 'run', 'saved_answers', 'schema_dates', 'scratch', 'script',
-            'string_agg', 'supplied', 'tokenizers', 'unload', 'vfs', 'vfs_file', 'vfs_lock', 'vfs_page', 'vfs_wal',
+            'strict_names', 'string_agg', 'supplied', 'tokenizers', 'unload', 'unreadable',
+            'vfs', 'vfs_file', 'vfs_lock', 'vfs_page', 'vfs_wal',
             'wal_append'],
   'dependencies': dep_store_fixture,
   'run_otherwise': {'vfs_lock': {'suite': ['db', 'threads']}}}}

@@ -86,7 +86,7 @@ static void what_refers_to_nothing_is_named_and_undone(void **state)
     assert_string_equal(rows("SELECT count(*) FROM orders"), "3");
 }
 
-/* Not as in SQLite, which does not hear it in a transaction. */
+/* In entries of statements. See test/python/pragma_test.py for what a leader does. */
 static void keys_are_off_from_there_to_there(void **state)
 {
     (void)state;

@@ -43,6 +43,7 @@ fuzz_targets = [
   'sql',
   'sql_token',
   'stack',
+  'strict_names',
   'supplied',
   'swarm',
   'transfer',

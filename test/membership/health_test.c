@@ -315,6 +315,10 @@ static void an_index_that_makes_writes_fail_is_named(void **state)
     strcpy(f.world.nodes[0].core->applier->bad_index, "index i of the namespace n");
     expect(&calm, "schema", DEBROS_DEGRADED, 1,
            "index i of the namespace n uses the current");
+    f.world.nodes[0].core->applier->unreadable =
+        (struct dbr_unreadable_schemas){1, "shop", "malformed database schema (v)"};
+    expect(&calm, "schema", DEBROS_DEGRADED, 2,
+           "the schema of the namespace shop: malformed database schema (v): update");
     fixture_down(&f);
 }
 

@@ -3,10 +3,14 @@
 
 #include "fixture.h"
 
+#include <sqlite3.h>
+
+#include "core/applier.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
 #include "sql/sql.h"
+#include "store/internal.h"
 
 #define DEBIAN12 "debros/0.5.0 sqlite/3.40.1 math/0000aaaa"
 #define DEBIAN13 "debros/0.5.0 sqlite/3.46.1 math/0000aaaa"
@@ -131,6 +135,77 @@ static void the_oldest_sqlite_leads(void **state)
     assert_int_equal(leader_of(NEWER, NEWER, OLDER), 2);
 }
 
+static void first_argument(sqlite3_context *context, int n, sqlite3_value **values)
+{
+    (void)n;
+    sqlite3_result_value(context, values[0]);
+}
+
+/* The SQLite of the nodes 1 and 2 is newer: it has abs() with two arguments. */
+static int add_function(sqlite3 *sql, char **error, const void *api)
+{
+    sqlite3_vfs *vfs = NULL;
+    (void)error;
+    (void)api;
+    (void)sqlite3_file_control(sql, "main", SQLITE_FCNTL_VFS_POINTER, &vfs);
+    for (int i = 1; vfs != NULL && i < 3; i++) {
+        const struct dbr_store *store = f.world.nodes[i].store;
+        if (store != NULL && (strcmp(vfs->zName, dbr_vfs_leader(store->vfs)) == 0 ||
+                              strcmp(vfs->zName, dbr_vfs_reader(store->vfs)) == 0)) {
+            return sqlite3_create_function(sql, "abs", 2,
+                                           SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
+                                           first_argument, NULL, NULL);
+        }
+    }
+    return SQLITE_OK;
+}
+
+static uint64_t term(void)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(f.world.nodes[1].core->consensus, &status);
+    return status.term;
+}
+
+static void a_member_that_cannot_read_a_schema_does_not_lead(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    for (int i = 0; i < 3; i++) {
+        restart_as(i, i == 0 ? OLDER : NEWER);
+    }
+    sim_step_until(&f.world, f.world.now + 15000);
+    assert_int_equal(sqlite3_auto_extension((void (*)(void))add_function), SQLITE_OK);
+    assert_int_equal(exec(0, "CREATE TABLE other(a)"), 0);
+    sim_step_until(&f.world, f.world.now + 1000);
+    sim_crash_node(&f.world, 0, false);
+    sim_step_until(&f.world, f.world.now + 5000);
+    assert_int_equal(exec(1, "CREATE INDEX i ON t(abs(id, 1))"), 0);
+    sim_start_node(&f.world, 0);
+    sim_step_until(&f.world, f.world.now + 25000);
+    uint64_t before = term();
+    sim_step_until(&f.world, f.world.now + 25000);
+    assert_int_equal(term(), before);
+    assert_int_not_equal(fixture_leader(&f), 0);
+
+    /* It may win an election. */
+    struct dbr_core *leader = f.world.nodes[fixture_leader(&f)].core;
+    assert_int_equal(dbr_consensus_transfer(leader->consensus,
+                                            f.world.nodes[0].core->server, f.world.now),
+                     0);
+    sim_step_until(&f.world, f.world.now + 2000);
+    assert_int_equal(term(), before + 2);
+    assert_int_equal(exec(0, "UPDATE t SET v = 1"), 0);
+    assert_string_equal(f.world.nodes[0].core->applier->unreadable.ns, "default");
+
+    assert_int_equal(exec(0, "DROP INDEX i"), 0);
+    sim_step_until(&f.world, f.world.now + 15000);
+    assert_int_equal(fixture_leader(&f), 0);
+    assert_int_equal(exec(0, "UPDATE t SET v = 2"), 0);
+    sqlite3_reset_auto_extension();
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -139,6 +214,7 @@ int main(void)
         cmocka_unit_test(unequal_processors_refuse_mathematics),
         cmocka_unit_test(older_members_are_counted),
         cmocka_unit_test(the_oldest_sqlite_leads),
+        cmocka_unit_test(a_member_that_cannot_read_a_schema_does_not_lead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

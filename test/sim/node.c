@@ -171,6 +171,7 @@ static void start_member(struct sim_world *w, int i)
     config.committed = dbr_store_committed(node->store);
     config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
+    config.unreadable = dbr_store_unreadable(node->store);
     config.network = dbr_store_peer_cache(node->store);
     sim_network_opened(w, i);
     if (create_core(w, i, &config) != 0) {

@@ -8,6 +8,9 @@ export interface ClientSettings {
   maxPending?: number;
   /** Default timeout of a request. At least 1ms. Default: 30s. In milliseconds. */
   requestTimeout?: number;
+  /** If true, a name in double quotes is never a text in the SQL of this program: an
+   * unknown column is an error. */
+  strictNames?: boolean;
   /** If true, the node finds members on the local network with multicast DNS (UDP port
    * 5353), and announces itself there. So nodes with changed addresses find each
    * other. */

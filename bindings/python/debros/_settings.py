@@ -17,6 +17,9 @@ class ClientSettings(TypedDict, total=False):
     Default: 4096."""
     request_timeout: float
     """Default timeout of a request. At least 1ms. Default: 30s."""
+    strict_names: bool
+    """If true, a name in double quotes is never a text in the SQL of this program: an
+    unknown column is an error."""
     mdns: bool
     """If true, the node finds members on the local network with multicast DNS (UDP port
     5353), and announces itself there. So nodes with changed addresses find each other."""

@@ -141,6 +141,9 @@ struct Config {
     std::uint64_t max_database_size = 0;
     // If true, other libp2p programs cannot use the raw topics of pub/sub at this member.
     bool disable_gossipsub = false;
+    // If true, a name in double quotes is never a text in the SQL of this program: an
+    // unknown column is an error.
+    bool strict_names = false;
     // END settings
     // clang-format on
 };
@@ -170,6 +173,7 @@ template <typename Visit> void for_each_setting(Visit visit)
           &debros_config::disable_gossipsub);
     visit("invite", &Config::invite, &debros_config::invite);
     visit("request_timeout", &Config::request_timeout, &debros_config::request_timeout);
+    visit("strict_names", &Config::strict_names, &debros_config::strict_names);
     visit("election_timeout", &Config::election_timeout,
           &debros_config::election_timeout);
     visit("replace_after", &Config::replace_after, &debros_config::replace_after);
