@@ -15,7 +15,7 @@ dep_yaml = dependency('yaml-0.1', version: '>=0.2')
 cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv]
 cli_parts = static_library('dbr_cli', 'byte_text.cpp', 'command.cpp', 'completion.cpp', 'load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp', 'shell/earlier_writes.cpp', 'load/encoding.cpp', 'errors.cpp', 'files.cpp', 'load/kv_lines.cpp', 'load/plain_insert.cpp', 'lines.cpp', 'log.cpp', 'manual.cpp', 'migrations/migration.cpp', 'migrations/migration_folder.cpp', 'migrations/migration_parts.cpp', 'nearest.cpp', 'options.cpp',
   'output.cpp', 'output_csv.cpp', 'output_grid.cpp', 'output_json.cpp', 'output_table.cpp', 'params.cpp', 'quoted.cpp', 'shell/script_keeper.cpp',
-  'shell/splitter.cpp', 'shell/sql_tokens.cpp', 'shell/sqlite3_script.cpp', 'load/text_file.cpp', 'words.cpp', dependencies: [dep_debros_headers, cli_deps])
+  'shell/splitter.cpp', 'shell/sql_tokens.cpp', 'shell/sqlite3_script.cpp', 'shell/table_rebuild.cpp', 'load/text_file.cpp', 'words.cpp', dependencies: [dep_debros_headers, cli_deps])
 # The configuration: it asks the library about addresses.
 cli_config = static_library('dbr_cli_config', 'config/config.cpp', 'config/config_keys.cpp',
   'config/config_scan.cpp', 'config/config_value.cpp', link_with: cli_parts,

@@ -89,6 +89,12 @@ void add_set_option(Command command, std::vector<std::string> &assigned,
         .type("KEY=VALUE");
 }
 
+void add_strict_names_option(Command command, Options &options)
+{
+    command.flag("--strict-names", options.strict_names,
+                 "an unknown name in double quotes is an error, and not a text");
+}
+
 void add_namespace_option(Command command, Options &options)
 {
     command.option("-n,--namespace", options.ns, "namespace (default: default)")

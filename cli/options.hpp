@@ -25,6 +25,7 @@ struct Options {
     std::string timeout; // "30s", "500ms"
     std::string level = "linearizable";
     std::string freshness; // "2s"; empty: no limit
+    bool strict_names = false;
     std::int64_t min_index = 0; // for a read: the log index that it waits for
 };
 
@@ -36,6 +37,7 @@ void add_set_option(Command command, std::vector<std::string> &assigned,
                     const std::string &example);
 void add_format_option(Command command, Options &options);
 void add_namespace_option(Command command, Options &options);
+void add_strict_names_option(Command command, Options &options);
 
 // These functions throw UsageError. The text is "500ms", "30s" or "1h30m"; `what` comes
 // before it in the error message.

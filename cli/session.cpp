@@ -80,6 +80,7 @@ ClientSettings client_settings(const Options &options)
 {
     ClientSettings settings =
         client_configuration(options.config, options.assigned).client();
+    settings.strict_names = options.strict_names;
     if (!options.timeout.empty()) {
         settings.request_timeout = parse_duration(options.timeout, "--timeout");
         settings.connect_timeout =

@@ -106,6 +106,7 @@ void add_migrate_command(Command app)
                 "applied them")
         .type("NUMBER");
     add_namespace_option(command, *args);
+    add_strict_names_option(command, *args);
     add_client_options(command, *args);
     command.run(migrate, args);
 }

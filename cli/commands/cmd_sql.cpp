@@ -10,6 +10,7 @@
 #include "shell/shell.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
+#include "shell/table_rebuild.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -124,7 +125,7 @@ std::vector<ScriptStatement> read_script(const std::string &file)
     script.erase(std::remove_if(script.begin(), script.end(),
                                 [](const auto &s) { return s.sql.empty(); }),
                  script.end());
-    return script;
+    return keep_child_rows(std::move(script));
 }
 
 int tx(const Args &args)
@@ -148,7 +149,14 @@ int tx(const Args &args)
                           ? too_long(args.file)
                           : describe(error));
     }
-    print_transaction(format, std::move(result).value());
+    std::vector<debros::Rows> all = std::move(result).value();
+    std::vector<debros::Rows> results;
+    for (size_t i = 0; i < all.size(); i++) {
+        if (!is_supplied(script.at(i))) {
+            results.push_back(std::move(all[i]));
+        }
+    }
+    print_transaction(format, results);
     return exit_done;
 }
 
@@ -182,6 +190,7 @@ void add_sql_commands(Command app)
     command.option("SQL", args->sql, "run one statement instead");
     add_read_options(command, *args);
     add_namespace_option(command, *args);
+    add_strict_names_option(command, *args);
     add_client_options(command, *args);
     command.run(shell, args);
 
@@ -191,6 +200,7 @@ void add_sql_commands(Command app)
     command.footer(param_rule);
     add_read_options(command, *args);
     add_namespace_option(command, *args);
+    add_strict_names_option(command, *args);
     add_client_options(command, *args);
     command.run(query, args);
 
@@ -198,6 +208,7 @@ void add_sql_commands(Command app)
     command.option("FILE", args->file, "statements that end with ';'; - reads stdin")
         .required();
     add_namespace_option(command, *args);
+    add_strict_names_option(command, *args);
     add_client_options(command, *args);
     command.run(tx, args);
 }

@@ -2,6 +2,7 @@
 
 #include "errors.hpp"
 #include "shell/splitter.hpp"
+#include "shell/table_rebuild.hpp"
 
 namespace cli
 {
@@ -118,7 +119,7 @@ void Migrator::check_others() const
 bool Migrator::apply_one(MigrationStep &step, const MigrationStep *before, bool runs)
 {
     const Migration &file = *step.file;
-    auto script = split_script(runs ? file.text : "");
+    auto script = keep_child_rows(split_script(runs ? file.text : ""));
     std::vector<debros::Statement> statements;
     statements.emplace_back(create);
     std::vector<debros::Value> params;

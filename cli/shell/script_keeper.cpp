@@ -2,9 +2,10 @@
 
 #include "shell/splitter.hpp"
 #include "shell/sql_tokens.hpp"
+#include "shell/table_rebuild.hpp"
 
 #include <algorithm>
-#include <cctype>
+#include <cstdlib>
 #include <utility>
 
 namespace cli
@@ -12,21 +13,42 @@ namespace cli
 namespace
 {
 
-// In lower case and without spaces: "pragmaforeign_keys=off".
-std::string bare(const std::string &statement)
+// In capitals, without blanks, comments and quotes: "PRAGMAFOREIGN_KEYS=OFF".
+std::string bare(std::string_view sql)
 {
     std::string out;
-    for (unsigned char c : statement) {
-        if (!std::isspace(c)) {
-            out += static_cast<char>(std::tolower(c));
+    for (SqlToken t = next_token(sql); t.kind != SqlToken::end; t = next_token(sql)) {
+        sql.remove_prefix(t.text.size());
+        if (t.kind == SqlToken::string || t.kind == SqlToken::name) {
+            out += upper_case(t.text.substr(1, t.text.size() - 2));
+        } else if (t.kind != SqlToken::blank && t.kind != SqlToken::semicolon) {
+            out += upper_case(t.text);
         }
     }
     return out;
 }
 
-bool has(const std::string &text, const char *part)
+// What follows PRAGMA foreign_keys. Empty: it is another statement.
+std::optional<std::string> after_foreign_keys(std::string_view statement)
 {
-    return text.find(part) != text.npos;
+    std::string text = first_keyword(statement) == "PRAGMA" ? bare(statement) : "";
+    for (std::string_view start : {"PRAGMAFOREIGN_KEYS", "PRAGMAMAIN.FOREIGN_KEYS"}) {
+        if (text.compare(0, start.size(), start) == 0) {
+            return text.substr(start.size());
+        }
+    }
+    return std::nullopt;
+}
+
+bool depends_on_keys(const std::string &word, std::string_view statement)
+{
+    for (const char *verb :
+         {"BEGIN", "INSERT", "REPLACE", "UPDATE", "DELETE", "WITH", "DROP", "ALTER"}) {
+        if (word == verb) {
+            return true;
+        }
+    }
+    return after_foreign_keys(statement) == "";
 }
 
 const size_t max_control_words = 6; // ROLLBACK TRANSACTION t TO SAVEPOINT s
@@ -87,6 +109,17 @@ Control control_of(std::string_view statement)
     return {at == words.size() ? kind : Control::none};
 }
 
+std::optional<bool> foreign_keys_setting(std::string_view statement)
+{
+    std::string rest = after_foreign_keys(statement).value_or("");
+    if (rest.empty() || (rest[0] != '=' && rest[0] != '(')) {
+        return std::nullopt;
+    }
+    std::string value = rest.substr(1, rest.find(')') - 1);
+    return value == "ON" || value == "YES" || value == "TRUE" ||
+           std::strtol(value.c_str(), nullptr, 10) > 0;
+}
+
 // True: the statement releases the savepoint that has begun the transaction.
 bool ScriptKeeper::follow_savepoints(const Control &control)
 {
@@ -105,16 +138,19 @@ bool ScriptKeeper::follow_savepoints(const Control &control)
 bool ScriptKeeper::add(std::string statement)
 {
     std::string word = first_keyword(statement);
-    std::string text = word == "PRAGMA" ? bare(statement) : "";
-    bool sets = has(text, "foreign_keys=") || has(text, "foreign_keys(");
-    bool is_on = has(text, "=on") || has(text, "=1") || has(text, "=true") ||
-                 has(text, "(1") || has(text, "(on");
-    bool defers = has(text, "defer_foreign_keys");
+    std::optional<bool> keys = foreign_keys_setting(statement);
     bool ends = false;
     Control control = word == "INSERT" ? Control{Control::none} : control_of(statement);
     if (control.kind == Control::savepoint && is_empty()) {
         add("BEGIN");
         is_implicit_ = true;
+        n_supplied_++;
+    }
+    rebuilds_ =
+        is_empty() ? begins_rebuild(statement) : rebuilds_ && !ends_rebuild(statement);
+    if (is_empty() && (rebuilds_ || (stays_off_ && depends_on_keys(word, statement)))) {
+        statements_.push_back("PRAGMA foreign_keys = OFF");
+        n_supplied_++;
     }
     if (is_implicit_ && follow_savepoints(control)) {
         statements_.push_back(std::exchange(statement, "COMMIT"));
@@ -126,22 +162,23 @@ bool ScriptKeeper::add(std::string statement)
                (word == "ROLLBACK" && control.kind != Control::rollback_to)) {
         ends = has_begun_;
         has_begun_ = false;
-    } else if (sets && !defers) {
-        ends = keys_off_ && is_on && !has_begun_;
-        keys_off_ = !is_on;
+    } else if (keys && !has_begun_) {
+        keys_off_ = stays_off_ = !*keys;
     }
     statements_.push_back(std::move(statement));
-    return ends || (!has_begun_ && !keys_off_);
+    return ends || (!has_begun_ && !keys_off_ && !rebuilds_);
 }
 
 std::vector<std::string> ScriptKeeper::all()
 {
-    return std::exchange(*this, {}).statements_;
+    ScriptKeeper before = std::exchange(*this, {});
+    stays_off_ = before.stays_off_;
+    return std::move(before.statements_);
 }
 
 void ScriptKeeper::truncate(size_t n)
 {
-    size_t first = is_implicit_ && n > 1 ? 1 : 0; // the SAVEPOINT adds its BEGIN again
+    size_t first = n > n_supplied_ ? n_supplied_ : 0; // add() supplies them again
     std::vector<std::string> before = all();
     for (size_t i = first; i < n && i < before.size(); i++) {
         add(std::move(before[i]));

@@ -1,5 +1,6 @@
 // Keeps statements that only work together, until the one that ends them.
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,12 +15,15 @@ struct Control {
 };
 // `none` also for a statement with a syntax error, which SQLite then reports.
 Control control_of(std::string_view statement);
+// The value of PRAGMA foreign_keys = VALUE, as SQLite reads it. Empty: another statement.
+std::optional<bool> foreign_keys_setting(std::string_view statement);
 
 class ScriptKeeper
 {
   public:
     // Adds a statement. True: all() must be sent now; false: more statements must follow.
     // A SAVEPOINT outside a transaction gets a BEGIN, and its RELEASE gets a COMMIT.
+    // PRAGMA foreign_keys = OFF outside a transaction is repeated for later writes.
     bool add(std::string statement);
     // Returns the statements and forgets them.
     std::vector<std::string> all();
@@ -42,6 +46,9 @@ class ScriptKeeper
     bool has_begun_ = false;   // BEGIN
     bool is_implicit_ = false; // the first savepoint has begun the transaction
     bool keys_off_ = false;    // PRAGMA foreign_keys = OFF
+    bool stays_off_ = false;   // also after all(), until = ON
+    bool rebuilds_ = false;    // see table_rebuild.hpp
+    size_t n_supplied_ = 0;    // statements at the start that nobody has added
 };
 
 } // namespace cli

@@ -378,10 +378,21 @@ class Shell
         }
     }
 
+    // The schema of a file may have texts in double quotes.
+    Session &loading_session()
+    {
+        if (options_.strict_names && !loose_) {
+            Options options = options_;
+            options.strict_names = false;
+            loose_.emplace(options);
+        }
+        return loose_ ? *loose_ : session_;
+    }
+
     void import(const Words &given)
     {
         SourceKind kind = given.size() > 1 ? SourceKind::csv : kind_of(given[0]);
-        debros::Sql target = session_.sql(options_.ns);
+        debros::Sql target = loading_session().sql(options_.ns);
         CsvOptions csv;
         csv.table = given.size() > 1 ? given[1] : table_of(given[0]);
         csv.columns = declared_columns(target, csv.table);
@@ -471,6 +482,7 @@ class Shell
     }
 
     Session &session_;
+    std::optional<Session> loose_; // without --strict-names
     Options options_;
     Format format_;
     LineReader reader_;

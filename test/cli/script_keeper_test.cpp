@@ -33,6 +33,19 @@ static void what_belongs_together_is_kept(void **)
     assert_string_equal(groups({"COMMIT", "BEGIN"}).c_str(), "1 ...");
 }
 
+static void foreign_keys_stay_off_until_they_are_on(void **)
+{
+    assert_string_equal(groups({"pragma main.foreign_keys('no')", "BEGIN", "COMMIT",
+                                "BEGIN", "PRAGMA foreign_keys=ON", "COMMIT", "SELECT 1",
+                                "DROP TABLE t", "SAVEPOINT a", "RELEASE a",
+                                "PRAGMA foreign_keys = /* on */ yes", "DROP TABLE t"})
+                            .c_str(),
+                        "3 4 1 2 5 1 1 ");
+    assert_string_equal(
+        groups({"BEGIN", "PRAGMA foreign_keys=0", "COMMIT", "DROP TABLE t"}).c_str(),
+        "3 1 ");
+}
+
 static void a_savepoint_can_begin_the_transaction(void **)
 {
     assert_string_equal(
@@ -64,6 +77,7 @@ int main()
 {
     const CMUnitTest tests[] = {
         cmocka_unit_test(what_belongs_together_is_kept),
+        cmocka_unit_test(foreign_keys_stay_off_until_they_are_on),
         cmocka_unit_test(a_savepoint_can_begin_the_transaction),
         cmocka_unit_test(a_missing_semicolon_ends_nothing),
     };

@@ -46,6 +46,39 @@ class Migrate(ClusterCase):
         return self.cluster.run(1, "query", "-ocsv", "-n", self._testMethodName,
                                 sql).stdout.splitlines()[1]
 
+    def test_two_rebuilds_keep_the_rows_that_refer_to_them(self):
+        copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
+        self.write("1.sql", FIRST)
+        self.write("2_drizzle.sql", f"PRAGMA foreign_keys=OFF;{copy}PRAGMA foreign_keys=ON;{copy}")
+        self.write("3_alembic.sql", copy + copy.replace("TO customer", 'TO "Customer"'))
+        self.assertEqual(self.states(), ["applied"] * 3)
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "1")
+        self.write("4.sql", copy + "DELETE FROM customer;")
+        self.assertEqual(self.states(), ["applied"])
+        self.assertEqual(self.cell("SELECT count(*) FROM orders"), "0")
+
+    def test_tx_and_the_shell_keep_them_too(self):
+        copy = REBUILD.split("BEGIN;")[1].split("COMMIT;")[0]
+        drizzle = copy.replace(" new", " `__new_customer`")
+        alembic = copy.replace(" new", " _alembic_tmp_customer")
+        for script in (FIRST, f"PRAGMA foreign_keys=OFF;{drizzle}PRAGMA foreign_keys=ON;{drizzle}",
+                       alembic + alembic):
+            for command in (["sql"], ["tx", "-"])[script == FIRST:]:
+                done = self.cluster.run(1, *command, "-n", self._testMethodName, stdin=script)
+                self.assertEqual((done.returncode, done.stdout), (0, ""), done.stderr)
+                self.assertEqual(self.cell("SELECT count(*) FROM orders"), "1")
+
+    def test_strict_names(self):
+        self.write("1.sql", FIRST + 'DELETE FROM customer WHERE "nam" <> 1;')
+        self.assertIn("no such column: nam", self.migrate("--strict-names").stderr)
+        for command in (["query", 'SELECT "a"'], ["sql"], ["tx", "-"]):
+            done = self.cluster.run(1, *command, "--strict-names", stdin='SELECT "a";')
+            self.assertIn("no such column: a", done.stderr)
+        self.write("old.sql", FIRST + 'CREATE VIEW v AS SELECT "text";')
+        done = self.cluster.run(1, "sql", "--strict-names", "-n", self._testMethodName,
+                                stdin=f".import {self.folder}/old.sql")
+        self.assertEqual(self.cell("SELECT * FROM v"), "text", done.stderr)
+
     def test_files_as_people_save_them(self):
         self.write("001_first.sql", FIRST.encode("utf-8-sig"))
         self.write("002_rebuild.sql", REBUILD.encode("utf-16"))

@@ -88,6 +88,15 @@ class ShellTransactions(ClusterCase):
                  "SELECT 'left ' || count(*) FROM child;", "left 1")
         self.assertEqual(self.committed(), ["1", "2"])
 
+    def test_foreign_keys_stay_off_for_a_second_transaction(self):
+        self.script("CREATE TABLE kid(n REFERENCES t(n) ON DELETE CASCADE);"
+                    "INSERT INTO kid VALUES (1);")
+        again = "BEGIN; DELETE FROM t; INSERT INTO t VALUES (1); COMMIT;"
+        left = "SELECT 'left ' || count(*) FROM kid;"
+        self.start(False)
+        self.say(f"PRAGMA foreign_keys=OFF; {again} {again} {left}", "left 1")
+        self.say(f"PRAGMA foreign_keys=ON; {again} {left}", "left 0")
+
     def test_a_program_reads_and_decides(self):
         process = self.start(False)
         self.say("BEGIN;\nUPDATE t SET n = 7;\nSELECT 'n ' || n FROM t;", "n 7")

@@ -1,0 +1,22 @@
+// SQLite changes a table by a copy, DROP TABLE and RENAME. Its foreign keys are off by
+// default, so scripts of many tools do not switch them off. Here they are on, and the
+// DROP would delete the rows that refer to the table.
+#pragma once
+#include "shell/splitter.hpp"
+
+namespace cli
+{
+
+// Switches foreign keys off for each DROP TABLE whose name another table gets later. A
+// script that sets PRAGMA foreign_keys itself stays as it is.
+std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script);
+// Whether keep_child_rows() has added it.
+bool is_supplied(const ScriptStatement &statement);
+
+// For a shell, which cannot look ahead: whether it creates the copy, with a name of
+// drizzle-kit or Alembic,
+bool begins_rebuild(std::string_view statement);
+// and whether it renames a table.
+bool ends_rebuild(std::string_view statement);
+
+} // namespace cli
