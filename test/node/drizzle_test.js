@@ -55,17 +55,42 @@ test('concurrent transactions lose no update', async () => {
   assert.deepEqual(await moneyOf(db.$client), [105, 105]);
 });
 
-test('concurrent programs apply a migration once', async (t) => {
-  const db = await open();
+function folderWith(t, statements) {
   const folder = fs.mkdtempSync(`${os.tmpdir()}/debros-drizzle-`);
   t.after(() => fs.rmSync(folder, { recursive: true }));
   fs.mkdirSync(`${folder}/meta`);
   fs.writeFileSync(`${folder}/meta/_journal.json`, '{"entries": [{"tag": "a", "when": 1}]}');
-  fs.writeFileSync(`${folder}/a.sql`, ['PRAGMA foreign_keys=OFF;',
-    'UPDATE account SET money = money + 1;', 'PRAGMA foreign_keys=ON;', '',
-  ].join('--> statement-breakpoint\n'));
+  fs.writeFileSync(`${folder}/a.sql`, statements.join('--> statement-breakpoint\n'));
+  return folder;
+}
+
+test('concurrent programs apply a migration once', async (t) => {
+  const db = await open();
+  const folder = folderWith(t, ['PRAGMA foreign_keys=OFF;',
+    'UPDATE account SET money = money + 1;', 'PRAGMA foreign_keys=ON;', '']);
   await times(3, () => migrate(db, { migrationsFolder: folder }));
   assert.deepEqual(await moneyOf(db.$client), [101, 1]);
+});
+
+test('two rebuilds in one migration keep child rows', async (t) => {
+  const db = await open();
+  await db.$client.transaction(['CREATE TABLE card(owner REFERENCES account ON DELETE CASCADE)',
+    'INSERT INTO card VALUES (1)']);
+  const rebuild = ['CREATE TABLE `new` (`id` integer PRIMARY KEY, `money` integer);',
+    'INSERT INTO `new`("id", "money") SELECT "id", "money" FROM `account`;',
+    'DROP TABLE `account`;', 'ALTER TABLE `new` RENAME TO `account`;'];
+  const both = ['PRAGMA foreign_keys=OFF;', ...rebuild, 'PRAGMA foreign_keys=ON;', ...rebuild];
+  await migrate(db, { migrationsFolder: folderWith(t, both) });
+  assert.deepEqual(await db.$client.query('SELECT * FROM card'), [{ owner: 1 }]);
+});
+
+test('an unknown column is an error', async () => {
+  const db = await open();
+  const unknown = sql`${sql.identifier('mony')} != 0`;
+  const refused = (error) => /no such column: mony/.test((error.cause ?? error).message);
+  await assert.rejects(db.delete(account).where(unknown), refused);
+  await assert.rejects(db.batch([db.delete(account).where(unknown)]), refused);
+  await assert.rejects(db.transaction((tx) => tx.select().from(account).where(unknown)), refused);
 });
 
 test('import and require have the same types', () => {

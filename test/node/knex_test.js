@@ -43,6 +43,23 @@ test('a key that a row does not have is NULL', async (t) => {
   await assert.rejects(async () => db('book').where({ year: undefined }).del(), /Undefined/);
 });
 
+test('an unknown column in double quotes is an error', async (t) => {
+  const [db] = await open(t);
+  const unknown = () => db('account').whereRaw('"mony" != 0');
+  await assert.rejects(unknown().del(), /no such column: mony/);
+  await assert.rejects(unknown().select().stream().toArray(), /no such column: mony/);
+});
+
+test('a transaction without foreign keys', async (t) => {
+  const [db, raw] = await open(t);
+  await raw.transaction(['CREATE TABLE card(owner REFERENCES account ON DELETE CASCADE)',
+    'INSERT INTO card VALUES (1), (2)']);
+  const replace = (id) => (tx) => tx.raw('REPLACE INTO account VALUES (?, 0)', [id]);
+  await db.transaction(replace(1), { enforceForeignCheck: false });
+  await db.transaction(replace(2));
+  assert.deepEqual(await db('card').pluck('owner'), [1]);
+});
+
 test('nested, read-only, and inserts without an id', async (t) => {
   const [db, raw] = await open(t, { insertId: false });
   const failing = async (tx) => {

@@ -27,6 +27,17 @@ test('results, streams and introspection', async () => {
   assert.deepEqual((await db.introspection.getTables()).map(({ name }) => name), ['account']);
 });
 
+test('an unknown column is an error', async () => {
+  const [db, raw] = await open();
+  const refused = /no such column: mony/;
+  const remove = (from) => from.deleteFrom('account').where('mony', '!=', 0).execute();
+  await assert.rejects(remove(db), refused);
+  await assert.rejects(db.transaction().execute(remove), refused);
+  await assert.rejects(Array.fromAsync(db.selectFrom('account').select('mony').stream()), refused);
+  await assert.rejects(db.schema.createIndex('i').on('account').column('mony').execute(), refused);
+  assert.equal(await raw.queryValue('SELECT "mony" FROM account'), 'mony');
+});
+
 test('savepoints, read-only, and inserts without an id', async () => {
   const [db, raw] = await open({ insertId: false });
   const tx = await db.startTransaction().execute();

@@ -85,6 +85,7 @@ test('errors have the codes of Prisma, and roll back', async () => {
   await assert.rejects(db.$transaction([create(db, 3), create(db, 1)]), { code: 'P2002' });
   await assert.rejects(db.card.create({ data: { name: 'a', owner: 9 } }), { code: 'P2003' });
   await assert.rejects(db.shelf.findMany(), { code: 'P2021' });
+  await assert.rejects(db.$executeRaw`DELETE FROM account WHERE "mony" != 0`, { code: 'P2010' });
   await db.$transaction(async (tx) => {
     await create(tx, 4);
     await assert.rejects(tx.$transaction(async (inner) => {

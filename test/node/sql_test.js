@@ -21,6 +21,13 @@ after(async () => {
   await nodes.stop();
 });
 
+test('strictNames', async () => {
+  const strict = await debros.connect(nodes.folders[0], { strictNames: true });
+  await assert.rejects(strict.query('SELECT "text"').finally(() => strict.close()),
+    /no such column: text/);
+  assert.equal(await db.queryValue('SELECT "text"'), 'text');
+});
+
 test('a row comes back as it went', async () => {
   const data = Buffer.from([0, 1, 255]);
   const done = await db.exec('INSERT INTO item VALUES (?, ?, ?)', ['cup', 4.5, data]);

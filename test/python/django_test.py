@@ -60,6 +60,12 @@ class Backend(unittest.TestCase):
         Product.objects.all().delete()
         self.cup = Product.objects.create(name="cup")
 
+    def test_an_unknown_column_is_an_error(self):
+        with self.assertRaisesRegex(OperationalError, "no such column: nam"):
+            Product.objects.extra(where=['"nam" <> \'cup\'']).update(stock=0)
+        with self.assertRaisesRegex(OperationalError, "no such column: nam"):
+            connection.cursor().executemany('DELETE FROM shop_product WHERE "nam" <> %s', [[1]])
+
     def stock(self):
         return self.other.fetch_value("SELECT stock FROM shop_product")
 

@@ -41,6 +41,23 @@ class Blocking(unittest.TestCase):
     def connect(self):
         return debros.connect(folder, request_timeout=20)
 
+    def test_strict_names(self):
+        wrong = 'SELECT "text"'
+        with debros.Node(folder + "-strict", create=True, strict_names=True) as own:
+            self.assertEqual(own.fetch_value('SELECT "a" FROM (SELECT 1 a)', level="none"), 1)
+            self.assertRaises(debros.SqlError, own.execute, wrong, level="none")
+        with debros.connect(folder, strict_names=True) as db, db.begin() as tx:
+            for call in (db.execute, tx.execute, lambda sql: list(db.stream(sql)),
+                         lambda sql: db.execute(sql, level="none"),
+                         lambda sql: db.execute(f"CREATE TABLE t AS {sql}")):
+                self.assertRaisesRegex(debros.SqlError, "no such column: text", call, wrong)
+            node.create_namespace("loose")
+            node.namespace("loose").execute(f"CREATE VIEW v AS {wrong}")
+            db.namespace("loose").backup(folder + "-loose.db")
+            db.namespace("restored").restore(folder + "-loose.db")
+            self.assertEqual(db.namespace("restored").fetch_value('SELECT * FROM "v"'), "text")
+            self.assertEqual(len(db.namespace("restored").schema()), 1)
+
     def test_rows_read_like_those_of_sqlite3(self):
         with self.connect() as db:
             db.execute("CREATE TABLE book(title TEXT, year INTEGER, cover BLOB, price REAL)")

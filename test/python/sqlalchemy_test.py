@@ -128,6 +128,14 @@ class Blocking(Bank, unittest.TestCase):
             self.assertEqual(connection.scalar(sa.text("PRAGMA foreign_keys")), 1)
         self.assert_stored([3])
 
+    def test_an_unknown_column_is_an_error(self):
+        unknown = sa.column("Mony") != 0
+        for options in ({}, {"isolation_level": "AUTOCOMMIT", "stream_results": True}):
+            for statement in (sa.delete(Account), sa.select(Account)):
+                with (self.engine.connect().execution_options(**options) as connection,
+                      self.assertRaisesRegex(sa.exc.OperationalError, "no such column: Mony")):
+                    connection.execute(statement.where(unknown))
+
     def test_the_pool_replaces_a_closed_connection(self):
         with self.engine.connect() as connection:
             connection.connection.dbapi_connection.close()

@@ -25,6 +25,9 @@ _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
 _WORD = r"[^\W\d][\w$]*"
 _NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
 _TOKENS = re.compile(rf"{_QUOTED}|{_WORD}|[^\s;]", re.S)
+_FOREIGN_KEYS = re.compile(r"""PRAGMA(?:MAIN\.)?FOREIGN_KEYS[=(]['"]?(ON|YES|TRUE|0*[1-9])?""")
+
+STRICT_NAMES = "/*strict_names*/"  # DEBROS_STRICT_NAMES of debros.h
 
 
 def first_words(sql: str, count: int) -> tuple[str, ...]:
@@ -37,6 +40,12 @@ def first_words(sql: str, count: int) -> tuple[str, ...]:
 def may_insert(sql: str) -> bool:
     """Whether a statement can have a lastrowid of its own."""
     return first_words(sql, 1) in (("INSERT",), ("REPLACE",), ("WITH",))
+
+
+def foreign_keys_setting(sql: str) -> bool | None:
+    """The value of `PRAGMA foreign_keys = VALUE`, as SQLite reads it; None for other texts."""
+    found = _FOREIGN_KEYS.match("".join(first_words(sql, 12)))
+    return None if found is None else found[1] is not None
 
 
 class _Named(list[Any]):

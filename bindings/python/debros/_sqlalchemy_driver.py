@@ -44,6 +44,7 @@ class StreamCursor(Cursor):
         is_query = first_words(sql, 1) in (("SELECT",), ("WITH",)) and not _native.is_write(sql)
         if not is_query or not self.connection._commits_at_once():
             return super().execute(sql, params, lastrowid=lastrowid)
+        sql = self.connection._marked(sql)
         stream = self._stream = _call(self.connection._database().stream, sql, params)
         rows: Iterator[Row] = iter(lambda: _call(next, stream, None), None)
         self._rows = itertools.chain(list(itertools.islice(rows, 1)), rows)
@@ -58,6 +59,7 @@ class StreamCursor(Cursor):
 
 class Connection(dbapi.Connection):
     _warns_of_lost_writes = False  # the pool closes a connection to roll it back
+    _has_strict_names = True
 
     def cursor(self, *, streams: bool = False) -> Cursor:
         self._database()
@@ -83,7 +85,8 @@ class Connection(dbapi.Connection):
         """Drops a table without the actions of foreign keys. The commit checks these keys.
 
         Alembic changes a table by a copy, DROP TABLE and RENAME. It expects SQLite's default,
-        which ignores foreign keys. Here ON DELETE CASCADE would empty other tables.
+        which ignores foreign keys. Here ON DELETE CASCADE would empty other tables. The
+        leader switches the keys on again only for a caller that has read the setting before.
         """
         if self._commits_at_once():
             self.execute("BEGIN")

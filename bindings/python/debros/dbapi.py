@@ -28,7 +28,14 @@ from ._open import Folder
 from ._open import connect as _connect
 from ._secret import Key
 from ._settings import ClientSettings
-from ._sql import Params, first_words, may_insert, rows_in_order
+from ._sql import (
+    STRICT_NAMES,
+    Params,
+    first_words,
+    foreign_keys_setting,
+    may_insert,
+    rows_in_order,
+)
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -287,6 +294,7 @@ class Connection:
     NotSupportedError = NotSupportedError
 
     _warns_of_lost_writes = True
+    _has_strict_names = False
 
     def __init__(
         self, database: Namespace, close: Callable[[], None], *, autocommit: bool = True
@@ -296,6 +304,8 @@ class Connection:
         self._autocommit = autocommit
         self._has_written = False  # by autocommit, since the last commit() or rollback()
         self._tx: Tx | None = None
+        self._wants_keys_off = False  # by the last PRAGMA foreign_keys,
+        self._has_set_keys = False  # and whether the transaction knows it
         self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()  # to use _tx
         # It exists while the transaction has writes, and also runs when the program ends.
         self._warning: weakref.finalize[Any, Any] | None = None
@@ -323,8 +333,25 @@ class Connection:
     def _begun(self) -> Tx:
         if self._tx is None:
             self._tx = self._database().begin().open()
-            self._has_written = False
+            self._has_written = self._has_set_keys = False
         return self._tx
+
+    def _marked(self, sql: str) -> str:
+        return STRICT_NAMES + sql if self._has_strict_names else sql
+
+    def _execute_in(self, tx: Tx, sql: str, params: Params, lastrowid: bool) -> Rows:
+        """In the module sqlite3, `foreign_keys = OFF` lasts after a commit.
+
+        Here it ends with its transaction, except for DROP TABLE, which would delete child rows.
+        """
+        words = first_words(sql, 2)
+        if words == ("DROP", "TABLE") and self._wants_keys_off and not self._has_set_keys:
+            tx.execute("PRAGMA foreign_keys = OFF")
+            self._has_set_keys = True
+        rows = tx.execute(sql, params, lastrowid=lastrowid)
+        if words[:1] == ("PRAGMA",) and (is_on := foreign_keys_setting(sql)) is not None:
+            self._wants_keys_off, self._has_set_keys = not is_on, True
+        return rows
 
     def _note_write(self) -> None:
         if self._warning is None and self._warns_of_lost_writes:
@@ -336,9 +363,10 @@ class Connection:
             actions = {"begin": self._begin, "commit": self.commit, "rollback": self.rollback}
             actions[_CONTROL[words]]()
             return None
+        sql = self._marked(sql)
         with self._turn:
             if self._tx is not None or not (self._autocommit or words[:1] == ("VACUUM",)):
-                rows = self._begun().execute(sql, params, lastrowid=lastrowid)
+                rows = self._execute_in(self._begun(), sql, params, lastrowid)
                 if _native.is_write(sql):
                     self._note_write()
                 return rows
@@ -348,6 +376,7 @@ class Connection:
 
     def _execute_many(self, sql: str, rows: Iterable[Params]) -> list[Rows]:
         values = rows_in_order(sql, rows)  # `rows` may use this connection
+        sql = self._marked(sql)
         with self._turn:
             if not self._commits_at_once():
                 results = self._begun().executemany(sql, values)

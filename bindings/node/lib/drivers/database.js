@@ -9,4 +9,7 @@ function checkDatabase(database) {
   return database;
 }
 
-module.exports = { checkDatabase };
+/** Query builders put names in double quotes. SQLite would take an unknown one for a text. */
+const strict = (sql) => `/*strict_names*/${sql}`;
+
+module.exports = { checkDatabase, strict };

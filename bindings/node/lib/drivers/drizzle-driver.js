@@ -3,7 +3,7 @@
 // and one for `require`. `orm` has those of the program, so that `instanceof` works there.
 
 const { retryOnConflict } = require('../retry');
-const { checkDatabase } = require('./database');
+const { checkDatabase, strict } = require('./database');
 
 // In a transaction, an id that the program could read would conflict with each other INSERT.
 const OPTIONS = { arrays: true, insertId: false };
@@ -34,7 +34,7 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   prepareQuery(...args) {
     const prepared = super.prepareQuery(...args);
     prepared.client = async (sql, params, method) =>
-      toAnswer(await this.#target.run(sql, params, OPTIONS), method, isMapped(prepared));
+      toAnswer(await this.#target.run(strict(sql), params, OPTIONS), method, isMapped(prepared));
     if (this.#options.isTransaction && prepared.queryMetadata?.type === 'select') {
       prepared.cache = undefined; // a transaction finds conflicts only in what it has read itself
     }
@@ -46,7 +46,7 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     const built = prepared.map((one) => one.getQuery());
     built.forEach(({ sql, params }) => this.logger.logQuery(sql, params));
     const results = await this.#target.transaction(
-      built.map(({ sql, params }) => [sql, params]), OPTIONS);
+      built.map(({ sql, params }) => [strict(sql), params]), OPTIONS);
     return prepared.map((one, i) =>
       one.mapResult(toAnswer(results[i], built[i].method, isMapped(one)), true));
   }

@@ -5,7 +5,7 @@ const { pipeline } = require('node:stream/promises');
 const SqliteClient = require('knex/lib/dialects/sqlite3');
 const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
 const KnexTransaction = require('knex/lib/execution/transaction');
-const { checkDatabase } = require('./database');
+const { checkDatabase, strict } = require('./database');
 
 const POOL_MAX = 100; // a connection of the pool only remembers its transaction
 
@@ -17,8 +17,13 @@ const toParams = (bindings = []) =>
   bindings.map((value) => (value instanceof Date ? value.getTime() : value ?? null));
 
 class Transaction extends KnexTransaction {
+  constructor(client, container, config, outer) {
+    super(client, container, config, outer);
+    this.beginning = config?.enforceForeignCheck === false ? 'BEGIN NO FOREIGN KEYS;' : 'BEGIN;';
+  }
+
   begin(connection) {
-    return this.query(connection, this.readOnly ? 'BEGIN READ ONLY;' : 'BEGIN;');
+    return this.query(connection, this.readOnly ? 'BEGIN READ ONLY;' : this.beginning);
   }
 }
 
@@ -32,10 +37,21 @@ function takeTx(connection) {
   return tx;
 }
 
+async function beginWithoutKeys(connection) {
+  await begin(connection, false);
+  try {
+    await connection.tx.run('PRAGMA foreign_keys = OFF');
+  } catch (error) {
+    await takeTx(connection).rollback(); // Knex does not end what has not begun
+    throw error;
+  }
+}
+
 /** The statements that the class Transaction sends. */
 const CONTROLS = new Map([
   ['BEGIN;', (connection) => begin(connection, false)],
   ['BEGIN READ ONLY;', (connection) => begin(connection, true)],
+  ['BEGIN NO FOREIGN KEYS;', beginWithoutKeys],
   ['COMMIT;', (connection) => takeTx(connection).commit()],
   ['ROLLBACK', (connection) => takeTx(connection)?.rollback()],
 ]);
@@ -92,7 +108,7 @@ class Client extends SqliteClient {
     }
     const insertId = connection.insertId && query.method === 'insert' && !query.returning;
     const result = await (connection.tx ?? connection.database)
-      .run(query.sql, toParams(query.bindings), { insertId });
+      .run(strict(query.sql), toParams(query.bindings), { insertId });
     query.response = result.rows;
     query.context = {
       lastID: insertId ? result.lastInsertId : undefined, changes: result.rowsAffected,
@@ -105,8 +121,9 @@ class Client extends SqliteClient {
       await super._stream(connection, query, stream);
       return;
     }
+    const sql = strict(query.sql);
     try {
-      await pipeline(connection.database.stream(query.sql, toParams(query.bindings)), stream);
+      await pipeline(connection.database.stream(sql, toParams(query.bindings)), stream);
     } catch (error) {
       if (!['ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR'].includes(error.code)) { // the reader left
         throw error;

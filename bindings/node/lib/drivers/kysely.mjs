@@ -1,7 +1,7 @@
 // The dialect for Kysely: see docs/kysely.md. Kysely itself is only an ES module.
 
 import { CompiledQuery, SqliteAdapter, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
-import { checkDatabase } from './database.js';
+import { checkDatabase, strict } from './database.js';
 
 const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
 
@@ -37,7 +37,7 @@ class Connection {
   async #run({ sql, parameters, query }) {
     const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
       && !query.returning;
-    const result = await (this.#tx ?? this.#database).run(sql, parameters, { insertId });
+    const result = await (this.#tx ?? this.#database).run(strict(sql), parameters, { insertId });
     if (result.rows.length > 0 || query.kind === 'SelectQueryNode') {
       return { rows: result.rows };
     }
@@ -53,7 +53,7 @@ class Connection {
       yield await this.#run(compiled);
       return;
     }
-    for await (const row of this.#database.stream(compiled.sql, compiled.parameters)) {
+    for await (const row of this.#database.stream(strict(compiled.sql), compiled.parameters)) {
       yield { rows: [row] };
     }
   }

@@ -3,7 +3,7 @@
 // Prisma's adapter for better-sqlite3, so a loaded SQLite file works.
 
 const { classes } = require('../errors');
-const { checkDatabase } = require('./database');
+const { checkDatabase, strict } = require('./database');
 
 const OPTIONS = { arrays: true, insertId: false }; // Prisma reads new ids with RETURNING
 
@@ -82,7 +82,7 @@ function rethrow(error) {
 
 /** The methods that a namespace and a transaction share. */
 function queryable(target, toTimestamp) {
-  const run = ({ sql, args, argTypes }) => target.run(sql, args.map((arg, i) => {
+  const run = ({ sql, args, argTypes }) => target.run(strict(sql), args.map((arg, i) => {
     const value = typeof arg === 'string' ? PARSERS[argTypes[i].scalarType]?.(arg) ?? arg : arg;
     return value instanceof Date ? toTimestamp(value) : value;
   }), OPTIONS).catch(rethrow);

@@ -198,6 +198,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     def get_new_connection(self, conn_params: dict[str, Any]) -> dbapi.Connection:
         connection = dbapi.connect(**conn_params)
         connection._warns_of_lost_writes = False  # Django closes it to roll back
+        connection._has_strict_names = True
         return connection
 
     def get_database_version(self) -> tuple[int, ...]:
