@@ -81,6 +81,19 @@ static bool add_operator(struct dbr_access *access, debros_bytes id)
     return key != NULL;
 }
 
+uint64_t dbr_access_expiry_of(debros_bytes roles)
+{
+    struct dbr_reader digits;
+    uint64_t time = 0;
+    dbr_reader_init(&digits, roles);
+    (void)dbr_reader_until(&digits, '@');
+    for (uint8_t c = dbr_reader_u8(&digits);
+         c >= '0' && c <= '9' && time < INT64_MAX / 10; c = dbr_reader_u8(&digits)) {
+        time = 10 * time + (uint8_t)(c - '0');
+    }
+    return time;
+}
+
 static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes id,
                       debros_bytes value)
 {
@@ -88,7 +101,8 @@ static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes i
     struct dbr_reader fields;
     uint32_t rights;
     dbr_reader_init(&fields, value);
-    (void)dbr_roles_parse(&rights, dbr_reader_until(&fields, ' '));
+    debros_bytes roles = dbr_reader_until(&fields, ' ');
+    (void)dbr_roles_parse(&rights, roles);
     (void)dbr_reader_until(&fields, ' '); /* since when */
     if (rights == 0 || dbr_peer_id_parse(&peer, (const char *)id.data, id.len) != 0) {
         return true;
@@ -101,8 +115,12 @@ static bool add_grant(struct dbr_access *access, debros_bytes ns, debros_bytes i
     *grant = (struct dbr_grant){.next = key->grants,
                                 .ns = copy(access, ns),
                                 .rights = rights,
-                                .by = copy(access, dbr_reader_until(&fields, ' '))};
+                                .by = copy(access, dbr_reader_until(&fields, ' ')),
+                                .expires = dbr_access_expiry_of(roles)};
     key->grants = grant;
+    if (access->first_expiry == 0 || dbr_grant_has_expired(grant, access->first_expiry)) {
+        access->first_expiry = grant->expires;
+    }
     return grant->ns != NULL && grant->by != NULL;
 }
 
@@ -211,6 +229,21 @@ const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
     return grant;
 }
 
+static uint32_t rights_of(const struct dbr_access *access, const struct dbr_grant *grant)
+{
+    return dbr_grant_has_expired(grant, access->time) ? 0 : grant->rights;
+}
+
+bool dbr_access_admits(const struct dbr_access *access, const struct dbr_peer_id *client)
+{
+    const struct dbr_access_key *key = find_key(access, client);
+    const struct dbr_grant *grant = key != NULL ? key->grants : NULL;
+    while (grant != NULL && rights_of(access, grant) == 0) {
+        grant = grant->next;
+    }
+    return grant != NULL || (key != NULL && key->is_operator);
+}
+
 uint32_t dbr_access_rights(const struct dbr_access *access,
                            const struct dbr_peer_id *client, debros_bytes ns)
 {
@@ -221,7 +254,7 @@ uint32_t dbr_access_rights(const struct dbr_access *access,
     uint32_t rights = key->is_operator ? DBR_RIGHTS_ALL : 0;
     for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
         if (is_text(ns, g->ns) || strcmp(g->ns, DBR_ALL_NAMESPACES) == 0) {
-            rights |= g->rights;
+            rights |= rights_of(access, g);
         }
     }
     return rights;
@@ -252,7 +285,8 @@ bool dbr_access_has_lost(const struct dbr_access *before, const struct dbr_acces
         return false;
     }
     for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
-        if ((g->rights & ~dbr_access_rights(after, client, dbr_bytes_str(g->ns))) != 0) {
+        uint32_t left = dbr_access_rights(after, client, dbr_bytes_str(g->ns));
+        if ((rights_of(before, g) & ~left) != 0) {
             return true;
         }
     }

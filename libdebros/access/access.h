@@ -4,7 +4,11 @@
  *
  * The rows of the table `cluster` (no name contains a colon):
  *   may:NAMESPACE:PEER    "ROLES SINCE BY NOTE"
- *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace */
+ *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace
+ *
+ * A grant that expires has the Unix time after each role: "reader@1790000000". A member
+ * of version 0.7 would not end it, and so it must not know this role. Queries return it
+ * as "reader,@1790000000", of which clients of version 0.7 show the role. */
 #ifndef DBR_ACCESS_ACCESS_H
 #define DBR_ACCESS_ACCESS_H
 
@@ -24,7 +28,8 @@ enum dbr_access_row {
 
 #define DBR_ACCESS_QUERY                                                                 \
     "SELECT 1, peer, '' FROM clients UNION ALL "                                         \
-    "SELECT 2, substr(key, 5), value FROM cluster WHERE key GLOB 'may:*' UNION ALL "     \
+    "SELECT 2, substr(key, 5), replace(value, '@', ',@') FROM cluster "                  \
+    "WHERE key GLOB 'may:*' UNION ALL "                                                  \
     "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
     "SELECT 4, name, created FROM namespaces"
 
@@ -32,7 +37,8 @@ struct dbr_grant {
     struct dbr_grant *next; /* of the same key */
     const char *ns;
     uint32_t rights;
-    const char *by; /* the peer id of the admin */
+    const char *by;   /* the peer id of the admin */
+    uint64_t expires; /* Unix time; 0: never */
 };
 
 struct dbr_access_key {
@@ -59,6 +65,9 @@ struct dbr_access {
     struct dbr_access_namespace *namespaces;
     uint64_t index;  /* it has all changes up to this log entry */
     bool is_current; /* false: it could not be read yet, and requests wait */
+    uint64_t time;   /* Unix time, set by the owner: grants that have expired by then do
+                        not count */
+    uint64_t first_expiry; /* of all its grants; 0: none expires */
     struct dbr_arena arena;
 };
 
@@ -68,7 +77,14 @@ struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index);
 void dbr_access_destroy(struct dbr_access *access);
 void dbr_access_finish(struct dbr_access *access);
 
-/* These three return NULL if there is none. */
+/* The time in the ROLES of a row; 0: there is none. */
+uint64_t dbr_access_expiry_of(debros_bytes roles);
+static inline bool dbr_grant_has_expired(const struct dbr_grant *grant, uint64_t time)
+{
+    return grant->expires != 0 && grant->expires <= time;
+}
+
+/* These three return NULL if there is none. They also find what has expired. */
 const struct dbr_access_key *dbr_access_key(const struct dbr_access *access,
                                             const struct dbr_peer_id *peer);
 const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
@@ -76,6 +92,8 @@ const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
 const struct dbr_access_namespace *dbr_access_namespace(const struct dbr_access *access,
                                                         debros_bytes name);
 
+/* Whether the client has a right anywhere. */
+bool dbr_access_admits(const struct dbr_access *access, const struct dbr_peer_id *client);
 /* The rights of a client in `ns`, including its roles for all namespaces. */
 uint32_t dbr_access_rights(const struct dbr_access *access,
                            const struct dbr_peer_id *client, debros_bytes ns);

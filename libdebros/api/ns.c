@@ -2,12 +2,15 @@
 
 #include <stdlib.h>
 
+#include "access/access.h"
 #include "api/internal.h"
 #include "api/request.h"
 #include "base/check.h"
 #include "base/reader.h"
 #include "cluster/invite.h"
+#include "cluster/listings.h"
 #include "cluster/tenancy.h"
+#include "core/request_kinds.h"
 
 /* ---- Results ----------------------------------------------------------------------- */
 
@@ -18,23 +21,61 @@ static const char *field(struct dbr_arena *arena, struct dbr_reader *reader,
     return dbr_arena_strndup(arena, (const char *)text.data, text.len);
 }
 
-/* False: out of memory. */
+static int64_t number_field(struct dbr_reader *reader)
+{
+    char text[24] = "";
+    debros_bytes digits = dbr_reader_until(reader, ' ');
+    if (digits.len > 0 && digits.len < sizeof(text)) {
+        memcpy(text, digits.data, digits.len);
+    }
+    return strtoll(text, NULL, 10);
+}
+
+static const char *roles_of(debros_bytes text)
+{
+    uint32_t rights;
+    (void)dbr_roles_parse(&rights, text);
+    return dbr_roles_text(rights);
+}
+
+/* These three return false if they are out of memory. */
 static bool read_grant(debros_grant *out, struct dbr_arena *arena, struct dbr_reader *key,
                        debros_bytes text)
 {
     struct dbr_reader value;
-    uint32_t rights;
     dbr_reader_init(&value, text);
     out->ns = field(arena, key, ':');
     out->peer = field(arena, key, ':');
-    (void)dbr_roles_parse(&rights, dbr_reader_until(&value, ' '));
-    out->roles = dbr_roles_text(rights);
-    const char *since = field(arena, &value, ' ');
-    out->since = since != NULL ? strtoll(since, NULL, 10) : 0;
+    debros_bytes roles = dbr_reader_until(&value, ' ');
+    out->roles = roles_of(roles);
+    out->expires = (int64_t)dbr_access_expiry_of(roles);
+    out->since = number_field(&value);
     out->by = field(arena, &value, ' ');
     out->note = field(arena, &value, '\0');
-    return out->ns != NULL && out->peer != NULL && since != NULL && out->by != NULL &&
-           out->note != NULL;
+    return out->ns != NULL && out->peer != NULL && out->by != NULL && out->note != NULL;
+}
+
+static bool read_token(debros_token *out, struct dbr_arena *arena, struct dbr_reader *key,
+                       debros_bytes text)
+{
+    struct dbr_reader value;
+    dbr_reader_init(&value, text);
+    out->ns = field(arena, key, ':');
+    out->id = field(arena, key, ':');
+    out->roles = roles_of(dbr_reader_until(&value, ' '));
+    out->expires = number_field(&value);
+    out->uses = (uint64_t)number_field(&value);
+    out->by = field(arena, &value, ' ');
+    return out->ns != NULL && out->id != NULL && out->by != NULL;
+}
+
+static bool read_dropped(debros_dropped_ns *out, struct dbr_arena *arena,
+                         struct dbr_reader *key, int64_t time)
+{
+    out->name = field(arena, key, ':');
+    out->dropped = time;
+    out->expires = time < INT64_MAX - DBR_UNDROP_S ? time + DBR_UNDROP_S : INT64_MAX;
+    return out->name != NULL;
 }
 
 static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
@@ -56,39 +97,70 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
     }
 }
 
+/* A result while it is read. Each list has room for all rows. */
+struct lists {
+    debros_ns_info *info;
+    debros_grant *grants;
+    debros_token *tokens;
+    debros_dropped_ns *dropped;
+};
+
+static bool read_row(struct lists *to, struct dbr_arena *arena, const debros_value *row)
+{
+    debros_ns_info *info = to->info;
+    struct dbr_reader key;
+    dbr_reader_init(&key, row[0].as.bytes);
+    debros_bytes kind = dbr_reader_until(&key, ':');
+    if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("may"))) {
+        return read_grant(&to->grants[info->n_grants++], arena, &key, row[1].as.bytes);
+    }
+    if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("token"))) {
+        return read_token(&to->tokens[info->n_tokens++], arena, &key, row[1].as.bytes);
+    }
+    if (row[1].type != DEBROS_INTEGER) {
+        return true;
+    }
+    if (dbr_bytes_equal(kind, dbr_bytes_str("dropped"))) {
+        return read_dropped(&to->dropped[info->n_dropped_namespaces++], arena, &key,
+                            row[1].as.integer);
+    }
+    (void)dbr_reader_until(&key, ':'); /* the namespace */
+    read_number(info, dbr_reader_until(&key, ':'), row[1].as.integer);
+    return true;
+}
+
 int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
                        const struct dbr_sql_reply *reply)
 {
-    if (!dbr_tenancy_has_rows(reply)) {
+    if (!dbr_listing_has_rows(reply)) {
         return DEBROS_EPROTO;
     }
     const debros_result *rows = reply->results;
-    debros_ns_info *info = dbr_arena_calloc(arena, 1, sizeof(*info));
-    debros_grant *grants = dbr_arena_calloc(arena, rows->n_rows + 1, sizeof(*grants));
-    if (info == NULL || grants == NULL) {
+    struct lists to = {dbr_arena_calloc(arena, 1, sizeof(*to.info)),
+                       dbr_arena_calloc(arena, rows->n_rows + 1, sizeof(*to.grants)),
+                       dbr_arena_calloc(arena, rows->n_rows + 1, sizeof(*to.tokens)),
+                       dbr_arena_calloc(arena, rows->n_rows + 1, sizeof(*to.dropped))};
+    if (to.info == NULL || to.grants == NULL || to.tokens == NULL || to.dropped == NULL) {
         return DEBROS_ENOMEM;
     }
     for (size_t i = 0; i < rows->n_rows; i++) {
-        const debros_value *row = &rows->cells[2 * i];
-        struct dbr_reader key;
-        if (row[0].type != DEBROS_TEXT) {
+        if (rows->cells[2 * i].type != DEBROS_TEXT) {
             return DEBROS_EPROTO;
         }
-        dbr_reader_init(&key, row[0].as.bytes);
-        bool is_grant =
-            dbr_bytes_equal(dbr_reader_until(&key, ':'), dbr_bytes_str("may"));
-        if (is_grant && row[1].type == DEBROS_TEXT) {
-            if (!read_grant(&grants[info->n_grants++], arena, &key, row[1].as.bytes)) {
-                return DEBROS_ENOMEM;
-            }
-        } else if (row[1].type == DEBROS_INTEGER) {
-            (void)dbr_reader_until(&key, ':'); /* the namespace */
-            read_number(info, dbr_reader_until(&key, ':'), row[1].as.integer);
+        if (!read_row(&to, arena, &rows->cells[2 * i])) {
+            return DEBROS_ENOMEM;
         }
     }
-    info->grants = grants;
-    *out = info;
+    to.info->grants = to.grants;
+    to.info->tokens = to.tokens;
+    to.info->dropped_namespaces = to.dropped;
+    *out = to.info;
     return 0;
+}
+
+bool dbr_ns_has_info(enum dbr_request_type type)
+{
+    return dbr_request_kind(type)->read_result != NULL;
 }
 
 /* ---- Calls ------------------------------------------------------------------------- */
@@ -103,7 +175,9 @@ static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
 {
     uint32_t rights = 0;
     dbr_assert(node != NULL);
-    if (type != DBR_REQUEST_WHOAMI && or_empty(req->ns)[0] == '\0') {
+    bool has_name =
+        dbr_request_kind(type)->is_for_namespace || type == DBR_REQUEST_NS_UNDROP;
+    if (has_name && or_empty(req->ns)[0] == '\0') {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL,
                                "the name of the namespace is missing");
     }
@@ -113,7 +187,8 @@ static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
             &req->base, DEBROS_EINVAL,
             "an argument is too long: a name has at most 63 bytes, a note 200");
     }
-    if ((type == DBR_REQUEST_NS_GRANT || type == DBR_REQUEST_NS_CODE) &&
+    if ((type == DBR_REQUEST_NS_GRANT || type == DBR_REQUEST_NS_GRANT_FOR ||
+         type == DBR_REQUEST_NS_CODE) &&
         !dbr_roles_parse(&rights, dbr_bytes_str(or_empty(req->roles)))) {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL,
                                "unknown role: use reader, publisher, writer or admin, or "
@@ -138,6 +213,11 @@ int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb)
     return submit(node, req, cb, DBR_REQUEST_NS_GRANT, req->peer, 0);
 }
 
+int debros_ns_grant_for(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_GRANT_FOR, req->peer, 0);
+}
+
 int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_NS_REVOKE, req->peer, 0);
@@ -146,6 +226,11 @@ int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb)
 int debros_ns_code(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_NS_CODE, NULL, req->uses);
+}
+
+int debros_ns_codes(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_CODES, NULL, 0);
 }
 
 int debros_ns_show(debros_node *node, debros_ns *req, debros_ns_cb cb)
@@ -172,4 +257,24 @@ int debros_ns_undrop(debros_node *node, debros_ns *req, debros_ns_cb cb)
 int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_WHOAMI, NULL, 0);
+}
+
+int debros_ns_grants(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_GRANTS, req->peer, 0);
+}
+
+int debros_ns_list_dropped(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_LIST_DROPPED, NULL, 0);
+}
+
+int debros_invite_list(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_INVITE_LIST, NULL, 0);
+}
+
+int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_INVITE_CANCEL, req->peer, 0);
 }

@@ -18,6 +18,7 @@ struct folder {
     struct dbr_cluster_file file;
     struct dbr_keypair identity;
     struct dbr_keypair operator_key;
+    bool has_operator_key;
 };
 
 /* ---- What is there --------------------------------------------------------------- */
@@ -106,7 +107,8 @@ static int write_beginning(struct folder *f, struct dbr_rng *rng, debros_detail 
     dbr_arena_init(&arena, 0);
     int err = dbr_core_recover(&ops, &arena, dbr_store_log_state(f->store),
                                f->file.cluster_id, f->identity.public_key,
-                               f->operator_key.public_key, rng, dbr_loop_wall_ms());
+                               f->has_operator_key ? f->operator_key.public_key : NULL,
+                               rng, dbr_loop_wall_ms());
     if (err == 0) {
         err = dbr_store_write_log(f->store, ops, false, detail);
     } else {
@@ -145,6 +147,8 @@ static int open_folder(struct folder *f, const struct dbr_config *config,
         char path[4096];
         (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
         err = dbr_identity_load(&f->operator_key, path, detail);
+        f->has_operator_key = err == 0;
+        err = err == DEBROS_ENOTFOUND ? 0 : err; /* an operator may have taken it away */
     }
     if (err == 0) {
         dbr_store_config_default(&store_config);

@@ -156,9 +156,7 @@ void dbr_call_complete(debros_node *node, struct dbr_call *call, int status,
         status = status == 0 ? dbr_kv_answer(call, &detail)
                              : dbr_kv_failed(call, status, &detail);
     }
-    if (status == 0 && call->kind == DBR_CALL_NS &&
-        (call->request.type == DBR_REQUEST_NS_SHOW ||
-         call->request.type == DBR_REQUEST_WHOAMI)) {
+    if (status == 0 && call->kind == DBR_CALL_NS && dbr_ns_has_info(call->request.type)) {
         status = dbr_ns_info_decode(&call->info, &call->request.arena, call->request.sql);
     }
     call->status = status;

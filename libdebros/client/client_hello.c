@@ -135,12 +135,14 @@ static void recv_code(struct dbr_core *core, struct dbr_contact *contact, int st
 {
     struct dbr_cluster_frame hello = {.id = 1, .kind = DBR_CLUSTER_HELLO};
     if (status != 0) {
-        dbr_client_drop(
-            core, contact, status,
-            status == DEBROS_EACCES ? DEBROS_REASON_UNKNOWN_KEY : 0, now, "%s",
-            status == DEBROS_EACCES ? "the access code is unknown, used up or expired: "
-                                      "ask for a new one (debros ns code)"
-                                    : debros_strerror(status));
+        dbr_client_drop(core, contact, status,
+                        status == DEBROS_EACCES ? DEBROS_REASON_UNKNOWN_KEY : 0, now,
+                        "%s",
+                        status == DEBROS_EACCES
+                            ? "the access code is unknown, used up or expired, or this "
+                              "key has lost a "
+                              "role since it was made: ask for a new one (debros ns code)"
+                            : debros_strerror(status));
         return;
     }
     core->client->has_code = false;

@@ -1,46 +1,64 @@
 #include "commands.h"
 
 #include "base/buf.h"
-
-#define EXPECT_ANY (-1)
-#define PARAMS_MAX 3
+#include "cluster/internal.h"
 
 const char dbr_commands_ns_list[] =
     "SELECT name FROM namespaces WHERE ?1 IS NULL OR EXISTS(SELECT 1 FROM cluster WHERE "
-    "key IN ('may:' || name || ':' || ?1, 'may:*:' || ?1)) ORDER BY name";
+    "key IN ('may:' || name || ':' || ?1, 'may:*:' || ?1) AND NOT " HAS_EXPIRED
+    ") ORDER BY name";
 
-void dbr_commands_init(struct dbr_commands *commands, struct dbr_arena *arena)
-{
-    *commands = (struct dbr_commands){.arena = arena};
-}
+/* clang-format off */
+/* The admin keys that came with the node ?1, and with the other nodes. */
+#define OWN_KEY    "(SELECT value FROM cluster WHERE key = 'operator:' || ?1)"
+#define OTHER_KEYS \
+    "(SELECT value FROM cluster WHERE key GLOB 'operator:*' AND key <> 'operator:' || ?1)"
+/* About a row of `clients`. The key ?2 stays in both cases. */
+#define ENDS_WITH_NODE \
+    "(peer <> ?2 AND peer IN " OWN_KEY " AND peer NOT IN " OTHER_KEYS ")"
+#define ENDS_WITH_OTHERS \
+    "(peer <> ?2 AND peer IN " OTHER_KEYS " AND peer NOT IN " OWN_KEY ")"
 
-static void add_statement(struct dbr_commands *c, int32_t expect, const char *sql,
-                          const debros_value *params, size_t n_params)
-{
-    debros_statement statement = {.sql = sql, .params = params, .n_params = n_params};
-    if (c->n == DBR_COMMANDS_MAX ||
-        !dbr_sql_statement_copy(c->arena, &c->statements[c->n], &statement)) {
-        c->failed = true;
-        return;
-    }
-    c->expect[c->n++] = expect;
-}
+/* Only for a node that the old cluster has removed. The key of a member is an admin
+ * already, or it was revoked and must stay so. */
+static const char admit_again[] =
+    "INSERT OR IGNORE INTO clients(peer, added) SELECT ?2, unixepoch('now') "
+    "WHERE ?2 <> '' AND ?1 NOT IN (SELECT peer FROM members)";
+static const char link_again[] =
+    "INSERT OR IGNORE INTO cluster(key, value) SELECT 'operator:' || ?1, peer "
+    "FROM clients WHERE peer = ?2";
+static const char end_lost_keys[] =
+    "DELETE FROM clients WHERE " ENDS_WITH_OTHERS " AND (" HAS_LASTING_ADMIN
+    " OR EXISTS(SELECT 1 FROM clients WHERE NOT " ENDS_WITH_OTHERS "))";
+static const char forget_others[] =
+    "DELETE FROM cluster WHERE key GLOB 'operator:*' AND key <> 'operator:' || ?1 "
+    "OR key GLOB 'invite:*'";
 
-void dbr_commands_add(struct dbr_commands *c, const struct dbr_refusal *refusal,
-                      const char *sql, const debros_value *params, size_t n_params)
-{
-    add_statement(c, refusal != NULL ? 1 : EXPECT_ANY, sql, params, n_params);
-    if (!c->failed) {
-        c->refusals[c->n - 1] = refusal;
-    }
-}
+static const char use_invite[] =
+    "UPDATE invites SET used_by = ?1 WHERE key = ?2 AND expires > unixepoch('now') "
+    "AND (used_by IS NULL OR used_by = ?1 AND ?1 IN (SELECT peer FROM members)) "
+    "AND NOT " MAKER_IS_GONE;
+/* Each attempt of a node has a new admin key, and only the last one is saved. */
+static const char end_earlier_attempt[] =
+    "DELETE FROM clients WHERE " ENDS_WITH_NODE
+    " AND EXISTS(SELECT 1 FROM invites WHERE key = ?3 AND used_by = ?1)";
+static const char bar_removed[] =
+    BAR "SELECT '*', ?1, NULL UNION ALL "
+    "SELECT '*', peer, NULL FROM clients WHERE " ENDS_WITH_NODE;
+/* clang-format on */
 
 static void add_peer(struct dbr_commands *c, const char *sql,
                      const struct dbr_peer_id *peer)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     debros_value params[] = {dbr_sql_text(dbr_peer_id_text(peer, id))};
-    add_statement(c, EXPECT_ANY, sql, params, 1);
+    dbr_commands_add(c, NULL, sql, params, 1);
+}
+
+/* A peer that is none becomes "". */
+static debros_value id_of(const struct dbr_peer_id *peer, char id[DBR_PEER_ID_TEXT_SIZE])
+{
+    return dbr_sql_text(dbr_peer_id_is_none(peer) ? "" : dbr_peer_id_text(peer, id));
 }
 
 static const char add_member[] =
@@ -56,10 +74,9 @@ static void add_operator(struct dbr_commands *c, const struct dbr_peer_id *node,
     debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, ids[0])),
                              dbr_sql_text(dbr_peer_id_text(operator_id, ids[1]))};
     add_peer(c, add_client, operator_id);
-    add_statement(
-        c, EXPECT_ANY,
-        "INSERT OR REPLACE INTO cluster(key, value) VALUES('operator:' || ?, ?)", params,
-        2);
+    dbr_commands_add(
+        c, NULL, "INSERT OR REPLACE INTO cluster(key, value) VALUES('operator:' || ?, ?)",
+        params, 2);
 }
 
 void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16],
@@ -76,11 +93,10 @@ void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16]
         "CREATE TABLE namespaces(name TEXT PRIMARY KEY, created INTEGER NOT NULL)",
     };
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
-        add_statement(c, EXPECT_ANY, tables[i], NULL, 0);
+        dbr_commands_add(c, NULL, tables[i], NULL, 0);
     }
     debros_value id[] = {dbr_sql_blob(cluster_id, 16)};
-    add_statement(c, EXPECT_ANY, "INSERT INTO cluster(key, value) VALUES('id', ?)", id,
-                  1);
+    dbr_commands_add(c, NULL, "INSERT INTO cluster(key, value) VALUES('id', ?)", id, 1);
     dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
     add_peer(c, add_member, node);
     add_operator(c, node, operator_id);
@@ -91,40 +107,71 @@ void dbr_commands_recover(struct dbr_commands *c, const uint8_t cluster_id[16],
                           const struct dbr_peer_id *node,
                           const struct dbr_peer_id *operator_id)
 {
+    char ids[2][DBR_PEER_ID_TEXT_SIZE];
     debros_value id[] = {dbr_sql_blob(cluster_id, 16)};
-    add_statement(c, 1, "UPDATE cluster SET value = ? WHERE key = 'id'", id, 1);
-    add_statement(c, EXPECT_ANY, "DELETE FROM members", NULL, 0);
-    add_statement(c, EXPECT_ANY, "DELETE FROM invites", NULL, 0);
-    add_statement(c, EXPECT_ANY, "DELETE FROM cluster WHERE key LIKE 'operator:%'", NULL,
-                  0);
+    debros_value keys[] = {id_of(node, ids[0]), id_of(operator_id, ids[1])};
+    dbr_commands_expect(c, 1, "UPDATE cluster SET value = ? WHERE key = 'id'", id, 1);
+    dbr_commands_add(c, NULL, admit_again, keys, 2);
+    dbr_commands_add(c, NULL, link_again, keys, 2);
+    dbr_commands_add(c, NULL, end_lost_keys, keys, 2);
+    dbr_commands_add(c, NULL, forget_others, keys, 1);
+    dbr_commands_add(c, NULL, "DELETE FROM members", NULL, 0);
+    dbr_commands_add(c, NULL, "DELETE FROM invites", NULL, 0);
+    dbr_revocation_tables(c);
+    dbr_commands_add(c, NULL, "DELETE FROM codes", NULL, 0); /* of the old id */
     dbr_commands_feature_level(c, DBR_FEATURE_KNOWN);
     add_peer(c, add_member, node);
-    add_operator(c, node, operator_id);
 }
 
-void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t expires)
+void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t expires,
+                         const char *by)
 {
-    debros_value params[] = {dbr_sql_blob(key, 32), dbr_sql_integer(expires)};
-    add_statement(c, EXPECT_ANY,
-                  "DELETE FROM invites WHERE expires < unixepoch('now') - 604800", NULL,
-                  0);
-    add_statement(c, 1, "INSERT INTO invites(key, expires) VALUES(?, ?)", params, 2);
+    static const struct dbr_refusal too_many = {
+        DEBROS_ELIMIT, 0,
+        "a cluster has at most 16,384 open join tokens: cancel some (debros invite "
+        "--list)"};
+    debros_value params[] = {dbr_sql_blob(key, 32), dbr_sql_integer(expires),
+                             dbr_sql_integer(DBR_INVITES_MAX)};
+    debros_value maker[] = {params[0], dbr_sql_text(by)};
+    dbr_commands_add(c, NULL, "DELETE FROM invites WHERE expires <= unixepoch('now')",
+                     NULL, 0);
+    dbr_commands_add(c, NULL,
+                     "DELETE FROM cluster WHERE key GLOB 'invite:*' AND substr(key, 8) "
+                     "NOT IN (SELECT hex(invites.key) FROM invites)",
+                     NULL, 0);
+    dbr_commands_add(c, &too_many,
+                     "INSERT INTO invites(key, expires) SELECT ?1, ?2 WHERE "
+                     "(SELECT count(*) FROM invites WHERE used_by IS NULL) < ?3",
+                     params, 3);
+    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('invite:' || hex(?1), ?2)",
+                     maker, 2);
+}
+
+void dbr_commands_cancel_invite(struct dbr_commands *c, const char *id)
+{
+    static const struct dbr_refusal no_token = {
+        DEBROS_ENOTFOUND, 0,
+        "there is no such join token: it is used, has expired, or was canceled"};
+    debros_value param = dbr_sql_text(id);
+    dbr_commands_add(c, &no_token,
+                     "DELETE FROM invites WHERE " IS_OPEN " AND " ID_OF("key") " = ?1",
+                     &param, 1);
 }
 
 void dbr_commands_join(struct dbr_commands *c, const uint8_t key[32],
                        const struct dbr_peer_id *node,
                        const struct dbr_peer_id *operator_id)
 {
-    char id[DBR_PEER_ID_TEXT_SIZE];
-    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, id)),
-                             dbr_sql_blob(key, 32)};
-    add_statement(
-        c, 1,
-        "UPDATE invites SET used_by = ?1 WHERE key = ?2 AND expires > unixepoch('now') "
-        "AND (used_by IS NULL OR used_by = ?1)",
-        params, 2);
+    char ids[2][DBR_PEER_ID_TEXT_SIZE];
+    bool has_key = !dbr_peer_id_is_none(operator_id);
+    debros_value params[] = {id_of(node, ids[0]), dbr_sql_blob(key, 32)};
+    if (has_key) {
+        debros_value attempt[] = {params[0], id_of(operator_id, ids[1]), params[1]};
+        dbr_commands_add(c, NULL, end_earlier_attempt, attempt, 3);
+    }
+    dbr_commands_expect(c, 1, use_invite, params, 2);
     add_peer(c, add_member, node);
-    if (!dbr_peer_id_is_none(operator_id)) {
+    if (has_key) {
         add_operator(c, node, operator_id);
     }
 }
@@ -132,25 +179,20 @@ void dbr_commands_join(struct dbr_commands *c, const uint8_t key[32],
 void dbr_commands_remove(struct dbr_commands *c, const struct dbr_peer_id *node,
                          const struct dbr_peer_id *caller)
 {
-    char ids[2][DBR_PEER_ID_TEXT_SIZE] = {"", ""};
-    if (!dbr_peer_id_is_none(caller)) {
-        dbr_peer_id_text(caller, ids[1]);
-    }
-    debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, ids[0])),
-                             dbr_sql_text(ids[1])};
-    add_statement(
-        c, EXPECT_ANY,
-        "DELETE FROM clients WHERE peer <> ?2 AND peer IN (SELECT value FROM cluster "
-        "WHERE "
-        "key = 'operator:' || ?1) AND peer NOT IN (SELECT value FROM cluster WHERE key "
-        "LIKE 'operator:%' AND key <> 'operator:' || ?1)",
-        params, 2);
-    add_statement(c, EXPECT_ANY, "DELETE FROM cluster WHERE key = 'operator:' || ?1",
-                  params, 1);
-    add_statement(
+    char ids[2][DBR_PEER_ID_TEXT_SIZE];
+    debros_value params[] = {id_of(node, ids[0]), id_of(caller, ids[1])};
+    dbr_commands_expect(
         c, 1,
         "DELETE FROM members WHERE peer = ?1 AND (SELECT count(*) FROM members) > 1",
         params, 1);
+    dbr_revocation_begin(c, bar_removed, params, 2);
+    dbr_commands_add(c, NULL, "DELETE FROM clients WHERE " ENDS_WITH_NODE, params, 2);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'operator:' || ?1", params,
+                     1);
+    /* An old member would let the node in again with its token. */
+    dbr_commands_add(c, NULL, "DELETE FROM invites WHERE used_by = ?1", params, 1);
+    dbr_revocation_keep_an_admin(c);
+    dbr_revocation_end(c);
 }
 
 void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *node,
@@ -166,7 +208,7 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
     debros_value params[] = {
         {.type = DEBROS_TEXT, .as.bytes = dbr_bytes(lines.data, lines.len)},
         dbr_sql_text(dbr_peer_id_text(node, id))};
-    add_statement(c, 1, "UPDATE members SET addrs = ? WHERE peer = ?", params, 2);
+    dbr_commands_expect(c, 1, "UPDATE members SET addrs = ? WHERE peer = ?", params, 2);
     c->failed = c->failed || lines.failed;
     dbr_buf_finish(&lines);
 }
@@ -174,8 +216,8 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
 void dbr_commands_feature_level(struct dbr_commands *c, uint32_t feature_level)
 {
     debros_value params[] = {dbr_sql_integer(feature_level)};
-    add_statement(
-        c, EXPECT_ANY,
+    dbr_commands_add(
+        c, NULL,
         "INSERT INTO cluster(key, value) VALUES('rules', ?1) ON CONFLICT(key) DO UPDATE "
         "SET value = ?1 WHERE value < ?1",
         params, 1);
@@ -184,10 +226,10 @@ void dbr_commands_feature_level(struct dbr_commands *c, uint32_t feature_level)
 void dbr_commands_ns_create(struct dbr_commands *c, const char *name)
 {
     debros_value params[] = {dbr_sql_text(name)};
-    add_statement(c, 1,
-                  "INSERT INTO namespaces(name, created) VALUES(?, debros_index()) "
-                  "ON CONFLICT DO NOTHING",
-                  params, 1);
+    dbr_commands_expect(c, 1,
+                        "INSERT INTO namespaces(name, created) VALUES(?, debros_index()) "
+                        "ON CONFLICT DO NOTHING",
+                        params, 1);
 }
 
 static bool is_name_byte(char c, bool first)

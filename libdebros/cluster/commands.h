@@ -7,7 +7,8 @@
 #include "multi/multiaddr.h"
 #include "sql/types.h"
 
-#define DBR_COMMANDS_MAX 12
+#define DBR_COMMANDS_MAX 24
+#define DBR_INVITES_MAX  16384 /* join tokens that can be used */
 
 /* What it means when a statement does not change the expected number of rows. */
 struct dbr_refusal {
@@ -37,20 +38,25 @@ void dbr_commands_bootstrap(struct dbr_commands *commands, const uint8_t cluster
                             const struct dbr_peer_id *node,
                             const struct dbr_peer_id *operator_id);
 /* Rewrites the tables for a cluster that starts again from the databases of one member:
- * only this member is left. Everybody who had access keeps it. */
+ * only this member is left. The admin keys of the others end, unless no other admin would
+ * be left. `operator_id`, which can be none, is added only if the node was removed. */
 void dbr_commands_recover(struct dbr_commands *commands, const uint8_t cluster_id[16],
                           const struct dbr_peer_id *node,
                           const struct dbr_peer_id *operator_id);
+/* The token is valid while `by`, a peer id as text, is an admin. */
 void dbr_commands_invite(struct dbr_commands *commands, const uint8_t key[32],
-                         uint64_t expires);
+                         uint64_t expires, const char *by);
+/* `id`: see dbr_invite_id(). */
+void dbr_commands_cancel_invite(struct dbr_commands *commands, const char *id);
 /* Uses up the join token (ECONFLICT: it is unknown, used or expired) and adds the node
- * and, if given, its admin key. The same node may repeat this with the same token. */
+ * and, if given, its admin key. The same node may repeat this with the same token while
+ * it is a member. The admin key of its earlier attempt ends then. */
 void dbr_commands_join(struct dbr_commands *commands, const uint8_t key[32],
                        const struct dbr_peer_id *node,
                        const struct dbr_peer_id *operator_id);
 /* Removes the node from the table, and the admin key that came with it, unless that key
  * is `caller`: a caller does not lock itself out. ECONFLICT: the node is not in the
- * table, or it is the last one. */
+ * table, or it is the last one. It is refused if no admin key would be left. */
 void dbr_commands_remove(struct dbr_commands *commands, const struct dbr_peer_id *node,
                          const struct dbr_peer_id *caller);
 /* Stores the current addresses of `node`. */

@@ -4,6 +4,7 @@
 #include "base/detail.h"
 #include "base/proto.h"
 #include "cluster.pb-c.h"
+#include "multi/base58.h"
 #include "multi/multibase.h"
 
 #define JOIN_DOMAIN "debros-join:"
@@ -118,6 +119,20 @@ int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *d
             "the invite is damaged: copy all that `debros invite` printed");
     }
     return 0;
+}
+
+void dbr_invite_id(char id[DBR_INVITE_ID_SIZE], const struct dbr_invite *invite)
+{
+    struct dbr_keypair key;
+    dbr_keypair_from_seed(&key, invite->seed);
+    dbr_hex_encode(id, dbr_bytes(key.public_key, DBR_INVITE_ID_SIZE / 2));
+    dbr_keypair_wipe(&key);
+}
+
+bool dbr_invite_is_id(const char *text)
+{
+    size_t len = strspn(text, "0123456789abcdef");
+    return len == DBR_INVITE_ID_SIZE - 1 && text[len] == '\0';
 }
 
 static debros_bytes join_message(uint8_t out[JOIN_MESSAGE_MAX],

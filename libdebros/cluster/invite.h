@@ -18,6 +18,7 @@
 
 #define DBR_INVITE_MAX_MEMBERS 8
 #define DBR_INVITE_MAX_TEXT    8192
+#define DBR_INVITE_ID_SIZE     17 /* with the NUL */
 
 struct dbr_invite {
     uint8_t cluster_id[16];
@@ -36,6 +37,10 @@ int dbr_invite_decode(struct dbr_invite *out, const char *text, debros_detail *d
 
 /* Whether the text begins like an access code. */
 bool dbr_invite_is_code(const char *text);
+
+/* Lists name a token or a code by an id: the first 8 bytes of its public key, in hex. */
+void dbr_invite_id(char id[DBR_INVITE_ID_SIZE], const struct dbr_invite *invite);
+bool dbr_invite_is_id(const char *text);
 
 void dbr_invite_sign(uint8_t signature[DBR_SIGNATURE_SIZE], const struct dbr_keypair *key,
                      const uint8_t cluster_id[16], const struct dbr_peer_id *joiner,

@@ -1,10 +1,13 @@
 cluster_sources = files(
+  'builder.c',
   'commands.c',
   'encode.c',
   'invite.c',
+  'listings.c',
   'member_list.c',
   'members.c',
   'message.c',
+  'revocation.c',
   'server_id.c',
   'tenancy.c',
   'voters.c',

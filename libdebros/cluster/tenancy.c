@@ -2,60 +2,54 @@
 
 #include "access/access.h"
 #include "base/check.h"
+#include "cluster/internal.h"
 #include "sql/types.h"
 
-/* Changes one row if the condition that follows is true. */
-#define REQUIRE       "UPDATE cluster SET value = value WHERE key = 'id' AND "
-#define IS_LISTED     "EXISTS(SELECT 1 FROM namespaces WHERE name = ?1)"
-#define SETTING(name) "'ns:' || ?1 || ':" name "'"
-#define HAS(name)     "EXISTS(SELECT 1 FROM cluster WHERE key = " SETTING(name) ")"
-#define UNDER(kind)   "'" kind ":' || ?1 || "
-#define ALL_OF(kind)  "(key > " UNDER(kind) "':' AND key < " UNDER(kind) "';')"
-#define IS_BUILT_IN   "?1 IN ('*', '" DEBROS_RAW_TOPICS "')"
-#define GRANT_KEY     "'may:' || ?1 || ':' || ?2"
-#define ROLES         "substr(value, 1, instr(value, ' '))"
 /* clang-format off */
-#define IS_OPERATOR(peer) \
-    peer " IN (SELECT peer FROM clients UNION ALL SELECT peer FROM members)"
-#define IS_ADMIN(peer) \
-    "(" IS_OPERATOR(peer) " OR EXISTS(SELECT 1 FROM cluster WHERE key IN " \
-    "('may:' || ?1 || ':' || " peer ", 'may:*:' || " peer ") " \
-    "AND instr(" ROLES ", 'admin')))"
+#define OWN_GRANT    "SELECT 1 FROM cluster WHERE key = " GRANT_KEY
+#define IS_ADMIN_KEY "(?1 = '*' AND ?2 IN (SELECT peer FROM clients))"
 #define HAS_ROLES \
-    "EXISTS(SELECT 1 FROM cluster WHERE key = " GRANT_KEY " AND instr(" ROLES ", ?3))"
+    "EXISTS(" OWN_GRANT " AND instr(" ROLES ", ?3) AND NOT " HAS_EXPIRED ")"
+#define IS_BARRED \
+    "(EXISTS(SELECT 1 FROM barred WHERE peer = ?2 AND last_code >= codes.rowid " \
+    "AND (?1 = '*' OR barred.ns IN (?1, '*'))) " \
+    "OR EXISTS(" OWN_GRANT " AND " HAS_EXPIRED "))"
+/* The code is only an address for the key, which keeps the roles that it has. */
+#define GETS_NOTHING \
+    "(" HAS_ROLES " OR " IS_BARRED " AND EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED "))"
+#define EXPIRED_GRANTS " FROM cluster WHERE key GLOB 'may:*' AND " HAS_EXPIRED
 
-const char dbr_tenancy_rights_query[] =
-    "SELECT key, value FROM cluster WHERE key IN (" GRANT_KEY ", 'may:*:' || ?2)";
-const char dbr_tenancy_whoami_query[] =
-    "SELECT 'may:*:' || ?2, 'admin 0' WHERE " IS_OPERATOR("?2") " UNION ALL "
-    "SELECT key, value FROM cluster WHERE key GLOB 'may:*' "
-    "AND substr(key, -length(?2) - 1) = ':' || ?2";
-const char dbr_tenancy_show_query[] =
-    "SELECT * FROM (SELECT key, value FROM cluster WHERE " ALL_OF("ns") " UNION ALL "
-    "SELECT key, value FROM cluster WHERE " ALL_OF("may")
-    " AND (key = " GRANT_KEY " OR " IS_ADMIN("?2") ") UNION ALL "
-    "VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
-    "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
-
+/* ?3 are the new rights. The numbers are the rights of the roles: see access/roles.h. */
+static const char bar_if_demoted[] =
+    BAR "SELECT ?1, ?2, NULL WHERE " IS_ADMIN_KEY " AND ?3 <> 15 "
+    "OR EXISTS(SELECT 1 FROM cluster, "
+    "(VALUES('admin', 15), ('writer', 7), ('publisher', 2), ('reader', 1)) "
+    "WHERE key = " GRANT_KEY " AND instr(" ROLES ", column1) AND column2 & ~?3)";
+#define SUFFIX "iif(?6, '@' || (unixepoch('now') + ?6), '')"
+static const char put_grant[] =
+    "REPLACE INTO cluster VALUES(" GRANT_KEY ", replace(?3, ',', " SUFFIX " || ',') || "
+    SUFFIX " || ' ' || unixepoch('now') || ' ' || ?4 || ' ' || ?5)";
+/* Its rowid is above that of every code from which a key is barred. */
+static const char put_code[] =
+    "INSERT INTO codes(rowid, public_key, ns, roles, expires, uses, made_by) SELECT "
+    "1 + max((SELECT ifnull(max(rowid), 0) FROM codes), "
+    "(SELECT ifnull(max(last_code), 0) FROM barred)), "
+    "?2, ?1, ?3, unixepoch('now') + ?4, ?5, ?6 WHERE (SELECT count(*) FROM codes) < ?7";
 static const char use_code[] =
-    "UPDATE codes SET uses = uses - (NOT " HAS_ROLES ") "
-    "WHERE public_key = ?4 AND ns = ?1 "
-    "AND roles = ?3 AND expires > unixepoch('now') AND (uses > 0 OR " HAS_ROLES ") "
-    "AND " IS_ADMIN("codes.made_by");
+    "UPDATE codes SET uses = uses - (NOT " GETS_NOTHING ") "
+    "WHERE public_key = ?4 AND ns = ?1 AND " CODE_ROLES " = ?3 "
+    "AND expires > unixepoch('now') "
+    "AND (uses > 0 AND NOT " IS_BARRED " OR " GETS_NOTHING ") "
+    "AND " IS_ADMIN("?1", "codes.made_by");
 static const char grant_by_code[] =
     "INSERT INTO cluster SELECT " GRANT_KEY ", ?3 || ' ' || unixepoch('now') || ' ' || "
-    "made_by || ' access code' FROM codes WHERE public_key = ?4 AND NOT " HAS_ROLES
+    "made_by || ' access code' FROM codes WHERE public_key = ?4 AND NOT " GETS_NOTHING
     " ON CONFLICT(key) DO UPDATE SET value = ?3 || ',' || value";
 static const char require_due[] =
     REQUIRE "(" HAS("erasing") " OR unixepoch('now') >= "
     "?2 + (SELECT value FROM cluster WHERE key = " SETTING("dropped") "))";
 /* clang-format on */
 
-/* Never the table `invites`: an old member would accept the code as a join token. */
-static const char create_codes[] =
-    "CREATE TABLE IF NOT EXISTS codes(public_key BLOB PRIMARY KEY, ns TEXT NOT NULL, "
-    "roles TEXT NOT NULL, expires INTEGER NOT NULL, uses INTEGER NOT NULL, made_by TEXT "
-    "NOT NULL)";
 /* A trigger, so that it also stops the statement that an old member sends. */
 static const char keep_name[] =
     "CREATE TRIGGER IF NOT EXISTS name_is_taken BEFORE INSERT ON namespaces WHEN "
@@ -68,6 +62,15 @@ static const struct dbr_refusal no_namespace = {
 
 /* ---- Conditions -------------------------------------------------------------------- */
 
+static void need_level(struct dbr_commands *c, uint32_t feature_level,
+                       const struct dbr_refusal *too_old)
+{
+    debros_value level = dbr_sql_integer(feature_level);
+    dbr_commands_add(c, too_old,
+                     REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
+                     &level, 1);
+}
+
 /* An older leader would run every request with all rights. */
 static void need_feature_level(struct dbr_commands *c)
 {
@@ -75,10 +78,7 @@ static void need_feature_level(struct dbr_commands *c)
         DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
         "the cluster cannot do that yet: update all members with a replica to libdebros "
         "0.7 or later"};
-    debros_value level = dbr_sql_integer(DBR_FEATURE_ROLES);
-    dbr_commands_add(c, &too_old,
-                     REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
-                     &level, 1);
+    need_level(c, DBR_FEATURE_ROLES, &too_old);
 }
 
 static void need_namespace(struct dbr_commands *c, const debros_value *ns)
@@ -104,33 +104,75 @@ void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *
         DEBROS_EACCES, DEBROS_REASON_MISSING_ROLE,
         "this request needs the role admin, and this key has just lost it"};
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(peer)};
-    dbr_commands_add(c, &revoked, REQUIRE IS_ADMIN("?2"), params, 2);
+    dbr_commands_add(c, &revoked, REQUIRE IS_ADMIN("?1", "?2"), params, 2);
 }
 
 /* ---- Roles ------------------------------------------------------------------------- */
 
-void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
-                       uint32_t rights, const char *by, const char *note)
+/* In "*", the grant or the revocation takes the place of an operator.key. */
+static void end_admin_key(struct dbr_commands *c, const char *ns, const char *peer)
 {
-    debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(peer),
-                             dbr_sql_text(dbr_roles_text(rights)), dbr_sql_text(by),
-                             dbr_sql_text(note)};
+    debros_value id = dbr_sql_text(peer);
+    if (strcmp(ns, DBR_ALL_NAMESPACES) == 0) {
+        dbr_commands_add(c, NULL, "DELETE FROM clients WHERE peer = ?1", &id, 1);
+        dbr_commands_add(c, NULL,
+                         "DELETE FROM cluster WHERE key GLOB 'operator:*' AND value = ?1",
+                         &id, 1);
+        dbr_revocation_keep_an_admin(c);
+    }
+}
+
+void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
+                       uint32_t rights, const char *by, const char *note, uint32_t ttl_s)
+{
+    static const struct dbr_refusal too_old = {
+        DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+        "an old member would not end this grant: update all members with a replica to "
+        "libdebros 0.8 or later"};
+    debros_value params[] = {
+        dbr_sql_text(ns), dbr_sql_text(peer), dbr_sql_text(dbr_roles_text(rights)),
+        dbr_sql_text(by), dbr_sql_text(note), dbr_sql_integer(ttl_s)};
+    debros_value demotion[] = {params[0], params[1], dbr_sql_integer(rights)};
+    if (ttl_s != 0) {
+        need_level(c, DBR_FEATURE_GRANT_TTL, &too_old);
+    }
     need_namespace(c, params);
-    dbr_commands_add(c, NULL,
-                     "REPLACE INTO cluster VALUES(" GRANT_KEY
-                     ", ?3 || ' ' || unixepoch('now') || ' ' || ?4 || ' ' || ?5)",
-                     params, DBR_COUNT(params));
+    dbr_revocation_begin(c, bar_if_demoted, demotion, DBR_COUNT(demotion));
+    dbr_commands_add(c, NULL, put_grant, params, DBR_COUNT(params));
     need_room_for_grants(c);
+    end_admin_key(c, ns, peer);
+    dbr_revocation_end(c);
 }
 
 void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer)
 {
+    static const struct dbr_refusal is_member = {
+        DEBROS_ENOTFOUND, 0,
+        "this key has no role here, but all rights as a member: `debros cluster remove` "
+        "ends them"};
     static const struct dbr_refusal no_grant = {
         DEBROS_ENOTFOUND, 0,
-        "this key has no role here: `debros ns show` lists the roles"};
+        "this key has no role here: `debros ns show` lists the roles, and `debros ns "
+        "show '*'` the admin keys"};
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(peer)};
-    dbr_commands_add(c, &no_grant, "DELETE FROM cluster WHERE key = " GRANT_KEY, params,
-                     2);
+    dbr_commands_add(c, &is_member,
+                     REQUIRE "(EXISTS(" OWN_GRANT ") OR " IS_ADMIN_KEY
+                             " OR ?2 NOT IN (SELECT peer FROM members))",
+                     params, 2);
+    dbr_commands_add(c, &no_grant, REQUIRE "(EXISTS(" OWN_GRANT ") OR " IS_ADMIN_KEY ")",
+                     params, 2);
+    dbr_revocation_begin(c, BAR "VALUES(?1, ?2, NULL)", params, 2);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " GRANT_KEY, params, 2);
+    end_admin_key(c, ns, peer);
+    dbr_revocation_end(c);
+}
+
+void dbr_tenancy_end_grants(struct dbr_commands *c)
+{
+    dbr_revocation_begin(
+        c, BAR "SELECT " GRANT_NS ", " GRANT_PEER ", NULL" EXPIRED_GRANTS, NULL, 0);
+    dbr_commands_add(c, NULL, "DELETE" EXPIRED_GRANTS, NULL, 0);
+    dbr_revocation_end(c);
 }
 
 /* ---- Access codes ------------------------------------------------------------------ */
@@ -156,25 +198,23 @@ void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
                              dbr_sql_text(by),
                              dbr_sql_integer(DBR_CODES_MAX)};
     need_namespace(c, params);
-    dbr_commands_add(c, NULL, create_codes, NULL, 0);
+    dbr_revocation_tables(c);
     /* A used-up code stays while there is room, because its last user may ask again. */
     dbr_commands_add(c, NULL,
                      "DELETE FROM codes WHERE expires <= unixepoch('now') "
                      "OR (uses = 0 AND (SELECT count(*) FROM codes) >= ?7)",
                      params, DBR_COUNT(params));
-    dbr_commands_add(c, &too_many,
-                     "INSERT INTO codes SELECT ?2, ?1, ?3, unixepoch('now') + ?4, ?5, ?6 "
-                     "WHERE (SELECT count(*) FROM codes) < ?7",
-                     params, DBR_COUNT(params));
+    dbr_commands_add(c, &too_many, put_code, params, DBR_COUNT(params));
 }
 
-void dbr_tenancy_revoke_code(struct dbr_commands *c, const struct dbr_code *code)
+void dbr_tenancy_revoke_code(struct dbr_commands *c, const char *ns, const char *id)
 {
-    debros_value params[] = {namespace_of(code),
-                             dbr_sql_blob(code->key, DBR_PUBLIC_KEY_SIZE)};
-    dbr_commands_add(c, NULL, create_codes, NULL, 0);
-    dbr_commands_add(c, &no_code, "DELETE FROM codes WHERE ns = ?1 AND public_key = ?2",
-                     params, 2);
+    debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(id)};
+    dbr_revocation_tables(c);
+    dbr_commands_add(
+        c, &no_code,
+        "DELETE FROM codes WHERE ?1 IN (ns, '*') AND " ID_OF("public_key") " = ?2",
+        params, 2);
 }
 
 void dbr_tenancy_redeem(struct dbr_commands *c, const struct dbr_code *code,
@@ -184,7 +224,7 @@ void dbr_tenancy_redeem(struct dbr_commands *c, const struct dbr_code *code,
                              dbr_sql_text(dbr_roles_text(code->rights)),
                              dbr_sql_blob(code->key, DBR_PUBLIC_KEY_SIZE)};
     need_namespace(c, params);
-    dbr_commands_add(c, NULL, create_codes, NULL, 0);
+    dbr_revocation_tables(c);
     dbr_commands_add(c, &no_code, use_code, params, DBR_COUNT(params));
     dbr_commands_add(c, NULL, grant_by_code, params, DBR_COUNT(params));
     need_room_for_grants(c);
@@ -249,7 +289,7 @@ void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_i
                          params, 1);
     }
     unlist(c, params);
-    dbr_commands_add(c, NULL, create_codes, NULL, 0);
+    dbr_revocation_tables(c);
     dbr_commands_add(c, NULL, "DELETE FROM codes WHERE ns = ?1", params, 1);
     dbr_commands_add(c, NULL,
                      "DELETE FROM cluster WHERE " ALL_OF("may") " OR " ALL_OF(

@@ -21,12 +21,16 @@ struct dbr_code {
 /* Fails unless `peer` is an admin of `ns`. */
 void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *peer);
 
+/* A `ttl_s` of 0: the grant does not expire. */
 void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
-                       uint32_t rights, const char *by, const char *note);
+                       uint32_t rights, const char *by, const char *note, uint32_t ttl_s);
+/* Revokes all grants that have expired. */
+void dbr_tenancy_end_grants(struct dbr_commands *c);
 void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer);
 void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
                           const char *by);
-void dbr_tenancy_revoke_code(struct dbr_commands *c, const struct dbr_code *code);
+/* `id`: see dbr_invite_id(). In "*" it can be the code of any namespace. */
+void dbr_tenancy_revoke_code(struct dbr_commands *c, const char *ns, const char *id);
 /* Takes one use of the code, and adds its roles to those of `peer`. */
 void dbr_tenancy_redeem(struct dbr_commands *c, const struct dbr_code *code,
                         const char *peer);
@@ -41,20 +45,5 @@ void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns);
 void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_if_due);
 /* `index`: the log entry of dbr_tenancy_begin_erase(). */
 void dbr_tenancy_end_erase(struct dbr_commands *c, const char *ns, uint64_t index);
-
-/* These queries return rows of `cluster`: key and value. ?1: a namespace, ?2: a peer. */
-/* The grants that count for the peer in the namespace. */
-extern const char dbr_tenancy_rights_query[];
-/* All grants of the peer. */
-extern const char dbr_tenancy_whoami_query[];
-/* Settings and grants; only an admin sees those of others. ?3 to ?5 come back as the
- * settings size, tables and keys. No rows: there is no such namespace. */
-extern const char dbr_tenancy_show_query[];
-
-/* Whether a reply has the form that these queries give. */
-static inline bool dbr_tenancy_has_rows(const struct dbr_sql_reply *reply)
-{
-    return reply->n_results == 1 && reply->results->n_columns == 2;
-}
 
 #endif

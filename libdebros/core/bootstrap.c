@@ -123,8 +123,7 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t operator_key[DBR_PUBLIC_KEY_SIZE], struct dbr_rng *rng,
-                     int64_t wall_ms)
+                     const uint8_t *operator_key, struct dbr_rng *rng, int64_t wall_ms)
 {
     struct beginning b = {.arena = arena,
                           .state = state,
@@ -132,6 +131,8 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                           .rng = rng,
                           .wall_ms = wall_ms};
     dbr_peer_id_from_key(&b.node, node_key);
-    dbr_peer_id_from_key(&b.operator_id, operator_key);
+    if (operator_key != NULL) {
+        dbr_peer_id_from_key(&b.operator_id, operator_key);
+    }
     return begin(ops, &b);
 }

@@ -1,5 +1,6 @@
 #include "core/core.h"
 
+#include "access/access.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
 #include "base/ring.h"
@@ -24,6 +25,7 @@
 void dbr_core_wall(struct dbr_core *core, int64_t wall_ms)
 {
     core->wall_ms = wall_ms;
+    core->access->time = wall_ms > 0 ? (uint64_t)wall_ms / 1000 : 0;
     dbr_swarm_wall(core->swarm, wall_ms);
     if (core->sql != NULL) {
         dbr_sql_wall(core->sql, wall_ms);

@@ -36,6 +36,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_BOOTSTRAP,     /* a dial of other_clusters.c */
     DBR_OPERATION_SERVICE,       /* registers a service in the DHT */
     DBR_OPERATION_RIGHTS,        /* asks how new the access table must be */
+    DBR_OPERATION_END_GRANTS,    /* deletes the grants that have expired */
     DBR_OPERATION_WATCH,         /* checks whether a key has changed */
     DBR_OPERATION_STREAM         /* reads or closes a part of a result */
 };
@@ -111,7 +112,7 @@ void dbr_operation_query(struct dbr_core *core, struct dbr_operation *op, const 
 /* Takes the reply, and calls op->then. */
 void dbr_operation_resume(struct dbr_core *core, struct dbr_operation *op,
                           struct dbr_sql_reply *reply, dbr_time now);
-/* Begins the commands of a REQUEST, in its arena. For a tenant, the first one checks that
+/* Begins the commands of a REQUEST, in its arena. For a client, the first one checks that
  * it is still an admin of `ns`. */
 void dbr_operation_commands(struct dbr_commands *out, const struct dbr_operation *op,
                             const char *ns);

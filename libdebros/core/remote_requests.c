@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/reader.h"
+#include "cluster/listings.h"
 #include "cluster/message.h"
-#include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
@@ -74,7 +74,7 @@ static void run_with_grants(struct dbr_core *core, struct dbr_operation *op, dbr
         dbr_operation_sql_done(core, op, now);
         return;
     }
-    for (size_t i = 0; dbr_tenancy_has_rows(reply) && i < reply->results->n_rows; i++) {
+    for (size_t i = 0; dbr_listing_has_rows(reply) && i < reply->results->n_rows; i++) {
         const debros_value *value = &reply->results->cells[2 * i + 1];
         struct dbr_reader fields;
         uint32_t rights = 0;
@@ -95,7 +95,7 @@ static void authorize(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     uint32_t needs = op->row->needs;
     if (op->caller.kind != DBR_CALLER_TENANT) {
         dbr_request_run(core, op, now);
-    } else if (dbr_access_key(core->access, peer) == NULL) {
+    } else if (!dbr_access_admits(core->access, peer)) {
         run_with(core, op, 0, now);
     } else if (needs == DBR_ANY_ROLE) {
         dbr_request_run(core, op, now);
@@ -105,7 +105,7 @@ static void authorize(struct dbr_core *core, struct dbr_operation *op, dbr_time 
                                  dbr_sql_text(dbr_peer_id_text(peer, id))};
         op->then = run_with_grants;
         dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
-                            (debros_statement){dbr_tenancy_rights_query, params, 2}, now);
+                            (debros_statement){dbr_listing_rights, params, 2}, now);
     } else {
         run_with(core, op,
                  dbr_access_rights(core->access, peer, dbr_bytes_str(scope(op))), now);

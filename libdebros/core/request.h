@@ -56,6 +56,12 @@ enum dbr_request_type {
     DBR_REQUEST_TX_COMMIT,
     DBR_REQUEST_TX_ROLLBACK,
     DBR_REQUEST_GOSSIP_PEERS,
+    DBR_REQUEST_NS_GRANT_FOR, /* not NS_GRANT: an old member would ignore `ttl_s` */
+    DBR_REQUEST_NS_GRANTS,
+    DBR_REQUEST_NS_CODES,
+    DBR_REQUEST_NS_LIST_DROPPED,
+    DBR_REQUEST_INVITE_LIST,
+    DBR_REQUEST_INVITE_CANCEL,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -107,7 +113,7 @@ struct dbr_request {
     unsigned tx_flags;
     bool is_write;       /* TX_RUN: it is certain, so no reader is asked first */
                          /* NS_*: `target` is the namespace, and no text is NULL. */
-    const char *subject; /* a peer id, an access code, or the name of a setting */
+    const char *subject; /* a peer id, a token or its id, or the name of a setting */
     const char *note;
     uint32_t rights;
     uint64_t number; /* SET: the value; CODE: its uses; DROP: enum dbr_drop */

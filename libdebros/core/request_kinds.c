@@ -7,6 +7,7 @@
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
 #include "requests/gossip_peers.h"
+#include "requests/listing_requests.h"
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/pubsub_link.h"
@@ -92,6 +93,7 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_STREAM]        = {.run = dbr_sql_request_run},
 
     [DBR_REQUEST_NS_GRANT]      = {.run = dbr_ns_request_grant, NS_CHANGE},
+    [DBR_REQUEST_NS_GRANT_FOR]  = {.run = dbr_ns_request_grant, NS_CHANGE},
     [DBR_REQUEST_NS_REVOKE]     = {.run = dbr_ns_request_revoke, NS_CHANGE},
     [DBR_REQUEST_NS_CODE]       = {.run = dbr_ns_request_code, NS_CHANGE},
     [DBR_REQUEST_NS_SET]        = {.run = dbr_ns_request_set, NS_CHANGE},
@@ -100,8 +102,18 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_NS_SHOW]       = {.run = dbr_ns_request_show, NS_QUERY,
                                    .needs = DBR_RIGHT_READ, .is_for_namespace = true},
-    [DBR_REQUEST_WHOAMI]        = {.run = dbr_ns_request_whoami, NS_QUERY,
+    [DBR_REQUEST_WHOAMI]        = {.run = dbr_listing_request_whoami, NS_QUERY,
                                    .needs = DBR_ANY_ROLE},
+    [DBR_REQUEST_NS_GRANTS]     = {.run = dbr_listing_request_grants, NS_QUERY,
+                                   .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_NS_CODES]      = {.run = dbr_listing_request_codes, NS_QUERY,
+                                   .needs = DBR_RIGHT_ADMIN, .is_for_namespace = true},
+    [DBR_REQUEST_NS_LIST_DROPPED] = {.run = dbr_listing_request_dropped, NS_QUERY,
+                                   .needs = DBR_ANY_ROLE},
+    [DBR_REQUEST_INVITE_LIST]   = {.run = dbr_listing_request_invites, NS_QUERY,
+                                   .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_INVITE_CANCEL] = {.run = dbr_ns_request_cancel_invite, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
 
     [DBR_REQUEST_TX_BEGIN]      = {.run = dbr_transaction_begin},
     [DBR_REQUEST_TX_RUN]        = {.run = dbr_transaction_run},

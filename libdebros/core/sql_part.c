@@ -209,6 +209,7 @@ static void sql_done(struct dbr_core *core, const struct dbr_sql_event *event,
         dbr_clients_checked(core, op, reply, now);
         dbr_sql_reply_destroy(reply);
         return; /* the operation goes with the answer */
+    case DBR_OPERATION_END_GRANTS:
     case DBR_OPERATION_REACH:
     case DBR_OPERATION_DISCOVERY:
     case DBR_OPERATION_SEARCH:

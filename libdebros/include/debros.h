@@ -71,7 +71,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.7.0"
+#define DEBROS_VERSION "0.8.0"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -158,7 +158,9 @@ enum debros_reason_code {
     /* The key of the caller does not have the role that the request needs. */
     DEBROS_REASON_MISSING_ROLE = 1000018,
     /* The namespace, or the transaction, is read-only. */
-    DEBROS_REASON_READ_ONLY = 1000019
+    DEBROS_REASON_READ_ONLY = 1000019,
+    /* The change would leave the cluster without an admin key that does not expire. */
+    DEBROS_REASON_LAST_ADMIN = 1000020
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and
@@ -380,9 +382,11 @@ typedef struct debros_recovery {
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no
  * write can succeed. The member in config->data_dir becomes a new cluster with another
  * id. It has all entries of its log, also those that no other member had confirmed. Other
- * members must join again, with new folders. Synchronous. Keep a copy of the folder, and
- * make sure that no other member runs, because its writes would be lost. Errors: EBUSY
- * the node runs; ENOTFOUND no cluster; ESTATE the folder has no replica; EIO; EINVAL. */
+ * members must join again, with new folders. Their admin keys end, unless no other admin
+ * is left. Join tokens and access codes end too. Synchronous. Keep a copy of the folder,
+ * and make sure that no other member runs, because its writes would be lost. Errors:
+ * EBUSY the node runs; ENOTFOUND no cluster; ESTATE the folder has no replica; EIO;
+ * EINVAL. */
 DEBROS_API int debros_recover(const debros_config *config, debros_recovery *recovery,
                               debros_detail *detail);
 
@@ -885,7 +889,8 @@ DEBROS_API int debros_identify(debros_node *node, debros_net *req, debros_net_cb
 /* target: the name of a new namespace: [a-z0-9][a-z0-9_-]{0,62}. EEXISTS. */
 DEBROS_API int debros_ns_create(debros_node *node, debros_net *req, debros_net_cb cb);
 DEBROS_API int debros_ns_list(debros_node *node, debros_net *req, debros_net_cb cb);
-/* Creates a one-time join token, valid for ttl_s seconds (0: 3,600; at most 604,800). */
+/* Creates a one-time join token, valid for ttl_s seconds (0: 3,600; at most 604,800), and
+ * only while the caller is an admin. ELIMIT: 16,384 tokens are open. */
 DEBROS_API int debros_invite(debros_node *node, debros_net *req, debros_net_cb cb);
 
 /* ---- Roles, and the life of a namespace -------------------------------------------- */
@@ -898,11 +903,33 @@ typedef struct debros_grant {
     const char *ns;
     const char *peer;
     const char *roles; /* with commas between them */
-    int64_t since;     /* Unix time; 0 for members and their admin keys */
-    const char *by;    /* the peer id of the admin that gave it, or "" */
+    int64_t since;     /* Unix time; whoami: 0 for members and their admin keys */
+    const char *by;    /* the peer id of the admin that gave it, or of the member whose
+                          operator.key it is, or "" */
     const char *note;
-    uint64_t reserved[2];
+    int64_t expires; /* Unix time; 0: never */
+    uint64_t reserved[1];
 } debros_grant;
+
+/* An access code or a join token that can still be used. The cluster does not have its
+ * text. */
+typedef struct debros_token {
+    const char *id;    /* 16 hex digits; it is no secret */
+    const char *ns;    /* "" for a join token */
+    const char *roles; /* "" for a join token */
+    const char *by;    /* the peer id of the admin that made it, or "" */
+    int64_t expires;   /* Unix time */
+    uint64_t uses;     /* that are left */
+    uint64_t reserved[2];
+} debros_token;
+
+/* A namespace that debros_ns_undrop() can bring back. */
+typedef struct debros_dropped_ns {
+    const char *name;
+    int64_t dropped; /* Unix time */
+    int64_t expires; /* Unix time at which it is erased */
+    uint64_t reserved[2];
+} debros_dropped_ns;
 
 /* Later versions can add members at the end. */
 typedef struct debros_ns_info {
@@ -916,6 +943,10 @@ typedef struct debros_ns_info {
     int64_t dropped;     /* Unix time; 0: it is not dropped */
     const debros_grant *grants;
     size_t n_grants;
+    const debros_token *tokens; /* codes, invite_list */
+    size_t n_tokens;
+    const debros_dropped_ns *dropped_namespaces; /* list_dropped */
+    size_t n_dropped_namespaces;
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -923,33 +954,43 @@ typedef void (*debros_ns_cb)(debros_ns *req, int status);
 
 struct debros_ns {
     debros_req base;
-    const char *ns;      /* required; for grant, revoke, code and show it can be "*" */
-    const char *peer;    /* grant, revoke: a peer id; revoke also takes an access code */
+    const char *ns;      /* for grant, revoke, code, codes and show it can be "*" */
+    const char *peer;    /* a peer id; to cancel a code or a token: its id or its text */
     const char *roles;   /* grant, code: "writer", "reader,publisher" */
     const char *note;    /* grant: at most 200 bytes; can be NULL */
     const char *setting; /* set: "max_size" (bytes), "backup" (ms) or "read_only" (1) */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
-    uint32_t ttl_s;      /* code: 0: 7 days; at most 365 days */
+    uint32_t ttl_s;      /* grant_for; code: 0: 7 days; at most 365 days */
     bool now;            /* drop: erase it at once */
     /* out */
-    const debros_ns_info *info; /* show, whoami */
+    const debros_ns_info *info; /* show, whoami and the lists */
     const char *code;
     uint64_t reserved[6];
 };
 
 /* Errors of these functions: ENOTFOUND, EINVAL, EACCES, those of a write, and ESTATE
- * while a member with a replica runs a version before 0.7. */
+ * while a member with a replica runs a version before 0.7. ESTATE with
+ * DEBROS_REASON_LAST_ADMIN: no admin of "*" that does not expire would be left. */
 
-/* Gives `roles` to `peer`. They replace its earlier roles in this namespace. */
+/* Gives `roles` to `peer`. They replace its earlier roles in this namespace, and in "*"
+ * the rights of an operator.key. */
 DEBROS_API int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* The same for ttl_s seconds, from 1 to 100 years. Then the roles end as if they were
+ * revoked. ESTATE while a member with a replica runs a version before 0.8. */
+DEBROS_API int debros_ns_grant_for(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* After this has succeeded, no write of the key enters the log. Its subscriptions,
- * watches and streamed results in the namespace end with EACCES. */
+ * watches and streamed results in the namespace end with EACCES, and the access codes
+ * that exist now do not give it a role there again. In "*" it also revokes an
+ * operator.key. If `peer` is an access code or its id, it cancels the code. */
 DEBROS_API int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Creates an access code. A client that has it as `invite` in its configuration finds the
  * members, and gets the roles for its own key. */
 DEBROS_API int debros_ns_code(debros_node *node, debros_ns *req, debros_ns_cb cb);
-/* Fills `info`. Only an admin sees the grants of other keys. */
+/* Fills info->tokens with the access codes of the namespace; "*": of all namespaces. */
+DEBROS_API int debros_ns_codes(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills `info`. Only an admin sees the grants of other keys. The grants of "*" include
+ * the operator.key files. */
 DEBROS_API int debros_ns_show(debros_node *node, debros_ns *req, debros_ns_cb cb);
 DEBROS_API int debros_ns_set(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* SQL and keys get ENOTFOUND from now on. After 7 days, or with `now` at once, the data,
@@ -959,6 +1000,18 @@ DEBROS_API int debros_ns_drop(debros_node *node, debros_ns *req, debros_ns_cb cb
 DEBROS_API int debros_ns_undrop(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Fills info->grants with all roles of the caller. Needs no input. */
 DEBROS_API int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb);
+
+/* The next four functions do not use `ns`. */
+
+/* Fills info->grants with the roles of all keys in all namespaces. With `peer`: only the
+ * roles that this key has, or has given. */
+DEBROS_API int debros_ns_grants(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills info->dropped_namespaces. A tenant sees only those in which it has a role. */
+DEBROS_API int debros_ns_list_dropped(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills info->tokens with the join tokens. */
+DEBROS_API int debros_invite_list(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Cancels the join token `peer`. */
+DEBROS_API int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
 /* ---- Key-value store -------------------------------------------------------- */
 
@@ -1106,9 +1159,10 @@ struct debros_cluster {
 DEBROS_API int debros_cluster_members(debros_node *node, debros_cluster *req,
                                       debros_cluster_cb cb);
 /* Removes a member. target: its peer id, or an address that ends in /p2p/ID. The admin
- * key that was created with the node is removed too, unless the caller uses it. Members
- * disconnect the node at once, and another member replaces it in the Raft group. Its
- * folder does not change. ENOTFOUND: it is not a member, or it is the last one. */
+ * key that was created with the node is removed too, unless the caller uses it: then it
+ * stays until debros_ns_revoke(). Members disconnect the node at once, and another member
+ * replaces it in the Raft group. Its folder does not change. ENOTFOUND: it is not a
+ * member, or it is the last one. ESTATE: its key is the last admin key. */
 DEBROS_API int debros_cluster_remove(debros_node *node, debros_cluster *req,
                                      debros_cluster_cb cb);
 /* Makes another voter the leader. target: its peer id, an address that ends in /p2p/ID,

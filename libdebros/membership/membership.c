@@ -237,14 +237,10 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
     }
     for (size_t i = 0; i < old.n; i++) {
         const struct dbr_peer_id *peer = &old.items[i].peer;
-        bool is_removed = old.items[i].is_client &&
-                          dbr_members_find(&core->membership->members, peer) == NULL;
-        if (is_removed) {
-            dbr_clients_removed(core, peer, now);
-        }
-        dismiss(core, peer, now);
-        if (is_removed) {
-            dbr_swarm_disconnect(core->swarm, peer, now);
+        if (old.items[i].is_client) {
+            dbr_tenants_classify(core, peer, now); /* it can have roles left */
+        } else {
+            dismiss(core, peer, now);
         }
     }
     for (size_t i = 0; !core->membership->is_known && i < core->bootstrap.n; i++) {

@@ -1,7 +1,9 @@
 #include "membership/tenants.h"
 
+#include "cluster/tenancy.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/group.h"
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/request_kinds.h"
@@ -20,6 +22,7 @@ int dbr_tenants_create(struct dbr_core *core, dbr_time now)
 {
     (void)now;
     core->tenants->classify_at = core->tenants->sweep_at = DBR_TIME_NEVER;
+    core->tenants->expiry_at = DBR_TIME_NEVER;
     return 0;
 }
 
@@ -70,7 +73,8 @@ void dbr_tenants_classify(struct dbr_core *core, const struct dbr_peer_id *peer,
         dbr_members_find(&core->membership->members, peer) != NULL) {
         return;
     }
-    if (info.connected && is_tenant(core, peer)) {
+    if (info.connected && is_tenant(core, peer) &&
+        dbr_access_admits(core->access, peer)) {
         uint32_t all =
             dbr_access_rights(core->access, peer, dbr_bytes_str(DBR_ALL_NAMESPACES));
         dbr_swarm_set_class(
@@ -108,15 +112,83 @@ static void classify_all(struct dbr_core *core, const struct dbr_access *old,
     }
 }
 
+/* Ends what needed a right of `old` that is gone. */
+static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time now)
+{
+    old.time = core->tenants->acted_time;
+    core->tenants->acted_time = core->access->time;
+    dbr_sql_access_changed(core->sql, now);
+    classify_all(core, &old, now);
+}
+
+/* ---- Grants that expire ------------------------------------------------------------ */
+
+/* Each member ends a grant by its own wall clock, so also without a leader. The clock of
+ * the cluster would not do: it stands while the cluster is down. The leader deletes the
+ * row, so that the grant stays over when a clock is set back. */
+
+/* At each full second, and not once at the end, because the wall clock can jump. */
+static void plan_expiry(struct dbr_core *core, dbr_time now)
+{
+    core->tenants->expiry_at =
+        core->access->first_expiry == 0
+            ? DBR_TIME_NEVER
+            : dbr_time_add(now, 1000 - (uint64_t)core->wall_ms % 1000);
+}
+
+static bool has_new_expiry(const struct dbr_core *core)
+{
+    for (const struct dbr_access_key *key = core->access->keys; key != NULL;
+         key = key->hh.next) {
+        for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
+            if (dbr_grant_has_expired(g, core->access->time) &&
+                !dbr_grant_has_expired(g, core->tenants->acted_time)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* If it fails, the next look tries again. */
+static void delete_expired(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_END_GRANTS, DBR_TIME_NEVER);
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    dbr_tenancy_end_grants(&commands);
+    (void)dbr_operation_propose(core, op, &commands, now);
+    dbr_arena_finish(&arena);
+}
+
+static void look_for_expiry(struct dbr_core *core, dbr_time now)
+{
+    bool is_due = core->access->first_expiry <= core->access->time;
+    plan_expiry(core, now);
+    if (is_due && has_new_expiry(core)) {
+        act_on_losses(core, *core->access, now);
+    }
+    core->tenants->acted_time = core->access->time;
+    if (is_due && !core->is_stopping && dbr_group_leads(core)) {
+        delete_expired(core, now);
+    }
+}
+
 dbr_time dbr_tenants_deadline(const struct dbr_core *core)
 {
-    return core->tenants->classify_at;
+    return dbr_time_min(core->tenants->classify_at, core->tenants->expiry_at);
 }
 
 void dbr_tenants_expire(struct dbr_core *core, dbr_time now)
 {
     if (core->tenants->classify_at <= now) {
         classify_all(core, core->access, now);
+    }
+    if (core->tenants->expiry_at <= now) {
+        look_for_expiry(core, now);
     }
 }
 
@@ -129,21 +201,29 @@ static void log_grants(const struct dbr_core *core, const struct dbr_access *old
     for (key = core->access->keys; key != NULL; key = key->hh.next) {
         for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
             const struct dbr_grant *was = dbr_access_grant(old, &key->peer, g->ns);
-            if (was == NULL || was->rights != g->rights) {
+            if (was == NULL || was->rights != g->rights || was->expires != g->expires) {
                 dbr_peer_id_text(&key->peer, id);
                 dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
-                             "granted %s in '%s' to %s, by %s", dbr_roles_text(g->rights),
-                             g->ns, id, g->by);
+                             "granted %s in '%s' to %s%s, by %s",
+                             dbr_roles_text(g->rights), g->ns, id,
+                             g->expires != 0 ? " for a time" : "", g->by);
             }
         }
     }
     for (key = old->keys; key != NULL; key = key->hh.next) {
+        const struct dbr_access_key *left = dbr_access_key(core->access, &key->peer);
+        if (key->is_operator && (left == NULL || !left->is_operator)) {
+            dbr_peer_id_text(&key->peer, id);
+            dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
+                         "revoked the admin key %s", id);
+        }
         for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
             if (dbr_access_grant(core->access, &key->peer, g->ns) == NULL) {
                 dbr_peer_id_text(&key->peer, id);
-                dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, MODULE, id,
-                             "revoked %s in '%s' from %s", dbr_roles_text(g->rights),
-                             g->ns, id);
+                dbr_log_peer(
+                    core->config.logger, DEBROS_LOG_INFO, MODULE, id,
+                    "revoked %s in '%s' from %s%s", dbr_roles_text(g->rights), g->ns, id,
+                    dbr_grant_has_expired(g, old->time) ? ": it has expired" : "");
             }
         }
     }
@@ -183,13 +263,14 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
     }
     struct dbr_access old = *core->access;
     *core->access = *table;
+    core->access->time = old.time;
     *table = old;
     if (old.keys != NULL) {
         log_grants(core, &old);
         notice_drops(core, &old);
     }
-    dbr_sql_access_changed(core->sql, now);
-    classify_all(core, &old, now);
+    act_on_losses(core, old, now);
+    plan_expiry(core, now);
     dbr_clients_members_changed(core, now);
     dbr_access_destroy(table);
     core->tenants->sweep_at =

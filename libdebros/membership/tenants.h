@@ -12,6 +12,8 @@ struct dbr_core;
 struct dbr_tenants {
     dbr_time classify_at; /* when to check the class of all connected tenants */
     dbr_time sweep_at;    /* when to look for dropped namespaces whose time is over */
+    dbr_time expiry_at;   /* when to look for grants that have expired */
+    uint64_t acted_time;  /* the time of the table when the connections were checked */
 };
 
 /* Takes the table as of the log entry `index`. An older one than the present one is

@@ -5,6 +5,7 @@ requests_sources = files(
   'dht_views.c',
   'gossip_link.c',
   'gossip_peers.c',
+  'listing_requests.c',
   'ns_requests.c',
   'peer_requests.c',
   'pubsub_link.c',

@@ -7,14 +7,17 @@
 #include "base/reader.h"
 #include "base/text.h"
 #include "cluster/invite.h"
+#include "cluster/listings.h"
 #include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
+#include "crypto/hash.h"
 #include "membership/advertised.h"
 #include "sql/sql.h"
 
-#define CODE_TTL_S     604800u
-#define CODE_TTL_MAX_S 31536000u
+#define CODE_TTL_S      604800u
+#define CODE_TTL_MAX_S  31536000u
+#define GRANT_TTL_MAX_S 3155760000u
 
 static const struct {
     const char *name;
@@ -59,7 +62,8 @@ static bool has_name(struct dbr_core *core, struct dbr_operation *op, dbr_time n
                    op->request->target);
 }
 
-static bool has_scope(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+bool dbr_ns_request_has_scope(struct dbr_core *core, struct dbr_operation *op,
+                              dbr_time now)
 {
     return is_all(op) || strcmp(op->request->target, DEBROS_RAW_TOPICS) == 0 ||
            has_name(core, op, now);
@@ -72,8 +76,8 @@ static bool has_roles(struct dbr_core *core, struct dbr_operation *op, dbr_time 
 }
 
 /* A peer id has several forms as text. The rows use one. */
-static bool has_peer(char id[DBR_PEER_ID_TEXT_SIZE], struct dbr_core *core,
-                     struct dbr_operation *op, dbr_time now)
+bool dbr_ns_request_has_peer(char id[DBR_PEER_ID_TEXT_SIZE], struct dbr_core *core,
+                             struct dbr_operation *op, dbr_time now)
 {
     struct dbr_peer_id peer;
     const char *text = op->request->subject;
@@ -85,6 +89,29 @@ static bool has_peer(char id[DBR_PEER_ID_TEXT_SIZE], struct dbr_core *core,
     }
     dbr_peer_id_text(&peer, id);
     return true;
+}
+
+/* The subject is the id or the text of an access code, or of a join token. The text is a
+ * secret, so no message repeats it. */
+static bool has_token(char id[DBR_INVITE_ID_SIZE], bool is_code, struct dbr_core *core,
+                      struct dbr_operation *op, dbr_time now)
+{
+    const char *text = op->request->subject;
+    struct dbr_invite invite;
+    debros_detail why;
+    if (dbr_invite_is_id(text)) {
+        memcpy(id, text, DBR_INVITE_ID_SIZE);
+        return true;
+    }
+    if (dbr_invite_decode(&invite, text, &why) != 0) {
+        return invalid(core, op, now, "%s, or use the id from `%s`", why.text,
+                       is_code ? "debros ns codes" : "debros invite --list");
+    }
+    dbr_invite_id(id, &invite);
+    dbr_wipe(invite.seed, sizeof(invite.seed));
+    return is_code || invite.rights == 0 ||
+           invalid(core, op, now,
+                   "this is an access code: cancel it with `debros ns revoke`");
 }
 
 static bool has_setting(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -114,8 +141,13 @@ void dbr_ns_request_grant(struct dbr_core *core, struct dbr_operation *op, dbr_t
     char peer[DBR_PEER_ID_TEXT_SIZE];
     char by[DBR_PEER_ID_TEXT_SIZE];
     char note[DBR_NS_NOTE_MAX + 1];
-    if (!has_scope(core, op, now) || !has_roles(core, op, now) ||
-        !has_peer(peer, core, op, now)) {
+    if (!dbr_ns_request_has_scope(core, op, now) || !has_roles(core, op, now) ||
+        !dbr_ns_request_has_peer(peer, core, op, now)) {
+        return;
+    }
+    bool expires = r->type == DBR_REQUEST_NS_GRANT_FOR;
+    if (expires && (r->ttl_s == 0 || r->ttl_s > GRANT_TTL_MAX_S)) {
+        invalid(core, op, now, "the time of a grant must be from 1 second to 100 years");
         return;
     }
     size_t len = strlen(r->note);
@@ -128,26 +160,32 @@ void dbr_ns_request_grant(struct dbr_core *core, struct dbr_operation *op, dbr_t
     dbr_text_clean(note);
     dbr_operation_commands(&commands, op, r->target);
     dbr_tenancy_grant(&commands, r->target, peer, r->rights,
-                      dbr_peer_id_text(&op->caller.peer, by), note);
+                      dbr_peer_id_text(&op->caller.peer, by), note,
+                      expires ? r->ttl_s : 0);
     (void)dbr_operation_propose(core, op, &commands, now);
 }
 
 static void revoke_code(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    const struct dbr_request *r = op->request;
     struct dbr_commands commands;
-    struct dbr_invite invite;
-    struct dbr_keypair key;
-    debros_detail why;
-    if (dbr_invite_decode(&invite, r->subject, &why) != 0) {
-        invalid(core, op, now, "%s", why.text);
-        return;
+    char id[DBR_INVITE_ID_SIZE];
+    if (has_token(id, true, core, op, now)) {
+        dbr_operation_commands(&commands, op, op->request->target);
+        dbr_tenancy_revoke_code(&commands, op->request->target, id);
+        (void)dbr_operation_propose(core, op, &commands, now);
     }
-    dbr_keypair_from_seed(&key, invite.seed);
-    struct dbr_code code = {.key = key.public_key, .ns = dbr_bytes_str(r->target)};
-    dbr_operation_commands(&commands, op, r->target);
-    dbr_tenancy_revoke_code(&commands, &code);
-    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+void dbr_ns_request_cancel_invite(struct dbr_core *core, struct dbr_operation *op,
+                                  dbr_time now)
+{
+    struct dbr_commands commands;
+    char id[DBR_INVITE_ID_SIZE];
+    if (has_token(id, false, core, op, now)) {
+        dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+        dbr_commands_cancel_invite(&commands, id);
+        (void)dbr_operation_propose(core, op, &commands, now);
+    }
 }
 
 void dbr_ns_request_revoke(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -155,12 +193,12 @@ void dbr_ns_request_revoke(struct dbr_core *core, struct dbr_operation *op, dbr_
     const struct dbr_request *r = op->request;
     struct dbr_commands commands;
     char peer[DBR_PEER_ID_TEXT_SIZE];
-    if (!has_scope(core, op, now)) {
+    if (!dbr_ns_request_has_scope(core, op, now)) {
         return;
     }
-    if (dbr_invite_is_code(r->subject)) {
+    if (dbr_invite_is_code(r->subject) || dbr_invite_is_id(r->subject)) {
         revoke_code(core, op, now);
-    } else if (has_peer(peer, core, op, now)) {
+    } else if (dbr_ns_request_has_peer(peer, core, op, now)) {
         dbr_operation_commands(&commands, op, r->target);
         dbr_tenancy_revoke(&commands, r->target, peer);
         (void)dbr_operation_propose(core, op, &commands, now);
@@ -175,7 +213,7 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     struct dbr_keypair key;
     struct dbr_multiaddr addr;
     char by[DBR_PEER_ID_TEXT_SIZE];
-    if (!has_scope(core, op, now) || !has_roles(core, op, now)) {
+    if (!dbr_ns_request_has_scope(core, op, now) || !has_roles(core, op, now)) {
         return;
     }
     if (r->ttl_s > CODE_TTL_MAX_S || r->number > DBR_GRANTS_MAX) {
@@ -203,22 +241,12 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     dbr_keypair_wipe(&key);
 }
 
-void dbr_ns_request_whoami(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
-{
-    char id[DBR_PEER_ID_TEXT_SIZE];
-    debros_value params[] = {{.type = DEBROS_NULL},
-                             dbr_sql_text(dbr_peer_id_text(&op->caller.peer, id))};
-    op->then = dbr_operation_sql_done;
-    dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
-                        (debros_statement){dbr_tenancy_whoami_query, params, 2}, now);
-}
-
 /* ---- Show and set ------------------------------------------------------------------ */
 
 static void shown(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_sql_reply *reply = op->request->sql;
-    if (dbr_tenancy_has_rows(reply) && reply->results->n_rows == 0) {
+    if (dbr_listing_has_rows(reply) && reply->results->n_rows == 0) {
         dbr_sql_reply_fail(reply, DEBROS_ENOTFOUND, "there is no namespace '%s'",
                            op->request->target);
         reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
@@ -252,14 +280,14 @@ static void show_rows(struct dbr_core *core, struct dbr_operation *op, dbr_time 
         memcpy(&params[2], usage->results->cells, N_USAGE * sizeof(*params));
     }
     op->then = shown;
-    dbr_operation_query(
-        core, op, DBR_SQL_SYSTEM_NAMESPACE,
-        (debros_statement){dbr_tenancy_show_query, params, DBR_COUNT(params)}, now);
+    dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                        (debros_statement){dbr_listing_show, params, DBR_COUNT(params)},
+                        now);
 }
 
 void dbr_ns_request_show(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
-    if (has_scope(core, op, now)) {
+    if (dbr_ns_request_has_scope(core, op, now)) {
         op->then = show_rows;
         dbr_operation_query(core, op, op->request->target,
                             (debros_statement){.sql = dbr_opcode_name(DBR_OP_USAGE)},

@@ -52,6 +52,7 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_commands commands;
     struct dbr_keypair key;
     struct dbr_multiaddr addrs[1];
+    char by[DBR_PEER_ID_TEXT_SIZE];
     uint32_t ttl = op->request->ttl_s != 0 ? op->request->ttl_s : INVITE_TTL_S;
     if (ttl > INVITE_TTL_MAX_S) {
         dbr_operation_done(core, op, DEBROS_EINVAL,
@@ -68,7 +69,8 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     op->expires = (uint64_t)(core->wall_ms / 1000) + ttl;
     dbr_keypair_from_seed(&key, op->seed);
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_commands_invite(&commands, key.public_key, op->expires);
+    dbr_commands_invite(&commands, key.public_key, op->expires,
+                        dbr_peer_id_text(&op->caller.peer, by));
     (void)dbr_operation_propose(core, op, &commands, now);
     dbr_keypair_wipe(&key);
 }

@@ -78,10 +78,11 @@ enum dbr_sql_feature_level {
                           use full text search */
     DBR_FEATURE_PAGES,   /* 0.6: changed pages in the place of transactions */
     DBR_FEATURE_ROLES,   /* 0.7: every leader checks roles, and knows the caller */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_ROLES /* the newest of this program */
+    DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_GRANT_TTL /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.7"
+#define DBR_FEATURE_VERSION "0.8"
 
 /* The leader's entry has all pages of the namespace's database. Members send it. */
 #define DBR_SQL_IMAGE "@image"

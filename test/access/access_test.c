@@ -49,11 +49,29 @@ static void a_wider_role_is_no_loss(void **state)
     dbr_access_destroy(all);
 }
 
+static void a_grant_does_not_count_from_its_time_on(void **state)
+{
+    (void)state;
+    struct dbr_access *access = table(DBR_ACCESS_GRANT, "a:" ID, "reader,@60 1 x a@1");
+    access->time = 59;
+    struct dbr_access before = *access;
+    assert_int_equal(access->first_expiry, 60);
+    assert_int_equal(dbr_access_rights(access, &peer, dbr_bytes_str("a")),
+                     DBR_RIGHT_READ);
+    access->time = 60;
+    assert_int_equal(dbr_access_rights(access, &peer, dbr_bytes_str("a")), 0);
+    assert_false(dbr_access_admits(access, &peer));
+    assert_true(dbr_access_has_lost(&before, access, &peer));
+    assert_false(dbr_access_has_lost(access, access, &peer));
+    dbr_access_destroy(access);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_role_counts_in_its_namespace_only),
         cmocka_unit_test(a_wider_role_is_no_loss),
+        cmocka_unit_test(a_grant_does_not_count_from_its_time_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

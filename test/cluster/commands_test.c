@@ -1,4 +1,4 @@
-#include "fixture.h"
+#include "tables.h"
 
 #include "cluster/commands.h"
 
@@ -65,18 +65,87 @@ static void announce_writes_one_address_a_line(void **state)
     dbr_arena_finish(&arena);
 }
 
-static void a_full_arena_is_a_failure(void **state)
+static void a_member_has_one_admin_key_for_each_token(void **state)
 {
-    struct dbr_arena arena;
-    struct dbr_commands commands;
-    struct dbr_peer_id node = fixture_peer(1);
-    uint8_t cluster[16] = {0};
     (void)state;
-    dbr_arena_init(&arena, 100);
-    dbr_commands_init(&commands, &arena);
-    dbr_commands_bootstrap(&commands, cluster, &node, &node);
-    assert_true(commands.failed);
-    dbr_arena_finish(&arena);
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    assert_int_equal(join(1, 3, 5), 0); /* the first answer was lost */
+    assert_false(is_admin("*", id(4)));
+    assert_true(is_admin("*", id(5)));
+    assert_int_equal(join(1, 6, 7), DEBROS_ECONFLICT);
+}
+
+static void a_removed_node_does_not_come_back_with_its_token(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    sql("SAVEPOINT joined");
+    assert_int_equal(remove_member(3, KEY), 0);
+    assert_int_equal(join(1, 3, 5), DEBROS_ECONFLICT);
+    assert_false(is_admin("*", id(4)));
+    sql("ROLLBACK TO joined; DELETE FROM members WHERE rowid = 2"); /* as 0.7 does */
+    assert_int_equal(join(1, 3, 5), DEBROS_ECONFLICT);
+}
+
+static void join_tokens_have_a_limit_and_leave_nothing_behind(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    sql("WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 16383) INSERT INTO "
+        "invites SELECT i, expires, NULL FROM n, invites");
+    dbr_commands_invite(&c, key_of(2), (uint64_t)unix_time + 600, id(KEY));
+    assert_int_equal(run(), DEBROS_ELIMIT);
+    unix_time += 600;
+    invite(2, id(KEY));
+    assert_int_equal(number("SELECT count(*) FROM invites"), 1);
+    assert_int_equal(number("SELECT count(*) FROM cluster WHERE key GLOB 'invite:*'"), 1);
+}
+
+/* `key` is in the folder of the node; 0: there is none. */
+static void recover(uint8_t node, uint8_t key)
+{
+    struct dbr_peer_id ids[] = {fixture_peer(node), {0}};
+    if (key != 0) {
+        ids[1] = fixture_peer(key);
+    }
+    dbr_commands_recover(&c, key_of(9), &ids[0], &ids[1]);
+    assert_int_equal(run(), 0);
+}
+
+static void recovery_ends_the_keys_of_the_lost_members(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    (void)add_code("default", DBR_RIGHT_READ, 1);
+    recover(NODE, 0);
+    assert_true(is_admin("*", id(KEY)) && is_admin("default", "ann"));
+    assert_false(is_admin("*", id(3)) || is_admin("*", id(4)));
+    assert_int_equal(number("SELECT count(*) FROM codes"), 0);
+}
+
+static void recovery_keeps_the_last_admin_and_admits_no_revoked_key(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    assert_int_equal(revoke_key("*", id(KEY)), 0);
+    recover(NODE, KEY);
+    assert_false(is_admin("*", id(KEY)));
+    assert_true(is_admin("*", id(4)));
+}
+
+static void a_removed_node_recovers_with_its_own_key(void **state)
+{
+    (void)state;
+    invite(1, id(KEY));
+    assert_int_equal(join(1, 3, 4), 0);
+    assert_int_equal(remove_member(3, KEY), 0);
+    recover(3, 4);
+    assert_true(is_admin("*", id(4)));
+    assert_false(is_admin("*", id(KEY)));
 }
 
 int main(void)
@@ -85,7 +154,12 @@ int main(void)
         cmocka_unit_test(names_of_namespaces),
         cmocka_unit_test(join_consumes_the_invite_first),
         cmocka_unit_test(announce_writes_one_address_a_line),
-        cmocka_unit_test(a_full_arena_is_a_failure),
+        TEST(a_member_has_one_admin_key_for_each_token),
+        TEST(a_removed_node_does_not_come_back_with_its_token),
+        TEST(join_tokens_have_a_limit_and_leave_nothing_behind),
+        TEST(recovery_ends_the_keys_of_the_lost_members),
+        TEST(recovery_keeps_the_last_admin_and_admits_no_revoked_key),
+        TEST(a_removed_node_recovers_with_its_own_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

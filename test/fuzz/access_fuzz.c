@@ -23,6 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     rows = (debros_result){.cells = row + 1, .n_columns = 2, .n_rows = 1};
     (void)dbr_ns_info_decode(&info, &request.arena,
                              &(struct dbr_sql_reply){.results = &rows, .n_results = 1});
+    dbr_assert(dbr_access_expiry_of(row[2].as.bytes) <= INT64_MAX);
     (void)dbr_roles_parse(&rights, row[2].as.bytes);
     (void)dbr_roles_parse(&again, dbr_bytes_str(dbr_roles_text(rights)));
     dbr_assert(again == rights);

@@ -1,6 +1,9 @@
+#include "base/alloc.h"
 #include "base/check.h"
 #include "core/frame.h"
+#include "core/operations.h"
 #include "core/request_kinds.h"
+#include "core/requests.h"
 #include "membership/tenants.h"
 #include "sim/tenant.h"
 
@@ -39,6 +42,10 @@ static const struct {
     [DBR_REQUEST_NS_SHOW] = {"rwa", "rwa"},    [DBR_REQUEST_NS_GRANT] = {"a", "a"},
     [DBR_REQUEST_NS_REVOKE] = {"a", "a"},      [DBR_REQUEST_NS_CODE] = {"a", "a"},
     [DBR_REQUEST_NS_SET] = {"a", "a"},         [DBR_REQUEST_NS_DROP] = {"a", "a"},
+    [DBR_REQUEST_NS_GRANT_FOR] = {"a", "a"},   [DBR_REQUEST_NS_CODES] = {"a", "a"},
+    [DBR_REQUEST_NS_GRANTS] = {"", "a"},       [DBR_REQUEST_INVITE_LIST] = {"", "a"},
+    [DBR_REQUEST_INVITE_CANCEL] = {"", "a"},
+    [DBR_REQUEST_NS_LIST_DROPPED] = {"rpwa", "rpwa"},
 };
 
 static void expect(enum dbr_request_type type, const char *ns, const char *role,
@@ -119,6 +126,111 @@ static void an_admin_that_erases_its_last_namespace_gets_the_answer(void **state
     assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_STATUS, ""), DEBROS_EACCES);
 }
 
+static void grant_for(const char *ns, uint32_t rights, uint32_t ttl_s)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_GRANT_FOR, ns);
+    op->request.subject = dbr_peer_id_text(&f.world.nodes[f.client].id, id);
+    op->request.rights = rights;
+    op->request.ttl_s = ttl_s;
+    assert_int_equal(tenant_run(&f, op), 0);
+}
+
+static bool has_row_at(int node)
+{
+    return dbr_access_key(f.world.nodes[node].core->access,
+                          &f.world.nodes[f.client].id) != NULL;
+}
+
+static void a_grant_ends_in_an_idle_cluster(void **state)
+{
+    (void)state;
+    tenant_become(&f, "*", "writer");
+    grant_for("*", DBR_RIGHTS_ALL, 30);
+    tenant_wait(&f, 20000);
+    assert_int_equal(class_at(fixture_leader(&f)), DBR_PEER_CLIENT);
+    tenant_wait(&f, 10000);
+    for (int node = 0; node < 3; node++) {
+        assert_int_equal(class_at(node), DBR_PEER_STRANGER);
+        assert_false(has_row_at(node));
+    }
+}
+
+static void a_grant_ends_without_a_leader(void **state)
+{
+    (void)state;
+    int left = fixture_leader(&f);
+    tenant_become(&f, "shop", "reader");
+    grant_for("shop", DBR_RIGHT_READ, 30);
+    tenant_wait(&f, 1000);
+    sim_crash_node(&f.world, (left + 1) % 3, false);
+    sim_crash_node(&f.world, (left + 2) % 3, false);
+    tenant_wait(&f, 20000);
+    assert_int_equal(class_at(left), DBR_PEER_TENANT);
+    tenant_wait(&f, 10000);
+    assert_true(has_row_at(left));
+    assert_int_equal(class_at(left), DBR_PEER_STRANGER);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_STATUS, ""), DEBROS_EACCES);
+}
+
+/* The client has the only admin key of a simulated cluster. */
+static void add_an_admin(void)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_id other;
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_GRANT, "*");
+    dbr_peer_id_from_key(&other, (const uint8_t[DBR_PUBLIC_KEY_SIZE]){1});
+    op->request.subject = dbr_peer_id_text(&other, id);
+    op->request.rights = DBR_RIGHTS_ALL;
+    assert_int_equal(tenant_run(&f, op), 0);
+}
+
+static void a_demoted_admin_key_stays_connected_as_a_tenant(void **state)
+{
+    (void)state;
+    add_an_admin();
+    assert_int_equal(tenant_grant(&f, f.client, "*", "reader"), 0);
+    assert_int_equal(class_at(fixture_leader(&f)), DBR_PEER_TENANT);
+    assert_int_equal(tenant_sql(&f, f.client, DBR_REQUEST_QUERY, "shop", "SELECT 1"), 0);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_NS_CREATE, "more"),
+                     DEBROS_EACCES);
+}
+
+static void an_admin_key_that_revokes_itself_gets_the_answer(void **state)
+{
+    (void)state;
+    assert_int_equal(tenant_grant(&f, f.client, "*", ""), DEBROS_ESTATE);
+    add_an_admin();
+    assert_int_equal(tenant_grant(&f, f.client, "*", ""), 0);
+    assert_int_equal(class_at(fixture_leader(&f)), DBR_PEER_STRANGER);
+}
+
+/* As a member does that still takes the client for an operator. Returns whether the
+ * namespace exists afterwards. */
+static bool create_as_operator(const char *name)
+{
+    struct dbr_core *core = f.world.nodes[0].core;
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_REQUEST, f.world.now + 5000);
+    op->request = dbr_calloc(1, sizeof(*op->request));
+    op->request->type = DBR_REQUEST_NS_CREATE;
+    op->request->target = name;
+    op->caller = (struct dbr_caller){f.world.nodes[f.client].id, DBR_CALLER_OPERATOR};
+    op->stream = DBR_OPERATION_NO_LISTENER;
+    dbr_request_run(core, op, f.world.now);
+    tenant_wait(&f, 5000);
+    return dbr_access_namespace(core->access, dbr_bytes_str(name)) != NULL;
+}
+
+static void a_member_that_is_behind_changes_nothing_for_a_revoked_admin_key(void **state)
+{
+    (void)state;
+    assert_true(create_as_operator("before"));
+    add_an_admin();
+    assert_int_equal(tenant_grant(&f, 0, "*", ""), 0);
+    assert_false(create_as_operator("after"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +239,14 @@ int main(void)
                                         up, down),
         cmocka_unit_test_setup_teardown(
             an_admin_that_erases_its_last_namespace_gets_the_answer, up, down),
+        cmocka_unit_test_setup_teardown(a_grant_ends_in_an_idle_cluster, up, down),
+        cmocka_unit_test_setup_teardown(a_grant_ends_without_a_leader, up, down),
+        cmocka_unit_test_setup_teardown(a_demoted_admin_key_stays_connected_as_a_tenant,
+                                        up, down),
+        cmocka_unit_test_setup_teardown(an_admin_key_that_revokes_itself_gets_the_answer,
+                                        up, down),
+        cmocka_unit_test_setup_teardown(
+            a_member_that_is_behind_changes_nothing_for_a_revoked_admin_key, up, down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

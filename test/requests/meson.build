@@ -1,5 +1,5 @@
 test_programs += {'requests_tests': {
   'files': ['ask_leader', 'cluster_requests', 'dht_requests', 'dht_views', 'gossip_link', 'gossip_peers',
-            'ns_requests', 'peer_requests', 'pubsub_link', 'pubsub_rights', 'raw_topics', 'result_cursor',
-            'sql_requests', 'status', 'system_requests', 'transaction', 'views', 'watch'],
+            'listing_requests', 'ns_requests', 'peer_requests', 'pubsub_link', 'pubsub_rights', 'raw_topics',
+            'result_cursor', 'sql_requests', 'status', 'system_requests', 'transaction', 'views', 'watch'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

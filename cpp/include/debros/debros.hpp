@@ -165,11 +165,27 @@ class Node
     {
         return net<std::vector<std::string>, detail::read_names>(debros_ns_list);
     }
+    // The namespaces that undrop_namespace() can bring back.
+    Operation<std::vector<DroppedNamespace>> dropped_namespaces()
+    {
+        return manage<std::vector<DroppedNamespace>, detail::read_dropped>(
+            debros_ns_list_dropped, {});
+    }
     // Creates a join token that can be used once. 0 seconds: it is valid for an hour.
     Operation<std::string> invite(std::chrono::seconds ttl = std::chrono::seconds{0})
     {
         return net<std::string, detail::read_text>(
             debros_invite, "", static_cast<std::uint32_t>(ttl.count()));
+    }
+    // The join tokens that can still be used.
+    Operation<std::vector<Token>> invites()
+    {
+        return manage<std::vector<Token>, detail::read_tokens>(debros_invite_list, {});
+    }
+    // `token` is the id or the text of a join token.
+    Operation<Done> cancel_invite(std::string token)
+    {
+        return manage(debros_invite_cancel, {"", "", std::move(token)});
     }
 
     // Gives roles to a key: "writer", "reader,publisher". They replace its earlier roles
@@ -180,7 +196,22 @@ class Node
         return manage(debros_ns_grant, {std::move(name), std::move(roles),
                                         std::move(peer), std::move(note)});
     }
-    // Takes the roles of a key away. If `peer` is an access code, cancels the code.
+    // The same, but the roles end after `ttl`.
+    Operation<Done> grant_for(std::string name, std::string roles, std::string peer,
+                              std::chrono::seconds ttl, std::string note = "")
+    {
+        detail::NsInputs inputs{std::move(name), std::move(roles), std::move(peer),
+                                std::move(note)};
+        inputs.ttl = ttl;
+        return manage(debros_ns_grant_for, std::move(inputs));
+    }
+    // The roles of all keys in all namespaces, or those that `peer` has or has given.
+    Operation<std::vector<Grant>> grants(std::string peer = "")
+    {
+        return manage<std::vector<Grant>, detail::read_grants>(debros_ns_grants,
+                                                               {"", "", std::move(peer)});
+    }
+    // Takes the roles of a key away. If `peer` is an access code or its id, cancels it.
     Operation<Done> revoke(std::string name, std::string peer)
     {
         return manage(debros_ns_revoke, {std::move(name), "", std::move(peer)});
@@ -194,6 +225,12 @@ class Node
         inputs.uses = uses;
         inputs.ttl = ttl;
         return manage<std::string, detail::read_code>(debros_ns_code, std::move(inputs));
+    }
+    // The access codes of a namespace that can still be used; "*": of all namespaces.
+    Operation<std::vector<Token>> access_codes(std::string name = "*")
+    {
+        return manage<std::vector<Token>, detail::read_tokens>(debros_ns_codes,
+                                                               {std::move(name)});
     }
     // The roles of this key.
     Operation<std::vector<Grant>> whoami()

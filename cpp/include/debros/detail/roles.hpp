@@ -10,9 +10,26 @@ struct Grant {
     std::string ns; // "*": all namespaces, and the cluster
     std::string peer;
     std::string roles; // with commas between them
-    UnixTime since{};  // 0 for members and their admin keys
-    std::string by;    // the peer id of the admin that gave it, or ""
+    UnixTime since{};  // whoami(): 0 for members and their admin keys
+    std::string by;    // the admin that gave it, the member of an operator.key, or ""
     std::string note;
+    UnixTime expires{}; // 0: never
+};
+
+// An access code or a join token that can still be used.
+struct Token {
+    std::string id;    // it is no secret
+    std::string ns;    // "" for a join token
+    std::string roles; // "" for a join token
+    std::string by;    // the peer id of the admin that made it, or ""
+    UnixTime expires{};
+    std::uint64_t uses = 0; // that are left
+};
+
+struct DroppedNamespace {
+    std::string name;
+    UnixTime dropped{};
+    UnixTime expires{}; // then it is erased
 };
 
 struct NamespaceInfo {
@@ -90,9 +107,32 @@ inline std::vector<Grant> read_grants(const debros_ns &req)
     for (std::size_t i = 0; i < req.info->n_grants; i++) {
         const debros_grant &g = req.info->grants[i];
         grants.push_back({text(g.ns), text(g.peer), text(g.roles),
-                          from_unix_seconds(g.since), text(g.by), text(g.note)});
+                          from_unix_seconds(g.since), text(g.by), text(g.note),
+                          from_unix_seconds(g.expires)});
     }
     return grants;
+}
+
+inline std::vector<Token> read_tokens(const debros_ns &req)
+{
+    std::vector<Token> tokens;
+    for (std::size_t i = 0; i < req.info->n_tokens; i++) {
+        const debros_token &t = req.info->tokens[i];
+        tokens.push_back({text(t.id), text(t.ns), text(t.roles), text(t.by),
+                          from_unix_seconds(t.expires), t.uses});
+    }
+    return tokens;
+}
+
+inline std::vector<DroppedNamespace> read_dropped(const debros_ns &req)
+{
+    std::vector<DroppedNamespace> all;
+    for (std::size_t i = 0; i < req.info->n_dropped_namespaces; i++) {
+        const debros_dropped_ns &ns = req.info->dropped_namespaces[i];
+        all.push_back({text(ns.name), from_unix_seconds(ns.dropped),
+                       from_unix_seconds(ns.expires)});
+    }
+    return all;
 }
 
 inline NamespaceInfo read_ns_info(const debros_ns &req)

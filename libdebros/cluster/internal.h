@@ -1,0 +1,76 @@
+/* What the transactions and queries on _system share: pieces of SQL, builder.c and
+ * revocation.c. In the macros, `ns` and `peer` are SQL expressions. */
+#ifndef DBR_CLUSTER_INTERNAL_H
+#define DBR_CLUSTER_INTERNAL_H
+
+#include "cluster/commands.h"
+
+/* clang-format off */
+/* Changes one row if the condition that follows is true. */
+#define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
+
+/* About the namespace ?1. */
+#define IS_LISTED     "EXISTS(SELECT 1 FROM namespaces WHERE name = ?1)"
+#define SETTING(name) "'ns:' || ?1 || ':" name "'"
+#define HAS(name)     "EXISTS(SELECT 1 FROM cluster WHERE key = " SETTING(name) ")"
+#define UNDER(kind)   "'" kind ":' || ?1 || "
+#define ALL_OF(kind)  "(key > " UNDER(kind) "':' AND key < " UNDER(kind) "';')"
+#define IS_BUILT_IN   "?1 IN ('*', '" DEBROS_RAW_TOPICS "')"
+#define GRANT_KEY     "'may:' || ?1 || ':' || ?2"
+
+/* About a row of `cluster` that is a grant. */
+#define GRANT_NS   "substr(key, 5, instr(substr(key, 5), ':') - 1)"
+#define GRANT_PEER "substr(key, 5 + instr(substr(key, 5), ':'))"
+#define ROLES      "substr(value, 1, instr(value, ' '))"
+#define EXPIRES    "instr(" ROLES ", '@')"
+#define HAS_EXPIRED \
+    "(" EXPIRES " AND CAST(substr(value, " EXPIRES " + 1) AS INTEGER) " \
+    "<= unixepoch('now'))"
+
+#define IS_OPERATOR(peer) \
+    peer " IN (SELECT peer FROM clients UNION ALL SELECT peer FROM members)"
+#define IS_ADMIN(ns, peer) \
+    "(" IS_OPERATOR(peer) " OR EXISTS(SELECT 1 FROM cluster WHERE key IN " \
+    "('may:' || " ns " || ':' || " peer ", 'may:*:' || " peer ") " \
+    "AND instr(" ROLES ", 'admin') AND NOT " HAS_EXPIRED "))"
+/* Whether a grant makes a key an admin of the cluster for ever. */
+#define HAS_LASTING_ADMIN \
+    "EXISTS(SELECT 1 FROM cluster WHERE key > 'may:*:' AND key < 'may:*;' " \
+    "AND instr(" ROLES ", 'admin') AND NOT " EXPIRES ")"
+
+/* The id of a token or a code: see dbr_invite_id(). */
+#define ID_OF(key) "lower(hex(substr(" key ", 1, 8)))"
+
+/* About a row of `invites`. Tokens of versions before 0.8 have no maker. */
+#define IS_OPEN   "used_by IS NULL AND expires > unixepoch('now')"
+#define MAKER_ROW "FROM cluster AS maker WHERE maker.key = 'invite:' || hex(invites.key)"
+#define MAKER_IS_GONE \
+    "EXISTS(SELECT 1 " MAKER_ROW " AND NOT " IS_ADMIN("'*'", "maker.value") ")"
+
+/* About a row of `codes`. A mark before its roles keeps version 0.7 from accepting a code
+ * from which a key is barred: that version would not check it. */
+#define CODE_ROLES "ltrim(roles, '!')"
+/* clang-format on */
+
+/* Adds a statement that must change `expect` rows, or the result is ECONFLICT. */
+void dbr_commands_expect(struct dbr_commands *c, int32_t expect, const char *sql,
+                         const debros_value *params, size_t n_params);
+
+/* A key that loses a right must not get it back with an access code that it has. So it is
+ * barred from the codes that exist at this time. The table `barred` has one row for each
+ * namespace and key, with the rowid of the newest code. */
+#define DBR_BARRED_MAX 16384
+
+/* Creates the tables `codes` and `barred`, which a cluster has only when it needs them.
+ */
+void dbr_revocation_tables(struct dbr_commands *c);
+/* Comes before the change. `losers` is BAR and a query for namespace, peer and NULL. */
+#define BAR "REPLACE INTO barred "
+void dbr_revocation_begin(struct dbr_commands *c, const char *losers,
+                          const debros_value *params, size_t n_params);
+/* Comes after the change. Cancels the codes and join tokens of former admins. */
+void dbr_revocation_end(struct dbr_commands *c);
+/* Refuses the change unless an admin of the cluster is left that does not expire. */
+void dbr_revocation_keep_an_admin(struct dbr_commands *c);
+
+#endif

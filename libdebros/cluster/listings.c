@@ -1,0 +1,56 @@
+#include "cluster/listings.h"
+
+#include "cluster/internal.h"
+
+/* clang-format off */
+#define AFTER_WORD(text) "substr(" text ", instr(" text ", ' ') + 1)"
+#define GRANTS \
+    "SELECT key, replace(" ROLES ", '@', ',@') || " AFTER_WORD("value") " FROM cluster " \
+    "WHERE NOT " HAS_EXPIRED " AND "
+/* Each operator.key as a grant, which its member has given. A key has no member if the
+ * member has left and the key has stayed, or if version 0.1 has made it. */
+#define ADMIN_KEYS \
+    "SELECT 'may:*:' || peer, 'admin ' || added || ' ' || " \
+    "ifnull(member || ' operator.key', ' operator.key of no member') FROM clients " \
+    "LEFT JOIN (SELECT value, min(substr(key, 10)) AS member FROM cluster " \
+    "WHERE key GLOB 'operator:*' GROUP BY value) ON value = peer"
+
+const char dbr_listing_rights[] = GRANTS "key IN (" GRANT_KEY ", 'may:*:' || ?2)";
+
+const char dbr_listing_whoami[] =
+    "SELECT 'may:*:' || ?2, 'admin 0' WHERE " IS_OPERATOR("?2") " UNION ALL "
+    GRANTS "key GLOB 'may:*' AND substr(key, -length(?2) - 1) = ':' || ?2";
+
+const char dbr_listing_show[] =
+    "SELECT * FROM (SELECT key, value FROM cluster WHERE " ALL_OF("ns") " UNION ALL "
+    ADMIN_KEYS " WHERE ?1 = '*' AND " IS_ADMIN("?1", "?2") " UNION ALL "
+    GRANTS ALL_OF("may") " AND (key = " GRANT_KEY " OR " IS_ADMIN("?1", "?2") ") "
+    "UNION ALL VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
+    "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
+
+/* BY is the third word of the value. */
+const char dbr_listing_grants[] =
+    "WITH grants(key, value) AS (" ADMIN_KEYS " UNION ALL " GRANTS "key GLOB 'may:*') "
+    "SELECT * FROM grants WHERE ?2 IS NULL OR " GRANT_PEER " = ?2 "
+    "OR instr(" AFTER_WORD(AFTER_WORD("value")) ", ?2 || ' ') = 1";
+
+const char dbr_listing_dropped[] =
+    "SELECT 'dropped:' || name || ':', time FROM "
+    "(SELECT substr(key, 4, length(key) - length('ns::dropped')) AS name, value AS time "
+    "FROM cluster WHERE key GLOB 'ns:*:dropped') WHERE ?2 IS NULL "
+    "OR EXISTS(" GRANTS "key IN ('may:' || name || ':' || ?2, 'may:*:' || ?2)) "
+    "ORDER BY name";
+
+const char dbr_listing_invites[] =
+    "SELECT 'token::' || " ID_OF("key") ", ' ' || expires || ' 1 ' || "
+    "ifnull((SELECT maker.value " MAKER_ROW "), '') FROM invites WHERE " IS_OPEN
+    " ORDER BY rowid";
+
+const char dbr_listing_has_codes[] =
+    "SELECT name, type FROM sqlite_master WHERE name = 'codes'";
+
+const char dbr_listing_codes[] =
+    "SELECT 'token:' || ns || ':' || " ID_OF("public_key") ", " CODE_ROLES " || ' ' || "
+    "expires || ' ' || uses || ' ' || made_by FROM codes WHERE ?1 IN (ns, '*') "
+    "AND uses > 0 AND expires > unixepoch('now') ORDER BY ns, rowid";
+/* clang-format on */
