@@ -517,11 +517,34 @@ export interface Grant {
   peer: string;
   /** With commas between them. */
   roles: string;
-  /** null for members and their admin keys. */
+  /** In whoami(), null for members and their admin keys. */
   since: Date | null;
-  /** The peer id of the admin that gave it, or ''. */
+  /** The peer id of the admin that gave it, or of the member whose operator.key it is, or ''. */
   by: string;
   note: string;
+  /** Only if it was given with a `ttl`. */
+  expires?: Date;
+}
+
+/** An access code or a join token that can still be used, without its text. */
+export interface Token {
+  id: string;
+  /** '' for a join token. */
+  namespace: string;
+  /** '' for a join token. */
+  roles: string;
+  /** The peer id of the admin that made it, or ''. */
+  by: string;
+  expires: Date;
+  /** How many are left. */
+  uses: number;
+}
+
+export interface DroppedNamespace {
+  name: string;
+  dropped: Date;
+  /** Then it is erased. */
+  expires: Date;
 }
 
 /** 0 means that the namespace has no setting of its own. */
@@ -553,12 +576,17 @@ export class Connection extends Namespace {
   /**
    * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They
    * replace its earlier roles in this namespace. '*' means all namespaces, and the cluster.
+   * With `ttl`, the roles end after so many seconds.
    */
-  grant(namespace: string, roles: string, peer: string, options?: CallOptions & { note?: string }): Promise<void>;
-  /** Takes the roles of a key away. If `peer` is an access code, cancels the code. */
+  grant(namespace: string, roles: string, peer: string, options?: CallOptions & { note?: string; ttl?: number }): Promise<void>;
+  /** Lists the roles of all keys in all namespaces, or those that `peer` has or has given. */
+  grants(options?: CallOptions & { peer?: string }): Promise<Grant[]>;
+  /** Takes the roles of a key away. If `peer` is an access code or its id, cancels it. */
   revoke(namespace: string, peer: string, options?: CallOptions): Promise<void>;
   /** Creates a code for connect(), valid for `uses` keys (one) and `ttl` seconds (7 days). */
   accessCode(namespace: string, roles: string, options?: CallOptions & { uses?: number; ttl?: number }): Promise<string>;
+  /** Lists the access codes that can still be used; by default those of all namespaces. */
+  accessCodes(namespace?: string, options?: CallOptions): Promise<Token[]>;
   /** Lists the roles of this connection's key. */
   whoami(options?: CallOptions): Promise<Grant[]>;
   showNamespace(name: string, options?: CallOptions): Promise<NamespaceInfo>;
@@ -566,6 +594,8 @@ export class Connection extends Namespace {
   setNamespace(name: string, settings: Partial<NamespaceSettings>, options?: CallOptions): Promise<void>;
   /** Drops a namespace. It is erased after 7 days, or with `now` at once. */
   dropNamespace(name: string, options?: CallOptions & { now?: boolean }): Promise<void>;
+  /** Lists the namespaces that undropNamespace() can bring back. */
+  droppedNamespaces(options?: CallOptions): Promise<DroppedNamespace[]>;
   /** Brings a dropped namespace back, with its roles. */
   undropNamespace(name: string, options?: CallOptions): Promise<void>;
   /** Creates a namespace with the tables and keys of another one, through a temporary file. */
@@ -576,6 +606,10 @@ export class Connection extends Namespace {
   members(options?: CallOptions): Promise<Member[]>;
   /** Creates a one-time join token for a new node, valid for `ttl` seconds. */
   invite(options?: CallOptions & { ttl?: number }): Promise<string>;
+  /** Lists the join tokens that can still be used. */
+  invites(options?: CallOptions): Promise<Token[]>;
+  /** Cancels a join token. `token` is its id or its text. */
+  cancelInvite(token: string, options?: CallOptions): Promise<void>;
   readonly dht: Dht;
   /** Finds the addresses of a peer. */
   findPeer(peer: string, options?: CallOptions): Promise<Peer>;
@@ -666,6 +700,7 @@ export const Reason: {
   readonly MISSING_ROLE: 1000018;
   /** The namespace, or the transaction, is read-only. */
   readonly READ_ONLY: 1000019;
+  readonly LAST_ADMIN: 1000020;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

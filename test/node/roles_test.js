@@ -45,6 +45,21 @@ test('an access code takes the place of an address', async () => {
   await assert.rejects(debros.connect(code, { identity: `${identity}2` }), debros.AccessError);
 });
 
+test('grants, codes and join tokens are listed', async () => {
+  const peer = await debros.newIdentity(`${nodes.top}/short.key`);
+  await assert.rejects(db.grant('shop', 'reader', peer, { ttl: 0 }), debros.InvalidError);
+  await db.grant('shop', 'reader', peer, { ttl: 600 });
+  const [grant] = await db.grants({ peer });
+  assert.equal(grant.expires - grant.since, 600_000);
+  await db.accessCode('shop', 'writer', { uses: 3 });
+  await db.invite();
+  const [[code], [token]] = [await db.accessCodes(), await db.invites()];
+  assert.deepEqual(code, { ...code, namespace: 'shop', roles: 'writer', by: grant.by, uses: 3 });
+  await db.revoke('shop', code.id);
+  await db.cancelInvite(token.id);
+  assert.deepEqual([await db.accessCodes('shop'), await db.invites()], [[], []]);
+});
+
 test('a namespace is set, copied and dropped', async () => {
   const settings = { maxSize: 2 ** 33, backup: 3_600_000, readOnly: true };
   await assert.rejects(db.setNamespace('shop', { readonly: true }), TypeError);
@@ -55,6 +70,7 @@ test('a namespace is set, copied and dropped', async () => {
   await db.copyNamespace('shop', 'copy');
   await db.dropNamespace('copy');
   assert((await db.showNamespace('copy')).dropped instanceof Date);
+  assert.deepEqual((await db.droppedNamespaces()).map((ns) => ns.name), ['copy']);
   await db.undropNamespace('copy');
   assert.equal((await db.showNamespace('copy')).keys, 1);
   await db.dropNamespace('copy', { now: true });

@@ -46,6 +46,30 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             debros.connect(code, identity=self.key + '2').open()
         self.assertNotIn(code, str(refusal.exception))
 
+    async def test_lists(self):
+        peer = debros.new_identity(self.key)
+        await self.node.grant('shop', 'reader', peer, ttl=90 * 86400)
+        [grant] = await self.node.grants(peer)
+        self.assertEqual(grant.expires - grant.since, 90 * 86400)
+        for ttl in (0, -1, 1e12):
+            with self.assertRaises(debros.InvalidError):
+                await self.node.grant('shop', 'reader', peer, ttl=ttl)
+        await self.node.access_code('shop', 'writer', uses=3)
+        await self.node.invite()
+        with debros.connect(self.node.addresses, identity=f'{self.folder}/operator.key') as db:
+            [code], [token] = db.access_codes(), db.invites()
+            self.assertEqual((code.namespace, code.roles, code.by, code.uses),
+                             ('shop', 'writer', self.node.peer_id, 3))
+            db.revoke('shop', code.id)
+            db.cancel_invite(token.id)
+            self.assertEqual(db.access_codes('shop') + db.invites(), [])
+            with self.assertRaises(debros.StateError) as refusal:
+                db.revoke('*', db.whoami()[0].peer)
+            self.assertEqual(refusal.exception.reason, debros.Reason.LAST_ADMIN)
+            db.drop_namespace('shop')
+            [dropped] = db.dropped_namespaces()
+            self.assertEqual((dropped.name, dropped.expires - dropped.dropped), ('shop', 604800))
+
     async def test_life_of_a_namespace(self):
         await self.node.set_namespace('shop', max_size=1 << 33, backup=3600, read_only=True)
         self.assertEqual((await self.node.show_namespace('shop'))[1:6],

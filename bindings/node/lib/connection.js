@@ -36,8 +36,18 @@ class Connection extends Namespace {
     return this.#link.request('namespaces', [], options);
   }
 
-  grant(namespace, roles, peer, { note = '', ...options } = {}) {
-    return this.#link.request('grant', [namespace, roles, peer, note], options);
+  droppedNamespaces(options) {
+    return this.#link.request('droppedNamespaces', [], options);
+  }
+
+  grant(namespace, roles, peer, { note = '', ttl, ...options } = {}) {
+    return ttl === undefined
+      ? this.#link.request('grant', [namespace, roles, peer, note], options)
+      : this.#link.request('grantFor', [namespace, roles, peer, ttl, note], options);
+  }
+
+  grants({ peer = '', ...options } = {}) {
+    return this.#link.request('grants', [peer], options);
   }
 
   revoke(namespace, peer, options) {
@@ -46,6 +56,10 @@ class Connection extends Namespace {
 
   accessCode(namespace, roles, { uses = 1, ttl = 0, ...options } = {}) {
     return this.#link.request('accessCode', [namespace, roles, uses, ttl], options);
+  }
+
+  accessCodes(namespace = '*', options = undefined) {
+    return this.#link.request('accessCodes', [namespace], options);
   }
 
   whoami(options) {
@@ -142,6 +156,14 @@ class Connection extends Namespace {
   /** A join token for one new node. */
   invite({ ttl = 3600, ...options } = {}) {
     return this.#link.request('invite', [ttl], options);
+  }
+
+  invites(options) {
+    return this.#link.request('invites', [], options);
+  }
+
+  cancelInvite(token, options) {
+    return this.#link.request('cancelInvite', [token], options);
   }
 
   /** Waits up to three seconds for pending requests, then closes. You can call it twice. */

@@ -24,6 +24,7 @@ const Reason = Object.freeze({
   OLD_VERSION: 1000017,
   MISSING_ROLE: 1000018,
   READ_ONLY: 1000019,
+  LAST_ADMIN: 1000020,
 });
 
 /** An operation failed. The message says why and what to do; `code` is the name in debros.h. */

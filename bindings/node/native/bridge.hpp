@@ -503,12 +503,31 @@ class Connection
     {
         return begin(node().invite(std::chrono::seconds(ttl_s)), ms);
     }
+    std::uint32_t invites(std::uint32_t ms)
+    {
+        return begin(node().invites(), ms);
+    }
+    std::uint32_t cancel_invite(std::uint32_t ms, const std::string &token)
+    {
+        return begin(node().cancel_invite(token), ms);
+    }
 
     // ---- Roles, and the life of a namespace -------------------------------------
     std::uint32_t grant(std::uint32_t ms, const std::string &ns, const std::string &roles,
                         const std::string &peer, const std::string &note)
     {
         return begin(node().grant(ns, roles, peer, note), ms);
+    }
+    std::uint32_t grant_for(std::uint32_t ms, const std::string &ns,
+                            const std::string &roles, const std::string &peer,
+                            std::uint32_t ttl_s, const std::string &note)
+    {
+        return begin(node().grant_for(ns, roles, peer, std::chrono::seconds(ttl_s), note),
+                     ms);
+    }
+    std::uint32_t grants(std::uint32_t ms, const std::string &peer)
+    {
+        return begin(node().grants(peer), ms);
     }
     std::uint32_t revoke(std::uint32_t ms, const std::string &ns, const std::string &peer)
     {
@@ -520,6 +539,10 @@ class Connection
     {
         return begin(node().access_code(ns, roles, uses, std::chrono::seconds(ttl_s)),
                      ms);
+    }
+    std::uint32_t access_codes(std::uint32_t ms, const std::string &ns)
+    {
+        return begin(node().access_codes(ns), ms);
     }
     std::uint32_t whoami(std::uint32_t ms)
     {
@@ -537,6 +560,10 @@ class Connection
     std::uint32_t drop_namespace(std::uint32_t ms, const std::string &ns, bool now)
     {
         return begin(node().drop_namespace(ns, now), ms);
+    }
+    std::uint32_t dropped_namespaces(std::uint32_t ms)
+    {
+        return begin(node().dropped_namespaces(), ms);
     }
     std::uint32_t undrop_namespace(std::uint32_t ms, const std::string &ns)
     {

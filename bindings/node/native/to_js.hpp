@@ -100,6 +100,8 @@ Napi::Value to_js(Napi::Env env, const debros::Member &member);
 Napi::Value to_js(Napi::Env env, const debros::TablePeer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
 Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
+Napi::Value to_js(Napi::Env env, const debros::Token &token);
+Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns);
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
 {
@@ -323,7 +325,22 @@ inline Napi::Value to_js(Napi::Env env, const debros::Grant &grant)
     Object object(env);
     object("namespace", grant.ns)("peer", grant.peer)("roles", grant.roles);
     object("since", date_or_null(env, grant.since));
+    if (grant.expires != debros::UnixTime{}) {
+        object("expires", grant.expires);
+    }
     return object("by", grant.by)("note", grant.note);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Token &token)
+{
+    Object object(env);
+    object("id", token.id)("namespace", token.ns)("roles", token.roles)("by", token.by);
+    return object("expires", token.expires)("uses", token.uses);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns)
+{
+    return Object(env)("name", ns.name)("dropped", ns.dropped)("expires", ns.expires);
 }
 
 inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)

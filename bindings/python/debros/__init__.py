@@ -59,6 +59,7 @@ from ._values import (
     Bucket,
     Change,
     Check,
+    DroppedNamespace,
     Entry,
     Grant,
     Health,
@@ -78,6 +79,7 @@ from ._values import (
     Stored,
     Table,
     TablePeer,
+    Token,
     Topic,
 )
 
@@ -105,6 +107,7 @@ __all__ = [
     "ConflictError",
     "Connection",
     "Dht",
+    "DroppedNamespace",
     "Entry",
     "Error",
     "ExistsError",
@@ -152,6 +155,7 @@ __all__ = [
     "Table",
     "TablePeer",
     "TimedOutError",
+    "Token",
     "Topic",
     "Transaction",
     "Tx",

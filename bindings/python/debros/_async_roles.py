@@ -8,7 +8,7 @@ import tempfile
 
 from . import _native
 from ._reply import Reply
-from ._values import Backup, Grant, NamespaceInfo
+from ._values import Backup, DroppedNamespace, Grant, NamespaceInfo, Token
 
 
 class AsyncRoles:
@@ -16,16 +16,25 @@ class AsyncRoles:
 
     _native: _native.Connection
 
-    def grant(self, namespace: str, roles: str, peer: str, *, note: str = "") -> Reply[None]:
+    def grant(
+        self, namespace: str, roles: str, peer: str, *, note: str = "", ttl: float | None = None
+    ) -> Reply[None]:
         """Gives roles to a key. They replace its earlier roles in this namespace.
 
         `roles` is "reader", "publisher", "writer" or "admin", or several with commas between
-        them. The namespace "*" means all namespaces, and the cluster.
+        them. The namespace "*" means all namespaces, and the cluster. With `ttl`, the roles end
+        after so many seconds.
         """
-        return self._native.grant(namespace, roles, peer, note)
+        if ttl is None:
+            return self._native.grant(namespace, roles, peer, note)
+        return self._native.grant_for(namespace, roles, peer, _round_up(ttl), note)
+
+    def grants(self, peer: str = "") -> Reply[list[Grant]]:
+        """Lists all roles in all namespaces, or those that `peer` has or has given."""
+        return self._native.grants(peer)
 
     def revoke(self, namespace: str, peer: str) -> Reply[None]:
-        """Takes the roles of a key away. If `peer` is an access code, cancels the code."""
+        """Takes the roles of a key away. If `peer` is an access code or its id, cancels it."""
         return self._native.revoke(namespace, peer)
 
     def access_code(
@@ -33,6 +42,18 @@ class AsyncRoles:
     ) -> Reply[str]:
         """Creates a code for connect(), valid for `uses` keys and `ttl` seconds or 7 days."""
         return self._native.access_code(namespace, roles, uses, _round_up(ttl))
+
+    def access_codes(self, namespace: str = "*") -> Reply[list[Token]]:
+        """Lists the access codes that can still be used. "*": those of all namespaces."""
+        return self._native.access_codes(namespace)
+
+    def invites(self) -> Reply[list[Token]]:
+        """Lists the join tokens that can still be used."""
+        return self._native.invites()
+
+    def cancel_invite(self, token: str) -> Reply[None]:
+        """Cancels a join token. `token` is its id or its text."""
+        return self._native.cancel_invite(token)
 
     def whoami(self) -> Reply[list[Grant]]:
         """Lists the roles of this connection's key."""
@@ -63,6 +84,10 @@ class AsyncRoles:
     def drop_namespace(self, name: str, *, now: bool = False) -> Reply[None]:
         """Drops a namespace. It is erased after 7 days, or with `now` at once."""
         return self._native.drop_namespace(name, now)
+
+    def dropped_namespaces(self) -> Reply[list[DroppedNamespace]]:
+        """Lists the namespaces that undrop_namespace() can bring back."""
+        return self._native.dropped_namespaces()
 
     def undrop_namespace(self, name: str) -> Reply[None]:
         """Brings a dropped namespace back, with its roles."""

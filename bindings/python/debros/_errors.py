@@ -47,6 +47,8 @@ class Reason(enum.IntEnum):
     """The key does not have the role that the request needs."""
     READ_ONLY = 1000019
     """The namespace, or the transaction, is read-only."""
+    LAST_ADMIN = 1000020
+    """The change would leave the cluster without an admin key that does not expire."""
 
 
 class Error(Exception):

@@ -290,18 +290,50 @@ class Table(NamedTuple):
     providers: int
 
 
-class Grant(NamedTuple):
-    """The roles of one key in one namespace."""
-
+class _Grant(NamedTuple):
     namespace: str
     peer: str
     roles: str
     """With commas between them."""
     since: float
-    """0.0 for members and their admin keys."""
+    """In whoami(), 0.0 for members and their admin keys."""
     by: str
-    """The peer id of the admin that gave it, or ""."""
+    """The peer id of the admin that gave it, or of the member of an operator.key, or ""."""
     note: str
+
+
+class Grant(_Grant):
+    """The roles of one key in one namespace."""
+
+    expires: float = 0.0
+    """0.0: never. It is no item of the tuple, because programs unpack six items."""
+
+    def __repr__(self) -> str:
+        items = super().__repr__()
+        return f"{items[:-1]}, expires={self.expires})" if self.expires else items
+
+
+class Token(NamedTuple):
+    """An access code or a join token that can still be used, without its text."""
+
+    id: str
+    namespace: str
+    """A join token has none, and no roles."""
+    roles: str
+    by: str
+    """The peer id of the admin that made it, or ""."""
+    expires: float
+    uses: int
+    """How many are left."""
+
+
+class DroppedNamespace(NamedTuple):
+    """A namespace that undrop_namespace() can bring back."""
+
+    name: str
+    dropped: float
+    expires: float
+    """Then it is erased."""
 
 
 class NamespaceInfo(NamedTuple):

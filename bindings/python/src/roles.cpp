@@ -27,8 +27,11 @@ py::object list_of(const std::vector<debros::Grant> &grants)
     py::object type = py::module_::import("debros._values").attr("Grant");
     py::list all;
     for (const debros::Grant &g : grants) {
-        all.append(type(g.ns, g.peer, g.roles, seconds(g.since.time_since_epoch()), g.by,
-                        to_python(g.note)));
+        py::object grant =
+            type(g.ns, g.peer, g.roles, seconds(g.since.time_since_epoch()), g.by,
+                 to_python(g.note));
+        grant.attr("expires") = seconds(g.expires.time_since_epoch());
+        all.append(grant);
     }
     return all;
 }
@@ -36,6 +39,28 @@ py::object list_of(const std::vector<debros::Grant> &grants)
 py::object grants_of(debros::Result<std::vector<debros::Grant>> &&result)
 {
     return list_of(result.value());
+}
+
+py::object tokens_of(debros::Result<std::vector<debros::Token>> &&result)
+{
+    py::object type = py::module_::import("debros._values").attr("Token");
+    py::list all;
+    for (const debros::Token &t : result.value()) {
+        all.append(type(t.id, t.ns, t.roles, t.by, seconds(t.expires.time_since_epoch()),
+                        t.uses));
+    }
+    return all;
+}
+
+py::object dropped_of(debros::Result<std::vector<debros::DroppedNamespace>> &&result)
+{
+    py::object type = py::module_::import("debros._values").attr("DroppedNamespace");
+    py::list all;
+    for (const debros::DroppedNamespace &ns : result.value()) {
+        all.append(type(ns.name, seconds(ns.dropped.time_since_epoch()),
+                        seconds(ns.expires.time_since_epoch())));
+    }
+    return all;
 }
 
 py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
@@ -47,10 +72,40 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
                 seconds(info.dropped.time_since_epoch()), list_of(info.grants));
 }
 
+void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
+{
+    c.def(
+        "grants", +[](Connection &self, Text peer) {
+            return self.run(self.node()->grants(peer), grants_of);
+        });
+    c.def(
+        "access_codes", +[](Connection &self, Text ns) {
+            return self.run(self.node()->access_codes(name_from(ns)), tokens_of);
+        });
+    c.def(
+        "invites",
+        +[](Connection &self) { return self.run(self.node()->invites(), tokens_of); });
+    c.def(
+        "dropped_namespaces", +[](Connection &self) {
+            return self.run(self.node()->dropped_namespaces(), dropped_of);
+        });
+}
+
 } // namespace
 
 void bind_roles(py::class_<Connection, std::shared_ptr<Connection>> &c)
 {
+    bind_lists(c);
+    c.def(
+        "grant_for", +[](Connection &self, Text ns, Text roles, Text peer,
+                         std::int64_t ttl_s, Text note) {
+            return self.run(self.node()->grant_for(name_from(ns), roles, peer,
+                                                   std::chrono::seconds(ttl_s), note));
+        });
+    c.def(
+        "cancel_invite", +[](Connection &self, Text token) {
+            return self.run(self.node()->cancel_invite(token));
+        });
     c.def(
         "grant", +[](Connection &self, Text ns, Text roles, Text peer, Text note) {
             return self.run(self.node()->grant(name_from(ns), roles, peer, note));
