@@ -241,11 +241,11 @@ void report_done(Format format, const std::string &sentence, const Sheet &record
 Sheet sheet_of(const std::vector<debros::Grant> &grants)
 {
     using debros::Value;
-    Sheet sheet{{"namespace", "roles", "peer_id", "since", "by", "note"}, {}};
+    Sheet sheet{{"namespace", "roles", "peer_id", "since", "by", "note", "expires"}, {}};
     for (const debros::Grant &g : grants) {
-        sheet.cells.insert(sheet.cells.end(),
-                           {Value(g.ns), Value(g.roles), Value(g.peer),
-                            time_value(g.since), Value(g.by), Value(g.note)});
+        sheet.cells.insert(sheet.cells.end(), {Value(g.ns), Value(g.roles), Value(g.peer),
+                                               time_value(g.since), Value(g.by),
+                                               Value(g.note), time_value(g.expires)});
     }
     return sheet;
 }

@@ -20,6 +20,8 @@ struct Args : Options {
     ConfigArgs node; // of init and join: --data-dir, --config
     std::vector<std::string> invite; // the shell splits it at line breaks
     std::string ttl;
+    bool list = false;
+    std::vector<std::string> cancel;
 };
 
 // The same data folder and key that `debros node` will use with this configuration file.
@@ -73,8 +75,38 @@ int init(const Args &args)
     return exit_done;
 }
 
+int list_invites(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Sheet sheet{{"id", "expires", "by"}, {}};
+    for (const debros::Token &t : Session(args).node().invites().get()) {
+        sheet.cells.insert(sheet.cells.end(), {debros::Value(t.id), time_value(t.expires),
+                                               debros::Value(t.by)});
+    }
+    write_stdout(render(format, sheet));
+    return exit_done;
+}
+
+int cancel_invites(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Session session(args);
+    for (const auto &token : args.cancel) {
+        session.node().cancel_invite(token).get();
+    }
+    report_done(format, "canceled " + plural(args.cancel.size(), "join token"),
+                {{"canceled"}, {integer(args.cancel.size())}});
+    return exit_done;
+}
+
 int invite(const Args &args)
 {
+    if (args.list + !args.cancel.empty() + !args.ttl.empty() > 1) {
+        throw UsageError("use only one of --list, --cancel and --ttl");
+    }
+    if (args.list || !args.cancel.empty()) {
+        return args.list ? list_invites(args) : cancel_invites(args);
+    }
     Format format = parse_format(args.format);
     auto ttl = parse_ttl(args.ttl);
     Session session(args);
@@ -143,6 +175,9 @@ void add_cluster_commands(Command app)
     command = app.command("invite", "print a one-time join token for the cluster");
     command.option("--ttl", args->ttl, "how long the token is valid (default: 1h)")
         .type("TIME");
+    command.flag("--list", args->list, "list the tokens that can still be used");
+    command.option("--cancel", args->cancel, "cancel a token, by its id or its text")
+        .type("ID");
     add_client_options(command, *args);
     command.run(invite, args);
 

@@ -1,4 +1,4 @@
-// cluster members, remove, transfer, recover: manage the members of a cluster.
+// cluster members, remove, transfer, add-admin, recover: manage the members of a cluster.
 #include "commands/commands.hpp"
 #include "config/config_args.hpp"
 #include "errors.hpp"
@@ -6,6 +6,7 @@
 #include "output.hpp"
 #include "session.hpp"
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 #include <iostream>
@@ -22,7 +23,7 @@ namespace
 {
 
 struct Args : Options {
-    ConfigArgs folder; // for recover
+    ConfigArgs folder; // for add-admin and recover
     std::string peer;
     bool force = false;
 };
@@ -50,12 +51,31 @@ int members(const Args &args)
     return exit_done;
 }
 
+// Whether the key of this client is the operator.key of `member`, an id or an address.
+bool has_key_of(debros::Node &client, const std::string &member)
+{
+    auto keys = client.show_namespace("*").wait();
+    if (!keys && keys.error().err() != DEBROS_ESTATE) { // an old member lists no keys
+        throw keys.error();
+    }
+    return keys && std::any_of(keys->grants.begin(), keys->grants.end(), [&](auto &key) {
+               return key.peer == client.peer_id() && key.note == "operator.key" &&
+                      member.find(key.by) != member.npos;
+           });
+}
+
 int remove(const Args &args)
 {
     Session session(args);
+    bool key_stays = has_key_of(session.node(), args.peer);
     session.node().remove_member(args.peer).get();
     std::cerr << "removed " << args.peer
               << ": stop its node now; its folder does not change\n";
+    if (key_stays) {
+        std::cerr << "Its operator.key is still an admin, because this command used it. "
+                     "To end it, run with another admin key: debros ns revoke '*' "
+                  << session.node().peer_id() << "\n";
+    }
     return exit_done;
 }
 
@@ -66,6 +86,40 @@ int transfer(const Args &args)
     session.node().transfer_leadership(args.peer).get();
     debros::Status status = session.node().status().get();
     write_stdout(render_record(format, {{"leader"}, {debros::Value(status.leader)}}));
+    return exit_done;
+}
+
+// The node of the folder that the flags or the configuration file name.
+debros::Config folder_config(const Args &args)
+{
+    Configuration values = configuration_of(args.folder);
+    values.check();
+    debros::Config config = values.node();
+    need_data_dir(config.data_dir);
+    return config;
+}
+
+// A member has all rights. So this runs the member for one grant, without a port.
+int add_admin(const Args &args)
+{
+    Format format = parse_format(args.format);
+    debros::Config config = folder_config(args);
+    need_cluster(config.data_dir);
+    config.listen.clear();
+    config.advertise.clear();
+    config.invite.clear();
+    config.callback_thread = false;
+    if (!args.timeout.empty()) {
+        config.request_timeout = parse_duration(args.timeout, "--timeout");
+    }
+    configure_log(config);
+    debros::Node node(config);
+    node.start().get();
+    auto granted = node.grant("*", "admin", args.peer, "cluster add-admin").wait();
+    node.stop().wait();
+    std::move(granted).value();
+    report_done(format, args.peer + " is admin of *: start the node again",
+                {{"peer_id"}, {debros::Value(args.peer)}});
     return exit_done;
 }
 
@@ -155,10 +209,7 @@ std::string time_text(std::int64_t ms)
 int recover(const Args &args)
 {
     Format format = parse_format(args.format);
-    Configuration values = configuration_of(args.folder);
-    values.check();
-    NodeSettings node = values.node();
-    need_data_dir(node.data_dir);
+    debros::Config node = folder_config(args);
     debros::Config config;
     config.data_dir = node.data_dir;
     config.identity_path = node.identity_path;
@@ -172,11 +223,13 @@ int recover(const Args &args)
         format, {{"last_index", "last_write", "copy"},
                  {debros::Value(static_cast<std::int64_t>(found.index)),
                   debros::Value(time_text(found.time_ms)), debros::Value(copy)}}));
-    std::cerr << "Created a new cluster of one node, with all data of this node. To "
-                 "start it: debros node --data-dir "
-              << config.data_dir
-              << "\nAll other machines must join again, with new folders: debros invite, "
-                 "debros join\n";
+    std::cerr
+        << "Created a new cluster of one node, with all data of this node. To "
+           "start it: debros node --data-dir "
+        << config.data_dir
+        << "\nAll other machines must join again, with new folders: debros invite, "
+           "debros join\nTheir operator.key files end, unless no other admin key is "
+           "left. Check who has a role: debros ns grants\n";
     return exit_done;
 }
 
@@ -202,6 +255,15 @@ void add_member_commands(Command app)
                    "the peer id of the voter (default: the best one)");
     add_client_options(command, *args);
     command.run(transfer, args);
+
+    command = group.command("add-admin",
+                            "make a key an admin, through the folder of a stopped node");
+    command.option("PEER", args->peer, "the peer id of the key").required();
+    add_folder_options(command, args->folder);
+    command.option("-t,--timeout", args->timeout, "for example 30s").type("TIME");
+    add_format_option(command, *args);
+    command.footer("Use it when all admin keys are lost. The other members must run.");
+    command.run(add_admin, args);
 
     command = group.command(
         "recover",

@@ -24,6 +24,7 @@ struct Args : Options {
     std::string new_name;
     std::vector<std::string> settings;
     bool grants = false;
+    bool dropped = false;
     bool now = false;
     bool yes = false;
 };
@@ -43,8 +44,37 @@ int create(const Args &args)
     return done(format, "created", args.name);
 }
 
+int list_dropped(const Args &args)
+{
+    Format format = parse_format(args.format);
+    Sheet sheet{{"name", "dropped", "expires"}, {}};
+    for (const auto &ns : Session(args).node().dropped_namespaces().get()) {
+        sheet.cells.insert(
+            sheet.cells.end(),
+            {debros::Value(ns.name), time_value(ns.dropped), time_value(ns.expires)});
+    }
+    write_stdout(render(format, sheet));
+    return exit_done;
+}
+
+// On stderr, because scripts use each name on stdout as a namespace.
+void mention_dropped(Session &session)
+{
+    auto dropped = session.node().dropped_namespaces().wait();
+    if (!dropped) { // the member is older than this call
+        return;
+    }
+    for (const auto &ns : *dropped) {
+        std::cerr << ns.name << " is dropped: `debros ns undrop` can bring it back until "
+                  << cell_text(time_value(ns.expires)) << "\n";
+    }
+}
+
 int list(const Args &args)
 {
+    if (args.dropped) {
+        return list_dropped(args);
+    }
     Format format = parse_format(args.format);
     Session session(args);
     Sheet sheet{{"name"}, {}};
@@ -52,6 +82,9 @@ int list(const Args &args)
         sheet.cells.push_back(debros::Value(name));
     }
     write_stdout(render(format, sheet));
+    if (format == Format::table) {
+        mention_dropped(session);
+    }
     return exit_done;
 }
 
@@ -190,6 +223,8 @@ void add_ns_commands(Command app)
     add("create", "create a namespace", create);
 
     Command command = group.command("list", "list the namespaces");
+    command.flag("--dropped", args->dropped,
+                 "list those that `ns undrop` can bring back");
     add_client_options(command, *args);
     command.run(list, args);
 

@@ -1,4 +1,4 @@
-// ns grant, revoke, code: give roles to keys, and take them away.
+// ns grant, revoke, grants, code, codes: give roles to keys, and take them away.
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "output.hpp"
@@ -13,21 +13,34 @@ namespace
 
 constexpr int max_uses = 16384;
 constexpr std::chrono::hours max_ttl{365 * 24};
+constexpr size_t id_size = 16; // of a code; a peer id is longer
+constexpr const char *never = "never";
 
 struct Args : Options {
+    std::string scope = "*"; // of codes
     std::string roles;
     std::string peer;
     std::string note;
     std::string ttl = "7d";
+    std::string grant_ttl = never; // not "": an empty variable of a script is an error
     unsigned uses = 1;
 };
 
 int grant(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session(args).node().grant(args.ns, args.roles, args.peer, args.note).get();
+    bool expires = args.grant_ttl != never;
+    auto ttl = expires ? parse_ttl(args.grant_ttl) : std::chrono::seconds(0);
+    Session session(args);
+    if (expires) {
+        session.node().grant_for(args.ns, args.roles, args.peer, ttl, args.note).get();
+    } else {
+        session.node().grant(args.ns, args.roles, args.peer, args.note).get();
+    }
     report_done(
-        format, args.peer + " is " + args.roles + " of " + args.ns,
+        format,
+        args.peer + " is " + args.roles + " of " + args.ns +
+            (expires ? " for " + args.grant_ttl : ""),
         {{"namespace", "peer_id", "roles"},
          {debros::Value(args.ns), debros::Value(args.peer), debros::Value(args.roles)}});
     return exit_done;
@@ -37,7 +50,7 @@ int revoke(const Args &args)
 {
     Format format = parse_format(args.format);
     Session(args).node().revoke(args.ns, args.peer).get();
-    bool is_code = debros::is_access_code(args.peer);
+    bool is_code = debros::is_access_code(args.peer) || args.peer.size() == id_size;
     report_done(format,
                 is_code
                     ? "canceled the access code; keys that have used it keep their roles"
@@ -63,6 +76,27 @@ int code(const Args &args)
     return exit_done;
 }
 
+int grants(const Args &args)
+{
+    Format format = parse_format(args.format);
+    write_stdout(render(format, sheet_of(Session(args).node().grants(args.peer).get())));
+    return exit_done;
+}
+
+int codes(const Args &args)
+{
+    using debros::Value;
+    Format format = parse_format(args.format);
+    Sheet sheet{{"id", "namespace", "roles", "uses", "expires", "by"}, {}};
+    for (const debros::Token &t : Session(args).node().access_codes(args.scope).get()) {
+        sheet.cells.insert(sheet.cells.end(),
+                           {Value(t.id), Value(t.ns), Value(t.roles), integer(t.uses),
+                            time_value(t.expires), Value(t.by)});
+    }
+    write_stdout(render(format, sheet));
+    return exit_done;
+}
+
 } // namespace
 
 void add_role_commands(Command ns)
@@ -83,11 +117,18 @@ void add_role_commands(Command ns)
     command.option("ROLES", args->roles, roles).required();
     command.option("PEER", args->peer, "the peer id of the key").required();
     command.option("--note", args->note, "whose key it is; at most 200 bytes");
+    command.option("--ttl", args->grant_ttl, "when the roles end (default: never)")
+        .type("TIME");
     command.footer("The roles replace the earlier roles of the key in this namespace.");
 
     add("revoke", "take the roles of a key away, or cancel an access code", revoke)
-        .option("PEER", args->peer, "a peer id, or an access code")
+        .option("PEER", args->peer, "a peer id, an access code, or the id of a code")
         .required();
+
+    command = ns.command("grants", "list the roles of all keys in all namespaces");
+    command.option("PEER", args->peer, "only the roles that this key has, or has given");
+    add_client_options(command, *args);
+    command.run(grants, args);
 
     command = add("code", "print an access code, which gives roles to its users", code);
     command.option("ROLES", args->roles, roles).required();
@@ -95,6 +136,11 @@ void add_role_commands(Command ns)
         .range(1, max_uses);
     command.option("--ttl", args->ttl, "how long it is valid (default: 7d)").type("TIME");
     command.footer("Use it in any command: --node CODE --identity FILE");
+
+    command = ns.command("codes", "list the access codes that can still be used");
+    command.option("NAME", args->scope, "a namespace (default: all of them)");
+    add_client_options(command, *args);
+    command.run(codes, args);
 }
 
 } // namespace cli

@@ -44,6 +44,17 @@ class Revoke(TenantsCase):
         for feed in second:
             self.ends(feed, 3, "key")
 
+    def test_feeds_end_when_their_grant_expires(self):
+        user = self.tenant("reader", self.ns, "default")
+        feeds = self.feeds(user, self.ns)
+        self.operator.ok("ns grant --ttl 1h default reader", user.peer)
+        self.operator.ok("ns grant --ttl 1s", self.ns, "reader", user.peer)
+        for feed in feeds:
+            self.ends(feed, 3, "needs the role reader")
+        self.fails(user.run("query 'SELECT 1' --level none -n", self.ns), 3)
+        [grant] = user.json("identity whoami")
+        self.assertGreater(grant["expires"], grant["since"])
+
     def test_a_streamed_result_ends(self):
         user = self.tenant("reader", self.ns, "default")
         with subprocess.Popen([DEBROS, *user.words(f"query -o csv -n {self.ns}"), LARGE],
@@ -102,6 +113,37 @@ class Revoke(TenantsCase):
         self.refuses(orphan)
         time.sleep(1)
         self.refuses(late)
+
+    def test_a_code_does_not_bring_a_role_back_and_is_canceled_by_its_id(self):
+        code = self.operator.ok(f"ns code {self.ns} writer --uses 5")
+        user = User(code, self.path())
+        peer = user.json("identity whoami")[0]["peer_id"]
+        self.operator.ok("ns grant", self.ns, "reader", peer)
+        eventually(lambda: user.run("kv put a b -n", self.ns).returncode == 3)
+        self.assertEqual(user.json("identity whoami")[0]["roles"], "reader")
+        self.operator.ok("ns revoke", self.ns, peer)
+        eventually(lambda: "has lost a role" in user.run("status").stderr)
+        [listed] = self.operator.json("ns codes", self.ns)
+        self.assertEqual((listed["roles"], listed["uses"]), ("writer", 4))
+        self.fails(self.operator.run("ns revoke default", listed["id"]), 4, "no such access code")
+        self.operator.ok("ns revoke", self.ns, listed["id"])
+        self.refuses(code)
+
+    def test_a_join_token_is_canceled_by_its_id_or_its_text(self):
+        tokens = [self.operator.ok("invite") for _ in range(2)]
+        first = self.operator.json("invite --list")[0]["id"]
+        self.operator.ok("invite --cancel", first, "--cancel", tokens[1])
+        self.assertEqual(self.operator.json("invite --list"), [])
+        self.fails(self.operator.run("invite --cancel", first), 4, "no such join token")
+        self.fails(self.operator.run("invite --cancel", ""), 2, "invite --list")
+        self.fails(run("join", tokens[0], "--data-dir", self.path()), 3)
+
+    def test_a_dropped_namespace_is_listed_apart(self):
+        self.operator.ok("ns drop --yes", self.ns)
+        done = self.operator.run("ns list")
+        self.assertNotIn(self.ns, done.stdout)
+        self.assertIn(f"{self.ns} is dropped", done.stderr)
+        self.assertIn(self.ns, [row["name"] for row in self.operator.json("ns list --dropped")])
 
 
 if __name__ == "__main__":

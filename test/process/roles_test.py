@@ -45,6 +45,7 @@ IN_NAMESPACE = [
     (ADMIN, "ns grant {ns} reader {peer}"),
     (ADMIN, "ns revoke {ns} {peer}"),
     (ADMIN, "ns code {ns} reader"),
+    (ADMIN, "ns codes {ns}"),
     (ADMIN, "ns set {ns} max_size=1GiB"),
     (ADMIN, "ns drop {ns} --yes"),
 ]
@@ -55,6 +56,8 @@ IN_CLUSTER = [
     (READ, "ns show *"),
     (WRITE, "dht put a b"),
     (ADMIN, "invite"),
+    (ADMIN, "invite --list"),
+    (ADMIN, "ns grants"),
     (ADMIN, "ns create {ns}-new"),
     (ADMIN, "ns copy {ns} {ns}-copy"),
     (ADMIN, "ns undrop {ns}", 4),
@@ -137,6 +140,8 @@ class Roles(TenantsCase):
                 (f"grant _system reader {user.peer}", 2, "not the name"),
                 (f"grant missing reader {user.peer}", 4, "no such namespace"),
                 (f"revoke default {user.peer}", 4, "no role"),
+                (f"grant {self.ns} reader {user.peer} --ttl 0s", 2, "--ttl"),
+                (f"grant {self.ns} reader {user.peer} --ttl ''", 2, "1 second"),
                 (f"code {self.ns} reader --ttl 366d", 2, "365d"),
                 (f"code {self.ns} reader --uses 0", 2, "--uses")):
             self.fails(self.operator.run("ns " + line), code, words)

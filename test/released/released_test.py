@@ -79,6 +79,15 @@ class Node01(unittest.TestCase):
         got = harness.run("dht", "get", "--node", self.folder, "greeting")
         self.assertEqual(got.returncode, 4, got.stderr)
 
+    def test_its_admin_key_is_listed_and_can_be_replaced(self):
+        self.start()
+        new = harness.run("identity", "new", self.folder / "new.key").stdout.strip()
+        node = ("--node", self.folder, "-o", "csv")
+        eventually(lambda: harness.run("ns", "grant", "*", "admin", new, *node).returncode == 0)
+        old = harness.run("ns", "show", "*", *node).stdout.splitlines()[1].split(",")[2]
+        self.assertEqual(harness.run("ns", "revoke", "*", old, *node).returncode, 0)
+        self.assertEqual(harness.run("ns", "list", *node).returncode, 3)
+
     def test_an_index_of_then_is_named(self):
         self.start()
         self.assertEqual(self.ask("SELECT at FROM event", "faulty"), ["2020-01-01"])
@@ -121,6 +130,11 @@ class Members:
         self.assertEqual(self.cluster.cell(2, "SELECT group_concat(owner) FROM rich"), "Grace")
         self.assertEqual(self.cluster.cell(2, "SELECT count(*) FROM history"), 3)
         self.assertEqual(self.cluster.query(3, "SELECT * FROM sold", "-n", "shop"), [])
+
+    def test_the_admin_key_of_each_member_is_listed(self):
+        keys = self.cluster.json(1, "ns", "show", "*")
+        members = [member["id"] for member in self.cluster.json(1, "cluster", "members")]
+        self.assertCountEqual([key["by"] for key in keys if key["note"] == "operator.key"], members)
 
     def test_keys_are_as_they_were(self):
         for key, value in (("greeting", "hello"), ("visits", "42"), ("lasting", "49 days")):
@@ -191,10 +205,20 @@ class Tenants07(Members):
 
 class Cluster07(Tenants07, unittest.TestCase):
     def test_the_access_code_has_one_use_left(self):
+        [code] = self.cluster.json(1, "ns", "codes")
+        self.assertEqual((code["namespace"], code["uses"]), ("bank", 1))
         self.assertEqual([self.use_the_code(key) for key in ("guest", "second", "third")],
                          [0, 0, 3])
 
+    def test_the_admin_key_that_was_lost_is_listed_and_can_be_revoked(self):
+        [lost] = [key["peer_id"] for key in self.cluster.json(1, "ns", "show", "*")
+                  if key["note"] == "operator.key of no member"]
+        self.assertIn(lost, self.run_as("lost", "identity", "whoami").stdout)
+        self.cluster.json(1, "ns", "revoke", "*", lost)
+        eventually(lambda: self.run_as("lost", "status").returncode == 3)
+
     def test_the_join_token_admits_a_member(self):
+        self.assertEqual([token["by"] for token in self.cluster.json(1, "invite", "--list")], [""])
         done = harness.run("join", self.secret("token.txt"), "--data-dir", self.folder / "new")
         self.assertEqual(done.returncode, 0, done.stderr)
 
