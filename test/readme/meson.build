@@ -10,6 +10,10 @@ if with_cli and get_option('b_sanitize') == 'none'
   test('docs_test', find_program('docs_test.py'), suite: 'process', args: meson.project_source_root(), depends: debros,
     env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
           'PYTHONPATH': meson.project_source_root() / 'test/process'})
+  test('lost_keys_test', find_program('lost_keys_test.py'), suite: 'process', timeout: 300,
+    args: meson.project_source_root(), depends: debros,
+    env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
+          'PYTHONPATH': meson.project_source_root() / 'test/process'})
   test('install_test', find_program('install_test.py'), suite: 'process',
     args: [find_program('meson').full_path(), meson.project_build_root()], depends: [debros, libdebros, completions], timeout: 180)
   # The package is made from Debian's libraft.
