@@ -2,6 +2,7 @@
 // debros_backup_make().
 #pragma once
 #include "error.hpp"
+#include "time.hpp"
 
 #include <debros.h>
 
@@ -83,7 +84,7 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
     request.ns = backup.ns.c_str();
     request.path = backup.path.c_str();
     request.replace = backup.replace;
-    request.timeout = static_cast<debros_msec>(backup.timeout.count());
+    request.timeout = detail::to_msec(backup.timeout);
     request.progress = backup_progress;
     request.data = const_cast<Backup *>(&backup);
     if (int err = call(node, &request, &detail)) {

@@ -1,6 +1,7 @@
 // Config: the configuration of a node.
 #pragma once
 #include "error.hpp"
+#include "time.hpp"
 
 #include <chrono>
 #include <functional>
@@ -245,7 +246,7 @@ class ConfigView
     static void put(std::chrono::milliseconds time, debros_msec &out)
     {
         if (time.count() != 0) {
-            out = static_cast<debros_msec>(time.count());
+            out = detail::to_msec(time);
         }
     }
     // A setting for which 0 is a value has a signed type.

@@ -1,6 +1,7 @@
 // An operation: a call that starts when you choose how to receive its result.
 #pragma once
 #include "error.hpp"
+#include "time.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -258,7 +259,7 @@ template <typename T> class [[nodiscard]] Operation
 
     Operation &&timeout(std::chrono::milliseconds ms) &&
     {
-        call_->base().timeout = static_cast<debros_msec>(ms.count());
+        call_->base().timeout = detail::to_msec(ms);
         return std::move(*this);
     }
 

@@ -167,7 +167,7 @@ class Sql
                       std::chrono::milliseconds freshness = {}) const
     {
         detail::SqlInputs inputs{ns_, std::move(statements), level,
-                                 static_cast<debros_msec>(freshness.count())};
+                                 detail::to_msec(freshness)};
         return {detail::make_call(node_, submit, std::move(inputs)),
                 detail::answer<T, debros_sql, Read>};
     }

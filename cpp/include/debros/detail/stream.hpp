@@ -158,7 +158,7 @@ inline Operation<Stream> Sql::stream(Statement statement, Level level,
                                      std::chrono::milliseconds freshness) const
 {
     detail::StreamInputs inputs{node_, ns_, std::move(statement), level,
-                                static_cast<debros_msec>(freshness.count())};
+                                detail::to_msec(freshness)};
     return {detail::make_call(node_, debros_sql_stream, std::move(inputs)),
             detail::answer<Stream, debros_stream, detail::read_stream>};
 }

@@ -1,0 +1,19 @@
+// Converts times of C++ to those of debros.h.
+#pragma once
+#include <debros.h>
+
+#include <chrono>
+#include <cstdint>
+
+namespace debros::detail
+{
+
+// A time above 49 days becomes the longest one. A cast would make it a short one.
+inline debros_msec to_msec(std::chrono::milliseconds time)
+{
+    return time.count() > std::int64_t{UINT32_MAX}
+               ? UINT32_MAX
+               : static_cast<debros_msec>(time.count());
+}
+
+} // namespace debros::detail
