@@ -4,6 +4,12 @@
 #include "errors.hpp"
 #include "files.hpp"
 
+#include <cerrno>
+#include <csignal>
+#include <iostream>
+
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 namespace cli
@@ -48,6 +54,43 @@ Target of_code(const std::string &code, const Options &options)
                          "key file with --identity or DEBROS_IDENTITY");
     }
     return {"", key, "", code};
+}
+
+// A killed node leaves its node.pid, and another process can get this id. So the lock of
+// the folder decides. The process comes first, because a node cannot start while we try
+// its lock.
+bool is_running(const std::string &dir)
+{
+    pid_t pid = read_pid(dir + "/node.pid");
+    if (pid <= 0 || (::kill(pid, 0) != 0 && errno != EPERM)) {
+        return false;
+    }
+    int fd = ::open((dir + "/lock").c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == EACCES; // the node of another user
+    }
+    bool is_locked = ::flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    ::close(fd);
+    return is_locked;
+}
+
+// The folders of `make start-bootstrap` and of the README's `debros dev`.
+std::string local_node()
+{
+    const std::string bootstrap = "data/bootstrap", dev = "data/dev/node1";
+    bool has_bootstrap = is_running(bootstrap), has_dev = is_running(dev);
+    if (has_bootstrap && has_dev) {
+        throw UsageError("nodes run in " + bootstrap + " and in " + dev +
+                         ": select one with --node or the variable DEBROS_NODE");
+    }
+    if (!has_bootstrap && !has_dev) {
+        throw UsageError("the node is missing: use --node DIR, --node MULTIADDR, the "
+                         "variable DEBROS_NODE, or --config FILE with node.data_dir. No "
+                         "node runs in " + bootstrap + " or " + dev);
+    }
+    const std::string &dir = has_bootstrap ? bootstrap : dev;
+    std::cerr << "using the node in " << dir << "\n";
+    return dir;
 }
 
 } // namespace
@@ -108,8 +151,7 @@ Target resolve_target(const Options &options)
                    .text;
     }
     if (node.empty()) {
-        throw UsageError("the node is missing: use --node DIR, --node MULTIADDR, the "
-                         "variable DEBROS_NODE, or --config FILE with node.data_dir");
+        node = local_node();
     }
     if (debros::is_access_code(node) && ::access(node.c_str(), F_OK) != 0) {
         return of_code(node, options);

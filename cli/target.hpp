@@ -14,8 +14,9 @@ struct Target {
     std::string code{}; // an access code, in place of the address
 };
 
-// Uses --node, DEBROS_NODE or the configured node.data_dir. Throws UsageError when there
-// is none, and Failure for a folder whose node has never run.
+// Uses --node, DEBROS_NODE or the configured node.data_dir. Without them, uses the node
+// that runs in data/bootstrap or data/dev/node1, and says so on stderr. Throws UsageError
+// when there is none, and Failure for a folder whose node has never run.
 Target resolve_target(const Options &options);
 
 // Uses --identity, then `own`, then DEBROS_IDENTITY; "" when there is none. Throws
