@@ -2,6 +2,7 @@
 
 #include "files.hpp"
 #include "output.hpp"
+#include "terminal.hpp"
 
 #include <ctime>
 
@@ -42,11 +43,11 @@ std::string log_line(const debros::LogRecord &record, bool json)
         return "{\"time\": " + json_string(time) + ", \"level\": " + json_string(level) +
                ", \"module\": " + json_string(record.module) +
                ", \"peer\": " + json_string(record.peer) +
-               ", \"message\": " + json_string(record.message) + "}\n";
+               ", \"message\": " + escaped(json_string(record.message)) + "}\n";
     }
     return time + " " + level + " " + std::string(record.module) +
            (record.peer.empty() ? "" : " " + std::string(record.peer)) + ": " +
-           std::string(record.message) + "\n";
+           escaped_line(record.message) + "\n";
 }
 
 LogWriter::LogWriter(std::string file, bool json)

@@ -12,7 +12,7 @@ namespace cli
 std::string utc_text(std::chrono::system_clock::time_point time);
 
 // Including the newline. Text: TIME LEVEL MODULE [PEER]: MESSAGE. JSON: an object with
-// strings.
+// strings. Both have no control characters, because people read log files at a terminal.
 std::string log_line(const debros::LogRecord &record, bool json);
 
 // Writes each line with one system call, so that the file can be moved at any time. May

@@ -5,6 +5,7 @@
 #include "nearest.hpp"
 #include "secrets.hpp"
 #include "signals.hpp"
+#include "terminal.hpp"
 #include "words.hpp"
 
 #include <CLI/CLI.hpp>
@@ -32,7 +33,8 @@ const AddCommands commands[] = {
 
 const char *const environment_help =
     "Environment\n"
-    "  DEBROS_NODE      the node, where --node is not given\n"
+    "  DEBROS_NODE      the node, where --node is not given; without both, the one\n"
+    "                   that runs in data/bootstrap or data/dev/node1\n"
     "  DEBROS_IDENTITY  the caller's key file or key text, for a multiaddr or a code\n"
     "  DEBROS_CONFIG    the node's YAML file, where --config is not given\n"
     "  DEBROS_NODE_DATA_DIR, DEBROS_LOGGING_LEVEL, ...: any key of that file;\n"
@@ -173,6 +175,7 @@ int main(int argc, char **argv)
     if (!std::setlocale(LC_CTYPE, "C.UTF-8")) {
         std::setlocale(LC_CTYPE, "");
     }
+    cli::protect_terminal();
     std::signal(SIGPIPE, SIG_IGN); // a closed stdout is reported by write()
     cli::hide_secrets_on_stderr();
     cli::exit_on_interrupt();

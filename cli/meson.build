@@ -3,7 +3,7 @@ if not with_cli
   subdir_done()
 endif
 dep_cli11 = dependency('CLI11', version: '>=2.1')
-dep_smartcols = dependency('smartcols', version: '>=2.30')
+dep_smartcols = dependency('smartcols', version: '>=2.31')
 # Files in other encodings than UTF-8: in the C library, or beside it.
 dep_iconv = dependency('iconv')
 # History and Tab in the shell; without it lines are read as they come.
@@ -15,7 +15,8 @@ dep_yaml = dependency('yaml-0.1', version: '>=0.2')
 cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv]
 cli_parts = static_library('dbr_cli', 'byte_text.cpp', 'command.cpp', 'completion.cpp', 'load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp', 'shell/earlier_writes.cpp', 'load/encoding.cpp', 'errors.cpp', 'files.cpp', 'load/kv_lines.cpp', 'load/plain_insert.cpp', 'lines.cpp', 'log.cpp', 'manual.cpp', 'migrations/migration.cpp', 'migrations/migration_folder.cpp', 'migrations/migration_parts.cpp', 'nearest.cpp', 'options.cpp',
   'output.cpp', 'output_csv.cpp', 'output_grid.cpp', 'output_json.cpp', 'output_table.cpp', 'params.cpp', 'quoted.cpp', 'shell/script_keeper.cpp',
-  'shell/splitter.cpp', 'shell/sql_tokens.cpp', 'shell/sqlite3_script.cpp', 'shell/table_rebuild.cpp', 'load/text_file.cpp', 'words.cpp', dependencies: [dep_debros_headers, cli_deps])
+  'shell/splitter.cpp', 'shell/sql_tokens.cpp', 'shell/sqlite3_script.cpp', 'shell/table_rebuild.cpp', 'load/text_file.cpp', 'words.cpp',
+  'shell/script_file.cpp', 'terminal.cpp', dependencies: [dep_debros_headers, cli_deps])
 # The configuration: it asks the library about addresses.
 cli_config = static_library('dbr_cli_config', 'config/config.cpp', 'config/config_keys.cpp',
   'config/config_scan.cpp', 'config/config_value.cpp', link_with: cli_parts,

@@ -13,12 +13,15 @@ namespace cli
 namespace
 {
 
+constexpr std::int64_t day_ms = 86400000;
+
 using Words = std::vector<std::pair<std::string_view, int>>;
 
 const Words formats = {{"table", int(Format::table)},      {"json", int(Format::json)},
                        {"jsonl", int(Format::jsonl)},      {"csv", int(Format::csv)},
                        {"line", int(Format::line)},        {"box", int(Format::box)},
-                       {"markdown", int(Format::markdown)}};
+                       {"markdown", int(Format::markdown)},
+                       {"safe-csv", int(Format::safe_csv)}};
 const Words levels = {{"linearizable", int(debros::Level::linearizable)},
                       {"none", int(debros::Level::none)},
                       {"weak", int(debros::Level::weak)},
@@ -41,13 +44,30 @@ int choose(const char *what, std::string_view text, const Words &words)
                      known + (near.empty() ? "" : ": did you mean " + near + "?"));
 }
 
+std::string short_time(std::chrono::milliseconds time)
+{
+    std::int64_t ms = time.count();
+    if (ms > day_ms) {
+        return std::to_string(ms / day_ms) + " days" +
+               (time == hundred_years ? " (100 years)" : "");
+    }
+    if (ms % 3600000 == 0) {
+        return std::to_string(ms / 3600000) + "h";
+    }
+    if (ms % 60000 == 0) {
+        return std::to_string(ms / 60000) + "m";
+    }
+    return ms % 1000 == 0 ? std::to_string(ms / 1000) + "s" : std::to_string(ms) + "ms";
+}
+
 } // namespace
 
 void add_format_option(Command command, Options &options)
 {
     command
         .option("-o,--output", options.format,
-                "table, line, box, markdown, json, jsonl or csv")
+                "table, line, box, markdown, json, jsonl, csv, or safe-csv for "
+                "spreadsheets")
         .type("FORMAT");
 }
 
@@ -95,6 +115,15 @@ void add_strict_names_option(Command command, Options &options)
                  "an unknown name in double quotes is an error, and not a text");
 }
 
+void add_encoding_option(Command command, std::string &encoding)
+{
+    command
+        .option("--encoding", encoding,
+                "the encoding of a file that is not in UTF-8 or UTF-16, for example "
+                "WINDOWS-1252; `iconv --list` prints all names")
+        .type("NAME");
+}
+
 void add_namespace_option(Command command, Options &options)
 {
     command.option("-n,--namespace", options.ns, "namespace (default: default)")
@@ -106,8 +135,8 @@ std::chrono::milliseconds read_duration(std::string_view text,
 {
     const auto max_ms = static_cast<std::uint64_t>(max.count());
     const std::pair<std::string_view, std::uint64_t> units[] = {
-        {"ms", 1},      {"s", 1000},    {"sec", 1000},   {"m", 60000},
-        {"min", 60000}, {"h", 3600000}, {"d", 86400000},
+        {"ms", 1},      {"s", 1000}, {"sec", 1000},   {"m", 60000},     {"min", 60000},
+        {"h", 3600000}, {"d", day_ms}, {"day", day_ms}, {"days", day_ms},
     };
     const std::chrono::milliseconds none{0};
     std::uint64_t sum = 0;
@@ -125,37 +154,42 @@ std::chrono::milliseconds read_duration(std::string_view text,
         for (const auto &[name, size] : units) {
             ms = unit == name ? size : ms;
         }
-        if (ms == 0 || number > max_ms / ms) {
+        if (ms == 0 || number > (max_ms - sum) / ms) {
             return none;
         }
         sum += number * ms;
         text.remove_prefix(unit.size());
         text.remove_prefix(text.size() > 1 && text[0] == ' ' ? 1 : 0);
     }
-    return std::chrono::milliseconds(sum <= max_ms ? sum : 0);
+    return std::chrono::milliseconds(sum);
 }
 
-std::chrono::milliseconds parse_duration(std::string_view text, const char *what)
+std::string is_not_a_time(std::chrono::milliseconds min, std::chrono::milliseconds max)
 {
-    auto time = read_duration(text);
+    return " is not a time from " + short_time(min) + " to " + short_time(max) +
+           " with a unit, such as 30s, " +
+           (max > longest_timeout ? "1h30m or 90d" : "500ms or 1h30m");
+}
+
+std::chrono::milliseconds parse_duration(std::string_view text, const char *what,
+                                         std::chrono::milliseconds max)
+{
+    auto time = read_duration(text, max);
     if (time.count() == 0) {
         throw UsageError(std::string(what) + " " + std::string(text) +
-                         " is not a time from 1ms to 49 days with a unit, such as 30s, "
-                         "500ms or 1h30m");
+                         is_not_a_time(std::chrono::milliseconds(1), max));
     }
     return time;
 }
 
-std::chrono::seconds parse_ttl(std::string_view text)
+std::chrono::seconds parse_ttl(std::string_view text, std::chrono::seconds max)
 {
-    if (text.empty()) {
-        return std::chrono::seconds(0);
+    auto ttl = std::chrono::floor<std::chrono::seconds>(read_duration(text, max));
+    if (ttl.count() == 0 && !text.empty()) {
+        throw UsageError("--ttl " + std::string(text) +
+                         is_not_a_time(std::chrono::seconds(1), max));
     }
-    auto ttl = parse_duration(text, "--ttl");
-    if (ttl < std::chrono::seconds(1)) {
-        throw UsageError("--ttl " + std::string(text) + " is less than 1s");
-    }
-    return std::chrono::duration_cast<std::chrono::seconds>(ttl);
+    return ttl;
 }
 
 Format parse_format(std::string_view text)

@@ -13,7 +13,12 @@
 namespace cli
 {
 
-enum class Format { table, json, jsonl, csv, line, box, markdown };
+enum class Format { table, json, jsonl, csv, line, box, markdown, safe_csv };
+
+// The limits of the library: for timeouts and intervals, and for the time to live of a
+// key.
+constexpr std::chrono::milliseconds longest_timeout{UINT32_MAX}; // 49 days
+constexpr std::chrono::hours hundred_years{36525 * 24};
 
 struct Options {
     std::string node;                  // a data folder, a multiaddr or an access code
@@ -35,25 +40,28 @@ void add_client_options(Command command, Options &options);
 void add_config_option(Command command, std::string &file);
 void add_set_option(Command command, std::vector<std::string> &assigned,
                     const std::string &example);
+void add_encoding_option(Command command, std::string &encoding);
 void add_format_option(Command command, Options &options);
 void add_namespace_option(Command command, Options &options);
 void add_strict_names_option(Command command, Options &options);
 
-// These functions throw UsageError. The text is "500ms", "30s" or "1h30m"; `what` comes
-// before it in the error message.
+// These functions throw UsageError. The text is "500ms", "30s", "1h30m" or "90d"; `what`
+// comes before it in the error message, which also names `max`.
 std::chrono::milliseconds parse_duration(std::string_view text,
-                                         const char *what = "the time");
-// The value of --ttl; "" is 0, which means the default.
-std::chrono::seconds parse_ttl(std::string_view text);
+                                         const char *what = "the time",
+                                         std::chrono::milliseconds max = longest_timeout);
+// The value of --ttl in whole seconds; "" is 0, which means the default.
+std::chrono::seconds parse_ttl(std::string_view text, std::chrono::seconds max);
 Format parse_format(std::string_view text);
 debros::Level parse_level(std::string_view text);
 // All words for a FORMAT or LEVEL; none for other types.
 std::vector<std::string> known_values(std::string_view type);
 
 // Like parse_duration(), but returns 0 for an invalid text.
-std::chrono::milliseconds
-read_duration(std::string_view text,
-              std::chrono::milliseconds max = std::chrono::milliseconds(UINT32_MAX));
+std::chrono::milliseconds read_duration(std::string_view text,
+                                        std::chrono::milliseconds max = longest_timeout);
+// For an error message: " is not a time from 1s to 7 days with a unit, such as ...".
+std::string is_not_a_time(std::chrono::milliseconds min, std::chrono::milliseconds max);
 // "warn", "WARNING", "trace": any usual word for a level. Empty: it is not one.
 std::optional<debros_log_level> read_log_level(std::string_view text);
 // For LOG_LEVEL, which other programs read too. So this is a warning, not an error.

@@ -2,6 +2,7 @@
 
 #include "byte_text.hpp"
 #include "errors.hpp"
+#include "terminal.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -184,7 +185,8 @@ std::string render(Format format, const Sheet &sheet)
     case Format::jsonl:
         return json_lines(sheet);
     case Format::csv:
-        return csv(sheet);
+    case Format::safe_csv:
+        return csv(format, sheet);
     case Format::line:
         return lines(sheet);
     case Format::box:
@@ -197,14 +199,19 @@ std::string render(Format format, const Sheet &sheet)
     return table(sheet);
 }
 
+bool is_csv(Format format)
+{
+    return format == Format::csv || format == Format::safe_csv;
+}
+
 bool has_parts(Format format)
 {
-    return format == Format::jsonl || format == Format::csv || format == Format::line;
+    return format == Format::jsonl || is_csv(format) || format == Format::line;
 }
 
 std::string render_more(Format format, const Sheet &sheet)
 {
-    return format == Format::csv    ? csv_rows(sheet)
+    return is_csv(format)           ? csv_rows(format, sheet)
            : format == Format::line ? "\n" + lines(sheet)
                                     : render(format, sheet);
 }
@@ -216,7 +223,8 @@ std::string render_record(Format format, const Sheet &record)
     case Format::jsonl:
         return json_lines(record);
     case Format::csv:
-        return csv(record);
+    case Format::safe_csv:
+        return csv(format, record);
     case Format::line:
         return lines(record);
     case Format::box:
@@ -252,7 +260,9 @@ Sheet sheet_of(const std::vector<debros::Grant> &grants)
 
 void write_stdout(const std::string &text)
 {
-    if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() ||
+    std::string safe = stdout_is_terminal() ? escaped(text) : "";
+    const std::string &out = stdout_is_terminal() ? safe : text;
+    if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() ||
         std::fflush(stdout) != 0) {
         if (errno == EPIPE) { // `debros ... | head`: the reader needs no more
             std::signal(SIGPIPE, SIG_DFL);

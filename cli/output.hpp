@@ -45,6 +45,7 @@ Sheet sheet_of(const debros::Rows &rows);
 // (RFC 4180).
 std::string render(Format format, const Sheet &sheet);
 
+bool is_csv(Format format); // csv or safe-csv
 // Formats that can be printed in parts: jsonl, csv, line.
 bool has_parts(Format format);
 // The rows that follow the result of render().
@@ -77,11 +78,10 @@ std::string plural(std::uint64_t n, const char *noun);
 
 // The parts of render().
 std::string table(const Sheet &sheet);
-std::string csv(const Sheet &sheet);
-std::string csv_rows(const Sheet &sheet); // without the column names
-std::string
+std::string csv(Format format, const Sheet &sheet);
+std::string csv_rows(Format format, const Sheet &sheet); // without the column names
 // one "name = value" in each line, and an empty line between rows
-lines(const Sheet &sheet);
+std::string lines(const Sheet &sheet);
 std::string box(const Sheet &sheet);
 std::string markdown(const Sheet &sheet);
 
@@ -90,7 +90,8 @@ void report_done(Format format, const std::string &sentence, const Sheet &record
 // One row for each grant.
 Sheet sheet_of(const std::vector<debros::Grant> &grants);
 
-// Writes everything, or throws Failure.
+// Writes everything, or throws Failure. A terminal gets no control characters
+// (terminal.hpp).
 void write_stdout(const std::string &text);
 
 } // namespace cli

@@ -1,5 +1,7 @@
 #include "output.hpp"
 
+#include "terminal.hpp"
+
 #include <algorithm>
 #include <cstdlib>
 #include <cwchar>
@@ -11,9 +13,12 @@ namespace
 
 void replace(std::string &text, const std::string &from, const std::string &to)
 {
-    for (size_t at = 0; (at = text.find(from, at)) != text.npos; at += to.size()) {
-        text.replace(at, from.size(), to);
+    std::string out;
+    size_t done = 0;
+    for (size_t at; (at = text.find(from, done)) != text.npos; done = at + from.size()) {
+        out.append(text, done, at - done).append(to);
     }
+    text.replace(0, done, out);
 }
 
 // The number of columns that the text needs; a byte that is not part of a character needs
@@ -39,6 +44,16 @@ std::string on_one_line(std::string text)
     replace(text, "\r", "\u240d");
     replace(text, "\n", "\u2424");
     replace(text, "\t", " ");
+    return shown_line(std::move(text));
+}
+
+// At a terminal, the further lines of a value begin below its first one. So they cannot
+// look like other fields.
+std::string indented(std::string text, size_t places)
+{
+    if (stdout_is_terminal()) {
+        replace(text, "\n", "\n" + std::string(places, ' '));
+    }
     return text;
 }
 
@@ -117,15 +132,17 @@ std::string for_markdown(std::string text)
 std::string lines(const Sheet &sheet)
 {
     size_t widest = 0;
+    std::vector<std::string> names;
     for (const auto &column : sheet.columns) {
-        widest = std::max(widest, width(column));
+        names.push_back(shown_line(column));
+        widest = std::max(widest, width(names.back()));
     }
     std::string out;
     for (size_t r = 0; r < sheet.rows(); r++) {
         out += r ? "\n" : "";
         for (size_t c = 0; c < sheet.columns.size(); c++) {
-            out += padded(sheet.columns[c], widest, true) + " = " +
-                   cell_text(sheet.at(r, c)) + "\n";
+            out += padded(names[c], widest, true) + " = " +
+                   indented(cell_text(sheet.at(r, c)), widest + 3) + "\n";
         }
     }
     return out;

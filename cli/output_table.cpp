@@ -1,5 +1,7 @@
 #include "output.hpp"
 
+#include "terminal.hpp"
+
 #include <libsmartcols/libsmartcols.h>
 
 #include <cstdlib>
@@ -39,7 +41,7 @@ std::string for_a_line(std::string text)
     for (size_t at = 0; (at = text.find('\0', at)) != text.npos;) {
         text.replace(at, 1, "\u2400");
     }
-    return text;
+    return shown_line(std::move(text));
 }
 
 } // namespace
@@ -56,9 +58,11 @@ std::string table(const Sheet &sheet)
     }
     // Text is never cut to the width of the terminal.
     scols_table_set_termforce(out.get(), SCOLS_TERMFORCE_NEVER);
+    // The text for a terminal has its escapes already.
+    scols_table_enable_noencoding(out.get(), stdout_is_terminal());
     for (size_t c = 0; c < sheet.columns.size(); c++) {
-        const char *name = sheet.columns[c].c_str();
-        scols_table_new_column(out.get(), name, 0, flags_of(sheet, c));
+        std::string name = shown_line(sheet.columns[c]);
+        scols_table_new_column(out.get(), name.c_str(), 0, flags_of(sheet, c));
     }
     for (size_t r = 0; r < sheet.rows(); r++) {
         libscols_line *line = scols_table_new_line(out.get(), nullptr);
@@ -73,7 +77,7 @@ std::string table(const Sheet &sheet)
     if (sheet.rows() == 0) { // libsmartcols prints nothing when there are no rows
         std::string header;
         for (const auto &column : sheet.columns) {
-            header += (header.empty() ? "" : " ") + column;
+            header += (header.empty() ? "" : " ") + shown_line(column);
         }
         return header + "\n";
     }

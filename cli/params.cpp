@@ -1,6 +1,7 @@
 #include "params.hpp"
 
 #include "errors.hpp"
+#include "load/encoding.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -93,6 +94,8 @@ debros::Value number_or_text(std::string_view text)
 
 debros::Value parse_param(std::string_view text)
 {
+    check_argument(text, "a parameter",
+                   "convert it with iconv, or write its bytes as blob:HEX");
     if (is_null(text)) {
         return nullptr;
     }

@@ -2,6 +2,7 @@
 
 #include "config/config_args.hpp"
 #include "errors.hpp"
+#include "terminal.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -25,7 +26,8 @@ void write_log(const debros::LogRecord &record)
     std::strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", &utc);
     std::fprintf(stderr, "%s.%03lldZ %s %s: %s\n", date,
                  static_cast<long long>(ms % 1000), debros_log_level_name(record.level),
-                 std::string(record.module).c_str(), std::string(record.message).c_str());
+                 std::string(record.module).c_str(),
+                 escaped_line(record.message).c_str());
 }
 
 Failure connect_failure(const Target &target, const debros::Error &error)

@@ -35,8 +35,9 @@ class Progress
     {
         auto now = std::chrono::steady_clock::now();
         if (shown_ && now - told_ > std::chrono::milliseconds(200)) {
-            std::cerr << "\r" << megabytes(bytes) << " of " << megabytes(total) << " "
-                      << std::flush;
+            // not std::cerr, which shows control characters as escapes
+            std::fprintf(stderr, "\r%s of %s ", megabytes(bytes).c_str(),
+                         megabytes(total).c_str());
             told_ = now;
             used_ = true;
         }
@@ -45,7 +46,7 @@ class Progress
     ~Progress()
     {
         if (used_) {
-            std::cerr << "\r\x1b[K" << std::flush;
+            std::fputs("\r\x1b[K", stderr);
         }
     }
 

@@ -108,7 +108,7 @@ int invite(const Args &args)
         return args.list ? list_invites(args) : cancel_invites(args);
     }
     Format format = parse_format(args.format);
-    auto ttl = parse_ttl(args.ttl);
+    auto ttl = parse_ttl(args.ttl, std::chrono::hours(7 * 24));
     Session session(args);
     std::string text = session.node().invite(ttl).get();
     write_stdout(format == Format::table

@@ -39,7 +39,7 @@ int show(const Args &args)
 {
     Format format = parse_format(args.format);
     Configuration config = checked_configuration(args.config, "config show");
-    bool people = format == Format::table || format == Format::csv;
+    bool people = format == Format::table || is_csv(format);
     Sheet sheet{{"key", "value", "source"}, {}};
     for (std::size_t k = 0; k < key_count; k++) {
         const Entry &entry = config.entry(static_cast<Key>(k));

@@ -95,7 +95,7 @@ int put(const Args &args)
 {
     Format format = parse_format(args.format);
     std::string value = read_operand(args.value, value_max, value_rule);
-    auto ttl = parse_ttl(args.ttl);
+    auto ttl = parse_ttl(args.ttl, std::chrono::hours(7 * 24));
     Session session(args);
     auto stored = session.node().dht().put(args.key, value, ttl).get();
     Sheet record{{"key", "version", "expires", "stored"},
@@ -187,7 +187,7 @@ void add_values(Command group)
     Command command =
         add(group, "put", "sign VALUE and store it in the DHT", put, "NAME", args);
     command.option("VALUE", args->value, "text, or - for stdin").required();
-    command.option("--ttl", args->ttl, "time to live, 1s to 168h (default: 24h)");
+    command.option("--ttl", args->ttl, "time to live, 1s to 7d (default: 24h)");
     command = add(group, "get", "print the newest value of a key", get, "KEY", args);
     add_want(command, *args, "stop when N peers have returned the same value");
     command.flag("--raw", args->raw, "print only the bytes of the value");

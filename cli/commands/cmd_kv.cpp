@@ -44,7 +44,7 @@ std::string value_of(const Args &args)
 std::chrono::milliseconds ttl_of(const Args &args)
 {
     return args.ttl.empty() ? std::chrono::milliseconds(0)
-                            : parse_duration(args.ttl, "--ttl");
+                            : parse_duration(args.ttl, "--ttl", hundred_years);
 }
 
 int written(const Args &args, const std::string &version)
@@ -267,7 +267,7 @@ void add_key(Command command, Args &args)
 void add_ttl(Command command, Args &args)
 {
     command.option("--ttl", args.ttl,
-                   "time to live, for example 500ms, 30s or 12h (default: for ever)");
+                   "time to live, for example 30s, 12h or 90d (default: for ever)");
 }
 
 void add_value(Command command, Args &args)

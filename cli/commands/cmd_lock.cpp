@@ -84,9 +84,10 @@ int watch_over(const Supervisor &supervisor, debros::Lock &lock)
 
 int lock(const Args &args)
 {
-    auto ttl = parse_duration(args.ttl, "--ttl");
-    auto patience = args.patience.empty() ? milliseconds{-1}
-                                          : parse_duration(args.patience, "--wait");
+    auto ttl = parse_duration(args.ttl, "--ttl", hundred_years);
+    auto patience = args.patience.empty()
+                        ? milliseconds{-1}
+                        : parse_duration(args.patience, "--wait", hundred_years);
     if (ttl < std::chrono::seconds{1}) {
         throw UsageError("--ttl " + args.ttl +
                          ": at least 1s, so that it can be renewed");

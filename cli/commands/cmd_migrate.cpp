@@ -15,6 +15,7 @@ namespace
 
 struct Args : Options {
     std::string folder;
+    std::string encoding;
     bool only_status = false;
     bool dry_run = false;
     std::int64_t baseline = -1; // not given
@@ -64,7 +65,7 @@ int migrate(const Args &args)
     auto time = args.timeout.empty() ? std::chrono::milliseconds(patience)
                                      : parse_duration(args.timeout, "--timeout");
     Session session(args);
-    Migrator migrator(session.sql(args.ns), args.folder, time);
+    Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding);
     if (args.only_status || args.dry_run) {
         return look(args, format, migrator);
     }
@@ -105,6 +106,7 @@ void add_migrate_command(Command app)
                 "only record the migrations up to this number, because another tool has "
                 "applied them")
         .type("NUMBER");
+    add_encoding_option(command, args->encoding);
     add_namespace_option(command, *args);
     add_strict_names_option(command, *args);
     add_client_options(command, *args);

@@ -7,6 +7,7 @@
 #include "session.hpp"
 #include "signals.hpp"
 #include "stdin_lines.hpp"
+#include "terminal.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -197,7 +198,7 @@ void print(const debros::Event &event)
 {
     const debros::Message &m = event.message;
     if (event.type == DEBROS_EVENT_MESSAGE) {
-        write_stdout(m.topic + "  " + cell_text(Bytes{m.payload}) + "\n");
+        write_stdout(shown_line(m.topic + "  " + cell_text(Bytes{m.payload})) + "\n");
     } else if (event.type == DEBROS_EVENT_GAP) {
         std::cerr << plural(event.count, "message") << " on " << m.topic
                   << " lost on the way\n";
@@ -262,8 +263,9 @@ int subscribe(const Args &args)
 {
     using Clock = std::chrono::steady_clock;
     Format format = parse_format(args.format);
-    auto time = args.duration.empty() ? std::chrono::milliseconds{0}
-                                      : parse_duration(args.duration, "DURATION");
+    auto time = args.duration.empty()
+                    ? std::chrono::milliseconds{0}
+                    : parse_duration(args.duration, "DURATION", hundred_years);
     auto options = subscribe_options(args);
     end_without_reader();
     Session session(args);
@@ -303,7 +305,7 @@ int subscribe(const Args &args)
             print(*event);
         } else {
             std::string text = render_record(format, sheet_of(*event));
-            write_stdout(format == Format::csv && !is_first ? without_names(text) : text);
+            write_stdout(is_csv(format) && !is_first ? without_names(text) : text);
         }
         is_first = false;
         messages += event->type == DEBROS_EVENT_MESSAGE;

@@ -7,6 +7,7 @@
 #include "params.hpp"
 #include "session.hpp"
 #include "shell/run_sql.hpp"
+#include "shell/script_file.hpp"
 #include "shell/shell.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
@@ -25,6 +26,7 @@ struct Args : Options {
     std::string sql;
     std::vector<std::string> params;
     std::string file;
+    std::string encoding;
 };
 
 int query(const Args &args)
@@ -33,7 +35,9 @@ int query(const Args &args)
     parse_level(args.level);
     freshness_of(args);
     index_of(args);
-    auto statements = split_statements(args.sql);
+    // "$(cat FILE)" keeps the byte order mark of the file.
+    size_t mark = args.sql.rfind("\xef\xbb\xbf", 0) == 0 ? 3 : 0;
+    auto statements = split_statements(std::string_view(args.sql).substr(mark));
     if (statements.empty()) {
         throw UsageError("the statement is empty");
     }
@@ -41,6 +45,8 @@ int query(const Args &args)
         throw UsageError("takes one statement, not " + std::to_string(statements.size()) +
                          "; `debros tx` runs several as one transaction");
     }
+    check_argument(statements[0], "the statement",
+                   "convert it with iconv, or use `debros tx --encoding NAME FILE`");
     std::vector<debros::Value> params;
     for (const auto &param : args.params) {
         params.push_back(parse_param(param));
@@ -94,7 +100,7 @@ int shell(const Args &args)
     parse_format(args.format);
     parse_level(args.level);
     Session session(args);
-    return run_shell(session, args);
+    return run_shell(session, args, args.encoding);
 }
 
 // bytes including comments; only 16 MiB of statements are allowed
@@ -106,16 +112,16 @@ std::string too_long(const std::string &file)
                   "scripts of any size";
 }
 
-std::vector<ScriptStatement> read_script(const std::string &file)
+std::vector<ScriptStatement> read_script(const std::string &file,
+                                         const std::string &encoding)
 {
     std::string text = read_some(file, max_script + 1);
     if (text.size() > max_script) {
         throw Failure(exit_limit, too_long(file));
     }
-    auto script = split_script(to_utf8(text, file));
+    auto script = decode_script(text, file, encoding);
     for (ScriptStatement &statement : script) {
         std::string where = file + ", line " + std::to_string(statement.line) + ": ";
-        check_text(statement.sql, "UTF-8", where);
         try {
             statement.sql = clustered_sql(std::move(statement.sql));
         } catch (const Failure &failure) {
@@ -132,7 +138,7 @@ int tx(const Args &args)
 {
     Format format = parse_format(args.format);
     std::vector<debros::Statement> statements;
-    auto script = read_script(args.file);
+    auto script = read_script(args.file, args.encoding);
     for (const auto &statement : script) {
         statements.emplace_back(statement.sql);
     }
@@ -188,6 +194,7 @@ void add_sql_commands(Command app)
     Command command =
         app.command("sql", "start a shell for SQL, or run the statements from a pipe");
     command.option("SQL", args->sql, "run one statement instead");
+    add_encoding_option(command, args->encoding);
     add_read_options(command, *args);
     add_namespace_option(command, *args);
     add_strict_names_option(command, *args);
@@ -207,6 +214,7 @@ void add_sql_commands(Command app)
     command = app.command("tx", "run the statements of a file as one transaction");
     command.option("FILE", args->file, "statements that end with ';'; - reads stdin")
         .required();
+    add_encoding_option(command, args->encoding);
     add_namespace_option(command, *args);
     add_strict_names_option(command, *args);
     add_client_options(command, *args);

@@ -8,6 +8,7 @@
 #include "seal_options.hpp"
 #include "session.hpp"
 #include "signals.hpp"
+#include "terminal.hpp"
 
 #include <iostream>
 #include <memory>
@@ -71,17 +72,17 @@ class Printer
                           {debros::Value(name_of(type)), Bytes{pair.key},
                            has_value ? Cell(Bytes{pair.value}) : Cell(debros::Value()),
                            debros::Value(hex(pair.version))}});
-            bool has_names = format_ == Format::csv && !is_first_;
+            bool has_names = is_csv(format_) && !is_first_;
             write_stdout(has_names ? text.substr(text.find('\n') + 1) : text);
             is_first_ = false;
         } else if (type == DEBROS_EVENT_LIST_AGAIN) {
             std::cerr << "some changes are missing here, because the members no longer "
                          "have them: list the keys to get their current state\n";
         } else if (type == DEBROS_EVENT_DELETE) {
-            write_stdout(cell_text(Bytes{pair.key}) + "  (deleted)\n");
+            write_stdout(shown_line(cell_text(Bytes{pair.key})) + "  (deleted)\n");
         } else {
-            write_stdout(cell_text(Bytes{pair.key}) + "  " +
-                         cell_text(Bytes{pair.value}) + "\n");
+            write_stdout(shown_line(cell_text(Bytes{pair.key})) + "  " +
+                         shown_line(cell_text(Bytes{pair.value})) + "\n");
         }
     }
 
@@ -111,8 +112,9 @@ int watch(const Args &args)
     using Clock = std::chrono::steady_clock;
     using std::chrono::milliseconds;
     Printer printer(parse_format(args.format), args.count);
-    auto time =
-        args.duration.empty() ? milliseconds{0} : parse_duration(args.duration, "--for");
+    auto time = args.duration.empty()
+                    ? milliseconds{0}
+                    : parse_duration(args.duration, "--for", hundred_years);
     debros::WatchOptions options{args.exact, parse_version(args.after)};
     end_without_reader();
     Session session(args);

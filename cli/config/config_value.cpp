@@ -59,28 +59,14 @@ std::string number_error(const Setting &setting, const std::string &text)
            (setting.kind == Kind::bytes ? ", or a size such as 64MiB" : "");
 }
 
-std::string short_time(std::uint64_t ms)
-{
-    if (ms > 86400000) {
-        return std::to_string(ms / 86400000) + " days";
-    }
-    if (ms % 3600000 == 0) {
-        return std::to_string(ms / 3600000) + "h";
-    }
-    if (ms % 60000 == 0) {
-        return std::to_string(ms / 60000) + "m";
-    }
-    return ms % 1000 == 0 ? std::to_string(ms / 1000) + "s" : std::to_string(ms) + "ms";
-}
-
 std::string duration_error(const Setting &setting, const std::string &text)
 {
     auto ms = static_cast<std::uint64_t>(read_duration(text).count());
     if (ms >= setting.min && ms <= setting.max) {
         return "";
     }
-    return quoted(text) + " is not a time from " + short_time(setting.min) + " to " +
-           short_time(setting.max) + " with a unit, such as 30s, 500ms or 1h30m";
+    return quoted(text) + is_not_a_time(std::chrono::milliseconds(setting.min),
+                                        std::chrono::milliseconds(setting.max));
 }
 
 std::string word_error(const Setting &setting, const std::string &text)

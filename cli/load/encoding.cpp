@@ -196,16 +196,17 @@ void Decoder::finish(std::string &out)
     decode(out, true);
 }
 
-std::string to_utf8(std::string_view bytes, const std::string &name)
+std::string to_utf8(std::string_view bytes, const std::string &name,
+                    const std::string &encoding)
 {
-    Decoder decoder;
+    Decoder decoder(encoding);
     std::string text;
     decoder.add(bytes, text);
     decoder.finish(text);
     if (text.find('\0') != text.npos) {
         throw UsageError(name + " contains zero bytes, so it is not a text file");
     }
-    if (decoder.encoding() != "UTF-8") { // half of a surrogate pair is not a character
+    if (unit_of(decoder.encoding()) > 1) { // half of a surrogate pair is not a character
         for (size_t at = 0; (at = text.find(no_text, at)) != text.npos; at += 3) {
             text.replace(at, 1, "\xef\xbf\xbd");
         }
@@ -263,6 +264,16 @@ void check_text(std::string_view text, const std::string &encoding,
                       ? what + ": is the file in another --encoding?"
                       : what + ". Use --encoding with the encoding of the file: " +
                             readings_of(word));
+}
+
+void check_argument(std::string_view text, const std::string &what,
+                    const std::string &advice)
+{
+    size_t at = valid_utf8(text);
+    if (at < text.size()) {
+        throw UsageError(what + ": '" + excerpt(around(text, at)) +
+                         "' is not text in UTF-8: " + advice);
+    }
 }
 
 std::string excerpt(std::string_view text)

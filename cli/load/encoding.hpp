@@ -41,8 +41,9 @@ class Decoder
 };
 
 // Converts a whole file. When the file is binary, throws UsageError with a message that
-// begins with `name`.
-std::string to_utf8(std::string_view bytes, const std::string &name);
+// begins with `name`. `encoding` is the argument of Decoder.
+std::string to_utf8(std::string_view bytes, const std::string &name,
+                    const std::string &encoding = "");
 
 // The number of valid UTF-8 bytes at the beginning (RFC 3629).
 size_t valid_utf8(std::string_view text);
@@ -52,6 +53,11 @@ void append_utf8(std::string &out, char32_t character);
 // encoding of the file, from Decoder; the message begins with `where`.
 void check_text(std::string_view text, const std::string &encoding,
                 const std::string &where);
+
+// The same for a word of the command line. Throws UsageError, which begins with `what`
+// and ends with `advice`.
+void check_argument(std::string_view text, const std::string &what,
+                    const std::string &advice);
 
 // The beginning of a value, for messages: on one line and in UTF-8.
 std::string excerpt(std::string_view text);

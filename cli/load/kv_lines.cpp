@@ -113,6 +113,10 @@ debros::KvOp read_op(const json_t *object)
                          std::to_string(op.value.size()));
     }
     op.ttl = std::chrono::milliseconds(read_number(object, "ttl_ms", 0, 1));
+    if (op.ttl > hundred_years) {
+        throw UsageError("ttl_ms is " + std::to_string(op.ttl.count()) +
+                         ": a time to live has at most 100 years");
+    }
     if (!has_value && !json_object_get(object, "op")) {
         throw UsageError("it has no value");
     }

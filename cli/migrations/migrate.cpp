@@ -88,9 +88,9 @@ Failure explained(const debros::Error &error, const Migration &file,
 } // namespace
 
 Migrator::Migrator(debros::Sql sql, std::string folder,
-                   std::chrono::milliseconds patience)
+                   std::chrono::milliseconds patience, const std::string &encoding)
     : sql_(std::move(sql)), folder_(std::move(folder)), patience_(patience),
-      files_(read_migrations(folder_))
+      files_(read_migrations(folder_, encoding))
 {
 }
 

@@ -13,8 +13,9 @@ namespace cli
 class Migrator
 {
   public:
-    // `patience`: how long one file may take.
-    Migrator(debros::Sql sql, std::string folder, std::chrono::milliseconds patience);
+    // `patience`: how long one file may take. `encoding`: as for read_migrations().
+    Migrator(debros::Sql sql, std::string folder, std::chrono::milliseconds patience,
+             const std::string &encoding);
 
     // The present state. The result is valid as long as this object.
     std::vector<MigrationStep> steps() const;

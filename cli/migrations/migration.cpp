@@ -5,6 +5,7 @@
 #include "load/encoding.hpp"
 #include "migrations/migration_folder.hpp"
 #include "migrations/migration_parts.hpp"
+#include "shell/script_file.hpp"
 
 #include <cstdio>
 
@@ -16,17 +17,38 @@ namespace
 // the limit of `debros tx`; only 16 MiB of statements are allowed
 const size_t max_file = 64 << 20;
 
-Migration read_one(const MigrationFile &found)
+// "": the name and all statements are text. It is no error yet, because an earlier
+// version may have applied the file.
+std::string encoding_problem(const Migration &file, const std::string &encoding)
 {
-    std::string text = read_some(found.path, max_file + 1);
-    if (text.size() > max_file) {
+    try {
+        check_argument(file.name, "its name", "rename the file");
+        if (valid_utf8(file.text) < file.text.size()) {
+            check_script(split_script(file.text), encoding, "");
+        }
+        return "";
+    } catch (const Failure &failure) {
+        return failure.what();
+    }
+}
+
+Migration read_one(const MigrationFile &found, const std::string &encoding)
+{
+    std::string bytes = read_some(found.path, max_file + 1);
+    if (bytes.size() > max_file) {
         throw Failure(exit_limit, found.path + " is longer than a transaction can be (16 "
                                                "MiB): split it into several files");
     }
-    text = to_utf8(std::move(text), found.path);
+    std::string text = to_utf8(bytes, found.path);
+    // The checksum does not depend on `encoding`, so that no flag changes the history.
+    std::string checksum = migration_checksum(text);
+    if (!encoding.empty() && valid_utf8(text) < text.size()) {
+        text = to_utf8(bytes, found.path, encoding);
+    }
     MigrationPart part = forward_part(text);
-    return {found.number, found.name, found.path, part.text, migration_checksum(text),
-            part.problem};
+    Migration file{found.number, found.name, found.path, part.text, checksum};
+    file.problem = part.problem.empty() ? encoding_problem(file, encoding) : part.problem;
+    return file;
 }
 
 } // namespace
@@ -57,11 +79,12 @@ std::string migration_checksum(const std::string &text)
     return out;
 }
 
-std::vector<Migration> read_migrations(const std::string &folder)
+std::vector<Migration> read_migrations(const std::string &folder,
+                                       const std::string &encoding)
 {
     std::vector<Migration> files;
     for (const auto &found : find_migrations(folder)) {
-        files.push_back(read_one(found));
+        files.push_back(read_one(found, encoding));
     }
     return files;
 }

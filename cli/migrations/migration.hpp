@@ -35,8 +35,10 @@ struct MigrationStep {
 };
 
 // The files of a folder, sorted by number. Throws Failure when they have no clear order,
-// and UsageError for a file that is not text.
-std::vector<Migration> read_migrations(const std::string &folder);
+// and UsageError for a file that is not text. `encoding` is that of the files that are
+// not in UTF-8 or UTF-16.
+std::vector<Migration> read_migrations(const std::string &folder,
+                                       const std::string &encoding = "");
 
 // Does not depend on the kind of line ends, nor on empty lines at the end.
 std::string migration_checksum(const std::string &text);

@@ -2,6 +2,7 @@
 
 #include "load/load_schema.hpp"
 #include "schema.hpp"
+#include "terminal.hpp"
 
 #include <algorithm>
 
@@ -30,7 +31,9 @@ std::vector<std::string> Completer::complete(const debros::Sql &sql,
     }
     std::vector<std::string> found;
     for (const auto &name : names_) {
-        if (name.size() >= word.size() && same_name(name.substr(0, word.size()), word)) {
+        // libedit would send the control characters of a name to the terminal.
+        if (name.size() >= word.size() && same_name(name.substr(0, word.size()), word) &&
+            escaped_line(name) == name) {
             found.push_back(name);
         }
     }

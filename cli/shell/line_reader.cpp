@@ -1,6 +1,6 @@
 #include "shell/line_reader.hpp"
 
-#include "files.hpp"
+#include "errors.hpp"
 #include "options.hpp"
 
 #include <algorithm>
@@ -11,6 +11,7 @@
 #include <cstring>
 #include <filesystem>
 #include <iostream>
+#include <utility>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -103,8 +104,9 @@ static std::optional<std::string> typed_line(const std::string &prompt)
     return text;
 }
 
-LineReader::LineReader(Complete complete)
-    : is_terminal_(::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0)
+LineReader::LineReader(const std::string &encoding, Complete complete)
+    : is_terminal_(::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0),
+      decoder_(is_terminal_ ? "UTF-8" : encoding)
 {
     if (is_terminal_) {
         complete_word = std::move(complete);
@@ -147,8 +149,9 @@ static std::optional<std::string> typed_line(const std::string &prompt)
     return std::getline(std::cin, line) ? std::optional<std::string>(line) : std::nullopt;
 }
 
-LineReader::LineReader(Complete)
-    : is_terminal_(::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0)
+LineReader::LineReader(const std::string &encoding, Complete)
+    : is_terminal_(::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0),
+      decoder_(is_terminal_ ? "UTF-8" : encoding)
 {
 }
 
@@ -160,21 +163,62 @@ void LineReader::remember(const std::string &)
 
 #endif
 
+// Reads up to a byte that can end a line: LF, or in UTF-16 the zero after it. A program
+// may wait for the result of a line before it writes the next one.
+static std::string read_to_line_end()
+{
+    std::string bytes;
+    for (int c; bytes.size() <= line_max && (c = std::getc(stdin)) != EOF;) {
+        bytes += static_cast<char>(c);
+        if (c == '\n' || c == '\0') {
+            break;
+        }
+    }
+    return bytes;
+}
+
+std::optional<std::string> LineReader::piped_line()
+{
+    size_t end = piped_.find('\n', at_);
+    while (end == piped_.npos && !has_ended_ && piped_.size() - at_ <= line_max) {
+        piped_.erase(0, std::exchange(at_, 0));
+        size_t searched = piped_.size();
+        std::string bytes = read_to_line_end();
+        has_ended_ = bytes.empty();
+        if (has_ended_) {
+            decoder_.finish(piped_);
+        } else {
+            decoder_.add(bytes, piped_);
+        }
+        end = piped_.find('\n', searched);
+    }
+    if (at_ == piped_.size()) {
+        return std::nullopt;
+    }
+    std::string line = piped_.substr(at_, std::min(end, piped_.size()) - at_);
+    if (line.size() > line_max) {
+        throw Failure(exit_limit, "a line of stdin has more than " +
+                                      std::to_string(line_max) + " bytes");
+    }
+    at_ = std::min(at_ + line.size() + 1, piped_.size());
+    return line;
+}
+
 std::optional<std::string> LineReader::next(const std::string &prompt)
 {
     if (is_terminal_) {
         return typed_line(prompt);
     }
-    return read_stdin_line(line_max);
+    return piped_line();
 }
 
 bool LineReader::is_idle(int ms) const
 {
     pollfd input{STDIN_FILENO, POLLIN, 0};
-    if (::poll(&input, 1, 0) != 0) {
+    if (at_ < piped_.size() || ::poll(&input, 1, 0) != 0) {
         return false;
     }
-    // Only a read shows whether the buffer of stdin, which std::cin uses, is empty too.
+    // Only a read shows whether the buffer of stdin is empty too.
     int flags = ::fcntl(STDIN_FILENO, F_GETFL);
     ::fcntl(STDIN_FILENO, F_SETFL, flags | O_NONBLOCK);
     int c = std::getc(stdin);

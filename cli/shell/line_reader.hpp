@@ -1,5 +1,7 @@
 // Reads lines from a terminal or a pipe.
 #pragma once
+#include "load/encoding.hpp"
+
 #include <functional>
 #include <optional>
 #include <string>
@@ -14,7 +16,8 @@ class LineReader
     // Returns completions for the beginning of a word; called when the user presses Tab.
     using Complete = std::function<std::vector<std::string>(const std::string &)>;
 
-    explicit LineReader(Complete complete);
+    // `encoding` is that of a pipe, as for Decoder.
+    LineReader(const std::string &encoding, Complete complete);
     ~LineReader(); // saves the history
     LineReader(const LineReader &) = delete;
     LineReader &operator=(const LineReader &) = delete;
@@ -22,6 +25,10 @@ class LineReader
     bool is_terminal() const
     {
         return is_terminal_;
+    }
+    const std::string &encoding() const // known after the first line
+    {
+        return decoder_.encoding();
     }
     // Without the line end; empty: there are no more lines. At a terminal, Ctrl-C throws
     // Canceled.
@@ -34,7 +41,13 @@ class LineReader
     };
 
   private:
+    std::optional<std::string> piped_line();
+
     bool is_terminal_;
+    Decoder decoder_;
+    std::string piped_; // in UTF-8; it was not returned yet from at_ on
+    size_t at_ = 0;
+    bool has_ended_ = false;
     std::string history_; // file of the history; "": none
 };
 

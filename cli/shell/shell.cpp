@@ -14,9 +14,11 @@
 #include "shell/line_reader.hpp"
 #include "shell/live_transaction.hpp"
 #include "shell/run_sql.hpp"
+#include "shell/script_file.hpp"
 #include "shell/script_keeper.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
+#include "terminal.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -38,11 +40,13 @@ const char *const too_long = "this is longer than a transaction can be (16 MiB):
 class Shell
 {
   public:
-    Shell(Session &session, const Options &options)
-        : session_(session), options_(options), format_(parse_format(options.format)),
-          reader_([this](const std::string &word) {
-              return completer_.complete(session_.sql(options_.ns), word);
-          }),
+    Shell(Session &session, const Options &options, const std::string &encoding)
+        : session_(session), options_(options), encoding_(encoding),
+          format_(parse_format(options.format)),
+          reader_(encoding,
+                  [this](const std::string &word) {
+                      return completer_.complete(session_.sql(options_.ns), word);
+                  }),
           fits_(reader_.is_terminal() && format_ == Format::table)
     {
     }
@@ -83,7 +87,7 @@ class Shell
   private:
     std::string prompt() const
     {
-        return (options_.ns == "default" ? "debros" : options_.ns) + "> ";
+        return (options_.ns == "default" ? "debros" : escaped_line(options_.ns)) + "> ";
     }
 
     // At a terminal, prints an error and continues; otherwise returns its exit code.
@@ -119,7 +123,7 @@ class Shell
             return;
         }
         has_begun_ = has_begun_ && !text_.empty();
-        text_ += (line_ == 1 ? to_utf8(line, "stdin") : line) + "\n";
+        text_ += line + "\n";
         if (text_.size() > max_script) {
             throw Failure(exit_limit, too_long);
         }
@@ -157,6 +161,7 @@ class Shell
 
     void add(const std::string &written)
     {
+        check_text(written, reader_.encoding(), "");
         std::string statement = clustered_sql(written);
         if (statement.empty()) {
             return;
@@ -274,7 +279,7 @@ class Shell
             {".tables", "[PATTERN]", "tables and views", &Shell::tables},
             {".schema", "[NAME]", "the statements that created them", &Shell::schema},
             {".indexes", "[TABLE]", "indexes", &Shell::indexes},
-            {".mode", "FORMAT", "table, line, box, markdown, json, jsonl or csv",
+            {".mode", "FORMAT", "table, line, box, markdown, json, jsonl, csv or safe-csv",
              &Shell::mode},
             {".read", "FILE", "runs the statements of a file", &Shell::read},
             {".import", "FILE [TABLE]", "loads a file, as `debros load` does",
@@ -324,7 +329,7 @@ class Shell
     {
         std::string text;
         for (const auto &item : found) {
-            text += item + end;
+            text += shown_line(item) + end;
         }
         write_stdout(text);
     }
@@ -367,7 +372,7 @@ class Shell
         if (text.size() > max_script) {
             throw Failure(exit_limit, too_long);
         }
-        for (auto &statement : split_script(to_utf8(std::move(text), given[0]))) {
+        for (auto &statement : decode_script(text, given[0], encoding_)) {
             try {
                 add(std::move(statement.sql));
             } catch (const debros::Error &error) {
@@ -484,6 +489,7 @@ class Shell
     Session &session_;
     std::optional<Session> loose_; // without --strict-names
     Options options_;
+    std::string encoding_;
     Format format_;
     LineReader reader_;
     bool fits_; // rows are printed in the form that fits the terminal
@@ -501,9 +507,9 @@ class Shell
 
 } // namespace
 
-int run_shell(Session &session, const Options &options)
+int run_shell(Session &session, const Options &options, const std::string &encoding)
 {
-    return Shell(session, options).run();
+    return Shell(session, options, encoding).run();
 }
 
 } // namespace cli

@@ -8,6 +8,7 @@ namespace cli
 
 // Runs until the end of the input and returns the exit code. In a pipe the first error
 // ends it, and its exit code is returned.
-int run_shell(Session &session, const Options &options);
+// `encoding` is that of a pipe and of files, as for Decoder.
+int run_shell(Session &session, const Options &options, const std::string &encoding);
 
 } // namespace cli

@@ -1,0 +1,26 @@
+#include "shell/script_file.hpp"
+
+#include "load/encoding.hpp"
+
+namespace cli
+{
+
+std::vector<ScriptStatement> decode_script(std::string_view bytes,
+                                           const std::string &name,
+                                           const std::string &encoding)
+{
+    auto script = split_script(to_utf8(bytes, name, encoding));
+    check_script(script, encoding, name + ", ");
+    return script;
+}
+
+void check_script(const std::vector<ScriptStatement> &script, const std::string &encoding,
+                  const std::string &where)
+{
+    for (const ScriptStatement &statement : script) {
+        check_text(statement.sql, encoding.empty() ? "UTF-8" : encoding,
+                   where + "line " + std::to_string(statement.line) + ": ");
+    }
+}
+
+} // namespace cli

@@ -1,0 +1,135 @@
+#include "terminal.hpp"
+
+#include "byte_text.hpp"
+
+#include <cstdio>
+#include <iostream>
+
+#include <unistd.h>
+
+namespace cli
+{
+namespace
+{
+
+bool is_stdout_terminal = false;
+
+// Returns the size of the UTF-8 character at the beginning (RFC 3629); 0: there is none.
+// valid_utf8() is not for several threads, and every thread of a node writes log lines.
+size_t read_character(char32_t &c, std::string_view text)
+{
+    static const char32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
+    c = static_cast<unsigned char>(text[0]);
+    if (c < 0x80) {
+        return 1;
+    }
+    size_t size = c < 0xc0 ? 0 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : c < 0xf8 ? 4 : 0;
+    if (size == 0 || text.size() < size) {
+        return 0;
+    }
+    c &= 0x7fU >> size;
+    for (size_t i = 1; i < size; i++) {
+        auto byte = static_cast<unsigned char>(text[i]);
+        if ((byte & 0xc0) != 0x80) {
+            return 0;
+        }
+        c = c << 6 | (byte & 0x3fU);
+    }
+    bool is_surrogate = c >= 0xd800 && c <= 0xdfff;
+    return c < smallest[size] || c > 0x10ffff || is_surrogate ? 0 : size;
+}
+
+// DEL and C1; the line and paragraph separators; embeddings, overrides and isolates of
+// Unicode's bidirectional algorithm.
+bool is_high_control(char32_t c)
+{
+    return (c >= 0x7f && c <= 0x9f) || (c >= 0x2028 && c <= 0x202e) ||
+           (c >= 0x2066 && c <= 0x2069);
+}
+
+std::string escape(std::string_view text, bool keeps_lines)
+{
+    std::string out;
+    out.reserve(text.size());
+    while (!text.empty()) {
+        char32_t c = 0;
+        size_t size = read_character(c, text);
+        bool is_layout = c == '\n' || c == '\t' || text.substr(0, 2) == "\r\n";
+        if (size == 0 || (c < 0x20 && !(keeps_lines && is_layout))) {
+            size = 1;
+            out += "\\x" + hex(text.substr(0, 1));
+        } else if (is_high_control(c)) {
+            const char code[] = {static_cast<char>(c >> 8), static_cast<char>(c)};
+            out += "\\u" + hex({code, sizeof code});
+        } else {
+            out += text.substr(0, size);
+        }
+        text.remove_prefix(size);
+    }
+    return out;
+}
+
+// Has no state, so that several threads can write.
+class EscapingBuffer : public std::streambuf
+{
+  public:
+    explicit EscapingBuffer(std::FILE *file) : file_(file)
+    {
+    }
+
+  protected:
+    std::streamsize xsputn(const char *text, std::streamsize size) override
+    {
+        std::string out = escaped({text, static_cast<size_t>(size)});
+        return std::fwrite(out.data(), 1, out.size(), file_) == out.size() ? size : 0;
+    }
+    int_type overflow(int_type c) override
+    {
+        char one = traits_type::to_char_type(c);
+        bool has_failed = c != traits_type::eof() && xsputn(&one, 1) != 1;
+        return has_failed ? traits_type::eof() : traits_type::not_eof(c);
+    }
+    int sync() override
+    {
+        return std::fflush(file_);
+    }
+
+  private:
+    std::FILE *file_;
+};
+
+} // namespace
+
+// The buffers are never deleted: the streams use them until the process has ended.
+void protect_terminal()
+{
+    is_stdout_terminal = ::isatty(STDOUT_FILENO) != 0;
+    if (is_stdout_terminal) {
+        std::cout.rdbuf(new EscapingBuffer(stdout));
+    }
+    if (::isatty(STDERR_FILENO) != 0) {
+        std::cerr.rdbuf(new EscapingBuffer(stderr));
+    }
+}
+
+bool stdout_is_terminal()
+{
+    return is_stdout_terminal;
+}
+
+std::string escaped(std::string_view text)
+{
+    return escape(text, true);
+}
+
+std::string escaped_line(std::string_view text)
+{
+    return escape(text, false);
+}
+
+std::string shown_line(std::string text)
+{
+    return is_stdout_terminal ? escaped_line(text) : std::move(text);
+}
+
+} // namespace cli
