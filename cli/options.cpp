@@ -135,7 +135,7 @@ std::chrono::milliseconds read_duration(std::string_view text,
 {
     const auto max_ms = static_cast<std::uint64_t>(max.count());
     const std::pair<std::string_view, std::uint64_t> units[] = {
-        {"ms", 1},      {"s", 1000}, {"sec", 1000},   {"m", 60000},     {"min", 60000},
+        {"ms", 1},      {"s", 1000},   {"sec", 1000},   {"m", 60000},     {"min", 60000},
         {"h", 3600000}, {"d", day_ms}, {"day", day_ms}, {"days", day_ms},
     };
     const std::chrono::milliseconds none{0};

@@ -51,7 +51,8 @@ std::chrono::milliseconds parse_duration(std::string_view text,
                                          const char *what = "the time",
                                          std::chrono::milliseconds max = longest_timeout);
 // The value of --ttl in whole seconds; "" is 0, which means the default.
-std::chrono::seconds parse_ttl(std::string_view text, std::chrono::seconds max);
+std::chrono::seconds parse_ttl(std::string_view text,
+                               std::chrono::seconds max = hundred_years);
 Format parse_format(std::string_view text);
 debros::Level parse_level(std::string_view text);
 // All words for a FORMAT or LEVEL; none for other types.

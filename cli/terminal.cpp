@@ -2,7 +2,6 @@
 
 #include "byte_text.hpp"
 
-#include <cstdio>
 #include <iostream>
 
 #include <unistd.h>
@@ -73,7 +72,7 @@ std::string escape(std::string_view text, bool keeps_lines)
 class EscapingBuffer : public std::streambuf
 {
   public:
-    explicit EscapingBuffer(std::FILE *file) : file_(file)
+    explicit EscapingBuffer(std::streambuf *next) : next_(next)
     {
     }
 
@@ -81,7 +80,8 @@ class EscapingBuffer : public std::streambuf
     std::streamsize xsputn(const char *text, std::streamsize size) override
     {
         std::string out = escaped({text, static_cast<size_t>(size)});
-        return std::fwrite(out.data(), 1, out.size(), file_) == out.size() ? size : 0;
+        auto length = static_cast<std::streamsize>(out.size());
+        return next_->sputn(out.data(), length) == length ? size : 0;
     }
     int_type overflow(int_type c) override
     {
@@ -91,11 +91,11 @@ class EscapingBuffer : public std::streambuf
     }
     int sync() override
     {
-        return std::fflush(file_);
+        return next_->pubsync();
     }
 
   private:
-    std::FILE *file_;
+    std::streambuf *next_;
 };
 
 } // namespace
@@ -105,10 +105,10 @@ void protect_terminal()
 {
     is_stdout_terminal = ::isatty(STDOUT_FILENO) != 0;
     if (is_stdout_terminal) {
-        std::cout.rdbuf(new EscapingBuffer(stdout));
+        std::cout.rdbuf(new EscapingBuffer(std::cout.rdbuf()));
     }
     if (::isatty(STDERR_FILENO) != 0) {
-        std::cerr.rdbuf(new EscapingBuffer(stderr));
+        std::cerr.rdbuf(new EscapingBuffer(std::cerr.rdbuf()));
     }
 }
 

@@ -2,6 +2,7 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "load/dumped_keys.hpp"
 #include "load/encoding.hpp"
 #include "output.hpp"
 #include "params.hpp"
@@ -120,10 +121,13 @@ std::vector<ScriptStatement> read_script(const std::string &file,
         throw Failure(exit_limit, too_long(file));
     }
     auto script = decode_script(text, file, encoding);
+    DumpedKeys keys;
     for (ScriptStatement &statement : script) {
         std::string where = file + ", line " + std::to_string(statement.line) + ": ";
         try {
-            statement.sql = clustered_sql(std::move(statement.sql));
+            statement.sql = keys.leave_out(statement.sql)
+                                ? ""
+                                : clustered_sql(std::move(statement.sql));
         } catch (const Failure &failure) {
             throw Failure(failure.code(), where + failure.what());
         }

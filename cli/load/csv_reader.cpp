@@ -31,8 +31,8 @@ void check_size(size_t line, size_t size)
 
 } // namespace
 
-CsvReader::CsvReader(CsvDialect dialect, More more)
-    : dialect_(dialect), more_(std::move(more))
+CsvReader::CsvReader(CsvDialect dialect, More more, size_t first_line)
+    : dialect_(dialect), more_(std::move(more)), line_(first_line)
 {
 }
 

@@ -26,7 +26,8 @@ class CsvReader
     // Appends more text in UTF-8; false: there is none.
     using More = std::function<bool(std::string &)>;
 
-    CsvReader(CsvDialect dialect, More more);
+    // `first_line`: the number of the line with which the text begins.
+    CsvReader(CsvDialect dialect, More more, size_t first_line = 1);
     // The fields of the next line; a blank line has one empty field. Throws Failure for
     // wrong quotes and for a row that does not end.
     bool next(std::vector<CsvField> &fields);
@@ -45,7 +46,7 @@ class CsvReader
     More more_;
     std::string text_;
     size_t at_ = 0;
-    size_t line_ = 1;
+    size_t line_;
     size_t began_ = 1;
 };
 

@@ -1,6 +1,9 @@
 #include "load/dump.hpp"
 
+#include "byte_text.hpp"
 #include "files.hpp"
+#include "load/dumped_keys.hpp"
+#include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
 #include "output.hpp"
 #include "shell/sqlite3_script.hpp"
@@ -44,6 +47,18 @@ void write_rows(Database &source, const LoadTable &table,
     }
 }
 
+void write_keys(Database &source, std::int64_t clock,
+                const std::function<void(const std::string &)> &write)
+{
+    write("-- The keys and values, for `debros load`.\n");
+    write(key_tables);
+    for (Cursor cursor = read_keys(source, clock); cursor.next();) {
+        write("INSERT INTO _debros_kv VALUES(X'" + hex(cursor.text(0)) + "',X'" +
+              hex(cursor.text(1)) + "'," +
+              (cursor.value(2).is_null() ? "NULL" : cursor.text(2)) + ");\n");
+    }
+}
+
 // A folder that is deleted with its content.
 class TemporaryFolder
 {
@@ -70,10 +85,10 @@ class TemporaryFolder
     std::string path_;
 };
 
-void write_all(Database &source, const std::function<void(const std::string &)> &write)
+void write_tables(Database &source,
+                  const std::function<void(const std::string &)> &write)
 {
     LoadSchema schema = read_schema(source);
-    write("PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n");
     for (const LoadTable &table : schema.tables) {
         if (table.is_copied) {
             write(table.original + ";\n");
@@ -86,12 +101,11 @@ void write_all(Database &source, const std::function<void(const std::string &)> 
     for (const auto &statement : schema.last) {
         write(statement.sql + ";\n");
     }
-    write("COMMIT;\n");
 }
 
 } // namespace
 
-void dump_namespace(debros::Node &node, const std::string &ns)
+void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys)
 {
     const size_t piece = 64 << 10;
     TemporaryFolder folder;
@@ -100,14 +114,20 @@ void dump_namespace(debros::Node &node, const std::string &ns)
     backup.ns = ns;
     node.backup(backup);
     Database source = Database::open(backup.path);
-    std::string text;
-    write_all(source, [&text](const std::string &sql) {
+    with_keys = with_keys && count_keys(source) > 0;
+    std::int64_t clock = with_keys ? present_clock(source, node.ns(ns).kv()) : 0;
+    std::string text = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
+    auto write = [&text](const std::string &sql) {
         text += sql;
         if (text.size() >= piece) {
             write_stdout(std::exchange(text, ""));
         }
-    });
-    write_stdout(text);
+    };
+    write_tables(source, write);
+    if (with_keys) {
+        write_keys(source, clock, write);
+    }
+    write_stdout(text + "COMMIT;\n");
 }
 
 } // namespace cli

@@ -9,6 +9,6 @@ namespace cli
 
 // Writes to stdout, from a backup. So the script shows the data of one moment, and a
 // large namespace needs no memory.
-void dump_namespace(debros::Node &node, const std::string &ns);
+void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys);
 
 } // namespace cli

@@ -82,44 +82,6 @@ class Input
     std::uint64_t size_ = 0;
 };
 
-// Collects writes and sends many of them together.
-class Writer
-{
-  public:
-    explicit Writer(debros::Kv kv) : kv_(std::move(kv))
-    {
-    }
-    void add(debros::KvOp op)
-    {
-        std::size_t bytes = op.key.size() + op.value.size();
-        if (ops_.size() == batch_ops || bytes_ + bytes > batch_bytes) {
-            flush();
-        }
-        bytes_ += bytes;
-        ops_.push_back(std::move(op));
-    }
-    void flush()
-    {
-        std::size_t n = ops_.size();
-        if (n > 0) {
-            kv_.commit(std::move(ops_)).get();
-        }
-        ops_.clear();
-        bytes_ = 0;
-        written_ += n;
-    }
-    std::uint64_t written() const
-    {
-        return written_;
-    }
-
-  private:
-    debros::Kv kv_;
-    std::vector<debros::KvOp> ops_;
-    std::size_t bytes_ = 0;
-    std::uint64_t written_ = 0;
-};
-
 [[noreturn]] void stop_import(const std::string &what, int code, std::uint64_t written)
 {
     throw Failure(code, what + "; " + plural(written, "key") +
@@ -155,6 +117,27 @@ bool KvPages::next(std::vector<debros::Pair> &page)
     return true;
 }
 
+void KvWriter::add(debros::KvOp op)
+{
+    std::size_t bytes = op.key.size() + op.value.size();
+    if (ops_.size() == batch_ops || bytes_ + bytes > batch_bytes) {
+        flush();
+    }
+    bytes_ += bytes;
+    ops_.push_back(std::move(op));
+}
+
+void KvWriter::flush()
+{
+    std::size_t n = ops_.size();
+    if (n > 0) {
+        kv_.commit(std::move(ops_)).get();
+    }
+    ops_.clear();
+    bytes_ = 0;
+    written_ += n;
+}
+
 int import_pairs(const SealOptions &options, const std::string &file)
 {
     Input source(file);
@@ -164,7 +147,7 @@ int import_pairs(const SealOptions &options, const std::string &file)
         source.rewind();
     }
     Session session(options);
-    Writer writer(options.kv(session));
+    KvWriter writer(options.kv(session));
     Lines lines(source.stream(), kv_line_max);
     try {
         Progress progress("importing", source.size());

@@ -31,6 +31,27 @@ class KvPages
     std::uint32_t size_ = size_max;
 };
 
+// Collects writes and sends many of them together.
+class KvWriter
+{
+  public:
+    explicit KvWriter(debros::Kv kv) : kv_(std::move(kv))
+    {
+    }
+    void add(debros::KvOp op);
+    void flush();
+    std::uint64_t written() const
+    {
+        return written_;
+    }
+
+  private:
+    debros::Kv kv_;
+    std::vector<debros::KvOp> ops_;
+    std::size_t bytes_ = 0;
+    std::uint64_t written_ = 0;
+};
+
 int import_pairs(const SealOptions &options, const std::string &file);
 int export_pairs(const SealOptions &options, const std::string &prefix);
 int commit_file(const SealOptions &options, const std::string &file);

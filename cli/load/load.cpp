@@ -1,6 +1,7 @@
 #include "load/load.hpp"
 
 #include "errors.hpp"
+#include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
 #include "progress.hpp"
 #include "signals.hpp"
@@ -30,19 +31,27 @@ size_t size_of(const debros::Value &value)
 class Loader
 {
   public:
-    Loader(const debros::Sql &target, Database &source, bool append)
-        : target_(target), source_(source), schema_(read_schema(source)), append_(append)
+    Loader(const debros::Namespace &target, Database &source, bool append, bool with_keys)
+        : target_(target.sql()), source_(source), schema_(read_schema(source)),
+          append_(append)
     {
+        if (with_keys && count_keys(source) > 0) {
+            keys_.emplace(target.kv(), source);
+        }
     }
 
     Loaded run()
     {
-        if (schema_.tables.empty()) {
+        if (schema_.tables.empty() && !keys_) {
             throw Failure(exit_failed, "it has no tables");
         }
         check_names();
+        if (keys_) {
+            keys_->check();
+        }
         try {
             copy_all();
+            loaded_.keys = keys_ ? keys_->copy() : 0;
             finish();
         } catch (...) {
             clean_up();
@@ -211,6 +220,8 @@ class Loader
         try {
             return exec(std::move(statements));
         } catch (const debros::Error &error) {
+            may_be_loaded_ = exit_code(error.err()) == exit_unavailable &&
+                             error.err() != DEBROS_ENOSPC;
             std::string text = describe(error);
             size_t begin =
                 text.compare(0, 10, "statement ") == 0 ? text.find(": ") : text.npos;
@@ -257,12 +268,17 @@ class Loader
         if (drops.size() > 1) {
             (void)target_.exec(std::move(drops)).timeout(patience).wait();
         }
+        if (keys_ && !may_be_loaded_) {
+            keys_->undo();
+        }
     }
 
     debros::Sql target_;
     Database &source_;
     LoadSchema schema_;
     bool append_;
+    std::optional<KeyLoader> keys_;
+    bool may_be_loaded_ = false; // the last transaction has no answer
     Loaded loaded_;
     int made_ = 0; // number of tables that may still have their temporary names
     int sent_ = 0;
@@ -272,9 +288,10 @@ class Loader
 
 } // namespace
 
-Loaded load(const debros::Sql &target, Database &source, bool append)
+Loaded load(const debros::Namespace &target, Database &source, bool append,
+            bool with_keys)
 {
-    return Loader(target, source, append).run();
+    return Loader(target, source, append, with_keys).run();
 }
 
 } // namespace cli

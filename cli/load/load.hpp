@@ -1,6 +1,6 @@
 // Copies a SQLite database into a namespace. The rows first go to tables with temporary
 // names. One transaction at the end renames all of them, so that nobody sees an
-// incomplete copy.
+// incomplete copy. Keys and values are written just before it.
 #pragma once
 #include "sqlite.hpp"
 
@@ -13,11 +13,13 @@ namespace cli
 struct Loaded {
     size_t tables = 0;
     std::uint64_t rows = 0;
+    std::uint64_t keys = 0;
     std::uint64_t index = 0; // log index of the last transaction
 };
 
 // `append`: adds rows to a table that exists. After an error nothing is left behind.
 // Throws Failure and debros::Error.
-Loaded load(const debros::Sql &target, Database &source, bool append);
+Loaded load(const debros::Namespace &target, Database &source, bool append,
+            bool with_keys);
 
 } // namespace cli

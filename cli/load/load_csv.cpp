@@ -1,11 +1,10 @@
 #include "load/load_csv.hpp"
 
 #include "errors.hpp"
+#include "load/csv_columns.hpp"
 #include "load/csv_dialect.hpp"
 #include "load/csv_number.hpp"
 #include "load/encoding.hpp"
-#include "load/load_schema.hpp"
-#include "load/text_file.hpp"
 #include "output.hpp"
 #include "progress.hpp"
 
@@ -37,14 +36,29 @@ bool is_empty(const CsvField &field)
     return !field.is_quoted && field.text.empty();
 }
 
+// SQLite derives the affinity of a column from words in its type name (datatype3.html,
+// 3.1). Columns of other types, such as DATE, keep the text as it is.
+CsvType declared_type(const std::string &declaration)
+{
+    static const char *const numbers[] = {"INT", "REAL", "FLOA", "DOUB",
+                                          "NUM", "DEC",  "BOOL"};
+    bool is_number =
+        std::any_of(std::begin(numbers), std::end(numbers), [&](const char *word) {
+            return ::strcasestr(declaration.c_str(), word);
+        });
+    return is_number             ? CsvType::number
+           : declaration.empty() ? CsvType::unknown
+                                 : CsvType::text;
+}
+
 class CsvLoader
 {
   public:
-    CsvLoader(const std::string &path, const CsvOptions &options,
-              std::vector<std::string> &notes)
-        : options_(options), notes_(notes), file_(path, options.encoding)
+    CsvLoader(TextFile &file, const FileOptions &options, std::vector<std::string> &notes)
+        : options_(options), notes_(notes), file_(file)
     {
         file_.keep();
+        file_.skip_lines(options.skip);
         if (!options.decimal.empty() && options.decimal != "." &&
             options.decimal != ",") {
             throw UsageError("--decimal must be . or ,");
@@ -75,8 +89,9 @@ class CsvLoader
     {
         file_.rewind();
         Progress progress(what, file_.size());
-        CsvReader reader(dialect_,
-                         [this](std::string &text) { return file_.more(text); });
+        CsvReader reader(
+            dialect_, [this](std::string &text) { return file_.more(text); },
+            size_t{options_.skip} + 1);
         Row row;
         bool has_header = false;
         for (bool is_sep = dialect_.has_sep_line; reader.next(row); is_sep = false) {
@@ -84,51 +99,57 @@ class CsvLoader
             if (is_sep || (is_blank(row) && (!has_header || names_.size() > 1))) {
                 continue;
             }
-            if (has_header) {
+            if (names_.empty()) {
+                read_header(row);
+            }
+            if (has_header || options_.no_header) {
                 take(row);
                 progress.reach(file_.done());
-            } else if (names_.empty()) {
-                read_header(row);
             }
             has_header = true;
         }
         if (!has_header) {
             throw UsageError(
-                "it is empty: the first line must have the names of the columns");
+                options_.skip > 0 ? "it has no row after " + plural(options_.skip, "line")
+                : options_.no_header
+                    ? "it is empty"
+                    : "it is empty: the first line must have the names of the columns");
         }
     }
 
     void read_header(const Row &row)
     {
+        header_line_ = line_;
         for (const CsvField &field : row) {
             check_text(field.text, file_.encoding(), at_line(line_));
-            names_.emplace_back(trimmed(field.text));
-        }
-        header_line_ = line_;
-        for (const std::string &name : names_) {
-            auto there = std::find_if(
-                options_.columns.begin(), options_.columns.end(),
-                [&](const CsvColumn &column) { return same_name(column.name, name); });
-            if (there == options_.columns.end() && !options_.columns.empty() &&
-                !name.empty()) {
-                fail_unknown(name);
+            std::string name = options_.no_header ? name_by_position()
+                                                  : std::string(trimmed(field.text));
+            const DeclaredColumn *there = find_column(options_, name);
+            if (!there && !options_.columns.empty() && !name.empty()) {
+                throw Failure(exit_failed,
+                              at_line(line_) + no_such_column(options_, name) +
+                                  ", and this line must have the names of some of them. "
+                                  "If it has values, use --no-header");
             }
-            columns_.emplace_back(name, there == options_.columns.end()
-                                            ? CsvType::unknown
-                                            : there->declared);
+            names_.push_back(name);
+            columns_.emplace_back(name,
+                                  there ? declared_type(there->type) : CsvType::unknown);
         }
     }
 
-    [[noreturn]] void fail_unknown(const std::string &name) const
+    // The name of the next column in a file without a header.
+    std::string name_by_position() const
     {
-        std::string known;
-        for (const CsvColumn &column : options_.columns) {
-            known += (known.empty() ? "" : ", ") + column.name;
+        size_t i = names_.size();
+        if (options_.columns.empty()) {
+            return "column_" + std::to_string(i + 1);
         }
-        throw Failure(exit_failed,
-                      at_line(header_line_) + "the table " + options_.table +
-                          " has no column '" + excerpt(name) + "': it has " + known +
-                          ", and this line must have the names of some of them");
+        if (i == options_.columns.size()) {
+            throw Failure(exit_failed, at_line(line_) + "there are more cells than the " +
+                                           plural(i, "column") + " of the table " +
+                                           options_.table);
+        }
+        return options_.columns[i].name;
     }
 
     // Called when a row is read for the first time.
@@ -162,8 +183,8 @@ class CsvLoader
                                        " ('" + excerpt(names_[0]) +
                                        (columns_.size() > 1 ? "', ...)" : "')") +
                                        ": put a value with " + cut +
-                                       " into quotes, remove lines above the names of "
-                                       "the columns, or use --delimiter");
+                                       " into quotes, leave out lines above the names of "
+                                       "the columns with --skip, or use --delimiter");
     }
 
     // Gives names to columns without one, and creates the notes about the others.
@@ -199,7 +220,8 @@ class CsvLoader
             throw Failure(exit_failed,
                           at_line(header_line_) + "column " + std::to_string(i + 1) +
                               " has values, but no name: this line must have the names "
-                              "of the columns. Remove the lines above it");
+                              "of the columns. Leave out lines with --skip, or use "
+                              "--no-header");
         }
         // data frames are written with row numbers in such a column
         if (column.name.empty()) {
@@ -267,9 +289,9 @@ class CsvLoader
         insert.reset();
     }
 
-    const CsvOptions &options_;
+    const FileOptions &options_;
     std::vector<std::string> &notes_;
-    TextFile file_;
+    TextFile &file_;
     CsvDialect dialect_;
     std::vector<std::string> names_; // as in the file
     std::vector<CsvColumn> columns_;
@@ -283,38 +305,12 @@ class CsvLoader
     std::uint64_t filled_ = 0; // number of rows up to the last one with a value
 };
 
-// SQLite derives the affinity of a column from words in its type name (datatype3.html,
-// 3.1). Columns of other types, such as DATE, keep the text as it is.
-CsvType type_of(const std::string &declaration)
-{
-    static const char *const numbers[] = {"INT", "REAL", "FLOA", "DOUB",
-                                          "NUM", "DEC",  "BOOL"};
-    bool is_number =
-        std::any_of(std::begin(numbers), std::end(numbers), [&](const char *word) {
-            return ::strcasestr(declaration.c_str(), word);
-        });
-    return is_number             ? CsvType::number
-           : declaration.empty() ? CsvType::unknown
-                                 : CsvType::text;
-}
-
 } // namespace
 
-std::vector<CsvColumn> declared_columns(const debros::Sql &target,
-                                        const std::string &table)
-{
-    std::vector<CsvColumn> columns;
-    for (const auto &row :
-         target.query({"SELECT name, type FROM pragma_table_info(?)", {table}}).get()) {
-        columns.emplace_back(row[0].as<std::string>(), type_of(row[1].as<std::string>()));
-    }
-    return columns;
-}
-
-Database read_csv(const std::string &path, const CsvOptions &options,
+Database read_csv(TextFile &file, const FileOptions &options,
                   std::vector<std::string> &notes)
 {
-    return CsvLoader(path, options, notes).run();
+    return CsvLoader(file, options, notes).run();
 }
 
 } // namespace cli

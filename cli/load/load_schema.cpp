@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <random>
 
-#include <strings.h>
-
 namespace cli
 {
 namespace
@@ -164,11 +162,6 @@ void keep_sequences(Database &source, LoadSchema &schema)
 }
 
 } // namespace
-
-bool same_name(const std::string &a, const std::string &b)
-{
-    return ::strcasecmp(a.c_str(), b.c_str()) == 0;
-}
 
 LoadSchema read_schema(Database &source)
 {

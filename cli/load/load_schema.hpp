@@ -1,5 +1,6 @@
 // The schema of a SQLite database, in the order and form in which it is loaded.
 #pragma once
+#include "load/file_options.hpp"
 #include "sqlite.hpp"
 
 #include <string>
@@ -30,8 +31,5 @@ struct LoadSchema {
 
 // Throws Failure when something cannot be loaded.
 LoadSchema read_schema(Database &source);
-
-// Compares names like SQLite.
-bool same_name(const std::string &a, const std::string &b);
 
 } // namespace cli

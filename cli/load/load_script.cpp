@@ -2,7 +2,6 @@
 
 #include "errors.hpp"
 #include "load/plain_insert.hpp"
-#include "load/text_file.hpp"
 #include "progress.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sqlite3_script.hpp"
@@ -80,13 +79,11 @@ void check_end(const Database &database, const std::string &last)
 
 } // namespace
 
-Database run_script(const std::string &path, const std::string &encoding,
-                    const std::string &caller)
+Database run_script(TextFile &file, const std::string &caller)
 {
     Database database = Database::temporary();
     database.define_constant("debros_caller", caller);
     Runner runner(database);
-    TextFile file(path, encoding);
     Progress progress("reading", file.size());
     std::string text, last;
     size_t at = 0; // in `text`; everything before it has run

@@ -1,6 +1,7 @@
 // Runs an SQL script in a SQLite database on this machine, which `debros load` then
 // sends.
 #pragma once
+#include "load/text_file.hpp"
 #include "sqlite.hpp"
 
 #include <string>
@@ -8,8 +9,7 @@
 namespace cli
 {
 
-// "-" is stdin. debros_caller() returns `caller`. Throws Failure with the line.
-Database run_script(const std::string &path, const std::string &encoding,
-                    const std::string &caller);
+// debros_caller() returns `caller`. Throws Failure with the line.
+Database run_script(TextFile &file, const std::string &caller);
 
 } // namespace cli

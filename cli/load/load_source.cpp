@@ -1,8 +1,10 @@
 #include "load/load_source.hpp"
 
 #include "errors.hpp"
-#include "files.hpp"
 #include "load/encoding.hpp"
+#include "load/json_reader.hpp"
+#include "load/load_csv.hpp"
+#include "load/load_json.hpp"
 #include "load/load_script.hpp"
 #include "shell/splitter.hpp"
 #include "shell/sql_tokens.hpp"
@@ -40,17 +42,13 @@ void check_beginning(const std::string &path, const std::string &bytes)
 }
 
 // Whether the text begins like SQL and not like a header with column names.
-bool is_sql(const std::string &bytes)
+bool is_sql(const std::string &text)
 {
     static const char *const words[] = {
         "ALTER",   "ANALYZE", "ATTACH",  "BEGIN",     "COMMIT", "CREATE",
         "DELETE",  "DROP",    "END",     "EXPLAIN",   "INSERT", "PRAGMA",
         "REINDEX", "RELEASE", "REPLACE", "SAVEPOINT", "SELECT", "SET",
         "UPDATE",  "VACUUM",  "VALUES",  "WITH"};
-    std::string text;
-    Decoder decoder;
-    decoder.add(bytes, text);
-    decoder.finish(text);
     Piece piece = first_piece(text);
     std::string word = first_keyword(std::string_view(text).substr(piece.begin));
     return piece.size == 0 || text[piece.begin] == '.' || text[piece.begin] == '#' ||
@@ -58,49 +56,106 @@ bool is_sql(const std::string &bytes)
                        [&](const char *known) { return word == known; });
 }
 
+std::string first_text(const std::string &bytes)
+{
+    const size_t enough = 4096;
+    std::string text;
+    Decoder decoder;
+    decoder.add(std::string_view(bytes).substr(0, enough), text);
+    decoder.finish(text);
+    return text;
+}
+
+std::vector<DeclaredColumn> declared_columns(const debros::Sql &target,
+                                             const std::string &table)
+{
+    const char *sql =
+        "SELECT name, type, coalesce(dflt_value, '') FROM pragma_table_info(?)";
+    std::vector<DeclaredColumn> columns;
+    for (const auto &row : target.query({sql, {table}}).get()) {
+        columns.push_back({row[0].as<std::string>(), row[1].as<std::string>(),
+                           row[2].as<std::string>()});
+    }
+    return columns;
+}
+
 } // namespace
 
-SourceKind kind_of(const std::string &path)
+LoadSource::LoadSource(const std::string &path, FileOptions options)
+    : path_(path), ending_(upper_case(std::filesystem::path(path).extension().string())),
+      options_(std::move(options)), file_(path, options_.encoding), kind_(find_kind())
+{
+    if (options_.table.empty()) {
+        options_.table =
+            path == "-" ? "stdin" : std::filesystem::path(path).stem().string();
+    }
+    if (is_table()) {
+        check_argument(options_.table, "the name of the table", "use another --table");
+    }
+}
+
+LoadSource::Kind LoadSource::find_kind()
 {
     std::error_code error;
-    std::string ending = upper_case(std::filesystem::path(path).extension().string());
-    bool is_table = ending == ".CSV" || ending == ".TSV" || ending == ".TAB";
-    if (path == "-" || (std::filesystem::exists(path, error) &&
-                        !std::filesystem::is_regular_file(path, error))) {
-        // a pipe can be read only once
-        return is_table ? SourceKind::csv : SourceKind::script;
-    }
-    std::string bytes = read_some(path, 4096);
+    bool is_pipe = path_ == "-" || !std::filesystem::is_regular_file(path_, error);
+    bool has_csv_flag = !options_.delimiter.empty() || !options_.decimal.empty() ||
+                        options_.skip > 0 || options_.no_header;
+    bool is_table = has_csv_flag || !options_.table.empty();
+    const std::string &bytes = file_.head();
     if (bytes.compare(0, 16, "SQLite format 3\0"s) == 0) {
-        return SourceKind::database;
+        if (is_pipe || is_table || !options_.encoding.empty()) {
+            throw UsageError(named("it is an SQLite database: ") +
+                             (is_pipe
+                                  ? "it must be a file, not a pipe"
+                                  : "the flags for text files cannot be used with it"));
+        }
+        return Kind::database;
     }
-    check_beginning(path, bytes);
-    return is_table || (ending != ".SQL" && !is_sql(bytes)) ? SourceKind::csv
-                                                            : SourceKind::script;
+    check_beginning(path_ == "-" ? "stdin" : path_, bytes);
+    std::string text = first_text(bytes);
+    bool is_csv = ending_ == ".CSV" || ending_ == ".TSV" || ending_ == ".TAB";
+    bool is_json = ending_ == ".JSON" || ending_ == ".JSONL" || ending_ == ".NDJSON";
+    // The first cell of a CSV may be [1], or JSON if there is no header.
+    bool may_be_json = is_csv ? !has_csv_flag && text.find("\":") != text.npos
+                              : options_.delimiter.empty();
+    if (is_json || (may_be_json && looks_like_json(text))) {
+        if (has_csv_flag) {
+            throw UsageError(named("it is JSON: --delimiter, --decimal, --skip and "
+                                   "--no-header are for CSV files"));
+        }
+        return Kind::json;
+    }
+    return is_csv || is_table || (!is_pipe && ending_ != ".SQL" && !is_sql(text))
+               ? Kind::csv
+               : Kind::script;
 }
 
-std::string table_of(const std::string &path)
+std::string LoadSource::named(const std::string &message) const
 {
-    return path == "-" ? "stdin" : std::filesystem::path(path).stem().string();
+    bool is_named = path_ != "-" && message.find(" " + path_ + ":") != message.npos;
+    return is_named ? message
+                    : (path_ == "-" ? "stdin" : path_) +
+                          (message.compare(0, 5, "line ") == 0 ? ", " : ": ") + message;
 }
 
-Database read_source(const std::string &path, SourceKind kind, const CsvOptions &options,
-                     const std::string &caller, std::vector<std::string> &notes)
+Database LoadSource::read(const debros::Sql &target, const std::string &caller,
+                          std::vector<std::string> &notes)
 {
-    if (kind == SourceKind::database) {
-        return Database::open(path);
+    if (kind_ == Kind::database) {
+        return Database::open(path_);
     }
-    auto named = [&](const std::string &text) {
-        bool is_named = path != "-" && text.find(path) != text.npos;
-        return is_named ? text
-                        : (path == "-" ? "stdin" : path) +
-                              (text.compare(0, 5, "line ") == 0 ? ", " : ": ") + text;
-    };
+    if (is_table()) {
+        options_.columns = declared_columns(target, options_.table);
+    }
     try {
-        Database database = kind == SourceKind::csv
-                                ? read_csv(path, options, notes)
-                                : run_script(path, options.encoding, caller);
-        std::transform(notes.begin(), notes.end(), notes.begin(), named);
+        bool is_lines = ending_ == ".JSONL" || ending_ == ".NDJSON";
+        Database database =
+            kind_ == Kind::csv    ? read_csv(file_, options_, notes)
+            : kind_ == Kind::json ? read_json(file_, options_, is_lines, caller, notes)
+                                  : run_script(file_, caller);
+        for (std::string &note : notes) {
+            note = named(note);
+        }
         return database;
     } catch (const Failure &failure) {
         throw Failure(failure.code(), named(failure.what()));

@@ -1,7 +1,8 @@
 // Opens any file that `debros load` accepts as a SQLite database. Nothing is sent before
 // the whole file was read without an error.
 #pragma once
-#include "load/load_csv.hpp"
+#include "load/file_options.hpp"
+#include "load/text_file.hpp"
 #include "sqlite.hpp"
 
 #include <string>
@@ -10,19 +11,34 @@
 namespace cli
 {
 
-enum class SourceKind { script, database, csv };
+class LoadSource
+{
+  public:
+    // "-" reads stdin. Decides the kind of the file from its first bytes, its name and
+    // the options. Throws Failure when it cannot be read.
+    LoadSource(const std::string &path, FileOptions options);
 
-// Decides from the first bytes and the file name extension. Throws Failure when the file
-// cannot be read.
-SourceKind kind_of(const std::string &path);
+    // CSV or JSON: the rows of one table, which may exist already.
+    bool is_table() const
+    {
+        return kind_ == Kind::csv || kind_ == Kind::json;
+    }
+    // `notes` receives messages for the user about the result. In SQL, debros_caller()
+    // returns `caller`. Throws Failure with the file and the line.
+    Database read(const debros::Sql &target, const std::string &caller,
+                  std::vector<std::string> &notes);
 
-// The table name for a CSV, taken from the file name.
-std::string table_of(const std::string &path);
+  private:
+    enum class Kind { script, database, csv, json };
 
-// "-" reads stdin. For a script only the option for the encoding is used. `notes`
-// receives messages for the user about the result. Throws Failure with the file and the
-// line. In a script, debros_caller() returns `caller`.
-Database read_source(const std::string &path, SourceKind kind, const CsvOptions &options,
-                     const std::string &caller, std::vector<std::string> &notes);
+    Kind find_kind();
+    std::string named(const std::string &message) const;
+
+    std::string path_;
+    std::string ending_; // ".CSV"
+    FileOptions options_;
+    TextFile file_;
+    Kind kind_;
+};
 
 } // namespace cli

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -62,12 +63,24 @@ TextFile::TextFile(const std::string &path, const std::string &encoding)
     }
 }
 
+const std::string &TextFile::head()
+{
+    head_ = next_bytes();
+    return head_;
+}
+
+std::string TextFile::next_bytes()
+{
+    return head_.empty() ? read_piece(file_.get(), path_) : std::exchange(head_, "");
+}
+
 bool TextFile::more(std::string &text)
 {
     if (has_ended_) {
         return false;
     }
-    std::string bytes = read_piece(file_.get(), path_);
+    std::string bytes = next_bytes();
+    size_t begin = text.size();
     done_ += bytes.size();
     has_ended_ = bytes.empty();
     if (has_ended_) {
@@ -75,7 +88,19 @@ bool TextFile::more(std::string &text)
     } else {
         decoder_->add(bytes, text);
     }
+    size_t end = begin;
+    while (skipped_ < skip_ && end < text.size()) {
+        size_t line_end = text.find('\n', end);
+        skipped_ += line_end != text.npos;
+        end = line_end == text.npos ? text.size() : line_end + 1;
+    }
+    text.erase(begin, end - begin);
     return true;
+}
+
+void TextFile::skip_lines(size_t count)
+{
+    skip_ = count;
 }
 
 void TextFile::keep()
@@ -84,12 +109,14 @@ void TextFile::keep()
         return;
     }
     File kept(open_temporary(), close);
-    for (std::string bytes = read_piece(file_.get(), path_); !bytes.empty();
-         bytes = read_piece(file_.get(), path_)) {
+    for (std::string bytes = next_bytes(); !bytes.empty(); bytes = next_bytes()) {
         size_ += bytes.size();
         if (std::fwrite(bytes.data(), 1, bytes.size(), kept.get()) != bytes.size()) {
             throw_errno("cannot write into", std::filesystem::temp_directory_path());
         }
+    }
+    if (std::fflush(kept.get()) != 0) {
+        throw_errno("cannot write into", std::filesystem::temp_directory_path());
     }
     std::swap(file_, kept);
     rewind();
@@ -99,6 +126,8 @@ void TextFile::rewind()
 {
     std::rewind(file_.get());
     decoder_ = std::make_unique<Decoder>(given_);
+    head_.clear();
+    skipped_ = 0;
     done_ = 0;
     has_ended_ = false;
 }

@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "load/dump.hpp"
+#include "load/dumped_keys.hpp"
 #include "load/encoding.hpp"
 #include "load/load.hpp"
 #include "load/load_schema.hpp"
@@ -163,7 +164,7 @@ class Shell
     {
         check_text(written, reader_.encoding(), "");
         std::string statement = clustered_sql(written);
-        if (statement.empty()) {
+        if (statement.empty() || keys_.leave_out(statement)) {
             return;
         }
         kept_bytes_ =
@@ -279,8 +280,8 @@ class Shell
             {".tables", "[PATTERN]", "tables and views", &Shell::tables},
             {".schema", "[NAME]", "the statements that created them", &Shell::schema},
             {".indexes", "[TABLE]", "indexes", &Shell::indexes},
-            {".mode", "FORMAT", "table, line, box, markdown, json, jsonl, csv or safe-csv",
-             &Shell::mode},
+            {".mode", "FORMAT",
+             "table, line, box, markdown, json, jsonl, csv or safe-csv", &Shell::mode},
             {".read", "FILE", "runs the statements of a file", &Shell::read},
             {".import", "FILE [TABLE]", "loads a file, as `debros load` does",
              &Shell::import},
@@ -396,25 +397,27 @@ class Shell
 
     void import(const Words &given)
     {
-        SourceKind kind = given.size() > 1 ? SourceKind::csv : kind_of(given[0]);
-        debros::Sql target = loading_session().sql(options_.ns);
-        CsvOptions csv;
-        csv.table = given.size() > 1 ? given[1] : table_of(given[0]);
-        csv.columns = declared_columns(target, csv.table);
+        FileOptions options;
+        options.table = given.size() > 1 ? given[1] : "";
+        options.encoding = encoding_;
+        LoadSource source(given[0], options);
         std::vector<std::string> notes;
-        Database source =
-            read_source(given[0], kind, csv, session_.node().peer_id(), notes);
+        Database database =
+            source.read(session_.sql(options_.ns), session_.node().peer_id(), notes);
         for (const std::string &note : notes) {
             std::cerr << note << "\n";
         }
-        Loaded loaded = load(target, source, kind == SourceKind::csv);
+        Loaded loaded = load(loading_session().node().ns(options_.ns), database,
+                             source.is_table(), true);
         completer_.forget();
-        std::cerr << plural(loaded.rows, "row") << " loaded\n";
+        std::cerr << plural(loaded.rows, "row")
+                  << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")
+                  << " loaded\n";
     }
 
     void dump(const Words &)
     {
-        dump_namespace(session_.node(), options_.ns);
+        dump_namespace(session_.node(), options_.ns, true);
     }
 
     debros::Backup file(const std::string &path) const
@@ -495,6 +498,7 @@ class Shell
     bool fits_; // rows are printed in the form that fits the terminal
     std::string text_; // text without a ';' so far
     bool has_begun_ = false; // text_ has more than spaces and comments
+    DumpedKeys keys_;
     ScriptKeeper kept_;
     EarlierWrites earlier_;
     LiveTransaction live_{kept_, earlier_};

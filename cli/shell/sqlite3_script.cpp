@@ -1,5 +1,6 @@
 #include "shell/sqlite3_script.hpp"
 
+#include "byte_text.hpp"
 #include "errors.hpp"
 #include "load/encoding.hpp"
 #include "shell/sql_tokens.hpp"
@@ -24,17 +25,16 @@ std::string unquoted(std::string_view literal)
     return text;
 }
 
+std::string hex_text(const std::string &text)
+{
+    return "CAST(x'" + hex(text) + "' AS TEXT)";
+}
+
 std::string quoted_text(const std::string &text)
 {
-    static const char digits[] = "0123456789abcdef";
     // SQLite reads a literal only up to a zero byte.
     if (text.find('\0') != text.npos || valid_utf8(text) < text.size()) {
-        std::string hex;
-        for (unsigned char c : text) {
-            hex += digits[c >> 4];
-            hex += digits[c & 15];
-        }
-        return "CAST(x'" + hex + "' AS TEXT)";
+        return hex_text(text);
     }
     std::string out = "'";
     for (char c : text) {
@@ -216,8 +216,10 @@ std::string portable_sql(std::string statement)
 
 std::string script_literal(std::string literal)
 {
-    bool is_script = valid_utf8(literal) == literal.size();
-    return is_script ? literal : quoted_text(unquoted(literal));
+    // The program sqlite3 removes the CR at the end of a line, also in a literal.
+    bool is_script =
+        valid_utf8(literal) == literal.size() && literal.find("\r\n") == literal.npos;
+    return is_script ? literal : hex_text(unquoted(literal));
 }
 
 std::string clustered_sql(std::string statement)

@@ -14,7 +14,7 @@ std::string portable_sql(std::string statement);
 // schema tables. Throws Failure for these writes.
 std::string clustered_sql(std::string statement);
 
-// A text literal for a script: text that is not UTF-8 is written in hex.
+// A text literal for a script: text that is not UTF-8, or has CR LF, is written in hex.
 std::string script_literal(std::string literal);
 
 } // namespace cli

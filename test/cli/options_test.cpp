@@ -30,6 +30,22 @@ static void durations_have_a_unit(void **)
     }
 }
 
+static void each_time_has_its_limit(void **)
+{
+    auto ttl = [](const char *t) {
+        return cli::parse_duration(t, "", cli::hundred_years);
+    };
+    assert_int_equal(ttl("90 days").count(), 7776000000);
+    assert_int_equal(ttl("36525d").count(), 3155760000000);
+    for (const char *text : {"36525d1ms", "213503982335d", "18446744073709551615ms2ms"}) {
+        assert_true(refuses(ttl, text));
+    }
+    auto seconds = [](const char *t) { return cli::parse_ttl(t, std::chrono::hours(1)); };
+    assert_int_equal(seconds("").count(), 0);
+    assert_int_equal(seconds("1h").count(), 3600);
+    assert_true(refuses(seconds, "999ms") && refuses(seconds, "1h1s"));
+}
+
 static void words_are_known_or_refused(void **)
 {
     assert_true(cli::parse_format("jsonl") == cli::Format::jsonl);
@@ -46,6 +62,7 @@ int main()
 {
     const CMUnitTest tests[] = {
         cmocka_unit_test(durations_have_a_unit),
+        cmocka_unit_test(each_time_has_its_limit),
         cmocka_unit_test(words_are_known_or_refused),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

@@ -40,6 +40,21 @@ static void csv_follows_rfc_4180(void **)
                         "\"a,b\"\r\n\"\"\r\n\"NULL\"\r\nNULL\r\n\"x\ny\"\r\n\"x\r\"\r\n");
 }
 
+static void safe_csv_has_no_formulas(void **)
+{
+    Sheet risky{{"=a"},
+                {Value("=1+1"), Value("+1"), Value("-1"), Value("@x"), Value("\tx"),
+                 Value("\rx"), Value(" =x"), Value("\uff1dx"), cli::Bytes{"=x"},
+                 cli::List{"=x"}, Value("a;=x"), Value(-1), Value(-0.5), Value("a=b")}};
+    assert_string_equal(render(Format::safe_csv, risky).c_str(),
+                        "'=a\r\n'=1+1\r\n'+1\r\n'-1\r\n'@x\r\n\"'\tx\"\r\n\"'\rx\"\r\n"
+                        "' =x\r\n'\uff1dx\r\n'=x\r\n'=x\r\n\"a;=x\"\r\n-1\r\n-0.5\r\n"
+                        "a=b\r\n");
+    Sheet one{{"a"}, {Value("=1")}};
+    assert_string_equal(render_more(Format::safe_csv, one).c_str(), "'=1\r\n");
+    assert_string_equal(render(Format::csv, one).c_str(), "a\r\n=1\r\n");
+}
+
 static void rows_follow_rows(void **)
 {
     Sheet more{{"id", "name"}, {Value(3), Value("tea")}};
@@ -165,7 +180,7 @@ static void what_is_not_text_is_marked(void **)
     for (size_t i = 0; i < std::size(cells); i++) {
         Sheet one{{"v"}, {cells[i]}};
         assert_string_equal(cli::json_object(one, 0).c_str(), json[i]);
-        assert_string_equal(cli::csv_rows(one).c_str(),
+        assert_string_equal(cli::csv_rows(Format::csv, one).c_str(),
                             (csv[i] + std::string("\r\n")).c_str());
     }
     Sheet both{{"v", "v_base64"}, {cli::Bytes{"\xff"}, Value("x")}};
@@ -222,6 +237,7 @@ int main()
         cmocka_unit_test(json_is_an_array_of_objects),
         cmocka_unit_test(jsonl_is_an_object_in_each_line),
         cmocka_unit_test(csv_follows_rfc_4180),
+        cmocka_unit_test(safe_csv_has_no_formulas),
         cmocka_unit_test(a_table_aligns_numbers_to_the_right),
         cmocka_unit_test(a_record_stands_upright_in_a_table),
         cmocka_unit_test(reals_read_back_as_themselves),

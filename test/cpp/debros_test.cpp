@@ -444,6 +444,13 @@ static void a_timeout_reaches_the_request(void **)
     assert_string_equal(fake.calls.at(0).c_str(), "start");
 }
 
+static void a_long_time_does_not_become_a_short_one(void **)
+{
+    using std::chrono::hours;
+    assert_int_equal(debros::detail::to_msec(hours(49 * 24)), 4233600000U);
+    assert_int_equal(debros::detail::to_msec(hours(50 * 24)), UINT32_MAX);
+}
+
 #if defined(__cpp_impl_coroutine)
 struct Task {
     struct promise_type {
@@ -684,6 +691,7 @@ int main()
         T(zero_is_not_the_default_of_busy_poll),
         T(constructors_throw_with_detail),
         T(a_timeout_reaches_the_request),
+        T(a_long_time_does_not_become_a_short_one),
 #if defined(__cpp_impl_coroutine)
         T(a_coroutine_resumes_with_the_value_or_throws),
         T(a_coroutine_goes_on_with_each_event),

@@ -70,7 +70,7 @@ endforeach
 if with_cli
   config_parts = {'link_with': [cli_config, cli_parts], 'include_directories': '../../cli',
     'dependencies': [dep_inside, dep_debros_headers, cli_deps]}
-  foreach name : ['config', 'csv', 'kv_lines', 'migration', 'script']
+  foreach name : ['config', 'csv', 'json', 'kv_lines', 'migration', 'script']
     test('fuzz-' + name, executable('fuzz_replay_' + name, name + '_fuzz.cpp', 'replay.c',
       c_args: '-DDBR_FUZZ_REPLAY', cpp_args: '-DDBR_FUZZ_REPLAY', kwargs: config_parts),
       args: [name, corpus], suite: 'fuzz', timeout: 60)
@@ -84,7 +84,7 @@ if get_option('fuzz')
       kwargs: fuzz_parts)
   endforeach
   if with_cli
-    foreach name : ['config', 'csv', 'kv_lines', 'migration', 'script']
+    foreach name : ['config', 'csv', 'json', 'kv_lines', 'migration', 'script']
       fuzzers += executable(name + '_fuzz', name + '_fuzz.cpp', kwargs: config_parts,
         link_args: '-fsanitize=fuzzer')
     endforeach

@@ -97,6 +97,19 @@ class Load(ClusterCase):
                       self.load("two.csv", "a,b\n1\n1,2\n"))
         self.assertEqual(self.rows("SELECT * FROM two"), [[1, None], [1, 2]])
 
+    def test_lines_above_the_header_and_no_header(self) -> None:
+        title = 'Report, "2024\r\n\r\n'
+        self.load("t.csv", title + "a;b\r\n1;x\r\n", "--skip", "2", encoding="utf-16")
+        self.load("t.csv", title + "2;y\n3\n", "--skip", "2", "--no-header")
+        self.assertEqual(self.rows("SELECT a, b FROM t"), [[1, "x"], [2, "y"], [3, None]])
+        self.load("new.csv", "1,x\n2,y\n", "--no-header")
+        self.assertEqual(self.rows("SELECT column_1, column_2 FROM new"), [[1, "x"], [2, "y"]])
+        for text, flags, words in (("x\na,b\n1,2,3\n", ["--skip", "1"], "line 3: 3 cells"),
+                                   ("1,2,3\n", ["--no-header"], "than the 2 columns"),
+                                   ("a,b\n", ["--skip", "5"], "no row after 5 lines")):
+            with self.assertRaisesRegex(AssertionError, words):
+                self.load("t.csv", text, *flags)
+
     def test_a_dump_of_a_newer_sqlite3(self) -> None:
         for command in ("load", "tx"):
             self.load("note.sql", DUMP, command=command)

@@ -22,6 +22,10 @@ foreach name : ['admin_keys', 'advertise', 'backup', 'cluster', 'completion', 'c
   test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: process_env, suite: 'process', timeout: 600)
 endforeach
+foreach name : ['dump', 'encodings', 'load_json', 'local_node', 'terminal', 'times']
+  test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
+    env: process_env, suite: 'process', timeout: 600)
+endforeach
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
 foreach name : ['history', 'partition', 'kill', 'power_loss', 'disk_full', 'mdns',

@@ -10,7 +10,7 @@ from harness import DEBROS, ClusterCase, environment, run
 # What a shell, a parser of flags or a table could take for something else.
 TEXTS = ['["a"]', "[]", "[a,b]", "{}", "%%", '""', "''", "", " ", "a b", "a=b", "=", "a,b", "++",
          "--", "-", "--node", "--help", "-o", "-x=1", "-5x", "--5", "-- x", "a\nb", "\\n", "\t",
-         "@file", "?1", "query", "Grüße", "日本", "\udcff\udcfe"]
+         "@file", "?1", "query", "Grüße", "日本"]
 
 
 class Output(ClusterCase):

@@ -89,6 +89,8 @@ class Seals(ClusterCase):
         pathlib.Path(f"{self.folder}/shop.sql").write_text(self.ok(2, "dump", "-n", "shop"), "utf-8")
         self.ok(2, "load", f"{self.folder}/shop.sql", "-n", "loaded")
         self.assertEqual(self.seal(1, "show", "cards", "-n", "loaded"), info)
+        self.assertEqual(self.ok(1, "kv", "get", "a", "--raw", "--seal", "cards", "-n", "loaded"),
+                         "one")
 
 
 def files_with(folder, text):

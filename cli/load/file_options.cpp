@@ -1,0 +1,35 @@
+#include "load/file_options.hpp"
+
+#include "load/encoding.hpp"
+
+#include <strings.h>
+
+namespace cli
+{
+
+const DeclaredColumn *find_column(const FileOptions &options, const std::string &name)
+{
+    for (const DeclaredColumn &column : options.columns) {
+        if (same_name(column.name, name)) {
+            return &column;
+        }
+    }
+    return nullptr;
+}
+
+std::string no_such_column(const FileOptions &options, const std::string &name)
+{
+    std::string known;
+    for (const DeclaredColumn &column : options.columns) {
+        known += (known.empty() ? "" : ", ") + column.name;
+    }
+    return "the table " + options.table + " has no column '" + excerpt(name) +
+           "': it has " + known;
+}
+
+bool same_name(const std::string &a, const std::string &b)
+{
+    return ::strcasecmp(a.c_str(), b.c_str()) == 0;
+}
+
+} // namespace cli

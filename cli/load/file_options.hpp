@@ -1,0 +1,34 @@
+// What the user says about a file that `debros load` reads, and what is known of its
+// table.
+#pragma once
+#include <string>
+#include <vector>
+
+namespace cli
+{
+
+struct DeclaredColumn {
+    std::string name;
+    std::string type; // as in CREATE TABLE
+    std::string default_sql; // "": it has no default
+};
+
+struct FileOptions {
+    std::string table; // "": the name of the file
+    std::string encoding; // "": found from the file
+    std::string delimiter; // "": found from the file
+    std::string decimal; // "": found from the file
+    unsigned skip = 0; // lines at the beginning of a CSV
+    bool no_header = false;
+    std::vector<DeclaredColumn> columns; // of the table, if it exists already
+};
+
+// The column of the existing table; nullptr: there is none with this name.
+const DeclaredColumn *find_column(const FileOptions &options, const std::string &name);
+// "the table T has no column 'NAME': it has a, b"
+std::string no_such_column(const FileOptions &options, const std::string &name);
+
+// Compares names like SQLite.
+bool same_name(const std::string &a, const std::string &b);
+
+} // namespace cli

@@ -1,0 +1,147 @@
+#include "load/load_keys.hpp"
+
+#include "errors.hpp"
+#include "load/kv_files.hpp"
+#include "output.hpp"
+#include "progress.hpp"
+#include "signals.hpp"
+
+#include <algorithm>
+#include <iostream>
+
+namespace cli
+{
+namespace
+{
+
+bool has_column(Database &source, const std::string &table, const std::string &column)
+{
+    return !source
+                .texts("SELECT 1 FROM pragma_table_info('" + table + "') WHERE name = '" +
+                       column + "'")
+                .empty();
+}
+
+// The table of version 0.2 has no deadlines.
+bool has_deadlines(Database &source)
+{
+    return has_column(source, "_debros_kv", "deadline") &&
+           has_column(source, "_debros_kv_clock", "ms");
+}
+
+} // namespace
+
+std::uint64_t count_keys(Database &source)
+{
+    if (!has_column(source, "_debros_kv", "key")) {
+        return 0;
+    }
+    Cursor cursor = source.query("SELECT count(*) FROM _debros_kv");
+    cursor.next();
+    return static_cast<std::uint64_t>(cursor.integer(0));
+}
+
+Cursor read_keys(Database &source, std::int64_t clock)
+{
+    std::string ttl = !has_deadlines(source)
+                          ? "NULL"
+                          : "max(1, deadline - (SELECT max(coalesce(max(ms), 0), " +
+                                std::to_string(clock) + ") FROM _debros_kv_clock))";
+    return source.query("SELECT key, value, " + ttl + " FROM _debros_kv ORDER BY key");
+}
+
+// A key that nobody has written since the backup shows it: its deadline, less the time
+// that it has left now. A `touch` keeps the version, so the earliest time of several keys
+// counts.
+std::int64_t present_clock(Database &backup, const debros::Kv &kv)
+{
+    const int tries = 8;
+    if (!has_deadlines(backup)) {
+        return 0;
+    }
+    Cursor cursor = backup.query("SELECT key, version, deadline FROM _debros_kv WHERE "
+                                 "deadline IS NOT NULL ORDER BY deadline DESC LIMIT " +
+                                 std::to_string(tries));
+    std::int64_t clock = 0;
+    while (cursor.next()) {
+        auto pair = kv.get(cursor.text(0)).wait();
+        if (pair && pair.value().version == cursor.text(1) &&
+            pair.value().ttl.count() > 0) {
+            std::int64_t shown = cursor.integer(2) - pair.value().ttl.count();
+            clock = clock == 0 ? shown : std::min(clock, shown);
+        }
+    }
+    return clock;
+}
+
+KeyLoader::KeyLoader(debros::Kv target, Database &source)
+    : target_(std::move(target)), source_(source)
+{
+}
+
+// Both lists are sorted. Each page of the namespace begins at a key of the source, so a
+// few keys need only a few requests, however many the namespace has.
+void KeyLoader::check()
+{
+    const std::uint32_t page_size = 1000;
+    std::vector<debros::Pair> page;
+    size_t at = 0;
+    bool has_more = true;
+    for (Cursor cursor = read_keys(source_); cursor.next();) {
+        std::string key = cursor.text(0);
+        while (at < page.size() && page[at].key < key) {
+            at++;
+        }
+        if (at == page.size() && !has_more) {
+            return;
+        }
+        bool exists = at < page.size() ? page[at].key == key : target_.exists(key).get();
+        if (exists) {
+            throw Failure(exit_conflict,
+                          "the key " + cell_text(Bytes{key}) +
+                              " already exists: delete it, load into another namespace "
+                              "with -n, or leave out the keys with --no-keys");
+        }
+        if (at == page.size()) {
+            debros::Pairs after = target_.list("", key, page_size, false).get();
+            page = std::move(after.pairs);
+            has_more = after.more;
+            at = 0;
+        }
+    }
+}
+
+std::uint64_t KeyLoader::copy()
+{
+    Progress progress("loading keys", count_keys(source_));
+    KvWriter writer(target_);
+    for (Cursor cursor = read_keys(source_); cursor.next();) {
+        writer.add(debros::KvOp::create(cursor.text(0), cursor.text(1),
+                                        std::chrono::milliseconds(cursor.integer(2))));
+        written_ = writer.written();
+        progress.reach(written_);
+        if (interrupted()) {
+            throw Failure(exit_interrupted, "interrupted: nothing was loaded");
+        }
+    }
+    writer.flush();
+    written_ = writer.written();
+    return written_;
+}
+
+void KeyLoader::undo()
+{
+    KvWriter writer(target_);
+    try {
+        Cursor cursor = read_keys(source_);
+        for (std::uint64_t i = 0; i < written_ && cursor.next(); i++) {
+            writer.add(debros::KvOp::remove(cursor.text(0)));
+        }
+        writer.flush();
+    } catch (const debros::Error &) {
+        std::cerr << "debros: warning: " << plural(written_ - writer.written(), "key")
+                  << " of the file could not be deleted again\n";
+    }
+}
+
+} // namespace cli

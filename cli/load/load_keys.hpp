@@ -1,0 +1,41 @@
+// The keys and values in a SQLite database: in a backup, or in one that a dump has made.
+#pragma once
+#include "sqlite.hpp"
+
+#include <cstdint>
+
+namespace cli
+{
+
+std::uint64_t count_keys(Database &source);
+
+// Returns key, value, and the milliseconds to live or NULL, in the order of the keys. The
+// source must have keys. `clock` is the present time of the cluster; 0: not known.
+Cursor read_keys(Database &source, std::int64_t clock = 0);
+
+// The present time by the clock of the cluster that has just made this backup; 0: not
+// known. The backup itself has only the time at which a key with a time to live was last
+// written.
+std::int64_t present_clock(Database &backup, const debros::Kv &kv);
+
+// Copies the keys of a source that has some into a namespace, and replaces no value. The
+// functions throw Failure and debros::Error.
+class KeyLoader
+{
+  public:
+    KeyLoader(debros::Kv target, Database &source);
+
+    // Throws Failure when one of the keys exists in the namespace.
+    void check();
+    // Returns their number.
+    std::uint64_t copy();
+    // Deletes the keys that copy() has written, as far as the cluster answers.
+    void undo();
+
+  private:
+    debros::Kv target_;
+    Database &source_;
+    std::uint64_t written_ = 0;
+};
+
+} // namespace cli

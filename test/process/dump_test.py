@@ -1,0 +1,99 @@
+"""Each way to move a namespace takes its keys along, or says that it does not."""
+import base64
+import json
+import shutil
+import subprocess
+import time
+import unittest
+
+from namespace_case import NamespaceCase
+
+DAY_MS = 86_400_000
+PAIRS = {b"empty": b"", b"\0\xff'": bytes(range(256)), **{b"n%d" % i: b"v" for i in range(300)}}
+
+
+def text(data):
+    return base64.b64encode(data).decode()
+
+
+class Dump(NamespaceCase):
+    def fill(self):
+        lines = [{"key_base64": text(key), "value_base64": text(value)}
+                 for key, value in PAIRS.items()]
+        lines.append({"key": "session", "value": "ada", "ttl_ms": 90 * DAY_MS})
+        self.ok("kv", "import", "-", stdin="\n".join(map(json.dumps, lines)).encode())
+        self.ok("query", "CREATE TABLE t AS SELECT 'a' || char(13, 10) || 'b' AS x")
+
+    def pairs(self, ns=None):
+        """With the days to live."""
+        lines = [json.loads(line) for line in self.ok("kv", "export", ns=ns).stdout.split("\n")[:-1]]
+        return [{**line, "ttl_ms": round(line.get("ttl_ms", 0) / DAY_MS)} for line in lines]
+
+    def assert_copy(self, ns):
+        self.assertEqual(self.pairs(ns), self.pairs())
+        self.assertEqual(self.tables(ns), ["t"])
+        self.assertEqual(self.rows("SELECT x FROM t", ns), [["a\r\nb"]])
+
+    def test_load_brings_the_keys_back(self):
+        self.fill()
+        dumped, backed_up, backup = self.namespace(), self.namespace(), self.file("b", "") + ".db"
+        said = self.ok("load", "-", stdin=self.ok("dump").stdout.encode(), ns=dumped).stderr
+        self.assertIn("1 row, 303 keys loaded", said)
+        self.assert_copy(dumped)
+        self.ok("backup", backup)
+        self.ok("load", backup, ns=backed_up)
+        self.assert_copy(backed_up)
+
+    @unittest.skipUnless(shutil.which("sqlite3"), "needs sqlite3")
+    def test_the_keys_pass_through_sqlite3(self):
+        self.fill()
+        database = self.file("copy.db", "")
+        subprocess.run(["sqlite3", "-bail", database], input=self.ok("dump").stdout.encode(),
+                       check=True)
+        for command in ("load", "restore"):
+            ns = self.namespace()
+            self.ok(command, database, ns=ns)
+            self.assert_copy(ns)
+
+    def test_a_time_to_live_counts_from_the_dump(self):
+        self.ok("kv", "put", "a", "b", "--ttl", "1d")
+        time.sleep(1.5)
+        left = json.loads(self.ok("kv", "get", "a", "-ojson").stdout)["ttl_ms"]
+        line = self.ok("dump").stdout.splitlines()[-2]
+        self.assertLessEqual(int(line.rstrip(");").split(",")[-1]), left)
+
+    def test_a_failed_load_changes_no_key(self):
+        self.fill()
+        dump, ns = self.ok("dump").stdout.encode(), self.namespace()
+        self.ok("kv", "put", "mine", "1", ns=ns)
+        self.ok("kv", "put", "n7", "mine", ns=ns)
+        before = self.pairs(ns)
+        self.fails(self.call("load", "-", stdin=dump, ns=ns), 6, "the key n7", "--no-keys")
+        self.assertEqual((self.pairs(ns), self.tables(ns)), (before, []))
+        # The last transaction fails, after all keys were written.
+        self.ok("kv", "delete", "n7", ns=ns)
+        self.ok("query", "CREATE VIEW v AS SELECT 1", ns=ns)
+        done = self.call("load", "-", stdin=dump + b"CREATE VIEW v AS SELECT 2;", ns=ns)
+        self.fails(done, 1, "already exists")
+        self.assertEqual((self.pairs(ns), self.tables(ns)), (before[:1], []))
+        self.ok("load", "-", "--no-keys", stdin=dump, ns=ns)
+        self.assertEqual((self.pairs(ns), self.tables(ns)), (before[:1], ["t"]))
+
+    def test_other_commands_say_that_they_leave_the_keys_out(self):
+        self.fill()
+        for command in (["sql"], ["tx", "-"]):
+            ns = self.namespace()
+            done = self.ok(*command, stdin=self.ok("dump").stdout.encode(), ns=ns)
+            self.assertEqual(done.stderr.count("leaves out the keys"), 1)
+            self.assertEqual((self.pairs(ns), self.tables(ns)), ([], ["t"]))
+        self.assertNotIn("_debros_kv", self.ok("dump", "--no-keys").stdout)
+
+    def test_a_namespace_with_keys_alone(self):
+        self.ok("kv", "put", "a", "b")
+        ns = self.namespace()
+        self.ok("load", "-", stdin=self.ok("sql", stdin=b".dump").stdout.encode(), ns=ns)
+        self.assertEqual(self.ok("kv", "get", "a", "--raw", ns=ns).stdout, "b")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
