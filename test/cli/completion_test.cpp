@@ -42,7 +42,7 @@ static void values_are_those_of_their_type(void **)
     assert_string_equal(after({"kv", "put", "-o", "j"}).c_str(), "json jsonl");
     assert_string_equal(after({"kv", "put", "--output", "=", "ma"}).c_str(), "markdown");
     assert_string_equal(after({"kv", "put", "--output", "="}).c_str(),
-                        "table json jsonl csv line box markdown");
+                        "table json jsonl csv line box markdown safe-csv");
     assert_string_equal(after({"kv", "put", "--node", "x"}).c_str(), ":folders");
     assert_string_equal(after({"kv", "put", "--raw", ""}).c_str(), "");
     assert_string_equal(after({"kv", "put", "key", ""}).c_str(), ":files");

@@ -1,4 +1,5 @@
 """Each way to move a namespace takes its keys along, or says that it does not."""
+
 import base64
 import json
 import shutil
@@ -18,15 +19,19 @@ def text(data):
 
 class Dump(NamespaceCase):
     def fill(self):
-        lines = [{"key_base64": text(key), "value_base64": text(value)}
-                 for key, value in PAIRS.items()]
+        lines = [
+            {"key_base64": text(key), "value_base64": text(value)}
+            for key, value in PAIRS.items()
+        ]
         lines.append({"key": "session", "value": "ada", "ttl_ms": 90 * DAY_MS})
         self.ok("kv", "import", "-", stdin="\n".join(map(json.dumps, lines)).encode())
         self.ok("query", "CREATE TABLE t AS SELECT 'a' || char(13, 10) || 'b' AS x")
 
     def pairs(self, ns=None):
         """With the days to live."""
-        lines = [json.loads(line) for line in self.ok("kv", "export", ns=ns).stdout.split("\n")[:-1]]
+        lines = [
+            json.loads(line) for line in self.ok("kv", "export", ns=ns).stdout.split("\n")[:-1]
+        ]
         return [{**line, "ttl_ms": round(line.get("ttl_ms", 0) / DAY_MS)} for line in lines]
 
     def assert_copy(self, ns):
@@ -36,7 +41,11 @@ class Dump(NamespaceCase):
 
     def test_load_brings_the_keys_back(self):
         self.fill()
-        dumped, backed_up, backup = self.namespace(), self.namespace(), self.file("b", "") + ".db"
+        dumped, backed_up, backup = (
+            self.namespace(),
+            self.namespace(),
+            self.file("b", "") + ".db",
+        )
         said = self.ok("load", "-", stdin=self.ok("dump").stdout.encode(), ns=dumped).stderr
         self.assertIn("1 row, 303 keys loaded", said)
         self.assert_copy(dumped)
@@ -48,8 +57,9 @@ class Dump(NamespaceCase):
     def test_the_keys_pass_through_sqlite3(self):
         self.fill()
         database = self.file("copy.db", "")
-        subprocess.run(["sqlite3", "-bail", database], input=self.ok("dump").stdout.encode(),
-                       check=True)
+        subprocess.run(
+            ["sqlite3", "-bail", database], input=self.ok("dump").stdout.encode(), check=True
+        )
         for command in ("load", "restore"):
             ns = self.namespace()
             self.ok(command, database, ns=ns)

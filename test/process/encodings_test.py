@@ -1,4 +1,5 @@
 """SQL in other encodings than UTF-8 is converted or refused, by each command."""
+
 import json
 import os
 import unittest
@@ -21,14 +22,21 @@ class Encodings(NamespaceCase):
         """The result of each command that takes a script."""
         self.ns = self.namespace()
         path = self.file("1_t.sql", content)
-        return [self.call("load", path, *flags), self.call("tx", path, *flags),
-                self.call("sql", *flags, stdin=content),
-                self.call("sql", *flags, stdin=f".read {path}".encode()),
-                self.call("migrate", os.path.dirname(path), *flags)]
+        return [
+            self.call("load", path, *flags),
+            self.call("tx", path, *flags),
+            self.call("sql", *flags, stdin=content),
+            self.call("sql", *flags, stdin=f".read {path}".encode()),
+            self.call("migrate", os.path.dirname(path), *flags),
+        ]
 
     def test_a_script_is_converted(self):
-        for encoding, *flags in (["utf-8-sig"], ["utf-16"], ["utf-16-be"],
-                                 ["cp1252", "--encoding", "windows-1252"]):
+        for encoding, *flags in (
+            ["utf-8-sig"],
+            ["utf-16"],
+            ["utf-16-be"],
+            ["cp1252", "--encoding", "windows-1252"],
+        ):
             for done in self.doors(SCRIPT.encode(encoding), *flags):
                 self.assertEqual(done.returncode, 0, (done.args, done.stderr))
             self.assertEqual(self.rows("SELECT name FROM t"), [["Zoë"]] * 5, encoding)
@@ -40,8 +48,10 @@ class Encodings(NamespaceCase):
         self.assertEqual(self.rows("SELECT name FROM t"), [])
 
     def test_a_mark_before_a_command_or_statement(self):
-        self.assertEqual(self.ok("sql", stdin="\ufeff.mode csv\r\nSELECT 1 AS n".encode()).stdout,
-                         "n\r\n1\r\n")
+        self.assertEqual(
+            self.ok("sql", stdin="\ufeff.mode csv\r\nSELECT 1 AS n".encode()).stdout,
+            "n\r\n1\r\n",
+        )
         self.ok("query", "\ufeffCREATE TABLE t(x);\r\n")
 
     def test_arguments_are_refused(self):

@@ -266,7 +266,7 @@ class Usage(unittest.TestCase):
         self.says(["invite", *here, "--ttl", "x"], "--ttl x is not")
         self.says(["query", "SELECT 1", *here, "--freshness", "x"], "--freshness x is not")
         self.says(["query", "SELECT 1", *here, "-o", "jsno"], "did you mean json?")
-        self.says(["invite", *here, "--ttl", "1ms"], "--ttl 1ms is less than 1s")
+        self.says(["invite", *here, "--ttl", "1ms"], "--ttl 1ms is not a time from 1s to 7 days")
         self.says(["join", "", "--data-dir", "a"], "the invite is empty")
         self.says(["query", "", *here], "the statement is empty")
         self.says(["status", "--node", "localhost:4001"], "localhost:4001",

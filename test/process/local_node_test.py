@@ -1,4 +1,5 @@
 """Beside a local node, a command needs no flag."""
+
 import os
 import unittest
 
@@ -18,8 +19,9 @@ class LocalNode(FolderCase):
         self.fails(self.here("peers"), 2, "the node is missing", "data/bootstrap")
         first = self.start("data/bootstrap")
         done = self.here("query", "SELECT 1 AS n", "-ocsv")
-        self.assertEqual((done.stdout, done.stderr),
-                         ("n\r\n1\r\n", "using the node in data/bootstrap\n"))
+        self.assertEqual(
+            (done.stdout, done.stderr), ("n\r\n1\r\n", "using the node in data/bootstrap\n")
+        )
         self.start("data/dev/node1")
         self.fails(self.here("peers"), 2, "data/bootstrap and in data/dev/node1")
         self.assertEqual(self.here("peers", DEBROS_NODE="data/bootstrap").stderr, "")
@@ -28,7 +30,9 @@ class LocalNode(FolderCase):
         with open(f"{self.folder}/data/bootstrap/node.pid", "w", encoding="ascii") as file:
             file.write(f"{os.getpid()}\n")
         done = self.here("peers")
-        self.assertEqual((done.returncode, done.stderr), (0, "using the node in data/dev/node1\n"))
+        self.assertEqual(
+            (done.returncode, done.stderr), (0, "using the node in data/dev/node1\n")
+        )
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
 """Tests of one node, each in a namespace of its own, with files and input in any bytes."""
+
 import json
 import os
 import subprocess
@@ -27,9 +28,14 @@ class NamespaceCase(ClusterCase):
         return path
 
     def call(self, *args, stdin=b"", ns=None):
-        done = subprocess.run([DEBROS, "-n", ns or self.ns, *args], input=stdin, timeout=120,
-                              env=environment(DEBROS_NODE=self.cluster.dir(1)),
-                              capture_output=True, check=False)
+        done = subprocess.run(
+            [DEBROS, "-n", ns or self.ns, *args],
+            input=stdin,
+            timeout=120,
+            env=environment(DEBROS_NODE=self.cluster.dir(1)),
+            capture_output=True,
+            check=False,
+        )
         done.stdout, done.stderr = done.stdout.decode(), done.stderr.decode(errors="replace")
         return done
 
@@ -43,5 +49,11 @@ class NamespaceCase(ClusterCase):
         return [list(row.values()) for row in found]
 
     def tables(self, ns=None):
-        return [row[0] for row in self.rows("SELECT name FROM sqlite_schema WHERE type = 'table' "
-                                            "AND name NOT GLOB '_debros*' ORDER BY name", ns)]
+        return [
+            row[0]
+            for row in self.rows(
+                "SELECT name FROM sqlite_schema WHERE type = 'table' "
+                "AND name NOT GLOB '_debros*' ORDER BY name",
+                ns,
+            )
+        ]

@@ -1,4 +1,5 @@
 """A terminal gets no control characters of values, names and errors; a pipe gets them all."""
+
 import contextlib
 import json
 import os
@@ -19,15 +20,20 @@ class Terminal(NamespaceCase):
         """What a terminal gets of stdout and stderr. It must have TEXT, with escapes."""
         ours, theirs = pty.openpty()
         data = b""
-        with subprocess.Popen([DEBROS, *args], stdin=subprocess.DEVNULL, stdout=theirs,
-                              stderr=theirs, env=environment(DEBROS_NODE=self.cluster.dir(1))):
+        with subprocess.Popen(
+            [DEBROS, *args],
+            stdin=subprocess.DEVNULL,
+            stdout=theirs,
+            stderr=theirs,
+            env=environment(DEBROS_NODE=self.cluster.dir(1)),
+        ):
             os.close(theirs)
             with contextlib.suppress(OSError):  # EIO: the program has ended
                 while more := os.read(ours, 65536):
                     data += more
             os.close(ours)
         text = data.decode().replace("\r\r\n", "\n").replace("\r\n", "\n")
-        text = re.sub("\r(exporting \\d+)?\x1b\\[K", "", text)  # the program's own progress line
+        text = re.sub("\r(exporting \\d+)?\x1b\\[K", "", text)  # the progress line
         self.assertFalse(set(text) & set(CONTROLS), (args, text))
         self.assertIn("\\u202e\\u2066z", text, args)
         return text
@@ -39,20 +45,34 @@ class Terminal(NamespaceCase):
         self.shown("query", f'SELECT 1 AS "{TEXT}" WHERE 0')
         box = self.shown("query", "-obox", sql).splitlines()
         self.assertEqual(len({len(line) for line in box}), 1, box)
-        self.assertEqual(json.loads(self.shown("query", "-ojson", "SELECT ? AS t", TEXT)),
-                         [{"t": TEXT}])
-        self.assertEqual(self.ok("query", "-oline", "SELECT ? AS t", TEXT).stdout, f"t = {TEXT}\n")
+        self.assertEqual(
+            json.loads(self.shown("query", "-ojson", "SELECT ? AS t", TEXT)), [{"t": TEXT}]
+        )
+        self.assertEqual(
+            self.ok("query", "-oline", "SELECT ? AS t", TEXT).stdout, f"t = {TEXT}\n"
+        )
 
     def test_a_value_cannot_look_like_another_line(self):
-        self.assertIn("\n    b = 2", self.shown("query", "-oline", "SELECT ? AS a", TEXT + "\nb = 2"))
+        self.assertIn(
+            "\n    b = 2", self.shown("query", "-oline", "SELECT ? AS a", TEXT + "\nb = 2")
+        )
         self.ok("kv", "put", "k", "a\u202e\u2066z\nother  value")
-        self.assertIn("z\\x0aother", self.shown("kv", "watch", "--list", "--count=1", "-n", self.ns))
+        self.assertIn(
+            "z\\x0aother", self.shown("kv", "watch", "--list", "--count=1", "-n", self.ns)
+        )
 
     def test_names_and_errors(self):
         self.ok("query", f'CREATE TABLE "{TEXT}"(x CONSTRAINT "{TEXT}" CHECK (x > 0))')
         self.ok("kv", "put", "k", TEXT)
-        for args in (["schema"], ["schema", "--sql"], ["dump"], ["kv", "get", "k", "--raw"],
-                     ["kv", "export"], ["query", f'INSERT INTO "{TEXT}" VALUES (0)'], [TEXT]):
+        for args in (
+            ["schema"],
+            ["schema", "--sql"],
+            ["dump"],
+            ["kv", "get", "k", "--raw"],
+            ["kv", "export"],
+            ["query", f'INSERT INTO "{TEXT}" VALUES (0)'],
+            [TEXT],
+        ):
             self.shown(*args, "-n", self.ns)
 
 

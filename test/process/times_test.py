@@ -1,4 +1,5 @@
 """Each time goes as far as the library does, and the error names that limit."""
+
 import json
 import unittest
 
@@ -16,7 +17,9 @@ class Times(NamespaceCase):
         self.ok("kv", "lock", "l", "--ttl", "36525d", "--wait", "36525d", "--", "true")
         self.ok("kv", "watch", "--list", "--count", "1", "--for", "36525d")
         self.ok("pubsub", "publish", "t", "m")
-        self.ok("pubsub", "subscribe", "t", "36525d", "--since", "2d", "--count", "1", "-t", "49d")
+        self.ok(
+            "pubsub", "subscribe", "t", "36525d", "--since", "2d", "--count", "1", "-t", "49d"
+        )
 
     def test_the_error_names_the_limit(self):
         self.fails(self.call("kv", "put", "k", "v", "--ttl", "36526d"), 2, "100 years")
