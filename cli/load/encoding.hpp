@@ -25,6 +25,11 @@ class Decoder
     {
         return encoding_;
     }
+    // Whether all further bytes stay as they are.
+    bool changes_nothing() const
+    {
+        return has_begun_ && !iconv_ && !has_cr_ends_;
+    }
 
   private:
     void detect();

@@ -1,6 +1,7 @@
 #include "shell/line_reader.hpp"
 
 #include "errors.hpp"
+#include "files.hpp"
 #include "options.hpp"
 
 #include <algorithm>
@@ -163,28 +164,28 @@ void LineReader::remember(const std::string &)
 
 #endif
 
-// Reads up to a byte that can end a line: LF, or in UTF-16 the zero after it. A program
-// may wait for the result of a line before it writes the next one.
-static std::string read_to_line_end()
+// Reads up to the byte of LF, and at most `max` bytes.
+static std::string read_to_line_end(size_t max)
 {
     std::string bytes;
-    for (int c; bytes.size() <= line_max && (c = std::getc(stdin)) != EOF;) {
+    for (int c = 0; c != '\n' && bytes.size() < max && (c = std::getc(stdin)) != EOF;) {
         bytes += static_cast<char>(c);
-        if (c == '\n' || c == '\0') {
-            break;
-        }
     }
     return bytes;
 }
 
+// Reads nothing after the line: a program may wait for its result before it writes more.
 std::optional<std::string> LineReader::piped_line()
 {
+    const size_t piece = 1 << 20;
+    size_t rest = 0; // in UTF-16 and UTF-32, up to three more bytes belong to the LF
     size_t end = piped_.find('\n', at_);
     while (end == piped_.npos && !has_ended_ && piped_.size() - at_ <= line_max) {
         piped_.erase(0, std::exchange(at_, 0));
         size_t searched = piped_.size();
-        std::string bytes = read_to_line_end();
+        std::string bytes = read_to_line_end(rest > 0 ? 1 : piece);
         has_ended_ = bytes.empty();
+        rest = !has_ended_ && bytes.back() == '\n' ? 3 : rest - (rest > 0);
         if (has_ended_) {
             decoder_.finish(piped_);
         } else {
@@ -209,7 +210,8 @@ std::optional<std::string> LineReader::next(const std::string &prompt)
     if (is_terminal_) {
         return typed_line(prompt);
     }
-    return piped_line();
+    bool is_plain = at_ == piped_.size() && decoder_.changes_nothing();
+    return is_plain && !has_ended_ ? read_stdin_line(line_max) : piped_line();
 }
 
 bool LineReader::is_idle(int ms) const
@@ -218,7 +220,7 @@ bool LineReader::is_idle(int ms) const
     if (at_ < piped_.size() || ::poll(&input, 1, 0) != 0) {
         return false;
     }
-    // Only a read shows whether the buffer of stdin is empty too.
+    // Only a read shows whether the buffer of stdin, which std::cin uses, is empty too.
     int flags = ::fcntl(STDIN_FILENO, F_GETFL);
     ::fcntl(STDIN_FILENO, F_SETFL, flags | O_NONBLOCK);
     int c = std::getc(stdin);
