@@ -48,6 +48,14 @@ class Secrets(unittest.TestCase):
                     self.assertEqual(db.fetch_value(CALLER), self.peer)
         self.assert_hidden(repr([self.key]))
 
+    def test_a_new_cluster_has_the_given_key(self):
+        folder = pathlib.Path(self.folder, "keyless")
+        for _ in range(2):
+            with debros.Node(folder, create=True, identity_path=self.key,
+                             listen=["/ip4/127.0.0.1/tcp/0"]) as node:
+                self.assertEqual(node.fetch_value(CALLER), self.peer)
+        self.assertFalse((folder / "identity.key").exists())
+
     def test_no_error_shows_a_secret(self):
         for text in self.key[:-3], f'"{self.key}"', self.code[1:], f"'{self.code * 3}'":
             for call in (lambda s: debros.connect(s).open(),

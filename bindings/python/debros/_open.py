@@ -197,10 +197,12 @@ class Node(Opening):
         self, folder: Folder, *, create: bool = False, **settings: Unpack[NodeSettings]
     ) -> None:
         def find() -> dict[str, Any]:
+            place = {"data_dir": os.fspath(folder)}
             if create:
+                key = settings.get("identity_path", "")
                 with contextlib.suppress(ExistsError):
-                    init(folder)
-            return {"data_dir": os.fspath(folder), **settings}
+                    _native.init({**place, "identity_path": key})
+            return {**place, **settings}
 
         patience = settings.get("connect_timeout", CONNECT_TIMEOUT) + _MARGIN
         super().__init__(find, os.fspath(folder), patience)
