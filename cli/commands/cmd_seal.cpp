@@ -67,7 +67,14 @@ const char *access_of(const debros::SealInfo &info, const std::string &me)
 
 int list(const Args &args)
 {
+    constexpr std::size_t reader_size = 52; // the peer id of an Ed25519 key
     Format format = parse_format(args.format);
+    // Otherwise the empty list would say that a leaked key can read nothing.
+    if (!args.reader.empty() &&
+        (args.reader.size() != reader_size || args.reader.rfind("12D3KooW", 0) != 0)) {
+        throw UsageError("--reader: \"" + args.reader +
+                         "\" is not a peer id: `debros identity show FILE` prints it");
+    }
     Session session(args);
     Sheet sheet{{"name", "epoch", "access", "owners", "readers"}, {}};
     for (const debros::SealInfo &info : session.node().ns(args.ns).seals().get()) {

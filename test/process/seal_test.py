@@ -76,6 +76,8 @@ class Seals(ClusterCase):
                          ["none", "reader"])
         self.assertEqual(self.seal(1, "list", "--reader", second, *there),
                          [{**info, "access": "owner"}])
+        for wrong in "alice.key", second[:-1]:
+            self.fails(self.at(1, "seal", "list", "--reader", wrong), 2, "is not a peer id")
 
     def test_another_admin_restores_a_seal_under_another_name(self):
         self.ok(1, "ns", "create", "shop")
