@@ -1,6 +1,7 @@
 // dev: runs a cluster of node processes on this machine.
 #include "commands/commands.hpp"
 #include "config/config_args.hpp"
+#include "config/config_value.hpp"
 #include "dev_cluster.hpp"
 #include "errors.hpp"
 #include "files.hpp"
@@ -20,6 +21,10 @@ int run_dev(const DevArgs &args)
         throw UsageError("--base-port " + std::to_string(args.base_port) +
                          " does not leave enough ports for " +
                          plural(args.nodes, "node"));
+    }
+    std::string wrong = value_error(setting(Key::data_dir), args.data_dir);
+    if (!wrong.empty()) {
+        throw UsageError("--data-dir: " + wrong);
     }
     client_configuration(args.config, {}); // reports errors once, before any node would
     Signals signals({SIGINT, SIGTERM, SIGHUP, SIGCHLD});

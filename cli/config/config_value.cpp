@@ -105,11 +105,23 @@ std::string library_error(const Setting &setting, const std::string &text)
     }
 }
 
+// The library decides, as for the folder of a node.
+bool is_secret_name(const std::string &text)
+{
+    debros::Config config;
+    config.data_dir = text;
+    try {
+        debros::check(config);
+        return false;
+    } catch (const debros::Error &) {
+        return debros::hide_secrets(text) != text;
+    }
+}
+
 std::string path_error(const Setting &setting, const std::string &text)
 {
     bool is_key = &setting == &cli::setting(Key::identity_path);
-    if (!is_key && text.find_first_of("/.") == text.npos &&
-        debros::hide_secrets(text) != text) {
+    if (!is_key && is_secret_name(text)) {
         return "this is a secret, not the name of a file or folder";
     }
     if (text.size() > max_path) {

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/secret.h"
 #include "db/page.h"
 #include "db/script.h"
 #include "db/unload.h"
@@ -147,6 +148,11 @@ static int open_folder(const struct talk *t, struct dbr_fs **fs, const char **na
     if (*name[0] == '\0' || strlen(path) >= DBR_PATH_MAX - DBR_ATOMIC_FILE_ROOM) {
         return dbr_detail_set(t->detail, DEBROS_EINVAL,
                               "\"%.200s\" is not the name of a file", path);
+    }
+    if (dbr_secret_is_name(path)) {
+        return dbr_detail_set(t->detail, DEBROS_EINVAL,
+                              "the name of the backup is a secret: choose a name such as "
+                              "shop.db");
     }
     dbr_path_parent(folder, path);
     if (folder[0] == '\0') {

@@ -13,6 +13,8 @@
 /* A random word of this length is a secret that has lost its prefix. Peer ids are
  * shorter; the lines of a mail are longer. */
 #define NAMELESS_MIN 60u
+/* A shorter name is that of a file, such as debros-key-WebServer1. */
+#define SECRET_NAME_MIN 48u
 /* So many ordinary words in a row end a secret that white space has split. */
 #define WORDS_AFTER 3u
 
@@ -86,6 +88,7 @@ struct word {
     size_t len;
     size_t upper; /* without the first character */
     size_t lower;
+    size_t initials; /* those of `upper` that a small letter follows */
     size_t digits;
     bool has_peer_id;
 };
@@ -101,7 +104,9 @@ static struct word read_word(const char *text)
     struct word word = {.end = text};
     for (; is_in_word(*word.end); word.end++, word.len++) {
         char c = *word.end;
-        word.upper += word.len > 0 && c >= 'A' && c <= 'Z';
+        bool is_upper = word.len > 0 && c >= 'A' && c <= 'Z';
+        word.upper += is_upper;
+        word.initials += is_upper && word.end[1] >= 'a' && word.end[1] <= 'z';
         word.lower += c >= 'a' && c <= 'z';
         word.digits += c >= '0' && c <= '9';
         word.has_peer_id |=
@@ -155,11 +160,12 @@ static bool is_body(const char *text)
     return false;
 }
 
+/* In a name such as OrderLines2024, most capitals are initials; at random, 2 of 5 are. */
 static bool is_random(const struct word *word)
 {
     return word->len >= NAMELESS_MIN && !word->has_peer_id &&
            word->upper >= word->len / 6 && word->lower >= word->len / 6 &&
-           word->digits >= 2;
+           word->digits >= 2 && 4 * word->initials <= 3 * word->upper;
 }
 
 /* Finds the first secret: at least HIDDEN_LEN bytes, without the prefix. Returns its
@@ -203,7 +209,8 @@ bool dbr_secret_is_in(const char *text)
 bool dbr_secret_is_name(const char *name)
 {
     return strncmp(name, DBR_KEY_FILE_START, strlen(DBR_KEY_FILE_START)) == 0 ||
-           (strpbrk(name, "/.") == NULL && dbr_secret_is_in(name));
+           (strlen(name) >= SECRET_NAME_MIN && strpbrk(name, "/.") == NULL &&
+            dbr_secret_is_in(name));
 }
 
 void debros_hide_secrets(char *text)

@@ -64,6 +64,8 @@ static void other_texts_stay(void **state)
         "/ip4/127.0.0.1/tcp/1/p2p/" PEER,
         "the seal " PEER "/to-" PEER,
         "no such index: FK_AspNetUserRoles_AspNetRoles_RoleId_AspNetUsers_UserId_OrgId",
+        "UNIQUE constraint failed: "
+        "OrderLinesByUserAndShopForYear2024WithTaxRateAndNetSumInEuroCents.Id",
         "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         assert_shown(texts[i], texts[i]);
@@ -77,6 +79,7 @@ static void a_detail_has_no_secret(void **state)
     dbr_detail_set(&detail, DEBROS_EINVAL, "'%.40s' is wrong", "debros-code-" BODY);
     assert_string_equal(detail.text, "'debros-code-(not shown)' is wrong");
     assert_true(dbr_secret_is_name("'debros-code-" BODY "'"));
+    assert_false(dbr_secret_is_name("debros-key-WebServer2024"));
     assert_false(dbr_secret_is_name("/tmp/" BODY));
 }
 

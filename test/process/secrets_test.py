@@ -81,6 +81,7 @@ class Secrets(ClusterCase):
                   "status --set @", "ping @", "cluster remove @", "ns grant default reader @",
                   "seal create s @", "restore @", "load @", "init --data-dir @",
                   "join x --data-dir @", "identity new @", "identity show @",
+                  "backup @", "dev --nodes 1 --data-dir @",
                   "config show --listen @", "config show --set logging.output_file=@",
                   f"query x --node {code[:-9]} --identity @"]
         forms = [str, wrapped, lambda s: s[:70], lambda s: f'"{s}"', lambda s: s[3:]]
@@ -95,6 +96,11 @@ class Secrets(ClusterCase):
                            LOG_LEVEL="debug")
                 self.assert_hidden(secret, done)
                 self.assertEqual(os.listdir(here), [], place)
+
+    def test_a_name_that_only_begins_like_a_secret_is_a_name(self):
+        inside = ["env", "-C", self.folder]
+        self.ok("init", "--data-dir", "debros-code-ReviewServer1", inside=inside)
+        self.ok("identity", "new", "debros-key-WebServer2024", inside=inside)
 
 
 if __name__ == "__main__":
