@@ -61,9 +61,9 @@ int dbr_dates_needed(struct dbr_db *db, uint32_t feature_level,
                      struct dbr_dates_set *out);
 /* Ours take three times as long as SQLite's. So a reader gets only the forms that may
  * need 'subsec': for the schema, for the text of a statement before it is prepared, and
- * for its parameters. `first` has begun the read transaction, as it does each time.
- * SQLite's code. */
-int dbr_dates_read_schema(struct dbr_db *db, sqlite3_stmt *first);
+ * for its parameters. It reads the schema again after dbr_db_clear_cache(). SQLite's
+ * code. */
+int dbr_dates_read_schema(struct dbr_db *db);
 int dbr_dates_read_text(struct dbr_db *db, const char *sql);
 int dbr_dates_read_params(struct dbr_db *db, const debros_statement *statement);
 /* Why a statement may not change the schema; NULL: it may, as far as dates go. */

@@ -164,15 +164,14 @@ static int supply(struct dbr_db *db, unsigned forms)
     return rc;
 }
 
-int dbr_dates_read_schema(struct dbr_db *db, sqlite3_stmt *first)
+int dbr_dates_read_schema(struct dbr_db *db)
 {
-    int n_schemas = sqlite3_stmt_status(first, SQLITE_STMTSTATUS_REPREPARE, 0) + 1;
-    if (n_schemas == db->schemas_seen || !may_need_subsec(db)) {
+    if (db->dates_known || !may_need_subsec(db)) {
         return SQLITE_OK;
     }
     int rc = look_at_schema(db);
     rc = rc == SQLITE_OK ? supply(db, db->schema_dates.subsec) : rc;
-    db->schemas_seen = rc == SQLITE_OK ? n_schemas : 0;
+    db->dates_known = rc == SQLITE_OK;
     return rc;
 }
 

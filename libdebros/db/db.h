@@ -82,8 +82,7 @@ struct dbr_db {
                                          open */
     bool dates_known;                 /* the next two are as the schema is */
     struct dbr_dates_set schema_dates; /* the functions that it needs */
-    unsigned subsec_forms;            /* a reader: those that are ours, */
-    int schemas_seen;                 /* and how many schemas it has looked at */
+    unsigned subsec_forms;            /* a reader: those that are ours */
     char dates_fault[120]; /* "index NAME", which is on the current time; or "" */
     struct dbr_kv kv;
     /* cached_settings.c */

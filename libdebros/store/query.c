@@ -178,7 +178,6 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     db->caller = job->caller;
     db->kv.clock_ms = dbr_store_clock(store);
     int rc = dbr_dedup_applied(db, meta, &seen);
-    rc = rc == SQLITE_OK ? dbr_dates_read_schema(db, *meta) : rc;
     *index = seen > floor ? seen : floor;
     /* The schema has changed. SQLite would prepare the kept statements again by itself,
      * without the check of db/strict_names.h. */
@@ -186,6 +185,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
         sqlite3_stmt_status(*meta, SQLITE_STMTSTATUS_REPREPARE, 1) > 0) {
         dbr_db_clear_cache(db);
     }
+    rc = rc == SQLITE_OK ? dbr_dates_read_schema(db) : rc;
     if (rc != SQLITE_OK) {
         char words[DBR_VFS_DAMAGE];
         int err = dbr_run_trouble(rc, dbr_db_below(db, rc));

@@ -100,6 +100,20 @@ static void a_reader_finds_out_that_it_needs_subsec(void **state)
     }
 }
 
+static void a_reader_sees_each_change_of_the_schema(void **state)
+{
+    struct fixture f;
+    (void)state;
+    leading_open_newest(&f);
+    must(&f, "CREATE TABLE t(a)");
+    (void)fixture_rows(&f, "default", "SELECT * FROM t");
+    must(&f, "CREATE TABLE u(a)");
+    (void)fixture_rows(&f, "default", "SELECT * FROM u");
+    must(&f, "CREATE VIEW v AS SELECT time('01:02', 'subsec')");
+    assert_string_equal(fixture_rows(&f, "default", "SELECT * FROM v"), "01:02:00.000");
+    fixture_finish(&f);
+}
+
 /* With each kind of date functions that a connection can have. */
 static void a_default_has_the_time_of_its_entry(void **state)
 {
@@ -171,6 +185,7 @@ int main(void)
         cmocka_unit_test(subsec_is_that_of_a_newer_sqlite),
         cmocka_unit_test(a_query_has_one_time),
         cmocka_unit_test(a_reader_finds_out_that_it_needs_subsec),
+        cmocka_unit_test(a_reader_sees_each_change_of_the_schema),
         cmocka_unit_test(a_default_has_the_time_of_its_entry),
         cmocka_unit_test(no_row_brings_the_current_time_into_an_index),
         cmocka_unit_test(a_form_that_an_index_has_gets_subsec_when_it_is_asked_for),
