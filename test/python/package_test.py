@@ -49,7 +49,7 @@ class Blocking(unittest.TestCase):
         with debros.connect(folder, strict_names=True) as db, db.begin() as tx:
             for call in (db.execute, tx.execute, lambda sql: list(db.stream(sql)),
                          lambda sql: db.execute(sql, level="none"),
-                         lambda sql: db.execute(f"CREATE TABLE t AS {sql}")):
+                         lambda sql: db.execute(f"CREATE TABLE strict_copy AS {sql}")):
                 self.assertRaisesRegex(debros.SqlError, "no such column: text", call, wrong)
             node.create_namespace("loose")
             node.namespace("loose").execute(f"CREATE VIEW v AS {wrong}")
