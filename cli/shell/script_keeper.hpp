@@ -37,6 +37,11 @@ class ScriptKeeper
     {
         return statements_.empty();
     }
+    // Whether only the name of a new table holds the statements back.
+    bool awaits_only_rename() const
+    {
+        return rebuilds_ && !has_begun_ && !keys_off_;
+    }
 
   private:
     bool follow_savepoints(const Control &control);

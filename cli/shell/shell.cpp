@@ -152,6 +152,9 @@ class Shell
         if (!reader_.is_terminal() && first_piece(last).size > 0) {
             add(last);
         }
+        if (kept_.awaits_only_rename()) { // it was no rebuild
+            send(kept_.all());
+        }
         if (!kept_.is_empty() && !reader_.is_terminal()) {
             throw Failure(exit_failed, "the end is missing: there is no COMMIT");
         }

@@ -97,6 +97,10 @@ class ShellTransactions(ClusterCase):
         self.say(f"PRAGMA foreign_keys=OFF; {again} {again} {left}", "left 1")
         self.say(f"PRAGMA foreign_keys=ON; {again} {left}", "left 0")
 
+    def test_a_table_can_keep_the_name_of_a_copy(self):
+        self.script("CREATE TABLE _alembic_tmp_old(n); INSERT INTO t VALUES (2);")
+        self.assertEqual(self.committed(), ["1", "2"])
+
     def test_a_program_reads_and_decides(self):
         process = self.start(False)
         self.say("BEGIN;\nUPDATE t SET n = 7;\nSELECT 'n ' || n FROM t;", "n 7")
