@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/invite.h"
 #include "cluster/listings.h"
+#include "cluster/message.h"
 #include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
@@ -18,6 +19,7 @@
 #define CODE_TTL_S      604800u
 #define CODE_TTL_MAX_S  31536000u
 #define GRANT_TTL_MAX_S 3155760000u
+#define ROWS_MAX        (DBR_CLUSTER_MAX_MESSAGE - 1024) /* bytes of a list */
 
 static const struct {
     const char *name;
@@ -399,10 +401,69 @@ int dbr_ns_request_read_arguments(struct dbr_request *request, debros_bytes payl
     return request->subject != NULL && request->note != NULL ? 0 : DEBROS_ENOMEM;
 }
 
+/* If the row is a grant, its note keeps at most `max` bytes and ends in "...". */
+static bool cut_note(debros_value row[2], size_t max, struct dbr_arena *arena)
+{
+    struct dbr_reader key, value;
+    if (row[0].type != DEBROS_TEXT || row[1].type != DEBROS_TEXT) {
+        return true;
+    }
+    debros_bytes *text = &row[1].as.bytes;
+    dbr_reader_init(&key, row[0].as.bytes);
+    dbr_reader_init(&value, *text);
+    for (int word = 0; word < 3; word++) { /* ROLES SINCE BY */
+        (void)dbr_reader_until(&value, ' ');
+    }
+    debros_bytes note = dbr_reader_until(&value, '\0');
+    if (note.len <= max + 3 ||
+        !dbr_bytes_equal(dbr_reader_until(&key, ':'), dbr_bytes_str("may"))) {
+        return true;
+    }
+    while (max > 0 && (note.data[max] & 0xc0) == 0x80) { /* inside a character */
+        max--;
+    }
+    size_t kept = (size_t)(note.data - text->data) + max;
+    uint8_t *cut = dbr_arena_memdup(arena, text->data, kept + 3);
+    if (cut != NULL) {
+        memset(cut + kept, '.', 3);
+        *text = dbr_bytes(cut, kept + 3);
+    }
+    return cut != NULL;
+}
+
+static void write_short_notes(struct dbr_buf *out, struct dbr_sql_reply reply, size_t max)
+{
+    struct dbr_arena arena;
+    debros_result rows = *reply.results;
+    dbr_arena_init(&arena, 0);
+    debros_value *cells =
+        dbr_arena_memdup(&arena, rows.cells, 2 * rows.n_rows * sizeof(*cells));
+    bool has_memory = cells != NULL;
+    for (size_t i = 0; has_memory && i < rows.n_rows; i++) {
+        has_memory = cut_note(&cells[2 * i], max, &arena);
+    }
+    if (has_memory) {
+        rows.cells = cells;
+        reply.results = &rows;
+        dbr_sql_frame_reply(out, 0, &reply);
+    } else {
+        out->failed = true;
+    }
+    dbr_arena_finish(&arena);
+}
+
+/* Every key must be listed. So if the list does not fit a message, notes give way. */
 void dbr_ns_request_write_rows(struct dbr_buf *out, const struct dbr_request *request)
 {
-    if (request->status == 0) {
-        dbr_sql_frame_reply(out, 0, request->sql);
+    if (request->status != 0) {
+        return;
+    }
+    dbr_sql_frame_reply(out, 0, request->sql);
+    for (size_t max = DBR_NS_NOTE_MAX; max > 0 && !out->failed && out->len > ROWS_MAX &&
+                                       dbr_listing_has_rows(request->sql);) {
+        max /= 2;
+        dbr_buf_clear(out);
+        write_short_notes(out, *request->sql, max);
     }
 }
 

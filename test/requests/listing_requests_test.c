@@ -1,3 +1,8 @@
+#include <stdio.h>
+
+#include "cluster/message.h"
+#include "cluster/tenancy.h"
+#include "requests/ns_requests.h"
 #include "sim/tenant.h"
 
 static struct fixture f;
@@ -48,6 +53,52 @@ static void a_tenant_does_not_see_what_others_have_dropped(void **state)
     assert_int_equal(rows(DBR_REQUEST_NS_LIST_DROPPED, "", ""), 0);
 }
 
+/* Sends `n` equal grants as a member does, and returns the value that arrives. */
+static debros_bytes send_grants(struct dbr_request *got, size_t n, const char *value)
+{
+    static const char *const names[] = {"key", "value"};
+    char key[128];
+    struct dbr_buf out = {0};
+    debros_value *cells = dbr_arena_calloc(&got->arena, 2 * n, sizeof(*cells));
+    (void)snprintf(key, sizeof(key), "may:%063d:%052d", 0, 0);
+    for (size_t i = 0; i < n; i++) {
+        cells[2 * i] = dbr_sql_text(key);
+        cells[2 * i + 1] = dbr_sql_text(value);
+    }
+    debros_result list = {names, names, cells, .n_columns = 2, .n_rows = n};
+    struct dbr_sql_reply reply = {.detail = "", .results = &list, .n_results = 1};
+    dbr_ns_request_write_rows(&out, &(struct dbr_request){.sql = &reply});
+    assert_true(out.len < DBR_CLUSTER_MAX_MESSAGE);
+    dbr_sql_reply_destroy(got->sql);
+    assert_int_equal(dbr_ns_request_read_rows(got, dbr_bytes(out.data, out.len), NULL),
+                     0);
+    dbr_buf_finish(&out);
+    assert_int_equal(got->sql->results->n_rows, n);
+    return got->sql->results->cells[2 * n - 1].as.bytes;
+}
+
+static void the_longest_list_fits_a_message(void **state)
+{
+    struct dbr_request got = {0};
+    char value[400];
+    (void)state;
+    dbr_arena_init(&got.arena, 0);
+    const char *roles = "reader,@1790000000,publisher,@1790000000";
+    size_t head =
+        (size_t)snprintf(value, sizeof(value), "%s 1780000000 %052d ", roles, 0);
+    for (size_t i = 0; i < DBR_NS_NOTE_MAX; i += 4) {
+        memcpy(value + head + i, "\xf0\x9f\x94\x91", 5);
+    }
+    assert_true(dbr_bytes_equal(send_grants(&got, 9000, value), dbr_bytes_str(value)));
+    debros_bytes cut = send_grants(&got, DBR_GRANTS_MAX, value);
+    assert_in_range(cut.len, head + 3, head + DBR_NS_NOTE_MAX);
+    assert_int_equal((cut.len - 3 - head) % 4, 0);
+    assert_memory_equal(cut.data, value, cut.len - 3);
+    assert_memory_equal(cut.data + cut.len - 3, "...", 3);
+    dbr_sql_reply_destroy(got.sql);
+    dbr_arena_finish(&got.arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -55,6 +106,7 @@ int main(void)
                                         up, down),
         cmocka_unit_test_setup_teardown(a_tenant_does_not_see_what_others_have_dropped,
                                         up, down),
+        cmocka_unit_test(the_longest_list_fits_a_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
