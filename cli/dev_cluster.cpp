@@ -48,6 +48,14 @@ ClientSettings probe_settings()
     return settings;
 }
 
+bool is_refusal(const std::exception &problem)
+{
+    const auto *failure = dynamic_cast<const Failure *>(&problem);
+    const auto *error = dynamic_cast<const debros::Error *>(&problem);
+    return (failure && failure->code() == exit_refused) ||
+           (error && error->err() == DEBROS_EACCES);
+}
+
 std::string last_line(const std::string &path)
 {
     std::string text = exists(path) ? read_all(path) : "";
@@ -154,8 +162,8 @@ std::vector<std::string> DevCluster::invites(size_t count)
             while (texts.size() < count) {
                 texts.push_back(session.node().invite().get());
             }
-        } catch (const std::exception &) {
-            if (Clock::now() > end) {
+        } catch (const std::exception &problem) {
+            if (is_refusal(problem) || Clock::now() > end) {
                 throw;
             }
         }
@@ -207,9 +215,11 @@ bool DevCluster::answers(Member &member, bool &votes)
         votes = role == DEBROS_ROLE_LEADER || role == DEBROS_ROLE_FOLLOWER ||
                 role == DEBROS_ROLE_CANDIDATE;
         return true;
-    } catch (const std::exception &) {
+    } catch (const std::exception &problem) {
         member.session.reset();
-        return false;
+        // The same if the key was revoked. A new member may only not know its key yet.
+        votes = member.joined && is_refusal(problem);
+        return votes;
     }
 }
 

@@ -68,6 +68,21 @@ class Dev(FolderCase):
         eventually(User(cluster.dir(1), key).ok, "ns list")
         self.assertFalse(os.path.exists(f"{cluster.dir(1)}/operator.key"))
 
+    def test_it_starts_with_a_revoked_operator_key(self):
+        folder, key = f"{self.folder}/revoked", f"{self.folder}/new.key"
+        cluster = Cluster(folder, 1)
+        self.addCleanup(cluster.stop)
+        cluster.start()
+        old = User(cluster.dir(1), f"{cluster.dir(1)}/operator.key")
+        peer = old.json("ns grants")[0]["peer_id"]
+        old.ok("ns grant * admin", run("identity", "new", key).stdout.strip())
+        old.ok("ns revoke *", peer)
+        cluster.stop()
+        cluster.start()
+        eventually(User(cluster.dir(1), key).ok, "ns list")
+        cluster.stop()
+        self.fails(run("dev", "--nodes", 2, "--data-dir", folder), 3, "operator.key")
+
 
 if __name__ == "__main__":
     main()
