@@ -13,7 +13,7 @@ struct dbr_stack_limits {
     uint32_t window;          /* receive window of a stream; default and minimum
                                  262,144 */
     uint32_t window_max;      /* maximum of the window, which grows automatically; default
-                                 1,048,576 */
+                                 16 MiB */
     uint32_t send_buffer;     /* bytes of a stream that are queued and not framed yet;
                                  default 262,144 */
     uint32_t pongs;           /* answers to yamux pings that the peer has not read;

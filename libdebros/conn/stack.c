@@ -21,7 +21,7 @@ void dbr_stack_limits_default(struct dbr_stack_limits *limits)
         .streams_in = 128,
         .streams_out = 128,
         .window = 262144,
-        .window_max = 1048576,
+        .window_max = 16u << 20,
         .send_buffer = 262144,
         .pongs = 32,
         .control_backlog = 65536,

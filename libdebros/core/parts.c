@@ -38,6 +38,7 @@
 #define MESSAGE_MAX       (20u << 20) /* SQL messages: the largest answer and its frame */
 #define RAFT_MESSAGE_MAX  (16u << 20) /* entries, or the description of a snapshot */
 #define PUBSUB_SEND_QUEUE (4u << 20)
+#define SNAPSHOT_SEND_QUEUE ((DBR_TRANSFER_WINDOW_MAX + 4) * DBR_TRANSFER_MESSAGE)
 
 enum {
     MEMBERS = 1u << DBR_CORE_MEMBER,
@@ -90,7 +91,7 @@ static const struct dbr_part parts[] = {
                                .stream = dbr_snapshots_stream,
                                .protocol = {"/debros/snapshot/1.0.0", DBR_PEER_MEMBER,
                                             DBR_TRANSFER_MESSAGE,
-                                            8 * DBR_TRANSFER_MESSAGE}},
+                                            SNAPSHOT_SEND_QUEUE}},
     /* The configuration has its protocol id. */
     [DBR_PROTOCOL_DHT] = {.nodes = MEMBERS,
                           .create = dbr_dht_part_create,

@@ -35,6 +35,10 @@ void dbr_snapshots_destroy(struct dbr_core *core)
 static void recv(struct dbr_core *core, const struct dbr_swarm_event *event, dbr_time now)
 {
     char peer[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_info info;
+    if (dbr_swarm_peer_info(core->swarm, &event->peer, &info)) {
+        dbr_transfer_set_rtt(core->transfer, event->stream, info.rtt_us / 1000);
+    }
     if (dbr_transfer_recv(core->transfer, event->stream, &event->peer, event->message,
                           now) == 0) {
         return;

@@ -5,14 +5,15 @@
 
 #include "base/ring.h"
 #include "transfer/transfer.h"
+#include "transfer/window.h"
 
 #define DBR_TRANSFER_MODULE       "snapshot"
 #define DBR_TRANSFER_COPIES_MAX   2u
 #define DBR_TRANSFER_STREAMS_MAX  64u
 #define DBR_TRANSFER_EVENTS_MAX   65536u
 #define DBR_TRANSFER_FETCHES_MAX  8192u
-#define DBR_TRANSFER_ASKED_MAX    16u     /* fetches of a receiver without an answer: a
-                                             sender before 0.8 takes no more */
+#define DBR_TRANSFER_ASKED_MAX    256u    /* fetches of a receiver without an answer, */
+#define DBR_TRANSFER_ASKED_FIRST  16u     /* until the sender says `takes_more` */
 #define DBR_TRANSFER_CREDIT_LEAST 1048576 /* bytes that may be sent after a pause, at
                                              least */
 #define DBR_TRANSFER_DAMAGES_MAX  2u      /* of one snapshot; after that the receiver
@@ -88,6 +89,8 @@ struct dbr_receiver {
     uint64_t received; /* bytes that were given to the disk worker */
     uint64_t asked;
     uint32_t n_asked; /* fetches on the stream without an answer */
+    bool may_grow;    /* the sender has said `takes_more` */
+    struct dbr_transfer_window window;
     uint32_t jobs; /* disk jobs that still run */
     uint32_t damages;
     dbr_time open_at;

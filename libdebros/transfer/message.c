@@ -24,6 +24,7 @@ int dbr_transfer_encode(struct dbr_buf *out, const struct dbr_transfer_message *
         break;
     case DBR_TRANSFER_CHUNK_OF:
         chunk.offset = message->offset;
+        chunk.takes_more = message->takes_more;
         frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_CHUNK;
         frame.chunk = &chunk;
         break;
@@ -61,6 +62,7 @@ static int take(struct dbr_transfer_message *out, const DbrPb__TransferFrame *fr
         id = frame->chunk->id;
         out->offset = frame->chunk->offset;
         out->data = payload;
+        out->takes_more = frame->chunk->takes_more;
         ok = payload.len > 0 && payload.len <= DBR_TRANSFER_CHUNK;
         break;
     case DBR_PB__TRANSFER_FRAME__BODY_GONE:

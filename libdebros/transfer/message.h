@@ -10,6 +10,7 @@
                                                              most */
 #define DBR_TRANSFER_MESSAGE (DBR_TRANSFER_CHUNK + 1024u) /* bytes of one message, at
                                                              most */
+#define DBR_TRANSFER_WINDOW_MAX 64u /* chunks that a receiver asks for ahead */
 
 enum dbr_transfer_type {
     DBR_TRANSFER_FETCH,
@@ -24,6 +25,7 @@ struct dbr_transfer_message {
     uint64_t offset;   /* FETCH, CHUNK_OF */
     uint32_t length;   /* FETCH: 1 to DBR_TRANSFER_CHUNK */
     debros_bytes data; /* CHUNK_OF; borrowed */
+    bool takes_more;   /* CHUNK_OF: the receiver may grow its window */
 };
 
 /* Appends the message. Returns 0 or ENOMEM. */

@@ -85,14 +85,24 @@ static uint32_t chunk_at(const struct dbr_transfer *t, uint64_t offset)
     return left < t->config.limits.chunk ? (uint32_t)left : t->config.limits.chunk;
 }
 
+static uint64_t window_bytes(const struct dbr_transfer *t)
+{
+    const struct dbr_receiver *r = &t->receiver;
+    uint64_t least = (uint64_t)t->config.limits.window * t->config.limits.chunk;
+    uint64_t most = (uint64_t)DBR_TRANSFER_WINDOW_MAX * t->config.limits.chunk;
+    uint64_t wanted = r->window.bytes < most ? r->window.bytes : most;
+    return r->may_grow && wanted > least ? wanted : least;
+}
+
 /* Small files fill the window with many fetches, so their number has a limit too. */
 static void ask_for_more(struct dbr_transfer *t)
 {
     struct dbr_receiver *r = &t->receiver;
-    uint64_t window = (uint64_t)t->config.limits.window * t->config.limits.chunk;
+    uint64_t window = window_bytes(t);
+    uint32_t fetches = r->may_grow ? DBR_TRANSFER_ASKED_MAX : DBR_TRANSFER_ASKED_FIRST;
     while (r->stream != 0 && r->state == DBR_RECEIVER_FETCHING &&
            r->asked < r->descriptor.total && r->asked - r->written < window &&
-           r->n_asked < DBR_TRANSFER_ASKED_MAX) {
+           r->n_asked < fetches) {
         struct dbr_transfer_message message = {.type = DBR_TRANSFER_FETCH,
                                                .offset = r->asked,
                                                .length = chunk_at(t, r->asked)};
@@ -125,7 +135,16 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
     r->talked = t->now;
     r->asked = r->received;
     r->n_asked = 0;
+    r->may_grow = false;
+    r->window = (struct dbr_transfer_window){0};
     ask_for_more(t);
+}
+
+void dbr_transfer_set_rtt(struct dbr_transfer *t, uint64_t stream, uint32_t rtt_ms)
+{
+    if (stream == t->receiver.stream) {
+        dbr_transfer_window_rtt(&t->receiver.window, rtt_ms);
+    }
 }
 
 void dbr_receiver_stream_closed(struct dbr_transfer *t)
@@ -254,6 +273,7 @@ static int take_chunk(struct dbr_transfer *t, const struct dbr_transfer_message 
     r->heard = r->talked = t->now;
     r->received += message->data.len;
     r->n_asked--;
+    r->may_grow = message->takes_more;
     give_job(t, DBR_BULK_WRITE, message->offset, message->data);
     return 0;
 }
@@ -396,6 +416,7 @@ void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         begin_at(t, job->offset);
     } else if (job->type == DBR_BULK_WRITE) {
         r->written = job->offset + job->data.len;
+        dbr_transfer_window_add(&r->window, job->data.len, t->now);
         tell_progress(t);
         go_on(t);
     } else if (job->done) {

@@ -298,6 +298,7 @@ static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         struct dbr_transfer_message message = {
             .type = DBR_TRANSFER_CHUNK_OF,
             .offset = job->offset,
+            .takes_more = t->config.limits.fetches >= DBR_TRANSFER_ASKED_MAX,
             .data = dbr_bytes(job->data.data, job->data.len)};
         memcpy(message.id, copy->id, sizeof(message.id));
         dbr_transfer_push_message(t, out->stream, &message);

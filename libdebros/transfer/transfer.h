@@ -4,9 +4,9 @@
  *   sender    freezes the databases when the log needs a snapshot, has them copied and
  *             hashed, answers fetches at a limited rate, and keeps the copy until nobody
  *             has fetched from it for a minute
- *   receiver  fetches with a small window, has every chunk written to the disk at once,
- *             continues where it was after a lost connection or a restart, and has all
- *             files hashed at the end
+ *   receiver  fetches a window of chunks ahead, has every chunk written to the disk at
+ *             once, continues where it was after a lost connection or a restart, and has
+ *             all files hashed at the end
  *
  * Memory: a window of chunks on each side, never a whole file. */
 #ifndef DBR_TRANSFER_TRANSFER_H
@@ -30,8 +30,8 @@ struct dbr_transfer_limits {
                             the log and SQL */
     uint32_t chunk;      /* bytes that a receiver asks for at once; default and maximum
                             DBR_TRANSFER_CHUNK */
-    uint32_t window;     /* chunks that a receiver has asked for and not yet received;
-                            default 4 */
+    uint32_t window;     /* chunks that a receiver has asked for and not yet written,
+                            at first; it grows with the round trip; default 4 */
     uint32_t reads;      /* disk reads of the sender at the same time; default 4 */
     uint32_t fetches;    /* fetches of one stream that may wait; default 512: a
                             receiver before 0.8 asks for all files of its window */
@@ -76,6 +76,8 @@ void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now);
 /* The result of OPEN: a stream, or an error. */
 void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
                          dbr_time now);
+/* The round-trip time of the connection of `stream`; 0: not known. */
+void dbr_transfer_set_rtt(struct dbr_transfer *t, uint64_t stream, uint32_t rtt_ms);
 
 /* ---- In: both ------------------------------------------------------------------ */
 

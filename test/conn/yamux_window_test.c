@@ -135,8 +135,19 @@ static void a_window_used_up_within_four_round_trips_doubles(void **state)
     assert_int_equal(use_up(t, 1, 262144), 262144);
     t->now += 40;
     assert_int_equal(use_up(t, 1, 262144), 262144 + 524288);
-    t->now += 40; /* window_max is reached */
+    t->now += 11; /* from a mebibyte on, one round trip counts */
     assert_int_equal(use_up(t, 1, 524288), 524288);
+    for (uint32_t window = 1u << 20; window <= 16u << 20; window *= 2) {
+        t->now += 10;
+        for (uint32_t used = 0; used < window / 2; used += 262144) {
+            assert_int_equal(give_frame(t, DATA, 0, 1, 262144), 0);
+            expect_event(t, DBR_YAMUX_DATA, 1);
+        }
+        dbr_yamux_consume(t->y, dbr_yamux_find(t->y, 1), window / 2);
+        flush(t, true);
+        assert_int_equal(next_frame(t).length,
+                         window / 2 + (window < 16u << 20 ? window : 0));
+    }
     session_free(t);
 }
 

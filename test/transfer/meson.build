@@ -1,2 +1,2 @@
-test_programs += {'transfer_tests': {'files': ['descriptor', 'events', 'job', 'message', 'receiver', 'sender', 'transfer'],
+test_programs += {'transfer_tests': {'files': ['descriptor', 'events', 'job', 'message', 'receiver', 'sender', 'transfer', 'window'],
   'dependencies': [dep_inside, dep_test]}}

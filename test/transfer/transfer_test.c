@@ -77,6 +77,39 @@ static void a_thousand_small_files_come_from_a_sender_of_0_7(void **state)
     rig_finish(&rig);
 }
 
+/* Each round trip of 200 ms carries what the receiver has asked for. */
+static int count_round_trips(uint32_t senders_fetches)
+{
+    struct rig rig;
+    struct dbr_transfer_limits limits;
+    int n = 0;
+    dbr_transfer_limits_default(&limits);
+    limits.chunk = 50;
+    limits.fetches = senders_fetches;
+    rig_init(&rig, &limits);
+    rig_offer(&rig);
+    rig_fetch(&rig);
+    for (; rig.to.status != 0; n++) {
+        while (rig_step(&rig, &rig.to)) {
+        }
+        rig.now += 200;
+        dbr_transfer_set_rtt(rig.to.t, rig.to.stream, 200);
+        while (rig_step(&rig, &rig.from)) {
+        }
+        assert_true(rig.to.n_jobs <= DBR_TRANSFER_WINDOW_MAX + 1 && n < 1000);
+    }
+    assert_received(&rig);
+    rig_finish(&rig);
+    return n;
+}
+
+static void the_window_grows_with_the_round_trip_if_the_sender_allows_it(void **state)
+{
+    (void)state;
+    assert_in_range(count_round_trips(512), TOTAL / 50 / DBR_TRANSFER_WINDOW_MAX, 16);
+    assert_true(count_round_trips(16) >= TOTAL / 50 / 5);
+}
+
 static void a_stranger_to_it_says_nothing(void **state)
 {
     (void)state;
@@ -97,6 +130,7 @@ int main(void)
         cmocka_unit_test(it_goes_on_after_every_cut),
         cmocka_unit_test(many_cuts_do_not_stop_it),
         cmocka_unit_test(a_thousand_small_files_come_from_a_sender_of_0_7),
+        cmocka_unit_test(the_window_grows_with_the_round_trip_if_the_sender_allows_it),
         cmocka_unit_test(a_stranger_to_it_says_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
