@@ -61,6 +61,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
         bool more = apply_committed(c);
         more |= dbr_repair_barrier(c);
         more |= dbr_inbox_deliver_kept(c);
+        more |= dbr_slow_disk_settle(c);
         more |= dbr_requests_settle(c);
         dbr_reads_settle(c);
         if (!more) {
@@ -234,7 +235,8 @@ dbr_time dbr_consensus_deadline(const struct dbr_consensus *c)
 
 static void look_at_clock(struct dbr_consensus *c)
 {
-    if (dbr_step_is_due(c)) {
+    bool is_due = dbr_step_is_due(c);
+    if (!dbr_slow_disk_holds_back(c, is_due) && is_due) {
         dbr_repair_new_term(c);
         dbr_step_timeout(c, dbr_repair_stands(c));
     }

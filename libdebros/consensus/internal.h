@@ -19,6 +19,7 @@
 #include "consensus/reads.h"
 #include "consensus/repairs.h"
 #include "consensus/requests.h"
+#include "consensus/slow_disk.h"
 #include "consensus/snapshot.h"
 #include "consensus/step.h"
 #include "consensus/writes.h"
@@ -89,6 +90,7 @@ struct dbr_consensus {
     struct dbr_requests requests;
     struct dbr_reads reads;
     struct dbr_lag lag;
+    struct dbr_slow_disk slow_disk;
     bool role_changed;
     struct dbr_role_told told;
 };

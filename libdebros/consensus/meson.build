@@ -19,6 +19,7 @@ consensus_sources = files(
   'repair_election.c',
   'repair_refuse.c',
   'requests.c',
+  'slow_disk.c',
   'snapshot.c',
   'start.c',
   'status.c',

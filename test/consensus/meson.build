@@ -10,7 +10,7 @@ test('consensus-sim', executable('consensus_sim_test', 'consensus_sim_test.c',
   suite: ['consensus', 'sim'], timeout: 300, env: poor_env)
 test_programs += {'consensus_tests': {'files': ['absence', 'configuration', 'consensus', 'divergence', 'entries', 'events', 'inbox',
                 'lag', 'log_bytes', 'log_queue', 'log_state', 'message', 'outbox', 'post', 'reads', 'repair_append',
-                'repair_commit', 'repair_election', 'repair_refuse', 'requests', 'snapshot', 'start', 'status',
+                'repair_commit', 'repair_election', 'repair_refuse', 'requests', 'slow_disk', 'snapshot', 'start', 'status',
                 'step', 'writes'],
   'dependencies': [dep_consensus_test, dep_fault,
                    declare_dependency(link_with: lib_consensus_sim)],

@@ -12,7 +12,8 @@
 static dbr_time disk_delay(struct sim_world *w, const struct sim_node *node)
 {
     uint64_t spread = w->now < node->disk_slow_until ? 400 : 10;
-    return 1 + dbr_rng_below(&w->disk_rng, spread);
+    uint64_t hang = w->now < node->disk_hangs_until ? node->disk_hangs_until - w->now : 0;
+    return hang + 1 + dbr_rng_below(&w->disk_rng, spread);
 }
 static void push_job(struct sim_world *w, int i, enum sim_event_type type,
                      struct dbr_query_job *query, dbr_time delay)

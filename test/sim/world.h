@@ -248,6 +248,7 @@ struct sim_node {
     struct dbr_peer_cache_job *network; /* at the disk; NULL: none */
     struct dbr_list ops;
     dbr_time disk_slow_until;
+    dbr_time disk_hangs_until; /* by a test */
     dbr_time disk_full_until; /* told as measured, by a test */
     dbr_time paused_until;
     dbr_time not_before; /* its next deadline */
