@@ -48,6 +48,17 @@ static int progress(void *data)
             deadline->now_ms(deadline->data) >= deadline->at_ms);
 }
 
+/* One step of the virtual machine can walk through a whole table: DELETE without WHERE,
+ * DROP TABLE, count(*). Entries of statements count only steps, as they always did. */
+static int page_was_read(void *data)
+{
+    struct dbr_db *db = data;
+    bool counts = db->quick || db->kind == DBR_DB_READER || db->proposes != 0;
+    return counts && ++db->pages_read % DBR_DB_PAGE_UNIT == 0 && progress(db) != 0
+               ? SQLITE_INTERRUPT
+               : SQLITE_OK;
+}
+
 static void set_limits(sqlite3 *sql)
 {
     /* The same on every replica: they decide what succeeds. */
@@ -157,6 +168,8 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
         dbr_leader_file_join(db);
     }
     sqlite3_progress_handler(sql, DBR_DB_STEP_UNIT, progress, db);
+    struct dbr_vfs_progress on_read = {page_was_read, db};
+    (void)sqlite3_file_control(sql, "main", DBR_VFS_SET_PROGRESS, &on_read);
     return rc;
 }
 
@@ -452,6 +465,7 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     db->changes_base = sqlite3_total_changes64(db->sql);
     db->units_left = (uint64_t)db->max_steps * (1000000 / DBR_DB_STEP_UNIT);
     db->stopped = false;
+    db->pages_read = 0;
     db->schema_changed = false;
     sqlite3_set_last_insert_rowid(db->sql, 0);
 }

@@ -19,8 +19,9 @@
 
 #define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
 #define DBR_DB_MAX_LENGTH (64 << 20)     /* bytes of one value or row */
-#define DBR_DB_MAX_MS     60000u         /* of the leader's statement: others wait */
+#define DBR_DB_MAX_MS     60000u         /* of a tenant's write: others wait */
 #define DBR_DB_STEP_UNIT  1000           /* virtual machine steps between looks */
+#define DBR_DB_PAGE_UNIT  128u           /* pages that are read between looks */
 #define DBR_DB_INTERNAL   "_debros_"     /* our tables begin so */
 #define DBR_DB_CLOCK      "debros_clock" /* functions of kv.c, for its statements only */
 #define DBR_DB_LEFT       "debros_left"
@@ -109,6 +110,7 @@ struct dbr_db {
                              /* progress */
     unsigned max_steps; /* applier: millions, of one transaction */
     uint64_t units_left;
+    uint32_t pages_read;
     bool quick;   /* give up at the first look */
     bool stopped; /* it did */
     struct dbr_db_deadline deadline;

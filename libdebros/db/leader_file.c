@@ -143,7 +143,9 @@ static int database_read(sqlite3_file *base, void *out, int len, sqlite3_int64 o
     uint32_t number = (uint32_t)(offset / DBR_PAGE_SIZE) + 1;
     size_t from = (size_t)(offset % DBR_PAGE_SIZE);
     uint32_t n_pages = 0;
-    int rc = count_pages(leader, &n_pages);
+    const struct vfs_file *file = (const struct vfs_file *)base;
+    int rc = leader->is_rolled_back ? SQLITE_OK : dbr_vfs_progress(file);
+    rc = rc == SQLITE_OK ? count_pages(leader, &n_pages) : rc;
     if (rc != SQLITE_OK || from + (size_t)len > DBR_PAGE_SIZE) {
         return rc != SQLITE_OK ? rc : SQLITE_IOERR_READ;
     }
@@ -227,6 +229,10 @@ static int answer_pragma(char **words)
 static int database_control(sqlite3_file *base, int op, void *arg)
 {
     struct leader *leader = self(base);
+    if (op == DBR_VFS_SET_PROGRESS) {
+        ((struct vfs_file *)base)->progress = *(const struct dbr_vfs_progress *)arg;
+        return SQLITE_OK;
+    }
     if (op == SQLITE_FCNTL_PRAGMA) {
         return answer_pragma(arg);
     }

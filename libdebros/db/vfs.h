@@ -40,6 +40,14 @@ int dbr_vfs_guard(struct dbr_fs *fs, struct dbr_file *file);
  * pages another SQLite must not move to the database. */
 #define DBR_VFS_HAS_OLD_WAL 1145196119
 
+/* For sqlite3_file_control(): the connection calls *(struct dbr_vfs_progress *) before it
+ * reads a page of the database. A code other than SQLITE_OK ends the statement. */
+#define DBR_VFS_SET_PROGRESS 1145196120
+struct dbr_vfs_progress {
+    int (*call)(void *data); /* NULL: nothing */
+    void *data;
+};
+
 /* What was found damaged last, in words with file and offset; "": nothing. Or, when a
  * database is locked at its opening, who has it open. Any thread. */
 #define DBR_VFS_DAMAGE 384

@@ -44,6 +44,10 @@ int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
 static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
 {
     struct vfs_file *file = self(base);
+    int stop = dbr_vfs_progress(file);
+    if (stop != SQLITE_OK) {
+        return stop;
+    }
     int err = dbr_vfs_write_head(file);
     if (err != 0) {
         return dbr_vfs_failure(file->side, err, SQLITE_IOERR_READ);
@@ -199,6 +203,10 @@ static int file_size(sqlite3_file *base, sqlite3_int64 *out)
 
 static int file_control(sqlite3_file *base, int op, void *arg)
 {
+    if (op == DBR_VFS_SET_PROGRESS) {
+        self(base)->progress = *(const struct dbr_vfs_progress *)arg;
+        return SQLITE_OK;
+    }
     if (op == DBR_VFS_HAS_OLD_WAL) {
         *(bool *)arg = self(base)->node->has_old_wal;
         return SQLITE_OK;

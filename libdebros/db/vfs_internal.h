@@ -112,7 +112,15 @@ struct vfs_file {
     bool is_held; /* other programs cannot use the database */
     /* leader_file.c's, which need nothing else of the above */
     struct leader *leader;
+    /* a database's, also of leader_file.c */
+    struct dbr_vfs_progress progress;
 };
+
+static inline int dbr_vfs_progress(const struct vfs_file *file)
+{
+    return file->progress.call == NULL ? SQLITE_OK
+                                       : file->progress.call(file->progress.data);
+}
 
 /* vfs_file.c */
 /* SQLite's xOpen. */

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/exhaustion.h"
 #include "internal.h"
+#include "sql/abandon.h"
 
 #define IN_FLIGHT_MAX 8u   /* batches that are proposed and not committed */
 #define SHORT_MS      500u /* after a shortage */
@@ -29,6 +30,7 @@ void dbr_sql_execution_finish(struct dbr_sql *sql)
     struct dbr_sql_batch *batch = running(sql);
     dbr_apply_job_destroy(sql->execution.job);
     sql->execution.job = NULL;
+    dbr_free(sql->execution.requests);
     if (batch != NULL) {
         dbr_list_remove(&batch->link);
         dbr_free(batch);
@@ -142,7 +144,9 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
         execution->job = create_job(execution, &entry);
     }
     dbr_buf_finish(&entry);
-    if (execution->job == NULL) {
+    if (execution->job == NULL || !dbr_abandon_begin(sql, batch, execution->job)) {
+        dbr_apply_job_destroy(execution->job);
+        execution->job = NULL;
         give_back(sql, now + sql->config.limits.retry_ms / 10);
         return;
     }
@@ -177,6 +181,7 @@ bool dbr_sql_can_execute(const struct dbr_sql *sql)
 void dbr_sql_execution_leave(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_execution *execution = &sql->execution;
+    dbr_abandon_all(sql); /* the entries of the next leader need the applier */
     if (execution->has_more) {
         execution->has_more = false;
         execution->is_cut = true;
@@ -345,6 +350,7 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
     struct dbr_sql_execution *execution = &sql->execution;
     bool went_on = job->entries == NULL; /* parts before these are in the log */
     execution->has_more = false;
+    execution->n_requests = 0;
     if (running(sql) == NULL) {
         return;
     }

@@ -15,6 +15,7 @@ enum {
     LOOK_MS = 50,    /* whether the clock can run */
     AGAIN_MS = 1000, /* after a failure */
     TIMEOUT_MS = 10000,
+    DELAY_MS = 60000, /* the delay of a write counts for once to twice this time */
 };
 
 static uint64_t count(const struct dbr_sql_clock *clock, dbr_time now)
@@ -54,14 +55,27 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     clock->term = status.term;
     clock->base_ms = sql->expiry.clock_ms + 1;
     clock->since = dbr_time_add(now, sql->expiry.due_ms == 0 ? 0 : GRACE_MS);
-    clock->delay = 0;
+    clock->delay = clock->new_delay = 0;
+    clock->delay_until = dbr_time_add(now, DELAY_MS);
     return count(clock, now);
 }
 
 void dbr_sql_clock_applied(struct dbr_sql *sql, dbr_time proposed_at, dbr_time now)
 {
     dbr_time delay = now > proposed_at ? now - proposed_at : 0;
-    sql->clock.delay = delay > sql->clock.delay ? delay : sql->clock.delay;
+    struct dbr_sql_clock *clock = &sql->clock;
+    clock->delay = delay > clock->delay ? delay : clock->delay;
+    clock->new_delay = delay > clock->new_delay ? delay : clock->new_delay;
+}
+
+/* One slow write must not make keys late for the rest of the term. */
+static void forget_delay(struct dbr_sql_clock *clock, dbr_time now)
+{
+    if (clock->delay_until <= now) {
+        clock->delay = clock->new_delay;
+        clock->new_delay = 0;
+        clock->delay_until = dbr_time_add(now, DELAY_MS);
+    }
 }
 
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry)
@@ -95,6 +109,7 @@ dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql)
 void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_clock *clock = &sql->clock;
+    forget_delay(clock, now);
     if (dbr_sql_expiry_deadline(sql) > now) {
         return;
     }

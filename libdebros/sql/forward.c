@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "internal.h"
+#include "sql/abandon.h"
 #include "sql/reason.h"
 #include "sql/upstream.h"
 
@@ -197,6 +198,8 @@ void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr
         p->stream = 0; /* nobody to tell */
         if (p->is_query || (p->state == DBR_PENDING_WAITING && !p->sent)) {
             dbr_sql_finish(sql, p, NULL, now);
+        } else {
+            dbr_abandon_orphan(sql, p, now);
         }
     }
 }
@@ -277,7 +280,9 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         return;
     }
     uint32_t timeout = frame->timeout_ms != 0 ? frame->timeout_ms : DEFAULT_TIMEOUT_MS;
-    timeout = timeout > MAX_TIMEOUT_MS ? MAX_TIMEOUT_MS : timeout;
+    if (timeout > MAX_TIMEOUT_MS && (is_query || caller.kind == DBR_CALLER_TENANT)) {
+        timeout = MAX_TIMEOUT_MS;
+    }
     dbr_time deadline = dbr_time_to_answer(now, timeout);
     struct dbr_pending *p = is_query ? dbr_sql_admit_read(sql, &frame->query, deadline)
                                      : dbr_sql_admit(sql, &frame->transaction, deadline);
@@ -302,7 +307,7 @@ static void recv_cancel(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_t
     struct dbr_pending *tmp;
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (!p->is_local && p->is_query && p->stream == stream && p->remote_id == id) {
+        if (!p->is_local && p->stream == stream && p->remote_id == id) {
             dbr_sql_finish(sql, p, NULL, now);
             return;
         }

@@ -25,6 +25,7 @@ struct dbr_sql_batch {
     dbr_time proposed_at;
     bool committed;        /* the outcomes are on their way */
     bool writes_system;
+    bool uses_clock;       /* it may give keys a time to live */
     bool is_trial;         /* steps TRY of sql/tx.h: it has no entry of its own */
     bool is_executed;      /* it ran before it was in the log */
     dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
@@ -42,6 +43,8 @@ struct dbr_sql_execution {
     uint32_t single;   /* so many batches have one request */
     bool is_cut;       /* the last entry has no end in the log */
     dbr_time retry_at; /* the next one that nobody waits for, not before */
+    struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */
+    size_t n_requests;                  /* of the job that the applier has */
 };
 
 /* The leader's; see expiry.c. */
@@ -51,7 +54,10 @@ struct dbr_sql_clock {
     dbr_time since;
     uint64_t ready_term;  /* of which the next one is */
     uint64_t ready_index; /* the last command of other leaders */
-    uint64_t delay;       /* ms, the longest from an entry's making to its end */
+    uint64_t delay;       /* ms, the longest recent time from the making to the end of
+                             an entry that gives keys a time to live */
+    uint64_t new_delay;   /* the same, of those that still count */
+    dbr_time delay_until; /* after this time */
     bool is_running;      /* a removal is on its way */
     dbr_time retry_at;    /* the next one, not before */
 };

@@ -29,6 +29,15 @@ struct dbr_apply_outcome {
     struct dbr_sql_reply *reply; /* the receiver's */
 };
 
+/* One transaction of an entry that the leader runs; see abandon.h. */
+struct dbr_apply_request {
+    struct dbr_sql_key key;
+    bool has_time_limit; /* a tenant's */
+    bool is_overdue;     /* the applier's: it has passed this limit */
+    /* The one field that the node thread writes while the applier has the job. */
+    atomic_bool is_abandoned;
+};
+
 /* An entry to be proposed. */
 struct dbr_apply_part {
     struct dbr_apply_part *next;
@@ -74,6 +83,8 @@ struct dbr_apply_job {
                     */
     uint64_t term; /* EXECUTE: of the leadership, and */
     uint64_t after;  /* the newest command that the log has */
+    struct dbr_apply_request *requests; /* EXECUTE: borrowed; may be fewer, or none */
+    size_t n_requests;
     /* out */
     int status; /* a shortage: give the same job again; EIO: the node cannot go on */
     debros_detail detail;

@@ -35,6 +35,16 @@ void dbr_sql_batch_retry(struct dbr_sql *sql, struct dbr_sql_batch *batch,
 
 /* ---- Writes ---------------------------------------------------------------------- */
 
+static bool uses_clock(const struct dbr_pending *p)
+{
+    for (size_t i = 0; i < p->transaction.n_statements && !p->is_expiry; i++) {
+        if (dbr_opcode_needs_clock(dbr_opcode_of(p->transaction.statements[i].sql))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
                    struct dbr_buf *entry, uint64_t clock_ms, uint32_t max, dbr_time now)
 {
@@ -78,6 +88,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         dbr_sql_set_busy(sql, p, DBR_PENDING_PROPOSED);
         dbr_list_push_back(&batch->items, &p->batch);
         batch->writes_system = batch->writes_system || transaction.ns[0] == '_';
+        batch->uses_clock = batch->uses_clock || uses_clock(p);
         if (++count == max) {
             return;
         }
@@ -203,7 +214,9 @@ static void drop_applied(struct dbr_sql *sql, dbr_time now)
             if (batch->is_trial && batch->committed) {
                 dbr_sql_answer_trials(sql, batch, now);
             }
-            dbr_sql_clock_applied(sql, batch->proposed_at, now);
+            if (batch->uses_clock) {
+                dbr_sql_clock_applied(sql, batch->proposed_at, now);
+            }
             dbr_sql_batch_retry(sql, batch, now);
         }
     }

@@ -1,4 +1,5 @@
 sql_sources = files(
+  'abandon.c',
   'answers.c',
   'authorize.c',
   'change.c',

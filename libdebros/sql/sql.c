@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "internal.h"
+#include "sql/abandon.h"
 #include "sql/upstream.h"
 
 static void limits_default(struct dbr_sql_limits *limits)
@@ -146,24 +147,33 @@ void dbr_sql_set_busy(struct dbr_sql *sql, struct dbr_pending *p,
     p->state = state;
 }
 
-/* Whoever still works on a read that has ended, here or elsewhere, is told. A write
- * cannot be called back. */
-static void let_go(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+static bool is_given_up(const struct dbr_sql_reply *reply)
+{
+    return reply == NULL || reply->status == DEBROS_ETIMEDOUT ||
+           reply->status == DEBROS_ECANCELED || reply->status == DEBROS_EQUORUM;
+}
+
+/* Whoever still works on a request that has ended, here or elsewhere, is told. A write
+ * that is in the log cannot be called back. */
+static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
+                   const struct dbr_sql_reply *reply, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
         sql->changes.n_waiting--;
     } else if (p->job != NULL) {
         atomic_store(&p->job->canceled, true);
         p->job = NULL;
-    } else if (p->is_query && p->state == DBR_PENDING_FORWARDED) {
+    } else if (p->state == DBR_PENDING_FORWARDED) {
         dbr_sql_call_off(sql, p, now);
+    } else if (!p->is_query && is_given_up(reply)) {
+        dbr_abandon_one(sql, p);
     }
 }
 
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
-    let_go(sql, p, now);
+    let_go(sql, p, reply, now);
     if (p->reply != reply) {
         dbr_sql_reply_destroy(p->reply);
     }
@@ -347,6 +357,7 @@ void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now)
 {
     struct dbr_pending *p;
     struct dbr_pending *tmp;
+    dbr_abandon_all(sql);
     HASH_ITER(hh, sql->table, p, tmp)
     {
         if (p->is_local) {

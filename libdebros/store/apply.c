@@ -92,12 +92,17 @@ void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *
     db->caller = item->transaction->caller.peer;
     db->is_restricted = item->transaction->is_restricted;
     dbr_db_trust_schema(db, item->feature_level >= DBR_FEATURE_SCRIPTS);
-    db->deadline = (struct dbr_db_deadline){0};
-    if (a->proposes != 0 && config->now_ms != NULL) {
-        db->deadline = (struct dbr_db_deadline){
-            .now_ms = config->now_ms,
-            .data = config->clock_data,
-            .at_ms = config->now_ms(config->clock_data) + DBR_DB_MAX_MS};
+    const struct dbr_apply_request *request = item->request;
+    db->deadline = (struct dbr_db_deadline){
+        .canceled = request != NULL ? &request->is_abandoned : NULL};
+    bool has_limit = request == NULL || request->has_time_limit;
+    if (a->proposes != 0 && config->now_ms != NULL && has_limit) {
+        /* When its batch runs again, it does not get its time again. */
+        bool is_overdue = request != NULL && request->is_overdue;
+        db->deadline.now_ms = config->now_ms;
+        db->deadline.data = config->clock_data;
+        db->deadline.at_ms =
+            config->now_ms(config->clock_data) + (is_overdue ? 0 : DBR_DB_MAX_MS);
     }
 }
 
@@ -217,8 +222,9 @@ static int apply_transactions(struct dbr_apply *a, const struct dbr_apply_entry 
                                       .clock_ms = decoded->clock_ms,
                                       .time_ms = decoded->time_ms,
                                       .wanted = entry->wanted,
-                                      .transaction = &decoded->transactions[i]};
-        int err = dbr_apply_transaction(a, &item);
+                                      .transaction = &decoded->transactions[i],
+                                      .request = dbr_apply_request_at(a, i)};
+        int err = dbr_apply_is_abandoned(&item) ? 0 : dbr_apply_transaction(a, &item);
         if (err == 0 && a->alone) {
             err = dbr_apply_commit(a);
         }

@@ -44,7 +44,19 @@ struct dbr_apply_item {
     int64_t time_ms;
     bool wanted;
     const struct dbr_sql_transaction *transaction;
+    struct dbr_apply_request *request; /* where the leader runs it; may be NULL */
 };
+
+static inline struct dbr_apply_request *dbr_apply_request_at(const struct dbr_apply *a,
+                                                             size_t i)
+{
+    return i < a->job->n_requests ? &a->job->requests[i] : NULL;
+}
+
+static inline bool dbr_apply_is_abandoned(const struct dbr_apply_item *item)
+{
+    return item->request != NULL && atomic_load(&item->request->is_abandoned);
+}
 
 /* 0, DBR_APPLY_ALONE, DBR_APPLY_CAREFUL, DBR_APPLY_LATER, or a trouble of the disk or
  * memory with the job's detail. */

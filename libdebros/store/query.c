@@ -306,6 +306,7 @@ static bool try_query(struct dbr_store *store, struct dbr_query_job *job,
     }
     db->quick = true;
     db->stopped = false;
+    db->pages_read = 0;
     run_query(store, job, db, job->reply);
     db->quick = false;
     if (db->stopped) {

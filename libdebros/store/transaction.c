@@ -261,6 +261,16 @@ static int settle(struct attempt *t)
     if (ns->db->stopped) {
         return DBR_APPLY_LATER;
     }
+    /* The failure is not remembered: a client that has lost its way may send it again. */
+    if (t->err != 0 && dbr_apply_is_abandoned(t->item)) {
+        return dbr_detail_set(&t->a->job->detail, DEBROS_ECANCELED,
+                              "a write to the namespace %s was stopped, because nobody "
+                              "waits for it any more",
+                              ns->name);
+    }
+    if (t->reason == SQLITE_INTERRUPT && t->item->request != NULL) {
+        t->item->request->is_overdue = true;
+    }
     int err = t->err == 0 ? 0 : undo(t);
     if (err != 0) {
         return err;

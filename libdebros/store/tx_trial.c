@@ -284,7 +284,8 @@ int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry)
                                       .feature_level = entry->feature_level,
                                       .seed = entry->seed + i,
                                       .time_ms = entry->time_ms,
-                                      .transaction = &entry->transactions[i]};
+                                      .transaction = &entry->transactions[i],
+                                      .request = dbr_apply_request_at(a, i)};
         struct dbr_namespace *ns = NULL;
         struct dbr_sql_reply *reply = NULL;
         struct trial t = {0};

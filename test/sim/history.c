@@ -52,25 +52,46 @@ void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
     struct sim_run *run = &w->runs[w->n_runs++];
     *run = (struct sim_run){.index = entry->index, .term = entry->term};
     dbr_buf_add(&run->data, entry->data.data, entry->data.len);
+    for (size_t i = 0; i < job->n_requests; i++) {
+        uint8_t is_abandoned = atomic_load(&job->requests[i].is_abandoned);
+        dbr_buf_add(&run->left_out, &is_abandoned, 1);
+    }
 }
 
 /* The transactions whose pages the entry has: of several runs the last one was proposed.
  */
-static debros_bytes find_run(const struct sim_world *w, uint64_t index, uint64_t term)
+static int decode_run(const struct sim_world *w, uint64_t index, uint64_t term,
+                      struct dbr_sql_entry *entry, struct dbr_arena *arena)
 {
-    for (size_t i = w->n_runs; i > 0; i--) {
-        const struct sim_run *run = &w->runs[i - 1];
-        if (run->index == index && run->term == term) {
-            return dbr_bytes(run->data.data, run->data.len);
+    size_t i = w->n_runs;
+    while (i > 0 && (w->runs[i - 1].index != index || w->runs[i - 1].term != term)) {
+        i--;
+    }
+    const struct sim_run none = {0};
+    const struct sim_run *run = i > 0 ? &w->runs[i - 1] : &none;
+    int err =
+        dbr_sql_entry_decode(entry, arena, dbr_bytes(run->data.data, run->data.len));
+    if (err != 0) {
+        return err;
+    }
+    struct dbr_sql_transaction *kept =
+        dbr_arena_calloc(arena, entry->n_transactions + 1, sizeof(*kept));
+    size_t n = 0;
+    for (size_t k = 0; k < entry->n_transactions; k++) {
+        if (k >= run->left_out.len || run->left_out.data[k] == 0) {
+            kept[n++] = entry->transactions[k];
         }
     }
-    return (debros_bytes){0};
+    entry->transactions = kept;
+    entry->n_transactions = n;
+    return 0;
 }
 
 void sim_history_finish(struct sim_world *w)
 {
     for (size_t i = 0; i < w->n_runs; i++) {
         dbr_buf_finish(&w->runs[i].data);
+        dbr_buf_finish(&w->runs[i].left_out);
     }
     free(w->runs);
     for (size_t i = 0; i < w->n_entries; i++) {
@@ -249,9 +270,7 @@ static int decode_entry(struct check *c, uint64_t index, struct dbr_sql_entry *e
         sim_seen(w, SIM_SEEN_UPGRADED);
         c->has_writes = false;
     }
-    return is_whole(w, index)
-               ? dbr_sql_entry_decode(entry, arena, find_run(w, index, known->term))
-               : 0;
+    return is_whole(w, index) ? decode_run(w, index, known->term, entry, arena) : 0;
 }
 
 static void check_entry(struct check *c, uint64_t index)

@@ -215,6 +215,7 @@ struct sim_run {
     uint64_t index;
     uint64_t term;
     struct dbr_buf data;
+    struct dbr_buf left_out; /* a byte for each transaction: nobody waited for it */
 };
 
 struct sim_node {

@@ -1,4 +1,5 @@
 /* Batches that run before the log has them. */
+#include "applier.h"
 #include "fixture.h"
 
 #include "core/frame.h"
@@ -18,51 +19,6 @@ static struct fixture f;
 static struct dbr_core *core_of(int node)
 {
     return f.world.nodes[node].core;
-}
-
-/* Hands a write to its node and does not wait. */
-static struct sim_op *begin(int node, const char *sql)
-{
-    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
-    op->statements[0].sql = sql;
-    op->request.deadline = f.world.now + 20000;
-    dbr_list_push_back(&f.world.nodes[node].ops, &op->link);
-    dbr_core_request(core_of(node), &op->request, f.world.now);
-    return op;
-}
-
-static int end(struct sim_op *op)
-{
-    for (int i = 0; i < 20000 && !op->done; i++) {
-        sim_step_until(&f.world, f.world.now + 1);
-    }
-    assert_true(op->done);
-    int status = op->request.status;
-    sim_op_free(op);
-    return status;
-}
-
-/* The job that runs what waits, in the applier's place. */
-static struct dbr_apply_job *take_job(int node)
-{
-    struct dbr_effect effect;
-    while (dbr_core_poll(core_of(node), &effect, f.world.now)) {
-        struct dbr_apply_job *job = effect.job;
-        if (effect.type == DBR_CORE_JOB && effect.kind == DBR_JOB_APPLY) {
-            assert_int_equal(job->type, DBR_APPLY_EXECUTE);
-            return job;
-        }
-        assert_int_equal(effect.type, DBR_CORE_WRITE);
-        sim_write(&f.world, node, effect.conn);
-    }
-    fail_msg("nothing runs");
-    return NULL;
-}
-
-static void give_back(int node, struct dbr_apply_job *job)
-{
-    dbr_core_job_done(core_of(node), DBR_JOB_APPLY, job, f.world.now);
-    sim_drain(&f.world, node);
 }
 
 static uint64_t last_index(int node)
@@ -93,7 +49,7 @@ static void eight_batches_wait_for_a_majority(void **state)
     uint64_t before = last_index(leader);
     f.world.group[leader] = 1;
     for (int i = 0; i < WRITES; i++) {
-        ops[i] = begin(leader, insert);
+        ops[i] = applier_begin(&f, leader, insert, 20000);
         sim_drain(&f.world, leader);
         sim_step_until(&f.world, f.world.now + 10);
         assert_true(count_in_flight(core_of(leader)->sql) <= IN_FLIGHT);
@@ -104,7 +60,7 @@ static void eight_batches_wait_for_a_majority(void **state)
     assert_true(dbr_sql_deadline(core_of(leader)->sql) > f.world.now);
     f.world.group[leader] = 0;
     for (int i = 0; i < WRITES; i++) {
-        assert_int_equal(end(ops[i]), 0);
+        assert_int_equal(applier_end(&f, ops[i]), 0);
     }
     assert_int_equal(fixture_number(&f, leader, "SELECT count(*) FROM t"), WRITES);
     fixture_down(&f);
@@ -119,13 +75,13 @@ static void after_a_shortage_each_request_runs_alone(void **state)
     sim_step_until(&f.world, f.world.now + 1000);
     uint64_t before = last_index(0);
     for (size_t i = 0; i < DBR_COUNT(ops); i++) {
-        ops[i] = begin(0, insert);
+        ops[i] = applier_begin(&f, 0, insert, 20000);
     }
-    struct dbr_apply_job *job = take_job(0);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
     job->status = DEBROS_ENOMEM;
-    give_back(0, job);
+    applier_give_back(&f, 0, job);
     for (size_t i = 0; i < DBR_COUNT(ops); i++) {
-        assert_int_equal(end(ops[i]), 0);
+        assert_int_equal(applier_end(&f, ops[i]), 0);
     }
     assert_int_equal(last_index(0), before + DBR_COUNT(ops));
     assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), DBR_COUNT(ops));
@@ -137,13 +93,13 @@ static void a_user_hears_of_a_shortage(void **state)
     (void)state;
     fixture_up(&f, 1);
     sim_step_until(&f.world, f.world.now + 1000);
-    struct sim_op *op = begin(0, insert);
-    struct dbr_apply_job *job = take_job(0);
+    struct sim_op *op = applier_begin(&f, 0, insert, 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
     job->status = DEBROS_ENOSPC;
-    give_back(0, job);
+    applier_give_back(&f, 0, job);
     assert_true(op->done);
     assert_int_equal(op->request.reason, DEBROS_REASON_DISK_FULL);
-    assert_int_equal(end(op), DEBROS_ENOSPC);
+    assert_int_equal(applier_end(&f, op), DEBROS_ENOSPC);
     sim_step_until(&f.world, f.world.now + 2000);
     assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), 0);
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_EXEC, insert), 0);
@@ -163,9 +119,9 @@ static void what_a_node_wants_itself_is_tried_again(void **state)
     assert_int_equal(dbr_sql_exec(core->sql, op->token, "default", &statement, 1, NULL,
                                   DBR_SQL_OF_NODE, f.world.now + 10000, f.world.now),
                      0);
-    struct dbr_apply_job *job = take_job(0);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
     job->status = DEBROS_ENOSPC;
-    give_back(0, job);
+    applier_give_back(&f, 0, job);
     sim_step_until(&f.world, f.world.now + 200);
     assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), 0);
     sim_step_until(&f.world, f.world.now + 1000);
@@ -195,21 +151,21 @@ static void what_a_lost_leader_has_run_runs_at_the_next(void **state)
     sim_step_until(&f.world, f.world.now + 1000);
     f.world.group[leader] = 1;
     for (int i = 0; i < 3; i++) {
-        ops[i] = begin(leader, insert);
+        ops[i] = applier_begin(&f, leader, insert, 20000);
         sim_drain(&f.world, leader);
         sim_step_until(&f.world, f.world.now + 20);
     }
     assert_int_equal(count_in_flight(core_of(leader)->sql), 3);
-    ops[3] = begin(leader, insert);
-    struct dbr_apply_job *job = take_job(leader);
+    ops[3] = applier_begin(&f, leader, insert, 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, leader);
     dbr_store_apply(f.world.nodes[leader].store, job);
     assert_int_equal(job->status, 0);
     sim_step_until(&f.world, f.world.now + 3000);
-    give_back(leader, job);
+    applier_give_back(&f, leader, job);
     assert_int_equal(count_here(leader), 0);
     f.world.group[leader] = 0;
     for (size_t i = 0; i < DBR_COUNT(ops); i++) {
-        assert_int_equal(end(ops[i]), 0);
+        assert_int_equal(applier_end(&f, ops[i]), 0);
     }
     assert_int_not_equal(fixture_leader(&f), leader);
     sim_step_until(&f.world, f.world.now + 1000);
@@ -251,12 +207,12 @@ static void a_large_change_takes_several_jobs(void **state)
 /* The first parts of a large change are in the log, the rest waits for their commit. */
 static struct sim_op *begin_large(int node)
 {
-    struct sim_op *op = begin(node, large);
-    struct dbr_apply_job *job = take_job(node);
+    struct sim_op *op = applier_begin(&f, node, large, 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, node);
     dbr_store_apply(f.world.nodes[node].store, job);
     assert_int_equal(job->status, 0);
     assert_true(job->has_more);
-    give_back(node, job);
+    applier_give_back(&f, node, job);
     assert_true(core_of(node)->sql->execution.has_more);
     return op;
 }
@@ -273,7 +229,7 @@ static void a_leader_lost_in_a_large_change_passes_it_on(void **state)
     sim_step_until(&f.world, f.world.now + 3000);
     assert_false(op->done);
     f.world.group[leader] = 0;
-    assert_int_equal(end(op), 0);
+    assert_int_equal(applier_end(&f, op), 0);
     assert_in_range(f.world.now - began, 3000, 10000);
     sim_step_until(&f.world, f.world.now + 1000);
     for (int i = 0; i < 3; i++) {
@@ -310,9 +266,9 @@ static void a_shortage_in_a_large_change_ends_it(void **state)
     struct sim_op *op = begin_large(0);
     struct dbr_apply_job *job = take_rest(0);
     job->status = DEBROS_ENOSPC;
-    give_back(0, job);
+    applier_give_back(&f, 0, job);
     assert_true(op->done);
-    assert_int_equal(end(op), DEBROS_ENOSPC);
+    assert_int_equal(applier_end(&f, op), DEBROS_ENOSPC);
     assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), 0);
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_EXEC, large), 0);
     assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), 1);

@@ -1,6 +1,6 @@
 # Those of the machine itself are in the simulated world of test/sim.
 test_programs += {'sql_tests': {
-  'files': ['answers', 'authorize', 'change', 'codec', 'codec_pb', 'codec_reply', 'codec_statement',
+  'files': ['abandon', 'answers', 'authorize', 'change', 'codec', 'codec_pb', 'codec_reply', 'codec_statement',
             'connection_state',
             'deadlines', 'direct', 'execute', 'expiry', 'forward', 'full', 'job', 'kv_history', 'leader',
             'near', 'opcode', 'outcomes', 'pending', 'reason', 'refusals', 'sql', 'token', 'tx', 'types', 'unequal',

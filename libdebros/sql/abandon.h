@@ -1,0 +1,27 @@
+/* A write stops when nobody waits for it any more: at its deadline, after a cancel, or
+ * some time after its connection has ended. The leader runs it before it is in the log,
+ * so it leaves no trace. The other writes of its batch run again. */
+#ifndef DBR_SQL_ABANDON_H
+#define DBR_SQL_ABANDON_H
+
+#include "sql/job.h"
+#include "sql/pending.h"
+
+/* A client that has lost its connection, or finds a member slow, sends the write again by
+ * another way. The running copy waits so long for that. */
+#define DBR_ABANDON_ORPHAN_MS 5000u
+
+struct dbr_sql;
+struct dbr_sql_batch;
+
+/* Gives the job a request for each item of the batch. False: out of memory. */
+bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
+                       struct dbr_apply_job *job);
+/* `p` ends without the outcome of its write. */
+void dbr_abandon_one(struct dbr_sql *sql, const struct dbr_pending *p);
+/* This node stops, or leads no more. */
+void dbr_abandon_all(struct dbr_sql *sql);
+/* The stream of this write has ended. */
+void dbr_abandon_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+
+#endif
