@@ -115,10 +115,11 @@ void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now)
     dbr_consensus_settle(c);
 }
 
-void dbr_consensus_checkpointed(struct dbr_consensus *c, int status, dbr_time now)
+void dbr_consensus_checkpointed(struct dbr_consensus *c, int status, uint64_t index,
+                                dbr_time now)
 {
     if (begin_turn(c, now)) {
-        dbr_snapshot_checkpointed(c, status);
+        dbr_snapshot_checkpointed(c, status, index);
         dbr_consensus_settle(c);
     }
 }

@@ -98,9 +98,11 @@ void dbr_consensus_connection(struct dbr_consensus *c, uint64_t id, bool is_open
 /* Every op up to `seq` is durable. A failed op is never reported: the executor retries
  * (ENOSPC) or stops the node (EIO). */
 void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now);
-/* The databases are durable up to `index` or above, as CHECKPOINT asked. status < 0:
- * could not; the next snapshot tries again. */
-void dbr_consensus_checkpointed(struct dbr_consensus *c, int status, dbr_time now);
+/* The answer to CHECKPOINT: the databases are durable up to `index`, which may be less or
+ * more than it has asked for. status < 0: could not; the next snapshot tries again, after
+ * EBUSY soon. */
+void dbr_consensus_checkpointed(struct dbr_consensus *c, int status, uint64_t index,
+                                dbr_time now);
 /* The snapshot that OFFER asked for can be fetched: the state after entry `index`, and
  * what describes it to the follower. An index below the asked one counts as that:
  * barriers and changes of the members leave no trace in the databases. Takes the buffer.

@@ -14,11 +14,10 @@ bool dbr_log_bytes_are_due(const struct dbr_consensus *c)
     return c->log_bytes.applied >= c->config.snapshot_bytes;
 }
 
-unsigned dbr_log_bytes_snapshot(struct dbr_consensus *c)
+static unsigned count_trailing(const struct dbr_consensus *c, uint64_t index)
 {
     unsigned kept = 0;
     size_t bytes = 0;
-    uint64_t index = c->applied;
     while (kept < c->config.snapshot_trailing && index > kept) {
         const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, index - kept);
         bytes += entry == NULL ? 0 : entry->data.len + ENTRY_BYTES;
@@ -29,9 +28,25 @@ unsigned dbr_log_bytes_snapshot(struct dbr_consensus *c)
     }
     /* What the log does not hold any more costs nothing. */
     bool all = bytes <= c->config.trailing_bytes;
+    return all ? c->config.snapshot_trailing : kept;
+}
+
+unsigned dbr_log_bytes_snapshot(struct dbr_consensus *c)
+{
     c->log_bytes.covered = c->log_bytes.applied;
     c->log_bytes.applied = 0;
-    return all ? c->config.snapshot_trailing : kept;
+    return count_trailing(c, c->applied);
+}
+
+unsigned dbr_log_bytes_shorten(struct dbr_consensus *c, uint64_t from, uint64_t to)
+{
+    for (uint64_t index = from; index > to; index--) {
+        const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, index);
+        if (entry != NULL && entry->type == DBR_ENTRY_COMMAND) {
+            dbr_log_bytes_applied(c, entry->data.len);
+        }
+    }
+    return count_trailing(c, to);
 }
 
 void dbr_log_bytes_failed(struct dbr_consensus *c)

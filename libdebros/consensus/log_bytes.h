@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct dbr_consensus;
 
@@ -20,6 +21,8 @@ void dbr_log_bytes_applied(struct dbr_consensus *c, size_t len);
 bool dbr_log_bytes_are_due(const struct dbr_consensus *c);
 /* A snapshot of everything applied begins: returns how many entries to keep below it. */
 unsigned dbr_log_bytes_snapshot(struct dbr_consensus *c);
+/* It ends at entry `to` instead of `from`. Returns the same. */
+unsigned dbr_log_bytes_shorten(struct dbr_consensus *c, uint64_t from, uint64_t to);
 /* It came to nothing. */
 void dbr_log_bytes_failed(struct dbr_consensus *c);
 

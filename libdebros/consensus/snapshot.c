@@ -78,19 +78,28 @@ static void write_snapshot(struct dbr_consensus *c)
     dbr_writes_tell(c, item);
 }
 
-void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status)
+void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t index)
 {
     struct dbr_snapshots *s = &c->snapshots;
     if (!s->checkpointing) {
         return;
     }
     s->checkpointing = false;
-    if (status != 0) {
-        s->not_before = dbr_time_add(c->now, DBR_SNAPSHOT_RETRY_MS);
-        dbr_log_bytes_failed(c);
-    } else {
-        write_snapshot(c);
+    if (status == 0 && (index <= c->snapshot.index || index <= 1)) {
+        status = DEBROS_EBUSY;
     }
+    if (status != 0) {
+        s->not_before = dbr_time_add(c->now, status == DEBROS_EBUSY
+                                                 ? DBR_SNAPSHOT_BUSY_MS
+                                                 : DBR_SNAPSHOT_RETRY_MS);
+        dbr_log_bytes_failed(c);
+        return;
+    }
+    if (index < s->index) {
+        s->trailing = dbr_log_bytes_shorten(c, s->index, index);
+        s->index = index;
+    }
+    write_snapshot(c);
 }
 
 void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op)

@@ -20,6 +20,7 @@ struct dbr_consensus;
 struct dbr_log_op;
 
 #define DBR_SNAPSHOT_RETRY_MS 5000  /* after a checkpoint or an offer that failed */
+#define DBR_SNAPSHOT_BUSY_MS  200   /* after a checkpoint that has come too early */
 #define DBR_SNAPSHOT_HOLD_MS  30000 /* after the follower's last sign */
 
 /* To a server that lacks what the log has no more. */
@@ -57,7 +58,7 @@ void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op
 /* libraft finds that server `id` needs a snapshot. */
 void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id);
 /* The caller's answers: see consensus.h. */
-void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status);
+void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t index);
 void dbr_snapshot_offer(struct dbr_consensus *c, int status, uint64_t index,
                         debros_bytes descriptor);
 void dbr_snapshot_fetching(struct dbr_consensus *c, uint64_t id);

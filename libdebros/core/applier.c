@@ -9,6 +9,8 @@
 #include "sql/job.h"
 #include "sql/sql.h"
 
+#define SHRINK_MS 3000u
+
 /* The entries gathered so far go to the applier. */
 void dbr_applier_flush(struct dbr_core *core)
 {
@@ -57,4 +59,36 @@ void dbr_applier_job(struct dbr_core *core, enum dbr_apply_job_type type, uint64
     job->freeze = freeze;
     dbr_applier_flush(core);
     dbr_core_job(core, DBR_JOB_APPLY, job);
+}
+
+void dbr_applier_plan_shrink(struct dbr_core *core, dbr_time now)
+{
+    if (core->applier->shrink_at == 0) {
+        core->applier->shrink_at = dbr_time_add(now, SHRINK_MS);
+    }
+}
+
+void dbr_applier_shrunk(struct dbr_core *core, const struct dbr_apply_job *job,
+                        dbr_time now)
+{
+    core->applier->database_size = job->database_size;
+    core->applier->shrink_at = 0;
+    if (job->has_more) {
+        dbr_applier_plan_shrink(core, now);
+    }
+}
+
+dbr_time dbr_applier_deadline(const struct dbr_core *core)
+{
+    bool is_planned = core->applier->shrink_at != 0;
+    return is_planned && !core->is_stopping && !core->is_fatal ? core->applier->shrink_at
+                                                               : DBR_TIME_NEVER;
+}
+
+void dbr_applier_expire(struct dbr_core *core, dbr_time now)
+{
+    if (dbr_applier_deadline(core) <= now) {
+        core->applier->shrink_at = DBR_TIME_NEVER; /* one job at a time */
+        dbr_applier_job(core, DBR_APPLY_SHRINK, 0, 0);
+    }
 }

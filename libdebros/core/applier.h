@@ -17,6 +17,7 @@ struct dbr_applier {
     uint64_t handed_over; /* the last committed entry that the databases were given */
     uint64_t database_size;
     dbr_time moved_at;             /* when work came to an idle one, or some was done */
+    dbr_time shrink_at;            /* 0: no such job is planned */
     char bad_index[DBR_BAD_INDEX]; /* see job.h */
     struct dbr_unreadable_schemas unreadable;
 };
@@ -28,5 +29,12 @@ void dbr_applier_flush(struct dbr_core *core);
 /* Another job, behind the entries gathered so far. */
 void dbr_applier_job(struct dbr_core *core, enum dbr_apply_job_type type, uint64_t index,
                      uint64_t freeze);
+
+/* Some time after a write, files that are too long are cut (store/shrink.c). */
+void dbr_applier_plan_shrink(struct dbr_core *core, dbr_time now);
+void dbr_applier_shrunk(struct dbr_core *core, const struct dbr_apply_job *job,
+                        dbr_time now);
+dbr_time dbr_applier_deadline(const struct dbr_core *core);
+void dbr_applier_expire(struct dbr_core *core, dbr_time now);
 
 #endif

@@ -40,6 +40,7 @@ static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
     DBR_FAILPOINT("core.jobs.entries_done");
     core->applier->applied = job->applied;
     core->applier->moved_at = now;
+    dbr_applier_plan_shrink(core, now);
     core->applier->database_size = job->database_size;
     dbr_feature_level_set(core, job->feature_level);
     dbr_resync_look(core, job, now);
@@ -96,13 +97,19 @@ static void execute_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
 static void apply_done(struct dbr_core *core, void *data, dbr_time now)
 {
     struct dbr_apply_job *job = data;
+    bool waits_for_parts = job->status == DEBROS_EBUSY && job->is_partial;
     if (job->status != 0 && !may_fail(job)) {
         dbr_core_fatal(core, job->status, "the database cannot go on: %s",
                        job->detail.text);
     } else if (job->type == DBR_APPLY_EXECUTE) {
         execute_done(core, job, now);
     } else if (job->type == DBR_APPLY_CHECKPOINT) {
-        dbr_consensus_checkpointed(core->consensus, job->status, now);
+        bool is_refused = job->status == DEBROS_EBUSY && !waits_for_parts;
+        dbr_consensus_checkpointed(core->consensus,
+                                   is_refused ? DEBROS_ESTATE : job->status,
+                                   job->is_partial ? job->applied : job->index, now);
+    } else if (job->type == DBR_APPLY_SHRINK) {
+        dbr_applier_shrunk(core, job, now);
     } else if (job->type == DBR_APPLY_FREEZE) {
         dbr_transfer_frozen(core->transfer, job->freeze, job->status, now);
     } else {
@@ -111,7 +118,7 @@ static void apply_done(struct dbr_core *core, void *data, dbr_time now)
         }
         entries_done(core, job, now);
     }
-    if (job->status != 0) {
+    if (job->status != 0 && !waits_for_parts) {
         dbr_log(core->config.logger, DEBROS_LOG_WARN, "core", "%s", job->detail.text);
     }
     dbr_event_log_applied(core, job);

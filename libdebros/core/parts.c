@@ -2,6 +2,7 @@
 
 #include "client/client.h"
 #include "cluster/message.h"
+#include "core/applier.h"
 #include "core/cluster_link.h"
 #include "core/frame.h"
 #include "core/ns_sweep.h"
@@ -139,6 +140,7 @@ static const struct dbr_part parts[] = {
      .deadline = dbr_discovery_deadline,
      .expire = dbr_discovery_expire},
     {.nodes = MEMBERS, .deadline = dbr_offers_deadline, .expire = dbr_offers_expire},
+    {.nodes = MEMBERS, .deadline = dbr_applier_deadline, .expire = dbr_applier_expire},
     {.nodes = MEMBERS, .deadline = dbr_resync_deadline, .expire = dbr_resync_expire},
     {.nodes = MEMBERS,
      .deadline = dbr_other_clusters_deadline,

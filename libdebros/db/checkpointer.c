@@ -75,3 +75,12 @@ int dbr_checkpointer_run(sqlite3 *sql, int *left)
     }
     return rc;
 }
+
+int dbr_checkpointer_cut(sqlite3 *sql, int *left)
+{
+    (void)sqlite3_busy_timeout(sql, 0);
+    int rc = sqlite3_wal_checkpoint_v2(sql, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    (void)sqlite3_busy_timeout(sql, DBR_VFS_HOLD_MS);
+    *left = rc == SQLITE_OK ? 0 : *left;
+    return rc;
+}

@@ -13,5 +13,7 @@ int dbr_checkpointer_open(struct sqlite3 **out, struct dbr_vfs *vfs, const char 
 /* Moves what readers let it, and waits for none. *left: frames that the WAL still needs.
  * SQLite's code. */
 int dbr_checkpointer_run(struct sqlite3 *sql, int *left);
+/* The same, and the file of the WAL becomes empty. SQLITE_BUSY: a reader needs it. */
+int dbr_checkpointer_cut(struct sqlite3 *sql, int *left);
 
 #endif

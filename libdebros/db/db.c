@@ -126,7 +126,9 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
 {
     static const char applier[] =
         DBR_LEADER_FILE_SETUP "PRAGMA synchronous = OFF; PRAGMA temp_store = FILE; "
-                              "PRAGMA foreign_keys = ON; PRAGMA mmap_size = 0";
+                              "PRAGMA foreign_keys = ON; PRAGMA mmap_size = 0; "
+                              /* Else each freed page would go through the log. */
+                              "PRAGMA secure_delete = FAST";
     static const char reader[] =
         "PRAGMA temp_store = FILE; PRAGMA mmap_size = 0; PRAGMA foreign_keys = ON; "
         "PRAGMA query_only = ON";

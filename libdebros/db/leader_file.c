@@ -83,7 +83,14 @@ static int size_after(struct leader *leader, uint32_t *out)
 
 static int write_wal(struct leader *leader, uint32_t n_pages)
 {
-    int rc = dbr_pages_write(&leader->pages, &leader->written, n_pages);
+    uint32_t n_before = 0;
+    int rc = dbr_pages_count(&leader->pages, DBR_PAGES_NEWEST, &n_before);
+    if (rc == SQLITE_OK) {
+        rc = dbr_page_set_fill(&leader->written, n_before + 1, n_pages);
+    }
+    if (rc == SQLITE_OK) {
+        rc = dbr_pages_write(&leader->pages, &leader->written, n_pages);
+    }
     leader->in_wal = rc == SQLITE_OK ? n_pages : 0;
     return rc;
 }

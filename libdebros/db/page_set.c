@@ -67,6 +67,18 @@ int dbr_page_set_write(struct dbr_page_set *set, uint32_t number, const void *da
     return rc;
 }
 
+int dbr_page_set_fill(struct dbr_page_set *set, uint32_t from, uint32_t to)
+{
+    static const uint8_t empty[DBR_PAGE_SIZE];
+    int rc = SQLITE_OK;
+    for (uint32_t i = from; rc == SQLITE_OK && i <= to; i++) {
+        if (dbr_page_set_find(set, i) == NULL) {
+            rc = dbr_page_set_write(set, i, empty);
+        }
+    }
+    return rc;
+}
+
 int dbr_page_set_read(struct dbr_page_set *set, const struct dbr_set_page *page,
                       void *out, size_t from, size_t len)
 {

@@ -66,6 +66,20 @@ int dbr_pages_used(struct dbr_pages *pages, uint64_t *out)
     return rc;
 }
 
+uint64_t dbr_pages_spare_bytes(struct dbr_pages *pages)
+{
+    uint32_t n_pages = 0;
+    int rc = dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages);
+    uint64_t needed = (uint64_t)n_pages * DBR_PAGE_SIZE;
+    uint64_t size = pages->wal.database->size;
+    return rc == SQLITE_OK && size > needed ? size - needed : 0;
+}
+
+uint64_t dbr_pages_wal_bytes(const struct dbr_pages *pages)
+{
+    return pages->wal.file->size;
+}
+
 /* ---- Writing ---------------------------------------------------------------------- */
 
 static int append(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)

@@ -16,20 +16,6 @@ static struct vfs_node *node_of(const struct dbr_pages *pages)
 
 /* ---- Adding ----------------------------------------------------------------------- */
 
-/* SQLite does not write a page that was taken and given back in one transaction. What it
- * holds would depend on what the file had there once. */
-static int fill_gap(struct dbr_page_set *set, uint32_t from, uint32_t to)
-{
-    static const uint8_t empty[DBR_PAGE_SIZE];
-    int rc = SQLITE_OK;
-    for (uint32_t i = from; rc == SQLITE_OK && i <= to; i++) {
-        if (dbr_page_set_find(set, i) == NULL) {
-            rc = dbr_page_set_write(set, i, empty);
-        }
-    }
-    return rc;
-}
-
 static int merge(struct dbr_page_set *into, struct dbr_page_set *set)
 {
     uint8_t data[DBR_PAGE_SIZE];
@@ -69,7 +55,7 @@ int dbr_proposals_add(struct dbr_pages *pages, uint64_t index, struct dbr_page_s
     dbr_assert(top == NULL || top->index <= index);
     int rc = dbr_pages_count(pages, DBR_PAGES_NEWEST, &n_before);
     if (rc == SQLITE_OK) {
-        rc = fill_gap(set, n_before + 1, n_pages);
+        rc = dbr_page_set_fill(set, n_before + 1, n_pages);
     }
     if (rc != SQLITE_OK) {
         return rc;

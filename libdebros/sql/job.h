@@ -51,7 +51,8 @@ enum dbr_apply_job_type {
      * the leader proposes in its place. Without an entry: more parts. */
     DBR_APPLY_EXECUTE,
     DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
-    DBR_APPLY_FREEZE   /* keep the present state of all databases readable: `freeze` */
+    DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
+    DBR_APPLY_SHRINK   /* cut files that are too long; `has_more`: do it again later */
 };
 
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */

@@ -448,7 +448,9 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
     DBR_FAILPOINT("store.apply.checkpoint");
     struct dbr_namespace *ns = NULL;
     int err = 0;
-    if (store->partial != 0) { /* the log must keep its parts */
+    /* The log must keep the parts of a change that is not whole. So the checkpoint ends
+     * before them, at job->applied. */
+    if (store->partial != 0 && store->partial - 1 <= store->checkpointed) {
         job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
                                      "checkpoint: entry %llu is not whole yet",
                                      (unsigned long long)store->partial);
@@ -472,5 +474,6 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
             err = dbr_checkpoint_write(store, &job->detail);
         }
     }
+    store->checkpointed = err == 0 ? atomic_load(&store->applied) : store->checkpointed;
     job->status = err;
 }

@@ -50,9 +50,12 @@ struct dbr_namespace {
     uint64_t image_at;    /* the entry that has all of its pages */
     bool is_paged;        /* all replicas hold the same pages */
     bool differs;         /* this one does not; guarded by the store's lock */
+    bool is_replaced;     /* by an entry with all pages: the files have the old ones */
+    uint64_t shrink_applied; /* `applied` at the last look of shrink.c */
     struct dbr_namespace_incoming {
         uint64_t taken;  /* the newest entry that is here, and readers do not see */
         uint64_t number; /* what `applied` becomes with it */
+        bool has_image;
         uint64_t due_ms;
         uint64_t clock_ms;
         struct dbr_buf keys; /* of the entry whose end is missing: Pages.keys */
@@ -101,6 +104,7 @@ struct dbr_store {
     struct dbr_encoding encoding;
     uint64_t
         partial; /* an entry in parts whose end is missing: its first part; 0: none */
+    uint64_t checkpointed; /* the entry up to which the last checkpoint has gone */
     struct dbr_namespace *system;
     uint64_t changes_from; /* changes of keys up to this entry are known to nobody */
     bool registry_stale;   /* _system was written since `created` and `feature_level` were
@@ -228,6 +232,7 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job);
 /* False: nothing was done. */
 bool dbr_apply_entries_quick(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job);
+void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_restore(struct dbr_store *store, struct dbr_apply_job *job);
 /* Moves the WAL's pages to the file of one namespace, as far as readers let it. */
 int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,

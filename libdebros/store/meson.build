@@ -17,6 +17,7 @@ store_sources = files(
   'query.c',
   'replicate.c',
   'reserve.c',
+  'shrink.c',
   'snapfile.c',
   'stage.c',
   'store.c',

@@ -167,6 +167,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             return dbr_apply_trouble(a, ns, rc);
         }
         ns->applied = ns->reached = p->index;
+        ns->is_replaced = ns->is_replaced || ns->image_at == p->index;
     }
     return 0;
 }

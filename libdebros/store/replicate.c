@@ -65,6 +65,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     ns->applied = ns->reached = in->number;
     ns->is_stale = ns->is_paged = true;
+    ns->is_replaced = ns->is_replaced || in->has_image;
     if (ns->differs) {
         set_differs(a->store, ns, false);
     }
@@ -125,6 +126,7 @@ static int take_keys(struct dbr_apply *a, struct dbr_namespace *ns,
     if (part->is_last) {
         dbr_buf_finish(&in->keys);
         in->number = part->number;
+        in->has_image = in->has_image || part->is_image;
         in->due_ms = part->due_ms;
         in->clock_ms = part->clock_ms;
     }

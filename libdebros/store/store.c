@@ -402,6 +402,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_CHECKPOINT:
         dbr_apply_checkpoint(store, job);
         break;
+    case DBR_APPLY_SHRINK:
+        dbr_apply_shrink(store, job);
+        break;
     case DBR_APPLY_RESTORE:
         dbr_apply_restore(store, job);
         break;

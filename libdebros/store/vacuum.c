@@ -40,7 +40,7 @@ int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns)
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);
     }
-    /* The file shrinks with the checkpoint. */
-    err = dbr_apply_checkpoint_one(a->store, ns, &a->job->detail);
+    /* The file shrinks with a checkpoint. Proposed pages wait for shrink.c. */
+    err = a->proposes == 0 ? dbr_apply_checkpoint_one(a->store, ns, &a->job->detail) : 0;
     return err != 0 && err != DEBROS_ENOSPC ? err : dbr_apply_begin(a, ns);
 }

@@ -343,7 +343,7 @@ void sim_finish_checkpoint(struct sim *s, int i, uint64_t asked)
         node->durable_index = node->db_index;
     }
     sim_short(s);
-    dbr_consensus_checkpointed(node->c, status, s->now);
+    dbr_consensus_checkpointed(node->c, status, UINT64_MAX, s->now);
     sim_enough(s);
     sim_drain(s, i);
 }

@@ -35,7 +35,7 @@ static void many_bytes_ask_for_a_snapshot(void **state)
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 0);
     commit(&rig, 4000);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 1);
-    dbr_consensus_checkpointed(rig.c, 0, rig.now);
+    dbr_consensus_checkpointed(rig.c, 0, UINT64_MAX, rig.now);
     rig_drain(&rig);
     assert_true(rig_status(&rig).snapshot_index > 0);
     /* The next ones count from there. */
@@ -76,7 +76,7 @@ static void a_snapshot_keeps_no_more_bytes_than_fit(void **state)
         assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 1);
         rig.slow = true;
         rig_forget(&rig);
-        dbr_consensus_checkpointed(rig.c, 0, rig.now);
+        dbr_consensus_checkpointed(rig.c, 0, UINT64_MAX, rig.now);
         rig_drain(&rig);
         struct dbr_log_op *op = rig_op(&rig, DBR_LOG_SNAPSHOT);
         assert_int_equal(op->index + 1 - op->keep_from, cases[i].kept);
@@ -97,7 +97,7 @@ static void a_failed_snapshot_stays_due(void **state)
     }
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 1);
     rig_forget(&rig);
-    dbr_consensus_checkpointed(rig.c, DEBROS_ENOSPC, rig.now);
+    dbr_consensus_checkpointed(rig.c, DEBROS_ENOSPC, UINT64_MAX, rig.now);
     rig_drain(&rig);
     commit(&rig, 8);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 0); /* not at once */

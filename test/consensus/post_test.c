@@ -96,7 +96,7 @@ static void who_lost_a_part_is_offered_a_snapshot(void **state)
         assert_int_equal(rig_result(&rig, 2, 2, 0, 2), 0);
     }
     assert_int_equal(rig_result(&rig, 2, 2, 0, 6), 0);
-    dbr_consensus_checkpointed(rig.c, 0, rig.now);
+    dbr_consensus_checkpointed(rig.c, 0, UINT64_MAX, rig.now);
     rig_drain(&rig);
     assert_int_equal(rig_status(&rig).snapshot_index, 6);
     for (int i = 0; i < 5 && rig_count(&rig, DBR_CONSENSUS_OFFER) == 0; i++) {

@@ -30,7 +30,7 @@ static void a_checkpoint_becomes_a_snapshot(void **state)
     assert_int_equal(rig_status(&rig).snapshot_index, 0);
     rig.slow = true;
     rig_forget(&rig);
-    dbr_consensus_checkpointed(rig.c, 0, rig.now);
+    dbr_consensus_checkpointed(rig.c, 0, UINT64_MAX, rig.now);
     rig_drain(&rig);
     struct dbr_log_op *op = rig_op(&rig, DBR_LOG_SNAPSHOT);
     assert_int_equal(op->index, 6);
@@ -52,7 +52,7 @@ static void a_snapshot_names_the_committed_configuration(void **state)
     assert_int_equal(dbr_consensus_remove(rig.c, 3, rig.now), 0); /* never commits */
     rig.slow = true;
     rig_forget(&rig);
-    dbr_consensus_checkpointed(rig.c, 0, rig.now);
+    dbr_consensus_checkpointed(rig.c, 0, UINT64_MAX, rig.now);
     rig_drain(&rig);
     struct dbr_log_op *op = rig_op(&rig, DBR_LOG_SNAPSHOT);
     assert_int_equal(op->configuration_index, 1);
@@ -67,7 +67,7 @@ static void a_failed_checkpoint_is_tried_again_later(void **state)
     uint64_t index, term;
     lead_with(&rig, 6, 4);
     rig_forget(&rig);
-    dbr_consensus_checkpointed(rig.c, DEBROS_ENOSPC, rig.now);
+    dbr_consensus_checkpointed(rig.c, DEBROS_ENOSPC, UINT64_MAX, rig.now);
     rig_drain(&rig);
     for (int i = 0; i < 2; i++) {
         rig_propose(&rig, dbr_bytes_str("x"), &index, &term);
@@ -75,6 +75,23 @@ static void a_failed_checkpoint_is_tried_again_later(void **state)
         assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), (size_t)i);
         rig.now += DBR_SNAPSHOT_RETRY_MS;
     }
+    rig_finish(&rig);
+}
+
+/* The log must keep the parts of a change that is not whole. */
+static void a_snapshot_ends_where_its_checkpoint_has_ended(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead_with(&rig, 6, 4);
+    rig.slow = true;
+    rig_forget(&rig);
+    dbr_consensus_checkpointed(rig.c, 0, 4, rig.now);
+    rig_drain(&rig);
+    assert_int_equal(rig_op(&rig, DBR_LOG_SNAPSHOT)->index, 4);
+    assert_int_equal(rig_op(&rig, DBR_LOG_SNAPSHOT)->keep_from, 3);
+    rig_disk(&rig);
+    assert_int_equal(rig_status(&rig).snapshot_index, 4);
     rig_finish(&rig);
 }
 
@@ -141,7 +158,7 @@ static void a_start_from_a_snapshot_restores_nothing(void **state)
 static void ask_for_offer(struct rig *rig)
 {
     lead_with(rig, 6, 4);
-    dbr_consensus_checkpointed(rig->c, 0, rig->now);
+    dbr_consensus_checkpointed(rig->c, 0, UINT64_MAX, rig->now);
     rig_drain(rig);
     assert_int_equal(rig_status(rig).snapshot_index, 6);
     rig_forget(rig);
@@ -347,6 +364,7 @@ int main(void)
         cmocka_unit_test(a_checkpoint_becomes_a_snapshot),
         cmocka_unit_test(a_snapshot_names_the_committed_configuration),
         cmocka_unit_test(a_failed_checkpoint_is_tried_again_later),
+        cmocka_unit_test(a_snapshot_ends_where_its_checkpoint_has_ended),
         cmocka_unit_test(an_install_is_staged_and_then_restored),
         cmocka_unit_test(an_install_of_an_older_term_is_not_reported),
         cmocka_unit_test(a_start_from_a_snapshot_restores_nothing),

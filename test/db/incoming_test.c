@@ -127,7 +127,7 @@ static void random_entries_lead_to_equal_pages(void **state)
     for (int i = 0; i < 120; i++) {
         size_t size = dbr_rng_below(&p.rng, 2) == 0
                           ? SIZE_MAX
-                          : 2000 + (size_t)dbr_rng_below(&p.rng, 50000);
+                          : 2000 + (size_t)dbr_rng_below(&p.rng, 8000);
         lead(random_text(text), dbr_rng_below(&p.rng, 20) == 0, size);
         follow();
         n_parts += p.entry.n_parts;

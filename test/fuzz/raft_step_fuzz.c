@@ -156,7 +156,7 @@ static void drain(struct fuzz *f)
         if (e.type == DBR_CONSENSUS_LOG) {
             f->queued = e.op->seq;
         } else if (e.type == DBR_CONSENSUS_CHECKPOINT) {
-            dbr_consensus_checkpointed(f->c, 0, f->now);
+            dbr_consensus_checkpointed(f->c, 0, UINT64_MAX, f->now);
         } else if (e.type == DBR_CONSENSUS_OFFER) {
             dbr_buf_str(&offer, "offer");
             dbr_consensus_offer(f->c, 0, e.index, &offer, f->now);

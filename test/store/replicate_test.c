@@ -78,6 +78,9 @@ static void readers_see_a_change_when_it_is_whole(void **state)
     assert_true(two.follower.job->is_partial);
     assert_int_equal(two.follower.job->applied, before);
     assert_string_equal(fixture_rows(&two.follower, "default", count), "1");
+    assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), 0);
+    assert_true(two.follower.job->is_partial);
+    assert_int_equal(two.follower.job->applied, before);
     assert_int_equal(fixture_job(&two.follower, DBR_APPLY_CHECKPOINT, 0), DEBROS_EBUSY);
     while (job->has_more) {
         dbr_apply_job_destroy(job);

@@ -1,0 +1,57 @@
+/* Gives room back to the file system. Only a write begins a WAL anew, and only a
+ * checkpoint cuts a database. Without this job, a namespace that gets no more writes
+ * would keep its largest WAL, its size before VACUUM, and the rows that were erased. */
+#include "apply_internal.h"
+#include "base/detail.h"
+#include "base/exhaustion.h"
+#include "base/failpoint.h"
+#include "db/checkpointer.h"
+#include "db/pages.h"
+
+#define IDLE_WAL_MAX (1u << 20) /* bytes that a namespace without writes keeps */
+#define AT_A_TIME    8u         /* namespaces: each needs two flushes, and writes wait */
+
+static bool is_oversized(const struct dbr_namespace *ns)
+{
+    return ns->is_replaced || dbr_pages_spare_bytes(dbr_pages_of(ns->db)) > 0;
+}
+
+static bool has_long_wal(const struct dbr_namespace *ns)
+{
+    return dbr_pages_wal_bytes(dbr_pages_of(ns->db)) > IDLE_WAL_MAX;
+}
+
+/* A reader or a shortage only puts it off. */
+static int shrink(struct dbr_store *store, struct dbr_namespace *ns,
+                  debros_detail *detail)
+{
+    DBR_FAILPOINT("store.shrink.shrink");
+    dbr_vfs_error(store->vfs, true);
+    int rc = dbr_checkpointer_cut(ns->db->checkpointer, &ns->db->wal_pages);
+    ns->is_replaced = ns->is_replaced && rc != SQLITE_OK;
+    if (rc == SQLITE_OK || (rc & 0xff) == SQLITE_BUSY) {
+        return 0;
+    }
+    int err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
+    return dbr_is_exhaustion(err)
+               ? 0
+               : dbr_detail_set(detail, DEBROS_EIO, "%s/db/%s.db: checkpoint: %s",
+                                store->fs->root, ns->name, sqlite3_errstr(rc));
+}
+
+void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    size_t n = 0;
+    job->has_more = false;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && job->status == 0;
+         ns = ns->hh.next) {
+        bool is_idle = ns->shrink_applied == ns->applied;
+        bool is_due = is_oversized(ns) || (is_idle && has_long_wal(ns));
+        ns->shrink_applied = ns->applied;
+        if (is_due && n < AT_A_TIME && !ns->differs) {
+            job->status = shrink(store, ns, &job->detail);
+            n += !is_oversized(ns) && !has_long_wal(ns);
+        }
+        job->has_more = job->has_more || is_oversized(ns) || has_long_wal(ns);
+    }
+}
