@@ -51,6 +51,18 @@ int dbr_page_sum(struct dbr_pages *pages, uint64_t index, uint64_t *out)
     return rc;
 }
 
+bool dbr_page_sum_get(const struct dbr_pages *pages, uint64_t *out)
+{
+    *out = pages->wal.database->node->sum;
+    return pages->wal.database->node->has_sum;
+}
+
+void dbr_page_sum_set(struct dbr_pages *pages, uint64_t sum)
+{
+    pages->wal.database->node->has_sum = true;
+    pages->wal.database->node->sum = sum;
+}
+
 int dbr_page_sum_cut(struct dbr_pages *pages, uint64_t index, uint32_t n_before,
                      uint32_t n_pages, uint64_t *sum)
 {

@@ -15,6 +15,7 @@
 #include "db/reindex.h"
 #include "propose.h"
 #include "replicate.h"
+#include "sums.h"
 #include "tx_trial.h"
 
 int dbr_apply_trouble(struct dbr_apply *a, const struct dbr_namespace *ns, int rc)
@@ -49,7 +50,9 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->begun) {
         return 0;
     }
-    if (a->quick && (ns->is_stale || ns->db->is_outdated || ns->db->trial != 0)) {
+    bool must_count = a->proposes != 0 && !dbr_namespace_has_sum(ns);
+    if (a->quick &&
+        (ns->is_stale || ns->db->is_outdated || ns->db->trial != 0 || must_count)) {
         return DBR_APPLY_LATER;
     }
     dbr_tx_drop(ns);
@@ -471,6 +474,7 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
             dbr_detail_set(&job->detail, err, "%s/%s: sync: %s", store->fs->root,
                            DBR_DB_FOLDER, debros_strerror(err));
         } else {
+            dbr_sums_save(store);
             err = dbr_checkpoint_write(store, &job->detail);
         }
     }

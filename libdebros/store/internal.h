@@ -189,6 +189,8 @@ int dbr_namespace_for(struct dbr_store *store, const char *name, uint64_t index,
                       struct dbr_namespace **out, debros_detail *detail);
 /* Whether _system knows it, as committed: the leader's transactions may be ahead. */
 bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namespace *ns);
+/* False: the next change reads all its pages first, and not on the node thread. */
+bool dbr_namespace_has_sum(const struct dbr_namespace *ns);
 /* The lowest applied index of all files. */
 uint64_t dbr_namespaces_applied(const struct dbr_store *store);
 uint64_t dbr_namespaces_newest(const struct dbr_store *store); /* the highest */

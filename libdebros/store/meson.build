@@ -21,6 +21,7 @@ store_sources = files(
   'snapfile.c',
   'stage.c',
   'store.c',
+  'sums.c',
   'transaction.c',
   'tx_snapshot.c',
   'tx_trial.c',

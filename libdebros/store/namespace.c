@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "db/dedup.h"
 #include "db/incoming.h"
+#include "db/page_sum.h"
 #include "db/pages.h"
 #include "db/proposals.h"
 #include "db/run.h"
@@ -229,6 +230,12 @@ bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namesp
 {
     bool is_committed = store->proposed == NULL || ns->created < store->proposed->index;
     return ns == store->system || (ns->created != 0 && is_committed);
+}
+
+bool dbr_namespace_has_sum(const struct dbr_namespace *ns)
+{
+    uint64_t sum = 0;
+    return dbr_page_sum_get(dbr_pages_of(ns->db), &sum);
 }
 
 uint64_t dbr_namespaces_applied(const struct dbr_store *store)

@@ -195,6 +195,9 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
         if (err == 0 && a->quick && ns == store->system) {
             return DBR_APPLY_LATER; /* the registry has to be read */
         }
+        if (err == 0 && a->quick && !dbr_namespace_has_sum(ns)) {
+            return DBR_APPLY_LATER;
+        }
         if (err == 0) {
             err = take_part(a, ns, entry->index, part);
         }

@@ -13,6 +13,7 @@
 #include "propose.h"
 #include "reserve.h"
 #include "stage.h"
+#include "sums.h"
 #include "internal.h"
 
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
@@ -144,6 +145,7 @@ static int open_all(struct dbr_store *store, debros_detail *detail)
         }
     }
     if (err == 0) {
+        dbr_sums_load(store);
         uint64_t applied = dbr_namespaces_applied(store);
         store->applied_at_open = applied > snapshot ? applied : snapshot;
         store->committed_at_open = dbr_namespaces_newest(store);

@@ -44,6 +44,7 @@ fuzz_targets = [
   'sql_token',
   'stack',
   'strict_names',
+  'sums',
   'supplied',
   'swarm',
   'transfer',

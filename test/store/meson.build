@@ -10,7 +10,7 @@ threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['ahead', 'apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'encode',
             'erase', 'flush', 'freeze', 'image', 'keep', 'namespace', 'peer_cache_rows', 'propose', 'query',
-            'replicate', 'reserve', 'snapfile', 'stage', 'store', 'transaction', 'vacuum'],
+            'replicate', 'reserve', 'shrink', 'snapfile', 'stage', 'store', 'sums', 'transaction', 'vacuum'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
   'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'store': threads}}}
 test_programs += {'store_peer_cache_tests': {'files': ['peer_cache'],

@@ -1,0 +1,33 @@
+/* The sums of pages (db/page_sum.h) over a restart. Without its sum, the first write to a
+ * database reads all of it. A checkpoint notes the sums in a file, and the entries in the
+ * log have the newer ones. The file is only a cache: it is not flushed, and a sum counts
+ * only if its database is at exactly that entry.
+ *
+ *   "DBSUMS01", for each database (le32 length, name, le64 entry, le64 sum), le32 CRC-32C
+ */
+#ifndef DBR_STORE_SUMS_H
+#define DBR_STORE_SUMS_H
+
+#include "base/reader.h"
+#include "sql/types.h"
+
+#define DBR_SUMS_PATH "db/sums"
+#define DBR_SUMS_MAX  (8u << 20) /* bytes of the file */
+
+struct dbr_store;
+
+struct dbr_sums_item {
+    char name[DBR_SQL_MAX_NAME + 1];
+    uint64_t applied;
+    uint64_t sum;
+};
+
+/* False: the file is damaged. Otherwise `items` is for dbr_sums_next(). */
+bool dbr_sums_decode(struct dbr_reader *items, debros_bytes file);
+bool dbr_sums_next(struct dbr_reader *items, struct dbr_sums_item *out);
+
+/* Neither can fail: a sum that is missing is counted when it is needed. */
+void dbr_sums_save(struct dbr_store *store);
+void dbr_sums_load(struct dbr_store *store); /* at open, while the log has its state */
+
+#endif
