@@ -459,8 +459,8 @@ DEBROS_API int debros_start(debros_node *node, debros_req *req, debros_req_cb cb
 
 /* Stops a node: transfers leadership to another voter, closes connections, and writes
  * everything to disk. New requests are refused at once (ESTATE). Pending requests have up
- * to three seconds, then they get ECANCELED. This callback is the last one. ESTATE: the
- * node does not run. */
+ * to three seconds, then they get ECANCELED. Queued messages are sent in the same time.
+ * This callback is the last one. ESTATE: the node does not run. */
 DEBROS_API int debros_stop(debros_node *node, debros_req *req, debros_req_cb cb);
 
 /* 0 while the node starts or runs; ESTATE before and after that. If a node cannot
@@ -600,10 +600,10 @@ struct debros_sql {
  * transaction is on disk at a quorum, and applied. It is applied once, even if the
  * library had to send it several times. EIO with DEBROS_REASON_RESULT_LOST: it was
  * applied, but a connection or the leader was lost before the returned rows arrived.
- * ETIMEDOUT, ECANCELED, ENOMEM: the outcome is unknown. Other errors: ESQL with the text
- * of SQLite and the number of the statement, EACCES for a forbidden statement, EINVAL for
- * a wrong number of parameters, ENOTFOUND the namespace does not exist, ELIMIT,
- * EUNREACHABLE, EQUORUM, ENOSPC. */
+ * ETIMEDOUT, ECANCELED, ENOMEM: the outcome is unknown; statements that still run are
+ * stopped. Other errors: ESQL with the text of SQLite and the number of the statement,
+ * EACCES for a forbidden statement, EINVAL for a wrong number of parameters, ENOTFOUND
+ * the namespace does not exist, ELIMIT, EUNREACHABLE, EQUORUM, ENOSPC. */
 DEBROS_API int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb);
 
 /* Runs statements[0], which must not write (EINVAL if it does). With level DEBROS_NONE
@@ -851,6 +851,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *                   Raft group, and bootstrap peers that were reached before
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
+ *   catch_up        ms by which the databases are older than the leader's
+ *   followers       members that are far behind the leader
  *   queue           pending requests; EBUSY above max_pending
  *   schema          namespaces whose schema this member's SQLite cannot read; indexes on
  *                   the current time, from version 0.1, which make writes fail
