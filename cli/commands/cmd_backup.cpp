@@ -69,6 +69,9 @@ int run_backup(const Args &args, Call call, const std::string &did)
         backup.path = args.file;
         backup.ns = args.ns;
         backup.replace = args.replace;
+        if (!args.timeout.empty()) {
+            backup.timeout = parse_duration(args.timeout, "--timeout");
+        }
         backup.progress = [&progress](std::uint64_t bytes, std::uint64_t total) {
             return progress.tell(bytes, total);
         };

@@ -26,6 +26,7 @@
 #define TRIES      3u /* another member answers when the first one is lost */
 #define READS      2u /* reads that run at the same time */
 #define WRITES     4u
+#define LONG_MS    (30u * 60000u)
 
 struct talk {
     debros_node *node;
@@ -353,6 +354,16 @@ static int all_done(const struct talk *t, struct writes *writes)
     return err;
 }
 
+/* An index or a check of all rows takes longer with the size of the backup, and the
+ * leader stops a write at its timeout. */
+static debros_msec long_timeout(const struct talk *t)
+{
+    debros_msec usual = t->node->config.c.request_timeout;
+    return t->backup->timeout != 0 ? t->backup->timeout
+           : usual > LONG_MS       ? usual
+                                   : LONG_MS;
+}
+
 /* Takes over the batch. */
 static int write_batch(const struct talk *t, struct writes *writes,
                        struct dbr_unload_batch *batch)
@@ -364,7 +375,8 @@ static int write_batch(const struct talk *t, struct writes *writes,
         dbr_unload_batch_finish(&w->batch);
         return err;
     }
-    w->req = (debros_sql){.base.timeout = t->backup->timeout,
+    debros_msec timeout = batch->is_long ? long_timeout(t) : t->backup->timeout;
+    w->req = (debros_sql){.base.timeout = timeout,
                           .ns = t->ns,
                           .statements = w->batch.statements,
                           .n_statements = w->batch.n};
@@ -385,7 +397,7 @@ static int mark(const struct talk *t, bool begins)
         .sql = "CREATE TABLE " UNFINISHED "(since TEXT DEFAULT CURRENT_TIMESTAMP)"};
     const debros_statement end[] = {{.sql = "PRAGMA foreign_keys = OFF"},
                                     {.sql = "DROP TABLE " UNFINISHED}};
-    debros_sql req = {.base.timeout = t->backup->timeout,
+    debros_sql req = {.base.timeout = begins ? t->backup->timeout : long_timeout(t),
                       .ns = t->ns,
                       .statements = begins ? &begin : end,
                       .n_statements = begins ? 1 : DBR_COUNT(end)};

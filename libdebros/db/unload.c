@@ -456,6 +456,7 @@ static int next_texts(struct dbr_unload *u, struct dbr_unload_batch *batch,
         rc = SQLITE_OK;
     }
     batch->alone = true;
+    batch->is_long = u->part == AFTER;
     return rc;
 }
 

@@ -15,7 +15,6 @@ enum {
     LOOK_MS = 50,    /* whether the clock can run */
     AGAIN_MS = 1000, /* after a failure */
     TIMEOUT_MS = 10000,
-    DELAY_MS = 60000, /* the delay of a write counts for once to twice this time */
 };
 
 static uint64_t count(const struct dbr_sql_clock *clock, dbr_time now)
@@ -55,27 +54,15 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     clock->term = status.term;
     clock->base_ms = sql->expiry.clock_ms + 1;
     clock->since = dbr_time_add(now, sql->expiry.due_ms == 0 ? 0 : GRACE_MS);
-    clock->delay = clock->new_delay = 0;
-    clock->delay_until = dbr_time_add(now, DELAY_MS);
+    clock->delays = (struct dbr_delays){0};
     return count(clock, now);
 }
 
-void dbr_sql_clock_applied(struct dbr_sql *sql, dbr_time proposed_at, dbr_time now)
+void dbr_sql_clock_applied(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
+                           dbr_time now)
 {
-    dbr_time delay = now > proposed_at ? now - proposed_at : 0;
-    struct dbr_sql_clock *clock = &sql->clock;
-    clock->delay = delay > clock->delay ? delay : clock->delay;
-    clock->new_delay = delay > clock->new_delay ? delay : clock->new_delay;
-}
-
-/* One slow write must not make keys late for the rest of the term. */
-static void forget_delay(struct dbr_sql_clock *clock, dbr_time now)
-{
-    if (clock->delay_until <= now) {
-        clock->delay = clock->new_delay;
-        clock->new_delay = 0;
-        clock->delay_until = dbr_time_add(now, DELAY_MS);
-    }
+    uint64_t ms = now > batch->proposed_at ? now - batch->proposed_at : 0;
+    dbr_delays_add(&sql->clock.delays, &batch->deadlines, ms);
 }
 
 void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry)
@@ -83,16 +70,15 @@ void dbr_sql_set_expiry(struct dbr_sql *sql, const struct dbr_expiry *expiry)
     sql->expiry = *expiry;
 }
 
-/* A key's time begins when its write is done, and not when its entry was made. */
 static dbr_time ends_at(const struct dbr_sql *sql)
 {
     const struct dbr_sql_clock *clock = &sql->clock;
     const struct dbr_expiry *expiry = &sql->expiry;
-    uint64_t due = expiry->due_ms > clock->base_ms ? expiry->due_ms - clock->base_ms : 0;
+    uint64_t due = dbr_delays_end_of(&clock->delays, expiry->due_ms);
+    due = due > clock->base_ms ? due - clock->base_ms : 0;
     uint64_t save = expiry->clock_ms + SAVE_MS;
     save = save > clock->base_ms ? save - clock->base_ms : 0;
-    dbr_time at = dbr_time_add(clock->since, clock->delay);
-    return dbr_time_min(dbr_time_add(at, due), dbr_time_add(clock->since, save));
+    return dbr_time_add(clock->since, due < save ? due : save);
 }
 
 dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql)
@@ -109,7 +95,6 @@ dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql)
 void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_clock *clock = &sql->clock;
-    forget_delay(clock, now);
     if (dbr_sql_expiry_deadline(sql) > now) {
         return;
     }
@@ -118,9 +103,9 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
         clock->retry_at = dbr_time_add(now, ms == 0 ? LOOK_MS : 0);
         return;
     }
+    uint64_t last = dbr_delays_expire(&clock->delays, ms);
     const debros_value params[] = {
-        {.type = DEBROS_INTEGER,
-         .as.integer = ms > clock->delay ? (int64_t)(ms - clock->delay) : 0},
+        {.type = DEBROS_INTEGER, .as.integer = (int64_t)last},
         {.type = DEBROS_INTEGER, .as.integer = KEYS_MAX}};
     const debros_statement statement = {dbr_opcode_name(DBR_OP_EXPIRE), params, 2};
     struct dbr_sql_transaction transaction = {

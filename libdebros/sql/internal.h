@@ -7,6 +7,7 @@
 #define DBR_SQL_INTERNAL_H
 
 #include "sql/answers.h"
+#include "sql/delays.h"
 #include "sql/near.h"
 #include "sql/pending.h"
 #include "sql/sql.h"
@@ -25,7 +26,7 @@ struct dbr_sql_batch {
     dbr_time proposed_at;
     bool committed;        /* the outcomes are on their way */
     bool writes_system;
-    bool uses_clock;       /* it may give keys a time to live */
+    struct dbr_delays deadlines; /* that it gives to keys */
     bool is_trial;         /* steps TRY of sql/tx.h: it has no entry of its own */
     bool is_executed;      /* it ran before it was in the log */
     dbr_time leave_at;     /* this node leads no longer: from then on, try elsewhere */
@@ -54,10 +55,7 @@ struct dbr_sql_clock {
     dbr_time since;
     uint64_t ready_term;  /* of which the next one is */
     uint64_t ready_index; /* the last command of other leaders */
-    uint64_t delay;       /* ms, the longest recent time from the making to the end of
-                             an entry that gives keys a time to live */
-    uint64_t new_delay;   /* the same, of those that still count */
-    dbr_time delay_until; /* after this time */
+    struct dbr_delays delays;
     bool is_running;      /* a removal is on its way */
     dbr_time retry_at;    /* the next one, not before */
 };
@@ -219,7 +217,8 @@ bool dbr_sql_has_caught_up(struct dbr_sql *sql);
 /* The cluster's clock, of the leader; 0: it does not run yet. */
 uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now);
 /* An entry's outcome is here. */
-void dbr_sql_clock_applied(struct dbr_sql *sql, dbr_time proposed_at, dbr_time now);
+void dbr_sql_clock_applied(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
+                           dbr_time now);
 void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now); /* if any are due */
 void dbr_sql_expiry_done(struct dbr_sql *sql, const struct dbr_sql_reply *reply,
                          dbr_time now);

@@ -35,14 +35,18 @@ void dbr_sql_batch_retry(struct dbr_sql *sql, struct dbr_sql_batch *batch,
 
 /* ---- Writes ---------------------------------------------------------------------- */
 
-static bool uses_clock(const struct dbr_pending *p)
+static void note_deadlines(struct dbr_sql_batch *batch,
+                           const struct dbr_sql_transaction *t, uint64_t clock_ms)
 {
-    for (size_t i = 0; i < p->transaction.n_statements && !p->is_expiry; i++) {
-        if (dbr_opcode_needs_clock(dbr_opcode_of(p->transaction.statements[i].sql))) {
-            return true;
+    for (size_t i = 0; i < t->n_statements; i++) {
+        const debros_statement *s = &t->statements[i];
+        size_t at = dbr_opcode_ttl_place(dbr_opcode_of(s->sql));
+        if (at < s->n_params && s->params[at].type == DEBROS_INTEGER &&
+            s->params[at].as.integer > 0) {
+            dbr_delays_note(&batch->deadlines,
+                            clock_ms + (uint64_t)s->params[at].as.integer);
         }
     }
-    return false;
 }
 
 static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
@@ -88,7 +92,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         dbr_sql_set_busy(sql, p, DBR_PENDING_PROPOSED);
         dbr_list_push_back(&batch->items, &p->batch);
         batch->writes_system = batch->writes_system || transaction.ns[0] == '_';
-        batch->uses_clock = batch->uses_clock || uses_clock(p);
+        note_deadlines(batch, &transaction, clock_ms);
         if (++count == max) {
             return;
         }
@@ -214,9 +218,7 @@ static void drop_applied(struct dbr_sql *sql, dbr_time now)
             if (batch->is_trial && batch->committed) {
                 dbr_sql_answer_trials(sql, batch, now);
             }
-            if (batch->uses_clock) {
-                dbr_sql_clock_applied(sql, batch->proposed_at, now);
-            }
+            dbr_sql_clock_applied(sql, batch, now);
             dbr_sql_batch_retry(sql, batch, now);
         }
     }

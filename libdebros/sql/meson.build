@@ -9,6 +9,7 @@ sql_sources = files(
   'codec_statement.c',
   'connection_state.c',
   'deadlines.c',
+  'delays.c',
   'direct.c',
   'execute.c',
   'expiry.c',

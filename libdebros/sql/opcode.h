@@ -5,6 +5,8 @@
 #define DBR_SQL_OPCODE_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 enum dbr_opcode {
     DBR_OP_SQL, /* not a key-value operation */
@@ -45,6 +47,13 @@ enum dbr_opcode dbr_opcode_of(const char *sql);
 static inline bool dbr_opcode_needs_clock(enum dbr_opcode op)
 {
     return op >= DBR_OP_PUT_TTL;
+}
+
+/* Which of its parameters is the time to live (db/kv.c). SIZE_MAX: none. */
+static inline size_t dbr_opcode_ttl_place(enum dbr_opcode op)
+{
+    bool stores = op == DBR_OP_PUT_TTL || op == DBR_OP_CREATE_TTL || op == DBR_OP_CAS_TTL;
+    return stores ? 2 : op == DBR_OP_TOUCH ? 1 : SIZE_MAX;
 }
 
 #endif

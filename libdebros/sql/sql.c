@@ -147,12 +147,6 @@ void dbr_sql_set_busy(struct dbr_sql *sql, struct dbr_pending *p,
     p->state = state;
 }
 
-static bool is_given_up(const struct dbr_sql_reply *reply)
-{
-    return reply == NULL || reply->status == DEBROS_ETIMEDOUT ||
-           reply->status == DEBROS_ECANCELED || reply->status == DEBROS_EQUORUM;
-}
-
 /* Whoever still works on a request that has ended, here or elsewhere, is told. A write
  * that is in the log cannot be called back. */
 static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
@@ -165,7 +159,7 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
         p->job = NULL;
     } else if (p->state == DBR_PENDING_FORWARDED) {
         dbr_sql_call_off(sql, p, now);
-    } else if (!p->is_query && is_given_up(reply)) {
+    } else if (!p->is_query && (reply == NULL || reply->status != 0)) {
         dbr_abandon_one(sql, p);
     }
 }

@@ -177,7 +177,9 @@ void dbr_apply_rollback(struct dbr_apply *a)
     }
     a->store->registry_stale = true;
     if (a->proposes != 0) {
+        /* Also what it has committed is undone, and may not run again. */
         dbr_propose_undo(a->store, a->proposes);
+        dbr_apply_job_clear(a->job);
     }
     dbr_apply_drop_outcomes(a);
 }

@@ -81,21 +81,19 @@ static void a_lost_leader_takes_no_time_from_it(void **state)
     fixture_down(&f);
 }
 
-/* A key gets the time that its write has taken on top. Later keys do not, for ever. */
-static void the_delay_of_a_slow_write_is_forgotten(void **state)
+/* A key gets the time that its write has taken on top. Other keys do not. */
+static void the_delay_of_a_slow_write_is_for_its_own_key(void **state)
 {
     (void)state;
     fixture_up(&f, 1);
     assert_int_equal(put_for(0, 'a', 3600000), 0);
     f.world.nodes[0].disk_hangs_until = f.world.now + 5000;
-    assert_int_equal(put_for(0, 'b', 1000), 0);
-    assert_int_equal(put_for(0, 'b', 1000), 0);
+    assert_int_equal(put_for(0, 'b', 200000), 0);
+    assert_int_equal(put_for(0, 'c', 1000), 0);
     wait_ms(2000);
+    assert_false(is_there(0, 'c'));
+    wait_ms(197000);
     assert_true(is_there(0, 'b'));
-    for (int i = 0; i < 13; i++) {
-        wait_ms(10000);
-        assert_int_equal(put_for(0, 'b', 1000), 0);
-    }
     wait_ms(2000);
     assert_false(is_there(0, 'b'));
     fixture_down(&f);
@@ -147,7 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_is_there_for_its_time),
         cmocka_unit_test(a_lost_leader_takes_no_time_from_it),
-        cmocka_unit_test(the_delay_of_a_slow_write_is_forgotten),
+        cmocka_unit_test(the_delay_of_a_slow_write_is_for_its_own_key),
         cmocka_unit_test(it_ends_after_a_restart),
         cmocka_unit_test(many_end_at_once),
         cmocka_unit_test(an_old_cluster_says_why_not),

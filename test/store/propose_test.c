@@ -333,6 +333,49 @@ static void what_sqlite_cannot_commit_changes_nothing(void **state)
     fixture_finish(&f);
 }
 
+/* VACUUM commits what is before it, and the last one makes the batch run again. By then
+ * nobody waits for the first one, so it has no outcome. */
+static struct dbr_apply_request requests[3];
+
+static int64_t abandon_the_first_later(void *data)
+{
+    (void)data;
+    atomic_store(&requests[0].is_abandoned, true);
+    return 0;
+}
+
+static void a_run_that_is_undone_leaves_no_outcome(void **state)
+{
+    static const debros_statement list[] = {
+        {.sql = "INSERT INTO t VALUES(1, 'first') RETURNING a"},
+        {.sql = "VACUUM"},
+        {.sql = "INSERT OR FAIL INTO t VALUES(2, 'x'), (2, 'y')"}};
+    (void)state;
+    struct fixture f;
+    struct dbr_sql_transaction batch[3];
+    leading_open(&f);
+    for (size_t i = 0; i < 3; i++) {
+        batch[i] = fixture_transaction(&f, "default", &list[i], 1);
+    }
+    requests[2].has_time_limit = true; /* only this one reads the clock */
+    f.store->config.now_ms = abandon_the_first_later;
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_EXECUTE);
+    job->term = 1;
+    job->after = f.index;
+    job->entries = fixture_entry(f.index + 1, batch, 3);
+    job->requests = requests;
+    job->n_requests = 3;
+    dbr_store_apply(f.store, job);
+    assert_int_equal(job->status, 0);
+    assert_int_equal(leading_commit(&f, job), 0);
+    for (const struct dbr_apply_outcome *o = f.job->outcomes; o != NULL; o = o->next) {
+        assert_false(dbr_sql_key_equal(&o->key, &batch[0].key));
+    }
+    assert_string_equal(fixture_rows(&f, "default", "SELECT count(*) FROM t"), "0");
+    dbr_apply_job_destroy(job);
+    fixture_finish(&f);
+}
+
 /* The node thread makes no checkpoints, so it must not take every commit. */
 static void quick_commits_do_not_let_the_wal_grow(void **state)
 {
@@ -361,6 +404,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(readers_see_a_write_once_it_is_committed),
         cmocka_unit_test(quick_commits_do_not_let_the_wal_grow),
+        cmocka_unit_test(a_run_that_is_undone_leaves_no_outcome),
         cmocka_unit_test(each_runs_on_top_of_those_before),
         cmocka_unit_test(another_entry_in_its_place_leaves_no_trace),
         cmocka_unit_test(what_the_log_never_got_runs_anew),
