@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <climits>
 #include <cstdint>
 #include <functional>
 #include <iterator>
@@ -316,7 +317,8 @@ class Subscription
     next(std::chrono::milliseconds timeout = std::chrono::milliseconds{-1})
     {
         const debros_event *event = nullptr;
-        if (debros_next(node_, feed_, &event, static_cast<int>(timeout.count())) != 0) {
+        auto ms = timeout.count() < INT_MAX ? timeout.count() : INT_MAX;
+        if (debros_next(node_, feed_, &event, ms < 0 ? -1 : static_cast<int>(ms)) != 0) {
             return std::nullopt;
         }
         return detail::from_c(*event);
