@@ -34,6 +34,12 @@ Option &Option::type(const char *name)
     return *this;
 }
 
+Option &Option::given(bool &flag)
+{
+    option_->each([&flag](const std::string &) { flag = true; });
+    return *this;
+}
+
 Option &Option::range(int first, int last)
 {
     option_->check(CLI::Range(first, last));

@@ -32,6 +32,8 @@ class Option
     // The name of the value in --help, such as "FILE".
     Option &type(const char *name);
     Option &range(int first, int last);
+    // Sets `flag` if the user gives the option, even with an empty value.
+    Option &given(bool &flag);
 
   private:
     CLI::Option *option_;

@@ -77,7 +77,8 @@ void add_client_options(Command command, Options &options)
         .option("--node", options.node,
                 "the node: its folder, its multiaddr with /p2p/ID, or an access code; or "
                 "DEBROS_NODE")
-        .type("DIR|MULTIADDR");
+        .type("DIR|MULTIADDR")
+        .given(options.has_node);
     add_config_option(command, options.config);
     add_set_option(command, options.assigned, "client.connect_timeout=10s");
     command

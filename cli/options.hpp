@@ -22,6 +22,7 @@ constexpr std::chrono::hours hundred_years{36525 * 24};
 
 struct Options {
     std::string node;                  // a data folder, a multiaddr or an access code
+    bool has_node = false;             // --node is there, perhaps empty
     std::string config;                // a node's configuration file
     std::vector<std::string> assigned; // the KEY=VALUE arguments of --set
     std::string identity;              // key file

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 
 #include <fcntl.h>
@@ -149,6 +150,12 @@ Target resolve_target(const Options &options)
         node = client_configuration(options.config, options.assigned)
                    .entry(Key::data_dir)
                    .text;
+    }
+    // A script whose variable is not set must not write to another cluster.
+    if (node.empty() && (options.has_node || !options.config.empty() ||
+                         std::getenv("DEBROS_NODE") != nullptr)) {
+        throw UsageError("the node is missing: --node or DEBROS_NODE is empty, or the "
+                         "file of --config has no node.data_dir");
     }
     if (node.empty()) {
         node = local_node();

@@ -94,9 +94,9 @@ bool looks_like_json(std::string_view text)
     if (second == text.npos) {
         return false;
     }
-    // A CSV may begin with [id],[name].
+    // A CSV may begin with [id],[name] or [2023],[2024].
     std::string_view next = text[first] == '{'   ? "\"}'"
-                            : text[first] == '[' ? "{[]\"-0123456789"
+                            : text[first] == '[' ? "{[]\""
                                                  : "";
     bool is_alone =
         !next.empty() && text.substr(0, second).find('\n', first) != text.npos;

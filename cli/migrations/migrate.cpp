@@ -1,6 +1,7 @@
 #include "migrations/migrate.hpp"
 
 #include "errors.hpp"
+#include "load/dumped_keys.hpp"
 #include "shell/splitter.hpp"
 #include "shell/table_rebuild.hpp"
 
@@ -8,6 +9,19 @@ namespace cli
 {
 namespace
 {
+
+// The first migration can be a dump.
+std::vector<ScriptStatement> without_keys(std::vector<ScriptStatement> script)
+{
+    DumpedKeys keys;
+    std::vector<ScriptStatement> kept;
+    for (ScriptStatement &statement : script) {
+        if (!keys.leave_out(statement.sql)) {
+            kept.push_back(std::move(statement));
+        }
+    }
+    return kept;
+}
 
 // Adds a row to the history. When another operator was faster, the last row is not the
 // expected one. Then the name is NULL, which the table refuses.
@@ -119,7 +133,7 @@ void Migrator::check_others() const
 bool Migrator::apply_one(MigrationStep &step, const MigrationStep *before, bool runs)
 {
     const Migration &file = *step.file;
-    auto script = keep_child_rows(split_script(runs ? file.text : ""));
+    auto script = keep_child_rows(without_keys(split_script(runs ? file.text : "")));
     std::vector<debros::Statement> statements;
     statements.emplace_back(create);
     std::vector<debros::Value> params;

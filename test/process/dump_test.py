@@ -2,6 +2,7 @@
 
 import base64
 import json
+import os
 import shutil
 import subprocess
 import time
@@ -97,6 +98,9 @@ class Dump(NamespaceCase):
             self.assertEqual(done.stderr.count("leaves out the keys"), 1)
             self.assertEqual((self.pairs(ns), self.tables(ns)), ([], ["t"]))
         self.assertNotIn("_debros_kv", self.ok("dump", "--no-keys").stdout)
+        first = self.file("migrations/1_first.sql", self.ok("dump").stdout)
+        done = self.ok("migrate", os.path.dirname(first), ns=self.namespace())
+        self.assertIn("leaves out the keys", done.stderr)
 
     def test_a_namespace_with_keys_alone(self):
         self.ok("kv", "put", "a", "b")

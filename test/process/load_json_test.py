@@ -129,7 +129,7 @@ class LoadJson(NamespaceCase):
             ('{"a": 1}\n{"a": 2\n{"a": 3}\n', 1, "line 3: ", "',' or '}'"),
             ('[{"a": 1},\n{"a": 2}', 1, "line 2: ", "incomplete"),
             ('[{"a": 1},]', 1, "an object"),
-            ("[1, 2]", 1, "JSON needs an object"),
+            ("[[1, 2]]", 1, "JSON needs an object"),
             ('{"a": 01}', 1, "01 is not a value"),
             ('{"a": [1 2]}', 1, "',' or ']'"),
             ('{"a": "\\ud83d"}', 1, "not JSON"),
