@@ -150,6 +150,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
         if (err != 0) {
             return err;
         }
+        pages = dbr_pages_of(ns->db); /* a new schema gets a new connection */
     }
     int rc = dbr_incoming_add(pages, index, part);
     if (rc == SQLITE_MISMATCH) {

@@ -64,6 +64,34 @@ static void a_follower_ends_with_the_same_rows(void **state)
     }
 }
 
+/* One job has both. The follower reads the new schema with a new connection. */
+static void a_large_change_follows_a_new_schema(void **state)
+{
+    (void)state;
+    struct two two;
+    open_two(&two, 16384);
+    struct dbr_apply_job *first = leading_run(&two.leader, "CREATE TABLE later(a)");
+    struct dbr_apply_entry *entries = leading_parts(first, two.leader.index + 1);
+    assert_null(entries->next);
+    assert_int_equal(leading_commit(&two.leader, first), 0);
+    struct dbr_apply_job *job = leading_run(&two.leader, LEADING_LARGE);
+    assert_true(job->has_more);
+    entries->next = leading_parts(job, two.leader.index + 1);
+    assert_int_equal(leading_commit(&two.leader, job), 0);
+    assert_int_equal(fixture_apply(&two.follower, entries), 0);
+    two.follower.index = two.leader.index;
+    while (job->has_more) {
+        dbr_apply_job_destroy(job);
+        job = leading_go_on(&two.leader);
+        assert_int_equal(leading_commit(&two.leader, job), 0);
+        assert_int_equal(leading_commit(&two.follower, job), 0);
+    }
+    assert_same_rows(&two);
+    dbr_apply_job_destroy(first);
+    dbr_apply_job_destroy(job);
+    finish_two(&two);
+}
+
 /* Until the last part is here, and the log has to keep the first one. */
 static void readers_see_a_change_when_it_is_whole(void **state)
 {
@@ -277,6 +305,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_follower_ends_with_the_same_rows),
+        cmocka_unit_test(a_large_change_follows_a_new_schema),
         cmocka_unit_test(readers_see_a_change_when_it_is_whole),
         cmocka_unit_test(a_change_without_an_end_is_forgotten),
         cmocka_unit_test(a_database_that_differs_waits_for_all_pages),
