@@ -1,10 +1,13 @@
 #include "sums.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "crypto/hash.h"
 #include "db/page_sum.h"
 #include "db/pages.h"
+#include "files/denied.h"
+#include "files/path.h"
 #include "internal.h"
 
 #define MAGIC      "DBSUMS01"
@@ -71,13 +74,26 @@ static void take(struct dbr_store *store, const char *name, uint64_t applied,
     }
 }
 
+static void warn_denied(struct dbr_store *store)
+{
+    char path[DBR_PATH_MAX + sizeof(DBR_SUMS_PATH)];
+    debros_detail why;
+    (void)snprintf(path, sizeof(path), "%s/" DBR_SUMS_PATH, store->fs->root);
+    (void)dbr_denied(path, &why);
+    dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+            "%s; until then, the first write to a database reads all of it", why.text);
+}
+
 static bool load_file(struct dbr_store *store)
 {
     struct dbr_buf buf = {0};
     struct dbr_reader items;
     struct dbr_sums_item item;
-    bool is_good = dbr_fs_read_file(store->fs, DBR_SUMS_PATH, &buf, DBR_SUMS_MAX) == 0 &&
-                   dbr_sums_decode(&items, dbr_bytes(buf.data, buf.len));
+    int err = dbr_fs_read_file(store->fs, DBR_SUMS_PATH, &buf, DBR_SUMS_MAX);
+    if (err == DEBROS_EACCES) {
+        warn_denied(store);
+    }
+    bool is_good = err == 0 && dbr_sums_decode(&items, dbr_bytes(buf.data, buf.len));
     while (is_good && dbr_sums_next(&items, &item)) {
         take(store, item.name, item.applied, item.sum);
     }
