@@ -9,6 +9,8 @@ load = executable('load', 'load.c', dependencies: dep_debros)
 # Loaded before the program by tests: no sanitizer may be in it.
 power_loss = shared_module('power_loss', 'power_loss.c', name_prefix: '',
   c_args: '-fvisibility=default', dependencies: dependency('dl'), override_options: ['b_sanitize=none'])
+shared_module('real_sleep', 'real_sleep.c', name_prefix: '', build_by_default: false,
+  c_args: '-fvisibility=default', override_options: ['b_sanitize=none'])
 peer = executable('peer', 'peer.c', dependencies: dep_inside)
 dht = executable('dht', 'dht.c', dependencies: dep_inside)
 process_env = {'DEBROS': debros.full_path(), 'DEBROS_LOAD': load.full_path(),

@@ -25,6 +25,7 @@ def starting_at(unix_time):
         LD_PRELOAD=libraries[0],
         FAKETIME=f"{int(unix_time) - real_time():+d}",
         FAKETIME_DONT_FAKE_MONOTONIC="1",
+        FAKETIME_FORCE_MONOTONIC_FIX="0",  # or timed waits end at once
         # The runtime of the sanitizers need not be the first library.
         ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0",
     )
