@@ -30,7 +30,8 @@ test('messages arrive in order, with all that was sent', async () => {
     assert.deepEqual(message.headers, { currency: Buffer.from('EUR') });
     assert.equal(message.number, expected + 1);
     assert.equal(typeof message.session, 'bigint');
-    assert(Math.abs(message.time - Date.now()) < 600000);
+    // A preloaded calendar that is ahead does not reach the addon (RTLD_DEEPBIND).
+    assert(message.time > new Date('2020-01-01') && message.time < Date.now() + 600000);
     assert.equal(message.missed, 0);
     if (++expected === 100) {
       break;
