@@ -90,6 +90,17 @@ database:
   # (default: none)
   max_database_size: ""
 
+  # Limit for the log that a node keeps for a member that is behind, in bytes. A member
+  # that has missed more fetches a snapshot. A node never uses more than a quarter of its
+  # free disk space for this. From 1MiB to 16TiB. If not set: the size of all databases,
+  # but at least 64MiB. (default: none)
+  max_retained_log: ""
+
+  # Disk space that writes must leave free on this node, in bytes. Only deletions, locks
+  # and changes of the cluster may use it. From 1MiB to 16TiB. If not set: 5 % of the
+  # disk, from 32MiB to 1GiB, but at most an eighth of the disk. (default: none)
+  disk_reserve: ""
+
 discovery:
 
   # Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64

@@ -115,6 +115,17 @@ const Setting working[] = {
      "(ENOSPC); DELETE and DROP work. The value of the leader counts. From 1MiB to "
      "16TiB. If not set: no limit.",
      Use::works, 1048576, 17592186044416, "max_database_size", true, false, false},
+    {"database.max_retained_log", Kind::bytes, "",
+     "Limit for the log that a node keeps for a member that is behind, in bytes. A "
+     "member that has missed more fetches a snapshot. A node never uses more than a "
+     "quarter of its free disk space for this. From 1MiB to 16TiB. If not set: the "
+     "size of all databases, but at least 64MiB.",
+     Use::works, 1048576, 17592186044416, "max_retained_log", true, false, false},
+    {"database.disk_reserve", Kind::bytes, "",
+     "Disk space that writes must leave free on this node, in bytes. Only deletions,"
+     " locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: "
+     "5 % of the disk, from 32MiB to 1GiB, but at most an eighth of the disk.",
+     Use::works, 1048576, 17592186044416, "disk_reserve", true, false, false},
     {"discovery.bootstrap_peers", Kind::peers, "",
      "Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64 "
      "multiaddrs.",

@@ -74,6 +74,8 @@ enum class Key {
     backup_dir,
     backup_keep,
     max_database_size,
+    max_retained_log,
+    disk_reserve,
     bootstrap,
     mdns,
     kad_protocol,
@@ -91,7 +93,7 @@ enum class Key {
     log_format,
     log_file,
 };
-constexpr std::size_t key_count = 35;
+constexpr std::size_t key_count = 37;
 // END keys
 // clang-format on
 

@@ -141,7 +141,7 @@ enum debros_reason_code {
     DEBROS_REASON_NO_SUCH_KEY = 1000009,
     /* The state of the node is older than the read allows. */
     DEBROS_REASON_STALE_READ = 1000010,
-    /* The disk of the node that must write is full. */
+    /* A member has no room for the write on its disk. */
     DEBROS_REASON_DISK_FULL = 1000011,
     /* The database has reached its limit, max_database_size. */
     DEBROS_REASON_DATABASE_FULL = 1000012,
@@ -345,6 +345,15 @@ typedef struct debros_config {
     /* If true, a name in double quotes is never a text in the SQL of this program: an
      * unknown column is an error. */
     bool strict_names;
+    /* Limit for the log that a node keeps for a member that is behind, in bytes. A member
+     * that has missed more fetches a snapshot. A node never uses more than a quarter of
+     * its free disk space for this. From 1MiB to 16TiB. If not set: the size of all
+     * databases, but at least 64MiB. */
+    uint64_t max_retained_log;
+    /* Disk space that writes must leave free on this node, in bytes. Only deletions,
+     * locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: 5 % of
+     * the disk, from 32MiB to 1GiB, but at most an eighth of the disk. */
+    uint64_t disk_reserve;
     /* END settings */
     /* clang-format on */
 } debros_config;

@@ -145,6 +145,15 @@ struct Config {
     // If true, a name in double quotes is never a text in the SQL of this program: an
     // unknown column is an error.
     bool strict_names = false;
+    // Limit for the log that a node keeps for a member that is behind, in bytes. A member
+    // that has missed more fetches a snapshot. A node never uses more than a quarter of
+    // its free disk space for this. From 1MiB to 16TiB. If not set: the size of all
+    // databases, but at least 64MiB.
+    std::uint64_t max_retained_log = 0;
+    // Disk space that writes must leave free on this node, in bytes. Only deletions,
+    // locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: 5 % of
+    // the disk, from 32MiB to 1GiB, but at most an eighth of the disk.
+    std::uint64_t disk_reserve = 0;
     // END settings
     // clang-format on
 };
@@ -185,6 +194,9 @@ template <typename Visit> void for_each_setting(Visit visit)
     visit("backup_keep", &Config::backup_keep, &debros_config::backup_keep);
     visit("max_database_size", &Config::max_database_size,
           &debros_config::max_database_size);
+    visit("max_retained_log", &Config::max_retained_log,
+          &debros_config::max_retained_log);
+    visit("disk_reserve", &Config::disk_reserve, &debros_config::disk_reserve);
     visit("bootstrap", &Config::bootstrap, &debros_config::bootstrap,
           &debros_config::n_bootstrap);
     visit("mdns", &Config::mdns, &debros_config::mdns);
