@@ -84,6 +84,9 @@ def main(source, build):
         assert len(found) == len(MISTAKES), done.stdout
     run(tools, 'mypy', '--strict', *cache, 'scripts/settings.py', cwd=source)
     run(tools, 'ruff', 'check', 'bindings/python', 'scripts/settings.py', cwd=source)
+    bench = ['bench/compare-sizes', 'bench/sizes']
+    run(tools, 'mypy', '--strict', *cache, *bench, cwd=source)
+    run(tools, 'ruff', 'check', *bench, cwd=source)
     gossip = 'test/interop/gossip_interop_test.py'
     run(tools, 'mypy', '--strict', '--allow-untyped-calls', '--follow-imports', 'silent', *cache,
         gossip, cwd=source)
