@@ -24,7 +24,7 @@
 static int progress(void *data)
 {
     struct dbr_db *db = data;
-    if (db->trusted) {
+    if (db->trusted && !db->may_stop) {
         return 0;
     }
     if (db->quick) {

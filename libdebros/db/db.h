@@ -112,6 +112,7 @@ struct dbr_db {
     uint64_t units_left;
     uint32_t pages_read;
     bool quick;   /* give up at the first look */
+    bool may_stop; /* also our own statement ends by `deadline` */
     bool stopped; /* it did */
     struct dbr_db_deadline deadline;
     const atomic_bool *ends; /* a reader: its query ends when this is true; may be NULL */

@@ -61,6 +61,8 @@ static inline bool dbr_apply_is_abandoned(const struct dbr_apply_item *item)
 /* 0, DBR_APPLY_ALONE, DBR_APPLY_CAREFUL, DBR_APPLY_LATER, or a trouble of the disk or
  * memory with the job's detail. */
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item);
+/* Ends the job with ECANCELED: the other writes of its batch run again. */
+int dbr_apply_abandon(struct dbr_apply *a, const struct dbr_namespace *ns);
 /* Gives the connection the caller, the clocks and the time limit of the transaction. */
 void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
                         struct dbr_db *db);
@@ -84,7 +86,8 @@ int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns);
 /* vacuum.c: the transaction is VACUUM and nothing else, at a level that has it. */
 bool dbr_vacuum_is(const struct dbr_apply_item *item);
 /* Commits what came before and runs it; then the namespace has a transaction again. */
-int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns);
+int dbr_vacuum_run(struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace *ns);
 /* The job's entries, up to the last commit, with as much care as they need. */
 int dbr_apply_attempt(struct dbr_apply *a);
 int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns);

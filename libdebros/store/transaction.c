@@ -254,6 +254,14 @@ static int undo(struct attempt *t)
     return rc == SQLITE_OK ? 0 : dbr_apply_trouble(t->a, ns, rc);
 }
 
+int dbr_apply_abandon(struct dbr_apply *a, const struct dbr_namespace *ns)
+{
+    return dbr_detail_set(&a->job->detail, DEBROS_ECANCELED,
+                          "a write to the namespace %s was stopped, because nobody waits "
+                          "for it any more",
+                          ns->name);
+}
+
 /* Ends the attempt, remembers what became of it. */
 static int settle(struct attempt *t)
 {
@@ -263,10 +271,7 @@ static int settle(struct attempt *t)
     }
     /* The failure is not remembered: a client that has lost its way may send it again. */
     if (t->err != 0 && dbr_apply_is_abandoned(t->item)) {
-        return dbr_detail_set(&t->a->job->detail, DEBROS_ECANCELED,
-                              "a write to the namespace %s was stopped, because nobody "
-                              "waits for it any more",
-                              ns->name);
+        return dbr_apply_abandon(t->a, ns);
     }
     if (t->reason == SQLITE_INTERRUPT && t->item->request != NULL) {
         t->item->request->is_overdue = true;
@@ -399,7 +404,7 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     t.is_replay = a->proposes != 0 &&
                   dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT;
     t.is_vacuum = dbr_vacuum_is(item) && !dbr_db_is_unreadable(ns->db);
-    int err = t.is_vacuum                                    ? dbr_vacuum_run(a, ns)
+    int err = t.is_vacuum                                    ? dbr_vacuum_run(a, item, ns)
               : dbr_apply_is_command(a, item, DBR_SQL_ERASE) ? dbr_erase_run(a, ns)
                                                              : use_dates(a, item, ns);
     bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&

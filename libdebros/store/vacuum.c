@@ -24,7 +24,23 @@ bool dbr_vacuum_is(const struct dbr_apply_item *item)
     return *rest == '\0';
 }
 
-int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns)
+/* It stops only where the leader runs it before the log has it. Its time grows only with
+ * the size of the namespace, so the time limit of tenants does not count. */
+static int rewrite(struct dbr_db *db, const struct dbr_apply_request *request)
+{
+    db->may_stop = db->proposes != 0 && request != NULL;
+    db->deadline = (struct dbr_db_deadline){
+        .canceled = db->may_stop ? &request->is_abandoned : NULL};
+    dbr_db_clear_cache(db);
+    (void)sqlite3_limit(db->sql, SQLITE_LIMIT_ATTACHED, 1); /* the new file */
+    int rc = dbr_builtin_exec(db, "VACUUM");
+    (void)sqlite3_limit(db->sql, SQLITE_LIMIT_ATTACHED, 0);
+    db->may_stop = false;
+    return rc;
+}
+
+int dbr_vacuum_run(struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace *ns)
 {
     if (a->quick) {
         return DBR_APPLY_LATER;
@@ -33,10 +49,11 @@ int dbr_vacuum_run(struct dbr_apply *a, struct dbr_namespace *ns)
     if (err != 0) {
         return err;
     }
-    dbr_db_clear_cache(ns->db);
-    (void)sqlite3_limit(ns->db->sql, SQLITE_LIMIT_ATTACHED, 1); /* the new file */
-    int rc = dbr_builtin_exec(ns->db, "VACUUM");
-    (void)sqlite3_limit(ns->db->sql, SQLITE_LIMIT_ATTACHED, 0);
+    int rc = rewrite(ns->db, item->request);
+    if (rc != SQLITE_OK && dbr_apply_is_abandoned(item)) {
+        ns->is_stale = true; /* SQLite may have stopped in the middle of its copy */
+        return dbr_apply_abandon(a, ns);
+    }
     if (rc != SQLITE_OK) {
         return dbr_apply_trouble(a, ns, rc);
     }
