@@ -127,9 +127,9 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
                              "the member does not know this call", now);
         return;
     }
-    uint32_t timeout = frame->timeout_ms != 0 && frame->timeout_ms < TIMEOUT_MAX_MS
-                           ? frame->timeout_ms
-                           : DBR_INTERNAL_TIMEOUT_MS;
+    uint32_t timeout = frame->timeout_ms == 0               ? DBR_INTERNAL_TIMEOUT_MS
+                       : frame->timeout_ms < TIMEOUT_MAX_MS ? frame->timeout_ms
+                                                            : TIMEOUT_MAX_MS;
     struct dbr_request *request = dbr_calloc(1, sizeof(*request));
     struct dbr_operation *op = dbr_operation_create(core, DBR_OPERATION_REQUEST,
                                                     dbr_time_to_answer(now, timeout));

@@ -18,6 +18,7 @@ static int call(uint32_t number, enum dbr_peer_class cls)
     struct dbr_cluster_frame frame = {.id = 7,
                                       .kind = DBR_CLUSTER_REQUEST,
                                       .call = number,
+                                      .timeout_ms = UINT32_MAX,
                                       .target = "",
                                       .key = "",
                                       .service = ""};
@@ -40,10 +41,27 @@ static void strangers_and_unknown_calls_start_nothing(void **state)
     fixture_down(&f);
 }
 
+static void a_very_long_timeout_is_cut_to_ten_minutes(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    struct dbr_core *core = f.world.nodes[0].core;
+    dbr_time latest = 0;
+    assert_int_equal(call(DBR_REQUEST_STATUS, DBR_PEER_CLIENT), 1);
+    for (const struct dbr_operation *op = core->operations->table; op != NULL;
+         op = op->hh.next) {
+        latest = op->deadline; /* the newest is the last */
+    }
+    assert_in_range(latest - f.world.now, 599000, 600000);
+    sim_drain(&f.world, 0);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(strangers_and_unknown_calls_start_nothing),
+        cmocka_unit_test(a_very_long_timeout_is_cut_to_ten_minutes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
