@@ -6,6 +6,7 @@
 #include "api/ns.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/deadline.h"
 #include "base/secret.h"
 
 struct dbr_call *dbr_call_create(enum dbr_call_kind kind, debros_req *req)
@@ -94,7 +95,9 @@ int dbr_call_submit(debros_node *node, struct dbr_call *call)
         return dbr_call_refuse(req, DEBROS_ESTATE, DBR_FORK_REFUSAL);
     }
     uint32_t timeout = req->timeout == 0 ? node->config.c.request_timeout : req->timeout;
-    call->request.deadline = dbr_time_add(dbr_loop_now(), timeout);
+    call->request.deadline = call->kind == DBR_CALL_SQL && timeout == DBR_NO_DEADLINE
+                                 ? DBR_TIME_NEVER
+                                 : dbr_time_add(dbr_loop_now(), timeout);
     call->request.min_index = req->min_index;
     pthread_mutex_lock(&c->lock);
     bool is_free = dbr_completion_release(req);

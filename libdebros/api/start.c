@@ -159,6 +159,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .snapshot_chunk = c->snapshot_chunk,
         .election_ms = c->election_timeout,
         .replace_ms = c->replace_after,
+        .no_leader_ms = c->request_timeout,
         .connect_ms = c->connect_timeout,
         .attempts = c->retry_attempts + 1,
         .retry_delay_ms = c->retry_delay,

@@ -61,6 +61,7 @@ struct dbr_core_config {
     uint32_t max_per_key;        /* connections of one client or member; 0: half of
                                     max_connections */
     size_t max_memory;           /* swarm's limits.memory; 0: default */
+    uint32_t no_leader_ms;       /* of struct dbr_sql_limits; 0: default */
     /* CLIENT, JOINER; 0: default */
     uint32_t connect_ms;     /* until the first member answers; 30,000 */
     uint32_t attempts;       /* how often one request is sent; 4 */

@@ -39,6 +39,7 @@ int dbr_sql_part_create(struct dbr_core *core, dbr_time now)
                                     .rng = core->rng,
                                     .self = core->self,
                                     .access = core->access,
+                                    .limits.no_leader_ms = core->config.no_leader_ms,
                                     .logger = core->config.logger};
     if (core->config.mode == DBR_CORE_CLIENT) {
         config.limits.retry_ms = CLIENT_RETRY_MS;

@@ -13,6 +13,7 @@
 /* A short history travels with each call. That saves a round trip if the leader has
  * rolled the trial back. */
 #define SHORT_SIZE     8192u
+#define SLOW_MS        250u /* of a trial that costs more than this round trip */
 #define SIZE_MAX_BYTES (DBR_SQL_MAX_REQUEST - 4096)
 #define OVERHEAD       16u /* bytes of a statement or a value on the wire, at most */
 #define SQLITE_AUTH    23  /* sqlite3.h is only for the databases */
@@ -25,6 +26,8 @@ struct dbr_transaction {
     dbr_time ends_at;
     uint64_t call;         /* the operation that runs now, if it still exists */
     enum dbr_tx_step step; /* of that call */
+    dbr_time sent_at;      /* the same */
+    bool is_slow;          /* a trial took SLOW_MS */
     bool has_snapshot;     /* perhaps */
     int status;            /* not 0: it has failed, and only waits for its end */
     uint64_t seed;
@@ -129,7 +132,7 @@ static int send_write(struct dbr_core *core, struct dbr_transaction *tx,
 {
     const struct dbr_request *request = op->request;
     bool is_trial = tx->step == DBR_TX_TRY;
-    tx->state = is_trial && tx->size > SHORT_SIZE ? tx->state : 0;
+    tx->state = is_trial && (tx->size > SHORT_SIZE || tx->is_slow) ? tx->state : 0;
     bool resumes = tx->state != 0;
     struct dbr_tx_head head = {
         .step = tx->step,
@@ -174,6 +177,7 @@ static void send_step(struct dbr_core *core, struct dbr_transaction *tx,
     }
     tx->step = step;
     tx->call = op->token;
+    tx->sent_at = now;
     tx->has_snapshot = tx->has_snapshot || step == DBR_TX_READ;
     op->state = DBR_OPERATION_IN_SQL;
     op->then = step == DBR_TX_COMMIT ? dbr_operation_sql_done : answered;
@@ -264,6 +268,11 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         dbr_operation_sql_done(core, op, now);
         return;
     }
+    tx->is_slow = tx->is_slow || (tx->step == DBR_TX_TRY && now - tx->sent_at >= SLOW_MS);
+    /* The age is for transactions that were forgotten, not for long statements. */
+    if (tx->step == DBR_TX_TRY) {
+        tx->ends_at = dbr_time_add(tx->ends_at, now - tx->sent_at);
+    }
     /* A reader also refuses savepoints, and settings that hold for a transaction. */
     bool writes = reply->reason == DEBROS_REASON_STATEMENT_WRITES ||
                   (reply->reason == SQLITE_AUTH && !tx->is_read_only);
@@ -295,7 +304,8 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
                            now);
         return;
     }
-    while (core->transactions != NULL && core->transactions->ends_at <= now) {
+    while (core->transactions != NULL && core->transactions->ends_at <= now &&
+           dbr_operation_find(core, core->transactions->call) == NULL) {
         destroy(core, core->transactions); /* the oldest is the first */
     }
     if (HASH_COUNT(core->transactions) >= DBR_TRANSACTIONS_MAX) {

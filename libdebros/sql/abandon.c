@@ -1,8 +1,12 @@
 #include "sql/abandon.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "internal.h"
+
+#define SLOW_MS 500u /* a quicker trial is not worth the search for copies */
 
 bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                        struct dbr_apply_job *job)
@@ -42,13 +46,70 @@ static bool has_copy(const struct dbr_sql *sql, const struct dbr_pending *p)
     return other != NULL;
 }
 
-void dbr_abandon_one(struct dbr_sql *sql, const struct dbr_pending *p)
+/* A copy of the trial `p` that has not run; NULL: there is none. */
+static struct dbr_pending *waiting_copy(struct dbr_sql *sql, const struct dbr_pending *p)
 {
+    const struct dbr_sql_transaction *t = &p->transaction;
+    struct dbr_list *item;
+    for (item = sql->waiting.next; item != &sql->waiting; item = item->next) {
+        struct dbr_pending *other = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        if (!other->is_query && !other->is_local &&
+            dbr_sql_key_equal(&other->transaction.key, &t->key) &&
+            dbr_peer_id_equal(&other->transaction.caller.peer, &t->caller.peer) &&
+            strcmp(other->transaction.ns, t->ns) == 0 &&
+            dbr_sql_tx_step(other) == DBR_TX_TRY) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+/* If `p` is a trial that runs, a copy takes its place, and so gets its reply. */
+static void pass_on(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    struct dbr_sql_batch *batch =
+        DBR_LIST_ENTRY(sql->execution.running.next, struct dbr_sql_batch, link);
+    struct dbr_list *item = batch->items.next;
+    while (item != &batch->items && item != &p->batch) {
+        item = item->next;
+    }
+    struct dbr_pending *copy =
+        batch->is_trial && item == &p->batch ? waiting_copy(sql, p) : NULL;
+    if (copy != NULL) {
+        copy->sent = true;
+        dbr_sql_set_busy(sql, copy, DBR_PENDING_PROPOSED);
+        dbr_list_push_back(&p->batch, &copy->batch); /* before `p` */
+    }
+}
+
+void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    bool has_heir = false;
     for (size_t i = 0; i < sql->execution.n_requests; i++) {
         struct dbr_apply_request *request = &sql->execution.requests[i];
-        if (dbr_sql_key_equal(&request->key, &p->transaction.key) && !has_copy(sql, p)) {
+        if (!dbr_sql_key_equal(&request->key, &p->transaction.key)) {
+            continue;
+        }
+        has_heir = has_copy(sql, p);
+        if (!has_heir) {
             atomic_store(&request->is_abandoned, true);
         }
+    }
+    if (has_heir && dbr_sql_is_executing(sql)) {
+        pass_on(sql, p);
+    }
+}
+
+void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
+                               const struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_pending *copy;
+    if (p->reply == NULL || now - batch->proposed_at < SLOW_MS) {
+        return;
+    }
+    while ((copy = waiting_copy(sql, p)) != NULL) {
+        dbr_sql_answer(sql, copy->stream, copy->remote_id, p->reply, now);
+        dbr_sql_finish(sql, copy, NULL, now);
     }
 }
 
@@ -57,6 +118,16 @@ void dbr_abandon_all(struct dbr_sql *sql)
     for (size_t i = 0; i < sql->execution.n_requests; i++) {
         atomic_store(&sql->execution.requests[i].is_abandoned, true);
     }
+}
+
+bool dbr_abandon_is_running(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    for (size_t i = 0; i < sql->execution.n_requests; i++) {
+        if (dbr_sql_key_equal(&sql->execution.requests[i].key, &p->transaction.key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void dbr_abandon_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

@@ -18,9 +18,15 @@ struct dbr_sql_batch;
 bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                        struct dbr_apply_job *job);
 /* `p` ends without the outcome of its write. */
-void dbr_abandon_one(struct dbr_sql *sql, const struct dbr_pending *p);
+void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p);
+/* The trial `p` of `batch` has its reply. No database remembers a trial, so the copies
+ * that a client has sent meanwhile would run it again: they get this reply instead. */
+void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
+                               const struct dbr_pending *p, dbr_time now);
 /* This node stops, or leads no more. */
 void dbr_abandon_all(struct dbr_sql *sql);
+/* Whether `p`, or a copy of it, runs now. */
+bool dbr_abandon_is_running(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* The stream of this write has ended. */
 void dbr_abandon_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 

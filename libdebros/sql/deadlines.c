@@ -94,6 +94,26 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
 }
 
+void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    bool is_stranded = p->deadline == DBR_TIME_NEVER && sql->route == DBR_SQL_ROUTE_NONE;
+    p->gives_up_at = 0;
+    sql->next_deadline = is_stranded ? 0 : dbr_time_min(sql->next_deadline, p->deadline);
+}
+
+/* A request without a deadline waits for its statements, but not for ever for a leader.
+ */
+static dbr_time ends_at(const struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->deadline != DBR_TIME_NEVER || sql->route != DBR_SQL_ROUTE_NONE) {
+        return p->deadline;
+    }
+    if (p->gives_up_at == 0) {
+        p->gives_up_at = dbr_time_add(now, sql->config.limits.no_leader_ms);
+    }
+    return p->gives_up_at;
+}
+
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
 {
     dbr_sql_sweep(sql, now);
@@ -107,10 +127,11 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
     sql->next_deadline = DBR_TIME_NEVER;
     HASH_ITER(hh, sql->table, p, tmp)
     {
-        if (p->deadline <= now) {
+        dbr_time at = ends_at(sql, p, now);
+        if (at <= now) {
             time_out(sql, p, now);
         } else {
-            sql->next_deadline = dbr_time_min(sql->next_deadline, p->deadline);
+            sql->next_deadline = dbr_time_min(sql->next_deadline, at);
         }
     }
 }

@@ -249,6 +249,7 @@ void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch, dbr
     DBR_LIST_FOREACH(item, tmp, &batch->items)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        dbr_abandon_answer_copies(sql, batch, p, now);
         dbr_sql_finish(sql, p, p->reply, now);
     }
 }

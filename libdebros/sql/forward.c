@@ -2,6 +2,7 @@
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/check.h"
+#include "base/deadline.h"
 #include "base/failpoint.h"
 #include "internal.h"
 #include "sql/abandon.h"
@@ -13,11 +14,6 @@
 /* For the decoded form of one frame: 145 bytes for each parameter. A NULL has 2 on its
  * way, so that DBR_SQL_MAX_ENTRY holds two million. */
 #define MESSAGE_ARENA_MAX (304u << 20)
-
-static uint32_t time_left(const struct dbr_pending *p, dbr_time now)
-{
-    return p->deadline > now ? (uint32_t)(p->deadline - now) : 1;
-}
 
 static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *frame,
                       dbr_time now)
@@ -48,7 +44,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                          const struct dbr_pending *p, dbr_time now)
 {
     struct dbr_buf frame = {0};
-    uint32_t left = time_left(p, now);
+    uint32_t left = dbr_deadline_left(p->deadline, now);
     struct dbr_sql_transaction t = p->transaction;
     if (p->is_local) {
         t.caller = (struct dbr_caller){0}; /* the connection names it */
@@ -196,7 +192,9 @@ void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr
             continue;
         }
         p->stream = 0; /* nobody to tell */
-        if (p->is_query || (p->state == DBR_PENDING_WAITING && !p->sent)) {
+        /* It may be the last copy that keeps a running write from being stopped. */
+        if (p->is_query || (p->state == DBR_PENDING_WAITING && !p->sent &&
+                            !dbr_abandon_is_running(sql, p))) {
             dbr_sql_finish(sql, p, NULL, now);
         } else {
             dbr_abandon_orphan(sql, p, now);
@@ -283,7 +281,8 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     if (timeout > MAX_TIMEOUT_MS && (is_query || caller.kind == DBR_CALLER_TENANT)) {
         timeout = MAX_TIMEOUT_MS;
     }
-    dbr_time deadline = dbr_time_to_answer(now, timeout);
+    dbr_time deadline =
+        timeout == DBR_NO_DEADLINE ? DBR_TIME_NEVER : dbr_time_to_answer(now, timeout);
     struct dbr_pending *p = is_query ? dbr_sql_admit_read(sql, &frame->query, deadline)
                                      : dbr_sql_admit(sql, &frame->transaction, deadline);
     if (p == NULL) {

@@ -133,6 +133,8 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
 struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
                                        const struct dbr_sql_read *read,
                                        dbr_time deadline);
+/* deadlines.c: `p` is new, or the route has just been lost. */
+void dbr_sql_note_deadline(struct dbr_sql *sql, struct dbr_pending *p);
 
 static inline enum dbr_tx_step dbr_sql_tx_step(const struct dbr_pending *p)
 {

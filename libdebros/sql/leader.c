@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/exhaustion.h"
+#include "base/deadline.h"
 #include "base/failpoint.h"
 #include "internal.h"
 
@@ -386,7 +387,7 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     job->internal = p->internal;
     job->wall_ms = sql->wall_ms;
     job->caller = p->transaction.caller.peer;
-    job->timeout_ms = p->deadline > now ? (uint32_t)(p->deadline - now) : 1;
+    job->timeout_ms = dbr_deadline_left(p->deadline, now);
     p->sent = true;
     dbr_sql_set_busy(sql, p, DBR_PENDING_QUERYING);
     p->job = job;

@@ -43,6 +43,7 @@ struct dbr_pending {
     uint64_t remote_id;
     uint32_t hops;
     dbr_time deadline;
+    dbr_time gives_up_at; /* without a deadline and a route; 0: not known yet */
     dbr_time retry_at;
     uint64_t index; /* PROPOSED, CATCHING */
     uint64_t term;  /* PROPOSED */

@@ -16,6 +16,7 @@ static void limits_default(struct dbr_sql_limits *limits)
     limits->hops = limits->hops != 0 ? limits->hops : 3;
     limits->retry_max_ms = limits->retry_max_ms != 0 ? limits->retry_max_ms : 5000;
     limits->redirects = limits->redirects != 0 ? limits->redirects : 8;
+    limits->no_leader_ms = limits->no_leader_ms != 0 ? limits->no_leader_ms : 30000;
 }
 
 int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
@@ -111,7 +112,7 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
     p->transaction.caller = (struct dbr_caller){.peer = sql->config.self};
     p->state = DBR_PENDING_WAITING;
     dbr_list_push_back(&sql->waiting, &p->link);
-    sql->next_deadline = dbr_time_min(sql->next_deadline, deadline);
+    dbr_sql_note_deadline(sql, p);
     return p;
 }
 
@@ -377,6 +378,11 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
     struct dbr_peer_id old_peer = sql->route_peer;
     sql->route = route;
     sql->route_peer = route == DBR_SQL_ROUTE_PEER ? *peer : (struct dbr_peer_id){0};
+    if (route == DBR_SQL_ROUTE_NONE) {
+        for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
+            dbr_sql_note_deadline(sql, p);
+        }
+    }
     if (old == DBR_SQL_ROUTE_SELF) {
         dbr_sql_leave_log(sql, now);
     } else if (old == DBR_SQL_ROUTE_PEER) {

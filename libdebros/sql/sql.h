@@ -43,6 +43,8 @@ struct dbr_sql_limits {
     uint32_t redirects;    /* that a client follows for one request; default 8 */
     uint32_t patience_ms;  /* when the route changes, a peer keeps what it has had for
                               less than this; default 0 */
+    uint32_t no_leader_ms; /* a request whose deadline is DBR_TIME_NEVER fails after this
+                              time without a route; default 30,000 */
 };
 
 struct dbr_sql_config {

@@ -41,7 +41,9 @@ static int read_request(struct trial *t, const struct dbr_apply_item *item)
         }
     }
     head->time_ms = head->time_ms != 0 ? head->time_ms : item->time_ms;
-    if (head->time_ms < item->time_ms - DBR_TX_AGE_MS ||
+    /* The statements of an admin key may take any time, and so may its transaction. */
+    bool has_limit = item->request == NULL || item->request->has_time_limit;
+    if (head->time_ms < (has_limit ? item->time_ms - DBR_TX_AGE_MS : 0) ||
         head->time_ms > item->time_ms + DBR_TX_AGE_MS) {
         return fail(t, DEBROS_ELIMIT, DBR_TX_TOO_OLD ", by the clock of the leader");
     }

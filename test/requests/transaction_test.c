@@ -1,5 +1,7 @@
 #include "base/check.h"
 #include "sim/tenant.h"
+#include "sql/applier.h"
+#include "sql/tx.h"
 
 #define KEYS    6
 #define WORKERS 6
@@ -247,12 +249,55 @@ static void roles_count_in_each_call_and_at_commit(void **state)
     fixture_down(&f);
 }
 
+/* Runs a statement on the only node, in `ms`. Returns the size of its request. */
+static size_t run_slowly(const char *sql, uint32_t ms)
+{
+    struct sim_op *op = sim_test_op(&f.world, 0, DBR_REQUEST_TX_RUN);
+    op->statements[0].sql = sql;
+    op->request.tx = 1;
+    op->request.is_write = true;
+    op->request.deadline = DBR_TIME_NEVER;
+    dbr_list_push_back(&f.world.nodes[0].ops, &op->link);
+    dbr_core_request(f.world.nodes[0].core, &op->request, f.world.now);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    size_t size = job->entries->data.len;
+    sim_step_until(&f.world, f.world.now + ms);
+    dbr_store_apply(f.world.nodes[0].store, job);
+    applier_give_back(&f, 0, job);
+    assert_int_equal(applier_end(&f, op), 0);
+    return size;
+}
+
+static int call_node(enum dbr_request_type type, debros_tx tx)
+{
+    struct sim_op *op = sim_test_op(&f.world, 0, type);
+    op->request.tx = tx;
+    return tenant_run(&f, op);
+}
+
+static void a_long_statement_does_not_end_the_transaction_of_an_admin(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    tenant_wait(&f, 2000);
+    assert_int_equal(call_node(DBR_REQUEST_TX_BEGIN, 1), 0);
+    size_t first = run_slowly("INSERT INTO t(id) VALUES(1) /* and a long text, which the "
+                              "next request leaves out */",
+                              DBR_TX_AGE_MS + 1000);
+    assert_int_equal(call_node(DBR_REQUEST_TX_BEGIN, 2), 0); /* it drops old ones */
+    assert_true(run_slowly("INSERT INTO t(id) VALUES(2)", 1) < first);
+    assert_int_equal(call_node(DBR_REQUEST_TX_COMMIT, 1), 0);
+    assert_int_equal(fixture_number(&f, 0, "SELECT sum(id) FROM t"), 3);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(histories_are_serializable_while_leaders_die),
         cmocka_unit_test(the_checker_finds_planted_violations),
         cmocka_unit_test(roles_count_in_each_call_and_at_commit),
+        cmocka_unit_test(a_long_statement_does_not_end_the_transaction_of_an_admin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,8 @@
 
 #include "core/frame.h"
 #include "core/request.h"
+#include "sql/codec.h"
+#include "sql/sql.h"
 #include "applier.h"
 
 #define ENDLESS                                                                          \
@@ -67,11 +69,88 @@ static void a_canceled_write_ends(void **state)
     only_the_short_ones_happen(ops, job, DEBROS_ECANCELED);
 }
 
+static struct sim_op *begin_at_client(enum dbr_request_type type)
+{
+    struct sim_op *op = sim_test_op(&f.world, f.client, type);
+    op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
+    op->request.tx = 1;
+    op->request.is_write = true;
+    op->request.deadline = DBR_TIME_NEVER;
+    dbr_list_push_back(&f.world.nodes[f.client].ops, &op->link);
+    dbr_core_request(f.world.nodes[f.client].core, &op->request, f.world.now);
+    sim_drain(&f.world, f.client);
+    return op;
+}
+
+/* The client finds its member slow, and sends copies by the others. The first copy still
+ * exists at the end of the shorter trial. */
+static void a_slow_trial_runs_once(void **state)
+{
+    static const uint32_t durations[] = {2500, 30000};
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(durations); i++) {
+        fixture_up(&f, 3);
+        sim_step_until(&f.world, f.world.now + 3000);
+        int leader = fixture_leader(&f);
+        struct sim_node *node = &f.world.nodes[leader];
+        assert_int_equal(applier_end(&f, begin_at_client(DBR_REQUEST_TX_BEGIN)), 0);
+        assert_null(node->apply_head);
+        node->apply_running = true; /* its next job waits for the test */
+        struct sim_op *op = begin_at_client(DBR_REQUEST_TX_RUN);
+        sim_step_until(&f.world, f.world.now + durations[i]);
+        assert_true(node->apply_head->is_trial);
+        sim_apply_done(&f.world, leader);
+        sim_drain(&f.world, leader);
+        assert_true(node->apply_head == NULL || !node->apply_head->is_trial);
+        assert_int_equal(applier_end(&f, op), 0);
+        assert_int_equal(applier_end(&f, begin_at_client(DBR_REQUEST_TX_COMMIT)), 0);
+        assert_int_equal(fixture_number(&f, leader, "SELECT count(*) FROM t"), 1);
+        fixture_down(&f);
+    }
+}
+
+/* Each member forwards the same write on a stream of its own. */
+static void forward_copy(struct dbr_sql *sql, uint64_t stream)
+{
+    static const debros_statement insert = {.sql = "INSERT INTO t(id) VALUES(1)"};
+    struct dbr_sql_transaction t = {
+        .ns = "default", .statements = &insert, .n_statements = 1, .key = {{1}, 1}};
+    struct dbr_caller from = {.peer = f.world.nodes[0].id, .kind = DBR_CALLER_MEMBER};
+    struct dbr_buf frame = {0};
+    dbr_sql_frame_exec(&frame, 1, 600000, 1, &t);
+    dbr_sql_recv(sql, stream, &from, dbr_bytes(frame.data, frame.len), f.world.now);
+    dbr_buf_finish(&frame);
+}
+
+/* The end of the old stream arrives before the next copy. */
+static void a_write_goes_on_while_its_client_changes_members(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    sim_step_until(&f.world, f.world.now + 1000);
+    struct dbr_sql *sql = f.world.nodes[0].core->sql;
+    forward_copy(sql, 1000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    for (uint64_t stream = 1000; stream < 1004; stream++) {
+        dbr_sql_stream_closed(sql, stream, 0, f.world.now);
+        if (stream < 1003) {
+            forward_copy(sql, stream + 1);
+        }
+        sim_drain(&f.world, 0);
+        sim_step_until(&f.world, f.world.now + DBR_ABANDON_ORPHAN_MS + 1000);
+        assert_int_equal(atomic_load(&job->requests[0].is_abandoned), stream == 1003);
+    }
+    run_and_give_back(job);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_ends_at_its_deadline),
         cmocka_unit_test(a_canceled_write_ends),
+        cmocka_unit_test(a_slow_trial_runs_once),
+        cmocka_unit_test(a_write_goes_on_while_its_client_changes_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

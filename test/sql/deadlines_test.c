@@ -1,5 +1,5 @@
-#include "core/request.h"
-#include "fixture.h"
+#include "applier.h"
+#include "base/deadline.h"
 
 static struct fixture f;
 
@@ -66,12 +66,72 @@ static void a_member_without_a_leader_says_so(void **state)
     fixture_down(&f);
 }
 
+static void a_long_timeout_never_becomes_a_short_one_or_none(void **state)
+{
+    (void)state;
+    assert_int_equal(dbr_deadline_left(DBR_TIME_NEVER, 5), DBR_NO_DEADLINE);
+    assert_int_equal(dbr_deadline_left(5, 6), 1);
+    for (dbr_time now = 0; now < 3; now++) {
+        assert_int_equal(dbr_deadline_left(UINT32_MAX, now), DBR_NO_DEADLINE - 1);
+    }
+}
+
+static struct sim_op *begin_without_deadline(int node)
+{
+    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
+    op->statements[0].sql = "INSERT INTO t(id) VALUES(1)";
+    op->request.deadline = DBR_TIME_NEVER;
+    dbr_list_push_back(&f.world.nodes[node].ops, &op->link);
+    dbr_core_request(f.world.nodes[node].core, &op->request, f.world.now);
+    return op;
+}
+
+static void without_a_deadline_a_write_waits_for_its_leader(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    sim_step_until(&f.world, f.world.now + 1000);
+    struct sim_op *first = applier_begin(&f, 0, "INSERT INTO t(id) VALUES(2)", 1000000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    struct sim_op *op = begin_without_deadline(f.client);
+    sim_drain(&f.world, f.client);
+    sim_step_until(&f.world, f.world.now + 700000);
+    assert_false(op->done);
+    dbr_store_apply(f.world.nodes[0].store, job);
+    applier_give_back(&f, 0, job);
+    assert_int_equal(applier_end(&f, first), 0);
+    assert_int_equal(applier_end(&f, op), 0);
+    fixture_down(&f);
+}
+
+/* The client reaches a member without a majority, or none. */
+static void without_a_leader_it_ends_in_the_usual_time(void **state)
+{
+    (void)state;
+    for (int stopped = 2; stopped <= 3; stopped++) {
+        fixture_up(&f, 3);
+        int leader = fixture_leader(&f);
+        for (int i = 1; i <= stopped; i++) {
+            sim_crash_node(&f.world, (leader + i) % 3, false);
+        }
+        struct sim_op *op = begin_without_deadline(f.client);
+        sim_drain(&f.world, f.client);
+        sim_step_until(&f.world, f.world.now + 25000);
+        assert_false(op->done);
+        assert_int_not_equal(applier_end(&f, op), 0);
+        fixture_down(&f);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_write_that_may_still_happen_says_so),
         cmocka_unit_test(one_of_two_voters_is_no_majority),
         cmocka_unit_test(a_member_without_a_leader_says_so),
+        cmocka_unit_test(a_long_timeout_never_becomes_a_short_one_or_none),
+        cmocka_unit_test(without_a_deadline_a_write_waits_for_its_leader),
+        cmocka_unit_test(without_a_leader_it_ends_in_the_usual_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
