@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/deadline.h"
 #include "base/detail.h"
 #include "base/secret.h"
 #include "db/page.h"
@@ -26,7 +27,13 @@
 #define TRIES      3u /* another member answers when the first one is lost */
 #define READS      2u /* reads that run at the same time */
 #define WRITES     4u
-#define LONG_MS    (30u * 60000u)
+#define REPORT_MS  100 /* while a write runs */
+
+struct progress {
+    uint64_t bytes;
+    uint64_t total;
+    bool is_stopped; /* by the caller */
+};
 
 struct talk {
     debros_node *node;
@@ -34,6 +41,7 @@ struct talk {
     debros_detail *detail;
     const char *ns;
     bool is_inner; /* the caller is a thread of the library */
+    struct progress *progress;
 };
 
 /* Copies the error message of a request and frees its results. */
@@ -56,9 +64,12 @@ static int complain(const struct talk *t, debros_sql *req, int err)
 static int report(const struct talk *t, uint64_t bytes, uint64_t total)
 {
     const debros_backup *b = t->backup;
-    return b->progress == NULL || b->progress(b->data, bytes, total)
-               ? 0
-               : dbr_detail_set(t->detail, DEBROS_ECANCELED, "stopped by the caller");
+    bool is_stopped = t->progress->is_stopped ||
+                      (b->progress != NULL && !b->progress(b->data, bytes, total));
+    *t->progress = (struct progress){bytes, total, is_stopped};
+    return is_stopped
+               ? dbr_detail_set(t->detail, DEBROS_ECANCELED, "stopped by the caller")
+               : 0;
 }
 
 /* ---- Questions --------------------------------------------------------------------- */
@@ -282,8 +293,9 @@ static int make(const struct talk *t, struct dbr_atomic_file *to)
 int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
                     debros_detail *detail)
 {
-    const struct talk t = {node, backup, detail,
-                           backup->ns == NULL ? DEFAULT_NS : backup->ns, is_inner};
+    struct progress progress = {0};
+    const char *ns = backup->ns == NULL ? DEFAULT_NS : backup->ns;
+    const struct talk t = {node, backup, detail, ns, is_inner, &progress};
     struct dbr_atomic_file to = {0};
     backup->index = backup->bytes = 0;
     int err = open_target(&t, &to);
@@ -324,20 +336,39 @@ struct writes {
     size_t next;
 };
 
+/* An index or a check of all rows takes longer with the size of the backup, and the
+ * leader stops a write at its deadline. */
+static debros_msec write_timeout(const struct talk *t)
+{
+    return t->backup->timeout != 0 ? t->backup->timeout : DBR_NO_DEADLINE;
+}
+
+/* The caller can stop a long write. Frees the results. */
+static int await_write(const struct talk *t, debros_sql *req)
+{
+    while (!dbr_completion_await(&t->node->completion, &req->base, REPORT_MS)) {
+        if (report(t, t->progress->bytes, t->progress->total) != 0) {
+            debros_cancel(t->node, &req->base);
+        }
+    }
+    int err = debros_wait(t->node, &req->base);
+    if (err != 0 && !(err == DEBROS_ECANCELED && t->progress->is_stopped)) {
+        return complain(t, req, err);
+    }
+    if (err == 0 && req->index > t->backup->index) {
+        t->backup->index = req->index;
+    }
+    debros_release(t->node, &req->base);
+    return err;
+}
+
 static int write_done(const struct talk *t, struct write *w)
 {
     if (!w->asked) {
         return 0;
     }
-    int err = debros_wait(t->node, &w->req.base);
+    int err = await_write(t, &w->req);
     w->asked = false;
-    if (err == 0) {
-        t->backup->index =
-            w->req.index > t->backup->index ? w->req.index : t->backup->index;
-        debros_release(t->node, &w->req.base);
-    } else {
-        (void)complain(t, &w->req, err);
-    }
     dbr_unload_batch_finish(&w->batch);
     return err;
 }
@@ -354,16 +385,6 @@ static int all_done(const struct talk *t, struct writes *writes)
     return err;
 }
 
-/* An index or a check of all rows takes longer with the size of the backup, and the
- * leader stops a write at its timeout. */
-static debros_msec long_timeout(const struct talk *t)
-{
-    debros_msec usual = t->node->config.c.request_timeout;
-    return t->backup->timeout != 0 ? t->backup->timeout
-           : usual > LONG_MS       ? usual
-                                   : LONG_MS;
-}
-
 /* Takes over the batch. */
 static int write_batch(const struct talk *t, struct writes *writes,
                        struct dbr_unload_batch *batch)
@@ -375,8 +396,7 @@ static int write_batch(const struct talk *t, struct writes *writes,
         dbr_unload_batch_finish(&w->batch);
         return err;
     }
-    debros_msec timeout = batch->is_long ? long_timeout(t) : t->backup->timeout;
-    w->req = (debros_sql){.base.timeout = timeout,
+    w->req = (debros_sql){.base.timeout = write_timeout(t),
                           .ns = t->ns,
                           .statements = w->batch.statements,
                           .n_statements = w->batch.n};
@@ -397,18 +417,12 @@ static int mark(const struct talk *t, bool begins)
         .sql = "CREATE TABLE " UNFINISHED "(since TEXT DEFAULT CURRENT_TIMESTAMP)"};
     const debros_statement end[] = {{.sql = "PRAGMA foreign_keys = OFF"},
                                     {.sql = "DROP TABLE " UNFINISHED}};
-    debros_sql req = {.base.timeout = begins ? t->backup->timeout : long_timeout(t),
+    debros_sql req = {.base.timeout = write_timeout(t),
                       .ns = t->ns,
                       .statements = begins ? &begin : end,
                       .n_statements = begins ? 1 : DBR_COUNT(end)};
     int err = debros_sql_exec(t->node, &req, NULL);
-    err = err == 0 ? debros_wait(t->node, &req.base) : err;
-    if (err != 0) {
-        return complain(t, &req, err);
-    }
-    t->backup->index = req.index;
-    debros_release(t->node, &req.base);
-    return 0;
+    return err == 0 ? await_write(t, &req) : complain(t, &req, err);
 }
 
 /* Creates the namespace if necessary, and checks that it is empty. */
@@ -473,16 +487,17 @@ static int write_all(const struct talk *t, struct dbr_unload *from)
 int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detail *detail)
 {
     dbr_assert(node != NULL && backup != NULL && backup->path != NULL);
-    const struct talk t = {node, backup, detail,
-                           backup->ns == NULL ? DEFAULT_NS : backup->ns, false};
+    struct progress progress = {0};
+    const char *ns = backup->ns == NULL ? DEFAULT_NS : backup->ns;
+    const struct talk t = {node, backup, detail, ns, false, &progress};
     struct dbr_unload *from = NULL;
-    uint64_t done = 0;
     int err = dbr_unload_open(&from, backup->path, detail);
     if (err != 0) {
         return err;
     }
     backup->index = 0;
-    dbr_unload_progress(from, &done, &backup->bytes);
+    dbr_unload_progress(from, &progress.bytes, &progress.total);
+    backup->bytes = progress.total;
     err = prepare(&t);
     if (err == 0) {
         err = write_all(&t, from);

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "api/cond.h"
 #include "api/fork.h"
 #include "base/check.h"
 #include "driver/thread.h"
@@ -326,7 +327,7 @@ int dbr_completion_init(struct dbr_completion *c, enum dbr_callbacks mode)
     dbr_list_init(&c->kept);
     dbr_feeds_init(&c->feeds);
     pthread_mutex_init(&c->lock, NULL);
-    pthread_cond_init(&c->changed, NULL);
+    dbr_cond_init(&c->changed);
     pthread_cond_init(&c->inner, NULL);
     bool done = true;
     if (mode == DBR_CALLBACKS_THREAD) {
@@ -442,6 +443,29 @@ static void wait_until_delivered(struct dbr_completion *c, const struct dbr_call
         signal_ready(c); /* the thread that dispatches has to handle what arrived
                             meanwhile */
     }
+}
+
+bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, int ms)
+{
+    struct timespec until = dbr_cond_time_after(ms);
+    bool runs_others = c->mode == DBR_CALLBACKS_RING && !c->only_dispatch;
+    size_t *waiters = c->only_dispatch ? &c->apart : &c->waiting;
+    bool has_time = true;
+    pthread_mutex_lock(&c->lock);
+    const struct dbr_call *call = req->reserved[0];
+    ++*waiters;
+    while (call != NULL && call->state == DBR_CALL_FLYING && has_time &&
+           !c->feeds.in_child) {
+        if (!runs_others || deliver_next(c, SIZE_MAX) == 0) {
+            has_time = pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0;
+        }
+    }
+    --*waiters;
+    if (c->waiting == 0 && !is_quiet(c)) {
+        signal_ready(c);
+    }
+    pthread_mutex_unlock(&c->lock);
+    return has_time;
 }
 
 int debros_wait(debros_node *node, debros_req *req)

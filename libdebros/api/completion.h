@@ -55,6 +55,9 @@ void dbr_completion_wake(struct dbr_completion *c);
 /* Runs callbacks on the calling thread, for at most `max` calls (0: for all that are
  * ready). */
 int dbr_completion_dispatch(struct dbr_completion *c, size_t max);
+/* Waits like debros_wait() for a request without a callback, but at most `ms`. True:
+ * debros_wait() returns its status at once. */
+bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, int ms);
 /* Marks a request that a thread of the library makes, without a callback. It never enters
  * the ring, and a thread that waits for it runs no callbacks. Call it before the request
  * is submitted. */

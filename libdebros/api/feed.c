@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "api/cond.h"
 #include "api/fork.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -13,14 +14,10 @@
 
 void dbr_feeds_init(struct dbr_feeds *feeds)
 {
-    pthread_condattr_t attributes;
     *feeds = (struct dbr_feeds){0};
     dbr_list_init(&feeds->ready);
     dbr_list_init(&feeds->past);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&feeds->arrived, &attributes);
-    pthread_condattr_destroy(&attributes);
+    dbr_cond_init(&feeds->arrived);
 }
 
 static void clear(struct dbr_feed *feed)
@@ -363,17 +360,6 @@ static bool wait(struct dbr_completion *c, const struct timespec *until)
     return err != ETIMEDOUT;
 }
 
-static struct timespec time_after(int ms)
-{
-    struct timespec at;
-    clock_gettime(CLOCK_MONOTONIC, &at);
-    at.tv_sec += ms / 1000;
-    at.tv_nsec += (long)(ms % 1000) * 1000000;
-    at.tv_sec += at.tv_nsec / 1000000000;
-    at.tv_nsec %= 1000000000;
-    return at;
-}
-
 /* Keeps the feed for some time, because its last event must stay valid. */
 static void retire(struct dbr_feeds *feeds, struct dbr_feed *feed)
 {
@@ -390,7 +376,7 @@ int debros_next(debros_node *node, debros_feed id, const debros_event **event,
                 int timeout_ms)
 {
     struct dbr_completion *c = &node->completion;
-    struct timespec until = time_after(timeout_ms > 0 ? timeout_ms : 0);
+    struct timespec until = dbr_cond_time_after(timeout_ms > 0 ? timeout_ms : 0);
     struct dbr_feed *feed;
     bool has_time = timeout_ms != 0;
     int err = dbr_fork_is_child(node) ? DEBROS_ESTATE : 0;

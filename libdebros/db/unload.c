@@ -425,6 +425,9 @@ static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
         end_table(u);
         rc = SQLITE_OK;
     }
+    if (u->has_parents && batch->n == 1) { /* no rows: the PRAGMA alone is refused */
+        batch->n = 0;
+    }
     return rc;
 }
 
@@ -456,7 +459,6 @@ static int next_texts(struct dbr_unload *u, struct dbr_unload_batch *batch,
         rc = SQLITE_OK;
     }
     batch->alone = true;
-    batch->is_long = u->part == AFTER;
     return rc;
 }
 

@@ -22,7 +22,6 @@ struct dbr_unload_batch {
     debros_statement *statements; /* none: that was all */
     size_t n;
     bool alone; /* what came before must be done, and what comes waits for it */
-    bool is_long; /* it may build an index */
 };
 
 /* ENOTFOUND; EINVAL: it is no whole SQLite file; ENOMEM, EIO. */

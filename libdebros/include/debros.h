@@ -699,7 +699,7 @@ typedef struct debros_backup {
     const char *ns;      /* namespace; NULL: "default" */
     const char *path;    /* the file, on this machine */
     bool replace;        /* make: replace an existing file */
-    debros_msec timeout; /* of each step; 0: the node's, but 30 minutes for an index */
+    debros_msec timeout; /* of each step; 0: the node's, but none for a write */
     /* Called from time to time, on the calling thread. Return false to stop (ECANCELED).
      * Can be NULL. */
     bool (*progress)(void *data, uint64_t bytes, uint64_t total);

@@ -95,11 +95,48 @@ static void who_stops_it_leaves_nothing(void **state)
     assert_false(exists(path) || exists(unfinished));
 }
 
+struct holder {
+    debros_sql write;
+    int calls;
+};
+
+/* The next write of the restore waits behind an endless one. */
+static bool hold_and_stop(void *data, uint64_t bytes, uint64_t total)
+{
+    struct holder *holder = data;
+    if (holder->calls == 0 && bytes > 0 && bytes < total) {
+        assert_int_equal(debros_sql_exec(pair.client, &holder->write, NULL), 0);
+        holder->calls++;
+    }
+    return holder->calls == 0 || holder->calls++ < 8;
+}
+
+static void a_restore_can_be_stopped_while_it_waits(void **state)
+{
+    static const debros_statement endless = {
+        .sql = "INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+               "FROM n) SELECT count(*) FROM n"};
+    (void)state;
+    debros_detail detail = {{0}};
+    struct holder holder = {
+        .write = {.base.timeout = 600000, .statements = &endless, .n_statements = 1}};
+    name("copy0");
+    debros_backup backup = {
+        .path = path, .ns = "waits", .progress = hold_and_stop, .data = &holder};
+    assert_int_equal(debros_backup_restore(pair.client, &backup, &detail),
+                     DEBROS_ECANCELED);
+    assert_string_equal(detail.text, "stopped by the caller");
+    debros_cancel(pair.client, &holder.write.base);
+    assert_int_equal(debros_wait(pair.client, &holder.write.base), DEBROS_ECANCELED);
+    debros_release(pair.client, &holder.write.base);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(who_stops_it_leaves_nothing),
+        cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

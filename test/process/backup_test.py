@@ -16,6 +16,7 @@ CREATE VIRTUAL TABLE words USING fts5(title, body);
 CREATE INDEX by_size ON "a ""b"" c"(size);
 CREATE VIEW large AS SELECT * FROM "a ""b"" c" WHERE size > 10;
 CREATE TABLE seen(what);
+CREATE TABLE without_rows(zone REFERENCES zone(id));
 CREATE TRIGGER sees AFTER INSERT ON zone BEGIN INSERT INTO seen VALUES(new.name); END;
 INSERT INTO zone(id, name) VALUES(7, 'north'), (9, 'süd');
 DELETE FROM zone WHERE id = 9;
