@@ -1,6 +1,7 @@
 // load, dump: copy a file of any size into a namespace, and write a namespace as an SQL
 // script.
 #include "commands/commands.hpp"
+#include "deadline.hpp"
 #include "errors.hpp"
 #include "load/dump.hpp"
 #include "load/load.hpp"
@@ -35,8 +36,8 @@ int load_file(const Args &args)
         std::cerr << "debros: load: " << note << "\n";
     }
     note_interrupt();
-    Loaded loaded =
-        load(session.node().ns(args.ns), database, source.is_table(), !args.no_keys);
+    Loaded loaded = load(session.node(), args.ns, database,
+                         {source.is_table(), !args.no_keys, long_write_timeout(args)});
     if (format == Format::table) {
         std::cerr << plural(loaded.tables, "table") << ", " << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")

@@ -1,5 +1,6 @@
 // migrate: runs numbered SQL files, each of them once.
 #include "commands/commands.hpp"
+#include "deadline.hpp"
 #include "errors.hpp"
 #include "migrations/migrate.hpp"
 #include "output.hpp"
@@ -20,8 +21,6 @@ struct Args : Options {
     bool dry_run = false;
     std::int64_t baseline = -1; // not given
 };
-
-const std::chrono::minutes patience{30}; // enough for a new index on a large table
 
 void add_row(Sheet &sheet, const MigrationStep &step, const char *state)
 {
@@ -62,8 +61,7 @@ int look(const Args &args, Format format, const Migrator &migrator)
 int migrate(const Args &args)
 {
     Format format = parse_format(args.format);
-    auto time = args.timeout.empty() ? std::chrono::milliseconds(patience)
-                                     : parse_duration(args.timeout, "--timeout");
+    auto time = long_write_timeout(args);
     Session session(args);
     Migrator migrator(session.sql(args.ns), args.folder, time, args.encoding);
     if (args.only_status || args.dry_run) {

@@ -189,15 +189,28 @@ int undrop(const Args &args)
     return done(format, "brought back", args.name);
 }
 
+// Like Node::copy_namespace(), which takes no timeout.
+void copy_through_file(debros::Node &node, const Args &args)
+{
+    debros::detail::TemporaryFile temporary;
+    debros::Backup file{temporary.path(), args.name};
+    file.progress = [](std::uint64_t, std::uint64_t) { return !interrupted(); };
+    if (!args.timeout.empty()) {
+        file.timeout = parse_duration(args.timeout, "--timeout");
+    }
+    node.backup(file);
+    node.create_namespace(args.new_name).get();
+    file.ns = args.new_name;
+    node.restore(file);
+}
+
 int copy(const Args &args)
 {
     Format format = parse_format(args.format);
     Session session(args);
     note_interrupt(); // the temporary file has to be removed
     try {
-        session.node().copy_namespace(
-            args.name, args.new_name,
-            [](std::uint64_t, std::uint64_t) { return !interrupted(); });
+        copy_through_file(session.node(), args);
     } catch (const debros::Error &) {
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: the copy is not complete");

@@ -1,5 +1,6 @@
 #include "load/load.hpp"
 
+#include "deadline.hpp"
 #include "errors.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
@@ -7,7 +8,10 @@
 #include "signals.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+
+#include <poll.h>
 
 namespace cli
 {
@@ -17,9 +21,8 @@ namespace
 const size_t max_params = 4000; // in one INSERT
 const size_t max_rows = 500; // in one INSERT
 const size_t max_bytes = 512 << 10; // in one transaction, approximately
-const int in_flight = 4; // transactions at the same time
-// for creating an index
-const std::chrono::milliseconds patience = std::chrono::minutes(30);
+const size_t in_flight = 4; // transactions at the same time
+const int look_ms = 100; // between two looks at Ctrl-C
 
 size_t size_of(const debros::Value &value)
 {
@@ -31,12 +34,13 @@ size_t size_of(const debros::Value &value)
 class Loader
 {
   public:
-    Loader(const debros::Namespace &target, Database &source, bool append, bool with_keys)
-        : target_(target.sql()), source_(source), schema_(read_schema(source)),
-          append_(append)
+    Loader(debros::Node &node, const std::string &ns, Database &source,
+           const LoadOptions &options)
+        : node_(node), target_(node.ns(ns).sql()), source_(source),
+          schema_(read_schema(source)), options_(options)
     {
-        if (with_keys && count_keys(source) > 0) {
-            keys_.emplace(target.kv(), source);
+        if (options.with_keys && count_keys(source) > 0) {
+            keys_.emplace(node.ns(ns).kv(), source);
         }
     }
 
@@ -69,7 +73,7 @@ class Loader
             const std::string &name = row[0].as<std::string>();
             for (LoadTable &table : schema_.tables) {
                 table.exists = table.exists || same_name(table.name, name);
-                if (table.exists && !append_) {
+                if (table.exists && !options_.append) {
                     throw Failure(exit_conflict, "the table " + table.name +
                                                      " already exists: drop it, or load "
                                                      "into another namespace with -n");
@@ -90,11 +94,13 @@ class Loader
                 continue;
             }
             made_++;
-            exec({debros::Statement(table.create)});
+            send({debros::Statement(table.create)});
+            settle();
             copy(table, progress);
             settle();
             for (const std::string &index : table.indexes) {
-                exec({debros::Statement(index)});
+                send({debros::Statement(index)});
+                settle();
             }
         }
     }
@@ -166,59 +172,61 @@ class Loader
     // Several transactions run at the same time; the first error is thrown.
     void send(std::vector<debros::Statement> batch)
     {
-        auto operation = target_.exec(std::move(batch)).timeout(patience);
-        if (++sent_ % in_flight == 0) {
-            auto result = std::move(operation).wait();
-            settled(result);
-        } else {
-            waiting_++;
-            std::move(operation).then(
-                [this](debros::Result<std::vector<debros::Rows>> result) {
-                    waiting_--;
-                    settled(result);
-                });
+        std::uint64_t number = ++sent_;
+        auto done = [this, number](const auto &result) {
+            running_.erase(number);
+            answered_ = number;
+            if (!result && !error_) {
+                error_ = result.error();
+            }
+        };
+        auto canceler =
+            target_.exec(std::move(batch)).timeout(options_.timeout).then(done);
+        if (answered_ != number) { // otherwise it was refused at once
+            running_[number] = canceler;
         }
+        wait_for_fewer_than(in_flight);
         check();
     }
 
-    void settled(const debros::Result<std::vector<debros::Rows>> &result)
+    // Ctrl-C cancels them, because an index can take any time.
+    void wait_for_fewer_than(size_t count)
     {
-        if (!result && !error_) {
-            error_ = result.error();
+        while (running_.size() >= count) {
+            if (interrupted()) {
+                for (auto &[number, canceler] : running_) {
+                    canceler.cancel();
+                }
+            }
+            pollfd answers{node_.event_fd(), POLLIN, 0};
+            (void)::poll(&answers, 1, look_ms);
+            node_.dispatch();
         }
     }
 
     void check() const
     {
-        if (error_) {
-            throw *error_;
-        }
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: nothing was loaded");
         }
+        if (error_) {
+            throw *error_;
+        }
     }
 
-    // A write also handles the results of earlier writes, and runs after them.
     void settle()
     {
-        while (waiting_ > 0) {
-            (void)target_.query("SELECT 1").wait();
-        }
+        wait_for_fewer_than(1);
         check();
-    }
-
-    std::vector<debros::Rows> exec(std::vector<debros::Statement> statements)
-    {
-        check();
-        return target_.exec(std::move(statements)).timeout(patience).get();
     }
 
     // The user does not know these statements, so their numbers are left out of error
     // messages.
     std::vector<debros::Rows> exec_last(std::vector<debros::Statement> statements)
     {
+        check();
         try {
-            return exec(std::move(statements));
+            return target_.exec(std::move(statements)).timeout(options_.timeout).get();
         } catch (const debros::Error &error) {
             may_be_loaded_ = exit_code(error.err()) == exit_unavailable &&
                              error.err() != DEBROS_ENOSPC;
@@ -256,9 +264,7 @@ class Loader
 
     void clean_up()
     {
-        for (int i = 0; waiting_ > 0 && i < 1000; i++) {
-            (void)target_.query("SELECT 1").wait();
-        }
+        wait_for_fewer_than(1);
         std::vector<debros::Statement> drops{"PRAGMA foreign_keys = OFF"};
         for (const LoadTable &table : schema_.tables) {
             if (table.is_copied && made_-- > 0) {
@@ -266,32 +272,34 @@ class Loader
             }
         }
         if (drops.size() > 1) {
-            (void)target_.exec(std::move(drops)).timeout(patience).wait();
+            (void)target_.exec(std::move(drops)).timeout(no_deadline).wait();
         }
         if (keys_ && !may_be_loaded_) {
             keys_->undo();
         }
     }
 
+    debros::Node &node_;
     debros::Sql target_;
     Database &source_;
     LoadSchema schema_;
-    bool append_;
+    LoadOptions options_;
     std::optional<KeyLoader> keys_;
     bool may_be_loaded_ = false; // the last transaction has no answer
     Loaded loaded_;
     int made_ = 0; // number of tables that may still have their temporary names
-    int sent_ = 0;
-    int waiting_ = 0;
+    std::uint64_t sent_ = 0;
+    std::uint64_t answered_ = 0; // the number of the last answer
+    std::map<std::uint64_t, debros::Canceler> running_; // by their numbers
     std::optional<debros::Error> error_;
 };
 
 } // namespace
 
-Loaded load(const debros::Namespace &target, Database &source, bool append,
-            bool with_keys)
+Loaded load(debros::Node &node, const std::string &ns, Database &source,
+            const LoadOptions &options)
 {
-    return Loader(target, source, append, with_keys).run();
+    return Loader(node, ns, source, options).run();
 }
 
 } // namespace cli

@@ -4,6 +4,7 @@
 #pragma once
 #include "sqlite.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -17,9 +18,14 @@ struct Loaded {
     std::uint64_t index = 0; // log index of the last transaction
 };
 
-// `append`: adds rows to a table that exists. After an error nothing is left behind.
-// Throws Failure and debros::Error.
-Loaded load(const debros::Namespace &target, Database &source, bool append,
-            bool with_keys);
+struct LoadOptions {
+    bool append; // adds rows to a table that exists
+    bool with_keys;
+    std::chrono::milliseconds timeout; // of each transaction
+};
+
+// After an error nothing is left behind. Throws Failure and debros::Error.
+Loaded load(debros::Node &node, const std::string &ns, Database &source,
+            const LoadOptions &options);
 
 } // namespace cli

@@ -1,5 +1,6 @@
 #include "shell/shell.hpp"
 
+#include "deadline.hpp"
 #include "errors.hpp"
 #include "files.hpp"
 #include "load/dump.hpp"
@@ -410,8 +411,8 @@ class Shell
         for (const std::string &note : notes) {
             std::cerr << note << "\n";
         }
-        Loaded loaded = load(loading_session().node().ns(options_.ns), database,
-                             source.is_table(), true);
+        Loaded loaded = load(loading_session().node(), options_.ns, database,
+                             {source.is_table(), true, long_write_timeout(options_)});
         completer_.forget();
         std::cerr << plural(loaded.rows, "row")
                   << (loaded.keys > 0 ? ", " + plural(loaded.keys, "key") : "")
