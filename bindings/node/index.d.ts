@@ -20,7 +20,7 @@ export type Bytes = string | ArrayBuffer | NodeJS.ArrayBufferView;
 export interface CallOptions {
   /** Cancels the call. A write may still be applied. */
   signal?: AbortSignal;
-  /** Milliseconds; the default is requestTimeout of the connection. */
+  /** Milliseconds; the default is requestTimeout of the connection. Infinity: no deadline. */
   timeout?: number;
 }
 

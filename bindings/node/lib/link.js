@@ -11,6 +11,7 @@ const CLOSED = 0; // debros_event_type: the last event of a subscription
 const AT_ONCE = 1024; // answers and events in one turn of the loop
 const ON_ITS_WAY = 1; // a status of blocking calls: no answer yet
 const MAX_PENDING = 4096; // the library's default limit
+const NO_DEADLINE = 2 ** 32 - 2; // DBR_NO_DEADLINE of the library
 const LEAVE_MS = 3000; // limit for waiting requests when the connection is closed
 
 function copyOf(value) {
@@ -99,7 +100,7 @@ class Link {
     const { method, args, timeout, signal, reject } = request;
     let number;
     try {
-      number = this.#native[method](timeout, ...args);
+      number = this.#native[method](timeout === Infinity ? NO_DEADLINE : timeout, ...args);
     } catch (error) {
       reject(fromNative(error));
       return;

@@ -65,6 +65,7 @@ class AsyncNamespace:
         *,
         level: Level = "linearizable",
         freshness: float = 0.0,
+        timeout: float = 0.0,
     ) -> Reply[Rows]:
         """Runs one statement, with a value for each ?, or a mapping for :name.
 
@@ -73,9 +74,11 @@ class AsyncNamespace:
         returns all earlier writes, "weak" the state of the leader, "none" the state of this
         node, at most `freshness` seconds old. "strong" reads through a log entry; "auto" is
         "weak" on voters, otherwise "none".
+
+        `timeout` replaces `request_timeout`. With `math.inf`, the statement has no deadline.
         """
         values = params if type(params) is tuple else in_order(sql, params)
-        return self._native.execute(self.name, sql, values, level, freshness)
+        return self._native.execute(self.name, sql, values, level, freshness, timeout)
 
     async def fetch_one(
         self,
@@ -118,9 +121,11 @@ class AsyncNamespace:
         query = (self.name, sql, values, level, freshness)
         return AsyncStream(lambda: self._native.stream(*query))
 
-    def executemany(self, sql: str, rows: Iterable[Params]) -> Reply[list[Rows]]:
+    def executemany(
+        self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
+    ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, at most 250,000, as one transaction."""
-        return self._native.execute_many(self.name, sql, rows_in_order(sql, rows))
+        return self._native.execute_many(self.name, sql, rows_in_order(sql, rows), timeout)
 
     def schema(self) -> Reply[Rows]:
         """Lists tables and views, each followed by its columns, indexes and triggers.

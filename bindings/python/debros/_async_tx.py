@@ -60,18 +60,23 @@ class AsyncTx:
         self._running = result if asyncio.isfuture(result) else None
         return result
 
-    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Reply[Rows]:
+    def execute(
+        self, sql: str, params: Params = (), *, lastrowid: bool = True, timeout: float = 0.0
+    ) -> Reply[Rows]:
         """Runs one statement. If it fails, the transaction goes on, as in SQLite.
 
         With `lastrowid=False`, that attribute of the result is 0. Then it is no conflict if
-        another INSERT takes the same rowid first.
+        another INSERT takes the same rowid first. `timeout` is as outside a transaction.
         """
         wants_id = lastrowid and may_insert(sql)
-        return self._start(self._native.tx_execute, sql, in_order(sql, params), wants_id)
+        values = in_order(sql, params)
+        return self._start(self._native.tx_execute, sql, values, wants_id, timeout)
 
-    def executemany(self, sql: str, rows: Iterable[Params]) -> Reply[list[Rows]]:
+    def executemany(
+        self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
+    ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
-        return self._start(self._native.tx_execute_many, sql, rows_in_order(sql, rows))
+        return self._start(self._native.tx_execute_many, sql, rows_in_order(sql, rows), timeout)
 
     async def fetch_one(self, sql: str, params: Params = ()) -> Row | None:
         """Like execute(), but returns only the first row; None if there is no row."""
@@ -83,10 +88,13 @@ class AsyncTx:
         row = await self.fetch_one(sql, params)
         return None if row is None else row[0]
 
-    def commit(self) -> Reply[int]:
-        """Makes the writes durable, and returns their log index. An error also ends it."""
+    def commit(self, *, timeout: float = 0.0) -> Reply[int]:
+        """Makes the writes durable, and returns their log index. An error also ends it.
+
+        The leader runs all statements again, so `timeout` must be enough for all of them.
+        """
         try:
-            return self._start(self._native.tx_commit)
+            return self._start(self._native.tx_commit, timeout)
         finally:
             self._id = None
 

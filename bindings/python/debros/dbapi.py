@@ -304,6 +304,8 @@ class Connection:
         self._autocommit = autocommit
         self._has_written = False  # by autocommit, since the last commit() or rollback()
         self._tx: Tx | None = None
+        self._timeout = 0.0  # of statements; 0: request_timeout
+        self._tx_timeout = 0.0  # of a migration in the transaction: later calls replay it
         self._wants_keys_off = False  # by the last PRAGMA foreign_keys,
         self._has_set_keys = False  # and whether the transaction knows it
         self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()  # to use _tx
@@ -334,7 +336,18 @@ class Connection:
         if self._tx is None:
             self._tx = self._database().begin().open()
             self._has_written = self._has_set_keys = False
+            self._tx_timeout = 0.0
+        self._tx_timeout = self._timeout or self._tx_timeout
         return self._tx
+
+    @contextlib.contextmanager
+    def _migrating(self, timeout: float) -> Iterator[None]:
+        """Gives `timeout` to the statements of the block and the rest of their transaction."""
+        before, self._timeout = self._timeout, timeout
+        try:
+            yield
+        finally:
+            self._timeout = before
 
     def _marked(self, sql: str) -> str:
         return STRICT_NAMES + sql if self._has_strict_names else sql
@@ -346,9 +359,9 @@ class Connection:
         """
         words = first_words(sql, 2)
         if words == ("DROP", "TABLE") and self._wants_keys_off and not self._has_set_keys:
-            tx.execute("PRAGMA foreign_keys = OFF")
+            tx.execute("PRAGMA foreign_keys = OFF", timeout=self._tx_timeout)
             self._has_set_keys = True
-        rows = tx.execute(sql, params, lastrowid=lastrowid)
+        rows = tx.execute(sql, params, lastrowid=lastrowid, timeout=self._tx_timeout)
         if words[:1] == ("PRAGMA",) and (is_on := foreign_keys_setting(sql)) is not None:
             self._wants_keys_off, self._has_set_keys = not is_on, True
         return rows
@@ -370,7 +383,7 @@ class Connection:
                 if _native.is_write(sql):
                     self._note_write()
                 return rows
-        rows = self._database().execute(sql, params)
+        rows = self._database().execute(sql, params, timeout=self._timeout)
         self._has_written |= self._autocommit and _native.is_write(sql)
         return rows
 
@@ -379,11 +392,11 @@ class Connection:
         sql = self._marked(sql)
         with self._turn:
             if not self._commits_at_once():
-                results = self._begun().executemany(sql, values)
+                results = self._begun().executemany(sql, values, timeout=self._tx_timeout)
                 if results:
                     self._note_write()
                 return results
-        results = self._database().executemany(sql, values)
+        results = self._database().executemany(sql, values, timeout=self._timeout)
         self._has_written |= bool(results)
         return results
 
@@ -424,7 +437,10 @@ class Connection:
 
     def commit(self) -> None:
         """Commits the transaction, if there is one. It also ends if this raises an error."""
-        self._end(Tx.commit)
+        self._end(self._commit)
+
+    def _commit(self, tx: Tx) -> None:
+        tx.commit(timeout=self._tx_timeout)
 
     def rollback(self) -> None:
         """Undoes the transaction, if there is one.
@@ -460,7 +476,7 @@ class Connection:
     ) -> None:
         with contextlib.closing(self):
             if self.in_transaction:
-                self._end(Tx.commit if error is None else Tx.rollback)
+                self._end(self._commit if error is None else Tx.rollback)
 
 
 def connect(

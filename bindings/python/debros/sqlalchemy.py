@@ -5,7 +5,10 @@ The same URL works with create_async_engine(). SQLAlchemy finds this module by a
 
 from __future__ import annotations
 
+import contextlib
+import math
 import re
+import sys
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Protocol, TypeVar, get_type_hints
@@ -32,8 +35,10 @@ _OPTIONS = {
     "namespace": str,
     "identity": Secret,
     "schema": str,
+    "migration_timeout": float,
     **get_type_hints(ClientSettings),
 }
+_DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
 
@@ -92,6 +97,15 @@ def _needs_lastrowid(context: Any) -> bool:
     return not isinstance(table, Table) or table.autoincrement_column is not None
 
 
+def _is_of_alembic(context: Any) -> bool:
+    """Whether Alembic runs migrations on the connection of this statement."""
+    operations = sys.modules.get("alembic.op")
+    try:
+        return operations is not None and operations.get_bind() is context.root_connection
+    except (AttributeError, NameError):  # it runs none
+        return False
+
+
 class Dialect(SchemaDialect):
     """The dialect of create_engine().
 
@@ -104,6 +118,8 @@ class Dialect(SchemaDialect):
     returns_native_bytes = True
     supports_server_side_cursors = True
     supports_statement_cache = True
+
+    _migration_timeout = math.inf
 
     def __init__(self, dbapi: Any = None, **options: Any) -> None:
         # The base class would ask the module for SQLite's version, which only a node knows.
@@ -137,6 +153,7 @@ class Dialect(SchemaDialect):
             raise exc.ArgumentError(f"the URL has a folder and the option node: {_URLS}")
         options = {name: _option(name, text) for name, text in url.query.items()}
         self._declare(options.pop("schema", ()))
+        self._migration_timeout = options.pop("migration_timeout", math.inf)
         return [], {"node": url.database or None, **options}
 
     def connect(self, *args: Any, **options: Any) -> Any:
@@ -171,15 +188,23 @@ class Dialect(SchemaDialect):
         """Whether autocommit is on."""
         return bool(dbapi_conn.autocommit)
 
+    def _timed(self, cursor: Any, is_migration: bool) -> AbstractContextManager[None]:
+        connection: _dbapi.Connection = cursor.connection
+        if is_migration:
+            return connection._migrating(self._migration_timeout)
+        return contextlib.nullcontext()
+
     def do_execute(
         self, cursor: Any, statement: str, parameters: Any, context: Any = None
     ) -> None:
         """Runs one statement."""
         statement = self._stored(statement)
-        if first_words(statement, 2) == ("DROP", "TABLE"):
-            cursor.drop_table(statement, parameters)
-        else:
-            cursor.execute(statement, parameters, lastrowid=_needs_lastrowid(context))
+        words = first_words(statement, 2)
+        with self._timed(cursor, words[:1] in _DDL or _is_of_alembic(context)):
+            if words == ("DROP", "TABLE"):
+                cursor.drop_table(statement, parameters)
+            else:
+                cursor.execute(statement, parameters, lastrowid=_needs_lastrowid(context))
 
     def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
         """Runs one statement without parameters."""
@@ -189,7 +214,8 @@ class Dialect(SchemaDialect):
         self, cursor: Any, statement: str, parameters: Any, context: Any = None
     ) -> None:
         """Runs one statement for each row of parameters."""
-        cursor.executemany(self._stored(statement), parameters)
+        with self._timed(cursor, _is_of_alembic(context)):
+            cursor.executemany(self._stored(statement), parameters)
 
 
 class AsyncDialect(Dialect):

@@ -62,10 +62,12 @@ void bind_sql(py::class_<Connection, Shared> &c)
 {
     c.def(
         "execute", +[](Connection &self, const std::string &ns, const std::string &sql,
-                       py::handle params, const std::string &level, double freshness) {
-            return self.run(self.node()->ns(ns).sql().run(
+                       py::handle params, const std::string &level, double freshness,
+                       double timeout) {
+            auto operation = self.node()->ns(ns).sql().run(
                 statement_from(sql, params), level_from(level),
-                time_from<std::chrono::milliseconds>(freshness)));
+                time_from<std::chrono::milliseconds>(freshness));
+            return self.run(std::move(operation).timeout(timeout_from(timeout)));
         });
     c.def(
         "stream", +[](const Shared &self, const std::string &ns, const std::string &sql,
@@ -89,8 +91,9 @@ void bind_sql(py::class_<Connection, Shared> &c)
         });
     c.def(
         "execute_many", +[](Connection &self, const std::string &ns,
-                            const std::string &sql, py::handle rows) {
-            return self.run(self.node()->ns(ns).sql().exec(statements_from(sql, rows)));
+                            const std::string &sql, py::handle rows, double timeout) {
+            auto operation = self.node()->ns(ns).sql().exec(statements_from(sql, rows));
+            return self.run(std::move(operation).timeout(timeout_from(timeout)));
         });
 }
 

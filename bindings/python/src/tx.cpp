@@ -1,5 +1,8 @@
 #include "tx.hpp"
 
+#include <algorithm>
+#include <cmath>
+
 namespace binding
 {
 namespace
@@ -32,22 +35,26 @@ py::object begin(Connection &self, const std::string &ns, bool read_only)
 }
 
 py::object execute(Connection &self, debros_tx id, const std::string &sql,
-                   py::handle params, bool wants_id)
+                   py::handle params, bool wants_id, double timeout)
 {
     debros::Statement statement = statement_from(sql, params);
-    return self.run(tx_of(self, id).run(std::move(statement), insert_id(wants_id)));
+    return self.run(tx_of(self, id)
+                        .run(std::move(statement), insert_id(wants_id))
+                        .timeout(timeout_from(timeout)));
 }
 
 py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
-                        py::handle rows)
+                        py::handle rows, double timeout)
 {
     auto all = statements_from(sql, rows);
-    return self.run(tx_of(self, id).run(std::move(all), debros::InsertId::hidden));
+    return self.run(tx_of(self, id)
+                        .run(std::move(all), debros::InsertId::hidden)
+                        .timeout(timeout_from(timeout)));
 }
 
-py::object commit(Connection &self, debros_tx id)
+py::object commit(Connection &self, debros_tx id, double timeout)
 {
-    return self.run(tx_of(self, id).commit(), index_of);
+    return self.run(tx_of(self, id).commit().timeout(timeout_from(timeout)), index_of);
 }
 
 py::object rollback(Connection &self, debros_tx id)
@@ -56,6 +63,16 @@ py::object rollback(Connection &self, debros_tx id)
 }
 
 } // namespace
+
+std::chrono::milliseconds timeout_from(double seconds)
+{
+    const double no_deadline = UINT32_MAX - 1; // DBR_NO_DEADLINE of the library
+    if (!(seconds >= 0)) {
+        throw debros::Error(DEBROS_EINVAL, "a timeout is a number of seconds, 0 or more");
+    }
+    return std::chrono::milliseconds(
+        static_cast<std::int64_t>(std::min(std::ceil(seconds * 1e3), no_deadline)));
+}
 
 void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
 {

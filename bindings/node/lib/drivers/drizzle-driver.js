@@ -55,12 +55,12 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     return rows;
   }
 
-  transaction(work, { accessMode } = {}) {
+  transaction(work, { accessMode, timeout } = {}) {
     const { dialect, schema } = this;
     return this.#target.transaction((tx) => {
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
       return work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
-    }, { readOnly: accessMode === 'read only', attempts: 1 });
+    }, { readOnly: accessMode === 'read only', attempts: 1, timeout });
   }
 };
 
@@ -90,7 +90,9 @@ module.exports = (orm) => {
   async function migrate(db, config) {
     const migrations = orm.readMigrationFiles(config)
       .map((one) => ({ ...one, sql: one.sql.filter((text) => text.trim() !== '') }));
-    await retryOnConflict(() => db.transaction((tx) => db.dialect.migrate(migrations, tx, config)));
+    const timeout = config.migrationTimeout ?? Infinity;
+    await retryOnConflict(
+      () => db.transaction((tx) => db.dialect.migrate(migrations, tx, config), { timeout }));
   }
 
   return { drizzle, migrate };

@@ -28,6 +28,11 @@ export interface DebrosDatabase<S extends Record<string, unknown> = Record<strin
 export function drizzle<S extends Record<string, unknown> = Record<string, never>>(
   database: Namespace, config?: DrizzleConfig<S>): DebrosDatabase<S>;
 
+export interface MigrationOptions {
+  /** Milliseconds for each statement of a migration; default: no deadline. */
+  migrationTimeout?: number;
+}
+
 /** Applies the new files of `drizzle-kit generate` in one transaction. */
 export function migrate<S extends Record<string, unknown>>(
-  db: DebrosDatabase<S>, config: MigrationConfig): Promise<void>;
+  db: DebrosDatabase<S>, config: MigrationConfig & MigrationOptions): Promise<void>;

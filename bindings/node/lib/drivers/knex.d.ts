@@ -4,6 +4,8 @@ import type { Namespace } from '../../index.js';
 export interface KnexOptions {
   /** false: insert() returns no id, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
+  /** Milliseconds for each statement of a migration; default: no deadline. */
+  migrationTimeout?: number;
 }
 
 /** The settings for knex(). `database` is a connection, a node or a namespace. You close it. */

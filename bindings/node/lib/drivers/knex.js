@@ -9,6 +9,10 @@ const { checkDatabase, strict } = require('./database');
 
 const POOL_MAX = 100; // a connection of the pool only remembers its transaction
 
+// A migrator has its own copy of the config, and sets its lock to 1 while it works.
+const MIGRATION_LOCK = /^update \S+_lock` set `is_locked` = \?/;
+const migrating = new WeakSet(); // of configs
+
 /**
  * As in the SQLite clients of Knex, a Date becomes milliseconds, and undefined becomes NULL. Knex
  * passes it for a key that a row of an insert does not have, and refuses it in conditions.
@@ -28,6 +32,7 @@ class Transaction extends KnexTransaction {
 }
 
 async function begin(connection, readOnly) {
+  connection.txTimeout = undefined; // of a migration in the transaction: later calls replay it
   connection.tx = await connection.database.begin({ readOnly });
 }
 
@@ -35,6 +40,13 @@ function takeTx(connection) {
   const { tx } = connection;
   connection.tx = undefined;
   return tx;
+}
+
+function timeoutOf(connection, isMigration) {
+  if (isMigration) {
+    connection.txTimeout = connection.migrationTimeout;
+  }
+  return isMigration || connection.tx ? connection.txTimeout : undefined;
 }
 
 async function beginWithoutKeys(connection) {
@@ -52,7 +64,7 @@ const CONTROLS = new Map([
   ['BEGIN;', (connection) => begin(connection, false)],
   ['BEGIN READ ONLY;', (connection) => begin(connection, true)],
   ['BEGIN NO FOREIGN KEYS;', beginWithoutKeys],
-  ['COMMIT;', (connection) => takeTx(connection).commit()],
+  ['COMMIT;', (connection) => takeTx(connection).commit({ timeout: connection.txTimeout })],
   ['ROLLBACK', (connection) => takeTx(connection)?.rollback()],
 ]);
 
@@ -107,8 +119,16 @@ class Client extends SqliteClient {
       return query;
     }
     const insertId = connection.insertId && query.method === 'insert' && !query.returning;
+    const isLock = query.method === 'update' && MIGRATION_LOCK.test(query.sql);
+    const timeout = timeoutOf(connection, isLock || migrating.has(this.config));
+    if (isLock) {
+      migrating.delete(this.config);
+    }
     const result = await (connection.tx ?? connection.database)
-      .run(strict(query.sql), toParams(query.bindings), { insertId });
+      .run(strict(query.sql), toParams(query.bindings), { insertId, timeout });
+    if (isLock && query.bindings[0] === 1 && result.rowsAffected > 0) {
+      migrating.add(this.config);
+    }
     query.response = result.rows;
     query.context = {
       lastID: insertId ? result.lastInsertId : undefined, changes: result.rowsAffected,
@@ -132,12 +152,13 @@ class Client extends SqliteClient {
   }
 }
 
-function knexConfig(database, { insertId = true } = {}) {
+function knexConfig(database, { insertId = true, migrationTimeout = Infinity } = {}) {
   checkDatabase(database);
+  const open = () => ({ database, insertId, migrationTimeout, tx: undefined });
   return {
     client: Client,
     // Knex copies these settings, but not what a function refers to. It warns without a filename.
-    connection: { filename: database.name, open: () => ({ database, insertId, tx: undefined }) },
+    connection: { filename: database.name, open },
     useNullAsDefault: true,
   };
 }

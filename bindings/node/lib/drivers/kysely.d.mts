@@ -6,6 +6,8 @@ export interface DebrosDialectConfig {
   database: Namespace;
   /** false: results have no `insertId`, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
+  /** Milliseconds for each statement of a migration; default: no deadline. */
+  migrationTimeout?: number;
 }
 
 export class DebrosDialect implements Dialect {

@@ -1,8 +1,10 @@
 // The dialect for Kysely: see docs/kysely.md. Kysely itself is only an ES module.
 
 import { CompiledQuery, SqliteAdapter, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
+import errors from '../errors.js';
 import { checkDatabase, strict } from './database.js';
 
+const { classes } = errors;
 const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
 
 // These pass through executeQuery() like statements, because Kysely logs only that method.
@@ -16,6 +18,7 @@ class Connection {
   #database;
   #insertId;
   #tx;
+  timeout; // set for the connection of a migrator
 
   constructor(database, insertId) {
     this.#database = database;
@@ -26,7 +29,8 @@ class Connection {
     if (compiled === BEGIN || compiled === BEGIN_READ_ONLY) {
       this.#tx = await this.#database.begin({ readOnly: compiled === BEGIN_READ_ONLY });
     } else if (compiled === COMMIT || compiled === ROLLBACK) {
-      await (compiled === COMMIT ? this.#tx.commit() : this.#tx.rollback());
+      const { timeout } = this;
+      await (compiled === COMMIT ? this.#tx.commit({ timeout }) : this.#tx.rollback());
       this.#tx = undefined; // after a failed commit, statements fail until the rollback
     } else {
       return this.#run(compiled);
@@ -37,7 +41,8 @@ class Connection {
   async #run({ sql, parameters, query }) {
     const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
       && !query.returning;
-    const result = await (this.#tx ?? this.#database).run(strict(sql), parameters, { insertId });
+    const result = await (this.#tx ?? this.#database)
+      .run(strict(sql), parameters, { insertId, timeout: this.timeout });
     if (result.rows.length > 0 || query.kind === 'SelectQueryNode') {
       return { rows: result.rows };
     }
@@ -61,11 +66,13 @@ class Connection {
 
 class Adapter extends SqliteAdapter {
   #database;
+  #timeout;
   #last; // a promise for the end of the last migrator
   #turns = new WeakMap(); // by the options, which are one object for each run of a migrator
 
-  constructor(database) {
+  constructor(database, timeout) {
     super();
+    this.#timeout = timeout;
     this.#database = database;
   }
 
@@ -84,6 +91,10 @@ class Adapter extends SqliteAdapter {
     this.#turns.set(options, turn);
     this.#last = new Promise((resolve) => { turn.end = resolve; });
     await before;
+    // A migrator does all its work on this connection, and then drops it.
+    await db.getExecutor().provideConnection(async (connection) => {
+      connection.timeout = this.#timeout;
+    });
     turn.lock = await this.#database.kv.lock(options.lockTable);
   }
 
@@ -92,6 +103,11 @@ class Adapter extends SqliteAdapter {
     const turn = this.#turns.get(options);
     try {
       await turn.lock?.release();
+    } catch (error) {
+      // Renewals wait behind a long statement. This error would hide the result of the migrator.
+      if (!(error instanceof classes.LockLostError)) {
+        throw error;
+      }
     } finally {
       turn.end();
     }
@@ -107,8 +123,10 @@ class Introspector extends SqliteIntrospector {
 export class DebrosDialect {
   #database;
   #insertId;
+  #migrationTimeout;
 
-  constructor({ database, insertId = true }) {
+  constructor({ database, insertId = true, migrationTimeout = Infinity }) {
+    this.#migrationTimeout = migrationTimeout;
     this.#database = checkDatabase(database);
     this.#insertId = insertId;
   }
@@ -137,7 +155,7 @@ export class DebrosDialect {
   }
 
   createAdapter() {
-    return new Adapter(this.#database);
+    return new Adapter(this.#database, this.#migrationTimeout);
   }
 
   createIntrospector(db) {

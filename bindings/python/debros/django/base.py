@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import sys
 from collections.abc import Callable, Iterable, Mapping
@@ -84,9 +85,19 @@ class DatabaseIntrospection(sqlite.DatabaseIntrospection):
 
 
 class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
+    def __enter__(self) -> Self:
+        """A migration has no deadline, unless OPTIONS has `migration_timeout`."""
+        timeout = self.connection.settings_dict["OPTIONS"].get("migration_timeout", math.inf)
+        self.connection.ensure_connection()
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(self.connection.connection._migrating(timeout))
+            super().__enter__()
+            self._exits = stack.pop_all()
+        return self
+
     def __exit__(self, *error: Any) -> None:
         """Also ends the transaction if the check fails, for example after a conflict."""
-        with contextlib.ExitStack() as stack:
+        with self._exits as stack:
             stack.callback(self.connection.enable_constraint_checking)
             end = super(sqlite.DatabaseSchemaEditor, self).__exit__
             if error[0] is not None:
@@ -190,6 +201,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
                 'DATABASES has no NAME: use a namespace, such as "default"'
             )
         params = {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
+        params.pop("migration_timeout", None)
         if key := _identity(given):
             params["identity"] = key
         return params
