@@ -135,8 +135,8 @@ static bool is_quitting(struct dbr_auto_backup *b)
 
 static bool has_room(struct dbr_fs *fs, uint64_t bytes)
 {
-    uint64_t free = UINT64_MAX;
-    return dbr_fs_posix_free(fs, &free) != 0 || free >= KEEP_FREE + bytes;
+    struct dbr_fs_space space;
+    return fs->ops->space(fs, &space) != 0 || space.free >= KEEP_FREE + bytes;
 }
 
 static bool may_go_on(void *data, uint64_t bytes, uint64_t total)

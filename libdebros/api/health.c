@@ -82,9 +82,9 @@ void dbr_health_measure(debros_node *node)
     host.loop_lag_us = dbr_window_max(dbr_loop_lag(node->loop), now);
     read_gauges(&node->gauges, &host, &apply_detail, now);
     dbr_auto_backup_measure(&node->auto_backup, &host, &backup_detail, now);
-    if (node->fs == NULL || dbr_fs_posix_free(node->fs, &host.disk_free) != 0) {
-        host.disk_free = UINT64_MAX;
-    }
+    struct dbr_fs_space space;
+    bool is_known = node->fs != NULL && node->fs->ops->space(node->fs, &space) == 0;
+    host.disk_free = is_known ? space.free : UINT64_MAX;
     pthread_mutex_lock(&node->completion.lock);
     host.pending = (uint32_t)node->completion.pending;
     pthread_mutex_unlock(&node->completion.lock);

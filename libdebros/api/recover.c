@@ -30,7 +30,7 @@ static int64_t last_time(const struct dbr_log_state *log)
         const struct dbr_log_entry *entry = &log->entries[i - 1];
         struct dbr_sql_entry decoded = {0};
         struct dbr_arena arena;
-        if (entry->type != DBR_ENTRY_COMMAND) {
+        if (entry->type != DBR_ENTRY_COMMAND || !dbr_log_entry_has_data(entry)) {
             continue;
         }
         dbr_arena_init(&arena, 0);

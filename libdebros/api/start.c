@@ -86,6 +86,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.wall_ms = store_wall_ms;
     config.now_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;
+    config.disk_reserve = node->config.c.disk_reserve;
     config.logger = &node->logger;
     err = dbr_store_open(&node->store, &config, detail);
     if (err != 0) {
@@ -155,6 +156,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .max_connections = c->max_connections,
         .max_per_key = c->max_connections_per_key,
         .max_memory = dbr_config_memory(c),
+        .max_retained_log = c->max_retained_log,
         .snapshot_rate = c->snapshot_rate,
         .snapshot_chunk = c->snapshot_chunk,
         .election_ms = c->election_timeout,
@@ -229,6 +231,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.committed = dbr_store_committed(node->store);
     config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
+    config.disk = dbr_store_disk(node->store);
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = dbr_store_peer_cache(node->store);
     int err = create_core(node, &config, detail);

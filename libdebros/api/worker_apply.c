@@ -35,7 +35,11 @@ void dbr_workers_split(struct dbr_apply_job *first, struct dbr_apply_job *last)
         job->feature_level = first->feature_level;
         job->expiry = first->expiry;
         job->database_size = first->database_size;
+        job->disk = first->disk;
         job->unreadable = first->unreadable;
+        memcpy(job->resync, first->resync, sizeof(job->resync));
+        memcpy(job->differs, first->differs, sizeof(job->differs));
+        memcpy(job->bad_index, first->bad_index, sizeof(job->bad_index));
     }
 }
 

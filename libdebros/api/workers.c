@@ -75,6 +75,23 @@ static void bulk_done(void *data, void *jobs)
     dbr_workers_done(data, DBR_JOB_BULK, jobs);
 }
 
+/* ---- Entries that memory does not have ------------------------------------------- */
+
+static void run_log_read(void *data, struct dbr_worker *worker, size_t thread, void *jobs)
+{
+    debros_node *node = data;
+    (void)worker;
+    (void)thread;
+    for (struct dbr_log_read *read = jobs; read != NULL; read = read->next) {
+        dbr_store_read_log(node->store, read);
+    }
+}
+
+static void log_read_done(void *data, void *jobs)
+{
+    dbr_workers_done(data, DBR_JOB_LOG_READ, jobs);
+}
+
 /* ---- What is known of the network ------------------------------------------------ */
 
 /* The core submits one job at a time. */
@@ -114,6 +131,11 @@ static const struct dbr_worker_config kinds[DBR_JOB_KINDS] = {
                       .link_offset = offsetof(struct dbr_bulk_job, next),
                       .run = run_bulk,
                       .done = bulk_done},
+    [DBR_JOB_LOG_READ] = {.name = "debros-log-read",
+                          .n_threads = 1,
+                          .link_offset = offsetof(struct dbr_log_read, next),
+                          .run = run_log_read,
+                          .done = log_read_done},
     [DBR_JOB_PEER_CACHE] = {.name = "debros-network",
                             .n_threads = 1,
                             .link_offset = offsetof(struct dbr_peer_cache_job, next),

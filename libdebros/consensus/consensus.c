@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/exhaustion.h"
 #include "consensus/internal.h"
 
 #define SETTLE_MAX 64 /* rounds of calls that one fact may lead to */
@@ -26,39 +27,10 @@ static bool begin_turn(struct dbr_consensus *c, dbr_time now)
     return dbr_consensus_is_running(c);
 }
 
-static void apply_entry(struct dbr_consensus *c, uint64_t index)
-{
-    const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, index);
-    dbr_assert(entry != NULL);
-    c->applied = index;
-    if (dbr_consensus_leads(c) && entry->term == c->view.term) {
-        c->repairs.ready_term = entry->term;
-    }
-    if (entry->type == DBR_ENTRY_COMMAND) {
-        dbr_log_bytes_applied(c, entry->data.len);
-        dbr_events_apply(c, index);
-    } else if (entry->type == DBR_ENTRY_CHANGE) {
-        dbr_step_committed(c, index);
-    }
-}
-
-/* What is committed may still be on its way to the own disk: the databases must not be
- * ahead of the log. Returns whether there was anything. */
-static bool apply_committed(struct dbr_consensus *c)
-{
-    const struct dbr_step_view *v = &c->view;
-    uint64_t before = c->applied;
-    while (dbr_consensus_is_running(c) && !v->installing && c->applied < v->commit &&
-           c->applied < v->stored) {
-        apply_entry(c, c->applied + 1);
-    }
-    return c->applied != before;
-}
-
 void dbr_consensus_settle(struct dbr_consensus *c)
 {
     for (int i = 0; i < SETTLE_MAX && dbr_consensus_is_running(c); i++) {
-        bool more = apply_committed(c);
+        bool more = dbr_backlog_settle(c);
         more |= dbr_repair_barrier(c);
         more |= dbr_inbox_deliver_kept(c);
         more |= dbr_slow_disk_settle(c);
@@ -69,6 +41,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
         }
     }
     if (dbr_consensus_is_running(c)) {
+        dbr_entries_evict(&c->entries, c->view.stored, c->config.cache_bytes);
         dbr_snapshot_settle(c);
     } else {
         dbr_requests_settle(c); /* who waits is answered */
@@ -113,6 +86,60 @@ void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now)
     }
     dbr_writes_done(c, seq);
     dbr_consensus_settle(c);
+}
+
+/* Old entries are only a help for others: a snapshot does without them. */
+static void cannot_read(struct dbr_consensus *c, const struct dbr_log_read *read)
+{
+    bool is_old = read->range.first < c->entries.first;
+    dbr_log(c->config.logger, DEBROS_LOG_ERROR, "consensus", "%s: check this disk%s",
+            read->detail.text, is_old ? "; who needs the entry gets a snapshot" : "");
+    if (is_old) {
+        dbr_retention_give_up(c);
+    } else {
+        c->why = "the log cannot be read";
+        dbr_consensus_fail(c, DEBROS_EIO);
+    }
+}
+
+void dbr_consensus_log_read(struct dbr_consensus *c, const struct dbr_log_read *read,
+                            dbr_time now)
+{
+    if (!begin_turn(c, now)) {
+        return;
+    }
+    if (read->status != 0 && read->status != DEBROS_ENOTFOUND &&
+        !dbr_is_exhaustion(read->status)) {
+        cannot_read(c, read);
+    }
+    if (read->range.server == 0) {
+        dbr_backlog_read(c, read);
+    } else {
+        dbr_replication_read(c, read);
+    }
+    dbr_consensus_settle(c);
+}
+
+void dbr_consensus_applied(struct dbr_consensus *c, size_t n_entries, size_t bytes,
+                           dbr_time now)
+{
+    if (begin_turn(c, now)) {
+        dbr_backlog_applied(c, n_entries, bytes);
+        dbr_consensus_settle(c);
+    }
+}
+
+void dbr_consensus_set_room(struct dbr_consensus *c, const struct dbr_disk_room *room,
+                            const struct dbr_retention_limits *limits)
+{
+    c->room = *room;
+    c->retention.limits = *limits;
+}
+
+bool dbr_consensus_release_log(struct dbr_consensus *c)
+{
+    dbr_retention_give_up(c);
+    return c->old.n > 0;
 }
 
 void dbr_consensus_checkpointed(struct dbr_consensus *c, int status, uint64_t index,
@@ -250,6 +277,9 @@ static void tick(struct dbr_consensus *c)
     look_at_clock(c);
     dbr_reads_tick(c);
     dbr_lag_tick(c);
+    if (dbr_consensus_is_running(c)) {
+        dbr_snapshot_trim(c);
+    }
 }
 
 void dbr_consensus_expire(struct dbr_consensus *c, dbr_time now)

@@ -44,6 +44,20 @@ struct dbr_divergence {
     uint64_t index;
 };
 
+/* The disk of a server. Followers tell it with each answer; see sql/room.h. */
+struct dbr_disk_room {
+    uint64_t free_bytes;    /* that new entries can use, with the reserve */
+    uint64_t reserve_bytes; /* 0: nothing is known, as of a server before version 0.8 */
+    uint64_t index;         /* the databases held this entry when it was measured */
+    bool is_full;           /* it cannot write at all */
+};
+
+/* For the log that stays behind a snapshot; see retention.h. */
+struct dbr_retention_limits {
+    uint64_t max_bytes;  /* until it is told: 0 */
+    uint64_t room_bytes; /* that the whole log may have; until it is told: any */
+};
+
 struct dbr_consensus_config {
     uint64_t id;
     const char *address;
@@ -59,9 +73,10 @@ struct dbr_consensus_config {
     size_t max_message;              /* bytes of one message's entries, default 8 MiB; at
                                         least one entry always goes */
     size_t max_descriptor;           /* bytes that describe a snapshot, default 8 MiB */
-    size_t snapshot_hold;            /* while a follower fetches one, no entries behind it
-                                        go before so many bytes of new ones; default
-                                        64 MiB */
+    size_t cache_bytes;              /* of the newest entries, which stay in memory; as
+                                        many may wait for APPLY's answer; default 16 MiB */
+    size_t window_bytes;             /* of entries on their way to one follower, default
+                                        8 MiB */
     bool bare;                       /* tests only: libraft without the repairs */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
@@ -98,6 +113,18 @@ void dbr_consensus_connection(struct dbr_consensus *c, uint64_t id, bool is_open
 /* Every op up to `seq` is durable. A failed op is never reported: the executor retries
  * (ENOSPC) or stops the node (EIO). */
 void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now);
+/* The answer to READ_LOG. The job stays the caller's. */
+void dbr_consensus_log_read(struct dbr_consensus *c, const struct dbr_log_read *read,
+                            dbr_time now);
+/* The answer to APPLY, for `n_entries` commands with `bytes` of data in all: the
+ * databases have taken them. */
+void dbr_consensus_applied(struct dbr_consensus *c, size_t n_entries, size_t bytes,
+                           dbr_time now);
+/* The own disk has been measured. */
+void dbr_consensus_set_room(struct dbr_consensus *c, const struct dbr_disk_room *room,
+                            const struct dbr_retention_limits *limits);
+/* A write needs the room of the log that is kept for others. False: there is none. */
+bool dbr_consensus_release_log(struct dbr_consensus *c);
 /* The answer to CHECKPOINT: the databases are durable up to `index`, which may be less or
  * more than it has asked for. status < 0: could not; the next snapshot tries again, after
  * EBUSY soon. */
@@ -145,7 +172,8 @@ int dbr_consensus_transfer(struct dbr_consensus *c, uint64_t id, dbr_time now);
 enum dbr_consensus_event_type {
     DBR_CONSENSUS_SEND,    /* `to`, `address`, `data`: a message. Lost ones do no harm */
     DBR_CONSENSUS_LOG,     /* `op`: append it to the one ordered disk queue */
-    DBR_CONSENSUS_APPLY,   /* committed command: `index`, `term`, `data` (copy it) */
+    DBR_CONSENSUS_APPLY,   /* committed command: `index`, `term`, `data` (copy it); answer
+                              with dbr_consensus_applied() */
     DBR_CONSENSUS_ROLE,    /* role, leader, term or configuration changed: see status */
     DBR_CONSENSUS_READ,    /* `token`, `status`, `index` */
     DBR_CONSENSUS_CHANGED, /* `status` */
@@ -158,6 +186,7 @@ enum dbr_consensus_event_type {
                               answer with dbr_consensus_fetched(). index 0: it is not
                               needed any more */
     DBR_CONSENSUS_RESTORE, /* the snapshot of INSTALL at `index` is the state now */
+    DBR_CONSENSUS_READ_LOG, /* read `range`, answer with dbr_consensus_log_read() */
     DBR_CONSENSUS_FAILED   /* it has given up (`status`, `detail`): recreate from disk */
 };
 
@@ -167,6 +196,7 @@ struct dbr_consensus_event {
     const char *address;
     debros_bytes data; /* valid until the next call on this machine */
     struct dbr_log_op *op;
+    struct dbr_log_range range;
     uint64_t index;
     uint64_t term;
     uint64_t token;
@@ -191,7 +221,9 @@ struct dbr_consensus_status {
     const char *leader_address; /* "" unknown */
     uint64_t commit_index;
     uint64_t leader_commit; /* as last heard from a leader; 0: never */
+    uint64_t first_index;
     uint64_t last_index;
+    uint64_t stored_index; /* the last one that is durable here */
     uint64_t snapshot_index;
     uint64_t last_command; /* index of the newest one that is committed here */
     /* Databases that hold command `fresh_index` hold all that the leader had committed
@@ -209,6 +241,8 @@ void dbr_consensus_status(const struct dbr_consensus *c,
                           struct dbr_consensus_status *out);
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
+/* This server's own; of another one only when this server leads. */
+struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id);
 /* When this server leads: whether `id` is far behind (lag.h); else false. */
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);
 /* How many voters are far behind, as the leader says. */

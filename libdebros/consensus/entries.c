@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "crypto/hash.h"
 
 static struct dbr_entries_slot *slot_of(const struct dbr_entries *log, size_t i)
@@ -33,8 +34,7 @@ static bool make_room(struct dbr_entries *log, size_t n)
     return true;
 }
 
-static struct dbr_entries_block *copy_entries(const struct dbr_log_entry *entries,
-                                              size_t n)
+struct dbr_entries_block *dbr_entries_copy(const struct dbr_log_entry *entries, size_t n)
 {
     size_t size = sizeof(struct dbr_entries_block) + n * sizeof(*entries);
     size_t total = size;
@@ -46,6 +46,7 @@ static struct dbr_entries_block *copy_entries(const struct dbr_log_entry *entrie
         return NULL;
     }
     uint8_t *to = (uint8_t *)block + size;
+    block->refs = 1;
     for (size_t i = 0; i < n; i++) {
         debros_bytes data = entries[i].data;
         block->entries[i] = entries[i];
@@ -58,19 +59,50 @@ static struct dbr_entries_block *copy_entries(const struct dbr_log_entry *entrie
     return block;
 }
 
+/* The offset of slot `i`, or behind the last one. */
+static uint64_t offset_of(const struct dbr_entries *log, size_t i)
+{
+    if (i < log->n) {
+        return slot_of(log, i)->offset;
+    }
+    const struct dbr_entries_slot *last = log->n > 0 ? slot_of(log, log->n - 1) : NULL;
+    return last != NULL ? last->offset + dbr_entry_size(&last->entry) : 0;
+}
+
+static void add_slot(struct dbr_entries *log, const struct dbr_log_entry *entry,
+                     struct dbr_entries_block *block)
+{
+    uint64_t offset = offset_of(log, log->n);
+    *slot_of(log, log->n++) =
+        (struct dbr_entries_slot){.entry = *entry, .block = block, .offset = offset};
+}
+
 struct dbr_entries_block *
 dbr_entries_append(struct dbr_entries *log, const struct dbr_log_entry *entries, size_t n)
 {
-    struct dbr_entries_block *block = make_room(log, n) ? copy_entries(entries, n) : NULL;
+    struct dbr_entries_block *block =
+        make_room(log, n) ? dbr_entries_copy(entries, n) : NULL;
     if (block == NULL) {
         return NULL;
     }
-    block->refs = n + 1;
+    block->refs += n;
+    log->n_cached += n;
     for (size_t i = 0; i < n; i++) {
-        *slot_of(log, log->n++) =
-            (struct dbr_entries_slot){.entry = &block->entries[i], .block = block};
+        add_slot(log, &block->entries[i], block);
     }
     return block;
+}
+
+bool dbr_entries_append_stored(struct dbr_entries *log, const struct dbr_log_entry *entry)
+{
+    struct dbr_log_entry bare = *entry;
+    dbr_assert(log->n_cached == 0);
+    if (!make_room(log, 1)) {
+        return false;
+    }
+    bare.data.data = NULL;
+    add_slot(log, &bare, NULL);
+    return true;
 }
 
 void dbr_entries_release(struct dbr_entries_block *block)
@@ -80,12 +112,23 @@ void dbr_entries_release(struct dbr_entries_block *block)
     }
 }
 
+static struct dbr_entries_slot *slot_at(const struct dbr_entries *log, uint64_t index)
+{
+    bool is_there = index >= log->first && index - log->first < log->n;
+    return is_there ? slot_of(log, (size_t)(index - log->first)) : NULL;
+}
+
 const struct dbr_log_entry *dbr_entries_at(const struct dbr_entries *log, uint64_t index)
 {
-    if (index < log->first || index - log->first >= log->n) {
-        return NULL;
-    }
-    return slot_of(log, (size_t)(index - log->first))->entry;
+    const struct dbr_entries_slot *slot = slot_at(log, index);
+    return slot != NULL ? &slot->entry : NULL;
+}
+
+struct dbr_entries_block *dbr_entries_block_at(const struct dbr_entries *log,
+                                               uint64_t index)
+{
+    const struct dbr_entries_slot *slot = slot_at(log, index);
+    return slot != NULL ? slot->block : NULL;
 }
 
 uint32_t dbr_entry_sum(const struct dbr_log_entry *entry)
@@ -102,12 +145,11 @@ uint32_t dbr_entry_sum(const struct dbr_log_entry *entry)
 
 uint32_t dbr_entries_sum(struct dbr_entries *log, uint64_t index)
 {
-    if (dbr_entries_at(log, index) == NULL) {
-        return 0;
+    struct dbr_entries_slot *slot = slot_at(log, index);
+    if (slot != NULL && slot->sum == 0 && slot->block != NULL) {
+        slot->sum = dbr_entry_sum(&slot->entry);
     }
-    struct dbr_entries_slot *slot = slot_of(log, (size_t)(index - log->first));
-    slot->sum = slot->sum != 0 ? slot->sum : dbr_entry_sum(slot->entry);
-    return slot->sum;
+    return slot != NULL ? slot->sum : 0;
 }
 
 uint64_t dbr_entries_last(const struct dbr_entries *log)
@@ -115,17 +157,47 @@ uint64_t dbr_entries_last(const struct dbr_entries *log)
     return log->first + log->n - 1;
 }
 
+uint64_t dbr_entries_first_cached(const struct dbr_entries *log)
+{
+    return log->first + log->n - log->n_cached;
+}
+
+uint64_t dbr_entries_size(const struct dbr_entries *log, uint64_t first, uint64_t last)
+{
+    first = first > log->first ? first : log->first;
+    last = last < dbr_entries_last(log) ? last : dbr_entries_last(log);
+    return first > last ? 0
+                        : offset_of(log, (size_t)(last + 1 - log->first)) -
+                              offset_of(log, (size_t)(first - log->first));
+}
+
+static void release_slot(struct dbr_entries *log, struct dbr_entries_slot *slot)
+{
+    log->n_cached -= slot->block != NULL;
+    dbr_entries_release(slot->block);
+    slot->block = NULL;
+    slot->entry.data.data = NULL;
+}
+
+void dbr_entries_evict(struct dbr_entries *log, uint64_t stored, uint64_t max_size)
+{
+    for (uint64_t index = dbr_entries_first_cached(log);
+         index <= stored && dbr_entries_size(log, index, UINT64_MAX) > max_size; index++) {
+        release_slot(log, slot_at(log, index));
+    }
+}
+
 void dbr_entries_cut(struct dbr_entries *log, uint64_t index)
 {
     while (log->n > 0 && dbr_entries_last(log) >= index) {
-        dbr_entries_release(slot_of(log, --log->n)->block);
+        release_slot(log, slot_of(log, --log->n));
     }
 }
 
 void dbr_entries_drop(struct dbr_entries *log, uint64_t index)
 {
     while (log->n > 0 && log->first < index) {
-        dbr_entries_release(slot_of(log, 0)->block);
+        release_slot(log, slot_of(log, 0));
         log->head++;
         log->first++;
         log->n--;

@@ -1,81 +1,61 @@
 /* Events on their way out, in the order in which they came about: a queue, then the news
  * of the role, then messages that no disk holds back, then the end of it all. */
-#include "base/check.h"
 #include "consensus/internal.h"
 
-static void push_item(struct dbr_consensus *c, const struct dbr_event_item *item)
+void dbr_consensus_push(struct dbr_consensus *c, const struct dbr_event_item *item)
 {
     if (!dbr_ring_push(&c->events, item)) {
+        dbr_entries_release(item->block);
         dbr_consensus_fail(c, DEBROS_ENOMEM);
     }
 }
 
-/* Commands that are applied in a row stay one item, which ends at any other event. */
-static void close_run(struct dbr_consensus *c)
+void dbr_events_apply(struct dbr_consensus *c, uint64_t index,
+                      const struct dbr_log_entry *entry, struct dbr_entries_block *block)
 {
-    if (c->run.last != 0) {
-        struct dbr_event_item run = c->run;
-        c->run.last = 0;
-        push_item(c, &run);
-    }
-}
-
-void dbr_consensus_push(struct dbr_consensus *c, const struct dbr_event_item *item)
-{
-    close_run(c);
-    push_item(c, item);
-}
-
-/* The data stays in the log until it is polled. */
-void dbr_events_apply(struct dbr_consensus *c, uint64_t index)
-{
-    if (c->run.last == 0) {
-        c->run = (struct dbr_event_item){.type = DBR_CONSENSUS_APPLY, .index = index};
-    }
-    c->run.last = index;
+    block->refs++;
     c->last_command = index;
+    dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_APPLY,
+                                                   .index = index,
+                                                   .term = entry->term,
+                                                   .data = entry->data,
+                                                   .block = block});
 }
 
-static bool show_command(struct dbr_consensus *c, struct dbr_event_item *run,
-                         struct dbr_consensus_event *event)
+void dbr_events_read_log(struct dbr_consensus *c, const struct dbr_log_range *range)
 {
-    const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, run->index);
-    /* It can only be gone when events were left over for many turns. */
-    dbr_assert(entry != NULL);
-    while (entry->type != DBR_ENTRY_COMMAND) {
-        entry = dbr_entries_at(&c->entries, ++run->index);
-        dbr_assert(entry != NULL && run->index <= run->last);
+    struct dbr_event_item item = {.type = DBR_CONSENSUS_READ_LOG, .range = *range};
+    item.range.term = c->view.term;
+    dbr_consensus_push(c, &item);
+}
+
+void dbr_events_finish(struct dbr_consensus *c)
+{
+    struct dbr_event_item item;
+    while (dbr_ring_pop(&c->events, &item)) {
+        dbr_entries_release(item.block);
     }
-    event->type = DBR_CONSENSUS_APPLY;
-    event->index = run->index;
-    event->term = entry->term;
-    event->data = entry->data;
-    return run->index++ == run->last;
+    dbr_entries_release(c->shown);
+    dbr_ring_finish(&c->events);
 }
 
 static bool poll_item(struct dbr_consensus *c, struct dbr_consensus_event *event)
 {
-    struct dbr_event_item item;
-    struct dbr_event_item *front = dbr_ring_peek(&c->events);
-    if (front == NULL) {
-        close_run(c);
-        front = dbr_ring_peek(&c->events);
-    }
-    if (front == NULL) {
+    struct dbr_event_item item = {0};
+    bool is_there = dbr_ring_pop(&c->events, &item);
+    dbr_entries_release(c->shown);
+    c->shown = item.block;
+    if (!is_there) {
         return false;
     }
-    if (front->type == DBR_CONSENSUS_APPLY) {
-        if (show_command(c, front, event)) {
-            dbr_ring_pop(&c->events, &item);
-        }
-        return true;
-    }
-    dbr_ring_pop(&c->events, &item);
-    event->type = item.type;
-    event->op = item.op;
-    event->index = item.index;
-    event->token = item.token;
-    event->status = item.status;
+    *event = (struct dbr_consensus_event){.type = item.type,
+                                          .data = item.data,
+                                          .op = item.op,
+                                          .range = item.range,
+                                          .index = item.index,
+                                          .term = item.term,
+                                          .token = item.token,
+                                          .status = item.status};
     if (item.type == DBR_CONSENSUS_FETCH) {
         dbr_inbox_show(c, event);
     }

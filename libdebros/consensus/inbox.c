@@ -22,12 +22,10 @@ void dbr_inbox_finish(struct dbr_inbox *inbox)
 
 /* ---- A leader's snapshot ---------------------------------------------------- */
 
-/* Would libraft mix a snapshot that comes now with what is under way? It also empties the
- * log, which still holds the commands that have not been polled. */
+/* Would libraft mix a snapshot that comes now with what is under way? */
 static bool install_must_wait(const struct dbr_consensus *c)
 {
-    bool unpolled = c->events.len > 0 || c->run.last != 0;
-    return unpolled || c->log.changes > 0 || dbr_snapshot_is_under_way(c);
+    return c->events.len > 0 || c->log.changes > 0 || dbr_snapshot_is_under_way(c);
 }
 
 /* Would libraft do anything with it? Its term may be old, or the log may have it all. */
@@ -131,10 +129,15 @@ static void refuse_old(struct dbr_consensus *c, const struct dbr_message *m)
     dbr_post(c, &answer);
 }
 
-static void deliver_append(struct dbr_consensus *c, const struct dbr_message *m)
+static void deliver_append(struct dbr_consensus *c, const struct dbr_message *append)
 {
     DBR_FAILPOINT("consensus.inbox.deliver_append");
     const struct dbr_step_view *v = &c->view;
+    struct dbr_message taken = *append;
+    const struct dbr_message *m = &taken;
+    if (dbr_backlog_is_full(c)) {
+        taken.append.n_entries = 0; /* the leader sends them again */
+    }
     if (m->term < v->term) {
         refuse_old(c, m);
         return;
@@ -149,6 +152,7 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *m)
         dbr_absence_note(c, m->server, true);
         dbr_reads_heard(c, m->append.commit);
         dbr_lag_heard(c, &m->append);
+        c->retention.keep_from = m->append.keep_from;
     }
 }
 
@@ -189,6 +193,24 @@ static void deliver_vote_result(struct dbr_consensus *c, const struct dbr_messag
     }
 }
 
+static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
+{
+    bool is_ours = dbr_consensus_leads(c) && m->term == c->view.term;
+    struct dbr_follower *f = is_ours ? dbr_follower_of(c, m->server) : NULL;
+    if (f != NULL) {
+        f->room = m->append_result.room;
+    }
+    if (is_ours) {
+        dbr_divergence_note(c, m, m->append_result.differs);
+    }
+    if (!dbr_repair_is_late(c, m)) {
+        dbr_replication_result(c, m);
+    }
+    if (is_ours) {
+        dbr_retention_heard(c, m->server);
+    }
+}
+
 static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
 {
     switch (m->type) {
@@ -202,12 +224,7 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         }
         break;
     case DBR_MESSAGE_APPEND_RESULT:
-        if (dbr_consensus_leads(c) && m->term == c->view.term) {
-            dbr_divergence_note(c, m, m->append_result.differs);
-        }
-        if (!dbr_repair_is_late(c, m)) {
-            dbr_post_result(c, m);
-        }
+        deliver_result(c, m);
         break;
     case DBR_MESSAGE_VOTE:
         dbr_repair_forget_leader(c);

@@ -6,14 +6,17 @@
 #include "base/ring.h"
 #include "base/rng.h"
 #include "consensus/absence.h"
+#include "consensus/backlog.h"
 #include "consensus/configuration.h"
 #include "consensus/consensus.h"
 #include "consensus/divergence.h"
 #include "consensus/entries.h"
+#include "consensus/followers.h"
 #include "consensus/inbox.h"
 #include "consensus/lag.h"
 #include "consensus/log_bytes.h"
 #include "consensus/log_queue.h"
+#include "consensus/old_entries.h"
 #include "consensus/outbox.h"
 #include "consensus/post.h"
 #include "consensus/reads.h"
@@ -24,14 +27,17 @@
 #include "consensus/step.h"
 #include "consensus/writes.h"
 
-/* One event, or a run of APPLY events for the commands from `index` to `last`. */
+/* An event that waits for its poll. */
 struct dbr_event_item {
     enum dbr_consensus_event_type type;
-    struct dbr_log_op *op;
-    uint64_t index;
-    uint64_t last;
-    uint64_t token;
     int status;
+    struct dbr_log_op *op;
+    struct dbr_log_range range;
+    uint64_t index;
+    uint64_t term;
+    uint64_t token;
+    debros_bytes data;
+    struct dbr_entries_block *block; /* held for `data` */
 };
 
 /* What the last ROLE event told. */
@@ -69,6 +75,7 @@ struct dbr_consensus {
     struct dbr_step_view view; /* what it says of itself */
 
     /* The log, ahead of the disk by what `log` holds. */
+    struct dbr_old_entries old;
     struct dbr_entries entries;
     struct dbr_position snapshot;
     struct dbr_history members; /* its configurations */
@@ -77,11 +84,14 @@ struct dbr_consensus {
     struct dbr_log_bytes log_bytes;
     uint64_t applied;      /* entries up to here have been looked at for APPLY */
     uint64_t last_command; /* index of the last command given to APPLY */
+    struct dbr_backlog backlog;
+    struct dbr_retention retention;
+    struct dbr_disk_room room;
 
-    struct dbr_ring events;    /* struct dbr_event_item */
-    struct dbr_event_item run; /* of APPLY, the newest event; open while last != 0 */
+    struct dbr_ring events;          /* struct dbr_event_item */
+    struct dbr_entries_block *shown; /* has the data of the last one that was polled */
     struct dbr_outbox outbox;
-    struct dbr_post post;
+    struct dbr_followers followers;
     struct dbr_inbox inbox;
     struct dbr_repairs repairs;
     struct dbr_absence absence;
@@ -103,8 +113,11 @@ void dbr_consensus_settle(struct dbr_consensus *c);
 /* events.c */
 /* Queues an event. When memory is short the machine fails. */
 void dbr_consensus_push(struct dbr_consensus *c, const struct dbr_event_item *item);
-/* The command at `index` is committed, and durable here. */
-void dbr_events_apply(struct dbr_consensus *c, uint64_t index);
+/* The command at `index` is committed, and durable here. `block` has its data. */
+void dbr_events_apply(struct dbr_consensus *c, uint64_t index,
+                      const struct dbr_log_entry *entry, struct dbr_entries_block *block);
+void dbr_events_read_log(struct dbr_consensus *c, const struct dbr_log_range *range);
+void dbr_events_finish(struct dbr_consensus *c);
 bool dbr_events_poll(struct dbr_consensus *c, struct dbr_consensus_event *event);
 
 /* status.c */
@@ -130,7 +143,14 @@ static inline uint64_t dbr_consensus_term_of(const struct dbr_consensus *c,
     if (entry != NULL) {
         return entry->term;
     }
-    return index != 0 && index == c->snapshot.index ? c->snapshot.term : 0;
+    return index != 0 && index == c->snapshot.index ? c->snapshot.term
+                                                    : dbr_old_entries_term(&c->old, index);
+}
+
+/* The oldest entry of the log, or the next one if it has none. */
+static inline uint64_t dbr_consensus_first_index(const struct dbr_consensus *c)
+{
+    return c->old.n > 0 ? c->old.spans[0].first : c->entries.first;
 }
 
 #endif

@@ -2,11 +2,9 @@
 
 #include "consensus/internal.h"
 
-#define ENTRY_BYTES 64u /* of an entry beside its data, on disk and in memory */
-
 void dbr_log_bytes_applied(struct dbr_consensus *c, size_t len)
 {
-    c->log_bytes.applied += len + ENTRY_BYTES;
+    c->log_bytes.applied += len + DBR_ENTRY_OVERHEAD;
 }
 
 bool dbr_log_bytes_are_due(const struct dbr_consensus *c)
@@ -20,7 +18,7 @@ static unsigned count_trailing(const struct dbr_consensus *c, uint64_t index)
     size_t bytes = 0;
     while (kept < c->config.snapshot_trailing && index > kept) {
         const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, index - kept);
-        bytes += entry == NULL ? 0 : entry->data.len + ENTRY_BYTES;
+        bytes += entry == NULL ? 0 : dbr_entry_size(entry);
         if (entry == NULL || (kept > 0 && bytes > c->config.trailing_bytes)) {
             break;
         }
@@ -47,6 +45,22 @@ unsigned dbr_log_bytes_shorten(struct dbr_consensus *c, uint64_t from, uint64_t 
         }
     }
     return count_trailing(c, to);
+}
+
+uint64_t dbr_log_bytes_trailing(const struct dbr_consensus_config *config,
+                                const struct dbr_log_state *state)
+{
+    uint64_t n = state->snapshot_index + 1 - state->first_index;
+    uint64_t kept = 0;
+    uint64_t bytes = 0;
+    while (kept < n && kept < config->snapshot_trailing) {
+        bytes += dbr_entry_size(&state->entries[n - 1 - kept]);
+        if (kept > 0 && bytes > config->trailing_bytes) {
+            break;
+        }
+        kept++;
+    }
+    return kept;
 }
 
 void dbr_log_bytes_failed(struct dbr_consensus *c)

@@ -9,6 +9,8 @@
 #include <stdint.h>
 
 struct dbr_consensus;
+struct dbr_consensus_config;
+struct dbr_log_state;
 
 struct dbr_log_bytes {
     size_t applied; /* since the last snapshot */
@@ -23,7 +25,10 @@ bool dbr_log_bytes_are_due(const struct dbr_consensus *c);
 unsigned dbr_log_bytes_snapshot(struct dbr_consensus *c);
 /* It ends at entry `to` instead of `from`. Returns the same. */
 unsigned dbr_log_bytes_shorten(struct dbr_consensus *c, uint64_t from, uint64_t to);
-/* It came to nothing. */
+/* How many entries up to the snapshot of a log that was opened are of this kind. */
+uint64_t dbr_log_bytes_trailing(const struct dbr_consensus_config *config,
+                                const struct dbr_log_state *state);
+/* The snapshot came to nothing. */
 void dbr_log_bytes_failed(struct dbr_consensus *c);
 
 #endif

@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/alloc.h"
+#include "base/buf.h"
 #include "base/bytes.h"
 
 enum dbr_entry_type {
@@ -19,8 +21,13 @@ enum dbr_entry_type {
 struct dbr_log_entry {
     uint64_t term;
     enum dbr_entry_type type;
-    debros_bytes data;
+    debros_bytes data; /* a length without bytes: these are only on the disk */
 };
+
+static inline bool dbr_log_entry_has_data(const struct dbr_log_entry *entry)
+{
+    return entry->data.data != NULL || entry->data.len == 0;
+}
 
 enum dbr_log_op_type {
     DBR_LOG_TERM,     /* term = value, vote = 0 */
@@ -52,7 +59,36 @@ struct dbr_log_op {
     debros_bytes descriptor;    /* INSTALL */
 };
 
-/* What the log held when it was opened: handed to dbr_consensus_create(). */
+/* Durable entries that are not in memory. */
+struct dbr_log_range {
+    uint64_t first;
+    uint64_t last;
+    size_t max_bytes; /* the entry that reaches this sum is the last one */
+    uint64_t server;  /* that needs them; 0: this one, to apply them */
+    uint64_t term;    /* in which they were asked for */
+};
+
+/* The job that reads them. It does not wait for the queue of operations. */
+struct dbr_log_read {
+    struct dbr_log_read *next; /* free for the executor's queue */
+    struct dbr_log_range range;
+    /* out */
+    int status; /* a shortage; ENOTFOUND: the log has moved on; else the disk fails */
+    debros_detail detail;
+    struct dbr_log_entry *entries; /* from range.first on, at least one */
+    size_t n_entries;
+    struct dbr_buf data; /* of the entries */
+};
+
+/* Frees what the job has read. */
+static inline void dbr_log_read_finish(struct dbr_log_read *read)
+{
+    dbr_free(read->entries);
+    dbr_buf_finish(&read->data);
+}
+
+/* What the log held when it was opened: handed to dbr_consensus_create(). The newest
+ * entries have their data, and so have all configurations. */
 struct dbr_log_state {
     uint64_t term;
     uint64_t vote;

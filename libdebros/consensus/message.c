@@ -43,6 +43,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.commit = a->commit;
     body.prev_sum = a->prev_sum;
     body.lagging = a->lagging;
+    body.keep_from = a->keep_from;
     body.n_entry_term = body.n_entry_type = body.n_entry_size = n;
     body.entry_term = terms;
     body.entry_type = types;
@@ -109,6 +110,11 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.rejected = m->append_result.rejected;
         result.last_index = m->append_result.last_index;
         result.differs = m->append_result.differs;
+        result.busy = m->append_result.is_busy;
+        result.free_bytes = m->append_result.room.free_bytes;
+        result.reserve_bytes = m->append_result.room.reserve_bytes;
+        result.measured_index = m->append_result.room.index;
+        result.full = m->append_result.room.is_full;
         header->body_case = DBR_PB__RAFT_MESSAGE__BODY_APPEND_RESULT;
         header->append_result = &result;
     } else if (m->type == DBR_MESSAGE_TIMEOUT) {
@@ -242,7 +248,8 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
         .prev_term = b->prev_term,
         .commit = b->commit,
         .prev_sum = b->prev_sum,
-        .lagging = b->lagging};
+        .lagging = b->lagging,
+        .keep_from = b->keep_from};
     rv = take_entries(&m->append, b, payload);
     return rv != 0 ? rv : check_changes(&m->append);
 }
@@ -275,19 +282,25 @@ static int decode_vote(struct dbr_message *m, const DbrPb__RaftVote *b)
     return position_ok(b->last_index, b->last_term, m->term) ? 0 : DEBROS_EPROTO;
 }
 
+static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b)
+{
+    m->type = DBR_MESSAGE_APPEND_RESULT;
+    m->append_result = (struct dbr_message_result){
+        .rejected = b->rejected,
+        .last_index = b->last_index,
+        .differs = b->differs,
+        .is_busy = b->busy,
+        .room = {b->free_bytes, b->reserve_bytes, b->measured_index, b->full}};
+    uint64_t all =
+        b->rejected | b->differs | b->last_index | b->free_bytes | b->reserve_bytes;
+    return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
+}
+
 static int decode_small(struct dbr_message *m, const DbrPb__RaftMessage *h)
 {
     switch (h->body_case) {
     case DBR_PB__RAFT_MESSAGE__BODY_APPEND_RESULT:
-        m->type = DBR_MESSAGE_APPEND_RESULT;
-        m->append_result.rejected = h->append_result->rejected;
-        m->append_result.last_index = h->append_result->last_index;
-        m->append_result.differs = h->append_result->differs;
-        return h->append_result->rejected < DBR_MESSAGE_NUMBER_MAX &&
-                       h->append_result->differs < DBR_MESSAGE_NUMBER_MAX &&
-                       h->append_result->last_index < DBR_MESSAGE_NUMBER_MAX
-                   ? 0
-                   : DEBROS_EPROTO;
+        return decode_result(m, h->append_result);
     case DBR_PB__RAFT_MESSAGE__BODY_VOTE:
         return decode_vote(m, h->vote);
     case DBR_PB__RAFT_MESSAGE__BODY_VOTE_RESULT:

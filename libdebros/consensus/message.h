@@ -39,11 +39,14 @@ struct dbr_message {
             size_t n_entries;
             uint32_t prev_sum; /* see dbr_entries_sum(); 0: not known */
             uint32_t lagging;  /* voters; see lag.h */
+            uint64_t keep_from; /* see retention.h */
         } append;
-        struct {
+        struct dbr_message_result {
             uint64_t rejected; /* index, 0: accepted */
             uint64_t last_index;
             uint64_t differs; /* see divergence.h; 0: not, as far as is known */
+            bool is_busy;     /* see backlog.h */
+            struct dbr_disk_room room;
         } append_result;
         struct {
             uint64_t last_index;

@@ -17,11 +17,7 @@ static void begin_flush(struct dbr_consensus *c, uint64_t last)
     d->index = last;
     d->appended_at = c->now;
     d->committed_at = DBR_TIME_NEVER;
-    d->bytes = 0;
-    for (uint64_t i = c->view.stored + 1; i <= last; i++) {
-        const struct dbr_log_entry *entry = dbr_entries_at(&c->entries, i);
-        d->bytes += entry != NULL ? entry->data.len : 0;
-    }
+    d->bytes = dbr_entries_size(&c->entries, c->view.stored + 1, last);
 }
 
 static void end_flush(struct dbr_consensus *c)

@@ -5,33 +5,6 @@
 
 /* ---- Own snapshots ---------------------------------------------------------- */
 
-/* Does a follower need the entries that a snapshot of ours would cut off? */
-static bool is_held(struct dbr_consensus *c)
-{
-    struct dbr_snapshots *s = &c->snapshots;
-    if (!dbr_consensus_leads(c) || c->now >= s->hold_until) {
-        return false;
-    }
-    if (s->appended - s->held_from > c->config.snapshot_hold) {
-        s->hold_until = 0;
-        dbr_log(c->config.logger, DEBROS_LOG_WARN, "consensus",
-                "a server fetches a snapshot more slowly than %zu bytes are written: the "
-                "log moves on",
-                c->config.snapshot_hold);
-        return false;
-    }
-    return true;
-}
-
-static void hold_entries(struct dbr_consensus *c)
-{
-    struct dbr_snapshots *s = &c->snapshots;
-    if (c->now >= s->hold_until) {
-        s->held_from = s->appended;
-    }
-    s->hold_until = dbr_time_add(c->now, DBR_SNAPSHOT_HOLD_MS);
-}
-
 bool dbr_snapshot_is_under_way(const struct dbr_consensus *c)
 {
     return c->snapshots.checkpointing || c->snapshots.writing;
@@ -57,10 +30,22 @@ static void checkpoint(struct dbr_consensus *c)
         c, &(struct dbr_event_item){.type = DBR_CONSENSUS_CHECKPOINT, .index = s->index});
 }
 
-static void write_snapshot(struct dbr_consensus *c)
+/* The entries below `index` become old ones. False: memory is short. */
+static bool age_entries(struct dbr_consensus *c, uint64_t index)
 {
-    struct dbr_snapshots *s = &c->snapshots;
-    const struct dbr_configuration_at *at = dbr_history_at(&c->members, s->index);
+    while (c->entries.first < index) {
+        uint64_t first = c->entries.first;
+        if (!dbr_old_entries_add(&c->old, first, dbr_entries_at(&c->entries, first))) {
+            return false;
+        }
+        dbr_entries_drop(&c->entries, first + 1);
+    }
+    return true;
+}
+
+static void write_snapshot(struct dbr_consensus *c, uint64_t index, uint64_t keep_from)
+{
+    const struct dbr_configuration_at *at = dbr_history_at(&c->members, index);
     struct dbr_log_item *item = dbr_log_queue_add(&c->log, DBR_LOG_SNAPSHOT);
     dbr_assert(at != NULL);
     if (item == NULL ||
@@ -68,11 +53,10 @@ static void write_snapshot(struct dbr_consensus *c)
         dbr_consensus_fail(c, DEBROS_ENOMEM);
         return;
     }
-    s->writing = true;
-    item->op.index = s->index;
-    item->op.term = dbr_consensus_term_of(c, s->index);
-    /* The entries whose terms libraft keeps. */
-    item->op.keep_from = s->index > s->trailing ? s->index - s->trailing + 1 : 1;
+    c->snapshots.writing = true;
+    item->op.index = index;
+    item->op.term = dbr_consensus_term_of(c, index);
+    item->op.keep_from = keep_from;
     item->op.configuration_index = at->index;
     item->op.configuration = dbr_bytes(item->configuration.data, item->configuration.len);
     dbr_writes_tell(c, item);
@@ -99,16 +83,35 @@ void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t ind
         s->trailing = dbr_log_bytes_shorten(c, s->index, index);
         s->index = index;
     }
-    write_snapshot(c);
+    if (!age_entries(c, s->index > s->trailing ? s->index - s->trailing + 1 : 1)) {
+        dbr_consensus_fail(c, DEBROS_ENOMEM);
+        return;
+    }
+    write_snapshot(c, s->index, dbr_retention_keep_from(c));
+}
+
+/* The same snapshot is written again, with fewer entries. A server that catches up frees
+ * a few with each answer: that waits until they are many, or all. */
+void dbr_snapshot_trim(struct dbr_consensus *c)
+{
+    uint64_t keep_from = dbr_retention_keep_from(c);
+    if (c->old.n == 0 || dbr_snapshot_is_under_way(c)) {
+        return;
+    }
+    uint64_t freed =
+        dbr_old_entries_size(&c->old, 0) - dbr_old_entries_size(&c->old, keep_from);
+    if (keep_from == c->entries.first || freed >= c->config.snapshot_bytes) {
+        write_snapshot(c, c->snapshot.index, keep_from);
+    }
 }
 
 void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op)
 {
     c->snapshots.writing = false;
     c->snapshot = (struct dbr_position){op->index, op->term};
-    dbr_step_snapshot(c, c->snapshots.trailing);
-    dbr_entries_drop(&c->entries, op->keep_from);
-    dbr_history_prune(&c->members, op->index);
+    dbr_step_snapshot(c, (unsigned)(op->index + 1 - op->keep_from));
+    dbr_old_entries_drop(&c->old, op->keep_from);
+    dbr_history_prune(&c->members, op->keep_from < op->index ? op->keep_from : op->index);
 }
 
 /* ---- A leader's ------------------------------------------------------------- */
@@ -162,6 +165,21 @@ static bool is_over(const struct dbr_consensus *c,
              dbr_step_match_index(c, transfer->server) >= transfer->index));
 }
 
+static bool can_offer(const struct dbr_consensus *c, uint64_t index)
+{
+    return dbr_consensus_term_of(c, index) != 0 &&
+           dbr_history_at(&c->members, index) != NULL;
+}
+
+/* The last offer is good while the log has what follows it. So a transfer that was
+ * interrupted goes on, although this server has made snapshots since. */
+static uint64_t oldest_offer(const struct dbr_consensus *c)
+{
+    uint64_t offered = c->snapshots.offered;
+    return offered < c->snapshot.index && can_offer(c, offered) ? offered
+                                                                : c->snapshot.index;
+}
+
 void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
 {
     struct dbr_snapshots *s = &c->snapshots;
@@ -177,7 +195,8 @@ void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
     }
     if (transfer != NULL && (transfer->waits || is_over(c, transfer))) {
         transfer->waits = true;
-        transfer->index = c->snapshot.index;
+        transfer->index = s->asked ? s->asked_index : oldest_offer(c);
+        dbr_retention_hold(c, id, transfer->index, s->asked); /* the copy takes its time */
     }
 }
 
@@ -206,6 +225,7 @@ static void answer_transfers(struct dbr_consensus *c, uint64_t index,
             transfer->waits = false;
             transfer->index = index;
             transfer->until = dbr_time_add(c->now, c->config.install_ms);
+            dbr_retention_hold(c, transfer->server, index, false);
             post_install(c, transfer->server, index, descriptor);
         }
     }
@@ -214,6 +234,7 @@ static void answer_transfers(struct dbr_consensus *c, uint64_t index,
 static void refuse_all(struct dbr_consensus *c)
 {
     struct dbr_snapshots *s = &c->snapshots;
+    s->offered = 0;
     for (size_t i = 0; i < s->n_transfers; i++) {
         if (s->transfers[i].waits) {
             s->transfers[i].waits = false;
@@ -243,10 +264,9 @@ void dbr_snapshot_offer(struct dbr_consensus *c, int status, uint64_t index,
     }
     if (status != 0 || index > dbr_entries_last(&c->entries)) {
         refuse_all(c);
-    } else if (dbr_consensus_term_of(c, index) != 0 &&
-               dbr_history_at(&c->members, index) != NULL) {
+    } else if (can_offer(c, index)) {
+        s->offered = index;
         answer_transfers(c, index, descriptor);
-        hold_entries(c);
     } /* else the log has moved on past it: asked again */
 }
 
@@ -263,9 +283,7 @@ void dbr_snapshot_fetching(struct dbr_consensus *c, uint64_t id)
     struct dbr_snapshot_transfer *transfer = find_transfer(c, id);
     if (transfer != NULL && !is_over(c, transfer) && transfer->index != 0) {
         transfer->until = dbr_time_add(c->now, c->config.install_ms);
-        if (c->now < c->snapshots.hold_until) {
-            hold_entries(c);
-        }
+        dbr_retention_hold(c, id, transfer->index, true);
     }
 }
 
@@ -278,7 +296,7 @@ static void ask_for_offer(struct dbr_consensus *c)
     }
     if (waits && !s->asked) {
         s->asked = true;
-        s->asked_index = c->snapshot.index;
+        s->asked_index = oldest_offer(c);
         dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_OFFER,
                                                        .index = s->asked_index});
     }
@@ -290,7 +308,7 @@ void dbr_snapshot_settle(struct dbr_consensus *c)
         c->snapshots.n_transfers = 0;
     }
     ask_for_offer(c);
-    if (is_due(c) && !is_held(c)) {
+    if (is_due(c)) {
         checkpoint(c);
     }
 }

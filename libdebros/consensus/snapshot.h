@@ -1,8 +1,7 @@
 /* Snapshots: own ones are a checkpoint of the databases and an op that names it. A
  * follower that is too far behind is told where to fetch one: the message carries only
  * what describes it, and libraft sees it on the other side when its files are there.
- * Meanwhile the leader takes no snapshot of its own, within a bound in bytes: it would
- * cut off the entries that the follower needs next, and the follower would never arrive.
+ * Meanwhile the log keeps the entries that the follower needs next (retention.h).
  *
  * libraft offers a snapshot anew with every answer of a follower that lacks it. Here it
  * is known who has been offered one, and the others are asked for. */
@@ -21,7 +20,6 @@ struct dbr_log_op;
 
 #define DBR_SNAPSHOT_RETRY_MS 5000  /* after a checkpoint or an offer that failed */
 #define DBR_SNAPSHOT_BUSY_MS  200   /* after a checkpoint that has come too early */
-#define DBR_SNAPSHOT_HOLD_MS  30000 /* after the follower's last sign */
 
 /* To a server that lacks what the log has no more. */
 struct dbr_snapshot_transfer {
@@ -43,14 +41,14 @@ struct dbr_snapshots {
     size_t n_transfers;
     bool asked; /* OFFER is out */
     uint64_t asked_index;
-    dbr_time hold_until;
-    uint64_t appended;  /* bytes of entries, ever */
-    uint64_t held_from; /* `appended` when the hold began */
+    uint64_t offered; /* the index of the last offer */
 };
 
 /* Begins an own snapshot when one is due, and asks for an offer when a transfer waits for
  * one. */
 void dbr_snapshot_settle(struct dbr_consensus *c);
+/* With each heartbeat: removes the old entries that nobody needs any more. */
+void dbr_snapshot_trim(struct dbr_consensus *c);
 bool dbr_snapshot_is_under_way(const struct dbr_consensus *c); /* an own one */
 /* The op of an own snapshot, or of a leader's, is durable. */
 void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op);

@@ -5,6 +5,7 @@
 
 #define EVENTS_MAX    (1024 * 1024)
 #define OUTBOX_FACTOR 4 /* full messages that may wait */
+#define SPANS         8 /* of old entries, between two snapshots */
 
 void dbr_consensus_config_default(struct dbr_consensus_config *config)
 {
@@ -17,7 +18,8 @@ void dbr_consensus_config_default(struct dbr_consensus_config *config)
                                             .trailing_bytes = 5u << 20,
                                             .max_message = (size_t)8 * 1024 * 1024,
                                             .max_descriptor = (size_t)8 * 1024 * 1024,
-                                            .snapshot_hold = (size_t)64 * 1024 * 1024};
+                                            .cache_bytes = 16u << 20,
+                                            .window_bytes = 8u << 20};
 }
 
 int dbr_consensus_bootstrap_entry(struct dbr_buf *out, uint64_t id, const char *address)
@@ -39,7 +41,8 @@ static bool config_ok(const struct dbr_consensus_config *config)
            config->heartbeat_ms > 0 && config->heartbeat_ms < config->election_ms &&
            config->election_ms < INT32_MAX / 2 && config->install_ms > 0 &&
            config->snapshot_threshold > 0 && config->snapshot_bytes > 0 &&
-           config->max_descriptor > 0;
+           config->max_descriptor > 0 && config->cache_bytes > 0 &&
+           config->window_bytes >= DBR_REPLICATION_FLIGHTS;
 }
 
 static int load_change(struct dbr_consensus *c, uint64_t index, debros_bytes bytes)
@@ -49,23 +52,49 @@ static int load_change(struct dbr_consensus *c, uint64_t index, debros_bytes byt
     return rv != 0 ? rv : dbr_history_add(&c->members, index, &configuration);
 }
 
+/* The index from which on all entries have their data. */
+static uint64_t find_cached(const struct dbr_log_state *state)
+{
+    size_t n = state->n_entries;
+    while (n > 0 && dbr_log_entry_has_data(&state->entries[n - 1])) {
+        n--;
+    }
+    return state->first_index + n;
+}
+
+/* False: memory is short. */
+static bool load_entry(struct dbr_consensus *c, uint64_t index,
+                       const struct dbr_log_entry *entry, bool is_cached)
+{
+    if (index < c->entries.first) {
+        return dbr_old_entries_add(&c->old, index, entry);
+    }
+    if (!is_cached) {
+        return dbr_entries_append_stored(&c->entries, entry);
+    }
+    struct dbr_entries_block *block = dbr_entries_append(&c->entries, entry, 1);
+    dbr_entries_release(block);
+    return block != NULL;
+}
+
 /* The log as the disk holds it. */
 static int load_log(struct dbr_consensus *c, const struct dbr_log_state *state)
 {
     int rv = 0;
+    uint64_t cached = find_cached(state);
+    uint64_t trailing = dbr_log_bytes_trailing(&c->config, state);
     c->snapshot = (struct dbr_position){state->snapshot_index, state->snapshot_term};
     c->promised = (struct dbr_promise){state->term, state->vote};
     c->applied = c->last_command = state->snapshot_index;
-    dbr_entries_reset(&c->entries, state->first_index);
+    c->retention.keep_from = state->first_index; /* until a leader says more */
+    dbr_entries_reset(&c->entries, state->snapshot_index + 1 - trailing);
     if (state->snapshot_index > 0) {
         rv = load_change(c, state->configuration_index, state->configuration);
     }
     for (size_t i = 0; i < state->n_entries && rv == 0; i++) {
         const struct dbr_log_entry *entry = &state->entries[i];
         uint64_t index = state->first_index + i;
-        struct dbr_entries_block *block = dbr_entries_append(&c->entries, entry, 1);
-        rv = block != NULL ? 0 : DEBROS_ENOMEM;
-        dbr_entries_release(block);
+        rv = load_entry(c, index, entry, index >= cached) ? 0 : DEBROS_ENOMEM;
         if (rv == 0 && entry->type == DBR_ENTRY_CHANGE && index > state->snapshot_index) {
             rv = load_change(c, index, entry->data);
         }
@@ -81,6 +110,8 @@ static void set_up(struct dbr_consensus *c, const struct dbr_consensus_config *c
     c->config.address = c->address;
     c->rng = rng;
     c->now = now;
+    c->old.span_size = config->snapshot_bytes / SPANS;
+    c->retention.limits.room_bytes = UINT64_MAX;
     dbr_ring_init(&c->events, sizeof(struct dbr_event_item), EVENTS_MAX);
     dbr_outbox_init(&c->outbox,
                     OUTBOX_FACTOR * (config->max_message + config->max_descriptor));
@@ -143,11 +174,13 @@ void dbr_consensus_destroy(struct dbr_consensus *c)
     }
     dbr_step_destroy(c);
     dbr_log_queue_finish(&c->log);
+    dbr_backlog_finish(&c->backlog);
+    dbr_old_entries_finish(&c->old);
     dbr_entries_finish(&c->entries);
     dbr_history_finish(&c->members);
     dbr_inbox_finish(&c->inbox);
     dbr_reads_finish(c);
     dbr_outbox_finish(&c->outbox);
-    dbr_ring_finish(&c->events);
+    dbr_events_finish(c);
     dbr_free(c);
 }

@@ -38,6 +38,8 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
             v->leader != 0 && v->leader_address != NULL ? v->leader_address : "",
         .commit_index = v->commit,
         .leader_commit = c->lag.leader_commit,
+        .first_index = dbr_consensus_first_index(c),
+        .stored_index = v->stored,
         .last_index = dbr_entries_last(&c->entries),
         .snapshot_index = c->snapshot.index,
         .last_command = c->last_command,

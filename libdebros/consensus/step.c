@@ -252,17 +252,16 @@ static void send_message(struct dbr_consensus *c, const struct raft_message *fro
     switch (from->type) {
     case RAFT_APPEND_ENTRIES:
         m.type = DBR_MESSAGE_APPEND;
-        m.term = from->append_entries.term;
         m.append.prev_index = from->append_entries.prev_log_index;
-        m.append.prev_term = from->append_entries.prev_log_term;
-        m.append.commit = from->append_entries.leader_commit;
-        dbr_post_append(c, &m, from->append_entries.n_entries);
+        dbr_replication_send(c, &m);
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
         m.type = DBR_MESSAGE_APPEND_RESULT;
         m.term = from->append_entries_result.term;
         m.append_result.rejected = from->append_entries_result.rejected;
         m.append_result.last_index = from->append_entries_result.last_log_index;
+        m.append_result.is_busy = dbr_backlog_is_busy(c);
+        m.append_result.room = c->room;
         dbr_post(c, &m);
         break;
     case RAFT_REQUEST_VOTE:
@@ -353,7 +352,8 @@ static void set_up(struct dbr_consensus *c)
 /* The array is libraft's when it fails as a follower, and else ours. */
 static int start_raft(struct dbr_consensus *c, struct raft_event *event)
 {
-    size_t n = c->entries.n;
+    uint64_t first = dbr_consensus_first_index(c);
+    size_t n = (size_t)(dbr_entries_last(&c->entries) + 1 - first);
     void *token = n > 0 ? raft_calloc(1, 8) : NULL;
     struct raft_entry *entries = n > 0 ? raft_calloc(n, sizeof(*entries)) : NULL;
     if (n > 0 && (token == NULL || entries == NULL)) {
@@ -362,10 +362,11 @@ static int start_raft(struct dbr_consensus *c, struct raft_event *event)
         return RAFT_NOMEM;
     }
     for (size_t i = 0; i < n; i++) {
-        entries[i] = take_entry(dbr_entries_at(&c->entries, c->entries.first + i), token);
-        entries[i].type = RAFT_COMMAND;
+        entries[i] = (struct raft_entry){.term = dbr_consensus_term_of(c, first + i),
+                                         .type = RAFT_COMMAND,
+                                         .batch = token};
     }
-    event->start.start_index = c->entries.first;
+    event->start.start_index = first;
     event->start.entries = entries;
     event->start.n_entries = (unsigned)n;
     int rv = step_raft(c, event);
@@ -532,7 +533,13 @@ void dbr_step_committed(struct dbr_consensus *c, uint64_t index)
 void dbr_step_snapshot(struct dbr_consensus *c, unsigned trailing)
 {
     struct raft_event event = {.type = RAFT_SNAPSHOT, .snapshot = {.trailing = trailing}};
+    struct raft_trail *trail = &c->step->raft.trail;
     int rv = take_snapshot(c, &event.snapshot.metadata);
+    /* libraft forgets old entries only with a snapshot that it takes for a new one. */
+    if (rv == 0 && trail->snapshot.index == c->snapshot.index) {
+        dbr_assert(trail->offset < trail->snapshot.index);
+        trail->snapshot.index--;
+    }
     check_result(c, rv != 0 ? rv : step_raft(c, &event));
 }
 

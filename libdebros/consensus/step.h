@@ -46,7 +46,8 @@ void dbr_step_hasten(struct dbr_consensus *c);
 void dbr_step_stored(struct dbr_consensus *c, uint64_t index);
 /* The change of the members at `index` is committed. */
 void dbr_step_committed(struct dbr_consensus *c, uint64_t index);
-/* The log has another snapshot, of its own entries, and `trailing` entries up to it. */
+/* The log has a snapshot of its own entries, and `trailing` entries up to it. It is a new
+ * one, or the log had more entries before. */
 void dbr_step_snapshot(struct dbr_consensus *c, unsigned trailing);
 /* The leader's snapshot is in the place of the log. */
 void dbr_step_installed(struct dbr_consensus *c);

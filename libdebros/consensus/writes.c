@@ -94,9 +94,6 @@ void dbr_writes_append(struct dbr_consensus *c, uint64_t index,
     item->op.entries = block->entries;
     item->op.n_entries = n;
     item->op.is_next = is_next;
-    for (size_t i = 0; i < n; i++) {
-        c->snapshots.appended += entries[i].data.len;
-    }
     note_changes(c, index, entries, n);
     dbr_writes_tell(c, item);
 }
@@ -121,6 +118,7 @@ void dbr_writes_install(struct dbr_consensus *c)
     }
     item->op.descriptor = dbr_bytes(item->descriptor.data, item->descriptor.len);
     dbr_log_queue_cut(&c->log, 1);
+    dbr_old_entries_drop(&c->old, UINT64_MAX);
     dbr_entries_reset(&c->entries, a->last_index + 1);
     dbr_writes_tell(c, item);
 }

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/ring.h"
 #include "consensus/consensus.h"
+#include "core/disk.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/operations.h"
@@ -205,6 +206,7 @@ void dbr_core_full(struct dbr_core *core, struct dbr_full *full)
 void dbr_core_short(struct dbr_core *core, int of, dbr_time now)
 {
     core->short_of = of;
+    dbr_disk_part_tell(core);
     if (core->sql != NULL) {
         dbr_sql_set_short(core->sql, of);
     }

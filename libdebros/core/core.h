@@ -74,6 +74,8 @@ struct dbr_core_config {
     uint32_t snapshot_threshold; /* 0: default (entries) */
     uint32_t snapshot_trailing;  /* 0: default */
     size_t snapshot_bytes;       /* 0: default; half of it is kept after a snapshot */
+    size_t log_cache_bytes;      /* 0: default; half of it is a follower's window */
+    uint64_t max_retained_log;   /* bytes; 0: by the size of the databases */
     uint64_t snapshot_rate;      /* bytes per second for sent snapshots; 0: default */
     uint32_t snapshot_chunk;     /* bytes in one chunk; 0: default */
     /* MEMBER: the state of the store; borrowed for create. */
@@ -82,6 +84,7 @@ struct dbr_core_config {
     uint64_t committed; /* the newest entry that any database holds */
     uint32_t feature_level;   /* feature level of the cluster, from the databases */
     struct dbr_expiry expiry; /* expiry of keys, from the databases */
+    struct dbr_disk disk;
     struct dbr_unreadable_schemas unreadable; /* from the databases too */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */

@@ -10,6 +10,7 @@
 #include "cluster/members.h"
 #include "cluster/server_id.h"
 #include "core/applier.h"
+#include "core/disk.h"
 #include "core/frame.h"
 #include "core/group.h"
 #include "core/jobs.h"
@@ -155,6 +156,7 @@ struct node {
     struct dbr_mdns_link mdns;
     struct dbr_raft_links raft;
     struct dbr_applier applier;
+    struct dbr_disk_part disk;
     struct dbr_resync resync;
     struct dbr_group group;
     struct dbr_learner learner;
@@ -186,6 +188,7 @@ static struct dbr_core *allocate(void)
     core->mdns = &node->mdns;
     core->raft = &node->raft;
     core->applier = &node->applier;
+    core->disk = &node->disk;
     core->resync = &node->resync;
     core->group = &node->group;
     core->learner = &node->learner;

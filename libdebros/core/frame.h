@@ -50,6 +50,7 @@ struct dbr_core {
                              none */
     struct dbr_raft_links *raft;
     struct dbr_applier *applier;
+    struct dbr_disk_part *disk;
     struct dbr_resync *resync;
     struct dbr_group *group;
     struct dbr_feature_level *feature_level;

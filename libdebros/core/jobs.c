@@ -6,6 +6,7 @@
 #include "consensus/consensus.h"
 #include "consensus/log_op.h"
 #include "core/applier.h"
+#include "core/disk.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/resync.h"
@@ -35,6 +36,31 @@ static void forget_op(void *op)
     (void)op;
 }
 
+static void destroy_log_read(void *job)
+{
+    dbr_log_read_finish(job);
+    dbr_free(job);
+}
+
+static void log_read_done(struct dbr_core *core, void *job, dbr_time now)
+{
+    dbr_consensus_log_read(core->consensus, job, now);
+    destroy_log_read(job);
+}
+
+/* The log may hand out more. */
+static void release_entries(struct dbr_core *core, const struct dbr_apply_job *job,
+                            dbr_time now)
+{
+    size_t n = 0;
+    size_t bytes = 0;
+    for (const struct dbr_apply_entry *e = job->entries; e != NULL; e = e->next) {
+        n++;
+        bytes += e->data.len;
+    }
+    dbr_consensus_applied(core->consensus, n, bytes, now);
+}
+
 static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_time now)
 {
     DBR_FAILPOINT("core.jobs.entries_done");
@@ -61,6 +87,7 @@ static void entries_done(struct dbr_core *core, struct dbr_apply_job *job, dbr_t
     if (job->system_changed) {
         dbr_membership_changed(core, now);
     }
+    release_entries(core, job, now);
 }
 
 /* A checkpoint that the disk failed is no matter of trying again: a second fsync may say
@@ -98,6 +125,7 @@ static void apply_done(struct dbr_core *core, void *data, dbr_time now)
 {
     struct dbr_apply_job *job = data;
     bool waits_for_parts = job->status == DEBROS_EBUSY && job->is_partial;
+    dbr_disk_part_measured(core, &job->disk, now);
     if (job->status != 0 && !may_fail(job)) {
         dbr_core_fatal(core, job->status, "the database cannot go on: %s",
                        job->detail.text);
@@ -112,7 +140,7 @@ static void apply_done(struct dbr_core *core, void *data, dbr_time now)
         dbr_applier_shrunk(core, job, now);
     } else if (job->type == DBR_APPLY_FREEZE) {
         dbr_transfer_frozen(core->transfer, job->freeze, job->status, now);
-    } else {
+    } else if (job->type != DBR_APPLY_MEASURE) {
         if (job->type == DBR_APPLY_RESTORE) {
             job->system_changed = true;
         }
@@ -168,6 +196,7 @@ static const struct {
     [DBR_JOB_APPLY] = {apply_done, destroy_apply},
     [DBR_JOB_QUERY] = {query_done, destroy_query},
     [DBR_JOB_BULK] = {bulk_done, destroy_bulk},
+    [DBR_JOB_LOG_READ] = {log_read_done, destroy_log_read},
     [DBR_JOB_PEER_CACHE] = {network_done, destroy_network},
 };
 

@@ -4,6 +4,7 @@ core_sources = files(
   'cluster_link.c',
   'core.c',
   'create.c',
+  'disk.c',
   'effects.c',
   'group.c',
   'jobs.c',

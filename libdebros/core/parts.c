@@ -4,6 +4,7 @@
 #include "cluster/message.h"
 #include "core/applier.h"
 #include "core/cluster_link.h"
+#include "core/disk.h"
 #include "core/frame.h"
 #include "core/ns_sweep.h"
 #include "core/operations.h"
@@ -141,6 +142,9 @@ static const struct dbr_part parts[] = {
      .expire = dbr_discovery_expire},
     {.nodes = MEMBERS, .deadline = dbr_offers_deadline, .expire = dbr_offers_expire},
     {.nodes = MEMBERS, .deadline = dbr_applier_deadline, .expire = dbr_applier_expire},
+    {.nodes = MEMBERS,
+     .deadline = dbr_disk_part_deadline,
+     .expire = dbr_disk_part_expire},
     {.nodes = MEMBERS, .deadline = dbr_resync_deadline, .expire = dbr_resync_expire},
     {.nodes = MEMBERS,
      .deadline = dbr_other_clusters_deadline,

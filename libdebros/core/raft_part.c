@@ -1,8 +1,10 @@
 /* The replicated log as a part of the node. */
 #include "core/raft_part.h"
 
+#include "base/alloc.h"
 #include "consensus/consensus.h"
 #include "core/applier.h"
+#include "core/disk.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/jobs.h"
@@ -41,8 +43,14 @@ int dbr_raft_part_create(struct dbr_core *core, dbr_time now)
         config.snapshot_bytes = core->config.snapshot_bytes;
         config.trailing_bytes = core->config.snapshot_bytes / 2;
     }
-    return dbr_consensus_create(&core->consensus, &config, core->config.log_state,
-                                core->rng, now);
+    if (core->config.log_cache_bytes != 0) {
+        config.cache_bytes = core->config.log_cache_bytes;
+        config.window_bytes = core->config.log_cache_bytes / 2;
+    }
+    int err = dbr_consensus_create(&core->consensus, &config, core->config.log_state,
+                                   core->rng, now);
+    dbr_disk_part_measured(core, &core->config.disk, now);
+    return err;
 }
 
 void dbr_raft_part_destroy(struct dbr_core *core)
@@ -64,6 +72,19 @@ void dbr_raft_part_expire(struct dbr_core *core, dbr_time now)
     }
 }
 
+static void read_log(struct dbr_core *core, const struct dbr_log_range *range,
+                     dbr_time now)
+{
+    struct dbr_log_read *read = dbr_calloc(1, sizeof(*read));
+    if (read == NULL) {
+        const struct dbr_log_read failed = {.range = *range, .status = DEBROS_ENOMEM};
+        dbr_consensus_log_read(core->consensus, &failed, now);
+        return;
+    }
+    read->range = *range;
+    dbr_core_job(core, DBR_JOB_LOG_READ, read);
+}
+
 static void consensus_event(struct dbr_core *core,
                             const struct dbr_consensus_event *event, dbr_time now)
 {
@@ -73,6 +94,9 @@ static void consensus_event(struct dbr_core *core,
         break;
     case DBR_CONSENSUS_LOG:
         dbr_core_job(core, DBR_JOB_LOG, event->op);
+        break;
+    case DBR_CONSENSUS_READ_LOG:
+        read_log(core, &event->range, now);
         break;
     case DBR_CONSENSUS_APPLY:
         dbr_applier_add(core, event, now);

@@ -66,13 +66,26 @@ int dbr_pages_used(struct dbr_pages *pages, uint64_t *out)
     return rc;
 }
 
-uint64_t dbr_pages_spare_bytes(struct dbr_pages *pages)
+/* The size of the database file after a checkpoint; after an error its present one. */
+static uint64_t committed_size(struct dbr_pages *pages)
 {
     uint32_t n_pages = 0;
     int rc = dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages);
-    uint64_t needed = (uint64_t)n_pages * DBR_PAGE_SIZE;
+    return rc == SQLITE_OK ? (uint64_t)n_pages * DBR_PAGE_SIZE : pages->wal.database->size;
+}
+
+uint64_t dbr_pages_spare_bytes(struct dbr_pages *pages)
+{
+    uint64_t needed = committed_size(pages);
     uint64_t size = pages->wal.database->size;
-    return rc == SQLITE_OK && size > needed ? size - needed : 0;
+    return size > needed ? size - needed : 0;
+}
+
+uint64_t dbr_pages_missing_bytes(struct dbr_pages *pages)
+{
+    uint64_t needed = committed_size(pages);
+    uint64_t size = pages->wal.database->size;
+    return needed > size ? needed - size : 0;
 }
 
 uint64_t dbr_pages_wal_bytes(const struct dbr_pages *pages)

@@ -32,6 +32,8 @@ int dbr_pages_used(struct dbr_pages *pages, uint64_t *out);
 /* Bytes of the database file behind its committed end, and of the file of the WAL. */
 uint64_t dbr_pages_spare_bytes(struct dbr_pages *pages);
 uint64_t dbr_pages_wal_bytes(const struct dbr_pages *pages);
+/* Bytes by which the next checkpoint makes the database file longer. */
+uint64_t dbr_pages_missing_bytes(struct dbr_pages *pages);
 /* A whole page, also one that was never written. */
 int dbr_pages_get(struct dbr_pages *pages, uint64_t index, uint32_t number, uint8_t *out);
 

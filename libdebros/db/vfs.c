@@ -274,3 +274,8 @@ uint64_t dbr_vfs_size(const struct dbr_vfs *vfs)
     }
     return size;
 }
+
+uint64_t dbr_vfs_temporary_size(const struct dbr_vfs *vfs)
+{
+    return atomic_load(&vfs->applier_side.temporary_size);
+}

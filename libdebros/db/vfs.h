@@ -68,5 +68,7 @@ int dbr_vfs_error(struct dbr_vfs *vfs, bool clear);
 int dbr_vfs_sync(struct dbr_vfs *vfs);
 /* Bytes of all files that the applier's connections have open. */
 uint64_t dbr_vfs_size(const struct dbr_vfs *vfs);
+/* The same of their temporary files, which that does not count. */
+uint64_t dbr_vfs_temporary_size(const struct dbr_vfs *vfs);
 
 #endif

@@ -28,12 +28,22 @@ int dbr_vfs_failure(struct vfs_side *side, int err, int code)
                                   : code;
 }
 
+static void set_size(struct vfs_file *file, uint64_t size)
+{
+    if (file->kind == VFS_TEMPORARY) {
+        atomic_fetch_add(&file->side->temporary_size, size - file->size);
+    }
+    file->size = size;
+}
+
 int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
                         uint64_t offset)
 {
     int err = fs_of(file)->ops->write(fs_of(file), file->file, data, len, offset);
     uint64_t end = offset + len;
-    file->size = err == 0 && end > file->size ? end : file->size;
+    if (err == 0 && end > file->size) {
+        set_size(file, end);
+    }
     file->dirty_from = offset < file->dirty_from ? offset : file->dirty_from;
     file->dirty_to = end > file->dirty_to ? end : file->dirty_to;
     return err;
@@ -116,7 +126,7 @@ static int file_truncate(sqlite3_file *base, sqlite3_int64 size)
     if (err == 0) {
         err = fs_of(file)->ops->truncate(fs_of(file), file->file, (uint64_t)size);
     }
-    file->size = err == 0 ? (uint64_t)size : file->size;
+    set_size(file, err == 0 ? (uint64_t)size : file->size);
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(file->side, err, SQLITE_IOERR_TRUNCATE);
 }
 
@@ -243,6 +253,7 @@ static int file_close(sqlite3_file *base)
         *at = file->next;
     }
     fs_of(file)->ops->close(fs_of(file), file->file);
+    set_size(file, 0);
     dbr_vfs_pass_hold(file);
     return SQLITE_OK;
 }

@@ -48,7 +48,8 @@ struct vfs_node {
 struct vfs_side {
     struct dbr_vfs *vfs;
     bool applier;
-    _Atomic int last_error; /* DEBROS_E* */
+    _Atomic int last_error;          /* DEBROS_E* */
+    _Atomic uint64_t temporary_size; /* of its open files */
 };
 
 struct dbr_vfs {

@@ -26,6 +26,12 @@ enum dbr_fs_flags {
 
 #define DBR_FS_HOLDER 64 /* bytes of a text like "process 4711 (sqlite3)" */
 
+/* Bytes of the file system that has the data folder. */
+struct dbr_fs_space {
+    uint64_t free; /* that this user may still write */
+    uint64_t total;
+};
+
 struct dbr_fs_ops {
     int (*open)(struct dbr_fs *fs, struct dbr_file **out, const char *path,
                 unsigned flags);
@@ -64,6 +70,7 @@ struct dbr_fs_ops {
      * that SQLite uses. EBUSY: `holder` says which process has it open, if that is
      * known. */
     int (*hold)(struct dbr_fs *fs, struct dbr_file *file, char holder[DBR_FS_HOLDER]);
+    int (*space)(struct dbr_fs *fs, struct dbr_fs_space *out);
 };
 
 struct dbr_fs {
@@ -78,9 +85,6 @@ void dbr_fs_posix_destroy(struct dbr_fs *fs);
  * the detail names the file and its owner. Call it once for each error, before other
  * threads use the fs. */
 int dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
-/* Returns how many bytes this user may still write to the file system of the folder. 0 or
- * EIO. */
-int dbr_fs_posix_free(struct dbr_fs *fs, uint64_t *out);
 /* Whether this process may open `n` more files. */
 bool dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
 

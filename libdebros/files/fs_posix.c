@@ -361,6 +361,17 @@ static int posix_hold(struct dbr_fs *fs, struct dbr_file *file,
     return file->is_held ? 0 : DEBROS_EBUSY;
 }
 
+static int posix_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+{
+    struct statvfs st;
+    if (fstatvfs(self(fs)->root_fd, &st) != 0) {
+        return from_errno(errno);
+    }
+    *out = (struct dbr_fs_space){.free = (uint64_t)st.f_bavail * st.f_frsize,
+                                 .total = (uint64_t)st.f_blocks * st.f_frsize};
+    return 0;
+}
+
 static const struct dbr_fs_ops posix_ops = {
     .open = posix_open,
     .close = posix_close,
@@ -380,6 +391,7 @@ static const struct dbr_fs_ops posix_ops = {
     .list = posix_list,
     .lock = posix_lock,
     .hold = posix_hold,
+    .space = posix_space,
 };
 
 int dbr_fs_posix_create(struct dbr_fs **out, const char *root, debros_detail *detail)
@@ -431,16 +443,6 @@ void dbr_fs_posix_destroy(struct dbr_fs *fs)
     (void)close(self(fs)->root_fd);
     dbr_free((char *)(uintptr_t)fs->root);
     dbr_free(self(fs));
-}
-
-int dbr_fs_posix_free(struct dbr_fs *fs, uint64_t *out)
-{
-    struct statvfs st;
-    if (fstatvfs(self(fs)->root_fd, &st) != 0) {
-        return from_errno(errno);
-    }
-    *out = (uint64_t)st.f_bavail * st.f_frsize;
-    return 0;
 }
 
 static size_t count_open(void)

@@ -1,10 +1,16 @@
 /* Shared by log.c (writing), log_recover.c (opening), log_settle.c (makes durable what
- * was found), log_spare.c (the next segment), log_vote.c (term and vote once more). */
+ * was found), log_spare.c (the next segment), log_vote.c (term and vote once more),
+ * log_read.c (entries that memory does not have). */
 #ifndef DBR_LOG_INTERNAL_H
 #define DBR_LOG_INTERNAL_H
 
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/arena.h"
 #include "files/path.h"
 #include "log.h"
+#include "log_runs.h"
 #include "segment.h"
 #include "vote.h"
 
@@ -12,6 +18,7 @@
 struct dbr_log_segment {
     uint64_t number;
     uint64_t next; /* index of the next entry when it began */
+    uint64_t size; /* of its file */
 };
 
 /* The next segment, zeroed ahead of time so that a sync never waits for it. */
@@ -34,9 +41,10 @@ struct dbr_log_found {
     struct dbr_log_entry *entries;
     size_t n_entries;
     size_t cap_entries;
-    uint64_t first;        /* index of entries[0] */
-    struct dbr_buf *files; /* one for each segment */
-    size_t n_files;
+    uint64_t first;            /* index of entries[0] */
+    uint64_t skipped;          /* entries before it that the segments have too */
+    struct dbr_arena changes;  /* the data of configurations */
+    struct dbr_log_read newest; /* and that of the last entries */
 };
 
 struct dbr_log {
@@ -53,6 +61,10 @@ struct dbr_log {
     struct dbr_log_segment *segments; /* oldest first */
     size_t n_segments;
     size_t cap_segments;
+    uint64_t segments_size;
+    _Atomic uint64_t total_size; /* with the spare */
+    pthread_mutex_t lock;        /* of `runs` */
+    struct dbr_log_runs runs;
     struct dbr_log_spare spare;
     struct dbr_log_votes votes;
     struct dbr_buf batch;
@@ -61,7 +73,11 @@ struct dbr_log {
 };
 
 void dbr_log_path(char out[DBR_PATH_MAX], uint64_t number);
+/* Adds the segment that log->file is. */
 int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next);
+/* The runs follow an operation other than APPEND. `head`: before it. */
+void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
+                       const struct dbr_log_op *op);
 /* Takes a copy of the configuration that `head` borrows. */
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head);
 

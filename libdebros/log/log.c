@@ -18,7 +18,7 @@ void dbr_log_path(char out[DBR_PATH_MAX], uint64_t number)
     dbr_path_format(out, DBR_LOG_FOLDER "/%016" PRIx64 ".seg", number);
 }
 
-int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
+static int reserve_segment(struct dbr_log *log)
 {
     DBR_FAILPOINT("log.log.add_segment");
     if (log->n_segments == log->cap_segments) {
@@ -30,9 +30,36 @@ int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
         log->segments = grown;
         log->cap_segments = cap;
     }
-    log->segments[log->n_segments++] =
-        (struct dbr_log_segment){.number = number, .next = next};
     return 0;
+}
+
+int dbr_log_add_segment(struct dbr_log *log, uint64_t number, uint64_t next)
+{
+    int err = reserve_segment(log);
+    if (err == 0) {
+        log->segments[log->n_segments++] =
+            (struct dbr_log_segment){.number = number, .next = next, .size = log->size};
+        log->segments_size += log->size;
+    }
+    return err;
+}
+
+uint64_t dbr_log_size(const struct dbr_log *log)
+{
+    return atomic_load(&log->total_size);
+}
+
+void dbr_log_move_runs(struct dbr_log *log, const struct dbr_log_head *head,
+                       const struct dbr_log_op *op)
+{
+    if (op->type == DBR_LOG_TRUNCATE) {
+        dbr_log_runs_cut(&log->runs, op->index);
+    } else if (op->type == DBR_LOG_INSTALL ||
+               (op->type == DBR_LOG_SNAPSHOT && op->index >= head->next)) {
+        dbr_log_runs_cut(&log->runs, 0);
+    } else if (op->type == DBR_LOG_SNAPSHOT) {
+        dbr_log_runs_drop(&log->runs, op->keep_from);
+    }
 }
 
 int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head)
@@ -51,13 +78,18 @@ int dbr_log_set_head(struct dbr_log *log, const struct dbr_log_head *head)
 
 /* ---- Encoding -------------------------------------------------------------------- */
 
+static size_t entry_size(const struct dbr_log_entry *entry)
+{
+    return dbr_record_size(DBR_ENTRY_HEAD + entry->data.len);
+}
+
 static size_t op_size(const struct dbr_log_op *op)
 {
     size_t size = 0;
     switch (op->type) {
     case DBR_LOG_APPEND:
         for (size_t i = 0; i < op->n_entries; i++) {
-            size += dbr_record_size(DBR_ENTRY_HEAD + op->entries[i].data.len);
+            size += entry_size(&op->entries[i]);
         }
         return size;
     case DBR_LOG_SNAPSHOT:
@@ -156,11 +188,10 @@ static int roll(struct dbr_log *log, struct target *target, size_t needed)
     struct encoder e = {.out = &log->batch, .scratch = &log->scratch, .segment = number};
     dbr_segment_head_encode(&log->scratch, &head);
     encode_record(&e, DBR_RECORD_SEGMENT, dbr_bytes(NULL, 0));
-    int err = dbr_log_add_segment(log, number, log->head.next);
+    int err = reserve_segment(log); /* commit_batch() cannot fail */
     if (err != 0) {
         return err;
     }
-    log->n_segments--; /* room for it: commit_batch() cannot fail */
     *target = (struct target){.number = number};
     return dbr_log_spare_take(log, &target->file, &target->size, number,
                               log->batch.len + needed);
@@ -176,6 +207,43 @@ static int choose_target(struct dbr_log *log, struct target *target, size_t need
         return 0;
     }
     return roll(log, target, needed);
+}
+
+/* Two runs that follow each other span more than one run may, or an operation has cut the
+ * first one. */
+static int reserve_runs(struct dbr_log *log, const struct dbr_log_op *ops, size_t size)
+{
+    size_t n = 2 * (size / DBR_LOG_RUN_BYTES + 1);
+    for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
+        n += op->type == DBR_LOG_APPEND ? 0 : 2;
+    }
+    (void)pthread_mutex_lock(&log->lock);
+    int err = dbr_log_runs_reserve(&log->runs, n);
+    (void)pthread_mutex_unlock(&log->lock);
+    return err;
+}
+
+/* The operations are durable; their records begin at `offset`. */
+static void note_runs(struct dbr_log *log, const struct dbr_log_op *ops, uint64_t segment,
+                      size_t offset)
+{
+    struct dbr_log_head head = log->head;
+    struct dbr_log_run entry = {.segment = segment, .end = (uint32_t)offset, .n = 1};
+    (void)pthread_mutex_lock(&log->lock);
+    for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
+        if (op->type != DBR_LOG_APPEND) {
+            dbr_log_move_runs(log, &head, op);
+            entry.end += (uint32_t)op_size(op);
+        }
+        for (size_t i = 0; op->type == DBR_LOG_APPEND && i < op->n_entries; i++) {
+            entry.index = op->index + i;
+            entry.offset = entry.end;
+            entry.end += (uint32_t)entry_size(&op->entries[i]);
+            dbr_log_runs_add(&log->runs, &entry);
+        }
+        dbr_log_head_apply(&head, op);
+    }
+    (void)pthread_mutex_unlock(&log->lock);
 }
 
 static void commit_batch(struct dbr_log *log, const struct target *target)
@@ -209,6 +277,7 @@ static void remove_old(struct dbr_log *log)
                     debros_strerror(err));
             return;
         }
+        log->segments_size -= log->segments[0].size;
         log->n_segments--;
         memmove(log->segments, log->segments + 1,
                 log->n_segments * sizeof(*log->segments));
@@ -263,7 +332,8 @@ static int write_batch(struct dbr_log *log, const struct dbr_log_op *ops, size_t
     struct dbr_log_head head = log->head;
     dbr_buf_clear(&log->batch);
     dbr_buf_clear(&log->scratch);
-    int err = choose_target(log, &target, size);
+    int err = reserve_runs(log, ops, size);
+    err = err == 0 ? choose_target(log, &target, size) : err;
     if (err != 0) {
         return err;
     }
@@ -288,6 +358,7 @@ static int write_batch(struct dbr_log *log, const struct dbr_log_op *ops, size_t
         return err;
     }
     commit_batch(log, &target);
+    note_runs(log, ops, target.number, log->offset - size);
     /* Short of memory only here: the batch is durable, so this cannot ask for a retry. */
     return dbr_log_set_head(log, &head) == 0 ? 0 : DEBROS_EIO;
 }
@@ -314,6 +385,7 @@ int dbr_log_write_while(struct dbr_log *log, const struct dbr_log_op *ops,
     }
     dbr_log_spare_step(log, size);
     remove_old(log);
+    atomic_store(&log->total_size, log->segments_size + log->spare.zeroed);
     if (log->batch.cap > log->segment_size) {
         dbr_buf_finish(&log->batch); /* one huge batch keeps no memory */
     }

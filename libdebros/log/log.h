@@ -10,7 +10,8 @@
 #include "files/fs.h"
 #include "log_head.h"
 
-#define DBR_LOG_FOLDER "log"
+#define DBR_LOG_FOLDER  "log"
+#define DBR_LOG_OLD_MAX 500000u /* entries below the snapshot that a start keeps */
 
 struct dbr_log;
 
@@ -18,7 +19,8 @@ struct dbr_log;
 int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
                  const struct dbr_logger *logger, debros_detail *detail);
 void dbr_log_close(struct dbr_log *log);
-/* What was found at open. Valid until dbr_log_forget_state(). */
+/* What was found at open, with the data of the last `segment_size` bytes. Valid until
+ * dbr_log_forget_state(). */
 const struct dbr_log_state *dbr_log_state(const struct dbr_log *log);
 void dbr_log_forget_state(struct dbr_log *log);
 /* 0; a shortage (base/exhaustion.h): call again with the same list; EIO: for ever. */
@@ -28,5 +30,12 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
  * sync. */
 int dbr_log_write_while(struct dbr_log *log, const struct dbr_log_op *ops,
                         void (*run)(void *data), void *data, debros_detail *detail);
+
+/* Any thread: */
+
+/* Fills the job's outputs. */
+void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read);
+/* Bytes of all segments, and of the next one. */
+uint64_t dbr_log_size(const struct dbr_log *log);
 
 #endif

@@ -53,6 +53,41 @@ static void found_drop(struct dbr_log_found *found, uint64_t index)
     found->first += gone;
 }
 
+/* Skips what is more than DBR_LOG_OLD_MAX below the snapshot, if that is `min` at least.
+ */
+static void found_skip(struct dbr_log_found *found, uint64_t snapshot_index, uint64_t min)
+{
+    uint64_t first = found->first;
+    if (snapshot_index >= first + DBR_LOG_OLD_MAX + min) {
+        found_drop(found, snapshot_index - DBR_LOG_OLD_MAX + 1);
+        found->skipped += found->first - first;
+    }
+}
+
+/* Gives the last entries their data. */
+static int load_newest(struct dbr_log *log, debros_detail *detail)
+{
+    struct dbr_log_found *found = &log->found;
+    struct dbr_log_read *read = &found->newest;
+    size_t from = found->n_entries;
+    size_t bytes = 0;
+    while (from > 0 && (bytes += found->entries[from - 1].data.len) <= log->segment_size) {
+        from--;
+    }
+    if (from == found->n_entries) {
+        return 0;
+    }
+    read->range = (struct dbr_log_range){.first = found->first + from,
+                                         .last = found->first + found->n_entries - 1,
+                                         .max_bytes = SIZE_MAX};
+    dbr_log_read(log, read);
+    if (read->status != 0) {
+        return dbr_detail_set(detail, read->status, "%s", read->detail.text);
+    }
+    memcpy(found->entries + from, read->entries, read->n_entries * sizeof(*read->entries));
+    return 0;
+}
+
 /* ---- Replaying records ------------------------------------------------------------- */
 
 struct replay {
@@ -63,6 +98,8 @@ struct replay {
     bool begun;            /* its first record was read */
     uint64_t previous_end; /* where the segment before ended */
     uint64_t next;         /* out: the next entry's index when it began */
+    size_t offset;         /* of the record being read */
+    struct dbr_buf bytes;  /* of the segment: only one is in memory */
 };
 
 static bool same_head(const struct dbr_log_head *a, const struct dbr_log_head *b)
@@ -101,8 +138,22 @@ static int replay_entry(struct replay *replay, const struct dbr_record *record)
         index != replay->head.next) {
         return DEBROS_EIO;
     }
-    replay->head.next++;
-    return found_push(&replay->log->found, &entry);
+    struct dbr_log *log = replay->log;
+    bool is_change = entry.type == DBR_ENTRY_CHANGE && entry.data.len > 0;
+    entry.data.data =
+        is_change ? dbr_arena_memdup(&log->found.changes, entry.data.data, entry.data.len)
+                  : NULL;
+    if ((is_change && entry.data.data == NULL) ||
+        dbr_log_runs_reserve(&log->runs, 1) != 0) {
+        return DEBROS_ENOMEM;
+    }
+    const struct dbr_log_run run = {.index = replay->head.next++,
+                                    .segment = replay->number,
+                                    .offset = (uint32_t)replay->offset,
+                                    .end = (uint32_t)(replay->offset + record->size),
+                                    .n = 1};
+    dbr_log_runs_add(&log->runs, &run);
+    return found_push(&log->found, &entry);
 }
 
 static int replay_number(struct replay *replay, const struct dbr_record *record)
@@ -123,6 +174,7 @@ static int replay_number(struct replay *replay, const struct dbr_record *record)
         }
         found_truncate(&replay->log->found, value);
     }
+    dbr_log_move_runs(replay->log, &replay->head, &op);
     dbr_log_head_apply(&replay->head, &op);
     return 0;
 }
@@ -134,17 +186,19 @@ static int replay_snapshot(struct replay *replay, const struct dbr_record *recor
     if (dbr_snapshot_decode(&op, record->payload) != 0) {
         return DEBROS_EIO;
     }
+    struct dbr_log_found *found = &replay->log->found;
     if (op.type == DBR_LOG_INSTALL || op.index >= replay->head.next) {
-        replay->log->found.n_entries = 0;
-        replay->log->found.first = op.index + 1;
+        found->n_entries = found->skipped = 0;
+        found->first = op.index + 1;
     }
+    found_skip(found, op.index, DBR_LOG_OLD_MAX / 32);
+    dbr_log_move_runs(replay->log, &replay->head, &op);
     dbr_log_head_apply(&replay->head, &op);
     return 0;
 }
 
-static int replay_record(void *data, const struct dbr_record *record)
+static int replay_by_type(struct replay *replay, const struct dbr_record *record)
 {
-    struct replay *replay = data;
     if (!replay->begun) {
         return record->type == DBR_RECORD_SEGMENT ? replay_segment(replay, record)
                                                   : DEBROS_EIO;
@@ -162,6 +216,14 @@ static int replay_record(void *data, const struct dbr_record *record)
     default:
         return DEBROS_EIO;
     }
+}
+
+static int replay_record(void *data, const struct dbr_record *record)
+{
+    struct replay *replay = data;
+    int err = replay_by_type(replay, record);
+    replay->offset += record->size;
+    return err;
 }
 
 /* ---- Files ---------------------------------------------------------------------------
@@ -250,7 +312,8 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
     struct dbr_log *log = replay->log;
     char path[DBR_PATH_MAX];
     dbr_log_path(path, replay->number);
-    struct dbr_buf *bytes = &log->found.files[log->found.n_files++];
+    struct dbr_buf *bytes = &replay->bytes;
+    dbr_buf_clear(bytes);
     int err = dbr_fs_read_written(log->fs, path, bytes);
     if (err != 0) {
         return dbr_detail_set(detail, err, "%s/%s: cannot be read: %s", log->fs->root,
@@ -259,6 +322,7 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
     debros_bytes written = dbr_segment_unmask(bytes->data, bytes->len);
     struct dbr_segment_end end;
     replay->begun = false;
+    replay->offset = 0;
     err = dbr_segment_scan(&end, written, replay->number, last, replay_record, replay);
     if (err == 0 && !replay->begun && !last) {
         err = DEBROS_EIO;
@@ -272,9 +336,13 @@ static int recover_segment(struct replay *replay, bool last, bool *begun,
     }
     replay->oldest = false;
     replay->previous_end = end.offset;
-    err = dbr_log_add_segment(log, replay->number, replay->next);
+    err = dbr_log_set_head(log, &replay->head); /* it borrows from the segment */
+    replay->head = log->head;
     if (err == 0) {
         err = dbr_log_settle(log, replay->number, written, &end);
+    }
+    if (err == 0) {
+        err = dbr_log_add_segment(log, replay->number, replay->next);
     }
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s/%s: %s", log->fs->root, path,
@@ -296,66 +364,69 @@ static int remove_unbegun(struct dbr_log *log, uint64_t number, debros_detail *d
 }
 
 static int recover_all(struct dbr_log *log, const struct numbers *numbers,
-                       struct dbr_log_head *head, debros_detail *detail)
+                       debros_detail *detail)
 {
-    struct replay replay = {
-        .log = log, .oldest = true, .head = {.keep_from = 1, .next = 1}};
-    log->found.first = 1;
-    log->found.files = dbr_calloc(numbers->count, sizeof(*log->found.files));
-    if (log->found.files == NULL) {
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "%s/%s: out of memory",
-                              log->fs->root, DBR_LOG_FOLDER);
-    }
-    for (size_t i = 0; i < numbers->count; i++) {
+    struct dbr_log_found *found = &log->found;
+    const struct dbr_log_head *head = &log->head;
+    struct replay replay = {.log = log, .oldest = true, .head = log->head};
+    int err = 0;
+    found->first = 1;
+    for (size_t i = 0; i < numbers->count && err == 0; i++) {
         bool begun = false;
         replay.number = numbers->items[i];
-        int err = recover_segment(&replay, i + 1 == numbers->count, &begun, detail);
+        err = recover_segment(&replay, i + 1 == numbers->count, &begun, detail);
         if (err == 0 && !begun) {
             err = remove_unbegun(log, replay.number, detail);
         }
-        if (err != 0) {
-            return err;
-        }
     }
-    *head = replay.head;
-    if (log->found.first > head->keep_from && head->next > head->keep_from) {
+    dbr_buf_finish(&replay.bytes);
+    if (err != 0) {
+        return err;
+    }
+    uint64_t first = found->first - found->skipped;
+    if (first > head->keep_from && head->next > head->keep_from) {
         return dbr_detail_set(
             detail, DEBROS_EIO,
             "%s/%s: the entries from %" PRIu64 " to %" PRIu64 " are missing",
-            log->fs->root, DBR_LOG_FOLDER, head->keep_from, log->found.first - 1);
+            log->fs->root, DBR_LOG_FOLDER, head->keep_from, first - 1);
     }
-    found_drop(&log->found, head->keep_from);
-    return 0;
+    found_drop(found, head->keep_from);
+    found_skip(found, head->snapshot_index, 0);
+    atomic_store(&log->total_size, log->segments_size);
+    return load_newest(log, detail);
 }
 
 static int recover(struct dbr_log *log, debros_detail *detail)
 {
     struct numbers numbers = {0};
-    struct dbr_log_head head = {0};
+    const struct dbr_log_head *head = &log->head;
     int err = list_segments(log, &numbers, detail);
     if (err == 0) {
         err = dbr_log_vote_open(log, numbers.count == 0, detail);
     }
     if (err == 0) {
-        err = recover_all(log, &numbers, &head, detail);
+        err = recover_all(log, &numbers, detail);
     }
     dbr_free(numbers.items);
     if (err != 0) {
         return err;
     }
     struct dbr_log_found *found = &log->found;
-    found->state = (struct dbr_log_state){.term = head.term,
-                                          .vote = head.vote,
-                                          .snapshot_index = head.snapshot_index,
-                                          .snapshot_term = head.snapshot_term,
-                                          .configuration_index = head.configuration_index,
-                                          .configuration = head.configuration,
-                                          .first_index = head.next - found->n_entries,
-                                          .entries = found->entries,
-                                          .n_entries = found->n_entries};
-    if (dbr_log_set_head(log, &head) != 0) {
+    const void *configuration = dbr_arena_memdup(
+        &found->changes, head->configuration.data, head->configuration.len);
+    if (configuration == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "log: out of memory");
     }
+    found->state = (struct dbr_log_state){
+        .term = head->term,
+        .vote = head->vote,
+        .snapshot_index = head->snapshot_index,
+        .snapshot_term = head->snapshot_term,
+        .configuration_index = head->configuration_index,
+        .configuration = dbr_bytes(configuration, head->configuration.len),
+        .first_index = head->next - found->n_entries,
+        .entries = found->entries,
+        .n_entries = found->n_entries};
     err = dbr_log_vote_check(log, detail);
     if (err != 0) {
         return err;
@@ -374,7 +445,12 @@ int dbr_log_open(struct dbr_log **out, struct dbr_fs *fs, size_t segment_size,
     if (log == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "log: out of memory");
     }
-    *log = (struct dbr_log){.fs = fs, .logger = logger, .segment_size = segment_size};
+    *log = (struct dbr_log){.fs = fs,
+                            .logger = logger,
+                            .segment_size = segment_size,
+                            .head = {.keep_from = 1, .next = 1},
+                            .lock = PTHREAD_MUTEX_INITIALIZER};
+    dbr_arena_init(&log->found.changes, 0);
     int err = fs->ops->mkdir(fs, DBR_LOG_FOLDER);
     if (err == 0) {
         err = fs->ops->sync_dir(fs, ".");
@@ -406,10 +482,8 @@ const struct dbr_log_state *dbr_log_state(const struct dbr_log *log)
 
 void dbr_log_forget_state(struct dbr_log *log)
 {
-    for (size_t i = 0; i < log->found.n_files; i++) {
-        dbr_buf_finish(&log->found.files[i]);
-    }
-    dbr_free(log->found.files);
+    dbr_arena_finish(&log->found.changes);
+    dbr_log_read_finish(&log->found.newest);
     dbr_free(log->found.entries);
     log->found = (struct dbr_log_found){0};
 }
@@ -432,6 +506,8 @@ void dbr_log_close(struct dbr_log *log)
     }
     dbr_buf_finish(&log->batch);
     dbr_buf_finish(&log->scratch);
+    dbr_log_runs_finish(&log->runs);
+    (void)pthread_mutex_destroy(&log->lock);
     dbr_free(log->segments);
     dbr_free(log->configuration);
     dbr_free(log);

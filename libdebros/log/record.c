@@ -95,18 +95,14 @@ static bool misses_sector(debros_bytes segment, size_t from, size_t to)
     return false;
 }
 
-enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segment,
-                                      uint64_t number, size_t offset)
+/* The first thing that is wrong with a record. */
+enum fault { NO_FAULT, BAD_HEAD, TOO_SHORT, BAD_PAYLOAD, NONSENSE };
+
+static enum fault parse(struct dbr_record *out, debros_bytes bytes, uint64_t number,
+                        size_t offset)
 {
-    if (offset > segment.len || segment.len - offset < DBR_RECORD_HEAD) {
-        return DBR_RECORD_END;
-    }
-    const uint8_t *head = segment.data + offset;
-    if (dbr_record_blank(segment, offset, offset + DBR_RECORD_HEAD)) {
-        return DBR_RECORD_END;
-    }
     struct dbr_reader r;
-    dbr_reader_init(&r, dbr_bytes(head, DBR_RECORD_HEAD));
+    dbr_reader_init(&r, bytes);
     uint32_t len = dbr_reader_le32(&r);
     out->type = dbr_reader_le32(&r);
     out->batch = dbr_reader_le32(&r);
@@ -114,27 +110,46 @@ enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segme
     uint32_t head_crc = dbr_reader_le32(&r);
     uint32_t magic = dbr_reader_le32(&r);
     uint32_t seed = place_seed(number, offset);
-    size_t payload = offset + DBR_RECORD_HEAD;
-    if (magic != MAGIC || head_crc != dbr_crc32c(seed, head, 16)) {
-        return misses_sector(segment, offset, payload) ? DBR_RECORD_TORN
-                                                       : DBR_RECORD_DAMAGED;
+    if (r.bad || magic != MAGIC || head_crc != dbr_crc32c(seed, bytes.data, 16)) {
+        return BAD_HEAD;
     }
     out->size = dbr_record_size(len);
     if (out->batch > offset) {
-        return DBR_RECORD_DAMAGED;
+        return NONSENSE;
     }
-    if (out->size > segment.len - offset) {
-        return DBR_RECORD_TORN; /* its end was never written */
+    if (out->size > bytes.len) {
+        return TOO_SHORT;
     }
-    if (payload_crc != dbr_crc32c(seed, segment.data + payload, len)) {
-        return misses_sector(segment, payload, offset + out->size) ? DBR_RECORD_TORN
-                                                                   : DBR_RECORD_DAMAGED;
+    out->payload = dbr_reader_bytes(&r, len);
+    if (payload_crc != dbr_crc32c(seed, out->payload.data, len)) {
+        return BAD_PAYLOAD;
     }
-    out->payload = dbr_bytes(segment.data + payload, len);
-    debros_bytes padding =
-        dbr_bytes(segment.data + payload + len, out->size - DBR_RECORD_HEAD - len);
-    if (!dbr_bytes_is_zero(padding)) {
-        return DBR_RECORD_DAMAGED;
+    debros_bytes padding = dbr_reader_bytes(&r, out->size - DBR_RECORD_HEAD - len);
+    return dbr_bytes_is_zero(padding) ? NO_FAULT : NONSENSE;
+}
+
+bool dbr_record_parse(struct dbr_record *out, debros_bytes bytes, uint64_t number,
+                      size_t offset)
+{
+    return parse(out, bytes, number, offset) == NO_FAULT;
+}
+
+enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segment,
+                                      uint64_t number, size_t offset)
+{
+    size_t payload = offset + DBR_RECORD_HEAD;
+    if (offset > segment.len || segment.len - offset < DBR_RECORD_HEAD ||
+        dbr_record_blank(segment, offset, payload)) {
+        return DBR_RECORD_END;
     }
-    return DBR_RECORD_VALID;
+    enum fault fault = parse(out, dbr_bytes(segment.data + offset, segment.len - offset),
+                             number, offset);
+    if (fault == NO_FAULT) {
+        return DBR_RECORD_VALID;
+    }
+    bool is_torn =
+        fault == TOO_SHORT || /* its end was never written */
+        (fault == BAD_HEAD && misses_sector(segment, offset, payload)) ||
+        (fault == BAD_PAYLOAD && misses_sector(segment, payload, offset + out->size));
+    return is_torn ? DBR_RECORD_TORN : DBR_RECORD_DAMAGED;
 }

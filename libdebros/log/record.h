@@ -59,6 +59,10 @@ struct dbr_record_place {
 /* Appends a record whose payload is head || data. */
 void dbr_record_add(struct dbr_buf *out, const struct dbr_record_place *place,
                     enum dbr_record_type type, debros_bytes head, debros_bytes data);
+/* Whether `bytes`, which stand at `offset` of their segment, begin with a valid record.
+ */
+bool dbr_record_parse(struct dbr_record *out, debros_bytes bytes, uint64_t number,
+                      size_t offset);
 /* What stands at `offset` of the segment's bytes. */
 enum dbr_record_state dbr_record_read(struct dbr_record *out, debros_bytes segment,
                                       uint64_t number, size_t offset);

@@ -102,11 +102,12 @@ static struct dbr_apply_job *create_job(struct dbr_sql_execution *execution,
     return job;
 }
 
-/* Parts wait here while others wait for a majority. */
+/* Parts wait here while others wait for a majority, or for the own disk. */
 static void go_on(struct dbr_sql *sql, const struct dbr_consensus_status *status)
 {
     struct dbr_sql_execution *execution = &sql->execution;
-    if (execution->has_more && status->commit_index + 1 >= execution->index) {
+    if (execution->has_more && status->commit_index + 1 >= execution->index &&
+        status->stored_index + 1 >= execution->index) {
         execution->job = create_job(execution, NULL);
         execution->has_more = execution->job == NULL;
     }

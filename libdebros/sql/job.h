@@ -52,7 +52,8 @@ enum dbr_apply_job_type {
     DBR_APPLY_EXECUTE,
     DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
-    DBR_APPLY_SHRINK   /* cut files that are too long; `has_more`: do it again later */
+    DBR_APPLY_SHRINK,  /* cut files that are too long; `has_more`: do it again later */
+    DBR_APPLY_MEASURE  /* only `disk` */
 };
 
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */
@@ -72,6 +73,16 @@ struct dbr_expiry {
     uint64_t clock_ms;             /* the newest that any of them was counted by */
     uint64_t due_ms;               /* when the first one ends; 0: none does */
     char ns[DBR_SQL_MAX_NAME + 1]; /* where that one is */
+};
+
+/* The disk of the node, in bytes; see store/disk.h. */
+struct dbr_disk {
+    uint64_t room; /* for new changes. Log above its usual size counts as room */
+    uint64_t temporary; /* of changes that are on their way to the databases */
+    uint64_t reserve;
+    uint64_t databases;
+    uint64_t index; /* the databases held this entry */
+    bool is_full;   /* almost nothing is free */
 };
 
 struct dbr_apply_job {
@@ -105,6 +116,7 @@ struct dbr_apply_job {
     uint32_t feature_level;     /* that the cluster uses now, as _system says */
     struct dbr_expiry expiry;
     uint64_t database_size; /* bytes of all namespaces on disk */
+    struct dbr_disk disk;   /* as it was measured last */
     bool tells_full;
     struct dbr_full *full; /* if so: the databases that have reached their limit */
     char bad_index[DBR_BAD_INDEX]; /* one that makes writes fail, in words; "": none */

@@ -105,6 +105,8 @@ struct dbr_store {
     uint64_t
         partial; /* an entry in parts whose end is missing: its first part; 0: none */
     uint64_t checkpointed; /* the entry up to which the last checkpoint has gone */
+    struct dbr_disk disk;
+    int64_t measured_ms;
     struct dbr_namespace *system;
     uint64_t changes_from; /* changes of keys up to this entry are known to nobody */
     bool registry_stale;   /* _system was written since `created` and `feature_level` were

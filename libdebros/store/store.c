@@ -9,6 +9,7 @@
 #include "base/failpoint.h"
 #include "checkpoint.h"
 #include "db/changes.h"
+#include "disk.h"
 #include "freeze.h"
 #include "propose.h"
 #include "reserve.h"
@@ -17,6 +18,7 @@
 #include "internal.h"
 
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
+#define DEFAULT_LOG_BYTES    (16u << 20)
 #define DEFAULT_READERS      2u
 #define DEFAULT_HORIZON      100000u
 #define DEFAULT_STEPS        300u
@@ -28,6 +30,7 @@
 void dbr_store_config_default(struct dbr_store_config *config)
 {
     *config = (struct dbr_store_config){.segment_size = DEFAULT_SEGMENT_SIZE,
+                                        .log_bytes = DEFAULT_LOG_BYTES,
                                         .n_readers = DEFAULT_READERS,
                                         .request_horizon = DEFAULT_HORIZON,
                                         .max_steps = DEFAULT_STEPS,
@@ -182,6 +185,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         return dbr_detail_set(detail, DEBROS_ENOMEM, "store: out of memory");
     }
     store->config = *config;
+    store->config.segment_size = dbr_disk_segment_size(config->fs, config->segment_size);
     store->fs = config->fs;
     store->ahead = dbr_calloc(1, sizeof(*store->ahead));
     if (store->ahead == NULL || !init_lock(store) ||
@@ -196,6 +200,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         dbr_store_close(store);
         return err;
     }
+    dbr_disk_measure(store, true);
     *out = store;
     return 0;
 }
@@ -387,6 +392,11 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops, bool ah
     return dbr_log_write(store->log, ops, detail);
 }
 
+void dbr_store_read_log(struct dbr_store *store, struct dbr_log_read *read)
+{
+    dbr_log_read(store->log, read);
+}
+
 uint64_t dbr_store_ahead(const struct dbr_store *store)
 {
     return store->ahead->index;
@@ -518,6 +528,9 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->is_partial = store->partial != 0;
     tell_resync(store, job);
     job->database_size = dbr_vfs_size(store->vfs);
+    dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
+                                job->type != DBR_APPLY_EXECUTE);
+    job->disk = store->disk;
     dbr_full_destroy(job->full); /* of an attempt before */
     job->full = dbr_store_full(store);
     job->tells_full = true;
@@ -554,6 +567,12 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     set_applying(store, true);
     job->status = 0;
     job->detail.text[0] = '\0';
+    if (job->type == DBR_APPLY_MEASURE) {
+        dbr_disk_measure(store, true);
+        job->disk = store->disk;
+        set_applying(store, false);
+        return;
+    }
     if (!store->ready && job->type != DBR_APPLY_RESTORE) {
         job->status =
             dbr_detail_set(&job->detail, DEBROS_EIO,

@@ -26,6 +26,8 @@ struct dbr_store;
 struct dbr_store_config {
     struct dbr_fs *fs;        /* borrowed */
     size_t segment_size;      /* bytes of one log segment, default 16 MiB */
+    size_t log_bytes;         /* of the entries that the log usually has; default 16 MiB */
+    uint64_t disk_reserve;    /* bytes; 0, the default: by the size of the disk */
     size_t n_readers;         /* reader connections per namespace, default 2 */
     size_t n_local;           /* the same for threads of others, default 0 */
     uint64_t request_horizon; /* a request id is remembered for so many log indexes;
@@ -73,6 +75,8 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
 struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
 struct dbr_full *dbr_store_full(struct dbr_store *store);
+/* The disk, at open. */
+struct dbr_disk dbr_store_disk(const struct dbr_store *store);
 /* What the node knew of the network before; valid until dbr_store_forget_peer_cache(). */
 const struct dbr_peer_cache_batch *dbr_store_peer_cache(const struct dbr_store *store);
 void dbr_store_forget_peer_cache(struct dbr_store *store);
@@ -87,6 +91,8 @@ void dbr_store_forget_peer_cache(struct dbr_store *store);
  * now, as for dbr_store_apply_quick(). The entry's job finds them done. */
 int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops, bool ahead,
                         debros_detail *detail);
+/* Any thread: fills the job's outputs. */
+void dbr_store_read_log(struct dbr_store *store, struct dbr_log_read *read);
 /* Index of the entry whose statements were run so and wait for its job; 0: none. */
 uint64_t dbr_store_ahead(const struct dbr_store *store);
 /* Applier thread: fills the job's outputs. After a shortage the same job may be given

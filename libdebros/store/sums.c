@@ -125,7 +125,8 @@ void dbr_sums_load(struct dbr_store *store)
         return; /* so an operator can have all pages counted */
     }
     for (size_t i = 0; i < log->n_entries; i++) {
-        if (log->entries[i].type == DBR_ENTRY_COMMAND) {
+        if (log->entries[i].type == DBR_ENTRY_COMMAND &&
+            dbr_log_entry_has_data(&log->entries[i])) {
             load_entry(store, log->entries[i].data);
         }
     }

@@ -23,7 +23,7 @@ foreach name : ['health', 'worker_log']
 endforeach
 # A disk and a memory that fail, under whole nodes.
 api_fault_args = ['-Wl,--wrap=dbr_fs_posix_create', '-Wl,--wrap=dbr_fs_posix_destroy',
-                  '-Wl,--wrap=dbr_fs_posix_free', '-Wl,--wrap=dbr_fs_posix_explain',
+                  '-Wl,--wrap=dbr_fs_posix_explain',
                   '-Wl,--wrap=dbr_fs_posix_may_open']
 test_programs += {'api_disk_tests': {'files': ['disk'], 'sources': files('../lib/fault_fs.c'),
   'dependencies': dep_api_test,

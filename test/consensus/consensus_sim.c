@@ -252,6 +252,15 @@ static void act_on_node(struct sim *s, struct event *e)
     case A_DISK:
         sim_disk_done(s, e->node, e->value);
         break;
+    case A_READ:
+        sim_disk_read(s, e->node, &e->range);
+        break;
+    case A_APPLIED:
+        sim_short(s);
+        dbr_consensus_applied(s->nodes[e->node].c, 1, e->value, s->now);
+        sim_enough(s);
+        sim_drain(s, e->node);
+        break;
     case A_CRASH:
         if (!s->healed || e->value != 0) {
             sim_crash(s, e->node);
@@ -490,7 +499,9 @@ void sim_config_of(struct sim_config *config, uint64_t seed)
                                   .slow_disk = (bits & 32) != 0,
                                   .faults_ms = 30000,
                                   .threshold = (bits & 192) == 0 ? 0 : 40,
-                                  .max_message = 4096};
+                                  .max_message = 4096,
+                                  .cache_bytes = (bits & 256) != 0 ? 4096 : 0,
+                                  .retained_bytes = (bits & 512) != 0 ? 30000 : 0};
 }
 
 /* ---- By hand ---------------------------------------------------------------- */

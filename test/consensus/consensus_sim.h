@@ -6,6 +6,7 @@
  * - terms never go back on the wire, nobody votes twice or shares a term's leadership;
  * - all apply the same commands in the same order, none is applied twice or lost;
  * - a read sees what was acknowledged before it;
+ * - memory has no more entries than its limits allow;
  * - once the faults end, a leader comes up and all members hold the same. */
 #ifndef DBR_TEST_CONSENSUS_SIM_H
 #define DBR_TEST_CONSENSUS_SIM_H
@@ -36,6 +37,8 @@ struct sim_config {
     uint32_t faults_ms; /* 0: none */
     uint32_t threshold; /* entries between snapshots; 0: never */
     size_t max_message; /* 0: default */
+    size_t cache_bytes; /* 0: default. Else the databases are slow too */
+    uint64_t retained_bytes;
 };
 
 struct sim_counts {
@@ -49,6 +52,8 @@ struct sim_counts {
     uint64_t snapshots;
     uint64_t installs;
     uint64_t fetches;
+    uint64_t log_reads;
+    uint64_t pauses; /* that followers have asked for */
     uint64_t changes;
     uint64_t transfers;
     uint64_t refused; /* messages, by a machine */

@@ -170,6 +170,32 @@ void sim_disk_done(struct sim *s, int i, uint64_t n)
     disk_start(s, i);
 }
 
+/* What the disk has now, which may be more than when the machine asked. */
+void sim_disk_read(struct sim *s, int i, const struct dbr_log_range *range)
+{
+    static struct dbr_log_entry entries[DBR_MESSAGE_ENTRIES_MAX];
+    const struct disk *d = &s->nodes[i].disk;
+    struct dbr_log_read read = {.range = *range, .entries = entries};
+    size_t bytes = 0;
+    for (uint64_t index = range->first;
+         index <= range->last && bytes < range->max_bytes && read.status == 0; index++) {
+        if (index < d->first || index >= d->first + d->n) {
+            read.status = DEBROS_ENOTFOUND;
+        } else {
+            const struct entry *e = &d->entries[index - d->first];
+            entries[read.n_entries++] = (struct dbr_log_entry){
+                e->term, e->type, dbr_bytes(e->data.data, e->data.len)};
+            bytes += e->data.len;
+        }
+    }
+    read.status = !s->healed && sim_below(s, 50) == 0 ? DEBROS_ELIMIT : read.status;
+    s->counts.log_reads += read.status == 0;
+    sim_short(s);
+    dbr_consensus_log_read(s->nodes[i].c, &read, s->now);
+    sim_enough(s);
+    sim_drain(s, i);
+}
+
 void sim_disk_finish(struct disk *d)
 {
     for (size_t i = 0; i < d->cap; i++) {

@@ -53,6 +53,7 @@ struct node {
     uint64_t db_index;      /* the databases are at this entry */
     uint64_t durable_index; /* and would be after a crash, at least */
     uint64_t handed_index;  /* by APPLY in this life */
+    dbr_time applied_at;    /* when the databases have taken all that */
     dbr_time timer;
     int side;
     dbr_time link_free[SIM_NODES_MAX];
@@ -66,6 +67,8 @@ enum action {
     A_TIMER,
     A_MESSAGE,
     A_DISK,
+    A_READ,
+    A_APPLIED,
     A_CLIENT,
     A_FAULT,
     A_RESTART,
@@ -82,6 +85,7 @@ struct event {
     int node, from;
     unsigned life;
     uint64_t value;
+    struct dbr_log_range range;
     struct dbr_buf data;
 };
 
@@ -142,6 +146,7 @@ void sim_disk_apply(struct sim *s, struct node *node, const struct dbr_log_op *o
 void sim_disk_queue(struct sim *s, int i, struct dbr_log_op *op);
 struct dbr_log_op *sim_disk_take(struct node *node);
 void sim_disk_done(struct sim *s, int i, uint64_t n);
+void sim_disk_read(struct sim *s, int i, const struct dbr_log_range *range);
 void sim_disk_finish(struct disk *d);
 
 /* consensus_sim_node.c */

@@ -69,6 +69,10 @@ static void on_apply(struct sim *s, int i, const struct dbr_consensus_event *e)
         node->db_index = e->index;
     }
     acknowledge(s, i, e, id);
+    bool stalls = s->config.cache_bytes != 0 && !s->healed && sim_below(s, 300) == 0;
+    node->applied_at = (node->applied_at > s->now ? node->applied_at : s->now) +
+                       (stalls ? sim_below(s, 3000) : 0);
+    sim_schedule(s, node->applied_at, A_APPLIED, i)->value = e->data.len;
 }
 
 static void on_restore(struct sim *s, int i, uint64_t index)
@@ -155,6 +159,7 @@ static void check_wire(struct sim *s, int i, const struct dbr_consensus_event *e
         return;
     }
     uint64_t term = checked_term(s, i, &m);
+    s->counts.pauses += m.type == DBR_MESSAGE_APPEND_RESULT && m.append_result.is_busy;
     if (term >= TERM_MAX) {
         sim_fail(s, "too many terms");
     } else if (term > 0 && term < s->nodes[i].wire_term) {
@@ -261,6 +266,9 @@ static void on_event(struct sim *s, int i, const struct dbr_consensus_event *e)
     case DBR_CONSENSUS_APPLY:
         on_apply(s, i, e);
         break;
+    case DBR_CONSENSUS_READ_LOG:
+        sim_schedule(s, s->now + sim_below(s, 20), A_READ, i)->range = e->range;
+        break;
     case DBR_CONSENSUS_ROLE:
         on_role(s, i);
         break;
@@ -318,6 +326,20 @@ static void check_members(struct sim *s, int i)
     }
 }
 
+/* Each limit may be passed by the entry or the message that reaches it. */
+static void check_memory(struct sim *s, int i)
+{
+    const struct dbr_consensus *c = s->nodes[i].c;
+    uint64_t cache = c->config.cache_bytes;
+    uint64_t slack = 3 * c->config.max_message + 8192;
+    uint64_t cached = dbr_entries_size(&c->entries, dbr_entries_first_cached(&c->entries),
+                                       c->view.stored);
+    if (c->failed == 0 && (cached > cache || c->backlog.handed_out > cache + slack)) {
+        sim_fail(s, "node %d caches %llu bytes, and has handed out %llu", i + 1,
+                 (unsigned long long)cached, (unsigned long long)c->backlog.handed_out);
+    }
+}
+
 void sim_drain(struct sim *s, int i)
 {
     struct node *node = &s->nodes[i];
@@ -326,6 +348,7 @@ void sim_drain(struct sim *s, int i)
         on_event(s, i, &e);
     }
     check_members(s, i);
+    check_memory(s, i);
     dbr_time deadline = dbr_consensus_deadline(node->c);
     if (deadline != node->timer && deadline != DBR_TIME_NEVER) {
         node->timer = deadline;
@@ -401,6 +424,9 @@ static void load_state(const struct disk *d, struct dbr_log_state *state,
         const struct entry *e = &d->entries[k];
         (*entries)[k] = (struct dbr_log_entry){e->term, e->type,
                                                dbr_bytes(e->data.data, e->data.len)};
+        if (k + TRAILING < d->n && e->type != DBR_ENTRY_CHANGE) {
+            (*entries)[k].data.data = NULL;
+        }
     }
     *state = (struct dbr_log_state){
         .term = d->term,
@@ -414,20 +440,16 @@ static void load_state(const struct disk *d, struct dbr_log_state *state,
         .n_entries = d->n};
 }
 
-void sim_restart(struct sim *s, int i)
+static struct dbr_consensus_config config_of(const struct sim *s, int i,
+                                             const char *address)
 {
-    struct node *node = &s->nodes[i];
     struct dbr_consensus_config config;
-    struct dbr_log_state state;
-    struct dbr_log_entry *entries;
-    char address[DBR_SERVER_ADDRESS_MAX];
     dbr_consensus_config_default(&config);
-    snprintf(address, sizeof(address), "n%d", i + 1);
     config.id = (uint64_t)i + 1;
     config.address = address;
     config.install_ms = 3000;
     config.bare = s->config.bare;
-    config.committed = node->db_index;
+    config.committed = s->nodes[i].db_index;
     if (s->config.hasty) {
         config.election_ms = 150;
         config.heartbeat_ms = 30;
@@ -439,6 +461,24 @@ void sim_restart(struct sim *s, int i)
     if (s->config.max_message > 0) {
         config.max_message = s->config.max_message;
     }
+    if (s->config.cache_bytes > 0) {
+        config.cache_bytes = s->config.cache_bytes;
+        config.window_bytes = 4 * s->config.cache_bytes;
+    }
+    if (s->config.retained_bytes > 0) {
+        config.snapshot_bytes = s->config.retained_bytes / 4;
+    }
+    return config;
+}
+
+void sim_restart(struct sim *s, int i)
+{
+    struct node *node = &s->nodes[i];
+    struct dbr_log_state state;
+    struct dbr_log_entry *entries;
+    char address[DBR_SERVER_ADDRESS_MAX];
+    snprintf(address, sizeof(address), "n%d", i + 1);
+    struct dbr_consensus_config config = config_of(s, i, address);
     if (node->disk.image_index > node->db_index) {
         db_load_image(node); /* staged before the crash */
     }
@@ -462,7 +502,10 @@ void sim_restart(struct sim *s, int i)
         return;
     }
     sim_say(s, "n%d starts\n", i + 1);
-    node->timer = 0;
+    dbr_consensus_set_room(
+        node->c, &(struct dbr_disk_room){0},
+        &(struct dbr_retention_limits){s->config.retained_bytes, UINT64_MAX});
+    node->timer = node->applied_at = 0;
     sim_connect(s, i, true, 300);
     sim_drain(s, i);
 }

@@ -43,6 +43,8 @@ static uint64_t run_seeds(uint64_t first, uint64_t count, bool poor,
         sum->messages += c.messages;
         sum->snapshots += c.snapshots;
         sum->installs += c.installs;
+        sum->log_reads += c.log_reads;
+        sum->pauses += c.pauses;
         sum->changes += c.changes;
         sum->transfers += c.transfers;
         sum->poor += c.poor;
@@ -80,6 +82,7 @@ static void nothing_goes_wrong_under_faults(void **state)
     /* The simulation does what it says. */
     assert_true(sum.crashes > seeds && sum.installs > 0 && sum.snapshots > seeds);
     assert_true(sum.changes > 0 && sum.transfers > 0 && sum.reads > seeds);
+    assert_true(sum.log_reads > seeds && sum.pauses > 0);
 }
 
 /* No crash, no leak, and nothing that was acknowledged is lost. */

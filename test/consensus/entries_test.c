@@ -117,12 +117,39 @@ static void a_sum_is_of_the_content_and_not_of_the_place(void **state)
     dbr_entries_finish(&log);
 }
 
+static void the_cache_keeps_the_newest_and_what_is_not_durable(void **state)
+{
+    (void)state;
+    const uint64_t size = 2 + DBR_ENTRY_OVERHEAD;
+    struct dbr_entries log = {.first = 10};
+    const struct dbr_log_entry stored = {7, DBR_ENTRY_COMMAND, dbr_bytes("10", 2)};
+    assert_true(dbr_entries_append_stored(&log, &stored));
+    dbr_entries_release(append(&log, 20)); /* to 30 */
+    assert_int_equal(dbr_entries_first_cached(&log), 11);
+    assert_int_equal(dbr_entries_size(&log, 0, UINT64_MAX), 21 * size);
+    assert_int_equal(dbr_entries_size(&log, 12, 14), 3 * size);
+    assert_int_equal(dbr_entries_size(&log, 31, 40), 0);
+    dbr_entries_evict(&log, 15, 5 * size);
+    assert_int_equal(dbr_entries_first_cached(&log), 16);
+    dbr_entries_evict(&log, 30, 5 * size);
+    assert_int_equal(dbr_entries_first_cached(&log), 26);
+    assert_null(dbr_entries_block_at(&log, 25));
+    assert_false(dbr_log_entry_has_data(dbr_entries_at(&log, 25)));
+    assert_int_equal(dbr_entries_sum(&log, 25), 0);
+    dbr_entries_cut(&log, 20);
+    dbr_entries_release(append(&log, 1));
+    assert_int_equal(dbr_entries_first_cached(&log), 20);
+    assert_int_equal(dbr_entries_size(&log, 0, UINT64_MAX), 11 * size);
+    dbr_entries_finish(&log);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_sum_is_of_the_content_and_not_of_the_place),
         cmocka_unit_test(entries_are_found_by_index),
         cmocka_unit_test(the_disk_may_need_them_longer_than_the_log),
+        cmocka_unit_test(the_cache_keeps_the_newest_and_what_is_not_durable),
         cmocka_unit_test(without_memory_nothing_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,8 +28,7 @@ static void a_failed_machine_says_so_once_and_answers_all(void **state)
     rig_finish(&rig);
 }
 
-/* Commands that are committed at once are one item of the queue, and the barrier among
- * them is not told. */
+/* The barrier among them is not told. */
 static void commands_come_one_by_one_and_in_order(void **state)
 {
     (void)state;

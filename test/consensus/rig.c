@@ -97,6 +97,9 @@ static void keep(struct rig *rig, const struct dbr_consensus_event *e)
     if (e->type == DBR_CONSENSUS_FETCH && e->index != 0 && !rig->slow_fetch) {
         dbr_consensus_fetched(rig->c, 0, kept->e.data, rig->now);
     }
+    if (e->type == DBR_CONSENSUS_APPLY && !rig->slow_apply) {
+        dbr_consensus_applied(rig->c, 1, e->data.len, rig->now);
+    }
     if (e->type == DBR_CONSENSUS_LOG) {
         assert_int_equal(e->op->seq, rig->last_seq + 1);
         rig->last_seq = e->op->seq;
@@ -202,6 +205,47 @@ struct dbr_log_op *rig_op(struct rig *rig, enum dbr_log_op_type type)
         }
     }
     return NULL;
+}
+
+struct dbr_message rig_take_append(struct rig *rig, uint64_t to)
+{
+    struct dbr_message m = {0};
+    struct rig_event *e;
+    for (size_t i = 0; (e = rig_event(rig, DBR_CONSENSUS_SEND, i)) != NULL; i++) {
+        m = e->e.to == to && e->message.type == DBR_MESSAGE_APPEND ? e->message : m;
+    }
+    rig_forget(rig);
+    return m;
+}
+
+void rig_read(struct rig *rig, struct dbr_log_range range, int status, const char *text)
+{
+    struct dbr_log_entry entries[RIG_LOG_MAX];
+    struct dbr_log_read read = {.range = range, .status = status, .entries = entries};
+    for (uint64_t i = range.first; status == 0 && i <= range.last &&
+                                   read.n_entries * strlen(text) < range.max_bytes;
+         i++) {
+        assert_true(read.n_entries < RIG_LOG_MAX);
+        entries[read.n_entries++] = (struct dbr_log_entry){
+            dbr_consensus_term_of(rig->c, i), DBR_ENTRY_COMMAND, dbr_bytes_str(text)};
+    }
+    dbr_consensus_log_read(rig->c, &read, rig->now);
+    rig_drain(rig);
+}
+
+void rig_commit(struct rig *rig, int n, const char *text)
+{
+    uint64_t index, term;
+    for (int i = 0; i < n; i++) {
+        rig_forget(rig);
+        rig_propose(rig, dbr_bytes_str(text), &index, &term);
+        assert_int_equal(rig_result(rig, 2, term, 0, index), 0);
+        if (rig_count(rig, DBR_CONSENSUS_CHECKPOINT) > 0) {
+            dbr_consensus_checkpointed(rig->c, 0, UINT64_MAX, rig->now);
+            rig_drain(rig);
+        }
+    }
+    rig_forget(rig);
 }
 
 /* ---- Messages --------------------------------------------------------------- */

@@ -32,6 +32,7 @@ struct rig {
     size_t n_events;
     uint64_t last_seq; /* of the ops seen */
     bool slow;         /* the disk waits for rig_disk() */
+    bool slow_apply;   /* APPLY is not answered */
     bool slow_fetch;   /* FETCH is not answered */
 };
 
@@ -61,6 +62,15 @@ struct rig_event *rig_sent(struct rig *rig, enum dbr_message_type type);
 /* The newest result that was sent. */
 struct dbr_message rig_last_result(struct rig *rig);
 struct dbr_log_op *rig_op(struct rig *rig, enum dbr_log_op_type type); /* the newest */
+
+/* The newest append to server `to` since the last call, without its entries. Forgets all
+ * events. Its term is 0 if there was none. */
+struct dbr_message rig_take_append(struct rig *rig, uint64_t to);
+/* Answers READ_LOG with `status`, or with commands that have the text. */
+void rig_read(struct rig *rig, struct dbr_log_range range, int status, const char *text);
+/* A leader proposes `n` commands, and server 2 acknowledges them. Checkpoints succeed.
+ * Forgets all events. */
+void rig_commit(struct rig *rig, int n, const char *text);
 
 /* Messages of server `from`. */
 int rig_recv(struct rig *rig, uint64_t from, const struct dbr_message *message);

@@ -275,17 +275,24 @@ static void an_offer_beyond_the_limit_is_not_made(void **state)
     rig_finish(&rig);
 }
 
-/* Entries that go on being committed; the follower 3 gives no sign but fetching(). */
-static void commit_some(struct rig *rig, int n, bool fetches)
+/* The leader makes snapshots meanwhile, and still offers the copy that is half sent. */
+static void an_interrupted_transfer_gets_the_same_offer(void **state)
 {
-    uint64_t index, term;
-    for (int i = 0; i < n; i++) {
-        rig_propose(rig, dbr_bytes_str("0123456789"), &index, &term);
-        assert_int_equal(rig_result(rig, 2, term, 0, index), 0);
-        if (fetches) {
-            dbr_consensus_fetching(rig->c, 3, rig->now);
-        }
+    (void)state;
+    struct rig rig;
+    struct dbr_buf offer = {0};
+    ask_for_offer(&rig);
+    dbr_consensus_offer(rig.c, 0, 6, &offer, rig.now);
+    rig_commit(&rig, 30, "x");
+    assert_true(rig_status(&rig).snapshot_index > 30);
+    dbr_consensus_lost(rig.c, 3, rig.now);
+    for (int i = 0; i < 20 && rig_count(&rig, DBR_CONSENSUS_OFFER) == 0; i++) {
+        rig_wait(&rig, 100);
+        assert_int_equal(rig_result(&rig, 2, 2, 0, rig_status(&rig).last_index), 0);
+        assert_int_equal(rig_result(&rig, 3, 2, rig_status(&rig).snapshot_index, 1), 0);
     }
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_OFFER, 0)->e.index, 6);
+    rig_finish(&rig);
 }
 
 static void entries_behind_a_snapshot_stay_while_it_is_fetched(void **state)
@@ -294,42 +301,19 @@ static void entries_behind_a_snapshot_stay_while_it_is_fetched(void **state)
     struct rig rig;
     struct dbr_buf offer = {0};
     ask_for_offer(&rig);
+    rig_commit(&rig, 30, "x"); /* while the copy is made */
     dbr_consensus_offer(rig.c, 0, 6, &offer, rig.now);
-    rig_drain(&rig);
-    rig_forget(&rig);
-    commit_some(&rig, 30, true); /* five times the threshold */
-    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 0);
-    /* It has arrived: what it needs next is there, and no second snapshot is. */
-    uint64_t last = rig_status(&rig).last_index;
-    assert_int_equal(rig_result(&rig, 3, 2, 0, 6), 0);
-    rig_wait(&rig, 250);
-    struct rig_event *sent = NULL;
-    for (size_t k = 0; rig_event(&rig, DBR_CONSENSUS_SEND, k) != NULL; k++) {
-        struct rig_event *e = rig_event(&rig, DBR_CONSENSUS_SEND, k);
-        bool entries =
-            e->message.type == DBR_MESSAGE_APPEND && e->message.append.n_entries > 0;
-        sent = e->e.to == 3 && entries ? e : sent;
+    for (int i = 0; i < 3 * (int)DBR_RETENTION_PROGRESS_MS / 500; i++) {
+        dbr_consensus_fetching(rig.c, 3, rig.now);
+        rig_commit(&rig, 1, "x");
+        rig_wait(&rig, 500);
     }
-    assert_int_equal(sent->message.append.prev_index, 6);
-    assert_int_equal(sent->message.append.n_entries, last - 6);
-    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_OFFER), 0);
-    rig_finish(&rig);
-}
-
-static void a_slow_fetch_holds_the_log_up_to_its_bound(void **state)
-{
-    (void)state;
-    struct rig rig;
-    struct dbr_buf offer = {0};
-    ask_for_offer(&rig);
-    rig.c->config.snapshot_hold = 200; /* bytes */
-    dbr_consensus_offer(rig.c, 0, 6, &offer, rig.now);
-    rig_drain(&rig);
+    assert_int_equal(rig_status(&rig).first_index, 6);
+    /* It has arrived: what it needs next is there, and no second snapshot is. */
     rig_forget(&rig);
-    commit_some(&rig, 15, true);
-    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 0);
-    commit_some(&rig, 15, true);
-    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 1);
+    assert_int_equal(rig_result(&rig, 3, 2, 0, 6), 0);
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_READ_LOG, 0)->e.range.first, 7);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_OFFER), 0);
     rig_finish(&rig);
 }
 
@@ -374,7 +358,7 @@ int main(void)
         cmocka_unit_test(an_offer_that_was_lost_is_made_again),
         cmocka_unit_test(an_offer_beyond_the_limit_is_not_made),
         cmocka_unit_test(entries_behind_a_snapshot_stay_while_it_is_fetched),
-        cmocka_unit_test(a_slow_fetch_holds_the_log_up_to_its_bound),
+        cmocka_unit_test(an_interrupted_transfer_gets_the_same_offer),
         cmocka_unit_test(a_server_far_behind_catches_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -98,9 +98,9 @@ static void one_lock_for_each_folder(void **state)
     assert_int_equal(owner.len, strlen(pid));
     assert_memory_equal(owner.data, pid, owner.len);
     dbr_buf_finish(&owner);
-    uint64_t room = 0;
-    assert_int_equal(dbr_fs_posix_free(first, &room), 0);
-    assert_true(room > 0);
+    struct dbr_fs_space space;
+    assert_int_equal(first->ops->space(first, &space), 0);
+    assert_true(space.free > 0 && space.free <= space.total);
     dbr_fs_posix_destroy(first);
     assert_int_equal(second->ops->lock(second), 0);
     dbr_fs_posix_destroy(second);

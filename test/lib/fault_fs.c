@@ -38,8 +38,6 @@ int __real_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detai
 int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 bool __real_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
 bool __wrap_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
-int __real_dbr_fs_posix_free(struct dbr_fs *fs, uint64_t *out);
-int __wrap_dbr_fs_posix_free(struct dbr_fs *fs, uint64_t *out);
 
 /* ---- Faults ---------------------------------------------------------------------- */
 
@@ -261,6 +259,11 @@ static int fault_hold(struct dbr_fs *fs, struct dbr_file *file,
     return err != 0 ? err : real(fs)->ops->hold(real(fs), file->real, holder);
 }
 
+static int fault_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+{
+    return real(fs)->ops->space(real(fs), out);
+}
+
 static const struct dbr_fs_ops ops = {
     .open = fault_open,
     .close = fault_close,
@@ -280,6 +283,7 @@ static const struct dbr_fs_ops ops = {
     .list = fault_list,
     .lock = fault_lock,
     .hold = fault_hold,
+    .space = fault_space,
 };
 
 int __wrap_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
@@ -317,9 +321,4 @@ int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detai
 bool __wrap_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n)
 {
     return __real_dbr_fs_posix_may_open(real(fs), n);
-}
-
-int __wrap_dbr_fs_posix_free(struct dbr_fs *fs, uint64_t *out)
-{
-    return __real_dbr_fs_posix_free(real(fs), out);
 }

@@ -47,6 +47,7 @@ struct change {
 };
 
 struct dbr_file {
+    struct dbr_file *next; /* that is open */
     struct inode *inode;
 };
 
@@ -57,6 +58,8 @@ struct sim_disk {
     struct name *names;
     struct name *stable_names;
     struct change *changes, **changes_tail;
+    struct dbr_file *files;
+    uint64_t size; /* 0: no limit */
     uint64_t ops;
     uint64_t fail_in, fail_sync_in, crash_in; /* UINT64_MAX: never */
     int fail_err;
@@ -392,6 +395,8 @@ static int locked_open(struct sim_disk *disk, struct dbr_file **out, const char 
     }
     *out = calloc(1, sizeof(**out));
     (*out)->inode = inode_hold(name->inode);
+    (*out)->next = disk->files;
+    disk->files = *out;
     return 0;
 }
 
@@ -412,6 +417,11 @@ static void sim_close(struct dbr_fs *fs, struct dbr_file *file)
     if (file->inode->holder == file) {
         file->inode->holder = NULL;
     }
+    struct dbr_file **at = &disk->files;
+    while (*at != file) {
+        at = &(*at)->next;
+    }
+    *at = file->next;
     inode_drop(file->inode);
     free(file);
     pthread_mutex_unlock(&disk->mutex);
@@ -435,6 +445,41 @@ static int64_t sim_read(struct dbr_fs *fs, struct dbr_file *file, void *out, siz
     return n;
 }
 
+static uint64_t count_used(const struct sim_disk *disk)
+{
+    uint64_t used = 0;
+    for (const struct name *name = disk->names; name != NULL; name = name->next) {
+        used += name->inode->now.len;
+    }
+    for (const struct dbr_file *file = disk->files; file != NULL; file = file->next) {
+        const struct name *name = disk->names;
+        while (name != NULL && name->inode != file->inode) {
+            name = name->next;
+        }
+        used += name == NULL ? file->inode->now.len : 0;
+    }
+    return used;
+}
+
+/* Whether the file may be `len` bytes long. */
+static bool fits(const struct sim_disk *disk, const struct dbr_file *file, uint64_t len)
+{
+    uint64_t had = file->inode->now.len;
+    return len <= had ||
+           (!disk->is_full && (disk->size == 0 || count_used(disk) + len - had <= disk->size));
+}
+
+static int sim_space(struct dbr_fs *fs, struct dbr_fs_space *out)
+{
+    struct sim_disk *disk = disk_of(fs);
+    pthread_mutex_lock(&disk->mutex);
+    uint64_t total = disk->size != 0 ? disk->size : (uint64_t)1 << 40;
+    uint64_t used = disk->is_full ? total : disk->size != 0 ? count_used(disk) : 0;
+    *out = (struct dbr_fs_space){.free = used < total ? total - used : 0, .total = total};
+    pthread_mutex_unlock(&disk->mutex);
+    return 0;
+}
+
 static int sim_write(struct dbr_fs *fs, struct dbr_file *file, const void *data,
                      size_t len, uint64_t offset)
 {
@@ -442,7 +487,7 @@ static int sim_write(struct dbr_fs *fs, struct dbr_file *file, const void *data,
     pthread_mutex_lock(&disk->mutex);
     struct content *c = &file->inode->now;
     int err = change_allowed(disk);
-    if (err == 0 && disk->is_full && offset + len > c->len) {
+    if (err == 0 && !fits(disk, file, offset + len)) {
         err = DEBROS_ENOSPC;
     }
     if (err == 0 && len > 0) {
@@ -486,7 +531,7 @@ static int sim_truncate(struct dbr_fs *fs, struct dbr_file *file, uint64_t size)
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     int err = change_allowed(disk);
-    if (err == 0 && disk->is_full && size > file->inode->now.len) {
+    if (err == 0 && !fits(disk, file, size)) {
         err = DEBROS_ENOSPC;
     }
     if (err == 0) {
@@ -651,6 +696,7 @@ static const struct dbr_fs_ops ops = {
     .list = sim_list,
     .lock = sim_lock,
     .hold = sim_hold,
+    .space = sim_space,
 };
 
 /* ---- The disk -------------------------------------------------------------------- */
@@ -725,6 +771,16 @@ void sim_disk_crash_after(struct sim_disk *disk, uint64_t n)
 void sim_disk_count_reads(struct sim_disk *disk)
 {
     disk->counts_reads = true;
+}
+
+void sim_disk_set_size(struct sim_disk *disk, uint64_t bytes)
+{
+    disk->size = bytes;
+}
+
+uint64_t sim_disk_used(struct sim_disk *disk)
+{
+    return count_used(disk);
 }
 
 void sim_disk_set_full(struct sim_disk *disk, bool is_full)

@@ -30,6 +30,10 @@ void sim_disk_fail_sync_after(struct sim_disk *disk, uint64_t n, int err, bool i
 void sim_disk_count_reads(struct sim_disk *disk);
 /* Full: what would grow a file fails with ENOSPC. */
 void sim_disk_set_full(struct sim_disk *disk, bool is_full);
+/* The disk has so many bytes; 0, as at first: it has room for anything. */
+void sim_disk_set_size(struct sim_disk *disk, uint64_t bytes);
+/* Bytes of all files, also of open ones without a name. */
+uint64_t sim_disk_used(struct sim_disk *disk);
 
 /* The power goes. Every operation fails until revive. */
 void sim_disk_crash(struct sim_disk *disk);

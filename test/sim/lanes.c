@@ -101,6 +101,18 @@ void sim_log_done(struct sim_world *w, int i)
     sim_drain(w, i);
 }
 
+void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read)
+{
+    dbr_store_read_log(w->nodes[i].store, read);
+    if (read->status == 0) {
+        sim_seen(w, read->range.server != 0 ? SIM_SEEN_READ_FOR_OTHER : SIM_SEEN_READ_OWN);
+    }
+    sim_short(w);
+    dbr_core_job_done(w->nodes[i].core, DBR_JOB_LOG_READ, read, w->now);
+    sim_enough(w);
+    sim_drain(w, i);
+}
+
 /* Whether the log's statements have been run before, for this job or in vain. */
 static void look_ahead(struct sim_world *w, const struct dbr_store *store,
                        const struct dbr_apply_job *job)
@@ -185,6 +197,9 @@ void sim_drop_jobs(struct sim_world *w, int i)
         if (event->type == SIM_QUERY && event->node == i) {
             dbr_query_job_destroy(event->query);
             event->query = NULL;
+        } else if (event->read != NULL && event->node == i) {
+            dbr_job_destroy(DBR_JOB_LOG_READ, event->read);
+            event->read = NULL;
         }
     }
     node->apply_tail = &node->apply_head;
@@ -290,6 +305,13 @@ static void queue_job(struct sim_world *w, int i, enum dbr_job_kind kind, void *
     switch (kind) {
     case DBR_JOB_LOG:
         queue_log(w, i, job);
+        break;
+    case DBR_JOB_LOG_READ:
+        sim_push(w, (struct sim_event){.at = w->now + dbr_rng_below(&w->disk_rng, 8),
+                                       .type = SIM_LOG_READ,
+                                       .node = i,
+                                       .incarnation = w->nodes[i].incarnation,
+                                       .read = job});
         break;
     case DBR_JOB_APPLY:
         queue_apply(w, i, job);

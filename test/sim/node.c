@@ -94,6 +94,7 @@ static int open_store(struct sim_world *w, int i)
     dbr_store_config_default(&config);
     config.fs = sim_disk_fs(node->disk);
     config.segment_size = 64 * 1024;
+    config.log_bytes = 128 * 1024;
     config.bulk_step = 64 * 1024;
     config.bulk_sync = 8 * 1024;
     config.n_readers = 1;
@@ -137,6 +138,11 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     config->election_ms = 500;
     config->snapshot_threshold = 40;
     config->snapshot_trailing = 10;
+    /* Most runs keep little log, so that members need snapshots. */
+    config->max_retained_log = w->config.max_retained_log != 0 ? w->config.max_retained_log
+                               : w->config.seed % 5 == 0       ? 1024 * 1024
+                                                               : 1;
+    config->log_cache_bytes = w->config.seed % 3 == 1 ? 8 * 1024 : 0;
     config->snapshot_chunk = 1024;
     config->snapshot_rate = 400 * 1024;
     config->logger = &w->logger;
@@ -171,6 +177,7 @@ static void start_member(struct sim_world *w, int i)
     config.committed = dbr_store_committed(node->store);
     config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
+    config.disk = dbr_store_disk(node->store);
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = dbr_store_peer_cache(node->store);
     sim_network_opened(w, i);

@@ -48,6 +48,7 @@ static void init_node(struct sim_world *w, int i)
         node->key = w->operator_key;
     } else {
         node->disk = sim_disk_create(w->config.seed * 77 + (uint64_t)i);
+        sim_disk_set_size(node->disk, w->config.disk_size);
     }
     dbr_peer_id_from_key(&node->id, node->key.public_key);
     dbr_multiaddr_from_endpoint(&node->addr, &endpoint);

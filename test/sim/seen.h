@@ -65,6 +65,8 @@
     X(POOR, "calls that found no memory", 0)                                             \
     X(TRUNCATE, "logs whose end was cut for a new leader", 1)                            \
     X(COMPACT, "logs whose beginning was cut behind a snapshot", 1)                      \
+    X(READ_FOR_OTHER, "reads of the log on disk, for a follower", 1)                     \
+    X(READ_OWN, "  for the own databases", 1)                                            \
     X(COPY, "snapshots made for another node", 1)                                        \
     X(CHUNK, "  chunks of them received", 1)                                             \
     X(FETCH_CUT, "  connections cut in a transfer", 1)                                   \

@@ -64,6 +64,9 @@ void sim_node_event(struct sim_world *w, struct sim_event *event)
     case SIM_LOG:
         sim_log_done(w, event->node);
         break;
+    case SIM_LOG_READ:
+        sim_log_read_done(w, event->node, event->read);
+        break;
     case SIM_APPLY:
         sim_apply_done(w, event->node);
         break;

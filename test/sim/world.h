@@ -78,6 +78,8 @@ struct sim_config {
     bool bare;     /* libraft without the repairs */
     uint32_t mesh; /* dbr_discovery_limits.mesh; 0: default */
     uint64_t max_database_size; /* 0: none */
+    uint64_t max_retained_log;  /* 0: by the seed */
+    uint64_t disk_size;         /* of each member; 0: any */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
     bool verbose;               /* print the trace */
@@ -116,6 +118,7 @@ enum sim_event_type {
     SIM_DIALED, /* its answer */
     SIM_WRITTEN,
     SIM_LOG, /* the node's log lane finishes its batch */
+    SIM_LOG_READ,
     SIM_APPLY,
     SIM_QUERY,
     SIM_BULK,
@@ -137,6 +140,7 @@ struct sim_event {
     int side;
     size_t len;
     struct dbr_query_job *query;
+    struct dbr_log_read *read;
 };
 
 struct sim_chunk {
@@ -339,6 +343,7 @@ int64_t sim_wall(const struct sim_world *w, int i);
 /* lanes.c */
 void sim_drain(struct sim_world *w, int i);
 void sim_log_done(struct sim_world *w, int i);
+void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read);
 void sim_apply_done(struct sim_world *w, int i);
 void sim_query_done(struct sim_world *w, int i, struct dbr_query_job *query);
 void sim_drop_jobs(struct sim_world *w, int i);

@@ -1,0 +1,60 @@
+#include "consensus/followers.h"
+
+#include "base/check.h"
+#include "consensus/internal.h"
+
+static bool is_member(const struct dbr_consensus *c, uint64_t id)
+{
+    return dbr_configuration_find(dbr_history_newest(&c->members), id) != NULL;
+}
+
+static size_t place_of(const struct dbr_followers *all, uint64_t id)
+{
+    size_t i = 0;
+    while (i < all->n && all->items[i].id != id) {
+        i++;
+    }
+    return i;
+}
+
+/* A server that is removed and comes back begins anew. */
+static void forget_former(struct dbr_consensus *c)
+{
+    struct dbr_followers *all = &c->followers;
+    for (size_t i = all->n; i > 0; i--) {
+        if (all->term != c->view.term || !is_member(c, all->items[i - 1].id)) {
+            all->items[i - 1] = all->items[--all->n];
+        }
+    }
+    all->term = c->view.term;
+    all->changes = c->members.changes;
+}
+
+struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id)
+{
+    struct dbr_followers *all = &c->followers;
+    if (!dbr_consensus_leads(c) || id == c->config.id) {
+        return NULL;
+    }
+    if (all->term != c->view.term || all->changes != c->members.changes) {
+        forget_former(c);
+    }
+    size_t at = place_of(all, id);
+    if (at == all->n && is_member(c, id)) {
+        dbr_assert(all->n < DBR_CONFIGURATION_SERVERS_MAX);
+        all->items[all->n++] =
+            (struct dbr_follower){.id = id, .need = dbr_retention_first_need(c)};
+    }
+    return at < all->n ? &all->items[at] : NULL;
+}
+
+struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id)
+{
+    const struct dbr_followers *all = &c->followers;
+    if (id == c->config.id) {
+        return c->room;
+    }
+    size_t at = place_of(all, id);
+    bool is_known = dbr_consensus_leads(c) && all->term == c->view.term && at < all->n;
+    return is_known ? all->items[at].room : (struct dbr_disk_room){0};
+}

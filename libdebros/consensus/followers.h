@@ -1,0 +1,31 @@
+/* What a leader knows of each other server in its term, beside what libraft knows. */
+#ifndef DBR_CONSENSUS_FOLLOWERS_H
+#define DBR_CONSENSUS_FOLLOWERS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "consensus/configuration.h"
+#include "consensus/consensus.h"
+#include "consensus/replication.h"
+#include "consensus/retention.h"
+
+struct dbr_follower {
+    uint64_t id;
+    struct dbr_replication replication;
+    struct dbr_retention_need need;
+    struct dbr_disk_room room; /* as it has told last */
+};
+
+struct dbr_followers {
+    uint64_t term;
+    uint64_t changes; /* of the members, when the table was last compared with them */
+    struct dbr_follower items[DBR_CONFIGURATION_SERVERS_MAX];
+    size_t n;
+};
+
+/* Finds or adds it. NULL: this server does not lead, or `id` is not another member. Valid
+ * until the next call. */
+struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id);
+
+#endif

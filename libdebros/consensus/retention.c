@@ -1,0 +1,105 @@
+#include "consensus/retention.h"
+
+#include "consensus/internal.h"
+
+struct dbr_retention_need dbr_retention_first_need(const struct dbr_consensus *c)
+{
+    uint64_t first = dbr_consensus_first_index(c);
+    uint64_t told = c->retention.keep_from;
+    return (struct dbr_retention_need){.index = told > first ? told : first,
+                                       .heard_at = c->now};
+}
+
+void dbr_retention_heard(struct dbr_consensus *c, uint64_t id)
+{
+    struct dbr_follower *f = dbr_follower_of(c, id);
+    if (f == NULL) {
+        return;
+    }
+    struct dbr_retention_need *need = &f->need;
+    uint64_t match = dbr_step_match_index(c, id);
+    need->heard_at = c->now;
+    if (match > need->index) {
+        need->progress_at = c->now;
+        need->is_restoring = need->is_restoring && match < c->snapshot.index;
+    }
+    if (match > need->index || (match > 0 && !need->is_restoring)) {
+        need->index = match;
+    }
+}
+
+void dbr_retention_hold(struct dbr_consensus *c, uint64_t id, uint64_t index,
+                        bool is_progress)
+{
+    struct dbr_follower *f = dbr_follower_of(c, id);
+    if (f != NULL && (is_progress || !f->need.is_restoring || f->need.index != index)) {
+        f->need = (struct dbr_retention_need){.index = index,
+                                              .heard_at = c->now,
+                                              .is_restoring = true,
+                                              .progress_at = c->now};
+    }
+}
+
+void dbr_retention_give_up(struct dbr_consensus *c)
+{
+    c->retention.lost_below = c->entries.first;
+}
+
+/* The bytes that old entries may have. */
+static uint64_t limit_of(const struct dbr_consensus *c, bool makes_progress)
+{
+    const struct dbr_retention_limits *limits = &c->retention.limits;
+    uint64_t newer = dbr_entries_size(&c->entries, 0, UINT64_MAX);
+    uint64_t room = limits->room_bytes > newer ? limits->room_bytes - newer : 0;
+    if (makes_progress) {
+        return room - room / 4;
+    }
+    return room / 4 < limits->max_bytes ? room / 4 : limits->max_bytes;
+}
+
+static bool may_keep(const struct dbr_consensus *c, uint64_t index, bool makes_progress)
+{
+    /* The snapshot knows the term of its last entry. */
+    return dbr_consensus_term_of(c, index) != 0 && index >= c->retention.lost_below &&
+           dbr_old_entries_size(&c->old, index) <= limit_of(c, makes_progress);
+}
+
+/* 0: the log can serve nobody. */
+static uint64_t lowest_need(struct dbr_consensus *c)
+{
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    uint64_t lowest = 0;
+    for (size_t i = 0; i < members->n; i++) {
+        const struct dbr_follower *f = dbr_follower_of(c, members->servers[i].id);
+        if (f == NULL || members->servers[i].role == DBR_SERVER_SPARE ||
+            c->now - f->need.heard_at >= DBR_RETENTION_SILENCE_MS) {
+            continue;
+        }
+        bool makes_progress = f->need.is_restoring &&
+                              c->now - f->need.progress_at < DBR_RETENTION_PROGRESS_MS;
+        if ((lowest == 0 || f->need.index < lowest) &&
+            may_keep(c, f->need.index, makes_progress)) {
+            lowest = f->need.index;
+        }
+    }
+    return lowest;
+}
+
+uint64_t dbr_retention_keep_from(struct dbr_consensus *c)
+{
+    struct dbr_retention *r = &c->retention;
+    uint64_t keep = c->entries.first;
+    if (dbr_consensus_leads(c)) {
+        r->keep_from = lowest_need(c);
+    }
+    if (c->old.n == 0) {
+        return keep;
+    }
+    if (r->keep_from != 0 && r->keep_from < keep &&
+        (dbr_consensus_leads(c) || may_keep(c, r->keep_from, false))) {
+        keep = r->keep_from;
+    }
+    uint64_t step = dbr_old_entries_behind(
+        &c->old, (uint64_t)DBR_RETENTION_STEP * c->config.snapshot_bytes);
+    return step < keep ? step : keep;
+}

@@ -1,0 +1,25 @@
+/* How much room the disk of the node has. The applier measures it after its jobs, so a
+ * measurement belongs to an index of the log. */
+#ifndef DBR_STORE_DISK_H
+#define DBR_STORE_DISK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "files/fs.h"
+
+#define DBR_DISK_RESERVE_MIN (32u << 20)
+#define DBR_DISK_RESERVE_MAX (1u << 30)
+#define DBR_DISK_SEGMENT_MIN (1u << 20)
+
+struct dbr_store;
+
+/* The reserve of a disk of `total` bytes, unless the operator has set one. */
+uint64_t dbr_disk_reserve(uint64_t total);
+/* The log needs about three segments, so a small disk gets smaller ones than `wanted`. */
+size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted);
+/* Updates store->disk; unless `must`, only if that is older than a moment. */
+void dbr_disk_measure(struct dbr_store *store, bool must);
+
+#endif
