@@ -5,8 +5,7 @@
 namespace cli
 {
 
-// DBR_NO_DEADLINE of the library.
-constexpr std::chrono::milliseconds no_deadline{UINT32_MAX - 1};
+constexpr std::chrono::milliseconds no_deadline{DEBROS_NO_DEADLINE};
 
 // Only --timeout limits such a write; database.request_timeout does not.
 inline std::chrono::milliseconds long_write_timeout(const Options &options)

@@ -682,7 +682,7 @@ export const Reason: {
   readonly NO_SUCH_KEY: 1000009;
   /** The state of the node is older than the read allows. */
   readonly STALE_READ: 1000010;
-  /** The disk of the node that must write is full. */
+  /** A member has no room for the write on its disk. */
   readonly DISK_FULL: 1000011;
   /** The database has reached its limit, max_database_size. */
   readonly DATABASE_FULL: 1000012;

@@ -340,7 +340,7 @@ struct writes {
  * leader stops a write at its deadline. */
 static debros_msec write_timeout(const struct talk *t)
 {
-    return t->backup->timeout != 0 ? t->backup->timeout : DBR_NO_DEADLINE;
+    return t->backup->timeout != 0 ? t->backup->timeout : DEBROS_NO_DEADLINE;
 }
 
 /* The caller can stop a long write. Frees the results. */

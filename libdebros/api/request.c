@@ -95,7 +95,7 @@ int dbr_call_submit(debros_node *node, struct dbr_call *call)
         return dbr_call_refuse(req, DEBROS_ESTATE, DBR_FORK_REFUSAL);
     }
     uint32_t timeout = req->timeout == 0 ? node->config.c.request_timeout : req->timeout;
-    call->request.deadline = call->kind == DBR_CALL_SQL && timeout == DBR_NO_DEADLINE
+    call->request.deadline = call->kind == DBR_CALL_SQL && timeout == DEBROS_NO_DEADLINE
                                  ? DBR_TIME_NEVER
                                  : dbr_time_add(dbr_loop_now(), timeout);
     call->request.min_index = req->min_index;

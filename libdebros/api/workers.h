@@ -1,7 +1,7 @@
-/* The store's threads: one writes the log, one reads it, one applies entries, a few answer
- * queries, one does bulk work, and one writes the peer cache, so that nothing else waits
- * for it. While the core's effects are carried out, jobs are collected here. Then they go
- * to their workers together, so that all writes of one turn share one sync. */
+/* The store's threads: one writes the log, one reads it, one applies entries, a few
+ * answer queries, one does bulk work, and one writes the peer cache, so that nothing else
+ * waits for it. While the core's effects are carried out, jobs are collected here. Then
+ * they go to their workers together, so that all writes of one turn share one sync. */
 #ifndef DBR_API_WORKERS_H
 #define DBR_API_WORKERS_H
 

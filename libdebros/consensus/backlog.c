@@ -101,7 +101,8 @@ void dbr_backlog_read(struct dbr_consensus *c, const struct dbr_log_read *read)
     struct dbr_backlog *b = &c->backlog;
     dbr_backlog_finish(b);
     b->is_reading = false;
-    b->block = read->status == 0 ? dbr_entries_copy(read->entries, read->n_entries) : NULL;
+    b->block =
+        read->status == 0 ? dbr_entries_copy(read->entries, read->n_entries) : NULL;
     b->first = read->range.first;
     b->n = b->block != NULL ? read->n_entries : 0;
     b->read_at = b->block != NULL ? 0 : dbr_time_add(c->now, c->config.heartbeat_ms);

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "consensus/consensus.h"
 
-#define DBR_CONFIGURATION_SERVERS_MAX 64
+#define DBR_CONFIGURATION_SERVERS_MAX DBR_CONSENSUS_SERVERS_MAX
 
 struct dbr_configuration {
     struct dbr_server *servers;

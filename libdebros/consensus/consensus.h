@@ -23,7 +23,8 @@
 
 struct dbr_consensus;
 
-#define DBR_SERVER_ADDRESS_MAX 64 /* with NUL: a peer id's text */
+#define DBR_SERVER_ADDRESS_MAX    64 /* with NUL: a peer id's text */
+#define DBR_CONSENSUS_SERVERS_MAX 64
 
 enum dbr_server_role { /* libraft's values */
                        DBR_SERVER_STANDBY = 0,
@@ -46,7 +47,8 @@ struct dbr_divergence {
 
 /* The disk of a server. Followers tell it with each answer; see sql/room.h. */
 struct dbr_disk_room {
-    uint64_t free_bytes;    /* that new entries can use, with the reserve */
+    uint64_t free_bytes;    /* with what the log can give back */
+    uint64_t owed_bytes;    /* of these, files will take so many without a new entry */
     uint64_t reserve_bytes; /* 0: nothing is known, as of a server before version 0.8 */
     uint64_t index;         /* the databases held this entry when it was measured */
     bool is_full;           /* it cannot write at all */
@@ -73,8 +75,9 @@ struct dbr_consensus_config {
     size_t max_message;              /* bytes of one message's entries, default 8 MiB; at
                                         least one entry always goes */
     size_t max_descriptor;           /* bytes that describe a snapshot, default 8 MiB */
-    size_t cache_bytes;              /* of the newest entries, which stay in memory; as
-                                        many may wait for APPLY's answer; default 16 MiB */
+    size_t cache_bytes;              /* of the newest entries, which stay in memory, and
+                                        of those that APPLY has given out; default
+                                        16 MiB */
     size_t window_bytes;             /* of entries on their way to one follower, default
                                         8 MiB */
     bool bare;                       /* tests only: libraft without the repairs */
@@ -187,7 +190,7 @@ enum dbr_consensus_event_type {
                               needed any more */
     DBR_CONSENSUS_RESTORE, /* the snapshot of INSTALL at `index` is the state now */
     DBR_CONSENSUS_READ_LOG, /* read `range`, answer with dbr_consensus_log_read() */
-    DBR_CONSENSUS_FAILED   /* it has given up (`status`, `detail`): recreate from disk */
+    DBR_CONSENSUS_FAILED    /* it has given up (`status`, `detail`): recreate from disk */
 };
 
 struct dbr_consensus_event {
@@ -241,7 +244,8 @@ void dbr_consensus_status(const struct dbr_consensus *c,
                           struct dbr_consensus_status *out);
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
-/* This server's own; of another one only when this server leads. */
+/* This server's own. That of another one is known to a leader while it answers, and does
+ * not wait for a snapshot. */
 struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id);
 /* When this server leads: whether `id` is far behind (lag.h); else false. */
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);

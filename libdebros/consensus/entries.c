@@ -182,7 +182,8 @@ static void release_slot(struct dbr_entries *log, struct dbr_entries_slot *slot)
 void dbr_entries_evict(struct dbr_entries *log, uint64_t stored, uint64_t max_size)
 {
     for (uint64_t index = dbr_entries_first_cached(log);
-         index <= stored && dbr_entries_size(log, index, UINT64_MAX) > max_size; index++) {
+         index <= stored && dbr_entries_size(log, index, UINT64_MAX) > max_size;
+         index++) {
         release_slot(log, slot_at(log, index));
     }
 }

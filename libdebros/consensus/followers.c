@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "consensus/internal.h"
 
+#define SILENT_ELECTIONS 3u /* after so many timeouts, its room is not known any more */
+
 static bool is_member(const struct dbr_consensus *c, uint64_t id)
 {
     return dbr_configuration_find(dbr_history_newest(&c->members), id) != NULL;
@@ -55,6 +57,11 @@ struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64
         return c->room;
     }
     size_t at = place_of(all, id);
-    bool is_known = dbr_consensus_leads(c) && all->term == c->view.term && at < all->n;
-    return is_known ? all->items[at].room : (struct dbr_disk_room){0};
+    if (!dbr_consensus_leads(c) || all->term != c->view.term || at == all->n) {
+        return (struct dbr_disk_room){0};
+    }
+    const struct dbr_follower *f = &all->items[at];
+    bool is_silent =
+        c->now - f->need.heard_at > (uint64_t)SILENT_ELECTIONS * c->config.election_ms;
+    return is_silent || f->need.is_restoring ? (struct dbr_disk_room){0} : f->room;
 }

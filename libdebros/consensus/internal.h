@@ -143,8 +143,9 @@ static inline uint64_t dbr_consensus_term_of(const struct dbr_consensus *c,
     if (entry != NULL) {
         return entry->term;
     }
-    return index != 0 && index == c->snapshot.index ? c->snapshot.term
-                                                    : dbr_old_entries_term(&c->old, index);
+    return index != 0 && index == c->snapshot.index
+               ? c->snapshot.term
+               : dbr_old_entries_term(&c->old, index);
 }
 
 /* The oldest entry of the log, or the next one if it has none. */

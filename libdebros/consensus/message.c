@@ -112,6 +112,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.differs = m->append_result.differs;
         result.busy = m->append_result.is_busy;
         result.free_bytes = m->append_result.room.free_bytes;
+        result.owed_bytes = m->append_result.room.owed_bytes;
         result.reserve_bytes = m->append_result.room.reserve_bytes;
         result.measured_index = m->append_result.room.index;
         result.full = m->append_result.room.is_full;
@@ -243,13 +244,12 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
     if (rv != 0) {
         return rv;
     }
-    m->append = (struct dbr_message_append){
-        .prev_index = b->prev_index,
-        .prev_term = b->prev_term,
-        .commit = b->commit,
-        .prev_sum = b->prev_sum,
-        .lagging = b->lagging,
-        .keep_from = b->keep_from};
+    m->append = (struct dbr_message_append){.prev_index = b->prev_index,
+                                            .prev_term = b->prev_term,
+                                            .commit = b->commit,
+                                            .prev_sum = b->prev_sum,
+                                            .lagging = b->lagging,
+                                            .keep_from = b->keep_from};
     rv = take_entries(&m->append, b, payload);
     return rv != 0 ? rv : check_changes(&m->append);
 }
@@ -285,14 +285,18 @@ static int decode_vote(struct dbr_message *m, const DbrPb__RaftVote *b)
 static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b)
 {
     m->type = DBR_MESSAGE_APPEND_RESULT;
-    m->append_result = (struct dbr_message_result){
-        .rejected = b->rejected,
-        .last_index = b->last_index,
-        .differs = b->differs,
-        .is_busy = b->busy,
-        .room = {b->free_bytes, b->reserve_bytes, b->measured_index, b->full}};
-    uint64_t all =
-        b->rejected | b->differs | b->last_index | b->free_bytes | b->reserve_bytes;
+    m->append_result =
+        (struct dbr_message_result){.rejected = b->rejected,
+                                    .last_index = b->last_index,
+                                    .differs = b->differs,
+                                    .is_busy = b->busy,
+                                    .room = {.free_bytes = b->free_bytes,
+                                             .owed_bytes = b->owed_bytes,
+                                             .reserve_bytes = b->reserve_bytes,
+                                             .index = b->measured_index,
+                                             .is_full = b->full}};
+    uint64_t all = b->rejected | b->differs | b->last_index | b->free_bytes |
+                   b->owed_bytes | b->reserve_bytes;
     return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
 }
 

@@ -99,7 +99,7 @@ uint64_t dbr_retention_keep_from(struct dbr_consensus *c)
         (dbr_consensus_leads(c) || may_keep(c, r->keep_from, false))) {
         keep = r->keep_from;
     }
-    uint64_t step = dbr_old_entries_behind(
-        &c->old, (uint64_t)DBR_RETENTION_STEP * c->config.snapshot_bytes);
+    uint64_t step = dbr_old_entries_behind(&c->old, (uint64_t)DBR_RETENTION_STEP *
+                                                        c->config.snapshot_bytes);
     return step < keep ? step : keep;
 }

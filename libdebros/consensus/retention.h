@@ -31,8 +31,8 @@ struct dbr_retention_need {
 
 struct dbr_retention {
     struct dbr_retention_limits limits;
-    uint64_t keep_from;   /* as the leader says; 0: nobody needs old entries */
-    uint64_t lost_below;  /* old entries below it go in any case */
+    uint64_t keep_from;  /* as the leader says; 0: nobody needs old entries */
+    uint64_t lost_below; /* old entries below it go in any case */
 };
 
 /* Of a follower that has not answered yet. */

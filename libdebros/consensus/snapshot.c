@@ -196,7 +196,8 @@ void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
     if (transfer != NULL && (transfer->waits || is_over(c, transfer))) {
         transfer->waits = true;
         transfer->index = s->asked ? s->asked_index : oldest_offer(c);
-        dbr_retention_hold(c, id, transfer->index, s->asked); /* the copy takes its time */
+        dbr_retention_hold(c, id, transfer->index,
+                           s->asked); /* the copy takes its time */
     }
 }
 

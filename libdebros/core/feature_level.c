@@ -6,6 +6,7 @@
 
 #include "cluster/commands.h"
 #include "consensus/consensus.h"
+#include "core/disk.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "sql/sql.h"
@@ -108,10 +109,42 @@ static uint32_t known_by_all(const struct dbr_core *core,
     return all;
 }
 
+/* With DBR_FEATURE_PAGES, each database goes through the log once, and takes no write
+ * before that. So the cluster stays with statements until the largest one fits. */
+static bool has_room_for_pages(struct dbr_core *core,
+                               const struct dbr_consensus_status *status, dbr_time now)
+{
+    struct dbr_room_refusal refusal;
+    uint64_t size = core->disk->measured.unpaged;
+    for (size_t i = 0; i < status->n_servers; i++) {
+        uint64_t id = status->servers[i].id;
+        if (id != core->server && status->servers[i].role == DBR_SERVER_VOTER &&
+            dbr_consensus_match_index(core->consensus, id) == 0) {
+            return false; /* it has not told its room yet */
+        }
+    }
+    if (dbr_sql_has_room(core->sql, &refusal, 2 * size + size / 32)) {
+        return true;
+    }
+    if (core->feature_level->room_told_at <= now) {
+        core->feature_level->room_told_at = dbr_time_add(now, TELL_MS);
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "cluster",
+                "the cluster goes on with the format of version 0.4, because the update "
+                "of its largest database does not fit: %s",
+                refusal.why);
+    }
+    return false;
+}
+
 void dbr_feature_level_raise(struct dbr_core *core,
                              const struct dbr_consensus_status *status, dbr_time now)
 {
     uint32_t feature_level = known_by_all(core, status);
+    if (feature_level >= DBR_FEATURE_PAGES &&
+        core->feature_level->used < DBR_FEATURE_PAGES &&
+        !has_room_for_pages(core, status, now)) {
+        feature_level = DBR_FEATURE_SCRIPTS;
+    }
     if (core->feature_level->is_raising || feature_level <= core->feature_level->used) {
         return;
     }

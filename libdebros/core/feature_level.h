@@ -15,6 +15,7 @@ struct dbr_feature_level {
     uint32_t used;    /* by new entries */
     bool is_raising;  /* a higher level is proposed */
     dbr_time told_at; /* the earliest time for the next warning */
+    dbr_time room_told_at; /* and for one about room */
 };
 
 /* The leader proposes a higher level if all replicas support it. */

@@ -92,8 +92,7 @@ static const struct dbr_part parts[] = {
                                .pump = dbr_snapshots_pump,
                                .stream = dbr_snapshots_stream,
                                .protocol = {"/debros/snapshot/1.0.0", DBR_PEER_MEMBER,
-                                            DBR_TRANSFER_MESSAGE,
-                                            SNAPSHOT_SEND_QUEUE}},
+                                            DBR_TRANSFER_MESSAGE, SNAPSHOT_SEND_QUEUE}},
     /* The configuration has its protocol id. */
     [DBR_PROTOCOL_DHT] = {.nodes = MEMBERS,
                           .create = dbr_dht_part_create,

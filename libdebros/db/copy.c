@@ -54,7 +54,9 @@ int dbr_copy_step(struct dbr_copy *copy, struct dbr_db *from, uint64_t sync_byte
     int rc = sqlite3_backup_step(copy->backup, DBR_COPY_STEP / 4096);
     from->trusted = false;
     if (rc == SQLITE_OK) {
-        return sync_some(copy, sync_bytes);
+        uint64_t rest = (uint64_t)sqlite3_backup_remaining(copy->backup) * DBR_PAGE_SIZE;
+        return dbr_vfs_has_room(from->vfs, rest) ? sync_some(copy, sync_bytes)
+                                                 : SQLITE_FULL;
     }
     if (rc != SQLITE_DONE) {
         return rc;

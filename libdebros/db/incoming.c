@@ -172,7 +172,7 @@ static bool is_complete(const struct dbr_incoming *in, uint32_t n_pages)
     while (n < n_pages && dbr_page_set_find(&in->pages, n + 1) != NULL) {
         n++;
     }
-    return n >= n_pages && (n_pages == in->n_before || in->pages.pages != NULL);
+    return n >= n_pages && (n_pages == in->n_before || in->pages.n > 0);
 }
 
 static int end(struct dbr_pages *pages, struct dbr_incoming *in,
@@ -223,6 +223,11 @@ bool dbr_incoming_is_there(const struct dbr_pages *pages)
     return node_of(pages)->incoming != NULL;
 }
 
+bool dbr_incoming_is_large(const struct dbr_pages *pages)
+{
+    return dbr_page_set_is_large(&node_of(pages)->incoming->pages);
+}
+
 bool dbr_incoming_changes_schema(struct dbr_pages *pages)
 {
     struct dbr_incoming *in = node_of(pages)->incoming;
@@ -243,8 +248,8 @@ int dbr_incoming_show(struct dbr_pages *pages)
     struct vfs_node *node = node_of(pages);
     struct dbr_incoming *in = node->incoming;
     dbr_assert(in != NULL && !in->is_partial);
-    if (in->pages.pages != NULL) {
-        int rc = dbr_pages_write(pages, &in->pages, in->n_pages);
+    if (in->pages.n > 0) {
+        int rc = dbr_pages_move(pages, &in->pages, in->n_pages);
         if (rc != SQLITE_OK) {
             return rc;
         }

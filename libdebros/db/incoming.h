@@ -19,6 +19,7 @@ int dbr_incoming_add(struct dbr_pages *pages, uint64_t index,
 bool dbr_incoming_is_partial(const struct dbr_pages *pages);
 /* Whether anything has gathered. */
 bool dbr_incoming_is_there(const struct dbr_pages *pages);
+bool dbr_incoming_is_large(const struct dbr_pages *pages); /* of what is there */
 /* Whether it may change the schema. */
 bool dbr_incoming_changes_schema(struct dbr_pages *pages);
 /* Readers see it. Not while the newest entry is here in part. An error changes nothing.

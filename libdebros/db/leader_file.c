@@ -243,7 +243,7 @@ static int database_control(sqlite3_file *base, int op, void *arg)
     if (op == SQLITE_FCNTL_PRAGMA) {
         return answer_pragma(arg);
     }
-    if (leader->written.pages == NULL) {
+    if (leader->written.n == 0) {
         return SQLITE_NOTFOUND;
     }
     return op == SQLITE_FCNTL_SYNC              ? prepare(leader)

@@ -18,7 +18,7 @@ int dbr_page_encoder_begin(struct dbr_page_encoder *e, struct dbr_pages *pages,
                                    .index = index,
                                    .is_image = is_image,
                                    .n_pages = p->n_pages,
-                                   .next = p->pages.pages,
+                                   .set = &p->pages,
                                    .number = 1};
     int rc = dbr_pages_count(pages, index, &e->n_before);
     if (rc == SQLITE_OK && !is_image) {
@@ -67,12 +67,9 @@ static uint32_t take_next(struct dbr_page_encoder *e)
     if (e->is_image) {
         return e->number <= e->n_pages ? e->number++ : 0;
     }
-    const struct dbr_set_page *page = e->next;
-    if (page == NULL) {
-        return 0;
-    }
-    e->next = page->hh.next;
-    return page->number;
+    const struct dbr_set_page *page = dbr_page_set_next(e->set, e->last);
+    e->last = page != NULL ? page : e->last;
+    return page != NULL ? page->number : 0;
 }
 
 static int end(struct dbr_page_encoder *e)

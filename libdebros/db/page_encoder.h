@@ -12,6 +12,7 @@
 #include "base/buf.h"
 
 struct dbr_pages;
+struct dbr_page_set;
 struct dbr_set_page;
 
 struct dbr_page_encoder {
@@ -23,7 +24,8 @@ struct dbr_page_encoder {
     uint64_t sum_before; /* page_sum.h; 0 for an image */
     uint64_t sum_after;  /* once it is done */
     bool is_done;
-    const struct dbr_set_page *next;
+    const struct dbr_page_set *set;
+    const struct dbr_set_page *last; /* that was encoded */
     uint32_t number; /* the next one of an image */
     struct dbr_buf change;
 };

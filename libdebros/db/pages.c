@@ -10,6 +10,7 @@
 #include "vfs_internal.h"
 
 #define FREE_PAGES 36 /* in page 1: be32, how many */
+#define MOVE_PAGES 256u /* that are in tmp/ and in the WAL at the same time */
 
 /* ---- Reading ---------------------------------------------------------------------- */
 
@@ -71,7 +72,8 @@ static uint64_t committed_size(struct dbr_pages *pages)
 {
     uint32_t n_pages = 0;
     int rc = dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages);
-    return rc == SQLITE_OK ? (uint64_t)n_pages * DBR_PAGE_SIZE : pages->wal.database->size;
+    return rc == SQLITE_OK ? (uint64_t)n_pages * DBR_PAGE_SIZE
+                           : pages->wal.database->size;
 }
 
 uint64_t dbr_pages_spare_bytes(struct dbr_pages *pages)
@@ -95,38 +97,87 @@ uint64_t dbr_pages_wal_bytes(const struct dbr_pages *pages)
 
 /* ---- Writing ---------------------------------------------------------------------- */
 
-static int append(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
+static int code_of(struct dbr_pages *pages, int err)
 {
-    int err = dbr_wal_begin(&pages->wal);
-    int rc = SQLITE_OK;
-    for (const struct dbr_set_page *page = set->pages; err == 0 && page != NULL;
-         page = page->hh.next) {
-        uint8_t *data = NULL;
-        if (page->number > n_pages) {
-            continue;
-        }
-        err = dbr_wal_add(&pages->wal, page->number, &data);
-        if (err == 0) {
-            rc = dbr_page_set_read(set, page, data, 0, DBR_PAGE_SIZE);
-        }
-        if (rc != SQLITE_OK) {
-            return rc;
-        }
-    }
-    if (err == 0) {
-        err = dbr_wal_write(&pages->wal, n_pages);
-    }
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(pages->side, err, SQLITE_IOERR_WRITE);
+}
+
+static bool belongs(const struct dbr_set_page *page, uint32_t n_pages)
+{
+    return page->number != 0 && page->number <= n_pages;
+}
+
+/* Adds the pages at the places from `from` up to `to`. */
+static int append(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t from,
+                  uint32_t to, uint32_t n_pages)
+{
+    int rc = SQLITE_OK;
+    for (uint32_t i = from; rc == SQLITE_OK && i < to; i++) {
+        const struct dbr_set_page *page = &set->pages[i];
+        uint8_t *data = NULL;
+        if (belongs(page, n_pages)) {
+            rc = code_of(pages, dbr_wal_add(&pages->wal, page->number, &data));
+            rc = rc == SQLITE_OK ? dbr_page_set_read(set, page, data, 0, DBR_PAGE_SIZE)
+                                 : rc;
+        }
+    }
+    return rc;
+}
+
+/* Adds the first `n_places`, with the mark of the commit. `rc`: of the steps before. */
+static int finish(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_places,
+                  uint32_t n_pages, int rc)
+{
+    rc = rc == SQLITE_OK ? append(pages, set, 0, n_places, n_pages) : rc;
+    rc = rc == SQLITE_OK ? code_of(pages, dbr_wal_write(&pages->wal, n_pages)) : rc;
+    if (rc != SQLITE_OK) {
+        dbr_wal_drop(&pages->wal);
+    }
+    return rc;
 }
 
 int dbr_pages_write(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
 {
     dbr_wal_drop(&pages->wal);
-    int rc = append(pages, set, n_pages);
-    if (rc != SQLITE_OK) {
-        dbr_wal_drop(&pages->wal);
+    int rc = code_of(pages, dbr_wal_begin(&pages->wal));
+    return finish(pages, set, set->n_places, n_pages, rc);
+}
+
+/* The places that go last: those in memory, and a page for the mark of the commit. */
+static uint32_t count_last(const struct dbr_page_set *set, uint32_t n_pages)
+{
+    const uint32_t in_memory = DBR_SCRATCH_MEMORY / DBR_PAGE_SIZE;
+    uint32_t n = 1;
+    while (n < set->n_places && !belongs(&set->pages[n - 1], n_pages)) {
+        n++;
     }
-    return rc;
+    return n > in_memory ? n : in_memory;
+}
+
+/* A file can only be cut at its end, so the last pages go first. */
+int dbr_pages_move(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
+{
+    struct dbr_wal *wal = &pages->wal;
+    if (!dbr_page_set_is_large(set)) {
+        return dbr_pages_write(pages, set, n_pages);
+    }
+    uint32_t n_last = count_last(set, n_pages);
+    bool has_begun = set->moved.n_left != 0;
+    uint32_t n_left = has_begun ? set->moved.n_left : set->n_places;
+    dbr_wal_drop(wal);
+    int rc = code_of(pages, has_begun ? dbr_wal_resume(wal, &set->moved.end)
+                                      : dbr_wal_begin(wal));
+    while (rc == SQLITE_OK && n_left > n_last) {
+        uint32_t from = n_left - n_last > MOVE_PAGES ? n_left - MOVE_PAGES : n_last;
+        rc = append(pages, set, from, n_left, n_pages);
+        rc = rc == SQLITE_OK ? code_of(pages, dbr_wal_flush(wal)) : rc;
+        if (rc == SQLITE_OK) {
+            set->moved.n_left = n_left = from;
+            set->moved.end = wal->end;
+            rc = dbr_scratch_cut(&set->bytes, (uint64_t)from * DBR_PAGE_SIZE);
+        }
+    }
+    return finish(pages, set, n_left, n_pages, rc);
 }
 
 void dbr_pages_show(struct dbr_pages *pages)

@@ -40,6 +40,10 @@ int dbr_pages_get(struct dbr_pages *pages, uint64_t index, uint32_t number, uint
 /* Writes a set to the WAL as one transaction, after which the database has `n_pages`.
  * dbr_pages_show() or dbr_wal_drop() ends it. */
 int dbr_pages_write(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
+/* The same for a set that is not needed afterwards. A large one gives up its room in tmp/
+ * as the WAL grows, so the disk never has its pages twice. After an error, the set is
+ * good only for another call, which goes on. */
+int dbr_pages_move(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
 /* Readers see what was written. */
 void dbr_pages_show(struct dbr_pages *pages);
 

@@ -20,8 +20,8 @@ static int merge(struct dbr_page_set *into, struct dbr_page_set *set)
 {
     uint8_t data[DBR_PAGE_SIZE];
     int rc = SQLITE_OK;
-    for (const struct dbr_set_page *page = set->pages; rc == SQLITE_OK && page != NULL;
-         page = page->hh.next) {
+    const struct dbr_set_page *page = NULL;
+    while (rc == SQLITE_OK && (page = dbr_page_set_next(set, page)) != NULL) {
         rc = dbr_page_set_read(set, page, data, 0, sizeof(data));
         if (rc == SQLITE_OK) {
             rc = dbr_page_set_write(into, page->number, data);
@@ -97,7 +97,7 @@ int dbr_proposals_commit(struct dbr_pages *pages, uint64_t index)
     }
     struct dbr_proposal *oldest = *at;
     dbr_assert(oldest != NULL && oldest->index == index);
-    int rc = dbr_pages_write(pages, &oldest->pages, oldest->n_pages);
+    int rc = dbr_pages_move(pages, &oldest->pages, oldest->n_pages);
     if (rc != SQLITE_OK) {
         return rc;
     }

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "vfs_internal.h"
 
-#define IN_MEMORY ((uint64_t)DBR_SCRATCH_CHUNK * DBR_SCRATCH_CHUNKS)
+#define IN_MEMORY DBR_SCRATCH_MEMORY
 
 void dbr_scratch_init(struct dbr_scratch *scratch, struct vfs_side *side)
 {
@@ -148,6 +148,18 @@ void dbr_scratch_clear(struct dbr_scratch *scratch)
     }
     scratch->n_waiting = 0;
     scratch->size = 0;
+}
+
+int dbr_scratch_cut(struct dbr_scratch *scratch, uint64_t size)
+{
+    uint64_t end = size - IN_MEMORY;
+    uint64_t waits = end > scratch->waiting_at ? end - scratch->waiting_at : 0;
+    struct vfs_file *file = scratch->file;
+    scratch->n_waiting = waits < scratch->n_waiting ? (size_t)waits : scratch->n_waiting;
+    scratch->size = size;
+    return file == NULL || file->size <= end
+               ? SQLITE_OK
+               : file->base.pMethods->xTruncate(&file->base, (sqlite3_int64)end);
 }
 
 /* How many of `len` bytes at `offset` lie together. */

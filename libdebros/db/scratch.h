@@ -12,6 +12,7 @@ struct vfs_side;
 
 #define DBR_SCRATCH_CHUNK  (64u << 10)
 #define DBR_SCRATCH_CHUNKS 256u /* in memory: 16 MiB */
+#define DBR_SCRATCH_MEMORY ((uint64_t)DBR_SCRATCH_CHUNK * DBR_SCRATCH_CHUNKS)
 
 struct dbr_scratch {
     struct vfs_side *side;
@@ -27,6 +28,8 @@ struct dbr_scratch {
 void dbr_scratch_init(struct dbr_scratch *scratch, struct vfs_side *side);
 /* Forgets everything, and gives back what it takes. */
 void dbr_scratch_clear(struct dbr_scratch *scratch);
+/* Gives back the room behind `size`, which is not below the part in memory. */
+int dbr_scratch_cut(struct dbr_scratch *scratch, uint64_t size);
 int dbr_scratch_write(struct dbr_scratch *scratch, const void *data, size_t len,
                       uint64_t offset);
 /* SQLITE_IOERR_SHORT_READ where it ends before, with zeroes in the place of the rest. */

@@ -279,3 +279,20 @@ uint64_t dbr_vfs_temporary_size(const struct dbr_vfs *vfs)
 {
     return atomic_load(&vfs->applier_side.temporary_size);
 }
+
+void dbr_vfs_keep_free(struct dbr_vfs *vfs, uint64_t bytes)
+{
+    atomic_store(&vfs->kept_free, bytes);
+}
+
+bool dbr_vfs_has_room(struct dbr_vfs *vfs, uint64_t bytes)
+{
+    struct dbr_fs_space space;
+    return vfs->fs->ops->space(vfs->fs, &space) != 0 || space.total == 0 ||
+           space.free >= bytes + atomic_load(&vfs->kept_free);
+}
+
+void dbr_vfs_set_proposing(struct dbr_vfs *vfs, bool is_on)
+{
+    vfs->is_proposing = is_on;
+}

@@ -53,8 +53,16 @@ struct dbr_vfs_progress {
 #define DBR_VFS_DAMAGE 384
 const char *dbr_vfs_damage(struct dbr_vfs *vfs, char out[DBR_VFS_DAMAGE]);
 
+/* Temporary files and copies leave so many bytes of the disk free: entries that are
+ * committed need them. Any thread. */
+void dbr_vfs_keep_free(struct dbr_vfs *vfs, uint64_t bytes);
+/* Whether such a file may grow by `bytes`. Any thread. */
+bool dbr_vfs_has_room(struct dbr_vfs *vfs, uint64_t bytes);
+
 /* Applier thread: */
 
+/* While it is on, the applier's temporary files are of work that can still be refused. */
+void dbr_vfs_set_proposing(struct dbr_vfs *vfs, bool is_on);
 /* The time that SQL sees from now on. */
 void dbr_vfs_set_time(struct dbr_vfs *vfs, int64_t time_ms);
 /* The time for the queries of this thread; 0: the clock again. */

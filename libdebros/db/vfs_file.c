@@ -6,6 +6,7 @@
 
 #define SECTOR_SIZE     4096
 #define TEMPORARY_TRIES 100
+#define TEMPORARY_STEP  (1u << 20) /* bytes between two looks at the disk */
 
 static struct vfs_file *self(sqlite3_file *base)
 {
@@ -92,6 +93,17 @@ static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offse
     return rc == SQLITE_OK ? rc : dbr_vfs_failure(file->side, DEBROS_EIO, rc);
 }
 
+/* Whether a temporary file may be `end` bytes long. */
+static bool may_grow(const struct vfs_file *file, uint64_t end)
+{
+    const struct vfs_side *side = file->side;
+    uint64_t before = atomic_load(&side->temporary_size);
+    uint64_t more = end > file->size ? end - file->size : 0;
+    return (before + more) / TEMPORARY_STEP == before / TEMPORARY_STEP ||
+           (side->applier && !side->vfs->is_proposing) ||
+           dbr_vfs_has_room(side->vfs, more);
+}
+
 static int write_kind(struct vfs_file *file, const void *data, size_t len,
                       uint64_t offset)
 {
@@ -101,6 +113,10 @@ static int write_kind(struct vfs_file *file, const void *data, size_t len,
     case VFS_WAL:
         return dbr_vfs_write_wal(file, data, len, offset);
     case VFS_TEMPORARY:
+        if (!may_grow(file, offset + len)) {
+            return DEBROS_ENOSPC;
+        }
+        break;
     case VFS_OTHER:
         break;
     }

@@ -66,7 +66,9 @@ struct dbr_vfs {
     char leader_name[48];
     char reader_name[48];
     _Atomic uint64_t n_temporary; /* their names */
+    _Atomic uint64_t kept_free;
     /* the applier thread's */
+    bool is_proposing;
     struct vfs_file *files; /* open through its connections */
     int64_t time_ms;
     int error;

@@ -302,6 +302,21 @@ int dbr_wal_begin(struct dbr_wal *wal)
     return err;
 }
 
+int dbr_wal_resume(struct dbr_wal *wal, const struct dbr_wal_end *end)
+{
+    dbr_assert(!wal->is_begun);
+    if (!lock_write(wal)) {
+        return DEBROS_EIO;
+    }
+    const struct dbr_wal_end *head = shown(wal);
+    wal->is_begun = true;
+    wal->n_frames = 0;
+    wal->end = *end;
+    /* The sum is still that of the header with which the transaction began. */
+    bool is_same = head != NULL && memcmp(head->sum, end->sum, sizeof(end->sum)) == 0;
+    return is_same ? 0 : DEBROS_EIO;
+}
+
 static uint8_t *frame_at(struct dbr_wal *wal, size_t i)
 {
     return wal->file->side->vfs->frames + i * VFS_FRAME;
@@ -355,6 +370,12 @@ int dbr_wal_add(struct dbr_wal *wal, uint32_t page, uint8_t **data)
     return err;
 }
 
+int dbr_wal_flush(struct dbr_wal *wal)
+{
+    dbr_assert(wal->is_begun);
+    return wal->n_frames > 0 ? flush(wal, 0) : 0;
+}
+
 int dbr_wal_write(struct dbr_wal *wal, uint32_t n_pages)
 {
     DBR_FAILPOINT("db.wal_append.write");
@@ -398,6 +419,15 @@ int dbr_wal_read(struct dbr_wal *wal, void *out, uint32_t page, size_t from, siz
         memcpy(out, data + from, len);
     }
     return rc;
+}
+
+int dbr_wal_cut_tail(struct dbr_wal *wal, uint64_t min_bytes)
+{
+    struct vfs_file *file = wal->file;
+    uint64_t end = VFS_WAL_HEAD + (uint64_t)dbr_wal_count_frames(wal) * VFS_FRAME;
+    return shown(wal) == NULL || file->size < end + min_bytes
+               ? SQLITE_OK
+               : file->base.pMethods->xTruncate(&file->base, (sqlite3_int64)end);
 }
 
 uint32_t dbr_wal_count_frames(struct dbr_wal *wal)

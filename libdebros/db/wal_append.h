@@ -49,6 +49,11 @@ struct dbr_wal {
 int dbr_wal_begin(struct dbr_wal *wal);
 /* *data: room for the page's DBR_PAGE_SIZE bytes, until the next call. */
 int dbr_wal_add(struct dbr_wal *wal, uint32_t page, uint8_t **data);
+/* Writes the pages so far. From then on, a copy of wal->end is all that
+ * dbr_wal_resume() needs. */
+int dbr_wal_flush(struct dbr_wal *wal);
+/* Goes on with a transaction that was dropped. EIO: the WAL has changed since. */
+int dbr_wal_resume(struct dbr_wal *wal, const struct dbr_wal_end *end);
 /* All pages were added, at least one. `n_pages`: of the database. */
 int dbr_wal_write(struct dbr_wal *wal, uint32_t n_pages);
 /* After dbr_wal_write(): readers see the transaction. */
@@ -60,6 +65,8 @@ void dbr_wal_drop(struct dbr_wal *wal);
 int dbr_wal_read(struct dbr_wal *wal, void *out, uint32_t page, size_t from, size_t len);
 /* Pages of the database, as committed. SQLite's code. */
 int dbr_wal_count_pages(struct dbr_wal *wal, uint32_t *out);
+/* Cuts what is behind the last commit, if it has `min_bytes`. SQLite's code. */
+int dbr_wal_cut_tail(struct dbr_wal *wal, uint64_t min_bytes);
 /* The WAL's frames, as committed. */
 uint32_t dbr_wal_count_frames(struct dbr_wal *wal);
 

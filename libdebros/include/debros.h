@@ -183,6 +183,9 @@ typedef struct debros_bytes {
 
 /* Milliseconds. As a timeout, 0 means the default of the node. */
 typedef uint32_t debros_msec;
+/* The timeout of an SQL request that may run for any time. It fails if there is no leader
+ * for request_timeout. */
+#define DEBROS_NO_DEADLINE (UINT32_MAX - 1)
 
 /* ---- Configuration ------------------------------------------------------- */
 

@@ -41,9 +41,9 @@ struct dbr_log_found {
     struct dbr_log_entry *entries;
     size_t n_entries;
     size_t cap_entries;
-    uint64_t first;            /* index of entries[0] */
-    uint64_t skipped;          /* entries before it that the segments have too */
-    struct dbr_arena changes;  /* the data of configurations */
+    uint64_t first;             /* index of entries[0] */
+    uint64_t skipped;           /* entries before it that the segments have too */
+    struct dbr_arena changes;   /* the data of configurations */
     struct dbr_log_read newest; /* and that of the last entries */
 };
 

@@ -24,8 +24,8 @@ static int read_run(struct dbr_fs *fs, struct dbr_buf *bytes, const char *path,
     size_t len = run->end - run->offset;
     dbr_buf_clear(bytes);
     uint8_t *to = dbr_buf_extend(bytes, len);
-    int err = to == NULL ? DEBROS_ENOMEM
-                         : fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    int err =
+        to == NULL ? DEBROS_ENOMEM : fs->ops->open(fs, &file, path, DBR_FS_READONLY);
     if (err != 0) {
         return err;
     }

@@ -71,7 +71,8 @@ static int load_newest(struct dbr_log *log, debros_detail *detail)
     struct dbr_log_read *read = &found->newest;
     size_t from = found->n_entries;
     size_t bytes = 0;
-    while (from > 0 && (bytes += found->entries[from - 1].data.len) <= log->segment_size) {
+    while (from > 0 &&
+           (bytes += found->entries[from - 1].data.len) <= log->segment_size) {
         from--;
     }
     if (from == found->n_entries) {
@@ -84,7 +85,8 @@ static int load_newest(struct dbr_log *log, debros_detail *detail)
     if (read->status != 0) {
         return dbr_detail_set(detail, read->status, "%s", read->detail.text);
     }
-    memcpy(found->entries + from, read->entries, read->n_entries * sizeof(*read->entries));
+    memcpy(found->entries + from, read->entries,
+           read->n_entries * sizeof(*read->entries));
     return 0;
 }
 
@@ -385,10 +387,10 @@ static int recover_all(struct dbr_log *log, const struct numbers *numbers,
     }
     uint64_t first = found->first - found->skipped;
     if (first > head->keep_from && head->next > head->keep_from) {
-        return dbr_detail_set(
-            detail, DEBROS_EIO,
-            "%s/%s: the entries from %" PRIu64 " to %" PRIu64 " are missing",
-            log->fs->root, DBR_LOG_FOLDER, head->keep_from, first - 1);
+        return dbr_detail_set(detail, DEBROS_EIO,
+                              "%s/%s: the entries from %" PRIu64 " to %" PRIu64
+                              " are missing",
+                              log->fs->root, DBR_LOG_FOLDER, head->keep_from, first - 1);
     }
     found_drop(found, head->keep_from);
     found_skip(found, head->snapshot_index, 0);

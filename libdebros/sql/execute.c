@@ -11,6 +11,7 @@
 
 #define IN_FLIGHT_MAX 8u   /* batches that are proposed and not committed */
 #define SHORT_MS      500u /* after a shortage */
+#define ROOM_WAITS    3u   /* times that a write runs again for room that comes back */
 
 void dbr_sql_execution_init(struct dbr_sql_execution *execution)
 {
@@ -238,6 +239,7 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     execution->is_cut = false;
     batch->index = execution->last = execution->index - 1;
     batch->term = execution->term;
+    dbr_room_add_debt(&sql->debts, batch->index, &execution->need);
     dbr_list_remove(&batch->link);
     dbr_list_push_back(&sql->entries, &batch->link);
     dbr_sql_batch_sent(batch);
@@ -325,6 +327,75 @@ static void refuse_bad(struct dbr_sql *sql, const char *why, dbr_time now)
     give_back(sql, now);
 }
 
+/* ---- Room ------------------------------------------------------------------------- */
+
+/* A batch has the lowest rank of its requests. */
+static enum dbr_room_rank rank_of(const struct dbr_sql_batch *batch,
+                                  const struct dbr_room_need *need)
+{
+    enum dbr_room_rank rank = DBR_ROOM_VITAL;
+    for (const struct dbr_list *item = batch->items.next; item != &batch->items;
+         item = item->next) {
+        const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        enum dbr_room_rank own = dbr_room_rank_of(&p->transaction, need);
+        rank = own > rank ? own : rank;
+    }
+    return rank;
+}
+
+/* If room is coming back, a write waits as long as it has run, and runs again. */
+static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusal,
+                      dbr_time now)
+{
+    struct dbr_sql_batch *batch = running(sql);
+    dbr_time again_at = dbr_time_add(now, SHORT_MS + now - batch->proposed_at);
+    if (run_single(sql, now)) {
+        return;
+    }
+    if (!dbr_list_is_empty(&batch->items)) {
+        struct dbr_pending *p =
+            DBR_LIST_ENTRY(batch->items.next, struct dbr_pending, batch);
+        if (p->transaction.for_user &&
+            (!refusal->may_pass || p->room_waits++ >= ROOM_WAITS)) {
+            dbr_sql_refuse_for_room(sql, p, refusal, now);
+        }
+    }
+    give_back(sql, again_at);
+    sql->execution.retry_at = now;
+}
+
+/* False: the batch that has run does not go into the log. */
+static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
+{
+    struct dbr_room room;
+    struct dbr_room_refusal refusal;
+    sql->execution.need = job->need;
+    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    /* Most batches fit with the lowest rank, and nobody need read their texts. */
+    if (sql->route != DBR_SQL_ROUTE_SELF ||
+        dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, job->need.bytes) ||
+        dbr_room_fits(&refusal, &room, rank_of(running(sql), &job->need),
+                      job->need.bytes)) {
+        return true;
+    }
+    sql->execution.is_cut = true; /* the next entry frees its pages */
+    lack_room(sql, &refusal, now);
+    return false;
+}
+
+/* Its temporary files have taken all that they may. */
+static void fill_own_disk(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_room room;
+    struct dbr_room_refusal refusal;
+    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    dbr_room_explain_own(&refusal, &room);
+    refusal.may_pass = dbr_consensus_release_log(sql->config.consensus);
+    lack_room(sql, &refusal, now);
+}
+
+/* ---- The job is back -------------------------------------------------------------- */
+
 static void run_short(struct dbr_sql *sql, int err, dbr_time now)
 {
     char why[DBR_SHORTAGE_REFUSAL];
@@ -360,7 +431,12 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
     if (job->status == 0 && job->is_trial) {
         tried(sql, job, now);
     } else if (job->status == 0) {
-        propose_all(sql, job, now);
+        if (went_on || finds_room(sql, job, now)) {
+            propose_all(sql, job, now);
+        }
+    } else if (job->status == DEBROS_ENOSPC && sql->route == DBR_SQL_ROUTE_SELF &&
+               !dbr_list_is_empty(&running(sql)->items)) {
+        fill_own_disk(sql, now);
     } else if (dbr_is_exhaustion(job->status)) {
         run_short(sql, job->status, now);
     } else if (job->status == DEBROS_ESQL) {

@@ -282,7 +282,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         timeout = MAX_TIMEOUT_MS;
     }
     dbr_time deadline =
-        timeout == DBR_NO_DEADLINE ? DBR_TIME_NEVER : dbr_time_to_answer(now, timeout);
+        timeout == DEBROS_NO_DEADLINE ? DBR_TIME_NEVER : dbr_time_to_answer(now, timeout);
     struct dbr_pending *p = is_query ? dbr_sql_admit_read(sql, &frame->query, deadline)
                                      : dbr_sql_admit(sql, &frame->transaction, deadline);
     if (p == NULL) {

@@ -46,6 +46,7 @@ struct dbr_sql_execution {
     dbr_time retry_at; /* the next one that nobody waits for, not before */
     struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */
     size_t n_requests;                  /* of the job that the applier has */
+    struct dbr_room_need need;          /* of the batch that goes into the log */
 };
 
 /* The leader's; see expiry.c. */
@@ -79,6 +80,8 @@ struct dbr_sql {
     uint32_t voters;
     bool is_crowded;
     struct dbr_full *full;
+    struct dbr_room_debts debts;
+    dbr_time room_told_at;        /* the next warning of a refusal, not before */
     struct dbr_sql_builds builds; /* of the members */
     dbr_time fresh_at;            /* of the databases' own state; 0: never */
     dbr_time next_fresh_at;
@@ -199,6 +202,9 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
 /* A leader without disk space or memory refuses the writes of users that wait: the batch
  * before them may not end until the resource is back. */
 void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now);
+/* Refuses the write, because a disk has no room for it. */
+void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
+                             const struct dbr_room_refusal *refusal, dbr_time now);
 /* True: it needs the cluster's clock, which does not run yet, or never will. */
 bool dbr_sql_lacks_clock(struct dbr_sql *sql, struct dbr_pending *p, uint64_t clock_ms,
                          dbr_time now);

@@ -77,12 +77,20 @@ struct dbr_expiry {
 
 /* The disk of the node, in bytes; see store/disk.h. */
 struct dbr_disk {
-    uint64_t room; /* for new changes. Log above its usual size counts as room */
+    uint64_t free;      /* with the log above its usual size */
+    uint64_t owed;      /* to the log's usual size, and to the next checkpoints */
     uint64_t temporary; /* of changes that are on their way to the databases */
     uint64_t reserve;
     uint64_t databases;
-    uint64_t index; /* the databases held this entry */
-    bool is_full;   /* almost nothing is free */
+    uint64_t unpaged; /* the largest database, before DBR_FEATURE_PAGES */
+    uint64_t index;   /* the databases held this entry */
+    bool is_full;     /* almost nothing is free */
+};
+
+/* What a change takes of the disk of each member, in bytes. */
+struct dbr_room_need {
+    uint64_t bytes;  /* at most, until it is in the databases */
+    uint64_t growth; /* of the databases: this stays */
 };
 
 struct dbr_apply_job {
@@ -103,6 +111,7 @@ struct dbr_apply_job {
     struct dbr_apply_part
         *parts;      /* EXECUTE: each goes into the log behind the one before */
     bool has_more;   /* there are more of them */
+    struct dbr_room_need need; /* EXECUTE with an entry: of all its parts */
     bool is_partial; /* the databases wait for the rest of an entry in parts */
     char resync[DBR_SQL_MAX_NAME + 1]; /* a namespace whose database is not known to be
                                           equal on all replicas; "": none */

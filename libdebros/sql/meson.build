@@ -23,6 +23,7 @@ sql_sources = files(
   'pending.c',
   'reason.c',
   'refusals.c',
+  'room.c',
   'sql.c',
   'token.c',
   'tx.c',

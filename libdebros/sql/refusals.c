@@ -2,6 +2,8 @@
 #include "base/exhaustion.h"
 #include "internal.h"
 
+#define ROOM_TELL_MS 60000u /* between two warnings */
+
 const char *dbr_sql_refuse_others(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
@@ -81,6 +83,46 @@ static bool finds_no_room(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     return true;
 }
 
+bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
+                      uint64_t bytes)
+{
+    struct dbr_room room;
+    dbr_room_look(&room, sql->config.consensus, &sql->debts);
+    return dbr_room_fits(refusal, &room, DBR_ROOM_ORDINARY, bytes);
+}
+
+void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
+                             const struct dbr_room_refusal *refusal, dbr_time now)
+{
+    if (sql->room_told_at <= now) {
+        sql->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
+        dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql", "namespace %s: %s",
+                p->transaction.ns, refusal->why);
+    }
+    if (p->attempts > 0) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
+                         "a disk has no room to repeat the write; it was sent before, so "
+                         "it may have happened");
+    } else {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, "%s",
+                         refusal->why);
+    }
+}
+
+/* Statements in the log run after their commit, so only their text can tell. */
+static bool finds_no_disk(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_room_need some = {.growth = 1};
+    struct dbr_room_refusal refusal;
+    if (sql->feature_level >= DBR_FEATURE_PAGES || sql->config.consensus == NULL ||
+        dbr_room_rank_of(&p->transaction, &some) != DBR_ROOM_ORDINARY ||
+        dbr_sql_has_room(sql, &refusal, 0)) {
+        return false;
+    }
+    dbr_sql_refuse_for_room(sql, p, &refusal, now);
+    return true;
+}
+
 /* True: it calls a function that gives unequal results on the members, which all run it.
  */
 static bool gives_unequal_rows(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -152,5 +194,5 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
         return true;
     }
     return gives_unequal_rows(sql, p, now) || finds_no_room(sql, p, now) ||
-           dbr_sql_refuse_connection_state(sql, p, now);
+           finds_no_disk(sql, p, now) || dbr_sql_refuse_connection_state(sql, p, now);
 }

@@ -197,7 +197,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
 static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now, int err,
                  int reason, const char *format, va_list args)
 {
-    char text[256];
+    char text[DBR_ROOM_WHY_SIZE];
     vsnprintf(text, sizeof(text), format, args);
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     if (reply != NULL) {

@@ -19,6 +19,7 @@
 #include "multi/peer_id.h"
 #include "sql/codec.h"
 #include "sql/job.h"
+#include "sql/room.h"
 #include "sql/types.h"
 #include "sql/unequal.h"
 #include "swarm/swarm.h"
@@ -84,6 +85,9 @@ void dbr_sql_set_voters(struct dbr_sql *sql, uint32_t reachable, uint32_t voters
 /* What this node is short of (base/exhaustion.h), 0: nothing. As the leader it refuses
  * writes meanwhile that it has not sent on their way yet. */
 void dbr_sql_set_short(struct dbr_sql *sql, int of);
+/* The leader's: whether an ordinary write may use `bytes` of the voters' disks. */
+bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
+                      uint64_t bytes);
 /* As the leader it refuses new namespaces meanwhile: their files could not be opened. */
 void dbr_sql_set_crowded(struct dbr_sql *sql, bool is_crowded);
 /* The databases that have reached their limit (taken). As the leader it refuses what can

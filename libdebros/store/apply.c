@@ -13,6 +13,7 @@
 #include "checkpoint.h"
 #include "db/changes.h"
 #include "db/reindex.h"
+#include "disk.h"
 #include "propose.h"
 #include "replicate.h"
 #include "sums.h"
@@ -376,11 +377,14 @@ int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
     DBR_FAILPOINT("store.apply.checkpoint_one");
     char words[DBR_VFS_DAMAGE];
     const char *why = NULL;
+    if (!dbr_disk_fits_checkpoint(store, ns)) {
+        return 0; /* the pages are safe in the WAL, and the log can give its room back */
+    }
     /* When all is moved, and nobody reads what the WAL had until then, the next write
      * begins it anew. */
     int rc = dbr_db_checkpoint(ns->db, &why, words);
     if (rc == SQLITE_OK) {
-        return 0;
+        return dbr_shrink_wal(store, ns, detail);
     }
     int err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
     return dbr_detail_set(detail, err == 0 ? DEBROS_EIO : err,

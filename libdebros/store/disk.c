@@ -1,15 +1,23 @@
 #include "disk.h"
 
+#include "db/page.h"
 #include "db/pages.h"
-#include "internal.h"
+#include "db/proposals.h"
+#include "propose.h"
 
-#define MEASURE_MS    20 /* between two measurements: each visits all namespaces */
+#define MEASURE_MS    20  /* between two measurements: each visits all namespaces */
+#define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
 #define FULL_BYTES    (1u << 20)
 #define UNKNOWN_BYTES ((uint64_t)1 << 60) /* of a file system that does not tell */
 
 static uint64_t at_most(uint64_t value, uint64_t max)
 {
     return value < max ? value : max;
+}
+
+static uint64_t at_least(uint64_t value, uint64_t min)
+{
+    return value > min ? value : min;
 }
 
 /* Some file systems in user space say that they have no size. */
@@ -35,16 +43,20 @@ size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted)
     return (size_t)at_most(wanted, (n > 0 ? n : 1) * DBR_DISK_SEGMENT_MIN);
 }
 
-/* What the files will still take without any new change: the log grows to its usual
- * size, and checkpoints move new pages to the databases. */
-static uint64_t count_owed(const struct dbr_store *store)
+static void count_databases(struct dbr_disk *disk, const struct dbr_store *store)
 {
-    uint64_t owed = store->config.log_bytes + 2 * (uint64_t)store->config.segment_size;
+    bool is_unpaged = store->feature_level < DBR_FEATURE_PAGES;
     for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
          ns = ns->hh.next) {
-        owed += ns->db->wal_pages > 0 ? dbr_pages_missing_bytes(dbr_pages_of(ns->db)) : 0;
+        uint32_t n = 0;
+        if (ns->db->wal_pages > 0) {
+            disk->owed += dbr_pages_missing_bytes(dbr_pages_of(ns->db));
+        }
+        if (is_unpaged) {
+            (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n);
+        }
+        disk->unpaged = at_least((uint64_t)n * DBR_PAGE_SIZE, disk->unpaged);
     }
-    return owed;
 }
 
 void dbr_disk_measure(struct dbr_store *store, bool must)
@@ -55,18 +67,68 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
         return;
     }
     struct dbr_fs_space space = space_of(store->fs);
-    uint64_t usable = space.free + dbr_log_size(store->log);
-    uint64_t owed = count_owed(store);
+    uint64_t log = dbr_log_size(store->log);
+    uint64_t usual = config->log_bytes + 2 * (uint64_t)config->segment_size;
     uint64_t reserve =
         config->disk_reserve != 0 ? config->disk_reserve : dbr_disk_reserve(space.total);
     store->measured_ms = now_ms;
-    store->disk = (struct dbr_disk){
-        .room = usable > owed ? usable - owed : 0,
-        .temporary = dbr_vfs_temporary_size(store->vfs),
-        .reserve = reserve,
-        .databases = dbr_vfs_size(store->vfs),
-        .index = atomic_load(&store->applied),
-        .is_full = space.free < at_most(FULL_BYTES, reserve / 8)};
+    store->disk =
+        (struct dbr_disk){.free = space.free + at_least(log, usual) - usual,
+                          .owed = at_least(log, usual) - log,
+                          .temporary = dbr_vfs_temporary_size(store->vfs),
+                          .reserve = reserve,
+                          .databases = dbr_vfs_size(store->vfs),
+                          .index = atomic_load(&store->applied),
+                          .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
+    count_databases(&store->disk, store);
+    dbr_vfs_keep_free(store->vfs, reserve / 8);
+}
+
+/* The bytes of the log, where they are not all known yet. */
+static uint64_t estimate_log(const struct dbr_store *store, uint64_t pages)
+{
+    uint64_t bytes = pages;
+    for (const struct dbr_change *c = store->encoding.proposed->changes.first; c != NULL;
+         c = c->next) {
+        bytes += c->size;
+    }
+    return bytes;
+}
+
+/* The pages are in the log, and in tmp/ or in the WAL. New ones go to the database before
+ * the log and the WAL are cut. */
+struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index,
+                                   const struct dbr_apply_job *job)
+{
+    struct dbr_room_need need = {0};
+    uint64_t pages = 0;
+    uint64_t log = 0;
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        struct dbr_pages *below = ns->proposed_at < index ? NULL : dbr_pages_of(ns->db);
+        const struct dbr_proposal *p =
+            below != NULL ? dbr_proposals_find(below, index) : NULL;
+        uint32_t n_before = 0;
+        if (p != NULL) {
+            (void)dbr_pages_count(below, index, &n_before);
+            pages += (uint64_t)(ns->image_at == index ? p->n_pages : p->pages.n);
+            need.growth += (at_least(p->n_pages, n_before) - n_before) * DBR_PAGE_SIZE;
+        }
+    }
+    pages *= DBR_PAGE_SIZE + PAGE_OVERHEAD;
+    for (const struct dbr_apply_part *part = job->parts; part != NULL;
+         part = part->next) {
+        log += part->data.len;
+    }
+    need.bytes = (job->has_more ? estimate_log(store, pages) : log) + pages + need.growth;
+    return need;
+}
+
+bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
+                              const struct dbr_namespace *ns)
+{
+    uint64_t missing = dbr_pages_missing_bytes(dbr_pages_of(ns->db));
+    return missing == 0 || missing <= space_of(store->fs).free;
 }
 
 struct dbr_disk dbr_store_disk(const struct dbr_store *store)

@@ -8,11 +8,13 @@
 #include <stdint.h>
 
 #include "files/fs.h"
+#include "sql/job.h"
 
 #define DBR_DISK_RESERVE_MIN (32u << 20)
 #define DBR_DISK_RESERVE_MAX (1u << 30)
 #define DBR_DISK_SEGMENT_MIN (1u << 20)
 
+struct dbr_namespace;
 struct dbr_store;
 
 /* The reserve of a disk of `total` bytes, unless the operator has set one. */
@@ -21,5 +23,12 @@ uint64_t dbr_disk_reserve(uint64_t total);
 size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted);
 /* Updates store->disk; unless `must`, only if that is older than a moment. */
 void dbr_disk_measure(struct dbr_store *store, bool must);
+/* What the proposal of entry `index` needs; `job` has its first parts. */
+struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index,
+                                   const struct dbr_apply_job *job);
+/* Whether the pages of a WAL fit into their database. A checkpoint that stops halfway
+ * would keep the last free byte. */
+bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
+                              const struct dbr_namespace *ns);
 
 #endif

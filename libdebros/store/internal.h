@@ -237,6 +237,11 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job);
 bool dbr_apply_entries_quick(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job);
+/* After a checkpoint: cuts the WAL of a large change at once. */
+int dbr_shrink_wal(struct dbr_store *store, struct dbr_namespace *ns,
+                   debros_detail *detail);
+/* At open: cuts what unfinished changes have left in the WALs. */
+void dbr_shrink_tails(struct dbr_store *store);
 void dbr_apply_restore(struct dbr_store *store, struct dbr_apply_job *job);
 /* Moves the WAL's pages to the file of one namespace, as far as readers let it. */
 int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,

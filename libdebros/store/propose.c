@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "db/pages.h"
 #include "db/proposals.h"
+#include "disk.h"
 #include "replicate.h"
 #include "tx_trial.h"
 
@@ -97,7 +98,11 @@ static int run(struct dbr_apply *a, const struct dbr_sql_entry *decoded)
     if (p == NULL) {
         return dbr_detail_set(&a->job->detail, DEBROS_ENOMEM, "entry: out of memory");
     }
-    return dbr_encode_begin(a, p, decoded);
+    err = dbr_encode_begin(a, p, decoded);
+    if (err == 0) {
+        a->job->need = dbr_disk_need(a->store, entry->index, a->job);
+    }
+    return err;
 }
 
 /* SQLite could not commit: what its connections and virtual tables know now is not to be
@@ -121,7 +126,9 @@ static int run_first(struct dbr_apply *a)
                        (unsigned long long)entry->index, debros_strerror(err));
     } else {
         a->proposes = entry->index;
+        dbr_vfs_set_proposing(a->store->vfs, true);
         err = a->job->is_trial ? dbr_tx_try(a, &decoded) : run(a, &decoded);
+        dbr_vfs_set_proposing(a->store->vfs, false);
     }
     if (err == DEBROS_ESQL) {
         distrust(a->store);
@@ -159,8 +166,13 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
     for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
         struct dbr_pages *pages =
             ns->proposed_at < p->index ? NULL : dbr_pages_of(ns->db);
-        if (pages == NULL || dbr_proposals_find(pages, p->index) == NULL) {
+        const struct dbr_proposal *proposal =
+            pages == NULL ? NULL : dbr_proposals_find(pages, p->index);
+        if (proposal == NULL) {
             continue; /* or an attempt before got so far */
+        }
+        if (a->quick && dbr_page_set_is_large(&proposal->pages)) {
+            return DBR_APPLY_LATER;
         }
         int rc = dbr_proposals_commit(pages, p->index);
         if (rc != SQLITE_OK) {

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "db/checkpointer.h"
 #include "db/pages.h"
+#include "disk.h"
 
 #define IDLE_WAL_MAX (1u << 20) /* bytes that a namespace without writes keeps */
 #define AT_A_TIME    8u         /* namespaces: each needs two flushes, and writes wait */
@@ -26,6 +27,9 @@ static int shrink(struct dbr_store *store, struct dbr_namespace *ns,
                   debros_detail *detail)
 {
     DBR_FAILPOINT("store.shrink.shrink");
+    if (!dbr_disk_fits_checkpoint(store, ns)) {
+        return 0;
+    }
     dbr_vfs_error(store->vfs, true);
     int rc = dbr_checkpointer_cut(ns->db->checkpointer, &ns->db->wal_pages);
     ns->is_replaced = ns->is_replaced && rc != SQLITE_OK;
@@ -37,6 +41,25 @@ static int shrink(struct dbr_store *store, struct dbr_namespace *ns,
                ? 0
                : dbr_detail_set(detail, DEBROS_EIO, "%s/db/%s.db: checkpoint: %s",
                                 store->fs->root, ns->name, sqlite3_errstr(rc));
+}
+
+int dbr_shrink_wal(struct dbr_store *store, struct dbr_namespace *ns,
+                   debros_detail *detail)
+{
+    uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
+    bool is_large = bytes > DBR_WAL_KEPT || bytes > store->disk.free / 4 + IDLE_WAL_MAX;
+    return is_large && ns->db->wal_pages == 0 ? shrink(store, ns, detail) : 0;
+}
+
+/* A version that ran out of room may have filled the disk with them. */
+void dbr_shrink_tails(struct dbr_store *store)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        struct dbr_wal *wal = &dbr_pages_of(ns->db)->wal;
+        (void)dbr_wal_cut_tail(wal, IDLE_WAL_MAX);
+        ns->db->wal_pages = (int)dbr_wal_count_frames(wal);
+    }
+    dbr_vfs_error(store->vfs, true);
 }
 
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)

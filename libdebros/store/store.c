@@ -113,6 +113,7 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
         err = dbr_checkpoint_check(store, detail);
     }
     if (err == 0) {
+        dbr_shrink_tails(store);
         err = dbr_namespaces_reload(store, detail);
     }
     if (err == 0) {
@@ -528,8 +529,8 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->is_partial = store->partial != 0;
     tell_resync(store, job);
     job->database_size = dbr_vfs_size(store->vfs);
-    dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
-                                job->type != DBR_APPLY_EXECUTE);
+    dbr_disk_measure(store,
+                     job->type != DBR_APPLY_ENTRIES && job->type != DBR_APPLY_EXECUTE);
     job->disk = store->disk;
     dbr_full_destroy(job->full); /* of an attempt before */
     job->full = dbr_store_full(store);

@@ -26,7 +26,7 @@ struct dbr_store;
 struct dbr_store_config {
     struct dbr_fs *fs;        /* borrowed */
     size_t segment_size;      /* bytes of one log segment, default 16 MiB */
-    size_t log_bytes;         /* of the entries that the log usually has; default 16 MiB */
+    size_t log_bytes;         /* of the log's entries, usually; default 16 MiB */
     uint64_t disk_reserve;    /* bytes; 0, the default: by the size of the disk */
     size_t n_readers;         /* reader connections per namespace, default 2 */
     size_t n_local;           /* the same for threads of others, default 0 */

@@ -134,7 +134,7 @@ static void who_lost_a_part_is_offered_a_snapshot(void **state)
         rig_propose(&rig, dbr_bytes_str("aaaa"), &index, &term);
     }
     assert_int_equal(rig_result(&rig, 3, 2, 0, 1), 0); /* it is sent the rest */
-    for (int i = 0; i < 25; i++) { /* the leader takes it for lost */
+    for (int i = 0; i < 25; i++) {                     /* the leader takes it for lost */
         rig_wait(&rig, 100);
         assert_int_equal(rig_result(&rig, 2, 2, 0, 2), 0);
     }
@@ -145,7 +145,8 @@ static void who_lost_a_part_is_offered_a_snapshot(void **state)
     for (int i = 0; i < 5 && rig_count(&rig, DBR_CONSENSUS_OFFER) == 0; i++) {
         rig_forget(&rig);
         rig_wait(&rig, 100);
-        assert_int_equal(rig_result(&rig, 3, 2, rig_take_append(&rig, 3).append.prev_index, 1), 0);
+        assert_int_equal(
+            rig_result(&rig, 3, 2, rig_take_append(&rig, 3).append.prev_index, 1), 0);
     }
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_OFFER), 1);
     rig_finish(&rig);

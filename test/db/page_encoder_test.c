@@ -59,7 +59,7 @@ static void an_entry_has_the_pages_that_it_changes(void **state)
                                    "INSERT INTO u VALUES('another');"
                                    "UPDATE v SET a = 2; UPDATE v SET a = 1"),
                      SQLITE_OK);
-    assert_int_equal(HASH_COUNT(dbr_proposals_find(pages, 2)->pages.pages), 2);
+    assert_int_equal(dbr_proposals_find(pages, 2)->pages.n, 2);
     pages_encode(pages, 2, false, 1000, &entry);
     assert_int_equal(list(numbers, 8, &whole), 1);
     finish(&f);

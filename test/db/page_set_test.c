@@ -18,7 +18,7 @@ static void pages_are_kept_by_number(void **state)
             assert_int_equal(dbr_page_set_write(&set, i, data), SQLITE_OK);
         }
     }
-    assert_int_equal(HASH_COUNT(set.pages), 100);
+    assert_int_equal(set.n, 100);
     assert_int_equal(set.bytes.size, 100 * DBR_PAGE_SIZE);
     assert_null(dbr_page_set_find(&set, 101));
     for (uint32_t i = 1; i <= 100; i++) {
@@ -27,7 +27,7 @@ static void pages_are_kept_by_number(void **state)
         assert_int_equal(out[2], i + 1);
     }
     dbr_page_set_cut(&set, 7);
-    assert_int_equal(HASH_COUNT(set.pages), 7);
+    assert_int_equal(set.n, 7);
     assert_null(dbr_page_set_find(&set, 8));
     dbr_page_set_clear(&set);
     assert_null(set.pages);

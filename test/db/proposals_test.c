@@ -145,7 +145,7 @@ static void pages_that_were_passed_over_are_empty(void **state)
     assert_int_equal(dbr_proposals_add(pages, 1, &set, n + 4), SQLITE_OK);
     assert_null(set.pages);
     const struct dbr_page_set *kept = &dbr_proposals_find(pages, 1)->pages;
-    assert_int_equal(HASH_COUNT(kept->pages), 4);
+    assert_int_equal(kept->n, 4);
     assert_int_equal(dbr_pages_read(pages, 2, n + 2, data, 0, sizeof(data)), SQLITE_OK);
     assert_memory_equal(data, empty, sizeof(data));
     assert_true(dbr_proposals_drop(pages, 1));

@@ -36,6 +36,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         dbr_assert(end.offset <= size && end.dirty <= size);
         dbr_assert(err == 0 || err == DEBROS_EIO);
     }
+    struct dbr_record record; /* as a reader of entries sees them */
+    for (size_t at = 0;
+         dbr_record_parse(&record, dbr_bytes(copy + at, written.len - at), 1, at);
+         at += record.size) {
+        dbr_assert(record.size <= written.len - at);
+    }
     dbr_free(copy);
     return 0;
 }

@@ -465,8 +465,8 @@ static uint64_t count_used(const struct sim_disk *disk)
 static bool fits(const struct sim_disk *disk, const struct dbr_file *file, uint64_t len)
 {
     uint64_t had = file->inode->now.len;
-    return len <= had ||
-           (!disk->is_full && (disk->size == 0 || count_used(disk) + len - had <= disk->size));
+    return len <= had || (!disk->is_full && (disk->size == 0 ||
+                                             count_used(disk) + len - had <= disk->size));
 }
 
 static int sim_space(struct dbr_fs *fs, struct dbr_fs_space *out)

@@ -7,7 +7,8 @@ static struct dbr_log *open_log(struct sim_disk *disk, size_t segment_size)
 {
     struct dbr_log *log = NULL;
     debros_detail detail;
-    assert_int_equal(dbr_log_open(&log, sim_disk_fs(disk), segment_size, NULL, &detail), 0);
+    assert_int_equal(dbr_log_open(&log, sim_disk_fs(disk), segment_size, NULL, &detail),
+                     0);
     return log;
 }
 
@@ -49,7 +50,8 @@ static void all_that_the_log_keeps_can_be_read(void **state)
         struct dbr_log *log = open_log(disk, LOG_SEGMENT);
         for (size_t i = 0; i < script.n_calls; i++) {
             assert_int_equal(dbr_log_write(log, script.calls[i], &detail), 0);
-            for (const struct dbr_log_op *op = script.calls[i]; op != NULL; op = op->next) {
+            for (const struct dbr_log_op *op = script.calls[i]; op != NULL;
+                 op = op->next) {
                 for (size_t k = 0; k < op->n_entries; k++) {
                     wanted[op->index + k] = &op->entries[k];
                 }

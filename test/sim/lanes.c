@@ -105,7 +105,8 @@ void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read)
 {
     dbr_store_read_log(w->nodes[i].store, read);
     if (read->status == 0) {
-        sim_seen(w, read->range.server != 0 ? SIM_SEEN_READ_FOR_OTHER : SIM_SEEN_READ_OWN);
+        sim_seen(w,
+                 read->range.server != 0 ? SIM_SEEN_READ_FOR_OTHER : SIM_SEEN_READ_OWN);
     }
     sim_short(w);
     dbr_core_job_done(w->nodes[i].core, DBR_JOB_LOG_READ, read, w->now);

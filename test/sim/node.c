@@ -139,9 +139,10 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     config->snapshot_threshold = 40;
     config->snapshot_trailing = 10;
     /* Most runs keep little log, so that members need snapshots. */
-    config->max_retained_log = w->config.max_retained_log != 0 ? w->config.max_retained_log
-                               : w->config.seed % 5 == 0       ? 1024 * 1024
-                                                               : 1;
+    config->max_retained_log = w->config.max_retained_log != 0
+                                   ? w->config.max_retained_log
+                               : w->config.seed % 5 == 0 ? 1024 * 1024
+                                                         : 1;
     config->log_cache_bytes = w->config.seed % 3 == 1 ? 8 * 1024 : 0;
     config->snapshot_chunk = 1024;
     config->snapshot_rate = 400 * 1024;

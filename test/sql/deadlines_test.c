@@ -69,10 +69,10 @@ static void a_member_without_a_leader_says_so(void **state)
 static void a_long_timeout_never_becomes_a_short_one_or_none(void **state)
 {
     (void)state;
-    assert_int_equal(dbr_deadline_left(DBR_TIME_NEVER, 5), DBR_NO_DEADLINE);
+    assert_int_equal(dbr_deadline_left(DBR_TIME_NEVER, 5), DEBROS_NO_DEADLINE);
     assert_int_equal(dbr_deadline_left(5, 6), 1);
     for (dbr_time now = 0; now < 3; now++) {
-        assert_int_equal(dbr_deadline_left(UINT32_MAX, now), DBR_NO_DEADLINE - 1);
+        assert_int_equal(dbr_deadline_left(UINT32_MAX, now), DEBROS_NO_DEADLINE - 1);
     }
 }
 

@@ -95,7 +95,7 @@ HEADER_FENCES = {
     'openssl/crypto.h': ['crypto'],
     'openssl/evp.h': ['crypto'],
     'raft.h': ['consensus'],
-    'pthread.h': ['driver', 'db', 'store', 'api'],
+    'pthread.h': ['driver', 'log', 'db', 'store', 'api'],
     'threads.h': [],  # pthread.h is the one in use
     'uthash.h': ['base'],
     'protobuf-c/protobuf-c.h': ['base'],
@@ -107,7 +107,7 @@ SYMBOL_FENCES = {
     r'sqlite3_': ['db', 'store'],
     r'(crypto|sodium|randombytes|EVP|OPENSSL|OSSL)_': ['crypto'],
     r'raft_': ['consensus'],
-    r'(pthread|thrd|mtx|cnd)_': ['driver', 'db', 'store', 'api'],
+    r'(pthread|thrd|mtx|cnd)_': ['driver', 'log', 'db', 'store', 'api'],
     r'(malloc|calloc|realloc|reallocarray|free|strdup|strndup|asprintf|vasprintf)$': ['base'],
 }
 

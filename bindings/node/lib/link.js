@@ -11,7 +11,7 @@ const CLOSED = 0; // debros_event_type: the last event of a subscription
 const AT_ONCE = 1024; // answers and events in one turn of the loop
 const ON_ITS_WAY = 1; // a status of blocking calls: no answer yet
 const MAX_PENDING = 4096; // the library's default limit
-const NO_DEADLINE = 2 ** 32 - 2; // DBR_NO_DEADLINE of the library
+const NO_DEADLINE = 2 ** 32 - 2; // DEBROS_NO_DEADLINE of the library
 const LEAVE_MS = 3000; // limit for waiting requests when the connection is closed
 
 function copyOf(value) {

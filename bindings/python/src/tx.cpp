@@ -66,7 +66,7 @@ py::object rollback(Connection &self, debros_tx id)
 
 std::chrono::milliseconds timeout_from(double seconds)
 {
-    const double no_deadline = UINT32_MAX - 1; // DBR_NO_DEADLINE of the library
+    const double no_deadline = DEBROS_NO_DEADLINE;
     if (!(seconds >= 0)) {
         throw debros::Error(DEBROS_EINVAL, "a timeout is a number of seconds, 0 or more");
     }
