@@ -41,6 +41,14 @@ void dbr_client_redirected(struct dbr_core *core, const struct dbr_peer_id *lead
             dbr_contacts_add(&core->client->contacts, &addrs[i]);
         }
     }
+    /* A leader that was slow is still better than a member that only sends us there. */
+    struct dbr_contact *named = dbr_contacts_find(&core->client->contacts, leader);
+    struct dbr_contact *asked =
+        dbr_contacts_find(&core->client->contacts, &core->client->route);
+    if (named != NULL && asked != NULL && !asked->votes &&
+        asked->suspect_until < named->suspect_until) {
+        asked->suspect_until = named->suspect_until;
+    }
     core->client->leader = *leader;
     core->client->grow_at = now;
     dbr_client_choose_route(core, now);

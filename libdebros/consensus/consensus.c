@@ -132,7 +132,11 @@ void dbr_consensus_applied(struct dbr_consensus *c, size_t n_entries, size_t byt
 void dbr_consensus_set_room(struct dbr_consensus *c, const struct dbr_disk_room *room,
                             const struct dbr_retention_limits *limits)
 {
+    uint64_t old = dbr_old_entries_size(&c->old, 0);
+    uint64_t retained = old < limits->excess_bytes ? old : limits->excess_bytes;
     c->room = *room;
+    c->room.free_bytes += retained;
+    c->room.returning_bytes += limits->excess_bytes - retained;
     c->retention.limits = *limits;
 }
 

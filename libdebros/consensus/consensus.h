@@ -47,8 +47,9 @@ struct dbr_divergence {
 
 /* The disk of a server. Followers tell it with each answer; see sql/room.h. */
 struct dbr_disk_room {
-    uint64_t free_bytes;    /* with what the log can give back */
+    uint64_t free_bytes;    /* with the log that is only retained */
     uint64_t owed_bytes;    /* of these, files will take so many without a new entry */
+    uint64_t returning_bytes; /* the next checkpoint frees so many more */
     uint64_t reserve_bytes; /* 0: nothing is known, as of a server before version 0.8 */
     uint64_t index;         /* the databases held this entry when it was measured */
     bool is_full;           /* it cannot write at all */
@@ -58,6 +59,7 @@ struct dbr_disk_room {
 struct dbr_retention_limits {
     uint64_t max_bytes;  /* until it is told: 0 */
     uint64_t room_bytes; /* that the whole log may have; until it is told: any */
+    uint64_t excess_bytes; /* by which it is larger than usual now */
 };
 
 struct dbr_consensus_config {
@@ -219,6 +221,7 @@ enum dbr_consensus_role {
 struct dbr_consensus_status {
     enum dbr_consensus_role role;
     bool ready; /* leads, and its own barrier has committed */
+    uint64_t id; /* of this server */
     uint64_t term;
     uint64_t leader;            /* server id, 0 unknown */
     const char *leader_address; /* "" unknown */
@@ -245,7 +248,7 @@ void dbr_consensus_status(const struct dbr_consensus *c,
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
 /* This server's own. That of another one is known to a leader while it answers, and does
- * not wait for a snapshot. */
+ * not wait for a snapshot. A server before 0.8 counts like this one. */
 struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id);
 /* When this server leads: whether `id` is far behind (lag.h); else false. */
 bool dbr_consensus_lags(const struct dbr_consensus *c, uint64_t id);

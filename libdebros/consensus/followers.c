@@ -63,5 +63,11 @@ struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64
     const struct dbr_follower *f = &all->items[at];
     bool is_silent =
         c->now - f->need.heard_at > (uint64_t)SILENT_ELECTIONS * c->config.election_ms;
-    return is_silent || f->need.is_restoring ? (struct dbr_disk_room){0} : f->room;
+    if (is_silent || f->need.is_restoring) {
+        return (struct dbr_disk_room){0};
+    }
+    bool tells_none = f->room.reserve_bytes == 0 && dbr_step_match_index(c, id) != 0;
+    struct dbr_disk_room room = tells_none ? c->room : f->room;
+    room.is_full = f->room.is_full;
+    return room;
 }

@@ -113,6 +113,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.busy = m->append_result.is_busy;
         result.free_bytes = m->append_result.room.free_bytes;
         result.owed_bytes = m->append_result.room.owed_bytes;
+        result.returning_bytes = m->append_result.room.returning_bytes;
         result.reserve_bytes = m->append_result.room.reserve_bytes;
         result.measured_index = m->append_result.room.index;
         result.full = m->append_result.room.is_full;
@@ -292,11 +293,12 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                     .is_busy = b->busy,
                                     .room = {.free_bytes = b->free_bytes,
                                              .owed_bytes = b->owed_bytes,
+                                             .returning_bytes = b->returning_bytes,
                                              .reserve_bytes = b->reserve_bytes,
                                              .index = b->measured_index,
                                              .is_full = b->full}};
     uint64_t all = b->rejected | b->differs | b->last_index | b->free_bytes |
-                   b->owed_bytes | b->reserve_bytes;
+                   b->owed_bytes | b->returning_bytes | b->reserve_bytes;
     return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
 }
 

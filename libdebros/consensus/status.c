@@ -32,6 +32,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
     *out = (struct dbr_consensus_status){
         .role = c->failed != 0 ? DBR_CONSENSUS_UNAVAILABLE : v->role,
         .ready = c->failed == 0 && dbr_repair_is_ready(c) && c->requests.transferee == 0,
+        .id = c->config.id,
         .term = v->term,
         .leader = v->leader,
         .leader_address =

@@ -4,6 +4,7 @@
 #include "core/applier.h"
 #include "core/frame.h"
 #include "sql/sql.h"
+#include "transfer/transfer.h"
 
 /* A leader with a full disk refuses all writes. The others may do without it. */
 static void hand_over(struct dbr_core *core, dbr_time now)
@@ -62,17 +63,23 @@ void dbr_disk_part_tell(struct dbr_core *core)
     const struct dbr_disk *disk = &core->disk->measured;
     bool is_full = disk->is_full || core->short_of == DEBROS_ENOSPC;
     uint64_t kept = disk->owed + disk->reserve;
+    uint64_t for_log = disk->free + disk->excess_log;
     /* The leader counts the changes that wait in tmp/ itself. */
     const struct dbr_disk_room room = {.free_bytes = disk->free + disk->temporary,
                                        .owed_bytes = disk->owed,
+                                       .returning_bytes = disk->excess_wal,
                                        .reserve_bytes = disk->reserve,
                                        .index = disk->index,
                                        .is_full = is_full};
     const struct dbr_retention_limits limits = {
         .max_bytes = max_retained(core),
-        .room_bytes = !is_full && disk->free > kept ? disk->free - kept : 0};
+        .room_bytes = !is_full && for_log > kept ? for_log - kept : 0,
+        .excess_bytes = disk->excess_log};
     if (core->consensus != NULL) {
         dbr_consensus_set_room(core->consensus, &room, &limits);
+    }
+    if (is_full && core->transfer != NULL) {
+        dbr_transfer_drop_copies(core->transfer);
     }
 }
 

@@ -6,7 +6,6 @@
 
 #define SECTOR_SIZE     4096
 #define TEMPORARY_TRIES 100
-#define TEMPORARY_STEP  (1u << 20) /* bytes between two looks at the disk */
 
 static struct vfs_file *self(sqlite3_file *base)
 {
@@ -99,7 +98,8 @@ static bool may_grow(const struct vfs_file *file, uint64_t end)
     const struct vfs_side *side = file->side;
     uint64_t before = atomic_load(&side->temporary_size);
     uint64_t more = end > file->size ? end - file->size : 0;
-    return (before + more) / TEMPORARY_STEP == before / TEMPORARY_STEP ||
+    uint64_t step = atomic_load(&side->vfs->kept_free) / 4 + 1; /* between two looks */
+    return (before + more) / step == before / step ||
            (side->applier && !side->vfs->is_proposing) ||
            dbr_vfs_has_room(side->vfs, more);
 }

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "internal.h"
 
-#define SLOW_MS 500u /* a quicker trial is not worth the search for copies */
+#define SLOW_MS 500u /* a quicker request has no copies, as a rule */
 
 bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                        struct dbr_apply_job *job)
@@ -21,6 +21,7 @@ bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
     if (execution->requests == NULL) {
         return false;
     }
+    dbr_arena_finish(&execution->refusals);
     for (item = batch->items.next; item != &batch->items; item = item->next, n++) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
         struct dbr_apply_request *request = &execution->requests[n];
@@ -28,6 +29,10 @@ bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
         request->key = p->transaction.key;
         request->has_time_limit = p->transaction.caller.kind == DBR_CALLER_TENANT;
         request->is_overdue = false;
+        request->refusal = NULL;
+        if (p->refusal != NULL) { /* without memory it runs again */
+            request->refusal = dbr_arena_strdup(&execution->refusals, p->refusal);
+        }
         atomic_init(&request->is_abandoned, false);
     }
     job->requests = execution->requests;
@@ -111,6 +116,25 @@ void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *
         dbr_sql_answer(sql, copy->stream, copy->remote_id, p->reply, now);
         dbr_sql_finish(sql, copy, NULL, now);
     }
+}
+
+bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
+                               const char *why, dbr_time now)
+{
+    bool is_slow = !p->is_local && (now - p->came_at >= SLOW_MS ||
+                                    sql->execution.need.bytes > DBR_ROOM_VITAL_MAX);
+    if (p->refusal != NULL || sql->feature_level < DBR_FEATURE_PAGES ||
+        dbr_sql_tx_step(p) == DBR_TX_TRY ||
+        !(is_slow || p->attempts > 0 || has_copy(sql, p))) {
+        return false;
+    }
+    for (struct dbr_pending *copy = sql->table; copy != NULL; copy = copy->hh.next) {
+        if (!copy->is_query && copy->refusal == NULL &&
+            dbr_sql_key_equal(&copy->transaction.key, &p->transaction.key)) {
+            copy->refusal = dbr_arena_strdup(&copy->arena, why);
+        }
+    }
+    return p->refusal != NULL;
 }
 
 void dbr_abandon_all(struct dbr_sql *sql)

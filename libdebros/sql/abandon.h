@@ -23,6 +23,11 @@ void dbr_abandon_one(struct dbr_sql *sql, struct dbr_pending *p);
  * that a client has sent meanwhile would run it again: they get this reply instead. */
 void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                                const struct dbr_pending *p, dbr_time now);
+/* A write is refused for room. If a copy of it could find room later, its client cannot
+ * be told that nothing has changed. True: so the next run of `p` puts the refusal into
+ * the log, where it holds for all copies. */
+bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
+                               const char *why, dbr_time now);
 /* This node stops, or leads no more. */
 void dbr_abandon_all(struct dbr_sql *sql);
 /* Whether `p`, or a copy of it, runs now. */

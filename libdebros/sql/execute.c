@@ -17,6 +17,7 @@ void dbr_sql_execution_init(struct dbr_sql_execution *execution)
 {
     *execution = (struct dbr_sql_execution){0};
     dbr_list_init(&execution->running);
+    dbr_arena_init(&execution->refusals, 0);
 }
 
 static struct dbr_sql_batch *running(const struct dbr_sql *sql)
@@ -32,6 +33,7 @@ void dbr_sql_execution_finish(struct dbr_sql *sql)
     dbr_apply_job_destroy(sql->execution.job);
     sql->execution.job = NULL;
     dbr_free(sql->execution.requests);
+    dbr_arena_finish(&sql->execution.refusals);
     if (batch != NULL) {
         dbr_list_remove(&batch->link);
         dbr_free(batch);
@@ -330,20 +332,26 @@ static void refuse_bad(struct dbr_sql *sql, const char *why, dbr_time now)
 /* ---- Room ------------------------------------------------------------------------- */
 
 /* A batch has the lowest rank of its requests. */
-static enum dbr_room_rank rank_of(const struct dbr_sql_batch *batch,
-                                  const struct dbr_room_need *need)
+static enum dbr_room_rank rank_of(struct dbr_sql *sql, const struct dbr_room_need *need)
 {
+    const struct dbr_sql_batch *batch = running(sql);
     enum dbr_room_rank rank = DBR_ROOM_VITAL;
+    if (dbr_list_is_empty(&batch->items) && need->bytes > DBR_ROOM_VITAL_MAX) {
+        return DBR_ROOM_SPARING; /* they have all ended meanwhile */
+    }
     for (const struct dbr_list *item = batch->items.next; item != &batch->items;
          item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
-        enum dbr_room_rank own = dbr_room_rank_of(&p->transaction, need);
+        enum dbr_room_rank own = p->refusal != NULL && need->bytes <= DBR_ROOM_VITAL_MAX
+                                     ? DBR_ROOM_VITAL
+                                     : dbr_room_rank_of(&p->transaction, need);
         rank = own > rank ? own : rank;
     }
     return rank;
 }
 
-/* If room is coming back, a write waits as long as it has run, and runs again. */
+/* While room is coming back, a write waits as long as it has run, and runs again. So does
+ * a write of the node itself: nobody could be told. */
 static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusal,
                       dbr_time now)
 {
@@ -355,9 +363,12 @@ static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusa
     if (!dbr_list_is_empty(&batch->items)) {
         struct dbr_pending *p =
             DBR_LIST_ENTRY(batch->items.next, struct dbr_pending, batch);
+        bool has_waited =
+            refusal->outlook == DBR_ROOM_COMES_BACK && p->room_waits++ >= ROOM_WAITS;
         if (p->transaction.for_user &&
-            (!refusal->may_pass || p->room_waits++ >= ROOM_WAITS)) {
+            (refusal->outlook == DBR_ROOM_LACKS || has_waited)) {
             dbr_sql_refuse_for_room(sql, p, refusal, now);
+            again_at = now;
         }
     }
     give_back(sql, again_at);
@@ -374,8 +385,7 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
     if (sql->route != DBR_SQL_ROUTE_SELF ||
         dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, job->need.bytes) ||
-        dbr_room_fits(&refusal, &room, rank_of(running(sql), &job->need),
-                      job->need.bytes)) {
+        dbr_room_fits(&refusal, &room, rank_of(sql, &job->need), job->need.bytes)) {
         return true;
     }
     sql->execution.is_cut = true; /* the next entry frees its pages */
@@ -390,7 +400,9 @@ static void fill_own_disk(struct dbr_sql *sql, dbr_time now)
     struct dbr_room_refusal refusal;
     dbr_room_look(&room, sql->config.consensus, &sql->debts);
     dbr_room_explain_own(&refusal, &room);
-    refusal.may_pass = dbr_consensus_release_log(sql->config.consensus);
+    if (dbr_consensus_release_log(sql->config.consensus)) {
+        refusal.outlook = DBR_ROOM_COMES_BACK;
+    }
     lack_room(sql, &refusal, now);
 }
 

@@ -293,6 +293,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->internal = ns[0] == '_';
     /* Members of earlier versions do not say for whom a command is. */
     p->transaction.for_user = ns[0] != '_' || frame->transaction.for_user;
+    p->came_at = now;
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;
@@ -419,7 +420,10 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
             dbr_sql_reason_of_text(frame->reply->status, frame->reply->detail);
     }
     p->state = DBR_PENDING_WAITING; /* for nothing: the peer has done its part */
-    if (p->attempts > 1 && !p->is_query && is_not_sent(frame->reply->status)) {
+    /* A refusal that is in the log holds for all copies. */
+    bool is_final = frame->reply->status == DEBROS_ENOSPC && frame->reply->index != 0;
+    if (p->attempts > 1 && !p->is_query && is_not_sent(frame->reply->status) &&
+        !is_final) {
         int reason = frame->reply->reason;
         dbr_sql_reply_fail(frame->reply, DEBROS_ETIMEDOUT,
                            "%s; it was sent before: the write may have happened or may "

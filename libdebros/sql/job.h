@@ -34,6 +34,7 @@ struct dbr_apply_request {
     struct dbr_sql_key key;
     bool has_time_limit; /* a tenant's */
     bool is_overdue;     /* the applier's: it has passed this limit */
+    const char *refusal; /* it does not run, and fails with this: a disk has no room */
     /* The one field that the node thread writes while the applier has the job. */
     atomic_bool is_abandoned;
 };
@@ -77,7 +78,9 @@ struct dbr_expiry {
 
 /* The disk of the node, in bytes; see store/disk.h. */
 struct dbr_disk {
-    uint64_t free;      /* with the log above its usual size */
+    uint64_t free;
+    uint64_t excess_log; /* above its usual size */
+    uint64_t excess_wal; /* that the databases give back when they are idle */
     uint64_t owed;      /* to the log's usual size, and to the next checkpoints */
     uint64_t temporary; /* of changes that are on their way to the databases */
     uint64_t reserve;

@@ -17,6 +17,8 @@ static const struct {
     {DEBROS_ESQL, DEBROS_REASON_OLD_VERSION, ": near \"@"},
     {DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES, "this statement writes"},
     {DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE, "there is no namespace "},
+    {DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, "the disk of the member "},
+    {DEBROS_ENOSPC, DEBROS_REASON_DATABASE_FULL, "the database of the namespace "},
     {DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE, "the transaction is larger"},
 };
 

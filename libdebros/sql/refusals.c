@@ -1,6 +1,7 @@
 /* Writes that the leader refuses before they run. */
 #include "base/exhaustion.h"
 #include "internal.h"
+#include "sql/abandon.h"
 
 #define ROOM_TELL_MS 60000u /* between two warnings */
 
@@ -94,18 +95,21 @@ bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
 void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
                              const struct dbr_room_refusal *refusal, dbr_time now)
 {
+    const char *why = p->refusal != NULL ? p->refusal : refusal->why;
     if (sql->room_told_at <= now) {
         sql->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
         dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql", "namespace %s: %s",
-                p->transaction.ns, refusal->why);
+                p->transaction.ns, why);
+    }
+    if (dbr_abandon_refuse_in_log(sql, p, why, now)) {
+        return;
     }
     if (p->attempts > 0) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
                          "a disk has no room to repeat the write; it was sent before, so "
                          "it may have happened");
     } else {
-        dbr_sql_fail_for(sql, p, now, DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, "%s",
-                         refusal->why);
+        dbr_sql_fail_for(sql, p, now, DEBROS_ENOSPC, DEBROS_REASON_DISK_FULL, "%s", why);
     }
 }
 

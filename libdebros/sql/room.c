@@ -7,6 +7,8 @@
 #include "sql/full.h"
 
 #define DEBT_BYTES (1u << 20) /* smaller debts share an item */
+#define TINY_BYTES (64u << 10) /* such a vital write never waits */
+#define LITTLE     16u /* such a part of the reserve covers what old figures do not show */
 
 /* ---- Writes ----------------------------------------------------------------------- */
 
@@ -80,23 +82,29 @@ void dbr_room_look(struct dbr_room *out, const struct dbr_consensus *consensus,
 {
     struct dbr_consensus_status status;
     dbr_consensus_status(consensus, &status);
-    out->voters[0] = (struct dbr_room_voter){
-        status.leader_address, dbr_consensus_room_of(consensus, status.leader)};
+    uint64_t self = status.id;
+    out->voters[0] = (struct dbr_room_voter){"", dbr_consensus_room_of(consensus, self)};
     out->n = 1;
     out->n_voters = 0;
     out->debts = debts;
     uint64_t paid = out->voters[0].disk.index;
+    if (debts->term != status.term) {
+        *debts = (struct dbr_room_debts){.term = status.term, .known_from = paid};
+    }
     for (size_t i = 0; i < status.n_servers; i++) {
         const struct dbr_server *server = &status.servers[i];
         struct dbr_disk_room disk = dbr_consensus_room_of(consensus, server->id);
         out->n_voters += server->role == DBR_SERVER_VOTER;
-        if (server->role == DBR_SERVER_VOTER && server->id != status.leader &&
-            disk.reserve_bytes != 0 && out->n < DBR_CONSENSUS_SERVERS_MAX) {
+        if (server->id == self) {
+            out->voters[0].address = server->address;
+        } else if (server->role == DBR_SERVER_VOTER && disk.reserve_bytes != 0 &&
+                   out->n < DBR_CONSENSUS_SERVERS_MAX) {
             out->voters[out->n++] = (struct dbr_room_voter){server->address, disk};
             paid = disk.index < paid ? disk.index : paid;
         }
     }
     while (debts->n > 0 && debts->items[0].index <= paid) {
+        debts->known_from = debts->items[0].index;
         remove_debt(debts, 0);
     }
 }
@@ -126,37 +134,78 @@ static void explain(struct dbr_room_refusal *out, const struct dbr_room_voter *v
                    voter->address, needs, room, voter->disk.reserve_bytes);
 }
 
-bool dbr_room_fits(struct dbr_room_refusal *out, const struct dbr_room *room,
-                   enum dbr_room_rank rank, uint64_t bytes)
+/* False: `out` says why. */
+static bool fits_at(struct dbr_room_refusal *out, const struct dbr_room *room,
+                    const struct dbr_room_voter *voter, enum dbr_room_rank rank,
+                    uint64_t bytes)
 {
-    size_t n_spare = room->n_voters > 0 ? (room->n_voters - 1) / 2 : 0;
-    for (size_t i = 0; rank != DBR_ROOM_VITAL && i < room->n; i++) {
+    char needs[40] = "some bytes";
+    uint64_t debts = debts_behind(room->debts, voter->disk.index);
+    uint64_t left = less(room_for(&voter->disk, rank), debts);
+    if (bytes < left) {
+        return true;
+    }
+    if (bytes > 0) {
+        (void)snprintf(needs, sizeof(needs), "%" PRIu64 " bytes", bytes);
+    }
+    struct dbr_disk_room later = voter->disk;
+    later.free_bytes += later.returning_bytes;
+    out->outlook = bytes >= room_for(&later, rank)        ? DBR_ROOM_LACKS
+                   : debts > later.reserve_bytes / LITTLE ? DBR_ROOM_NOT_KNOWN
+                                                          : DBR_ROOM_COMES_BACK;
+    explain(out, voter, needs, left);
+    return false;
+}
+
+static bool fits_all(struct dbr_room_refusal *out, const struct dbr_room *room,
+                     enum dbr_room_rank rank, uint64_t bytes)
+{
+    size_t n_fitting = 0;
+    size_t n_sure = 0;
+    for (size_t i = 0; i < room->n; i++) {
         const struct dbr_room_voter *voter = &room->voters[i];
-        uint64_t before = room_for(&voter->disk, rank);
-        uint64_t left = less(before, debts_behind(room->debts, voter->disk.index));
-        if (bytes < left) {
-            continue;
-        }
         /* One disk that others have filled must not keep anybody from making room. */
-        if (i > 0 && n_spare > 0 && (voter->disk.is_full || rank == DBR_ROOM_SMALL)) {
-            n_spare--;
-            continue;
+        bool is_filled = voter->disk.free_bytes + voter->disk.returning_bytes <
+                         voter->disk.reserve_bytes / 2;
+        bool may_lack =
+            i > 0 && (voter->disk.is_full || (rank == DBR_ROOM_SMALL && is_filled));
+        if (fits_at(out, room, voter, rank, bytes)) {
+            n_fitting++;
+            n_sure += voter->disk.index >= room->debts->known_from;
+        } else if (!may_lack) {
+            return false;
         }
-        char needs[40] = "some bytes";
-        if (bytes > 0) {
-            (void)snprintf(needs, sizeof(needs), "%" PRIu64 " bytes", bytes);
-        }
-        out->may_pass = bytes < before;
-        explain(out, voter, needs, left);
+    }
+    if (n_fitting < room->n && n_fitting <= room->n_voters / 2) {
+        return false;
+    }
+    if (n_sure <= room->n_voters / 2 &&
+        bytes > room->voters[0].disk.reserve_bytes / LITTLE) {
+        out->outlook = DBR_ROOM_NOT_KNOWN;
+        (void)snprintf(out->why, sizeof(out->why),
+                       "no majority of the voters has told its room yet");
         return false;
     }
     return true;
 }
 
+bool dbr_room_fits(struct dbr_room_refusal *out, const struct dbr_room *room,
+                   enum dbr_room_rank rank, uint64_t bytes)
+{
+    if (rank != DBR_ROOM_VITAL) {
+        return fits_all(out, room, rank, bytes);
+    }
+    /* If no room comes back, it is the only way out. The log and the WAL may hold it in
+     * the room that they have. */
+    return bytes <= TINY_BYTES || fits_all(out, room, DBR_ROOM_SMALL, bytes) ||
+           (out->outlook == DBR_ROOM_LACKS &&
+            bytes <= room->voters[0].disk.reserve_bytes / 4);
+}
+
 void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *room)
 {
     const struct dbr_room_voter *self = &room->voters[0];
-    out->may_pass = false;
+    out->outlook = DBR_ROOM_LACKS;
     explain(out, self, "more for its temporary files",
             room_for(&self->disk, DBR_ROOM_ORDINARY));
 }

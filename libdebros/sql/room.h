@@ -37,6 +37,9 @@ struct dbr_room_debts {
         struct dbr_room_need need;
     } items[DBR_ROOM_DEBTS]; /* the oldest first */
     size_t n;
+    uint64_t term;
+    uint64_t
+        known_from; /* the debts up to this index are forgotten, or another leader's */
 };
 
 struct dbr_room_voter {
@@ -53,7 +56,12 @@ struct dbr_room {
 };
 
 struct dbr_room_refusal {
-    bool may_pass; /* it would fit if the earlier entries were applied */
+    enum {
+        DBR_ROOM_LACKS,
+        DBR_ROOM_COMES_BACK, /* it may fit after the next checkpoint
+                              */
+        DBR_ROOM_NOT_KNOWN   /* voters are silent, or behind with large entries */
+    } outlook;
     char why[DBR_ROOM_WHY_SIZE];
 };
 

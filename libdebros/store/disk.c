@@ -52,6 +52,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
         if (ns->db->wal_pages > 0) {
             disk->owed += dbr_pages_missing_bytes(dbr_pages_of(ns->db));
         }
+        disk->excess_wal += dbr_shrink_excess(ns);
         if (is_unpaged) {
             (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n);
         }
@@ -73,7 +74,8 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
         config->disk_reserve != 0 ? config->disk_reserve : dbr_disk_reserve(space.total);
     store->measured_ms = now_ms;
     store->disk =
-        (struct dbr_disk){.free = space.free + at_least(log, usual) - usual,
+        (struct dbr_disk){.free = space.free,
+                          .excess_log = at_least(log, usual) - usual,
                           .owed = at_least(log, usual) - log,
                           .temporary = dbr_vfs_temporary_size(store->vfs),
                           .reserve = reserve,

@@ -237,6 +237,8 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job);
 bool dbr_apply_entries_quick(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job);
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job);
+/* The bytes of its WAL that go when it is idle. */
+uint64_t dbr_shrink_excess(const struct dbr_namespace *ns);
 /* After a checkpoint: cuts the WAL of a large change at once. */
 int dbr_shrink_wal(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail);

@@ -114,6 +114,20 @@ static void distrust(struct dbr_store *store)
     }
 }
 
+/* After a failed write SQLite keeps its temporary files until the connection is used
+ * again. Committed entries may need their room before that. */
+static void free_temporary(struct dbr_store *store, uint64_t index)
+{
+    debros_detail unused;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        if (ns->proposed_at == index - 1) { /* as the rollback leaves it */
+            ns->is_stale = true;
+            dbr_tx_drop(ns);
+            (void)dbr_namespace_renew(store, ns, &unused);
+        }
+    }
+}
+
 static int run_first(struct dbr_apply *a)
 {
     const struct dbr_apply_entry *entry = a->job->entries;
@@ -137,6 +151,9 @@ static int run_first(struct dbr_apply *a)
         dbr_apply_rollback(a);
         dbr_propose_drop(a->store, entry->index);
         dbr_apply_job_clear(a->job);
+    }
+    if (err == DEBROS_ENOSPC) {
+        free_temporary(a->store, entry->index);
     }
     dbr_arena_finish(&arena);
     return err;

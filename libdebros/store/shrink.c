@@ -43,6 +43,12 @@ static int shrink(struct dbr_store *store, struct dbr_namespace *ns,
                                 store->fs->root, ns->name, sqlite3_errstr(rc));
 }
 
+uint64_t dbr_shrink_excess(const struct dbr_namespace *ns)
+{
+    uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
+    return bytes > IDLE_WAL_MAX ? bytes : 0;
+}
+
 int dbr_shrink_wal(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail)
 {

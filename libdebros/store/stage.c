@@ -173,6 +173,13 @@ static int begin_stage(struct dbr_store *store, struct dbr_bulk_job *job)
     }
     err = err == 0 ? look_at_files(store) : err;
     job->offset = store->stage->offset;
+    uint64_t rest = store->stage->descriptor.total - job->offset;
+    if (err == 0 && rest > 0 && !dbr_vfs_has_room(store->vfs, rest)) {
+        return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
+                              "%s: no space left for %" PRIu64 " bytes beside the old "
+                              "databases: make room, or replace this member",
+                              fs->root, rest);
+    }
     return err == 0 ? 0
                     : dbr_detail_set(&job->detail, err, "%s/%s: %s", fs->root, path,
                                      debros_strerror(err));

@@ -442,6 +442,27 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     return err == 0 && is_alone ? dbr_apply_commit(a) : err;
 }
 
+/* The leader has run it before, and has found no room for it. */
+static int refuse(struct dbr_apply *a, const struct dbr_apply_item *item,
+                  struct dbr_namespace *ns)
+{
+    struct dbr_sql_reply *reply = NULL;
+    const char *why = item->request->refusal;
+    const struct dbr_request request = {
+        .index = item->index, .status = DEBROS_ENOSPC, .detail = dbr_bytes_str(why)};
+    int err = item->wanted ? dbr_apply_add_outcome(a, item, ns, &reply) : 0;
+    if (err != 0) {
+        return err;
+    }
+    if (reply != NULL) {
+        (void)dbr_sql_reply_fail(reply, DEBROS_ENOSPC, "%s", why);
+        reply->reason = DEBROS_REASON_DISK_FULL;
+    }
+    int rc = dbr_dedup_add(ns->db, &item->transaction->key, &request,
+                           oldest_kept(a, item, ns));
+    return rc == SQLITE_OK ? 0 : dbr_apply_trouble(a, ns, rc);
+}
+
 /* Answers with what `ns` remembers of indexes up to `max`. *known is false when that is
  * nothing. */
 static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
@@ -586,5 +607,9 @@ int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item
     if (err == 0 && !known && may_have_been_unknown(a, item, ns)) {
         err = recall(a, item, a->store->system, ns->created, &known);
     }
-    return err != 0 || known ? err : attempt_run(a, item, ns);
+    if (err != 0 || known) {
+        return err;
+    }
+    bool is_refused = item->request != NULL && item->request->refusal != NULL;
+    return is_refused ? refuse(a, item, ns) : attempt_run(a, item, ns);
 }

@@ -123,6 +123,19 @@ void dbr_transfer_ask(struct dbr_transfer *t, uint64_t index, dbr_time now)
     }
 }
 
+void dbr_transfer_drop_copies(struct dbr_transfer *t)
+{
+    for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
+        struct dbr_copy *copy = &t->sender.copies[i];
+        if (copy->state == DBR_COPY_COPYING) {
+            offer(t, DEBROS_ENOSPC, NULL);
+        }
+        if (copy->state == DBR_COPY_COPYING || copy->state == DBR_COPY_READY) {
+            drop(t, copy);
+        }
+    }
+}
+
 static void give_copy_job(struct dbr_transfer *t, struct dbr_copy *copy)
 {
     struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_COPY);

@@ -22,7 +22,12 @@ static void only_a_leader_has_followers(void **state)
 static void room_travels_with_answers_and_ends_with_the_term(void **state)
 {
     (void)state;
-    const struct dbr_disk_room room = {5000, 20, 300, 7, true};
+    const struct dbr_disk_room room = {.free_bytes = 5000,
+                                       .owed_bytes = 20,
+                                       .returning_bytes = 40,
+                                       .reserve_bytes = 300,
+                                       .index = 7,
+                                       .is_full = true};
     struct rig follower;
     struct rig leader;
     rig_begin(&follower, 3, 0);
@@ -35,7 +40,8 @@ static void room_travels_with_answers_and_ends_with_the_term(void **state)
     assert_int_equal(rig_recv(&leader, 3, &answer), 0);
     struct dbr_disk_room heard = dbr_consensus_room_of(leader.c, 3);
     assert_true(heard.free_bytes == 5000 && heard.reserve_bytes == 300 &&
-                heard.index == 7 && heard.is_full && heard.owed_bytes == 20);
+                heard.index == 7 && heard.is_full && heard.owed_bytes == 20 &&
+                heard.returning_bytes == 40);
     for (int i = 0; i < 31; i++) {
         assert_int_equal(dbr_consensus_room_of(leader.c, 3).free_bytes, 5000);
         assert_int_equal(rig_result(&leader, 2, 2, 0, 2), 0);

@@ -109,12 +109,46 @@ static void a_set_is_seen_when_it_is_shown(void **state)
     db_close(&f);
 }
 
+/* 24 MiB, of which 8 are in tmp/. The disk fills on the way. */
+static void a_large_set_is_never_twice_on_the_disk(void **state)
+{
+    (void)state;
+    const uint32_t n = 6144;
+    struct db_fixture f;
+    struct dbr_page_set set;
+    uint8_t data[DBR_PAGE_SIZE];
+    pages_open(&f, "CREATE TABLE t(a)");
+    struct dbr_pages *pages = dbr_pages_of(f.db);
+    uint64_t empty = sim_disk_used(f.disk);
+    dbr_page_set_init(&set, pages->side);
+    for (uint32_t i = 3; i <= n; i++) {
+        memset(data, (int)(i % 251), sizeof(data));
+        assert_int_equal(dbr_page_set_write(&set, i, data), SQLITE_OK);
+    }
+    assert_true(dbr_page_set_is_large(&set));
+    for (uint64_t mib = 8; mib < 24; mib += 5) {
+        sim_disk_set_size(f.disk, empty + (mib << 20));
+        assert_int_equal(dbr_pages_move(pages, &set, n), SQLITE_FULL);
+        assert_int_equal(pages_count(pages, DBR_PAGES_COMMITTED), 2);
+    }
+    sim_disk_set_size(f.disk, empty + (25 << 20));
+    assert_int_equal(dbr_pages_move(pages, &set, n), SQLITE_OK);
+    dbr_pages_show(pages);
+    assert_int_equal(pages_count(pages, DBR_PAGES_COMMITTED), n);
+    for (uint32_t i = 3; i <= n; i++) {
+        assert_int_equal(read_word(pages, DBR_PAGES_COMMITTED, i), i % 251);
+    }
+    dbr_page_set_clear(&set);
+    db_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_is_as_the_entries_below_left_it),
         cmocka_unit_test(free_pages_are_not_used),
         cmocka_unit_test(a_set_is_seen_when_it_is_shown),
+        cmocka_unit_test(a_large_set_is_never_twice_on_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,6 +60,7 @@ struct sim_disk {
     struct change *changes, **changes_tail;
     struct dbr_file *files;
     uint64_t size; /* 0: no limit */
+    uint64_t least_free;
     uint64_t ops;
     uint64_t fail_in, fail_sync_in, crash_in; /* UINT64_MAX: never */
     int fail_err;
@@ -462,11 +463,17 @@ static uint64_t count_used(const struct sim_disk *disk)
 }
 
 /* Whether the file may be `len` bytes long. */
-static bool fits(const struct sim_disk *disk, const struct dbr_file *file, uint64_t len)
+static bool fits(struct sim_disk *disk, const struct dbr_file *file, uint64_t len)
 {
     uint64_t had = file->inode->now.len;
-    return len <= had || (!disk->is_full && (disk->size == 0 ||
-                                             count_used(disk) + len - had <= disk->size));
+    if (len <= had || disk->is_full || disk->size == 0) {
+        return len <= had || !disk->is_full;
+    }
+    uint64_t used = count_used(disk) + len - had;
+    if (used <= disk->size && disk->size - used < disk->least_free) {
+        disk->least_free = disk->size - used;
+    }
+    return used <= disk->size;
 }
 
 static int sim_space(struct dbr_fs *fs, struct dbr_fs_space *out)
@@ -775,7 +782,12 @@ void sim_disk_count_reads(struct sim_disk *disk)
 
 void sim_disk_set_size(struct sim_disk *disk, uint64_t bytes)
 {
-    disk->size = bytes;
+    disk->size = disk->least_free = bytes;
+}
+
+uint64_t sim_disk_least_free(const struct sim_disk *disk)
+{
+    return disk->least_free;
 }
 
 uint64_t sim_disk_used(struct sim_disk *disk)

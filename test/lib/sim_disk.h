@@ -34,6 +34,8 @@ void sim_disk_set_full(struct sim_disk *disk, bool is_full);
 void sim_disk_set_size(struct sim_disk *disk, uint64_t bytes);
 /* Bytes of all files, also of open ones without a name. */
 uint64_t sim_disk_used(struct sim_disk *disk);
+/* The fewest bytes that were free since the size was set. */
+uint64_t sim_disk_least_free(const struct sim_disk *disk);
 
 /* The power goes. Every operation fails until revive. */
 void sim_disk_crash(struct sim_disk *disk);

@@ -85,6 +85,34 @@ class DiskFull(NodesCase):
             load.more()
         self.check(load)
 
+    def refuses(self, sql):
+        done = self.cluster.run(2, "query", "--timeout", "60s", sql)
+        if done.returncode != 0:
+            self.assertEqual(done.returncode, 5, done.stderr)
+            self.assertRegex(done.stderr, r"the disk of the member \w+ has no room")
+        return done.returncode != 0
+
+    def test_own_data_fills_no_disk(self):
+        """Writes are refused in time, and the reserve lets the operator make room."""
+        insert = ("INSERT INTO big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+                  "FROM n LIMIT {}) SELECT randomblob(900) FROM n")
+        self.cluster.query(1, "CREATE TABLE big(b)")
+        self.assertEqual(self.cluster.run(1, "ns", "create", "other").returncode, 0)
+        for rows in (100000, 4000, 400, 40):
+            for _ in range(100):
+                if self.refuses(insert.format(rows)):
+                    break
+            else:
+                self.fail(f"{rows} rows always fit")
+        self.assertTrue(self.refuses("UPDATE big SET b = randomblob(900)"))
+        for command in (["query", "DELETE FROM big WHERE rowid % 50 = 0"],
+                        ["ns", "drop", "other", "--yes"], ["query", "DROP TABLE big"],
+                        ["query", "VACUUM"], ["query", "CREATE TABLE big(b)"]):
+            done = self.cluster.run(3, *command)
+            self.assertEqual(done.returncode, 0, (command, done.stderr))
+        eventually(lambda: not self.refuses(insert.format(4000)))
+        self.cluster.query(1, "DROP TABLE big")
+
     def test_all_disks(self):
         self.fill_and_empty(*self.cluster.numbers())
 

@@ -146,6 +146,18 @@ void sim_apply_done(struct sim_world *w, int i)
     if (job->is_partial) {
         sim_seen(w, SIM_SEEN_PARTS);
     }
+    bool lacks_room = job->status == DEBROS_ENOSPC && job->type == DBR_APPLY_ENTRIES;
+    if (lacks_room != node->apply_lacks_room) {
+        node->apply_lacks_room = lacks_room;
+        dbr_core_short(node->core, lacks_room || node->was_full ? DEBROS_ENOSPC : 0,
+                       w->now);
+        sim_drain(w, i);
+    }
+    if (w->config.disk_size != 0) {
+        sim_trace(w, "n%d uses %llu bytes; free %llu, owed %llu", i,
+                  (unsigned long long)sim_disk_used(node->disk),
+                  (unsigned long long)job->disk.free, (unsigned long long)job->disk.owed);
+    }
     if (dbr_is_exhaustion(job->status) && job->type != DBR_APPLY_FREEZE &&
         job->type != DBR_APPLY_EXECUTE) {
         job->status = 0;

@@ -20,6 +20,11 @@ if get_option('b_sanitize') == 'none'
 endif
 test('sim-bare-library-fails', sim_test, suite: 'sim', timeout: 600,
   args: ['--bare', '--nodes', '3', '--count', '200'])
+# Large writes on small disks. `room_sim --nodes N --first S --verbose` replays one run.
+room_sim = executable('room_sim', 'room_sim.c', dependencies: dep_sim)
+foreach nodes : ['1', '3']
+  test('sim-room-' + nodes, room_sim, suite: 'sim', timeout: 300, args: ['--nodes', nodes, '--count', '4'])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', '6'])

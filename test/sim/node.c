@@ -2,6 +2,7 @@
 
 #include "look.h"
 
+#define LOG_BYTES (128 * 1024)
 #define LOOK_EACH 4 /* starts */
 
 int64_t sim_wall(const struct sim_world *w, int i)
@@ -33,7 +34,7 @@ static void end_node(struct sim_world *w, int i)
     node->is_stopping = false;
     node->restart_planned = false;
     node->is_doomed = false;
-    node->was_full = false;
+    node->was_full = node->apply_lacks_room = false;
     node->leads = false;
     node->term = 0;
     node->n_voters = 0;
@@ -94,7 +95,7 @@ static int open_store(struct sim_world *w, int i)
     dbr_store_config_default(&config);
     config.fs = sim_disk_fs(node->disk);
     config.segment_size = 64 * 1024;
-    config.log_bytes = 128 * 1024;
+    config.log_bytes = LOG_BYTES;
     config.bulk_step = 64 * 1024;
     config.bulk_sync = 8 * 1024;
     config.n_readers = 1;
@@ -144,8 +145,12 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
                                : w->config.seed % 5 == 0 ? 1024 * 1024
                                                          : 1;
     config->log_cache_bytes = w->config.seed % 3 == 1 ? 8 * 1024 : 0;
-    config->snapshot_chunk = 1024;
-    config->snapshot_rate = 400 * 1024;
+    if (w->config.disk_size != 0) { /* these runs have megabytes */
+        config->snapshot_bytes = LOG_BYTES * 5 / 8;
+    } else {
+        config->snapshot_chunk = 1024;
+        config->snapshot_rate = 400 * 1024;
+    }
     config->logger = &w->logger;
     config->bare = w->config.bare;
     config->mdns = w->config.mdns;

@@ -241,6 +241,7 @@ struct sim_node {
     bool restart_planned;
     bool is_doomed; /* it has met the failpoint */
     bool was_full;  /* its log waits for room */
+    bool apply_lacks_room;
     char *invite;
     struct dbr_multiaddr members[8];
     size_t n_members;

@@ -3,7 +3,7 @@ test_programs += {'sql_tests': {
   'files': ['abandon', 'answers', 'authorize', 'change', 'codec', 'codec_pb', 'codec_reply', 'codec_statement',
             'connection_state',
             'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'full', 'job', 'kv_history', 'leader',
-            'near', 'opcode', 'outcomes', 'pending', 'reason', 'refusals', 'sql', 'token', 'tx', 'types', 'unequal',
+            'near', 'opcode', 'outcomes', 'pending', 'reason', 'refusals', 'room', 'sql', 'token', 'tx', 'types', 'unequal',
             'upstream', 'watch'],
   'include_directories': lib_sql.private_dir_include(), 'dependencies': dep_sim,
   'run': {'timeout': 120}}}

@@ -8,7 +8,7 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 # For the thread sanitizer.
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
-  'files': ['ahead', 'apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'encode',
+  'files': ['ahead', 'apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'disk', 'encode',
             'erase', 'flush', 'freeze', 'image', 'keep', 'namespace', 'peer_cache_rows', 'propose', 'query',
             'replicate', 'reserve', 'shrink', 'snapfile', 'stage', 'store', 'sums', 'transaction', 'vacuum'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},

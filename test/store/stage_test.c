@@ -175,7 +175,7 @@ static void a_full_disk_is_waited_for(void **state)
     assert_int_equal(receive(&p, 20000), 0);
     sim_disk_set_full(p.to.disk, true);
     assert_int_equal(receive(&p, UINT64_MAX), DEBROS_ENOSPC);
-    assert_non_null(strstr(p.to.bulk->detail.text, "db/in-"));
+    assert_non_null(strstr(p.to.bulk->detail.text, "no space left"));
     sim_disk_set_full(p.to.disk, false);
     assert_int_equal(receive(&p, UINT64_MAX), 0);
     assert_int_equal(fixture_verify(&p.to), 0);
@@ -221,6 +221,19 @@ static void an_old_beginning_goes_at_the_start(void **state)
     pair_finish(&p);
 }
 
+static void what_cannot_fit_is_not_begun(void **state)
+{
+    (void)state;
+    struct pair p;
+    size_t len = 0;
+    pair_init(&p);
+    sim_disk_set_size(p.to.disk, sim_disk_used(p.to.disk) + p.d.total - 1);
+    assert_int_equal(receive(&p, UINT64_MAX), DEBROS_ENOSPC);
+    assert_non_null(strstr(p.to.bulk->detail.text, "replace this member"));
+    assert_null(staged(&p, 0, &len));
+    pair_finish(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +246,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_is_waited_for),
         cmocka_unit_test(what_no_node_has_is_refused),
         cmocka_unit_test(an_old_beginning_goes_at_the_start),
+        cmocka_unit_test(what_cannot_fit_is_not_begun),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

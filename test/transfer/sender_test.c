@@ -153,6 +153,20 @@ static void a_receiver_of_0_7_is_served(void **state)
     rig_finish(&rig);
 }
 
+static void a_full_disk_takes_the_copies(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_init(&rig, NULL);
+    rig_offer(&rig);
+    dbr_transfer_drop_copies(rig.from.t);
+    rig_fetch(&rig);
+    rig_run(&rig, 1000);
+    assert_int_equal(rig.from.n_bulk[DBR_BULK_DROP], 1);
+    assert_int_equal(rig.to.status, DEBROS_ENOTFOUND);
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -163,6 +177,7 @@ int main(void)
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(too_much_at_once_is_refused),
         cmocka_unit_test(a_receiver_of_0_7_is_served),
+        cmocka_unit_test(a_full_disk_takes_the_copies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,95 @@
+/* Disks that something else fills, in a cluster of three. */
+#include "fixture.h"
+
+#include "core/request.h"
+
+#define MIB ((uint64_t)1 << 20)
+#define LARGE                                                                            \
+    "INSERT INTO big WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "    \
+    "LIMIT 1000) SELECT randomblob(1000) FROM n"
+
+static struct fixture f;
+static int leader;
+
+/* Members measure their disks each second. */
+static void leave_free(int node, uint64_t bytes)
+{
+    struct sim_disk *disk = f.world.nodes[node].disk;
+    sim_disk_set_size(disk, sim_disk_used(disk) + bytes);
+    sim_step_until(&f.world, f.world.now + 3000);
+}
+
+static void begin(void)
+{
+    fixture_up(&f, 3);
+    leader = fixture_leader(&f);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_EXEC, "CREATE TABLE big(b)"), 0);
+}
+
+static void a_refusal_names_the_member_and_changes_nothing(void **state)
+{
+    (void)state;
+    char name[DBR_PEER_ID_TEXT_SIZE];
+    begin();
+    int small = (leader + 1) % 3;
+    leave_free(small, 2 * MIB);
+    struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_EXEC, LARGE, 10000);
+    assert_int_equal(op->request.status, DEBROS_ENOSPC);
+    assert_int_equal(op->request.reason, DEBROS_REASON_DISK_FULL);
+    assert_non_null(
+        strstr(op->request.detail, dbr_peer_id_text(&f.world.nodes[small].id, name)));
+    sim_op_free(op);
+    assert_int_equal(fixture_number(&f, small, "SELECT count(*) FROM big"), 0);
+    leave_free(small, 20 * MIB);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    assert_int_equal(fixture_number(&f, small, "SELECT count(*) FROM big"), 1000);
+    fixture_down(&f);
+}
+
+static void a_leader_with_a_full_disk_hands_over(void **state)
+{
+    (void)state;
+    begin();
+    leave_free(leader, 1000);
+    assert_int_not_equal(fixture_leader(&f), leader);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    leave_free(leader, 20 * MIB);
+    sim_step_until(&f.world, f.world.now + 10000);
+    assert_int_equal(fixture_number(&f, leader, "SELECT count(*) FROM big"), 1000);
+    fixture_down(&f);
+}
+
+static void the_reserve_is_for_deletions(void **state)
+{
+    (void)state;
+    begin();
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    }
+    sim_step_until(&f.world, f.world.now + 5000);
+    for (int i = 0; i < 3; i++) {
+        leave_free(i, MIB / 2);
+    }
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC,
+                                    "INSERT INTO big VALUES(zeroblob(9000))"),
+                     DEBROS_ENOSPC);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC,
+                                    "DELETE FROM big WHERE rowid < 50"),
+                     0);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, "DELETE FROM big"),
+                     0);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, "VACUUM"), 0);
+    sim_step_until(&f.world, f.world.now + 5000);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    fixture_down(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_refusal_names_the_member_and_changes_nothing),
+        cmocka_unit_test(a_leader_with_a_full_disk_hands_over),
+        cmocka_unit_test(the_reserve_is_for_deletions),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
