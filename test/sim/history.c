@@ -53,8 +53,10 @@ void sim_history_ran(struct sim_world *w, const struct dbr_apply_job *job)
     *run = (struct sim_run){.index = entry->index, .term = entry->term};
     dbr_buf_add(&run->data, entry->data.data, entry->data.len);
     for (size_t i = 0; i < job->n_requests; i++) {
-        uint8_t is_abandoned = atomic_load(&job->requests[i].is_abandoned);
-        dbr_buf_add(&run->left_out, &is_abandoned, 1);
+        uint8_t fate = atomic_load(&job->requests[i].is_abandoned) ? SIM_RUN_ABANDONED
+                       : job->requests[i].refusal != NULL          ? SIM_RUN_REFUSED
+                                                                   : SIM_RUN_DONE;
+        dbr_buf_add(&run->fates, &fate, 1);
     }
 }
 
@@ -78,9 +80,10 @@ static int decode_run(const struct sim_world *w, uint64_t index, uint64_t term,
         dbr_arena_calloc(arena, entry->n_transactions + 1, sizeof(*kept));
     size_t n = 0;
     for (size_t k = 0; k < entry->n_transactions; k++) {
-        if (k >= run->left_out.len || run->left_out.data[k] == 0) {
-            kept[n++] = entry->transactions[k];
-        }
+        uint8_t fate = k < run->fates.len ? run->fates.data[k] : SIM_RUN_DONE;
+        kept[n] = entry->transactions[k];
+        kept[n].n_statements = fate == SIM_RUN_REFUSED ? 0 : kept[n].n_statements;
+        n += fate != SIM_RUN_ABANDONED;
     }
     entry->transactions = kept;
     entry->n_transactions = n;
@@ -91,7 +94,7 @@ void sim_history_finish(struct sim_world *w)
 {
     for (size_t i = 0; i < w->n_runs; i++) {
         dbr_buf_finish(&w->runs[i].data);
-        dbr_buf_finish(&w->runs[i].left_out);
+        dbr_buf_finish(&w->runs[i].fates);
     }
     free(w->runs);
     for (size_t i = 0; i < w->n_entries; i++) {

@@ -219,8 +219,9 @@ struct sim_run {
     uint64_t index;
     uint64_t term;
     struct dbr_buf data;
-    struct dbr_buf left_out; /* a byte for each transaction: nobody waited for it */
+    struct dbr_buf fates; /* a byte for each transaction: */
 };
+enum { SIM_RUN_DONE, SIM_RUN_ABANDONED, SIM_RUN_REFUSED /* only its key counts */ };
 
 struct sim_node {
     struct dbr_core *core;
