@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "internal.h"
 
-#define SLOW_MS 500u /* a quicker request has no copies, as a rule */
+#define SLOW_MS 500u /* a quicker trial is not worth the search for copies */
 
 bool dbr_abandon_begin(struct dbr_sql *sql, const struct dbr_sql_batch *batch,
                        struct dbr_apply_job *job)
@@ -119,13 +119,11 @@ void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *
 }
 
 bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
-                               const char *why, dbr_time now)
+                               const char *why)
 {
-    bool is_slow = !p->is_local && (now - p->came_at >= SLOW_MS ||
-                                    sql->execution.need.bytes > DBR_ROOM_VITAL_MAX);
     if (p->refusal != NULL || sql->feature_level < DBR_FEATURE_PAGES ||
         dbr_sql_tx_step(p) == DBR_TX_TRY ||
-        !(is_slow || p->attempts > 0 || has_copy(sql, p))) {
+        !(p->transaction.is_repeated || p->attempts > 0 || has_copy(sql, p))) {
         return false;
     }
     for (struct dbr_pending *copy = sql->table; copy != NULL; copy = copy->hh.next) {

@@ -27,7 +27,7 @@ void dbr_abandon_answer_copies(struct dbr_sql *sql, const struct dbr_sql_batch *
  * be told that nothing has changed. True: so the next run of `p` puts the refusal into
  * the log, where it holds for all copies. */
 bool dbr_abandon_refuse_in_log(struct dbr_sql *sql, struct dbr_pending *p,
-                               const char *why, dbr_time now);
+                               const char *why);
 /* This node stops, or leads no more. */
 void dbr_abandon_all(struct dbr_sql *sql);
 /* Whether `p`, or a copy of it, runs now. */

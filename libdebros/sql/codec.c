@@ -228,6 +228,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.hops = hops;
     frame.confirmed = transaction->confirmed;
     frame.for_user = transaction->for_user;
+    frame.repeated_write = transaction->is_repeated;
     frame.caller = id_of(&transaction->caller);
     frame.caller_kind = transaction->caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;
@@ -332,6 +333,7 @@ int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
         err = dbr_sql_pb_read_transaction(&out->transaction, arena, frame->exec, false);
         out->transaction.confirmed = frame->confirmed;
         out->transaction.for_user = frame->for_user;
+        out->transaction.is_repeated = frame->repeated_write;
         out->transaction.caller = caller;
         return err;
     case DBR_PB__FRAME__BODY_QUERY:

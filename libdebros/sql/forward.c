@@ -59,6 +59,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
+        t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }
     return send_frame(sql, stream, &frame, now);
@@ -293,7 +294,6 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->internal = ns[0] == '_';
     /* Members of earlier versions do not say for whom a command is. */
     p->transaction.for_user = ns[0] != '_' || frame->transaction.for_user;
-    p->came_at = now;
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;

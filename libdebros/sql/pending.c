@@ -11,6 +11,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->key = from->key;
     to->confirmed = from->confirmed;
     to->for_user = from->for_user;
+    to->is_repeated = from->is_repeated;
     to->caller = from->caller;
     to->ns = dbr_arena_strdup(&p->arena, from->ns);
     to->statements = statements;

@@ -44,7 +44,6 @@ struct dbr_pending {
     uint64_t remote_id;
     uint32_t hops;
     const char *refusal; /* for room: its next run only notes that; see abandon.h */
-    dbr_time came_at;    /* of a peer's request */
     dbr_time deadline;
     dbr_time gives_up_at; /* without a deadline and a route; 0: not known yet */
     dbr_time retry_at;

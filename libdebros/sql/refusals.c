@@ -101,7 +101,7 @@ void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
         dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql", "namespace %s: %s",
                 p->transaction.ns, why);
     }
-    if (dbr_abandon_refuse_in_log(sql, p, why, now)) {
+    if (dbr_abandon_refuse_in_log(sql, p, why)) {
         return;
     }
     if (p->attempts > 0) {

@@ -57,6 +57,7 @@ struct dbr_sql_transaction {
     /* On the way to the leader, and never in the log: */
     uint64_t confirmed; /* the client has the answers to all its writes below it */
     bool for_user;      /* somebody waits for it who can be told to try later */
+    bool is_repeated;   /* it was sent before: there may be copies of it */
     struct dbr_caller caller;
     bool is_restricted; /* the leader has found that the caller is not an admin */
     const char *ns;
