@@ -63,6 +63,7 @@ struct dbr_log {
     size_t cap_segments;
     uint64_t segments_size;
     _Atomic uint64_t total_size; /* with the spare */
+    atomic_bool is_short;        /* dbr_log_set_short() */
     pthread_mutex_t lock;        /* of `runs` */
     struct dbr_log_runs runs;
     struct dbr_log_spare spare;

@@ -12,6 +12,7 @@
 
 #define DBR_LOG_FOLDER  "log"
 #define DBR_LOG_OLD_MAX 500000u /* entries below the snapshot that a start keeps */
+#define DBR_LOG_LEAN    (256u << 10) /* empty bytes of a segment on a full disk */
 
 struct dbr_log;
 
@@ -30,9 +31,14 @@ int dbr_log_write(struct dbr_log *log, const struct dbr_log_op *ops,
  * sync. */
 int dbr_log_write_while(struct dbr_log *log, const struct dbr_log_op *ops,
                         void (*run)(void *data), void *data, debros_detail *detail);
+/* Before the first write: gives back the end of the last segment, which is empty. */
+int dbr_log_cut_unused(struct dbr_log *log, debros_detail *detail);
 
 /* Any thread: */
 
+/* While the disk is short of room, new segments are small and are not made ahead. */
+void dbr_log_set_short(struct dbr_log *log, bool is_short);
+bool dbr_log_has(struct dbr_log *log, uint64_t index);
 /* Fills the job's outputs. */
 void dbr_log_read(struct dbr_log *log, struct dbr_log_read *read);
 /* Bytes of all segments, and of the next one. */

@@ -16,6 +16,12 @@ static bool find_run(struct dbr_log *log, struct dbr_log_run *out, uint64_t inde
     return found;
 }
 
+bool dbr_log_has(struct dbr_log *log, uint64_t index)
+{
+    struct dbr_log_run run;
+    return find_run(log, &run, index);
+}
+
 /* Fills `bytes` with the unmasked records of the run. */
 static int read_run(struct dbr_fs *fs, struct dbr_buf *bytes, const char *path,
                     const struct dbr_log_run *run)

@@ -1,5 +1,6 @@
 #include "internal.h"
 
+#include "base/detail.h"
 #include "base/failpoint.h"
 
 #define SPARE_PATH DBR_LOG_FOLDER "/spare"
@@ -7,6 +8,7 @@
 #define ZERO_MIN   65536u     /* zeroed after each batch at least */
 #define ZERO_MAX   (1u << 20) /* and at most */
 #define SYNC_EVERY (1u << 20) /* bytes that may wait for a sync */
+#define BLOCK      4096u
 
 static int spare_open(struct dbr_log *log)
 {
@@ -53,7 +55,7 @@ static int spare_fill(struct dbr_log *log, uint64_t size)
 
 void dbr_log_spare_step(struct dbr_log *log, size_t written)
 {
-    if (log->spare.given_up ||
+    if (log->spare.given_up || atomic_load(&log->is_short) ||
         (log->spare.file != NULL && log->spare.synced >= log->segment_size)) {
         return;
     }
@@ -71,13 +73,32 @@ void dbr_log_spare_step(struct dbr_log *log, size_t written)
     }
 }
 
+static uint64_t whole_blocks(uint64_t bytes)
+{
+    return (bytes + BLOCK - 1) / BLOCK * BLOCK;
+}
+
+/* The batch may be the one that lets old segments go, so it must fit if it can. */
+static uint64_t size_for(struct dbr_log *log, size_t needed)
+{
+    struct dbr_fs_space space;
+    uint64_t size = log->segment_size;
+    if (atomic_load(&log->is_short) && log->fs->ops->space(log->fs, &space) == 0) {
+        uint64_t more = space.free > needed ? (space.free - needed) / 4 : 0;
+        more = more < DBR_LOG_LEAN ? more : DBR_LOG_LEAN;
+        uint64_t lean = whole_blocks(needed + more);
+        size = lean < size ? lean : size;
+    }
+    return needed > size ? needed : size;
+}
+
 int dbr_log_spare_take(struct dbr_log *log, struct dbr_file **out, uint64_t *size,
                        uint64_t number, size_t needed)
 {
     DBR_FAILPOINT("log.log_spare.take");
     char path[DBR_PATH_MAX];
     const struct dbr_fs_ops *ops = log->fs->ops;
-    uint64_t target = needed > log->segment_size ? needed : log->segment_size;
+    uint64_t target = size_for(log, needed);
     int err = spare_open(log);
     if (err == 0) {
         err = spare_fill(log, target);
@@ -114,4 +135,33 @@ void dbr_log_spare_drop(struct dbr_log *log)
         log->spare = (struct dbr_log_spare){0};
     }
     (void)log->fs->ops->remove(log->fs, SPARE_PATH);
+}
+
+void dbr_log_set_short(struct dbr_log *log, bool is_short)
+{
+    atomic_store(&log->is_short, is_short);
+}
+
+/* Only zeroes go, so a crash may leave either size. */
+int dbr_log_cut_unused(struct dbr_log *log, debros_detail *detail)
+{
+    uint64_t size = whole_blocks(log->offset + DBR_LOG_LEAN);
+    if (log->file == NULL || size >= log->size) {
+        return 0;
+    }
+    struct dbr_log_segment *last = &log->segments[log->n_segments - 1];
+    int err = log->fs->ops->truncate(log->fs, log->file, size);
+    if (err == DEBROS_ENOSPC) {
+        return 0; /* a file system that copies on write needs room even for that */
+    }
+    if (err != 0) {
+        char path[DBR_PATH_MAX];
+        dbr_log_path(path, last->number);
+        return dbr_detail_set(detail, err, "%s/%s: cannot be cut: %s", log->fs->root,
+                              path, debros_strerror(err));
+    }
+    log->segments_size -= log->size - size;
+    last->size = log->size = size;
+    atomic_store(&log->total_size, log->segments_size);
+    return 0;
 }
