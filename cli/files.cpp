@@ -70,7 +70,7 @@ void throw_errno(const std::string &what, const std::string &path, int code)
     if (errno == EACCES || errno == EPERM) {
         throw Failure(exit_refused, refusal(path));
     }
-    throw Failure(errno == ENOSPC ? exit_unavailable : code,
+    throw Failure(errno == ENOSPC || errno == EDQUOT ? exit_unavailable : code,
                   what + " " + path + ": " + std::strerror(errno));
 }
 

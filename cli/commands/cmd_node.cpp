@@ -154,16 +154,26 @@ bool await_members(debros::Node &node, Signals &signals)
     return true;
 }
 
-void announce(const Args &args, const debros::Node &node)
+// False: the disk has no room for them. The node runs all the same, because only a node
+// that runs can delete data.
+bool write_files(const Args &args, const debros::Node &node)
 {
     std::string lines;
     for (const auto &addr : node.listen_addrs()) {
         lines += addr + "\n";
     }
-    // The next run listens at the same addresses, because other nodes know no others.
-    keep_file(args.data_dir + "/peer.info", lines);
-    write_file(pid_file(args), std::to_string(::getpid()) + "\n");
-    std::cout << "ready " << lines.substr(0, lines.find('\n')) << std::endl;
+    try {
+        // The next run listens at the same addresses, because other nodes know no others.
+        keep_file(args.data_dir + "/peer.info", lines);
+        write_file(pid_file(args), std::to_string(::getpid()) + "\n");
+    } catch (const Failure &failure) {
+        if (failure.code() != exit_unavailable) {
+            throw;
+        }
+        ::unlink(pid_file(args).c_str()); // it names a process of the past
+        return false;
+    }
+    return true;
 }
 
 // Removes the file with the process id, however the node ends.
@@ -298,11 +308,14 @@ int run_node(const Args &args)
     }
     PidFile pid(args);
     if (await_members(*node, signals)) {
-        announce(args, *node);
+        bool has_files = write_files(args, *node);
+        auto addrs = node->listen_addrs();
+        std::cout << "ready " << (addrs.empty() ? "" : addrs.front()) << std::endl;
         int signal = 0;
         while (signal == 0 || reopens(log, signal)) {
             node->check(); // throws an exception when the node has stopped by itself
             thrift.look();
+            has_files = has_files || write_files(args, *node);
             signal = signals.next(check_interval_ms);
         }
     }
