@@ -43,8 +43,9 @@ void dbr_gauges_applied(struct dbr_gauges *gauges, int status, const char *detai
     pthread_mutex_lock(&gauges->lock);
     if (status == 0) {
         gauges->apply_since = 0;
-    } else if (gauges->apply_since == 0) {
-        gauges->apply_since = dbr_loop_now();
+    } else {
+        dbr_time since = gauges->apply_since;
+        gauges->apply_since = since != 0 ? since : dbr_loop_now();
         dbr_detail_set(&gauges->apply_detail, status, "%s", detail);
     }
     pthread_mutex_unlock(&gauges->lock);

@@ -110,7 +110,7 @@ static bool apply_one(debros_node *node, struct dbr_worker *worker,
         if (atomic_exchange(&workers->apply_short_of, job->status) != job->status) {
             dbr_log(&node->logger, DEBROS_LOG_ERROR, DBR_WORKERS_MODULE,
                     job->status == DEBROS_ENOSPC
-                        ? "%s: no space left: writes wait until there is room"
+                        ? "%s: writes wait until there is room"
                         : "%s: writes wait, and the node tries again",
                     job->detail.text);
         }

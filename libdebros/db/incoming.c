@@ -107,6 +107,19 @@ static int take_changes(struct dbr_pages *pages, struct dbr_incoming *in,
     return rc;
 }
 
+uint32_t dbr_incoming_count(const struct dbr_sql_pages *part)
+{
+    struct dbr_reader r;
+    uint32_t n = 0;
+    dbr_reader_init(&r, part->changes);
+    for (; !r.bad && dbr_reader_left(&r) > 0; n++) {
+        (void)dbr_reader_uvarint(&r);
+        (void)dbr_reader_le32(&r);
+        (void)dbr_reader_bytes(&r, dbr_reader_uvarint(&r));
+    }
+    return n;
+}
+
 /* ---- Entries ---------------------------------------------------------------------- */
 
 static struct dbr_incoming *create(struct dbr_pages *pages, int *rc)

@@ -15,6 +15,8 @@ struct dbr_sql_pages;
  * was SQLITE_MISMATCH: what was taken is not taken twice. */
 int dbr_incoming_add(struct dbr_pages *pages, uint64_t index,
                      const struct dbr_sql_pages *part);
+/* How many pages the part has. */
+uint32_t dbr_incoming_count(const struct dbr_sql_pages *part);
 /* The newest entry is here in part. */
 bool dbr_incoming_is_partial(const struct dbr_pages *pages);
 /* Whether anything has gathered. */

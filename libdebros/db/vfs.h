@@ -58,6 +58,7 @@ const char *dbr_vfs_damage(struct dbr_vfs *vfs, char out[DBR_VFS_DAMAGE]);
 void dbr_vfs_keep_free(struct dbr_vfs *vfs, uint64_t bytes);
 /* Whether such a file may grow by `bytes`. Any thread. */
 bool dbr_vfs_has_room(struct dbr_vfs *vfs, uint64_t bytes);
+uint64_t dbr_vfs_missing(struct dbr_vfs *vfs, uint64_t bytes); /* for that; 0: it has */
 
 /* Applier thread: */
 

@@ -149,7 +149,7 @@ static void check_disk(struct view *v)
         judge(v, DEBROS_UNHEALTHY,
               "the log in '%s' could not be written for %" PRIu64 " ms: %s", host->folder,
               host->log_waits_ms, dbr_exhaustion_text(host->log_short_of));
-    } else if (host->log_waits_ms > 0) {
+    } else if (host->log_waits_ms > 0 && host->apply_waits_ms == 0) {
         judge(v, DEBROS_UNHEALTHY,
               "no space left in '%s' for %" PRIu64 " ms: writes wait until there is room",
               host->folder, host->log_waits_ms);
@@ -349,7 +349,12 @@ static void check_catch_up(struct view *v)
     uint64_t limit = v->election_ms * v->limits->catch_up_elections;
     add(v, "catch_up", "ms", ms, limit);
     dbr_transfer_progress(v->core->transfer, &snapshot);
-    if (snapshot.in_total > 0) {
+    if (snapshot.in_missing > 0) {
+        judge(v, DEBROS_UNHEALTHY,
+              "this member is far behind, and its snapshot does not fit into '%s': it "
+              "needs at least %" PRIu64 " bytes more",
+              v->host->folder, snapshot.in_missing);
+    } else if (snapshot.in_total > 0) {
         judge(v, DEBROS_DEGRADED,
               "this member is far behind, and has fetched %" PRIu64 " of %" PRIu64
               " bytes of a snapshot: " WAIT_FOR_IT,

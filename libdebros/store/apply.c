@@ -424,6 +424,10 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_apply_publish(store, job);
         err = checkpoint_grown(&a);
     }
+    if (err == DEBROS_ENOSPC) { /* no other job runs until this one has found room */
+        err = dbr_shrink_for_room(store, &job->detail);
+        err = err == 0 ? dbr_disk_explain(store, &job->detail) : err;
+    }
     job->status = err;
 }
 

@@ -1,12 +1,18 @@
 #include "disk.h"
 
+#include <inttypes.h>
+
+#include "base/detail.h"
 #include "db/page.h"
 #include "db/pages.h"
 #include "db/proposals.h"
+#include "db/scratch.h"
 #include "propose.h"
 
 #define MEASURE_MS    20  /* between two measurements: each visits all namespaces */
 #define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
+#define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
+#define MOVE_BYTES    (1280u << 10) /* that are in tmp/ and in the WAL at the same time */
 #define FULL_BYTES    (1u << 20)
 #define UNKNOWN_BYTES ((uint64_t)1 << 60) /* of a file system that does not tell */
 
@@ -18,6 +24,11 @@ static uint64_t at_most(uint64_t value, uint64_t max)
 static uint64_t at_least(uint64_t value, uint64_t min)
 {
     return value > min ? value : min;
+}
+
+static uint64_t less(uint64_t bytes, uint64_t taken)
+{
+    return bytes > taken ? bytes - taken : 0;
 }
 
 /* Some file systems in user space say that they have no size. */
@@ -41,6 +52,23 @@ size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted)
 {
     uint64_t n = space_of(fs).total / 32 / DBR_DISK_SEGMENT_MIN;
     return (size_t)at_most(wanted, (n > 0 ? n : 1) * DBR_DISK_SEGMENT_MIN);
+}
+
+static uint64_t reserve_of(const struct dbr_store *store, struct dbr_fs_space space)
+{
+    uint64_t given = store->config.disk_reserve;
+    return given != 0 ? given : dbr_disk_reserve(space.total);
+}
+
+static bool is_short(const struct dbr_store *store, struct dbr_fs_space space)
+{
+    return space.free < at_most(reserve_of(store, space), DBR_DISK_RESERVE_MIN) +
+                            2 * (uint64_t)store->config.segment_size;
+}
+
+bool dbr_disk_is_short(const struct dbr_store *store)
+{
+    return is_short(store, space_of(store->fs));
 }
 
 static void count_databases(struct dbr_disk *disk, const struct dbr_store *store)
@@ -70,8 +98,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
     struct dbr_fs_space space = space_of(store->fs);
     uint64_t log = dbr_log_size(store->log);
     uint64_t usual = config->log_bytes + 2 * (uint64_t)config->segment_size;
-    uint64_t reserve =
-        config->disk_reserve != 0 ? config->disk_reserve : dbr_disk_reserve(space.total);
+    uint64_t reserve = reserve_of(store, space);
     store->measured_ms = now_ms;
     store->disk =
         (struct dbr_disk){.free = space.free,
@@ -84,6 +111,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
                           .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
     count_databases(&store->disk, store);
     dbr_vfs_keep_free(store->vfs, reserve / 8);
+    dbr_log_set_short(store->log, is_short(store, space));
 }
 
 /* The bytes of the log, where they are not all known yet. */
@@ -131,6 +159,35 @@ bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
 {
     uint64_t missing = dbr_pages_missing_bytes(dbr_pages_of(ns->db));
     return missing == 0 || missing <= space_of(store->fs).free;
+}
+
+/* The pages are in tmp/ first, and then in the WAL, whose file may have room for them. */
+static uint64_t need_of_incoming(const struct dbr_namespace *ns)
+{
+    uint64_t bytes = ns->incoming.n_pages * FRAME_SIZE;
+    uint64_t unused = less(dbr_pages_wal_bytes(dbr_pages_of(ns->db)),
+                           (uint64_t)ns->db->wal_pages * FRAME_SIZE);
+    uint64_t waiting = less(bytes, DBR_SCRATCH_MEMORY);
+    return at_least(less(bytes, unused), waiting) + (waiting > 0 ? MOVE_BYTES : 0);
+}
+
+uint64_t dbr_disk_missing(const struct dbr_store *store)
+{
+    uint64_t need = 0;
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        need += ns->incoming.n_pages > 0 ? need_of_incoming(ns) : 0;
+    }
+    return less(need, space_of(store->fs).free + dbr_vfs_temporary_size(store->vfs));
+}
+
+/* With what it takes to cut the log afterwards, and to delete data. */
+int dbr_disk_explain(const struct dbr_store *store, debros_detail *detail)
+{
+    return dbr_detail_set(detail, DEBROS_ENOSPC,
+                          "no space left in '%s': a committed write needs at least "
+                          "%" PRIu64 " bytes more",
+                          store->fs->root, dbr_disk_missing(store) + 2 * FULL_BYTES);
 }
 
 struct dbr_disk dbr_store_disk(const struct dbr_store *store)

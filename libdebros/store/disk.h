@@ -30,5 +30,11 @@ struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index
  * would keep the last free byte. */
 bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
                               const struct dbr_namespace *ns);
+/* Whether the log and the WALs should do without the room that only makes them faster. */
+bool dbr_disk_is_short(const struct dbr_store *store);
+/* Bytes that the disk lacks for the pages that entries have brought so far. */
+uint64_t dbr_disk_missing(const struct dbr_store *store);
+/* Tells the operator of a committed entry that has found no room. Returns ENOSPC. */
+int dbr_disk_explain(const struct dbr_store *store, debros_detail *detail);
 
 #endif

@@ -55,6 +55,9 @@ struct dbr_namespace {
     struct dbr_namespace_incoming {
         uint64_t taken;  /* the newest entry that is here, and readers do not see */
         uint64_t number; /* what `applied` becomes with it */
+        uint64_t counted; /* the newest entry that counts in `n_pages` */
+        uint64_t n_pages; /* that the entries bring, also those that have found no room */
+        bool is_deferred; /* deferred.h */
         bool has_image;
         uint64_t due_ms;
         uint64_t clock_ms;
@@ -104,6 +107,7 @@ struct dbr_store {
     struct dbr_encoding encoding;
     uint64_t
         partial; /* an entry in parts whose end is missing: its first part; 0: none */
+    uint64_t overtaken_at; /* the newest entry that has ended such an entry */
     uint64_t checkpointed; /* the entry up to which the last checkpoint has gone */
     struct dbr_disk disk;
     int64_t measured_ms;
@@ -244,6 +248,8 @@ int dbr_shrink_wal(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail);
 /* At open: cuts what unfinished changes have left in the WALs. */
 void dbr_shrink_tails(struct dbr_store *store);
+/* Cuts WALs as long as the disk lacks room. */
+int dbr_shrink_for_room(struct dbr_store *store, debros_detail *detail);
 void dbr_apply_restore(struct dbr_store *store, struct dbr_apply_job *job);
 /* Moves the WAL's pages to the file of one namespace, as far as readers let it. */
 int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,

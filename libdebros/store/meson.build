@@ -5,6 +5,7 @@ store_sources = files(
   'backup.c',
   'checkpoint.c',
   'cursor.c',
+  'deferred.c',
   'disk.c',
   'encode.c',
   'erase.c',

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "db/incoming.h"
 #include "db/pages.h"
+#include "deferred.h"
 #include "tx_trial.h"
 
 /* ---- One database ----------------------------------------------------------------- */
@@ -17,6 +18,12 @@ static void forget(struct dbr_namespace *ns)
     dbr_changes_cut(&ns->incoming.changes, NULL);
     dbr_buf_finish(&ns->incoming.keys);
     ns->incoming = (struct dbr_namespace_incoming){0};
+}
+
+/* Whether the last part of its newest change is missing. */
+static bool is_partial(const struct dbr_namespace *ns)
+{
+    return ns->incoming.is_deferred || dbr_incoming_is_partial(dbr_pages_of(ns->db));
 }
 
 static void set_differs(struct dbr_store *store, struct dbr_namespace *ns, bool differs)
@@ -133,6 +140,25 @@ static int take_keys(struct dbr_apply *a, struct dbr_namespace *ns,
     return 0;
 }
 
+/* ENOTFOUND: the database differs. */
+static int take_pages(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
+                      const struct dbr_sql_pages *part)
+{
+    struct dbr_namespace_incoming *in = &ns->incoming;
+    if (index > in->counted) {
+        in->counted = index;
+        in->n_pages += dbr_incoming_count(part);
+    }
+    if (!part->is_last && dbr_deferred_keeps(a->store, ns, part)) {
+        return 0;
+    }
+    int err = in->is_deferred ? dbr_deferred_load(a, ns, index, part) : 0;
+    int rc = err == 0 ? dbr_incoming_add(dbr_pages_of(ns->db), index, part) : SQLITE_OK;
+    return rc == SQLITE_OK         ? err
+           : rc == SQLITE_MISMATCH ? DEBROS_ENOTFOUND
+                                   : dbr_apply_trouble(a, ns, rc);
+}
+
 /* A job that was short of something comes again: what was taken stays taken. */
 static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
                      const struct dbr_sql_pages *part)
@@ -143,21 +169,21 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
         return 0;
     }
     dbr_tx_drop(ns);
-    /* What is whole must not go with a large change that stays without its end. */
-    if (part->is_first && !part->is_last && dbr_incoming_is_there(pages) &&
-        !dbr_incoming_is_partial(pages)) {
+    /* What is whole must not go with a large change that stays without its end. And what
+     * is large must not grow, because the disk may have no room for more. */
+    if (part->is_first && dbr_incoming_is_there(pages) && !is_partial(ns) &&
+        (!part->is_last || dbr_incoming_is_large(pages))) {
         int err = show(a, ns);
         if (err != 0) {
             return err;
         }
-        pages = dbr_pages_of(ns->db); /* a new schema gets a new connection */
     }
-    int rc = dbr_incoming_add(pages, index, part);
-    if (rc == SQLITE_MISMATCH) {
+    int err = take_pages(a, ns, index, part);
+    if (err == DEBROS_ENOTFOUND) {
         note_difference(a->store, ns, index);
         return 0;
     }
-    int err = rc != SQLITE_OK ? dbr_apply_trouble(a, ns, rc) : take_keys(a, ns, part);
+    err = err == 0 ? take_keys(a, ns, part) : err;
     ns->incoming.taken = err == 0 ? index : ns->incoming.taken;
     return err;
 }
@@ -168,7 +194,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
 static void drop_partial(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        if (ns->incoming.taken != 0 && dbr_incoming_is_partial(dbr_pages_of(ns->db))) {
+        if (ns->incoming.taken != 0 && is_partial(ns)) {
             forget(ns);
         }
     }
@@ -182,7 +208,13 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
     dbr_assert(atomic_load(&a->store->is_applying) && a->proposes == 0);
     struct dbr_store *store = a->store;
     uint64_t number = decoded->n_pages == 0 ? entry->index : decoded->pages[0].number;
+    if (entry->index < store->overtaken_at) {
+        return 0; /* the job comes again, and the first parts are forgotten */
+    }
     if (store->partial != 0 && store->partial != number) {
+        if (number > store->partial) {
+            store->overtaken_at = entry->index;
+        }
         drop_partial(store);
     }
     for (size_t i = 0; i < decoded->n_pages; i++) {
@@ -213,8 +245,7 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
 int dbr_replicate_show(struct dbr_apply *a)
 {
     for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
-        bool is_whole =
-            ns->incoming.taken != 0 && !dbr_incoming_is_partial(dbr_pages_of(ns->db));
+        bool is_whole = ns->incoming.taken != 0 && !is_partial(ns);
         int err = is_whole ? show(a, ns) : 0;
         if (err != 0) {
             return err;

@@ -6,8 +6,10 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "db/checkpointer.h"
+#include "db/incoming.h"
 #include "db/pages.h"
 #include "disk.h"
+#include "propose.h"
 
 #define IDLE_WAL_MAX (1u << 20) /* bytes that a namespace without writes keeps */
 #define AT_A_TIME    8u         /* namespaces: each needs two flushes, and writes wait */
@@ -66,6 +68,29 @@ void dbr_shrink_tails(struct dbr_store *store)
         ns->db->wal_pages = (int)dbr_wal_count_frames(wal);
     }
     dbr_vfs_error(store->vfs, true);
+}
+
+/* Whether the WAL may have the only copy of some pages: see dbr_pages_move(). */
+static bool may_be_moving(const struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    const struct dbr_pages *pages = dbr_pages_of(ns->db);
+    return (store->proposed != NULL && ns->proposed_at >= store->proposed->index) ||
+           (dbr_incoming_is_there(pages) && dbr_incoming_is_large(pages));
+}
+
+int dbr_shrink_for_room(struct dbr_store *store, debros_detail *detail)
+{
+    int err = 0;
+    bool lacks_room = true;
+    for (struct dbr_namespace *ns = store->namespaces;
+         ns != NULL && err == 0 && lacks_room; ns = ns->hh.next) {
+        if (dbr_pages_wal_bytes(dbr_pages_of(ns->db)) > 0 && !ns->differs &&
+            !may_be_moving(store, ns)) {
+            lacks_room = dbr_disk_is_short(store) || dbr_disk_missing(store) > 0;
+            err = lacks_room ? shrink(store, ns, detail) : 0;
+        }
+    }
+    return err;
 }
 
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)

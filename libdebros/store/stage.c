@@ -6,6 +6,8 @@
 #include "base/detail.h"
 #include "snapfile.h"
 
+#define INSTALL_ROOM (2u << 20) /* for the log, which goes on before old files are gone */
+
 struct dbr_stage {
     struct dbr_descriptor descriptor;
     size_t at;       /* the file under way */
@@ -60,6 +62,16 @@ static int failed(struct dbr_store *store, size_t file, int err, debros_detail *
     file_path(store->stage, file, path);
     return dbr_detail_set(detail, err, "%s/%s: %s", fs_of(store)->root, path,
                           debros_strerror(err));
+}
+
+static int lack_room(struct dbr_store *store, struct dbr_bulk_job *job)
+{
+    uint64_t rest = store->stage->descriptor.total - store->stage->offset;
+    job->missing = dbr_vfs_missing(store->vfs, rest) + INSTALL_ROOM;
+    return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
+                          "no space left in '%s': it needs at least %" PRIu64
+                          " bytes more: make room, or replace this member",
+                          fs_of(store)->root, job->missing);
 }
 
 /* ---- Beginning ------------------------------------------------------------------------
@@ -174,11 +186,9 @@ static int begin_stage(struct dbr_store *store, struct dbr_bulk_job *job)
     err = err == 0 ? look_at_files(store) : err;
     job->offset = store->stage->offset;
     uint64_t rest = store->stage->descriptor.total - job->offset;
-    if (err == 0 && rest > 0 && !dbr_vfs_has_room(store->vfs, rest)) {
-        return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
-                              "%s: no space left for %" PRIu64 " bytes beside the old "
-                              "databases: make room, or replace this member",
-                              fs->root, rest);
+    if (err == DEBROS_ENOSPC ||
+        (err == 0 && rest > 0 && !dbr_vfs_has_room(store->vfs, rest))) {
+        return lack_room(store, job);
     }
     return err == 0 ? 0
                     : dbr_detail_set(&job->detail, err, "%s/%s: %s", fs->root, path,
@@ -276,6 +286,10 @@ void dbr_stage_write(struct dbr_store *store, struct dbr_bulk_job *job)
     int err = 0;
     while (err == 0 && data.len > 0) {
         err = write_some(store, &data);
+    }
+    if (err == DEBROS_ENOSPC) {
+        job->status = lack_room(store, job);
+        return;
     }
     job->status = err == 0 ? 0 : failed(store, stage->at, err, &job->detail);
 }

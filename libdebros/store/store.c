@@ -114,6 +114,9 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
     }
     if (err == 0) {
         dbr_shrink_tails(store);
+        err = dbr_shrink_for_room(store, detail);
+    }
+    if (err == 0) {
         err = dbr_namespaces_reload(store, detail);
     }
     if (err == 0) {
@@ -131,6 +134,9 @@ static int open_all(struct dbr_store *store, debros_detail *detail)
     if (err == 0) {
         err = dbr_log_open(&store->log, store->fs, store->config.segment_size,
                            store->config.logger, detail);
+    }
+    if (err == 0 && dbr_disk_is_short(store)) {
+        err = dbr_log_cut_unused(store->log, detail);
     }
     if (err != 0) {
         return err;

@@ -99,6 +99,8 @@ struct dbr_receiver {
     dbr_time talked; /* the same, or when the stream was opened */
     dbr_time begun;
     dbr_time told; /* when progress was last logged */
+    uint64_t missing; /* bytes of the disk, as the last job has said */
+    dbr_time warn_at; /* when the log may say again that the snapshot waits */
 };
 
 struct dbr_transfer_item {

@@ -6,6 +6,7 @@
 #include "transfer/internal.h"
 
 #define TELL_MS 5000 /* between two progress messages in the log */
+#define WARN_MS 60000 /* between two warnings that the snapshot waits */
 
 static void ended(struct dbr_transfer *t, int status);
 
@@ -167,7 +168,7 @@ static void forget(struct dbr_transfer *t)
     dbr_buf_finish(&r->bytes);
     r->state = DBR_RECEIVER_IDLE;
     r->stage_at = DBR_TIME_NEVER;
-    r->written = r->received = r->asked = 0;
+    r->written = r->received = r->asked = r->missing = 0;
     r->damages = 0;
 }
 
@@ -211,7 +212,7 @@ static void begin(struct dbr_transfer *t, const struct dbr_peer_id *peer,
     r->descriptor = *descriptor;
     r->bytes = dbr_buf_take(bytes);
     r->state = DBR_RECEIVER_WAITING;
-    r->begun = r->heard = r->told = r->stage_at = t->now;
+    r->begun = r->heard = r->told = r->warn_at = r->stage_at = t->now;
     dbr_log(t->config.logger, DEBROS_LOG_INFO, DBR_TRANSFER_MODULE,
             "receiving a snapshot of %s at entry %llu from %s",
             dbr_transfer_size_text(size, descriptor->total),
@@ -378,13 +379,17 @@ static bool check_job(struct dbr_transfer *t, const struct dbr_bulk_job *job)
     bool counts = (r->state == DBR_RECEIVER_STAGING && job->type == DBR_BULK_STAGE) ||
                   (r->state == DBR_RECEIVER_FETCHING && job->type == DBR_BULK_WRITE) ||
                   (r->state == DBR_RECEIVER_VERIFYING && job->type == DBR_BULK_VERIFY);
+    r->missing = counts ? job->missing : r->missing;
     if (job->status == 0 || (job->status == DEBROS_EPROTO && counts)) {
         return counts;
     }
     if (job->status == DEBROS_ENOSPC || job->status == DEBROS_ENOMEM) {
-        if (counts) { /* again, when the later jobs have come back */
+        if (counts && r->warn_at <= t->now) {
+            r->warn_at = dbr_time_add(t->now, WARN_MS);
             dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE,
                     "the snapshot waits: %s", job->detail.text);
+        }
+        if (counts) { /* again, when the later jobs have come back */
             hang_up(t, DBR_TRANSFER_RESET);
             r->state = DBR_RECEIVER_WAITING;
             r->stage_at = dbr_time_add(t->now, t->config.limits.retry_ms);
@@ -484,7 +489,8 @@ void dbr_transfer_progress(const struct dbr_transfer *t,
 {
     const struct dbr_receiver *r = &t->receiver;
     *out = (struct dbr_transfer_progress){.in_done = r->written,
-                                          .in_total = r->descriptor.total};
+                                          .in_total = r->descriptor.total,
+                                          .in_missing = r->missing};
     for (size_t i = 0; i < t->config.limits.streams; i++) {
         const struct dbr_outgoing *o = &t->sender.streams[i];
         for (size_t k = 0; o->stream != 0 && k < DBR_TRANSFER_COPIES_MAX; k++) {

@@ -222,7 +222,7 @@ static void gauges_remember_what_waits(void **state)
     dbr_gauges_applied(&gauges, DEBROS_EIO, "why");
     dbr_gauges_applied(&gauges, DEBROS_EIO, "again");
     assert_true(gauges.apply_since > 0);
-    assert_string_equal(gauges.apply_detail.text, "why");
+    assert_string_equal(gauges.apply_detail.text, "again");
     dbr_gauges_applied(&gauges, 0, "");
     assert_int_equal(gauges.apply_since, 0);
     dbr_gauges_flush_begins(&gauges);

@@ -278,6 +278,9 @@ static void each_measure_has_its_limit(void **state)
     host.log_waits_ms = 700;
     host.log_short_of = DEBROS_ENOSPC;
     expect(&host, "disk_writes", DEBROS_UNHEALTHY, 700, "no space left in '/data'");
+    host.apply_waits_ms = 600;
+    host.apply_detail = "it needs 5 bytes";
+    expect(&host, "disk_writes", DEBROS_UNHEALTHY, 700, "it needs 5 bytes");
     host.log_short_of = DEBROS_ENOMEM;
     expect(&host, "disk_writes", DEBROS_UNHEALTHY, 700, "700 ms: out of memory");
     host = calm;

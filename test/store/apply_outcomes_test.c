@@ -36,7 +36,7 @@ static void a_full_disk_is_no_answer(void **state)
         uint64_t used = sim_disk_ops(f.disk) - before;
         if (err != 0) {
             assert_int_equal(err, DEBROS_ENOSPC);
-            assert_non_null(strstr(f.job->detail.text, "disk is full"));
+            assert_non_null(strstr(f.job->detail.text, "no space left in 'sim'"));
             failures++;
             dbr_store_apply(f.store, f.job);
         }

@@ -8,8 +8,8 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 # For the thread sanitizer.
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
-  'files': ['ahead', 'apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'disk', 'encode',
-            'erase', 'flush', 'freeze', 'image', 'keep', 'namespace', 'peer_cache_rows', 'propose', 'query',
+  'files': ['ahead', 'apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'deferred',
+            'disk', 'encode', 'erase', 'flush', 'freeze', 'image', 'keep', 'namespace', 'peer_cache_rows', 'propose', 'query',
             'replicate', 'reserve', 'shrink', 'snapfile', 'stage', 'store', 'sums', 'transaction', 'vacuum'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
   'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'store': threads}}}

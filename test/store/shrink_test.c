@@ -1,4 +1,5 @@
 /* What deleting costs, and when the files give the room back. */
+#include "store/internal.h"
 #include "store/leading.h"
 
 #define ROWS_OF_4_MB                                                                     \
@@ -117,6 +118,69 @@ static void a_full_disk_only_puts_it_off(void **state)
     finish();
 }
 
+/* The end of the last segment, and a WAL that has only pages of its database. */
+static void a_start_on_a_full_disk_makes_room(void **state)
+{
+    (void)state;
+    fill();
+    follower.config.segment_size = 1u << 20;
+    fixture_reopen(&follower);
+    struct dbr_log_op op = {.type = DBR_LOG_TERM, .value = 1};
+    assert_int_equal(dbr_store_write_log(follower.store, &op, false, NULL), 0);
+    assert_false(shrink(&follower) && shrink(&follower));
+    leading_write(&leader, &follower, "UPDATE t SET b = lower(b) WHERE a <= 400");
+    assert_int_equal(dbr_vfs_sync(follower.store->vfs), 0);
+    sim_disk_crash(follower.disk);
+    fixture_close(&follower);
+    sim_disk_revive(follower.disk);
+    assert_true(size_of(&follower, WAL) > 800000);
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk));
+    fixture_open(&follower);
+    assert_int_equal(size_of(&follower, WAL), 0);
+    assert_in_range(size_of(&follower, "log/0000000000000001.seg"), 1, 300000);
+    finish();
+}
+
+/* No job that could cut it runs while an entry waits. */
+static void an_entry_without_room_gets_that_of_a_wal(void **state)
+{
+    (void)state;
+    fill();
+    assert_false(shrink(&follower) && shrink(&follower));
+    leading_write(&leader, &follower, "UPDATE t SET b = lower(b) WHERE a <= 100");
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk));
+    struct dbr_apply_job *job = leading_run(&leader, "DELETE FROM t WHERE a <= 20");
+    assert_int_equal(leading_commit(&leader, job), 0);
+    assert_int_equal(leading_commit(&follower, job), DEBROS_ENOSPC);
+    dbr_store_apply(follower.store, follower.job);
+    assert_int_equal(follower.job->status, 0);
+    dbr_apply_job_destroy(job);
+    finish();
+}
+
+/* Pages that have left tmp/ are only in the WAL, behind its last commit. */
+static void the_wal_of_a_change_that_is_half_moved_stays(void **state)
+{
+    (void)state;
+    leading_open(&leader);
+    leading_open(&follower);
+    leading_write(&leader, &follower, "DELETE FROM t");
+    uint64_t size = sim_disk_used(follower.disk) + (8u << 20);
+    sim_disk_set_size(follower.disk, size);
+    struct dbr_apply_job *job = leading_run(
+        &leader, "INSERT INTO t(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
+                 "SELECT i + 1 FROM n LIMIT 20) SELECT zeroblob(1e6) FROM n");
+    assert_false(job->has_more);
+    assert_int_equal(leading_commit(&leader, job), 0);
+    assert_int_equal(leading_commit(&follower, job), DEBROS_ENOSPC);
+    assert_true(size_of(&follower, WAL) > (4u << 20));
+    sim_disk_set_size(follower.disk, 0);
+    dbr_store_apply(follower.store, follower.job);
+    assert_int_equal(follower.job->status, 0);
+    dbr_apply_job_destroy(job);
+    finish();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +188,9 @@ int main(void)
         cmocka_unit_test(a_long_wal_is_cut_when_the_writes_have_ended),
         cmocka_unit_test(vacuum_leaves_no_deleted_row_and_no_spare_page),
         cmocka_unit_test(a_full_disk_only_puts_it_off),
+        cmocka_unit_test(a_start_on_a_full_disk_makes_room),
+        cmocka_unit_test(an_entry_without_room_gets_that_of_a_wal),
+        cmocka_unit_test(the_wal_of_a_change_that_is_half_moved_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

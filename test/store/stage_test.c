@@ -228,8 +228,10 @@ static void what_cannot_fit_is_not_begun(void **state)
     size_t len = 0;
     pair_init(&p);
     sim_disk_set_size(p.to.disk, sim_disk_used(p.to.disk) + p.d.total - 1);
+    assert_int_equal(fixture_job(&p.to, DBR_APPLY_MEASURE, 0), 0);
     assert_int_equal(receive(&p, UINT64_MAX), DEBROS_ENOSPC);
     assert_non_null(strstr(p.to.bulk->detail.text, "replace this member"));
+    assert_in_range(p.to.bulk->missing, 2u << 20, 3u << 20);
     assert_null(staged(&p, 0, &len));
     pair_finish(&p);
 }
