@@ -10,3 +10,5 @@ test('released', python, args: files('released_test.py'),
   env: {'DEBROS': debros.full_path(), 'CLIENT_0_1': client_0_1.full_path(),
         'CLIENT_0_4': client_0_4.full_path(), 'CLIENT_0_7': client_0_7.full_path(),
         'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'released', timeout: 120)
+test('wedged', python, args: [files('wedged.py'), meson.project_build_root()],
+  depends: debros, suite: 'released', timeout: 300)
