@@ -114,24 +114,30 @@ static uint64_t less(uint64_t bytes, uint64_t taken)
     return bytes > taken ? bytes - taken : 0;
 }
 
-/* The bytes that a write of this rank may use, before debts. */
-static uint64_t room_for(const struct dbr_disk_room *disk, enum dbr_room_rank rank)
+/* The bytes that a write of this rank must leave. */
+static uint64_t kept_from(const struct dbr_disk_room *disk, enum dbr_room_rank rank)
 {
     uint64_t reserve = disk->reserve_bytes;
-    uint64_t kept = rank == DBR_ROOM_ORDINARY  ? disk->owed_bytes + reserve
-                    : rank == DBR_ROOM_SPARING ? disk->owed_bytes + reserve / 2
-                                               : reserve / 8;
-    return disk->is_full ? 0 : less(disk->free_bytes, kept);
+    return rank == DBR_ROOM_ORDINARY  ? disk->owed_bytes + reserve
+           : rank == DBR_ROOM_SPARING ? disk->owed_bytes + reserve / 2
+                                      : reserve / 8;
+}
+
+/* The bytes that it may use, before debts. */
+static uint64_t room_for(const struct dbr_disk_room *disk, enum dbr_room_rank rank)
+{
+    return disk->is_full ? 0 : less(disk->free_bytes, kept_from(disk, rank));
 }
 
 static void explain(struct dbr_room_refusal *out, const struct dbr_room_voter *voter,
-                    const char *needs, uint64_t room)
+                    const char *needs, uint64_t kept)
 {
     (void)snprintf(out->why, sizeof(out->why),
-                   "the disk of the member %s has no room, so nothing has changed: "
-                   "the write needs %s, and %" PRIu64 " bytes are free beside the "
-                   "reserve of %" PRIu64 ": delete data, or make room on this disk",
-                   voter->address, needs, room, voter->disk.reserve_bytes);
+                   "the disk of the member %s has no room, so nothing has changed: the "
+                   "write needs %s; %" PRIu64 " bytes are free, and %" PRIu64
+                   " must stay "
+                   "free: delete data, or make room on this disk",
+                   voter->address, needs, voter->disk.free_bytes, kept);
 }
 
 /* False: `out` says why. */
@@ -153,7 +159,7 @@ static bool fits_at(struct dbr_room_refusal *out, const struct dbr_room *room,
     out->outlook = bytes >= room_for(&later, rank)        ? DBR_ROOM_LACKS
                    : debts > later.reserve_bytes / LITTLE ? DBR_ROOM_NOT_KNOWN
                                                           : DBR_ROOM_COMES_BACK;
-    explain(out, voter, needs, left);
+    explain(out, voter, needs, kept_from(&voter->disk, rank) + debts);
     return false;
 }
 
@@ -207,5 +213,5 @@ void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *r
     const struct dbr_room_voter *self = &room->voters[0];
     out->outlook = DBR_ROOM_LACKS;
     explain(out, self, "more for its temporary files",
-            room_for(&self->disk, DBR_ROOM_ORDINARY));
+            kept_from(&self->disk, DBR_ROOM_SMALL));
 }

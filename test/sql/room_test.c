@@ -60,11 +60,11 @@ static void the_smallest_disk_decides_and_is_named(void **state)
     assert_true(fits(DBR_ROOM_ORDINARY, 9));
     assert_false(fits(DBR_ROOM_ORDINARY, 11));
     assert_int_equal(refusal.outlook, DBR_ROOM_LACKS);
-    assert_string_equal(refusal.why,
-                        "the disk of the member third has no room, so nothing has "
-                        "changed: the write needs 11534336 bytes, and 10485760 bytes are "
-                        "free beside the reserve of 33554432: delete data, or make room "
-                        "on this disk");
+    assert_string_equal(
+        refusal.why, "the disk of the member third has no room, so nothing has "
+                     "changed: the write needs 11534336 bytes; 46137344 bytes are free, "
+                     "and 35651584 must stay free: delete data, or make room on this "
+                     "disk");
     assert_true(fits(DBR_ROOM_SPARING, 25));
     assert_false(fits(DBR_ROOM_SPARING, 27));
     assert_true(fits(DBR_ROOM_SMALL, 39));
