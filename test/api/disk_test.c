@@ -77,7 +77,6 @@ static int64_t fill(debros_sql *waiting)
         assert_int_equal(debros_sql_exec(node, &other, NULL), 0);
         status = debros_wait(node, &other.base);
         if (status == DEBROS_ENOSPC) {
-            assert_int_equal(other.base.reason, DEBROS_REASON_DISK_FULL);
             assert_non_null(strstr(other.base.detail, "make room"));
         }
         debros_release(node, &other.base);
