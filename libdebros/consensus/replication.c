@@ -146,7 +146,8 @@ static bool stream(struct dbr_consensus *c, struct dbr_follower *f)
     return r->sent != before;
 }
 
-/* `guess`: libraft's, which is also right for a server that needs a snapshot. */
+/* `guess`: libraft's, which is also right for a server that needs a snapshot. Entries
+ * save a round trip, but only once: a server that is gone is probed with each write. */
 static void probe(struct dbr_consensus *c, struct dbr_follower *f, uint64_t guess)
 {
     struct dbr_replication *r = &f->replication;
@@ -154,8 +155,10 @@ static void probe(struct dbr_consensus *c, struct dbr_follower *f, uint64_t gues
     size_t max_bytes = message_size(c) < DBR_REPLICATION_PROBE_BYTES
                            ? message_size(c)
                            : DBR_REPLICATION_PROBE_BYTES;
-    r->probed = r->sent = match > 0 && can_follow(c, match) ? match : guess;
-    (void)post_cached(c, f, r->is_busy ? 0 : count_cached(c, r->sent, max_bytes));
+    r->sent = match > 0 && can_follow(c, match) ? match : guess;
+    bool is_empty = r->is_busy || r->sent == r->probed;
+    r->probed = r->sent;
+    (void)post_cached(c, f, is_empty ? 0 : count_cached(c, r->sent, max_bytes));
 }
 
 void dbr_replication_send(struct dbr_consensus *c, const struct dbr_message *append)

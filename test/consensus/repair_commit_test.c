@@ -82,8 +82,11 @@ static void a_late_refusal_starves_nobody(void **state)
         rig_wait(&rig, 100);
         assert_int_equal(rig_result(&rig, 3, 2, 0, 1), 0);
     }
-    assert_int_equal(rig_result(&rig, 2, 2, append_to_2(&rig)->prev_index, 1), 0);
+    assert_int_equal(append_to_2(&rig)->prev_index, 2); /* it has not gone back */
+    assert_int_equal(rig_result(&rig, 2, 2, 2, 1), 0);
     rig_wait(&rig, 100);
+    assert_int_equal(append_to_2(&rig)->prev_index, 1);
+    assert_int_equal(rig_result(&rig, 2, 2, 0, 1), 0);
     assert_int_equal(append_to_2(&rig)->prev_index, 1);
     assert_int_equal(append_to_2(&rig)->n_entries, 1);
     rig_finish(&rig);

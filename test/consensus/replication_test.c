@@ -152,6 +152,60 @@ static void who_lost_a_part_is_offered_a_snapshot(void **state)
     rig_finish(&rig);
 }
 
+/* libraft wants an append for it with each new entry. */
+static void a_server_that_is_gone_costs_no_copies_of_entries(void **state)
+{
+    (void)state;
+    struct rig rig;
+    uint64_t index, term;
+    size_t n_sent = 0;
+    rig_init(&rig, 3, 0);
+    rig.config.window_bytes = DBR_REPLICATION_FLIGHTS * 10 * strlen(entry);
+    rig.config.snapshot_threshold = 50;
+    rig.config.snapshot_trailing = 2;
+    assert_int_equal(rig_start(&rig), 0);
+    rig_lead(&rig);
+    assert_int_equal(rig_result(&rig, 3, 2, 0, 2), 0);
+    for (int i = 0; i < 15; i++) {
+        rig_wait(&rig, 100);
+        assert_int_equal(rig_result(&rig, 2, 2, 0, 2), 0);
+    }
+    rig_commit(&rig, DBR_MESSAGE_ENTRIES_MAX + 100, entry);
+    while (rig_status(&rig).last_index != rig_status(&rig).snapshot_index + 5) {
+        rig_commit(&rig, 1, entry);
+    }
+    for (int i = 0; i < 20; i++) {
+        rig_propose(&rig, dbr_bytes_str(entry), &index, &term);
+        n_sent += rig_take_append(&rig, 3).append.n_entries;
+    }
+    assert_int_equal(n_sent, 0);
+    rig_finish(&rig);
+}
+
+/* They would take the link from the snapshot. */
+static void who_fetches_a_snapshot_gets_no_entries(void **state)
+{
+    (void)state;
+    struct rig rig;
+    size_t n_sent = 0;
+    rig_init(&rig, 3, 0);
+    rig.config.snapshot_threshold = 20;
+    rig.config.snapshot_trailing = 2;
+    assert_int_equal(rig_start(&rig), 0);
+    rig_lead(&rig);
+    rig_commit(&rig, 30, entry);
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(rig_result(&rig, 2, 2, 0, 32), 0);
+        rig_wait(&rig, 100);
+        struct dbr_message m = rig_take_append(&rig, 3);
+        n_sent += i >= 5 ? m.append.n_entries : 0;
+        assert_int_equal(rig_result(&rig, 3, 2, m.append.prev_index, 0), 0);
+    }
+    assert_true(rig.c->snapshots.asked);
+    assert_int_equal(n_sent, 0);
+    rig_finish(&rig);
+}
+
 static void a_long_log_travels_in_pieces(void **state)
 {
     (void)state;
@@ -186,6 +240,8 @@ int main(void)
         cmocka_unit_test(what_the_cache_has_lost_comes_from_the_disk),
         cmocka_unit_test(a_busy_server_gets_no_entries),
         cmocka_unit_test(who_lost_a_part_is_offered_a_snapshot),
+        cmocka_unit_test(a_server_that_is_gone_costs_no_copies_of_entries),
+        cmocka_unit_test(who_fetches_a_snapshot_gets_no_entries),
         cmocka_unit_test(a_long_log_travels_in_pieces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
