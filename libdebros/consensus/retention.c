@@ -21,7 +21,9 @@ void dbr_retention_heard(struct dbr_consensus *c, uint64_t id)
     need->heard_at = c->now;
     if (match > need->index) {
         need->progress_at = c->now;
-        need->is_restoring = need->is_restoring && match < c->snapshot.index;
+    }
+    if (match >= need->index && match >= c->snapshot.index) {
+        need->is_restoring = false;
     }
     if (match > need->index || (match > 0 && !need->is_restoring)) {
         need->index = match;

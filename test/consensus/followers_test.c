@@ -56,11 +56,36 @@ static void room_travels_with_answers_and_ends_with_the_term(void **state)
     rig_finish(&follower);
 }
 
+/* No entry follows the snapshot: the next write is the one that needs to know. */
+static void room_counts_again_after_a_snapshot(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_message answer = {.type = DBR_MESSAGE_APPEND_RESULT,
+                                 .term = 2,
+                                 .append_result = {.room = {.reserve_bytes = 300}}};
+    rig_init(&rig, 3, 0);
+    rig.config.snapshot_threshold = 20;
+    rig.config.snapshot_trailing = 2;
+    assert_int_equal(rig_start(&rig), 0);
+    rig_lead(&rig);
+    rig_commit(&rig, 25, "text");
+    uint64_t last = rig_status(&rig).last_index;
+    dbr_retention_hold(rig.c, 3, last, true);
+    assert_int_equal(rig_recv(&rig, 3, &answer), 0);
+    assert_int_equal(dbr_consensus_room_of(rig.c, 3).reserve_bytes, 0);
+    answer.append_result.last_index = last;
+    assert_int_equal(rig_recv(&rig, 3, &answer), 0);
+    assert_int_equal(dbr_consensus_room_of(rig.c, 3).reserve_bytes, 300);
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_leader_has_followers),
         cmocka_unit_test(room_travels_with_answers_and_ends_with_the_term),
+        cmocka_unit_test(room_counts_again_after_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
