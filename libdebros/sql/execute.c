@@ -155,6 +155,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
         return;
     }
     execution->job->is_trial = batch->is_trial;
+    execution->is_shared = execution->n_requests > 1;
     execution->single -= execution->single > 0 && !batch->is_trial;
     mark_sent(batch);
 }
@@ -296,20 +297,27 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
     }
 }
 
-/* True: each request of the batch runs alone once, for one may be at fault. */
+/* True: each request of the batch runs alone once, for one may be at fault. They go
+ * before those that came meanwhile, or they would share a batch again. */
 static bool run_single(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_sql_batch *batch = running(sql);
     uint32_t n = 0;
     struct dbr_list *item;
+    if (!sql->execution.is_shared) {
+        return false;
+    }
     for (item = batch->items.next; item != &batch->items; item = item->next) {
         n++;
     }
-    if (n > 1) {
-        sql->execution.single = n;
-        give_back(sql, now);
+    sql->execution.single = n;
+    give_back(sql, now);
+    for (; n > 0; n--) { /* they are the last ones now */
+        item = sql->waiting.prev;
+        dbr_list_remove(item);
+        dbr_list_push_back(sql->waiting.next, item); /* before the first */
     }
-    return n > 1;
+    return true;
 }
 
 /* SQLite has run the statements, and cannot commit them. */

@@ -42,6 +42,7 @@ struct dbr_sql_execution {
     uint64_t last;     /* the newest entry that is there whole; 0: none of this term */
     bool has_more;     /* parts come when those before are committed */
     uint32_t single;   /* so many batches have one request */
+    bool is_shared;    /* the batch began with several; some may have ended since */
     bool is_cut;       /* the last entry has no end in the log */
     dbr_time retry_at; /* the next one that nobody waits for, not before */
     struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */

@@ -275,6 +275,49 @@ static void a_shortage_in_a_large_change_ends_it(void **state)
     fixture_down(&f);
 }
 
+/* Else a long write would run again and again, each time with new neighbours. */
+static void they_run_alone_before_those_that_came_meanwhile(void **state)
+{
+    (void)state;
+    struct sim_op *ops[5];
+    fixture_up(&f, 1);
+    sim_step_until(&f.world, f.world.now + 1000);
+    ops[0] = applier_begin(&f, 0, "INSERT INTO t(id) VALUES(0)", 20000);
+    ops[1] = applier_begin(&f, 0, "INSERT INTO t(id) VALUES(0)", 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    for (size_t i = 2; i < DBR_COUNT(ops); i++) {
+        ops[i] = applier_begin(&f, 0, insert, 20000);
+    }
+    uint64_t before = last_index(0);
+    job->status = DEBROS_ENOMEM;
+    applier_give_back(&f, 0, job);
+    sim_step_until(&f.world, f.world.now + 1000);
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        assert_true(ops[i]->done);
+        assert_int_equal(ops[i]->request.sql->index, before + (i < 2 ? i + 1 : 3));
+        assert_int_equal(applier_end(&f, ops[i]), 0);
+    }
+    fixture_down(&f);
+}
+
+static void a_write_is_not_refused_for_a_neighbour_that_has_ended(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    sim_step_until(&f.world, f.world.now + 1000);
+    struct sim_op *gone = applier_begin(&f, 0, insert, 20000);
+    struct sim_op *op = applier_begin(&f, 0, insert, 20000);
+    struct dbr_apply_job *job = applier_take_job(&f, 0);
+    dbr_store_apply(f.world.nodes[0].store, job);
+    dbr_core_cancel(core_of(0), &gone->request, f.world.now);
+    job->need.bytes = UINT64_MAX / 2;
+    applier_give_back(&f, 0, job);
+    assert_int_equal(applier_end(&f, gone), DEBROS_ECANCELED);
+    assert_int_equal(applier_end(&f, op), 0);
+    assert_int_equal(fixture_number(&f, 0, "SELECT count(*) FROM t"), 1);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +329,8 @@ int main(void)
         cmocka_unit_test(a_large_change_takes_several_jobs),
         cmocka_unit_test(a_leader_lost_in_a_large_change_passes_it_on),
         cmocka_unit_test(a_shortage_in_a_large_change_ends_it),
+        cmocka_unit_test(they_run_alone_before_those_that_came_meanwhile),
+        cmocka_unit_test(a_write_is_not_refused_for_a_neighbour_that_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
