@@ -26,6 +26,7 @@ void dbr_propose_undo(struct dbr_store *store, uint64_t from)
             continue;
         }
         ns->proposed_at = from - 1;
+        ns->image_at = ns->image_at < from ? ns->image_at : 0;
         if (dbr_proposals_drop(dbr_pages_of(ns->db), from)) {
             ns->is_stale = true;
             store->registry_stale = store->registry_stale || ns == store->system;
@@ -74,17 +75,40 @@ static struct dbr_proposed *add(struct dbr_apply *a, const struct dbr_apply_entr
 
 /* ---- Running ---------------------------------------------------------------------- */
 
+/* After the entry `index` was undone, its databases still tell the size and the next
+ * expiry that it had left. And after a failed write SQLite keeps its temporary files,
+ * whose room committed entries may need. A new connection ends both. */
+static void renew_undone(struct dbr_store *store, uint64_t index)
+{
+    debros_detail unused;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        if (ns->proposed_at == index - 1) { /* as dbr_propose_undo() leaves it */
+            ns->is_stale = true;
+            dbr_tx_drop(ns);
+            (void)dbr_namespace_renew(store, ns, &unused);
+        }
+    }
+    dbr_vfs_error(store->vfs, true);
+}
+
 /* Those of the present leadership that are in the log stay. The others never got there.
  */
-static void drop_lost(struct dbr_store *store, const struct dbr_apply_job *job)
+static int drop_lost(struct dbr_apply *a)
 {
-    const struct dbr_proposed *p = store->proposed;
-    while (p != NULL && p->term == job->term && p->index <= job->after) {
+    const struct dbr_proposed *p = a->store->proposed;
+    while (p != NULL && p->term == a->job->term && p->index <= a->job->after) {
         p = p->next;
     }
-    if (p != NULL) {
-        dbr_propose_drop(store, p->index);
+    if (p == NULL) {
+        return 0;
     }
+    if (a->quick) {
+        return DBR_APPLY_LATER;
+    }
+    uint64_t index = p->index;
+    dbr_propose_drop(a->store, index);
+    renew_undone(a->store, index);
+    return 0;
 }
 
 static int run(struct dbr_apply *a, const struct dbr_sql_entry *decoded)
@@ -114,20 +138,6 @@ static void distrust(struct dbr_store *store)
     }
 }
 
-/* After a failed write SQLite keeps its temporary files until the connection is used
- * again. Committed entries may need their room before that. */
-static void free_temporary(struct dbr_store *store, uint64_t index)
-{
-    debros_detail unused;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        if (ns->proposed_at == index - 1) { /* as the rollback leaves it */
-            ns->is_stale = true;
-            dbr_tx_drop(ns);
-            (void)dbr_namespace_renew(store, ns, &unused);
-        }
-    }
-}
-
 static int run_first(struct dbr_apply *a)
 {
     const struct dbr_apply_entry *entry = a->job->entries;
@@ -153,7 +163,7 @@ static int run_first(struct dbr_apply *a)
         dbr_apply_job_clear(a->job);
     }
     if (err == DEBROS_ENOSPC) {
-        free_temporary(a->store, entry->index);
+        renew_undone(a->store, entry->index);
     }
     dbr_arena_finish(&arena);
     return err;
@@ -165,8 +175,10 @@ bool dbr_propose_run(struct dbr_store *store, struct dbr_apply_job *job, bool qu
     struct dbr_apply a = {.store = store, .job = job, .quick = quick};
     dbr_vfs_error(store->vfs, true);
     if (job->entries != NULL) {
-        drop_lost(store, job);
-        job->status = store->proposed == NULL ? dbr_replicate_settle(&a) : 0;
+        job->status = drop_lost(&a);
+        if (job->status == 0 && store->proposed == NULL) {
+            job->status = dbr_replicate_settle(&a);
+        }
         job->status = job->status == 0 ? run_first(&a) : job->status;
     } else if (store->encoding.proposed == NULL || quick) {
         job->status = DEBROS_ECANCELED; /* it was dropped */

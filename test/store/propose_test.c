@@ -399,6 +399,39 @@ static void quick_commits_do_not_let_the_wal_grow(void **state)
     fixture_finish(&f);
 }
 
+/* The leader has found no room for it. Its next entry has no transactions. */
+static void a_refused_write_does_not_fill_its_namespace(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open(&f);
+    f.config.max_database_size = 100000;
+    fixture_reopen(&f);
+    struct dbr_apply_job *refused = leading_run(&f, LEADING_LARGE);
+    assert_non_null(refused->full);
+    struct dbr_apply_job *job =
+        leading_run_entry(&f, fixture_entry(f.index + 1, NULL, 0));
+    assert_int_equal(job->status, 0);
+    assert_null(job->full);
+    dbr_apply_job_destroy(job);
+    dbr_apply_job_destroy(refused);
+    fixture_finish(&f);
+}
+
+static void a_write_in_the_place_of_a_refused_image_is_small(void **state)
+{
+    (void)state;
+    struct fixture f;
+    leading_open(&f);
+    leading_write(&f, NULL, LEADING_LARGE);
+    struct dbr_apply_job *refused = leading_run(&f, DBR_SQL_IMAGE);
+    struct dbr_apply_job *job = leading_run(&f, insert);
+    assert_true(job->need.bytes < refused->need.bytes / 4);
+    dbr_apply_job_destroy(job);
+    dbr_apply_job_destroy(refused);
+    fixture_finish(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +451,8 @@ int main(void)
         cmocka_unit_test(a_full_disk_at_the_commit_only_delays),
         cmocka_unit_test(a_virtual_table_goes_with_its_failed_transaction),
         cmocka_unit_test(what_sqlite_cannot_commit_changes_nothing),
+        cmocka_unit_test(a_refused_write_does_not_fill_its_namespace),
+        cmocka_unit_test(a_write_in_the_place_of_a_refused_image_is_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
