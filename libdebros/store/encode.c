@@ -1,5 +1,7 @@
 /* What a proposal has changed, as entries of the log: one, or several where they would be
- * too large. */
+ * too large. A follower shows a database as soon as it has its last part, but a leader
+ * forgets all of a change that stays without its end. So where there are several entries
+ * and several databases, the last entry has the last part of each, without pages. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -68,7 +70,8 @@ static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
     struct dbr_buf changes = {0};
     debros_bytes keys;
     int rc = fill(e, a->store->config.part_size - entry->len, &changes, &keys);
-    bool is_last = e->pages.is_done && keys.len == e->keys.len;
+    bool is_done = e->pages.is_done && keys.len == e->keys.len;
+    bool is_last = is_done && !e->ends_together;
     const struct dbr_sql_pages pages = {.ns = ns->name,
                                         .is_first = !e->is_begun,
                                         .is_last = is_last,
@@ -91,13 +94,38 @@ static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
                                                      : out_of_memory(a);
     }
     dbr_buf_consume(&e->keys, keys.len);
-    e->is_begun = !is_last;
-    if (is_last) {
+    e->is_begun = !is_done;
+    if (is_done) {
         dbr_page_encoder_finish(&e->pages);
         dbr_buf_finish(&e->keys);
         e->ns = find_changed(e, ns->hh.next);
     }
     return 0;
+}
+
+static void add_last_parts(struct dbr_store *store, struct dbr_buf *entry)
+{
+    struct dbr_encoding *e = &store->encoding;
+    uint64_t index = e->proposed->index;
+    for (struct dbr_namespace *ns = find_changed(e, store->namespaces); ns != NULL;
+         ns = find_changed(e, ns->hh.next)) {
+        const struct dbr_proposal *p = dbr_proposals_find(dbr_pages_of(ns->db), index);
+        const struct dbr_sql_pages pages = {.ns = ns->name,
+                                            .is_last = true,
+                                            .is_image = ns->image_at == index,
+                                            .number = index,
+                                            .n_pages = p->n_pages,
+                                            .sum_after = p->sum,
+                                            .due_ms = ns->db->kv.due_ms,
+                                            .clock_ms = ns->db->kv.newest_ms};
+        dbr_sql_entry_add_pages(entry, &pages);
+    }
+    e->ends_together = false;
+}
+
+static bool has_more(const struct dbr_encoding *e)
+{
+    return e->ns != NULL || e->ends_together;
 }
 
 static int add_part(struct dbr_apply *a, struct dbr_apply_part *part)
@@ -106,13 +134,34 @@ static int add_part(struct dbr_apply *a, struct dbr_apply_part *part)
     int err = 0;
     dbr_sql_entry_head(&part->data, e->feature_level, e->time_ms, 0);
     dbr_sql_entry_clock(&part->data, e->clock_ms);
+    if (e->ns == NULL && e->ends_together) {
+        add_last_parts(a->store, &part->data);
+    }
     while (err == 0 && e->ns != NULL && part->data.len < a->store->config.part_size) {
         err = add_pages(a, &part->data);
     }
-    if (err == 0 && e->ns != NULL) {
+    if (err == 0 && has_more(e)) {
         dbr_sql_entry_more(&part->data);
     }
     return err == 0 && part->data.failed ? out_of_memory(a) : err;
+}
+
+/* Only the first entry can tell whether there are several: then it is made again. */
+static int add_first_part(struct dbr_apply *a, struct dbr_apply_part *part)
+{
+    struct dbr_encoding *e = &a->store->encoding;
+    struct dbr_namespace *first = e->ns;
+    int err = add_part(a, part);
+    if (err != 0 || e->ns == NULL || find_changed(e, first->hh.next) == NULL) {
+        return err;
+    }
+    dbr_page_encoder_finish(&e->pages);
+    dbr_buf_finish(&e->keys);
+    e->ns = first;
+    e->is_begun = false;
+    e->ends_together = true;
+    part->data.len = 0;
+    return add_part(a, part);
 }
 
 int dbr_encode_run(struct dbr_apply *a)
@@ -129,10 +178,9 @@ int dbr_encode_run(struct dbr_apply *a)
         }
         *end = part;
         end = &part->next;
-        err = add_part(a, part);
-        e->proposed->n_parts++;
-    } while (err == 0 && e->ns != NULL && ++n < DBR_PARTS_MAX);
-    e->proposed->is_whole = err == 0 && e->ns == NULL;
+        err = e->proposed->n_parts++ == 0 ? add_first_part(a, part) : add_part(a, part);
+    } while (err == 0 && has_more(e) && ++n < DBR_PARTS_MAX);
+    e->proposed->is_whole = err == 0 && !has_more(e);
     a->job->has_more = !e->proposed->is_whole;
     if (e->proposed->is_whole) {
         e->proposed = NULL;

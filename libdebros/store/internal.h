@@ -74,6 +74,7 @@ struct dbr_encoding {
     uint32_t feature_level;
     struct dbr_namespace *ns; /* whose pages come next, or go on; NULL: that was all */
     bool is_begun;            /* a part of them is out */
+    bool ends_together;       /* the last parts of all databases are still to come */
     struct dbr_page_encoder pages;
     struct dbr_buf keys; /* that come behind the pages, without those that are out */
 };

@@ -301,6 +301,52 @@ static void a_large_key_is_told_in_parts(void **state)
     finish_two(&two);
 }
 
+/* One batch: a small write to "default", and a large one to "other". */
+static struct dbr_apply_job *run_small_and_large(struct two *two)
+{
+    static const debros_statement small = {.sql = insert};
+    static const debros_statement large = {.sql = LEADING_LARGE};
+    struct fixture *stores[] = {&two->leader, &two->follower};
+    for (size_t i = 0; i < DBR_COUNT(stores); i++) {
+        fixture_must(stores[i], "_system",
+                     "INSERT INTO namespaces VALUES('other', debros_index())");
+        fixture_must(stores[i], "other", "CREATE TABLE t(a INTEGER PRIMARY KEY, b)");
+    }
+    struct fixture *f = &two->leader;
+    struct dbr_sql_transaction t[2];
+    t[0] = fixture_transaction(f, "default", &small, 1);
+    t[1] = fixture_transaction(f, "other", &large, 1);
+    return leading_run_entry(f, fixture_entry(f->index + 1, t, DBR_COUNT(t)));
+}
+
+/* The leader forgets all databases of a change without an end. So must a follower. */
+static void the_databases_of_a_change_share_its_end(void **state)
+{
+    (void)state;
+    for (int has_end = 0; has_end < 2; has_end++) {
+        struct two two;
+        open_two(&two, 16384);
+        struct dbr_apply_job *job = run_small_and_large(&two);
+        assert_true(job->has_more);
+        while (job != NULL) {
+            bool goes_on = job->has_more && has_end;
+            assert_int_equal(leading_commit(&two.leader, job), 0);
+            assert_int_equal(leading_commit(&two.follower, job), 0);
+            assert_same_rows(&two);
+            dbr_apply_job_destroy(job);
+            job = goes_on ? leading_go_on(&two.leader) : NULL;
+        }
+        fixture_reopen(&two.leader);
+        leading_write(&two.leader, &two.follower, insert);
+        assert_string_equal(two.follower.job->differs, "");
+        assert_string_equal(fixture_rows(&two.follower, "default", count),
+                            has_end ? "3" : "2");
+        assert_string_equal(fixture_rows(&two.follower, "other", count),
+                            has_end ? "100" : "0");
+        finish_two(&two);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +359,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_only_delays),
         cmocka_unit_test(changes_of_keys_are_told),
         cmocka_unit_test(a_large_key_is_told_in_parts),
+        cmocka_unit_test(the_databases_of_a_change_share_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
