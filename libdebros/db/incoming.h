@@ -24,8 +24,8 @@ bool dbr_incoming_is_there(const struct dbr_pages *pages);
 bool dbr_incoming_is_large(const struct dbr_pages *pages); /* of what is there */
 /* Whether it may change the schema. */
 bool dbr_incoming_changes_schema(struct dbr_pages *pages);
-/* Readers see it. Not while the newest entry is here in part. An error changes nothing.
- */
+/* Readers see it. Not while the newest entry is here in part. After an error, only this
+ * call may use it: see dbr_pages_move(). */
 int dbr_incoming_show(struct dbr_pages *pages);
 void dbr_incoming_drop(struct dbr_pages *pages); /* harmless where there is nothing */
 
