@@ -126,7 +126,7 @@ static bool has_room_for_pages(struct dbr_core *core,
     if (dbr_sql_has_room(core->sql, &refusal, 2 * size + size / 32)) {
         return true;
     }
-    if (core->feature_level->room_told_at <= now) {
+    if (refusal.outlook == DBR_ROOM_LACKS && core->feature_level->room_told_at <= now) {
         core->feature_level->room_told_at = dbr_time_add(now, TELL_MS);
         dbr_log(core->config.logger, DEBROS_LOG_WARN, "cluster",
                 "the cluster goes on with the format of version 0.4, because the update "

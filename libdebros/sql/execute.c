@@ -377,6 +377,8 @@ static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusa
             (refusal->outlook == DBR_ROOM_LACKS || has_waited)) {
             dbr_sql_refuse_for_room(sql, p, refusal, now);
             again_at = now;
+        } else if (++p->room_runs > ROOM_WAITS) {
+            dbr_sql_warn_of_room(sql, p, "waits", refusal->why, now);
         }
     }
     give_back(sql, again_at);

@@ -204,6 +204,9 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
 /* A leader without disk space or memory refuses the writes of users that wait: the batch
  * before them may not end until the resource is back. */
 void dbr_sql_refuse_waiting(struct dbr_sql *sql, dbr_time now);
+/* Tells the operator, at most once a minute. */
+void dbr_sql_warn_of_room(struct dbr_sql *sql, const struct dbr_pending *p,
+                          const char *verb, const char *why, dbr_time now);
 /* Refuses the write, because a disk has no room for it. */
 void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
                              const struct dbr_room_refusal *refusal, dbr_time now);

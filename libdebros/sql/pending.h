@@ -33,7 +33,8 @@ struct dbr_pending {
     bool lost;         /* with its stream: another peer may have it at once */
     uint32_t attempts; /* to a peer or into the log */
     uint32_t redirects;
-    uint32_t room_waits; /* times that it has run again for room that was coming back */
+    uint32_t room_runs;  /* that have found no room, */
+    uint32_t room_waits; /* and those of them that have hoped for a checkpoint */
     dbr_time sent_at;  /* FORWARDED */
     uint64_t upstream; /* the same: our stream to the peer that has it */
     dbr_time leave_at; /* the same: another peer may have it from then on */

@@ -92,15 +92,21 @@ bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
     return dbr_room_fits(refusal, &room, DBR_ROOM_ORDINARY, bytes);
 }
 
+void dbr_sql_warn_of_room(struct dbr_sql *sql, const struct dbr_pending *p,
+                          const char *verb, const char *why, dbr_time now)
+{
+    if (sql->room_told_at <= now) {
+        sql->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
+        dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql",
+                "a write to the namespace %s %s: %s", p->transaction.ns, verb, why);
+    }
+}
+
 void dbr_sql_refuse_for_room(struct dbr_sql *sql, struct dbr_pending *p,
                              const struct dbr_room_refusal *refusal, dbr_time now)
 {
     const char *why = p->refusal != NULL ? p->refusal : refusal->why;
-    if (sql->room_told_at <= now) {
-        sql->room_told_at = dbr_time_add(now, ROOM_TELL_MS);
-        dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql", "namespace %s: %s",
-                p->transaction.ns, why);
-    }
+    dbr_sql_warn_of_room(sql, p, "is refused", why, now);
     if (dbr_abandon_refuse_in_log(sql, p, why)) {
         return;
     }

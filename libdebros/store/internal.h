@@ -58,6 +58,7 @@ struct dbr_namespace {
         uint64_t counted; /* the newest entry that counts in `n_pages` */
         uint64_t n_pages; /* that the entries bring, also those that have found no room */
         bool is_deferred; /* deferred.h */
+        bool is_kept;     /* a copy of the database that it replaces was tried: keep.c */
         bool has_image;
         uint64_t due_ms;
         uint64_t clock_ms;

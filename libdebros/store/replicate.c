@@ -63,7 +63,8 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     if (a->quick && (has_new_schema || dbr_incoming_is_large(dbr_pages_of(ns->db)))) {
         return DBR_APPLY_LATER;
     }
-    if (ns->differs) {
+    if (ns->differs && !in->is_kept) {
+        in->is_kept = true;
         dbr_keep_different(a->store, ns);
     }
     int rc = dbr_incoming_show(dbr_pages_of(ns->db));
