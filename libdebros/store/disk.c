@@ -81,6 +81,9 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
             disk->owed += dbr_pages_missing_bytes(dbr_pages_of(ns->db));
         }
         disk->excess_wal += dbr_shrink_excess(ns);
+        if (ns->db->trial != 0) { /* an open transaction keeps its files */
+            disk->temporary = 0;
+        }
         if (is_unpaged) {
             (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n);
         }

@@ -276,6 +276,14 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
         dbr_tx_drop(ns);
         ns->is_stale = ns->is_stale || t->run.trouble;
     }
+    if (err == DEBROS_ENOSPC) {
+        debros_detail unused; /* SQLite keeps its temporary files until then */
+        (void)dbr_namespace_renew(a->store, ns, &unused);
+        (void)fail(t, err,
+                   "the disk of the leader has no room for this transaction, so nothing "
+                   "has changed: divide it, delete data, or make room on this disk");
+        t->run.reason = DEBROS_REASON_DISK_FULL;
+    }
     return err;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -274,6 +275,27 @@ static bool become_root(void)
     return map != NULL && fprintf(map, "0 %u 1", uid) > 0 && fclose(map) == 0;
 }
 
+/* Its room comes back before the transaction ends. */
+static void overfill_a_transaction(void)
+{
+    const debros_statement large = {
+        .sql = "INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+               "FROM n LIMIT 2000) SELECT i, randomblob(50000) FROM n"};
+    struct statvfs space;
+    debros_tx tx;
+    debros_sql req = {0};
+    assert_int_equal(debros_tx_begin(node, &tx, 0, &req, NULL), 0);
+    assert_int_equal(debros_wait(node, &req.base), 0);
+    debros_release(node, &req.base);
+    req = (debros_sql){.statements = &large, .n_statements = 1, .base.timeout = 120000};
+    assert_int_equal(debros_tx_run(node, tx, 0, &req, NULL), 0);
+    assert_int_equal(debros_wait(node, &req.base), DEBROS_ENOSPC);
+    assert_int_equal(debros_reason(&req.base), DEBROS_REASON_DISK_FULL);
+    debros_release(node, &req.base);
+    assert_int_equal(statvfs(folder.path, &space), 0);
+    assert_true(space.f_bavail > space.f_blocks / 2);
+}
+
 /* In a mount namespace of its own. */
 static int on_tmpfs(void)
 {
@@ -287,6 +309,7 @@ static int on_tmpfs(void)
     debros_sql waiting;
     node = harness_lead(&folder);
     assert_int_equal(harness_exec(node, "CREATE TABLE t (a INTEGER, b)"), 0);
+    overfill_a_transaction();
     for (int i = 0; i < 20; i++) {
         assert_int_equal(put(), 0);
     }
