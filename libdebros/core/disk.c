@@ -30,7 +30,7 @@ static void tell_operator(const struct dbr_core *core, const struct dbr_disk *di
                 "no space left on the disk of this node: make room");
     } else {
         dbr_log(core->config.logger, DEBROS_LOG_WARN, "store",
-                "the disk of this node has room again");
+                "there is room for writes on the disk of this node again");
     }
 }
 

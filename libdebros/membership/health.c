@@ -12,6 +12,7 @@
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/applier.h"
+#include "core/disk.h"
 #include "core/frame.h"
 #include "core/group.h"
 #include "core/raft_link.h"
@@ -34,6 +35,7 @@
 #define CHECKS       24u
 #define REASON_SIZE  320
 #define NAMES_MAX    4 /* peers named in a reason; the others are only counted */
+#define SMALL_WRITE  65536 /* bytes of the disk */
 #define SHORT_ID_LEN DBR_LOG_PEER_LEN
 #define WAIT_FOR_IT  "wait before you stop another member"
 
@@ -134,6 +136,16 @@ static void check_flush(struct view *v)
     }
 }
 
+/* Also after the next checkpoint. The leader asks only voters. */
+static bool lacks_room(const struct view *v)
+{
+    const struct dbr_disk *disk = &v->core->disk->measured;
+    uint64_t free = disk->free + disk->temporary + disk->excess_log + disk->excess_wal;
+    const struct dbr_server *self = dbr_group_find(&v->raft, v->raft.id);
+    return self != NULL && self->role == DBR_SERVER_VOTER &&
+           free < disk->owed + disk->reserve + SMALL_WRITE;
+}
+
 static void check_disk(struct view *v)
 {
     const struct dbr_host *host = v->host;
@@ -157,6 +169,11 @@ static void check_disk(struct view *v)
         judge(v, DEBROS_UNHEALTHY,
               "the databases in '%s' could not be written for %" PRIu64 " ms: %s",
               host->folder, host->apply_waits_ms, host->apply_detail);
+    } else if (lacks_room(v)) {
+        judge(v, DEBROS_UNHEALTHY,
+              "no space left in '%s' beside the reserve of %" PRIu64
+              " MiB: writes that add data are refused; delete data, or make room",
+              host->folder, v->core->disk->measured.reserve >> 20);
     }
 }
 

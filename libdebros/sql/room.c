@@ -140,6 +140,13 @@ static void explain(struct dbr_room_refusal *out, const struct dbr_room_voter *v
                    voter->address, needs, voter->disk.free_bytes, kept);
 }
 
+/* Writes of the cluster stop earlier, so something else has taken the room. */
+static bool is_filled(const struct dbr_disk_room *disk)
+{
+    return disk->is_full || disk->free_bytes + disk->returning_bytes <
+                                disk->owed_bytes + disk->reserve_bytes / 4;
+}
+
 /* False: `out` says why. */
 static bool fits_at(struct dbr_room_refusal *out, const struct dbr_room *room,
                     const struct dbr_room_voter *voter, enum dbr_room_rank rank,
@@ -170,11 +177,7 @@ static bool fits_all(struct dbr_room_refusal *out, const struct dbr_room *room,
     size_t n_sure = 0;
     for (size_t i = 0; i < room->n; i++) {
         const struct dbr_room_voter *voter = &room->voters[i];
-        /* One disk that others have filled must not keep anybody from making room. */
-        bool is_filled = voter->disk.free_bytes + voter->disk.returning_bytes <
-                         voter->disk.reserve_bytes / 2;
-        bool may_lack =
-            i > 0 && (voter->disk.is_full || (rank == DBR_ROOM_SMALL && is_filled));
+        bool may_lack = i > 0 && is_filled(&voter->disk);
         if (fits_at(out, room, voter, rank, bytes)) {
             n_fitting++;
             n_sure += voter->disk.index >= room->debts->known_from;

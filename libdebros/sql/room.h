@@ -4,8 +4,8 @@
  * every voter that answers.
  *
  * Each member keeps a reserve, so that writes which make room still fit when others do
- * not. A voter whose disk is full already is left out like one that is down, if the
- * others are a majority. */
+ * not. A voter whose disk something else has filled is left out like one that is down, if
+ * the others are a majority. */
 #ifndef DBR_SQL_ROOM_H
 #define DBR_SQL_ROOM_H
 

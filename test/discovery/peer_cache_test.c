@@ -346,6 +346,8 @@ static struct dbr_peer_cache_job *bare_job(struct bare *b, uint32_t ms)
             if (effect.type == DBR_CORE_JOB && effect.kind == DBR_JOB_PEER_CACHE) {
                 assert_null(job);
                 job = effect.job;
+            } else if (effect.type == DBR_CORE_JOB && effect.kind == DBR_JOB_APPLY) {
+                dbr_apply_job_destroy(effect.job); /* there is no disk to measure */
             }
         }
     }

@@ -309,7 +309,8 @@ static void a_leaf_leaves_a_silent_hub(void **state)
     assert_int_equal(subscribe(leaf, 1, "default", "t"), 0);
     for (int is_idle = 0; is_idle < 2; is_idle++) {
         int hub = node_of(&link_of(leaf)->hub);
-        run(is_idle ? 14000 : 0);
+        /* The next hub learns the age of the subscription, less the time on the way. */
+        run(is_idle ? 14000 : 100);
         go_silent(leaf, hub);
         got.text[0] = '\0';
         publish(hub, "default", "t", "x");

@@ -151,7 +151,6 @@ void sim_apply_done(struct sim_world *w, int i)
         node->apply_lacks_room = lacks_room;
         dbr_core_short(node->core, lacks_room || node->was_full ? DEBROS_ENOSPC : 0,
                        w->now);
-        sim_drain(w, i);
     }
     if (w->config.disk_size != 0) {
         sim_trace(w, "n%d uses %llu bytes; free %llu, owed %llu", i,
@@ -163,6 +162,7 @@ void sim_apply_done(struct sim_world *w, int i)
         job->status = 0;
         sim_seen(w, SIM_SEEN_ENOSPC_APPLY);
         push_job(w, i, SIM_APPLY, NULL, 500);
+        sim_drain(w, i);
         return;
     }
     node->apply_head = job->next;

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "consensus/consensus.h"
+#include "core/frame.h"
 #include "core/group.h"
 #include "core/request.h"
 #include "world.h"
@@ -47,7 +49,13 @@ static int some_member(void)
 
 static bool votes(const struct sim_node *node)
 {
-    return node->phase == SIM_MEMBER && dbr_group_knows_voter(node->core, &node->id);
+    struct dbr_consensus_status status;
+    if (node->phase != SIM_MEMBER) {
+        return false;
+    }
+    dbr_consensus_status(node->core->consensus, &status);
+    const struct dbr_server *self = dbr_group_find(&status, status.id);
+    return self != NULL && self->role == DBR_SERVER_VOTER;
 }
 
 static void pass(dbr_time ms)
@@ -219,6 +227,9 @@ static bool run(uint64_t seed, int n_nodes, bool verbose)
         sim_disk_set_size(w.nodes[i].disk, DISK_MIN + dbr_rng_below(&rng, 12 * MIB));
     }
     sim_bring_up(&w);
+    if (!votes(&w.nodes[0])) {
+        sim_fail(&w, "the first member does not vote");
+    }
     for (int i = 0; i < TABLES; i++) {
         tables[i] = (struct table){0};
         must(DBR_REQUEST_EXEC, "CREATE TABLE t%d(a INTEGER PRIMARY KEY, b)", i);

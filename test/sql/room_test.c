@@ -118,12 +118,13 @@ static void a_full_follower_is_left_out_if_the_others_are_a_majority(void **stat
     assert_true(fits(DBR_ROOM_VITAL, 1));
 }
 
-static void a_filled_reserve_stops_no_deletion(void **state)
+static void a_disk_that_others_have_filled_counts_as_full(void **state)
 {
     (void)state;
-    room.voters[1].disk.free_bytes = 6 * MIB;
+    room.voters[1].disk.free_bytes = 9 * MIB;
     assert_false(fits(DBR_ROOM_ORDINARY, 0));
-    assert_true(fits(DBR_ROOM_SMALL, 20));
+    room.voters[1].disk.free_bytes = 6 * MIB;
+    assert_true(fits(DBR_ROOM_ORDINARY, 20));
     room.voters[2].disk.free_bytes = 6 * MIB;
     assert_false(fits(DBR_ROOM_SMALL, 20));
 }
@@ -149,7 +150,7 @@ int main(void)
         cmocka_unit_test_setup(a_checkpoint_is_worth_waiting_for, begin),
         cmocka_unit_test_setup(a_full_follower_is_left_out_if_the_others_are_a_majority,
                                begin),
-        cmocka_unit_test_setup(a_filled_reserve_stops_no_deletion, begin),
+        cmocka_unit_test_setup(a_disk_that_others_have_filled_counts_as_full, begin),
         cmocka_unit_test_setup(a_large_write_waits_for_the_figures_of_a_majority, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
