@@ -266,7 +266,8 @@ class Wedged(unittest.TestCase):
 
     @long
     def test_the_update_from_0_4(self):
-        cluster = self.begin([110] * 3, table_mib=30, commit=V04)
+        """It depends on the log of the moment whether the followers need more room."""
+        cluster = self.begin([104] * 3, table_mib=30, commit=V04)
         cluster.program = released(V07)
         for n in reversed(cluster.numbers()):
             cluster.processes[n].stop()
@@ -274,10 +275,19 @@ class Wedged(unittest.TestCase):
             eventually(cluster.leads)
         self.write_until_full(1024)
         self.update(signal.SIGKILL)
+
+        def has_caught_up(n, index):
+            if missing := cluster.missing(n):
+                cluster.enlarge(n, missing)
+            return cluster.status(n)["applied_index"] >= index
+
+        index = cluster.status(eventually(cluster.leads))["applied_index"]
+        for n in cluster.numbers():
+            eventually(has_caught_up, n, index)
         self.comes_back()
 
     def wedge_by_a_snapshot(self):
-        cluster = self.begin([200, 200, 90], table_mib=40)
+        cluster = self.begin([200, 200, 80], table_mib=40)
         cluster.processes[3].stop()
         for _ in range(20):
             self.must(UPDATE + " WHERE rowid <= 2000")
@@ -310,7 +320,10 @@ class Wedged(unittest.TestCase):
         cluster = self.begin([600] * 3, table_mib=120)
         cluster.end(signal.SIGTERM)
         cluster.memory_mib = 192
-        cluster.start()
+        for n in cluster.numbers():
+            cluster.launch(n)
+        # The log that the last writes have left may end a node even before the UPDATE.
+        eventually(lambda: cluster.says("out of memory") or cluster.leads())
         self.wedge(UPDATE, until="out of memory")
         self.update(signal.SIGKILL)
         self.comes_back()
