@@ -100,6 +100,13 @@ test('requests wait for their turn, with what they were given', async () => {
   assert.equal(await db.queryValue(sql), 100);
 });
 
+test('close() waits for the last request of the queue', async () => {
+  const one = await debros.connect(nodes.folders[0], { maxPending: 2 });
+  const inserts = [1, 2].map(() => one.exec("INSERT INTO item(name) VALUES ('last')"));
+  await Promise.all([one.close(), ...inserts]);
+  assert.equal(await db.queryValue("SELECT count(*) FROM item WHERE name = 'last'"), 2);
+});
+
 test('what has no place in SQL is refused', async () => {
   for (const value of [undefined, NaN, {}, [1], 2n ** 63n, Symbol('x'), () => 1]) {
     await assert.rejects(db.query('SELECT ?', [value]), /SQL/);

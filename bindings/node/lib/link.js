@@ -122,6 +122,7 @@ class Link {
       request.abort = () => {
         this.#dequeue(request);
         reject(signal.reason);
+        this.#tellIdle();
       };
       onAbort(signal, request.abort);
     }
@@ -133,7 +134,6 @@ class Link {
     this.#queue.delete(request);
     offAbort(request.signal, request.abort);
     this.release();
-    this.#tellIdle();
   }
 
   #tellIdle() {
@@ -164,6 +164,7 @@ class Link {
       this.#dequeue(request);
       this.#begin(request);
     }
+    this.#tellIdle(); // the library may have refused the last ones
   }
 
   /**
