@@ -701,6 +701,12 @@ export const Reason: {
   /** The namespace, or the transaction, is read-only. */
   readonly READ_ONLY: 1000019;
   readonly LAST_ADMIN: 1000020;
+  /** The time ran out while another transaction held the lease. */
+  readonly LOCKED: 1000021;
+  /** A conflict: the transaction has lost its lease, and others have written. */
+  readonly LEASE_LOST: 1000022;
+  /** A conflict: the lease ended with its leader, and others have written. */
+  readonly LEADER_CHANGED: 1000023;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

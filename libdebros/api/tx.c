@@ -6,13 +6,22 @@
 #include "api/sql.h"
 #include "base/check.h"
 
+static bool takes(enum dbr_request_type type, unsigned flags)
+{
+    if (type == DBR_REQUEST_TX_RUN) {
+        return (flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_FOR_UPDATE)) == 0;
+    }
+    return flags == 0 || flags == DEBROS_TX_READ_ONLY || flags == DEBROS_TX_DEFERRED ||
+           flags == DEBROS_TX_IMMEDIATE || flags == DEBROS_TX_READ_COMMITTED;
+}
+
 static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
                   enum dbr_request_type type, debros_tx tx, unsigned flags)
 {
     dbr_assert(node != NULL && req != NULL);
     bool is_run = type == DBR_REQUEST_TX_RUN;
     const char *wrong = is_run ? dbr_sql_check(req, DBR_REQUEST_EXEC) : NULL;
-    if (flags != 0 && flags != (is_run ? DEBROS_TX_NO_INSERT_ID : DEBROS_TX_READ_ONLY)) {
+    if (!takes(type, flags)) {
         wrong = "this call does not take these flags";
     }
     if (wrong != NULL) {

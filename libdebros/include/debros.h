@@ -160,7 +160,13 @@ enum debros_reason_code {
     /* The namespace, or the transaction, is read-only. */
     DEBROS_REASON_READ_ONLY = 1000019,
     /* The change would leave the cluster without an admin key that does not expire. */
-    DEBROS_REASON_LAST_ADMIN = 1000020
+    DEBROS_REASON_LAST_ADMIN = 1000020,
+    /* EBUSY: the time ran out while another transaction held the lease. */
+    DEBROS_REASON_LOCKED = 1000021,
+    /* ECONFLICT: the transaction has lost its lease, and others have written. */
+    DEBROS_REASON_LEASE_LOST = 1000022,
+    /* ECONFLICT: the lease ended with its leader, and others have written. */
+    DEBROS_REASON_LEADER_CHANGED = 1000023
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and
@@ -662,10 +668,15 @@ DEBROS_API int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_
 
 /* ---- Interactive transactions ------------------------------------------------------ */
 
-/* A transaction over several calls: read, decide, write, commit. It is serializable and
- * holds no lock, so nobody waits for it. If another write changes a result that it has
- * seen, a later call gets ECONFLICT: nothing is written, and you run the transaction
- * again. It can be open for 5 minutes. See docs/transactions.md. */
+/* A transaction over several calls: read, decide, write, commit. It is serializable. If
+ * another write changes a result that it has seen, a later call gets ECONFLICT: nothing
+ * is written, and you run the transaction again. It can be open for 5 minutes.
+ *
+ * Without flags nobody waits for it. A program that cannot run it again takes the lease
+ * on the writer of the namespace: other writes wait until it ends, and so it has no
+ * conflict. While others wait, it loses the lease after 1 s without a call, or after 5 s
+ * of pauses in total. A call whose time runs out in the queue gets EBUSY with
+ * DEBROS_REASON_LOCKED. See docs/transactions.md. */
 typedef uint64_t debros_tx;
 
 enum debros_tx_flag {
@@ -673,11 +684,21 @@ enum debros_tx_flag {
     DEBROS_TX_READ_ONLY = 1,
     /* run: last_insert_id is 0. Then it is no conflict if another INSERT takes that id.
      */
-    DEBROS_TX_NO_INSERT_ID = 2
+    DEBROS_TX_NO_INSERT_ID = 2,
+    /* begin: takes the lease at its first write or savepoint, like BEGIN in SQLite. */
+    DEBROS_TX_DEFERRED = 4,
+    /* begin: takes the lease at its first statement, like BEGIN IMMEDIATE. */
+    DEBROS_TX_IMMEDIATE = 8,
+    /* begin: like DEFERRED, but reads before that are outside the transaction. Each sees
+     * the newest state, and none can conflict. */
+    DEBROS_TX_READ_COMMITTED = 16,
+    /* run: takes the lease first, and sees the newest state, like SELECT FOR UPDATE. */
+    DEBROS_TX_FOR_UPDATE = 32
 };
 
 /* Begins a transaction in req->ns, without a request to the cluster. *tx is set when this
- * returns, and a next call need not wait for the callback. EBUSY: 4,096 are open. */
+ * returns, and a next call need not wait for the callback. `flags` is 0 or one flag.
+ * EBUSY: 4,096 are open. */
 DEBROS_API int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags,
                                debros_sql *req, debros_sql_cb cb);
 /* Runs req->statements, which can read or write, until one fails (`failed`). As in
@@ -756,6 +777,14 @@ enum debros_health_state {
 /* "healthy", "degraded", "unhealthy": static strings, never NULL. */
 DEBROS_API const char *debros_health_name(enum debros_health_state state);
 
+/* The lease on the writer of a namespace: see debros_tx. */
+typedef struct debros_lease {
+    const char *ns;
+    const char *holder; /* peer id; "": it is kept for the holder of the last leader */
+    uint64_t held_ms;
+    uint32_t n_waiting; /* requests in its queue */
+} debros_lease;
+
 typedef struct debros_status {
     const char *node_id;    /* peer id */
     const char *cluster_id; /* 32 hex digits */
@@ -786,6 +815,12 @@ typedef struct debros_status {
     uint32_t providers; /* provider records that the node stores, including its own */
     uint32_t hubs;      /* the oldest members, which carry pub/sub for the others */
     const char *hub;    /* the hub of this node, or its own id; "" if it has none */
+    /* Only the leader has leases. At most 64, of namespaces that the caller may read. */
+    const debros_lease *leases;
+    size_t n_leases;
+    /* Leases that this node has taken from their holders since its start: */
+    uint64_t leases_lost_idle;         /* after a pause, or after too many */
+    uint64_t leases_lost_disconnected; /* when their connection closed */
 } debros_status;
 
 /* The result of one health check. */

@@ -25,6 +25,9 @@ const Reason = Object.freeze({
   MISSING_ROLE: 1000018,
   READ_ONLY: 1000019,
   LAST_ADMIN: 1000020,
+  LOCKED: 1000021,
+  LEASE_LOST: 1000022,
+  LEADER_CHANGED: 1000023,
 });
 
 /** An operation failed. The message says why and what to do; `code` is the name in debros.h. */

@@ -49,6 +49,12 @@ class Reason(enum.IntEnum):
     """The namespace, or the transaction, is read-only."""
     LAST_ADMIN = 1000020
     """The change would leave the cluster without an admin key that does not expire."""
+    LOCKED = 1000021
+    """The time ran out while another transaction held the lease."""
+    LEASE_LOST = 1000022
+    """A conflict: the transaction has lost its lease, and others have written."""
+    LEADER_CHANGED = 1000023
+    """A conflict: the lease ended with its leader, and others have written."""
 
 
 class Error(Exception):

@@ -15,6 +15,14 @@ namespace debros
 using UnixTime =
     std::chrono::time_point<std::chrono::system_clock, std::chrono::milliseconds>;
 
+// The lease on the writer of a namespace: see docs/transactions.md.
+struct Lease {
+    std::string ns;
+    std::string holder; // peer id; "": it is kept for the holder of the last leader
+    std::chrono::milliseconds held;
+    std::uint32_t n_waiting; // requests in its queue
+};
+
 struct Status {
     std::string node_id;
     std::string cluster_id;
@@ -42,6 +50,9 @@ struct Status {
     std::uint32_t hubs = 0; // of pub/sub
     std::string hub{};      // of this node, or its own id; "": none
     std::string sqlite_version{}; // such as "3.40.1"; "": a member before 0.8
+    std::vector<Lease> leases{};  // only the leader has them
+    std::uint64_t leases_lost_idle = 0;
+    std::uint64_t leases_lost_disconnected = 0;
 };
 
 // One measurement; debros_health_get() describes the names.
@@ -140,6 +151,12 @@ inline std::string version_text(std::uint32_t number)
 inline Status read_status(const debros_net &req)
 {
     const debros_status &s = *req.status;
+    std::vector<Lease> leases;
+    for (std::size_t i = 0; i < s.n_leases; i++) {
+        const debros_lease &l = s.leases[i];
+        leases.push_back({text(l.ns), text(l.holder),
+                          std::chrono::milliseconds(l.held_ms), l.n_waiting});
+    }
     return Status{text(s.node_id),
                   text(s.cluster_id),
                   text(s.leader),
@@ -164,7 +181,10 @@ inline Status read_status(const debros_net &req)
                   s.providers,
                   s.hubs,
                   text(s.hub),
-                  version_text(s.sqlite_version)};
+                  version_text(s.sqlite_version),
+                  std::move(leases),
+                  s.leases_lost_idle,
+                  s.leases_lost_disconnected};
 }
 
 inline Check from_c(const debros_check &c)

@@ -23,7 +23,15 @@ enum class Level {
     automatic = DEBROS_AUTO // weak on a voter, otherwise none
 };
 
-enum class TxMode { read_write = 0, read_only = DEBROS_TX_READ_ONLY };
+// When a transaction takes the lease on the writer, so that other writes wait for it.
+enum class TxMode {
+    read_write = 0,                  // never: it may conflict
+    read_only = DEBROS_TX_READ_ONLY, // never: it cannot write
+    deferred = DEBROS_TX_DEFERRED,   // at its first write
+    immediate = DEBROS_TX_IMMEDIATE, // at its first statement
+    // at its first write; the reads before that are outside the transaction
+    read_committed = DEBROS_TX_READ_COMMITTED
+};
 
 // How often Sql::transaction() runs a function at most, by default.
 inline constexpr unsigned tx_attempts = 50;
@@ -153,8 +161,8 @@ class Sql
     // Begins an interactive transaction, without a request to the cluster.
     Operation<Tx> begin(TxMode mode = TxMode::read_write) const;
     // Calls work(Tx &), commits, and returns the result of `work`. An exception rolls
-    // back. After ECONFLICT it waits a moment and calls `work` again. It blocks: never
-    // call it in a callback.
+    // back. After ECONFLICT it waits a moment and calls `work` again, from the
+    // third attempt with the lease. It blocks: never call it in a callback.
     template <typename F>
     std::invoke_result_t<F &, Tx &> transaction(F work, TxMode mode = TxMode::read_write,
                                                 unsigned attempts = tx_attempts) const;

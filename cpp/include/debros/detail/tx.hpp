@@ -20,6 +20,9 @@ namespace debros
 // another INSERT that takes it.
 enum class InsertId { wanted = 0, hidden = DEBROS_TX_NO_INSERT_ID };
 
+// Whether a call takes the lease first, like SELECT FOR UPDATE.
+enum class ForUpdate { no = 0, yes = DEBROS_TX_FOR_UPDATE };
+
 namespace detail
 {
 
@@ -114,14 +117,25 @@ class TxRef
     }
     Operation<Rows> run(Statement statement, InsertId id = InsertId::wanted) const
     {
-        return {call(detail::TxCall::runs, {std::move(statement)}, id),
+        return run(std::move(statement), id, ForUpdate::no);
+    }
+    Operation<Rows> run(Statement statement, InsertId id, ForUpdate for_update) const
+    {
+        unsigned flags = static_cast<unsigned>(id) | static_cast<unsigned>(for_update);
+        return {call(detail::TxCall::runs, {std::move(statement)}, flags),
                 detail::answer<Rows, debros_sql, detail::read_rows>};
     }
     // Runs statements until one fails. Those before it keep their effect.
     Operation<std::vector<Rows>> run(std::vector<Statement> statements,
                                      InsertId id = InsertId::wanted) const
     {
-        return {call(detail::TxCall::runs, std::move(statements), id),
+        return run(std::move(statements), id, ForUpdate::no);
+    }
+    Operation<std::vector<Rows>> run(std::vector<Statement> statements, InsertId id,
+                                     ForUpdate for_update) const
+    {
+        unsigned flags = static_cast<unsigned>(id) | static_cast<unsigned>(for_update);
+        return {call(detail::TxCall::runs, std::move(statements), flags),
                 detail::answer<std::vector<Rows>, debros_sql, detail::read_results>};
     }
     // Returns the index of the log entry. The transaction also ends after an error.
@@ -150,11 +164,10 @@ class TxRef
   private:
     std::shared_ptr<detail::Call> call(detail::TxCall::Step step,
                                        std::vector<Statement> statements = {},
-                                       InsertId id = InsertId::wanted) const
+                                       unsigned flags = 0) const
     {
-        detail::TxInputs inputs{{"default", std::move(statements), Level::linearizable},
-                                id_,
-                                static_cast<unsigned>(id)};
+        detail::TxInputs inputs{
+            {"default", std::move(statements), Level::linearizable}, id_, flags};
         detail::Call *made = new detail::TxCall(node_, step, std::move(inputs));
         return std::shared_ptr<detail::Call>(made);
     }
@@ -229,6 +242,15 @@ inline std::chrono::microseconds conflict_pause(unsigned n_conflicts)
     return std::chrono::microseconds(std::random_device()() % limit_us);
 }
 
+// The mode for attempt number `attempt`, counted from 1. Two conflicts show that others
+// write the same rows: with the lease from its first statement, it has no third one.
+inline TxMode mode_of_attempt(TxMode mode, unsigned attempt) noexcept
+{
+    constexpr unsigned first_with_lease = 3;
+    bool checks_reads = mode == TxMode::read_write || mode == TxMode::deferred;
+    return checks_reads && attempt >= first_with_lease ? TxMode::immediate : mode;
+}
+
 inline Operation<Tx> Sql::begin(TxMode mode) const
 {
     detail::TxInputs inputs{
@@ -247,7 +269,7 @@ std::invoke_result_t<F &, Tx &> Sql::transaction(F work, TxMode mode,
 {
     for (unsigned attempt = 1;; attempt++) {
         try {
-            Tx tx = begin(mode).get();
+            Tx tx = begin(mode_of_attempt(mode, attempt)).get();
             auto commit = [&tx] {
                 if (tx.is_open()) {
                     tx.commit().get();
