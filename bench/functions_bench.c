@@ -1,8 +1,10 @@
-/* The SQL functions that a node supplies to an older SQLite (db/supplied.h), beside what
- * SQLite's own functions need for the same result. In processor time. A query without
+/* The SQL functions that a node supplies to an older SQLite (db/supplied.h) and adds to
+ * any (db/extra.h), beside what SQLite's own functions need for the same result; digests
+ * beside libsodium's SHA-256 alone. In processor time. A query without
  * 'subsec' and without computed modifiers keeps SQLite's date functions (db/dates.h). */
 #include <sqlite3.h>
 
+#include "crypto/hash.h"
 #include "db/supplied.h"
 #include "limits.h"
 
@@ -38,6 +40,20 @@ static double rows_per_second(sqlite3 *sql, const char *expression)
     return median(figures, ROUNDS);
 }
 
+static double digests_per_second(void)
+{
+    double figures[ROUNDS];
+    uint8_t digest[DBR_SHA256_SIZE];
+    for (size_t i = 0; i < ROUNDS; i++) {
+        double start = process_cpu_s();
+        for (size_t row = 0; row < ROWS; row++) {
+            dbr_sha256(digest, dbr_bytes_str("1970-01-01 00:16:37"));
+        }
+        figures[i] = ROWS / (process_cpu_s() - start);
+    }
+    return median(figures, ROUNDS);
+}
+
 int main(void)
 {
     static const char *const pairs[][2] = {
@@ -46,13 +62,23 @@ int main(void)
         {"count(unixepoch(at, 'subsec'))", "count(julianday(at) * 86400)"},
         {"count(datetime(at, 'subsec'))", "count(strftime('%Y-%m-%d %H:%M:%f', at))"},
         {"count(concat(at, '-', at))", "count(at || '-' || at)"},
-        {"length(string_agg(at, ','))", "length(group_concat(at, ','))"}};
+        {"length(string_agg(at, ','))", "length(group_concat(at, ','))"},
+        {"sum(at REGEXP '-0[1-6] 1')", "sum(at GLOB '*-0[1-6] 1*')"},
+        {"sum(at REGEXP '^19\\d\\d-01')", "sum(at GLOB '19[0-9][0-9]-01*')"},
+        {"count(reverse(at))", "count(upper(at))"},
+        {"var_pop(rowid)", "avg(rowid * rowid) - avg(rowid) * avg(rowid)"}};
+    static const char *const digests[] = {"count(md5(at))", "count(sha1(at))",
+                                          "count(sha256(at))", "count(sha512(at))"};
     sqlite3 *ours = open_rows(true);
     sqlite3 *plain = open_rows(false);
     printf("SQLite %s\n", sqlite3_libversion());
     for (size_t i = 0; i < DBR_COUNT(pairs); i++) {
         report_limit(pairs[i][0], rows_per_second(ours, pairs[i][0]),
                      rows_per_second(plain, pairs[i][1]), "rows/s");
+    }
+    double limit = digests_per_second();
+    for (size_t i = 0; i < DBR_COUNT(digests); i++) {
+        report_limit(digests[i], rows_per_second(ours, digests[i]), limit, "rows/s");
     }
     sqlite3_close(ours);
     sqlite3_close(plain);

@@ -10,6 +10,8 @@ dep_crypto = [dep_sodium, dep_libcrypto]
 dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
 dep_proto = dependency('libprotobuf-c', version: '>=1.3', not_found_message: missing)
 dep_jansson = dependency('jansson', not_found_message: missing)
+dep_pcre2 = dependency('libpcre2-8', version: '>=10.32', not_found_message: missing)
+dep_math = cc.find_library('m', required: false)
 dep_threads = dependency('threads')
 # Another libraft has other faults than those that consensus/ repairs, and another memory.
 dep_raft = dependency('raft', version: ['>=0.22.1', '<0.23'],
@@ -38,7 +40,8 @@ foreach layer : ['base', 'crypto', 'multi', 'access', 'conn', 'swarm', 'consensu
 endforeach
 
 libdebros = library('debros', link_whole: layers, include_directories: inc,
-  dependencies: [dep_uv, dep_crypto, dep_sqlite, dep_proto, dep_raft, dep_jansson, dep_threads],
+  dependencies: [dep_uv, dep_crypto, dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_raft, dep_jansson,
+                 dep_threads],
   link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libdebros.syms',
   link_depends: 'libdebros.syms', version: meson.project_version(), install: true)
 dep_debros = declare_dependency(link_with: libdebros, include_directories: include_directories('include'))

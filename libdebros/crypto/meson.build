@@ -4,6 +4,7 @@ crypto_sources = files(
   'box.c',
   'crc32c.c',
   'dh.c',
+  'digest.c',
   'hash.c',
   'keypair.c',
   'system.c',

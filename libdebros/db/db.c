@@ -15,13 +15,12 @@
 #include "sql/token.h"
 #include "page.h"
 #include "strict_names.h"
-#include "supplied.h"
 
 #define BUSY_MS 10000
 
 /* ---- Opening ---------------------------------------------------------------------- */
 
-static int progress(void *data)
+int dbr_db_progress(void *data)
 {
     struct dbr_db *db = data;
     if (db->trusted && !db->may_stop) {
@@ -54,7 +53,7 @@ static int page_was_read(void *data)
 {
     struct dbr_db *db = data;
     bool counts = db->quick || db->kind == DBR_DB_READER || db->proposes != 0;
-    return counts && ++db->pages_read % DBR_DB_PAGE_UNIT == 0 && progress(db) != 0
+    return counts && ++db->pages_read % DBR_DB_PAGE_UNIT == 0 && dbr_db_progress(db) != 0
                ? SQLITE_INTERRUPT
                : SQLITE_OK;
 }
@@ -153,7 +152,7 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     if (rc == SQLITE_OK) {
         rc = db->kind == DBR_DB_APPLIER
                  ? dbr_dates_add(sql, vfs, db->dates, &db->proposes)
-                 : dbr_supplied_switch(sql, true);
+                 : dbr_db_supply(db, true);
     }
     const char *setup = db->kind == DBR_DB_APPLIER ? applier : reader;
     rc = rc == SQLITE_OK ? dbr_builtin_exec(db, setup) : rc;
@@ -169,7 +168,7 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER) {
         dbr_leader_file_join(db);
     }
-    sqlite3_progress_handler(sql, DBR_DB_STEP_UNIT, progress, db);
+    sqlite3_progress_handler(sql, DBR_DB_STEP_UNIT, dbr_db_progress, db);
     struct dbr_vfs_progress on_read = {page_was_read, db};
     (void)sqlite3_file_control(sql, "main", DBR_VFS_SET_PROGRESS, &on_read);
     return rc;

@@ -95,7 +95,7 @@ struct dbr_db {
     uint32_t deletions;         /* of keys, in the transaction */
     bool lost_changes;          /* memory was short for one */
     /* functions.c */
-    bool has_supplied; /* applier: the functions of supplied.h */
+    bool has_supplied; /* the functions of supplied.h and extra.h */
     struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */
@@ -137,6 +137,9 @@ const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
  * code, and *why it failed. */
 int dbr_db_checkpoint(struct dbr_db *db, const char **why, char out[DBR_VFS_DAMAGE]);
 
+/* The progress handler of the connection `data`. Not 0: its statement must stop now. */
+int dbr_db_progress(void *data);
+
 /* What the file operation behind SQLite's code failed with; 0: there was none. */
 int dbr_db_below(struct dbr_db *db, int rc);
 
@@ -165,6 +168,8 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
+/* Adds or removes the functions of supplied.h and extra.h. SQLite's code. */
+int dbr_db_supply(struct dbr_db *db, bool is_on);
 /* Sets `proposes`, between transactions, with the functions that belong to it. SQLite's
  * code. */
 int dbr_db_propose(struct dbr_db *db, uint64_t index);

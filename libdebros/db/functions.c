@@ -2,6 +2,7 @@
 #include "base/alloc.h"
 #include "changes.h"
 #include "db.h"
+#include "extra.h"
 #include "supplied.h"
 #include "tokenizers.h"
 
@@ -137,18 +138,24 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
     return rc == SQLITE_OK ? dbr_tokenizers_repair(db->sql) : rc;
 }
 
+int dbr_db_supply(struct dbr_db *db, bool is_on)
+{
+    if (is_on == db->has_supplied) {
+        return SQLITE_OK;
+    }
+    struct dbr_regexp_progress progress = {dbr_db_progress, db};
+    int rc = dbr_supplied_switch(db->sql, is_on);
+    rc = rc == SQLITE_OK ? dbr_extra_switch(db->sql, &progress, is_on) : rc;
+    if (rc == SQLITE_OK) {
+        db->has_supplied = is_on;
+    }
+    return rc;
+}
+
 /* Every member runs an entry with statements, and some have run it without the supplied
  * functions. So only the leader's own runs have them. */
 int dbr_db_propose(struct dbr_db *db, uint64_t index)
 {
-    bool is_wanted = index != 0;
     db->proposes = index;
-    if (is_wanted == db->has_supplied) {
-        return SQLITE_OK;
-    }
-    int rc = dbr_supplied_switch(db->sql, is_wanted);
-    if (rc == SQLITE_OK) {
-        db->has_supplied = is_wanted;
-    }
-    return rc;
+    return dbr_db_supply(db, index != 0);
 }

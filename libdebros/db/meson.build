@@ -11,6 +11,7 @@ lib_db = static_library('dbr_db', files(
   'db.c',
   'dedup.c',
   'dedup_row.c',
+  'extra.c',
   'fork.c',
   'functions.c',
   'incoming.c',
@@ -25,6 +26,7 @@ lib_db = static_library('dbr_db', files(
   'pages.c',
   'pragma.c',
   'proposals.c',
+  'regexp.c',
   'reindex.c',
   'rows.c',
   'run.c',
@@ -39,6 +41,7 @@ lib_db = static_library('dbr_db', files(
   'tokenizers.c',
   'unload.c',
   'unreadable.c',
+  'variance.c',
   'vfs.c',
   'vfs_file.c',
   'vfs_lock.c',
@@ -46,5 +49,5 @@ lib_db = static_library('dbr_db', files(
   'vfs_wal.c',
   'wal_append.c',
 ), include_directories: inc,
-  dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)
+  dependencies: [dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

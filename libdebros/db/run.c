@@ -8,6 +8,7 @@
 #include "base/exhaustion.h"
 #include "base/text.h"
 #include "cached_settings.h"
+#include "extra.h"
 #include "pragma.h"
 #include "sql/types.h"
 #include "unload.h"
@@ -168,6 +169,15 @@ static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vf
     const char *refusal = dbr_dates_refusal(db, statement->sql);
     if (refusal != NULL) {
         return fail(out, DEBROS_EACCES, SQLITE_AUTH, "%s", refusal);
+    }
+    /* An earlier version could become the leader, and could not write to the table. */
+    bool is_mixed = db->proposes != 0 && db->feature_level < DBR_FEATURE_GRANT_TTL;
+    const char *function = is_mixed ? dbr_extra_in_schema(statement->sql) : NULL;
+    if (function != NULL) {
+        return fail(out, DEBROS_EACCES, SQLITE_AUTH,
+                    "%s in the schema is not allowed yet: all members with a replica "
+                    "must run libdebros 0.8 or later",
+                    function);
     }
     return 0;
 }

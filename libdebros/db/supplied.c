@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "date_call.h"
 #include "dates.h"
+#include "extra.h"
 #include "string_agg.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
@@ -205,6 +206,7 @@ int dbr_supplied_switch(sqlite3 *sql, bool is_on)
 int dbr_supplied_add(sqlite3 *sql)
 {
     int rc = dbr_supplied_switch(sql, true);
+    rc = rc == SQLITE_OK ? dbr_extra_switch(sql, NULL, true) : rc;
     return rc == SQLITE_OK && dbr_date_lacks_subsec()
                ? dbr_dates_add_subsec(sql, NULL, DBR_DATE_ALL_FORMS)
                : rc;

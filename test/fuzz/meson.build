@@ -36,6 +36,7 @@ fuzz_targets = [
   'raft_step',
   'reader',
   'record',
+  'regexp',
   'seal',
   'secret',
   'segment',

@@ -91,6 +91,7 @@ NO_CIRCLES = [NODE, ['gossip'],
 HEADER_FENCES = {
     'uv.h': ['driver'],
     'sqlite3.h': ['db', 'store', 'cli'],  # cli: files that users bring, and take away
+    'pcre2.h': ['db'],
     'sodium.h': ['crypto'],
     'openssl/crypto.h': ['crypto'],
     'openssl/evp.h': ['crypto'],
@@ -106,6 +107,7 @@ SYMBOL_FENCES = {
     r'uv_': ['driver'],
     r'sqlite3_': ['db', 'store'],
     r'(crypto|sodium|randombytes|EVP|OPENSSL|OSSL)_': ['crypto'],
+    r'pcre2_': ['db'],
     r'raft_': ['consensus'],
     r'(pthread|thrd|mtx|cnd)_': ['driver', 'log', 'db', 'store', 'api'],
     r'(malloc|calloc|realloc|reallocarray|free|strdup|strndup|asprintf|vasprintf)$': ['base'],
