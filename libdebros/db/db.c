@@ -1,5 +1,6 @@
 #include "db.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -12,6 +13,8 @@
 #include "dates.h"
 #include "dedup.h"
 #include "leader_file.h"
+#include "like.h"
+#include "sql/like_mark.h"
 #include "sql/token.h"
 #include "page.h"
 #include "strict_names.h"
@@ -285,6 +288,7 @@ static struct dbr_db_cached *cache_find(struct dbr_db *db, const char *text, siz
     for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
         struct dbr_db_cached *cached = &db->cache[i];
         if (cached->stmt != NULL && cached->len == len &&
+            cached->is_case_sensitive == db->script.is_case_sensitive &&
             memcmp(cached->text, text, len) == 0) {
             return cached;
         }
@@ -328,7 +332,8 @@ static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stm
                                     .len = len,
                                     .used = ++db->uses,
                                     .changes_schema = db->changes_schema,
-                                    .needs_admin = db->needs_admin};
+                                    .needs_admin = db->needs_admin,
+                                    .is_case_sensitive = db->script.is_case_sensitive};
     return SQLITE_OK;
 }
 
@@ -361,10 +366,25 @@ static bool is_data_version(const char *text)
     return dbr_sql_token_is(verb, "PRAGMA") && dbr_sql_token_names(name, "DATA_VERSION");
 }
 
+static int rewrite_like(struct dbr_db *db, struct dbr_rewrite *rewrite, const char **sql)
+{
+    db->has_like_mark = dbr_db_runs_alone(db) && dbr_like_is_marked(*sql);
+    bool is_on = db->has_like_mark || db->script.is_case_sensitive;
+    int rc = is_on ? dbr_like_rewrite(rewrite, sql) : SQLITE_OK;
+    if (rc == SQLITE_TOOBIG) {
+        (void)snprintf(db->refusal, sizeof(db->refusal),
+                       "more than %u LIKE within each other are not allowed with PRAGMA "
+                       "case_sensitive_like: use GLOB",
+                       DBR_LIKE_MAX_DEPTH);
+    }
+    return rc;
+}
+
 static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
                         bool *more)
 {
     struct dbr_buf copy = {0};
+    struct dbr_rewrite like = {0};
     const char *tail = "";
     const char *word = dbr_sql_first_word(text);
     db->is_pragma =
@@ -373,6 +393,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = dbr_dates_read_text(db, sql);
+    rc = rc == SQLITE_OK ? rewrite_like(db, &like, &sql) : rc;
     rc = rc == SQLITE_OK ? dbr_strict_names_check(db, &sql, &copy) : rc;
     if (rc == SQLITE_OK) {
         rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
@@ -382,6 +403,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     *more = rc == SQLITE_OK && (*out != NULL || db->script.word != DBR_SCRIPT_NONE) &&
             *dbr_sql_first_word(tail) != '\0';
     dbr_buf_finish(&copy);
+    dbr_buf_finish(&like.text);
     return rc;
 }
 

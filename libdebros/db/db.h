@@ -43,6 +43,7 @@ struct dbr_db_cached {
     uint64_t used; /* when, for the least recently used */
     bool changes_schema;
     bool needs_admin;
+    bool is_case_sensitive; /* the setting of its script */
 };
 
 /* What lets a query end early. */
@@ -73,6 +74,7 @@ struct dbr_db {
     bool changes_schema; /* the statement does */
     bool schema_changed; /* since the transaction began */
     bool is_alter;       /* the user's statement begins with ALTER */
+    bool has_like_mark;  /* the user's statement: sql/like_mark.h */
     bool trusts_schema;  /* triggers and views may use full text search */
     struct dbr_script script;
     char refusal[192]; /* "" or why the last statement was denied */
@@ -95,7 +97,7 @@ struct dbr_db {
     uint32_t deletions;         /* of keys, in the transaction */
     bool lost_changes;          /* memory was short for one */
     /* functions.c */
-    bool has_supplied; /* the functions of supplied.h and extra.h */
+    bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */
@@ -129,6 +131,11 @@ void dbr_db_close(struct dbr_db *db); /* NULL allowed */
 static inline bool dbr_db_is_unreadable(const struct dbr_db *db)
 {
     return db->unreadable.why[0] != '\0';
+}
+/* False: it runs an entry with statements, whose effect must never change. */
+static inline bool dbr_db_runs_alone(const struct dbr_db *db)
+{
+    return db->kind == DBR_DB_READER || db->proposes != 0;
 }
 /* Why the last call failed: SQLite's words, or which file is damaged and where. */
 const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
@@ -168,7 +175,7 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
-/* Adds or removes the functions of supplied.h and extra.h. SQLite's code. */
+/* Sets `has_supplied`, and adds or removes these functions. SQLite's code. */
 int dbr_db_supply(struct dbr_db *db, bool is_on);
 /* Sets `proposes`, between transactions, with the functions that belong to it. SQLite's
  * code. */

@@ -3,6 +3,7 @@
 #include "changes.h"
 #include "db.h"
 #include "extra.h"
+#include "like.h"
 #include "supplied.h"
 #include "tokenizers.h"
 
@@ -146,6 +147,7 @@ int dbr_db_supply(struct dbr_db *db, bool is_on)
     struct dbr_regexp_progress progress = {dbr_db_progress, db};
     int rc = dbr_supplied_switch(db->sql, is_on);
     rc = rc == SQLITE_OK ? dbr_extra_switch(db->sql, &progress, is_on) : rc;
+    rc = rc == SQLITE_OK ? dbr_like_switch(db->sql, is_on) : rc;
     if (rc == SQLITE_OK) {
         db->has_supplied = is_on;
     }

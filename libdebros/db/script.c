@@ -83,9 +83,15 @@ static enum dbr_script_word switch_of(const char *name)
                                                          : DBR_SCRIPT_NONE;
 }
 
+static bool switches_like(const struct dbr_db *db, const char *name)
+{
+    return dbr_db_runs_alone(db) && strcasecmp(name, "case_sensitive_like") == 0;
+}
+
 bool dbr_script_switches(const struct dbr_db *db, const char *name)
 {
-    return db->script.is_known && switch_of(name) != DBR_SCRIPT_NONE;
+    return db->script.is_known &&
+           (switch_of(name) != DBR_SCRIPT_NONE || switches_like(db, name));
 }
 
 /* The numbers that migration tools and applications keep in the file's head. */
@@ -140,6 +146,12 @@ int dbr_script_pragma(struct dbr_db *db, const char *name, const char *value)
     }
     if (is_stored(name)) {
         return SQLITE_OK;
+    }
+    if (switches_like(db, name)) {
+        script->is_on = is_on(value);
+        script->word = DBR_SCRIPT_CASE_SENSITIVE_LIKE;
+        bool is_lost = script->is_on && !script->is_one && !db->has_like_mark;
+        return is_lost ? SQLITE_DENY : SQLITE_IGNORE;
     }
     if (word == DBR_SCRIPT_NONE) {
         return has_no_effect(name) || is_as_it_is(name, value) ? SQLITE_IGNORE
@@ -234,6 +246,7 @@ void dbr_script_end(struct dbr_db *db)
         set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, false);
     }
     db->script.is_one = db->script.is_loading = db->script.has_temp = false;
+    db->script.is_case_sensitive = false;
 }
 
 static int go_back(struct dbr_db *db)
@@ -331,6 +344,9 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
                                                   : "PRAGMA defer_foreign_keys = OFF");
     case DBR_SCRIPT_LEGACY_ALTER_TABLE:
         set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, script->is_on);
+        return SQLITE_OK;
+    case DBR_SCRIPT_CASE_SENSITIVE_LIKE:
+        script->is_case_sensitive = script->is_on && script->is_one;
         return SQLITE_OK;
     case DBR_SCRIPT_NONE:
         break;

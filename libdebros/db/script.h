@@ -25,7 +25,8 @@ enum dbr_script_word {
     DBR_SCRIPT_ROLLBACK,
     DBR_SCRIPT_FOREIGN_KEYS,
     DBR_SCRIPT_DEFER_FOREIGN_KEYS,
-    DBR_SCRIPT_LEGACY_ALTER_TABLE
+    DBR_SCRIPT_LEGACY_ALTER_TABLE,
+    DBR_SCRIPT_CASE_SENSITIVE_LIKE
 };
 
 /* PRAGMA foreign_keys. SQLite ignores it inside a transaction, and tools rely on that for
@@ -50,6 +51,7 @@ struct dbr_script {
     bool ignored_on;     /* a PRAGMA foreign_keys = ON had no effect */
     bool defers;
     bool has_begun;
+    bool is_case_sensitive; /* LIKE: see like.h */
     bool has_temp;  /* it may have temporary objects: see temp.h */
     bool unchecked; /* foreign keys were off, or put off: nobody has looked yet */
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "db.h"
+#include "rewrite.h"
 #include "sql/token.h"
 
 /* The end of a token, which may go on behind a doubled quote. */
@@ -52,18 +53,6 @@ static int try_to_prepare(struct dbr_db *db, const char *sql)
     return rc;
 }
 
-/* The token behind the bracket that closes `open`. */
-static struct dbr_sql_token skip_brackets(struct dbr_sql_token open)
-{
-    struct dbr_sql_token token = dbr_sql_token_after(open);
-    for (size_t depth = 1; depth > 0 && token.type != DBR_TOKEN_END;) {
-        depth += dbr_sql_token_is_sign(token, '(') ? 1 : 0;
-        depth -= dbr_sql_token_is_sign(token, ')') ? 1 : 0;
-        token = dbr_sql_token_after(token);
-    }
-    return token;
-}
-
 /* SQLite takes the CHECK or the expression of ADD COLUMN as it takes an old schema. So a
  * query looks at their names. */
 static int check_new_column(struct dbr_db *db, struct dbr_sql_token alter)
@@ -82,7 +71,7 @@ static int check_new_column(struct dbr_db *db, struct dbr_sql_token alter)
         if (!has_names || !dbr_sql_token_is_sign(open, '(')) {
             continue;
         }
-        t = skip_brackets(open);
+        t = dbr_sql_token_after(dbr_rewrite_closing(open));
         char *query =
             sqlite3_mprintf("SELECT %.*s\nFROM %.*s, (SELECT NULL AS %.*s)",
                             (int)(t.at - open.at), open.at, (int)(add.at - table.at),
@@ -109,9 +98,8 @@ static bool is_view_or_trigger(struct dbr_sql_token verb)
 
 int dbr_strict_names_check(struct dbr_db *db, const char **sql, struct dbr_buf *copy)
 {
-    /* Entries of statements must run as they did. */
-    bool may_check = db->kind == DBR_DB_READER || db->proposes != 0;
-    if (!may_check || !dbr_sql_is_strict(*sql) || !add_with_backticks(copy, *sql)) {
+    if (!dbr_db_runs_alone(db) || !dbr_sql_is_strict(*sql) ||
+        !add_with_backticks(copy, *sql)) {
         return SQLITE_OK;
     }
     if (copy->failed) {

@@ -7,6 +7,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "sql/like_mark.h"
 #include "sql/sql.h"
 #include "sql/tx.h"
 
@@ -23,6 +24,7 @@ struct dbr_transaction {
     debros_tx id;
     char ns[DBR_SQL_MAX_NAME + 1];
     bool is_read_only;
+    bool is_case_sensitive; /* LIKE: sql/like_mark.h */
     dbr_time ends_at;
     uint64_t call;         /* the operation that runs now, if it still exists */
     enum dbr_tx_step step; /* of that call */
@@ -359,6 +361,11 @@ void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     struct dbr_request *request = op->request;
     struct dbr_transaction *tx = find(core, request->tx);
     if (!may_go_on(core, tx, op, now)) {
+        return;
+    }
+    if (!dbr_like_mark(&request->statements, request->n_statements,
+                       &tx->is_case_sensitive, &request->arena)) {
+        dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
         return;
     }
     if (request->n_statements == 0) {

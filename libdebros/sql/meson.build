@@ -17,6 +17,7 @@ sql_sources = files(
   'full.c',
   'job.c',
   'leader.c',
+  'like_mark.c',
   'near.c',
   'opcode.c',
   'outcomes.c',

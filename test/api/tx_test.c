@@ -159,6 +159,32 @@ static void an_open_trial_leaves_no_setting_behind(void **state)
     assert_int_equal(commit(tx), DEBROS_ESQL);
 }
 
+static void like_is_case_sensitive_only_in_its_transaction(void **state)
+{
+    static const char ask[] = "SELECT count(*) FROM t WHERE 'A' LIKE 'a'";
+    static const unsigned modes[] = {DEBROS_TX_READ_ONLY, 0, DEBROS_TX_DEFERRED,
+                                     DEBROS_TX_READ_COMMITTED};
+    (void)state;
+    for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
+        debros_tx tx = begin(modes[i]);
+        OK(run(tx, "PRAGMA case_sensitive_like = true;"));
+        OK(run(tx, ask));
+        assert_int_equal(number, 0);
+        assert_int_equal(harness_count(node, ask), 2);
+        if (modes[i] != DEBROS_TX_READ_ONLY) {
+            OK(run(tx, "DELETE FROM t WHERE 'A' LIKE 'a'"));
+        }
+        if (modes[i] == 0) { /* the next call replays the others */
+            OK(harness_exec(node, "UPDATE t SET v = v + 1 WHERE 'A' LIKE 'a'"));
+        }
+        OK(run(tx, "PRAGMA case_sensitive_like = false"));
+        OK(run(tx, ask));
+        assert_int_equal(number, 2);
+        OK(commit(tx));
+    }
+    assert_int_equal(harness_count(node, SUM), 32);
+}
+
 static void a_long_transaction_goes_on_between_other_writes(void **state)
 {
     (void)state;
@@ -307,18 +333,20 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_open_trial_leaves_no_setting_behind, up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(like_is_case_sensitive_only_in_its_transaction,
+                                        up, tear_down),
         cmocka_unit_test_setup_teardown(a_long_transaction_goes_on_between_other_writes,
                                         up, tear_down),
         cmocka_unit_test_setup_teardown(a_read_only_transaction_sees_one_state, up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(
-            each_transaction_has_its_own_temp_tables, up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            writes_right_behind_a_commit_see_no_temp_table, up, tear_down),
+        cmocka_unit_test_setup_teardown(each_transaction_has_its_own_temp_tables, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(writes_right_behind_a_commit_see_no_temp_table,
+                                        up, tear_down),
         cmocka_unit_test_setup_teardown(
             a_temp_table_hides_nothing_from_triggers_and_checks, up, tear_down),
-        cmocka_unit_test_setup_teardown(
-            temp_objects_that_could_do_harm_are_refused, up, tear_down),
+        cmocka_unit_test_setup_teardown(temp_objects_that_could_do_harm_are_refused, up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,6 +37,7 @@ fuzz_targets = [
   'reader',
   'record',
   'regexp',
+  'rewrite',
   'seal',
   'secret',
   'segment',

@@ -52,6 +52,7 @@ MAY_ALSO_INCLUDE = {
     ('db', 'sql/job.h'): 'queries and their replies, and changes of keys',
     ('db', 'sql/types.h'): 'what statements and their results are made of',
     ('db', 'sql/opcode.h'): 'each key-value operation has a statement',
+    ('db', 'sql/like_mark.h'): 'a statement says that its LIKE is case-sensitive',
     ('db', 'sql/reason.h'): 'what a database remembers of an error has no reason',
     ('db', 'sql/token.h'): 'the settings that queries ask for',
     ('store', 'sql/job.h'): 'the applier\'s and the readers\' jobs',

@@ -1,0 +1,36 @@
+/* Statements that the node changes before SQLite gets them. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "db/like.h"
+#include "fuzz.h"
+#include "sql/like_mark.h"
+
+static void mark_and_rewrite(const char *text)
+{
+    const debros_statement *statement = &(debros_statement){.sql = text};
+    struct dbr_arena arena;
+    struct dbr_rewrite rewrite;
+    bool is_on = true;
+    dbr_arena_init(&arena, 0);
+    dbr_assert(dbr_like_mark(&statement, 1, &is_on, &arena));
+    const char *sql = text;
+    int rc = dbr_like_rewrite(&rewrite, &sql);
+    dbr_assert(rc == SQLITE_OK || rc == SQLITE_TOOBIG);
+    /* What would be rewritten gets the mark, unless it switches the setting off. */
+    dbr_assert(sql == text || !is_on || dbr_like_is_marked(statement->sql));
+    dbr_buf_finish(&rewrite.text);
+    dbr_arena_finish(&arena);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *text = dbr_calloc(1, size + 1);
+    dbr_assert(text != NULL);
+    if (size > 0) {
+        memcpy(text, data, size);
+    }
+    mark_and_rewrite(text);
+    dbr_free(text);
+    return 0;
+}
