@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
+#include "catalog.h"
 #include "changes.h"
 #include "checkpointer.h"
 #include "dates.h"
@@ -288,6 +289,7 @@ static struct dbr_db_cached *cache_find(struct dbr_db *db, const char *text, siz
     for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
         struct dbr_db_cached *cached = &db->cache[i];
         if (cached->stmt != NULL && cached->len == len &&
+            cached->runs_alone == dbr_db_runs_alone(db) &&
             cached->is_case_sensitive == db->script.is_case_sensitive &&
             memcmp(cached->text, text, len) == 0) {
             return cached;
@@ -333,7 +335,8 @@ static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stm
                                     .used = ++db->uses,
                                     .changes_schema = db->changes_schema,
                                     .needs_admin = db->needs_admin,
-                                    .is_case_sensitive = db->script.is_case_sensitive};
+                                    .is_case_sensitive = db->script.is_case_sensitive,
+                                    .runs_alone = dbr_db_runs_alone(db)};
     return SQLITE_OK;
 }
 
@@ -385,6 +388,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
 {
     struct dbr_buf copy = {0};
     struct dbr_rewrite like = {0};
+    struct dbr_rewrite catalog = {0};
     const char *tail = "";
     const char *word = dbr_sql_first_word(text);
     db->is_pragma =
@@ -394,6 +398,9 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = dbr_dates_read_text(db, sql);
     rc = rc == SQLITE_OK ? rewrite_like(db, &like, &sql) : rc;
+    if (rc == SQLITE_OK && dbr_db_runs_alone(db) && !db->kv.is_named) {
+        rc = dbr_catalog_rewrite(&catalog, &sql, db->sql, &db->has_catalog);
+    }
     rc = rc == SQLITE_OK ? dbr_strict_names_check(db, &sql, &copy) : rc;
     if (rc == SQLITE_OK) {
         rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
@@ -404,6 +411,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
             *dbr_sql_first_word(tail) != '\0';
     dbr_buf_finish(&copy);
     dbr_buf_finish(&like.text);
+    dbr_buf_finish(&catalog.text);
     return rc;
 }
 

@@ -43,7 +43,9 @@ struct dbr_db_cached {
     uint64_t used; /* when, for the least recently used */
     bool changes_schema;
     bool needs_admin;
+    /* It was rewritten for these: */
     bool is_case_sensitive; /* the setting of its script */
+    bool runs_alone;
 };
 
 /* What lets a query end early. */
@@ -98,6 +100,7 @@ struct dbr_db {
     bool lost_changes;          /* memory was short for one */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
+    bool has_catalog;  /* the virtual tables of catalog.h */
     struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */

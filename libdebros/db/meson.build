@@ -2,6 +2,8 @@ lib_db = static_library('dbr_db', files(
   'authorizer.c',
   'build.c',
   'cached_settings.c',
+  'catalog.c',
+  'catalog_tables.c',
   'changes.c',
   'checkpointer.c',
   'copy.c',

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "db/catalog.h"
 #include "db/like.h"
 #include "fuzz.h"
 #include "sql/like_mark.h"
@@ -23,6 +24,18 @@ static void mark_and_rewrite(const char *text)
     dbr_arena_finish(&arena);
 }
 
+static void hide_tables(const char *text)
+{
+    sqlite3 *sql = NULL;
+    struct dbr_rewrite rewrite;
+    bool has_tables = false;
+    dbr_assert(sqlite3_open(":memory:", &sql) == SQLITE_OK);
+    dbr_assert(dbr_catalog_rewrite(&rewrite, &text, sql, &has_tables) == SQLITE_OK);
+    dbr_assert(!has_tables || strstr(text, "sqlite_user_") != NULL);
+    dbr_buf_finish(&rewrite.text);
+    dbr_assert(sqlite3_close(sql) == SQLITE_OK);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = dbr_calloc(1, size + 1);
@@ -31,6 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         memcpy(text, data, size);
     }
     mark_and_rewrite(text);
+    hide_tables(text);
     dbr_free(text);
     return 0;
 }
