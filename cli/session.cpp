@@ -2,6 +2,7 @@
 
 #include "config/config_args.hpp"
 #include "errors.hpp"
+#include "files.hpp"
 #include "terminal.hpp"
 
 #include <algorithm>
@@ -44,6 +45,11 @@ Failure connect_failure(const Target &target, const debros::Error &error)
             return Failure(code, "no node answers at " + where + ": is it running? (" +
                                      describe(error) + ")");
         }
+        if (error.reason() != DEBROS_REASON_CONNECTION_REFUSED && target.may_fall_back) {
+            return Failure(code, "neither the node of " + target.dir +
+                                     " nor another member serves this client: " +
+                                     describe(error));
+        }
         if (error.reason() != DEBROS_REASON_CONNECTION_REFUSED) {
             return Failure(code, "the node of " + target.dir +
                                      " refuses this client: " + describe(error));
@@ -60,6 +66,14 @@ Failure connect_failure(const Target &target, const debros::Error &error)
     default:
         return Failure(code, "connecting to " + where + ": " + describe(error));
     }
+}
+
+Target any_member(const Options &options)
+{
+    Target target = resolve_target(options);
+    target.may_fall_back = !target.dir.empty() && options.level != "none" &&
+                           exists(target.dir + "/members.info");
+    return target;
 }
 
 } // namespace
@@ -100,7 +114,7 @@ debros::Config client_config(const Target &target, const ClientSettings &setting
     config.client = true;
     config.callback_thread = false;
     if (!target.address.empty()) {
-        config.bootstrap = {target.address};
+        config.bootstrap = {target.may_fall_back ? target.dir : target.address};
     }
     config.identity_path = target.identity;
     config.invite = target.code;
@@ -126,8 +140,13 @@ Session::Session(const Target &target, const ClientSettings &settings)
 }
 
 Session::Session(const Options &options)
-    : Session(resolve_target(options), client_settings(options))
+    : Session(any_member(options), client_settings(options))
 {
+}
+
+Session Session::with_this_node(const Options &options)
+{
+    return Session(resolve_target(options), client_settings(options));
 }
 
 } // namespace cli

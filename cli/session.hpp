@@ -17,7 +17,10 @@ class Session
   public:
     // Connects. Throws Failure with a message for people.
     Session(const Target &target, const ClientSettings &settings);
+    // Another member serves it while the node of a folder is down, except at level none.
     explicit Session(const Options &options);
+    // For a command about the node itself.
+    static Session with_this_node(const Options &options);
 
     debros::Node &node()
     {

@@ -41,7 +41,7 @@ int find(const Args &args)
 int provide(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     std::uint32_t n = session.node().dht().provide(args.key).get();
     if (format == Format::table) {
         std::cerr << "registered as a provider at " << plural(n, "other node") << "\n";
@@ -66,7 +66,7 @@ int done(const Args &args, const char *word)
 
 int unprovide(const Args &args)
 {
-    Session session(args);
+    Session session = Session::with_this_node(args);
     session.node().dht().unprovide(args.key).get();
     return done(args, "no longer a provider");
 }
@@ -124,7 +124,7 @@ int get(const Args &args)
 int table(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     debros::Table t = session.node().dht().table().get();
     Sheet sheet{{"bucket", "id", "connected", "dialed", "failures", "idle_s"}, {}};
     for (const auto &bucket : t.buckets) {
@@ -150,7 +150,7 @@ int table(const Args &args)
 int disconnect(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     session.node().disconnect(args.key).get();
     if (format == Format::table) {
         std::cerr << "disconnected\n";

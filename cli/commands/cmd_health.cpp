@@ -101,7 +101,7 @@ std::string json(const debros::Health &health, Clock::duration took)
 int health(const Options &options)
 {
     Format format = parse_format(options.format);
-    Session session(options);
+    Session session = Session::with_this_node(options);
     auto begin = Clock::now();
     debros::Health health = session.node().health().get();
     auto took = Clock::now() - begin;

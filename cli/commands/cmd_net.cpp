@@ -74,7 +74,7 @@ Sheet status_record(const debros::Status &s)
 int status(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     debros::Status s = session.node().status().get();
     Sheet record = status_record(s);
     auto add = [&record](const char *name, debros::Value value) {
@@ -116,7 +116,7 @@ debros::Value direction(const debros::Peer &peer)
 int peers(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     Sheet sheet{{"id", "connected", "direction", "since", "member", "rtt_ms", "agent",
                  "services", "addrs"},
                 {}};
@@ -136,7 +136,7 @@ int peers(const Args &args)
 int connect(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     std::string id = session.node().connect(args.addr).get();
     write_stdout(render_record(
         format, {{"id", "addr"}, {debros::Value(id), debros::Value(args.addr)}}));

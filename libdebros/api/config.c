@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/detail.h"
@@ -143,6 +144,12 @@ static int parse_listen(struct dbr_config *out, debros_detail *detail)
     return 0;
 }
 
+static bool is_folder(const char *text)
+{
+    struct stat status;
+    return stat(text, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
 static int parse_bootstrap(struct dbr_config *out, debros_detail *detail)
 {
     for (size_t i = 0; i < out->c.n_bootstrap; i++) {
@@ -153,6 +160,10 @@ static int parse_bootstrap(struct dbr_config *out, debros_detail *detail)
         if (dbr_multiaddr_parse(&out->bootstrap[i], text, &why) != 0 ||
             !dbr_multiaddr_peer(&out->bootstrap[i], &peer) ||
             !dbr_multiaddr_is_dialable(&out->bootstrap[i])) {
+            out->is_folder[i] = out->c.client && is_folder(text);
+            if (out->is_folder[i]) {
+                continue;
+            }
             return dbr_detail_set(detail, DEBROS_EINVAL, "bootstrap address '%s': %s",
                                   text, why.text);
         }

@@ -13,6 +13,7 @@ struct dbr_config {
     const char *identity_path; /* NULL: the key is only in memory */
     struct dbr_endpoint listen[DBR_CONFIG_MAX_LISTEN];
     struct dbr_multiaddr bootstrap[DBR_CONFIG_MAX_BOOTSTRAP];
+    bool is_folder[DBR_CONFIG_MAX_BOOTSTRAP]; /* of a node, in the place of an address */
     struct dbr_multiaddr advertise[DBR_CONFIG_MAX_ADVERTISE];
     struct dbr_arena arena;
 };

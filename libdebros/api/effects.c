@@ -3,11 +3,13 @@
 #include <stdio.h>
 
 #include "api/addresses.h"
+#include "api/folder_address.h"
 #include "api/internal.h"
 #include "api/kv.h"
 #include "api/lifecycle.h"
 #include "api/sql.h"
 #include "api/start.h"
+#include "crypto/hash.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
 
@@ -52,6 +54,21 @@ static void dial(debros_node *node, const struct dbr_effect *effect)
     }
 }
 
+/* After an error, the next change tries again. */
+static void keep_members(debros_node *node)
+{
+    struct dbr_buf text = {0};
+    struct dbr_peer_id self;
+    dbr_peer_id_from_key(&self, node->identity.public_key);
+    dbr_folder_address_encode(&text, dbr_core_members(node->core), &self);
+    uint64_t sum = UINT64_C(1) << 32 | dbr_crc32c(0, text.data, text.len);
+    if (!text.failed && sum != node->members_sum &&
+        dbr_folder_address_write(node->fs, dbr_bytes(text.data, text.len)) == 0) {
+        node->members_sum = sum;
+    }
+    dbr_buf_finish(&text);
+}
+
 void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
 {
     switch (effect->type) {
@@ -82,6 +99,9 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         if (node->phase == DBR_PHASE_RUNNING) {
             dbr_auto_backup_start(node);
         }
+        break;
+    case DBR_CORE_MEMBERS:
+        keep_members(node);
         break;
     case DBR_CORE_READY:
         dbr_lifecycle_ready(node);

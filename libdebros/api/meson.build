@@ -9,6 +9,7 @@ api_sources = files(
   'dht.c',
   'effects.c',
   'feed.c',
+  'folder_address.c',
   'fork.c',
   'health.c',
   'identity.c',

@@ -5,6 +5,7 @@
 
 #include "api/cluster_file.h"
 #include "api/config.h"
+#include "api/folder_address.h"
 #include "api/identity.h"
 #include "base/detail.h"
 #include "crypto/system.h"
@@ -127,7 +128,13 @@ static int begin_anew(struct folder *f, debros_detail *detail)
     dbr_rng_system(&rng);
     dbr_rng_fill(&rng, f->file.cluster_id, sizeof(f->file.cluster_id));
     f->file.n_members = 0;
-    int err = dbr_cluster_file_write(&f->file, f->fs, detail);
+    /* Clients of this folder must not go to the members of the old cluster. */
+    int err = dbr_folder_address_write(f->fs, dbr_bytes(NULL, 0));
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", f->fs->root,
+                              DBR_FOLDER_MEMBERS_FILE, debros_strerror(err));
+    }
+    err = dbr_cluster_file_write(&f->file, f->fs, detail);
     return err == 0 ? write_beginning(f, &rng, detail) : err;
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api/addresses.h"
+#include "api/folder_address.h"
 #include "api/identity.h"
 #include "api/internal.h"
 #include "api/lifecycle.h"
@@ -269,8 +270,35 @@ static int open_joiner(debros_node *node, debros_detail *detail)
     return create_core(node, &config, detail);
 }
 
+/* Each folder gives the address of its node, and then those of the other members. */
+static int read_folders(struct dbr_core_config *out, struct dbr_multiaddr *addrs,
+                        const struct dbr_config *config, debros_detail *detail)
+{
+    size_t n = config->c.n_bootstrap;
+    for (size_t i = 0; i < n; i++) {
+        const char *folder = config->c.bootstrap[i];
+        addrs[i] = config->bootstrap[i];
+        if (!config->is_folder[i]) {
+            continue;
+        }
+        if (dbr_folder_address_read(&addrs[i], 1, folder, DBR_FOLDER_OWN_FILE) == 0) {
+            return dbr_detail_set(detail, DEBROS_ENOTFOUND,
+                                  "cannot read an address from %s/" DBR_FOLDER_OWN_FILE
+                                  ": start the node with debros node --data-dir %s",
+                                  folder, folder);
+        }
+        out->n_fallback += dbr_folder_address_read(&addrs[n + out->n_fallback],
+                                                   DBR_FOLDER_MAX_ADDRS - out->n_fallback,
+                                                   folder, DBR_FOLDER_MEMBERS_FILE);
+    }
+    out->bootstrap = addrs;
+    out->n_bootstrap = n + out->n_fallback;
+    return 0;
+}
+
 static int open_client(debros_node *node, debros_detail *detail)
 {
+    struct dbr_multiaddr bootstrap[DBR_CONFIG_MAX_BOOTSTRAP + DBR_FOLDER_MAX_ADDRS];
     int err = 0;
     if (node->config.c.data_dir != NULL) {
         err = dbr_fs_posix_create(&node->fs, node->config.c.data_dir, detail);
@@ -282,6 +310,10 @@ static int open_client(debros_node *node, debros_detail *detail)
         return err;
     }
     struct dbr_core_config config = core_config(node, DBR_CORE_CLIENT);
+    err = read_folders(&config, bootstrap, &node->config, detail);
+    if (err != 0) {
+        return err;
+    }
     config.invite = node->config.c.invite;
     bound_connect(node, &config);
     node->phase = DBR_PHASE_WAITING;

@@ -294,7 +294,7 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
 {
     dbr_time at = core->client->is_ready || core->client->is_joined
                       ? DBR_TIME_NEVER
-                      : core->client->connect_by;
+                      : dbr_time_min(core->client->connect_by, core->client->fallback_at);
     dbr_time idle = dbr_contacts_deadline(&core->client->contacts);
     const struct dbr_contact *leader =
         dbr_contacts_find(&core->client->contacts, &core->client->leader);
@@ -348,6 +348,7 @@ static void act(struct dbr_core *core, dbr_time now)
     if (core->is_fatal) {
         return;
     }
+    dbr_client_fall_back(core, now);
     drop_silent(core, now);
     if (stall_at(core, now) <= now) {
         turn_from_the_slow(core, now);
@@ -369,7 +370,8 @@ void dbr_client_start(struct dbr_core *core, dbr_time now)
 {
     core->client->connect_by = dbr_time_add(now, core->config.connect_ms);
     core->client->grow_at = now;
-    for (size_t i = 0; i < core->bootstrap.n; i++) {
+    dbr_client_plan_fallback(core, now);
+    for (size_t i = 0; i < core->bootstrap.n - core->config.n_fallback; i++) {
         struct dbr_contact *contact =
             dbr_contacts_add(&core->client->contacts, &core->bootstrap.addrs[i]);
         if (contact != NULL) {

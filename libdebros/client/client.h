@@ -23,6 +23,7 @@ struct dbr_client {
     struct dbr_peer_id leader; /* the leader, as members report it */
     uint64_t leader_term;
     dbr_time connect_by; /* deadline for the first answer of a member */
+    dbr_time fallback_at; /* when to add the fallback addresses; NEVER: there are none */
     dbr_time grow_at;    /* when to open more than one connection */
     bool is_ready;
     bool is_refused; /* the cluster has removed the key of this client */

@@ -18,6 +18,7 @@
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
+#define FALLBACK_MS  2500 /* a given member may be silent so long */
 #define EXPLAIN_SIZE 400
 
 bool dbr_client_is_joiner(const struct dbr_core *core)
@@ -62,6 +63,27 @@ static void end_all(struct dbr_core *core, dbr_time now)
     dbr_client_requests_refuse(core, DEBROS_EACCES, dbr_client_refusal, now);
 }
 
+void dbr_client_plan_fallback(struct dbr_core *core, dbr_time now)
+{
+    uint32_t half = core->config.connect_ms / 2;
+    core->client->fallback_at =
+        core->config.n_fallback == 0
+            ? DBR_TIME_NEVER
+            : dbr_time_add(now, half < FALLBACK_MS ? half : FALLBACK_MS);
+}
+
+void dbr_client_fall_back(struct dbr_core *core, dbr_time now)
+{
+    if (core->client->is_ready || core->client->fallback_at > now) {
+        return;
+    }
+    core->client->fallback_at = DBR_TIME_NEVER;
+    for (size_t i = core->bootstrap.n - core->config.n_fallback; i < core->bootstrap.n;
+         i++) {
+        (void)dbr_contacts_add(&core->client->contacts, &core->bootstrap.addrs[i]);
+    }
+}
+
 static void give_up(struct dbr_core *core, dbr_time now)
 {
     char why[EXPLAIN_SIZE];
@@ -94,6 +116,12 @@ void dbr_client_failed(struct dbr_core *core, struct dbr_contact *contact, int s
     if (was_ready) {
         dbr_client_choose_route(core, now);
         dbr_client_send_waiting(core, now);
+    }
+    /* The others would refuse this key too. */
+    if (!core->client->is_ready && core->client->fallback_at != DBR_TIME_NEVER &&
+        status != DEBROS_EACCES) {
+        core->client->fallback_at = now;
+        return;
     }
     give_up(core, now);
 }

@@ -12,6 +12,11 @@ struct dbr_contact;
 
 bool dbr_client_is_joiner(const struct dbr_core *core);
 void dbr_client_set_ready(struct dbr_core *core);
+/* The fallback addresses of the configuration become contacts if a given member fails, or
+ * is silent, before any has served this client. Until then no other member can answer in
+ * the place of a given one. */
+void dbr_client_plan_fallback(struct dbr_core *core, dbr_time now);
+void dbr_client_fall_back(struct dbr_core *core, dbr_time now);
 /* Chooses the member that serves this client from now on. */
 void dbr_client_choose_route(struct dbr_core *core, dbr_time now);
 /* The exchange with a member has failed. `reason`: DEBROS_REASON_*, or 0. */

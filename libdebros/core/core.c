@@ -13,6 +13,7 @@
 #include "core/pump.h"
 #include "core/request.h"
 #include "core/requests.h"
+#include "membership/membership.h"
 #include "discovery/dht_part.h"
 #include "discovery/mdns_link.h"
 #include "discovery/peer_cache.h"
@@ -186,6 +187,11 @@ void dbr_core_crowded(struct dbr_core *core, bool is_crowded)
     if (core->sql != NULL) {
         dbr_sql_set_crowded(core->sql, is_crowded);
     }
+}
+
+const struct dbr_members *dbr_core_members(const struct dbr_core *core)
+{
+    return &core->membership->members;
 }
 
 const struct dbr_access *dbr_core_access(const struct dbr_core *core)

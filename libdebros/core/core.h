@@ -49,6 +49,8 @@ struct dbr_core_config {
     bool open;
     const struct dbr_multiaddr *bootstrap; /* copied; each ends in /p2p/ID */
     size_t n_bootstrap;
+    size_t n_fallback; /* CLIENT: so many at the end of `bootstrap` are dialed only if the
+                          others do not answer at the start */
     const struct dbr_multiaddr *advertise; /* borrowed for create; addresses that others
                                               get instead of the listen addresses */
     size_t n_advertise;
@@ -205,6 +207,7 @@ enum dbr_effect_type {
     DBR_CORE_MEASURE,  /* answer with dbr_core_measured() */
     DBR_CORE_SETTINGS, /* the settings of namespaces may have changed: dbr_core_access()
                         */
+    DBR_CORE_MEMBERS,  /* the members may have changed: dbr_core_members() */
     DBR_CORE_READY,    /* CLIENT: connected with a member that answers; MEMBER: at once */
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
     DBR_CORE_STOPPED,  /* after dbr_core_stop() */
@@ -246,6 +249,8 @@ size_t dbr_core_sql_pending(const struct dbr_core *core);
 bool dbr_core_has_replica(const struct dbr_core *core);
 /* Valid until the next call. */
 const struct dbr_access *dbr_core_access(const struct dbr_core *core);
+/* The same. */
+const struct dbr_members *dbr_core_members(const struct dbr_core *core);
 struct dbr_buf dbr_core_take_output(struct dbr_core *core, uint64_t conn);
 /* The name to resolve for a DIAL with `by_name`. False: `conn` was closed meanwhile. */
 bool dbr_core_dial_name(const struct dbr_core *core, uint64_t conn,

@@ -263,6 +263,7 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
     dbr_clients_changed(core, now);
     core->advertised->announce_at = dbr_time_min(core->advertised->announce_at, now);
     core->voters->look_at = now;
+    dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_MEMBERS});
 }
 
 void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *reply,

@@ -12,7 +12,7 @@ large = get_option('b_sanitize') == 'thread' ? [] : ['kv_parts']
 seals = ['seal', 'seal_cache', 'seal_call', 'seal_feed', 'seal_list', 'seal_table', 'seal_values']
 test_programs += {'api_tests': {
   'files': large + seals + ['addresses', 'auto_backup', 'backup', 'cluster', 'cluster_file', 'completion', 'config', 'dht',
-            'effects', 'failpoints', 'feed', 'fork', 'identity', 'init', 'key_source', 'kv', 'kv_answer', 'kv_statement',
+            'effects', 'failpoints', 'feed', 'folder_address', 'fork', 'identity', 'init', 'key_source', 'kv', 'kv_answer', 'kv_statement',
             'lifecycle', 'local_read', 'log_sink', 'net', 'node', 'ns', 'pubsub', 'recover', 'request',
             'result_cursor', 'settings', 'sql', 'sql_route', 'start', 'tx', 'watch', 'worker_apply', 'workers'],
   'dependencies': dep_api_test, 'run': api_tests_run}}

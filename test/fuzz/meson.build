@@ -16,6 +16,7 @@ fuzz_targets = [
   'dht_message',
   'dht_table',
   'envelope',
+  'folder_address',
   'frame',
   'gossip',
   'identify',

@@ -2,7 +2,9 @@
 const assert = require('node:assert/strict');
 const { spawnSync } = require('node:child_process');
 const { once } = require('node:events');
+const fs = require('node:fs');
 const net = require('node:net');
+const path = require('node:path');
 const { after, before, test } = require('node:test');
 const { Worker } = require('node:worker_threads');
 const debros = require('../../bindings/node');
@@ -21,6 +23,22 @@ before(async () => {
 after(async () => {
   await db.close();
   await nodes.stop();
+});
+
+test('it finds another member while the node of the folder is down', async () => {
+  const folder = path.join(nodes.top, 'down');
+  await debros.init(folder);
+  const down = await debros.startNode(folder, { listen: ['/ip4/127.0.0.1/tcp/0'] });
+  fs.writeFileSync(path.join(folder, 'peer.info'), down.addresses[0]);
+  await down.close();
+  fs.copyFileSync(path.join(nodes.folders[0], 'peer.info'), path.join(folder, 'members.info'));
+  const identity = path.join(nodes.folders[0], 'operator.key');
+  const other = await debros.connect(folder, { identity });
+  try {
+    await other.exec('DELETE FROM t WHERE 0');
+  } finally {
+    await other.close();
+  }
 });
 
 /** A program with `connect`, that ends by itself. */

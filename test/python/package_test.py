@@ -41,6 +41,14 @@ class Blocking(unittest.TestCase):
     def connect(self):
         return debros.connect(folder, request_timeout=20)
 
+    def test_the_node_of_the_folder_is_down(self):
+        with tempfile.TemporaryDirectory() as place:
+            with debros.Node(os.path.join(place, "a"), create=True, listen=LISTEN) as down:
+                pathlib.Path(place, "peer.info").write_text(down.addresses[0], "utf-8")
+            pathlib.Path(place, "members.info").write_text(node.addresses[0], "utf-8")
+            with debros.connect(place, identity=os.path.join(folder, "operator.key")) as db:
+                self.assertEqual(db.fetch_value("SELECT 7"), 7)
+
     def test_strict_names(self):
         wrong = 'SELECT "text"'
         with debros.Node(folder + "-strict", create=True, strict_names=True) as own:

@@ -369,6 +369,7 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
         end_of_life(w, i, effect);
         break;
     case DBR_CORE_SETTINGS:
+    case DBR_CORE_MEMBERS:
         break;
     case DBR_CORE_MULTICAST:
         if (w->multicast != NULL) {

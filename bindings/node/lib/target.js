@@ -23,13 +23,13 @@ function ofFolder(folder) {
       `no node has its data in ${native.hideSecrets(folder)}: there is no such folder`,
       'ENOTFOUND');
   }
-  const address = firstLine(path.join(folder, 'peer.info'));
-  if (!address) {
+  if (!firstLine(path.join(folder, 'peer.info'))) {
     throw new classes.UnreachableError(`the node of ${folder} has no address yet: is it running? `
       + `debros node --data-dir ${folder}`, 'EUNREACHABLE');
   }
   const key = path.join(folder, 'operator.key');
-  return { address, key: fs.existsSync(key) ? key : undefined };
+  // The library also finds the other members in the folder.
+  return { address: path.resolve(folder), key: fs.existsSync(key) ? key : undefined };
 }
 
 /** `where`: a folder or an address, or a list of them for the same cluster. */

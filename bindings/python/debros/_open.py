@@ -172,8 +172,9 @@ def connect(
             if "/p2p/" in text and text.startswith("/"):
                 addresses = [text]
             else:
-                address, own = find_node(Path(text))
-                addresses, key = [address], key or own
+                # The library reads the folder too, and finds the other members there.
+                _, own = find_node(Path(text))
+                addresses, key = [os.path.abspath(text)], key or own
         else:
             addresses = [os.fspath(one) for one in where]
         key = key or Secret(os.environ.get("DEBROS_IDENTITY", ""))
