@@ -19,14 +19,16 @@ static int check_mode(sqlite3 *sql)
     return rc;
 }
 
-/* A full disk may keep it: that counts only when another SQLite opens the files after the
- * next crash. */
+/* A full disk or an open snapshot may keep it: that counts only when another SQLite opens
+ * the files after the next crash. So it does not wait. */
 static void renew_old_wal(sqlite3 *sql, struct dbr_vfs *vfs)
 {
     bool is_old = false;
     (void)sqlite3_file_control(sql, "main", DBR_VFS_HAS_OLD_WAL, &is_old);
     if (is_old) {
+        (void)sqlite3_busy_timeout(sql, 0);
         (void)sqlite3_exec(sql, "PRAGMA wal_checkpoint(TRUNCATE)", NULL, NULL, NULL);
+        (void)sqlite3_busy_timeout(sql, DBR_VFS_HOLD_MS);
         (void)dbr_vfs_error(vfs, true);
     }
 }
