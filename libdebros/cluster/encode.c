@@ -46,6 +46,28 @@ static void fill_node(DbrPb__NodeStatus *pb, const debros_status *node)
     pb->providers = node->providers;
 }
 
+/* False: out of memory. */
+static bool fill_leases(DbrPb__NodeStatus *pb, struct dbr_arena *arena,
+                        const debros_status *node)
+{
+    DbrPb__Lease *leases = dbr_arena_calloc(arena, node->n_leases + 1, sizeof(*leases));
+    pb->leases = dbr_arena_calloc(arena, node->n_leases + 1, sizeof(*pb->leases));
+    if (leases == NULL || pb->leases == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < node->n_leases; i++) {
+        dbr_pb__lease__init(&leases[i]);
+        leases[i].ns = dbr_proto_text(node->leases[i].ns);
+        leases[i].holder = dbr_proto_text(node->leases[i].holder);
+        leases[i].held_ms = node->leases[i].held_ms;
+        leases[i].n_waiting = node->leases[i].n_waiting;
+        pb->leases[pb->n_leases++] = &leases[i];
+    }
+    pb->leases_lost_idle = node->leases_lost_idle;
+    pb->leases_lost_disconnected = node->leases_lost_disconnected;
+    return true;
+}
+
 static DbrPb__Check *encode_check(struct dbr_arena *arena, const debros_check *from)
 {
     DbrPb__Check *pb = dbr_arena_alloc(arena, sizeof(*pb));
@@ -176,7 +198,7 @@ static void fill_result(DbrPb__CallReply *pb, struct dbr_arena *arena,
     pb->n_names = pb->names != NULL ? result->n_names : 0;
     if (result->node != NULL) {
         fill_node(node, result->node);
-        pb->node = node;
+        pb->node = fill_leases(node, arena, result->node) ? node : NULL;
     }
     pb->health = result->health != NULL ? health(arena, result->health) : NULL;
     pb->table = result->table != NULL ? table(arena, result->table) : NULL;

@@ -189,6 +189,29 @@ static int take_health(struct dbr_remote_result *out, struct dbr_arena *arena,
     return health->node_id == NULL ? DEBROS_EPROTO : 0;
 }
 
+static int take_leases(debros_status *node, struct dbr_arena *arena,
+                       const DbrPb__NodeStatus *pb)
+{
+    debros_lease *leases = dbr_arena_calloc(arena, pb->n_leases + 1, sizeof(*leases));
+    if (leases == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    for (size_t i = 0; i < pb->n_leases; i++) {
+        leases[i] = (debros_lease){.ns = text(arena, pb->leases[i]->ns),
+                                   .holder = text(arena, pb->leases[i]->holder),
+                                   .held_ms = pb->leases[i]->held_ms,
+                                   .n_waiting = pb->leases[i]->n_waiting};
+        if (leases[i].ns == NULL || leases[i].holder == NULL) {
+            return DEBROS_EPROTO;
+        }
+    }
+    node->leases = leases;
+    node->n_leases = pb->n_leases;
+    node->leases_lost_idle = pb->leases_lost_idle;
+    node->leases_lost_disconnected = pb->leases_lost_disconnected;
+    return 0;
+}
+
 static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
                      const DbrPb__NodeStatus *pb)
 {
@@ -229,7 +252,7 @@ static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
                    node->hub == NULL || (pb->n_buckets > 0 && node->buckets == NULL) ||
                    pb->n_buckets > DBR_CLUSTER_MAX_BUCKETS
                ? DEBROS_EPROTO
-               : 0;
+               : take_leases(node, arena, pb);
 }
 
 static int take_peer(debros_peer *out, struct dbr_arena *arena, const DbrPb__PeerInfo *pb)

@@ -16,6 +16,8 @@ requests_sources = files(
   'status.c',
   'system_requests.c',
   'transaction.c',
+  'tx_history.c',
+  'tx_steps.c',
   'views.c',
   'watch.c',
 )

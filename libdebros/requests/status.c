@@ -19,6 +19,7 @@
 #include "requests/dht_views.h"
 #include "requests/pubsub_link.h"
 #include "requests/views.h"
+#include "sql/sql.h"
 #include "swarm/swarm.h"
 #include "transfer/transfer.h"
 
@@ -64,8 +65,9 @@ static const char *hub_text(const struct dbr_core *core, struct dbr_arena *arena
         arena, dbr_peer_id_text(link->is_leaf ? &link->hub : &core->self, text));
 }
 
-static int view(const struct dbr_core *core, struct dbr_request *request, dbr_time now)
+static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
+    struct dbr_request *request = op->request;
     struct dbr_arena *arena = &request->arena;
     struct dbr_consensus_status raft;
     struct dbr_transfer_progress progress;
@@ -102,7 +104,8 @@ static int view(const struct dbr_core *core, struct dbr_request *request, dbr_ti
     request->node_status = status;
     status->hubs = (uint32_t)dbr_hubs_count(core);
     status->hub = hub_text(core, arena);
-    if (status->hub == NULL || dbr_dht_view_status(core, arena, status) != 0) {
+    if (status->hub == NULL || dbr_dht_view_status(core, arena, status) != 0 ||
+        dbr_sql_view_leases(status, arena, core->sql, &op->caller, now) != 0) {
         return DEBROS_ENOMEM;
     }
     return status->node_id == NULL || status->cluster_id == NULL || status->leader == NULL
@@ -136,7 +139,7 @@ void dbr_core_measured(struct dbr_core *core, const struct dbr_host *host, dbr_t
         struct dbr_request *request = op->request;
         int err = dbr_health_view(core, request, host, now);
         if (err == 0 && request->type == DBR_REQUEST_STATUS) {
-            err = view(core, request, now);
+            err = view(core, op, now);
             request->health = NULL;
         }
         dbr_operation_done(core, op, err, NULL, now);

@@ -61,6 +61,17 @@ static int check(const struct dbr_access *access, const struct dbr_pending *p,
     return dbr_detail_reason(why, DEBROS_REASON_READ_ONLY, DEBROS_EACCES);
 }
 
+bool dbr_sql_may_write(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    debros_detail unused;
+    debros_bytes name = dbr_bytes_str(p->transaction.ns);
+    const struct dbr_access *access = sql->config.access;
+    const struct dbr_access_namespace *ns = dbr_access_namespace(access, name);
+    return ns != NULL && ns->created != 0 && ns->read_only == 0 &&
+           dbr_access_check(access, &p->transaction.caller, DBR_RIGHT_WRITE, name,
+                            "a write", &unused) == 0;
+}
+
 /* True: `p` has ended. */
 static bool refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {

@@ -229,6 +229,8 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.confirmed = transaction->confirmed;
     frame.for_user = transaction->for_user;
     frame.repeated_write = transaction->is_repeated;
+    frame.lease = transaction->lease;
+    frame.takes_notices = true;
     frame.caller = id_of(&transaction->caller);
     frame.caller_kind = transaction->caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;
@@ -257,6 +259,8 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.hops = hops;
     frame.body_case = DBR_PB__FRAME__BODY_QUERY;
     frame.query = &query;
+    frame.lease = read->lease;
+    frame.takes_notices = read->lease != DBR_LEASE_NONE;
     frame.caller = id_of(&read->caller);
     frame.caller_kind = read->caller.kind;
     pack(out, statement.data == NULL ? NULL : &frame);
@@ -276,6 +280,14 @@ void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id)
     frame.body_case = DBR_PB__FRAME__BODY_QUERY;
     frame.query = &query;
     frame.cancel = true;
+    pack(out, &frame);
+}
+
+void dbr_sql_frame_notice(struct dbr_buf *out, uint64_t id)
+{
+    DbrPb__Frame frame = DBR_PB__FRAME__INIT;
+    frame.id = id;
+    frame.notice = true;
     pack(out, &frame);
 }
 
@@ -317,12 +329,17 @@ int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
         return err;
     }
     const DbrPb__Frame *frame = unpacked;
-    *out = (struct dbr_sql_frame){
-        .id = frame->id, .timeout_ms = frame->timeout_ms, .hops = frame->hops};
-    if (frame->cancel) {
-        out->kind = DBR_SQL_FRAME_CANCEL;
+    *out = (struct dbr_sql_frame){.id = frame->id,
+                                  .timeout_ms = frame->timeout_ms,
+                                  .hops = frame->hops,
+                                  .takes_notices = frame->takes_notices};
+    if (frame->cancel || frame->notice) {
+        out->kind = frame->cancel ? DBR_SQL_FRAME_CANCEL : DBR_SQL_FRAME_NOTICE;
         return 0;
     }
+    enum dbr_lease_wish lease = frame->lease <= DBR_LEASE_ANNOUNCED
+                                    ? (enum dbr_lease_wish)frame->lease
+                                    : DBR_LEASE_NONE;
     struct dbr_caller caller;
     if (dbr_sql_pb_read_caller(&caller, frame->caller, frame->caller_kind) != 0) {
         return DEBROS_EPROTO;
@@ -334,10 +351,12 @@ int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->transaction.confirmed = frame->confirmed;
         out->transaction.for_user = frame->for_user;
         out->transaction.is_repeated = frame->repeated_write;
+        out->transaction.lease = lease;
         out->transaction.caller = caller;
         return err;
     case DBR_PB__FRAME__BODY_QUERY:
         out->query.caller = caller;
+        out->query.lease = lease;
         return decode_query(out, arena, frame->query);
     default:
         return DEBROS_EPROTO;

@@ -37,7 +37,8 @@ enum dbr_sql_frame_kind {
     DBR_SQL_FRAME_EXEC,
     DBR_SQL_FRAME_QUERY,
     DBR_SQL_FRAME_REPLY,
-    DBR_SQL_FRAME_CANCEL
+    DBR_SQL_FRAME_CANCEL,
+    DBR_SQL_FRAME_NOTICE
 };
 
 struct dbr_sql_frame {
@@ -45,6 +46,7 @@ struct dbr_sql_frame {
     enum dbr_sql_frame_kind kind;
     uint32_t timeout_ms;
     uint32_t hops;
+    bool takes_notices;
     struct dbr_sql_transaction transaction; /* EXEC */
     struct dbr_sql_read query;              /* QUERY */
     struct dbr_sql_reply
@@ -58,6 +60,8 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                          uint32_t hops, const struct dbr_sql_read *read);
 /* The query `id` of the same stream is wanted no longer. */
 void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id);
+/* The request `id` is not forgotten: see lease_notices.h. */
+void dbr_sql_frame_notice(struct dbr_buf *out, uint64_t id);
 void dbr_sql_frame_reply(struct dbr_buf *out, uint64_t id,
                          const struct dbr_sql_reply *reply);
 /* 0, EPROTO malformed or beyond a limit, ENOMEM (also: the arena's cap). */

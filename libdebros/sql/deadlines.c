@@ -17,6 +17,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     at = dbr_time_min(at, dbr_upstream_deadline(sql));
     at = dbr_time_min(at, dbr_sql_log_deadline(sql));
     at = dbr_time_min(at, dbr_sql_execution_deadline(sql));
+    at = dbr_time_min(at, dbr_leases_deadline(sql));
     if (sql->route != DBR_SQL_ROUTE_NONE) {
         bool leads = sql->route == DBR_SQL_ROUTE_SELF;
         bool can_execute = leads && dbr_sql_can_execute(sql);
@@ -69,6 +70,11 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (p->sent && !p->is_query) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
                          DBR_SQL_NO_ANSWER);
+    } else if (p->state == DBR_PENDING_QUEUED) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         "database is locked: other transactions held the writer of the "
+                         "namespace %s until the timeout; try again, or use a longer one",
+                         p->transaction.ns);
     } else if (p->state == DBR_PENDING_CATCHING && p->min_index > sql->applied) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "the read waits for entry %llu of the log, and this node holds "

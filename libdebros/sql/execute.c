@@ -20,7 +20,7 @@ void dbr_sql_execution_init(struct dbr_sql_execution *execution)
     dbr_arena_init(&execution->refusals, 0);
 }
 
-static struct dbr_sql_batch *running(const struct dbr_sql *sql)
+struct dbr_sql_batch *dbr_sql_running(const struct dbr_sql *sql)
 {
     const struct dbr_list *list = &sql->execution.running;
     return list->next == list ? NULL
@@ -29,7 +29,7 @@ static struct dbr_sql_batch *running(const struct dbr_sql *sql)
 
 void dbr_sql_execution_finish(struct dbr_sql *sql)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     dbr_apply_job_destroy(sql->execution.job);
     sql->execution.job = NULL;
     dbr_free(sql->execution.requests);
@@ -42,7 +42,7 @@ void dbr_sql_execution_finish(struct dbr_sql *sql)
 
 bool dbr_sql_is_executing(const struct dbr_sql *sql)
 {
-    return running(sql) != NULL;
+    return dbr_sql_running(sql) != NULL;
 }
 
 /* ---- Running ---------------------------------------------------------------------- */
@@ -66,7 +66,7 @@ static bool has_room(const struct dbr_sql *sql)
 
 static void give_back(struct dbr_sql *sql, dbr_time retry_at)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     struct dbr_list *item;
     for (item = batch->items.next; item != &batch->items; item = item->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
@@ -226,7 +226,7 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
 {
     DBR_FAILPOINT("sql.execute.propose_all");
     struct dbr_sql_execution *execution = &sql->execution;
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     for (const struct dbr_apply_part *part = job->parts; part != NULL;
          part = part->next) {
         if (!propose(sql, part, now)) {
@@ -246,6 +246,7 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     dbr_list_remove(&batch->link);
     dbr_list_push_back(&sql->entries, &batch->link);
     dbr_sql_batch_sent(batch);
+    dbr_leases_proposed(batch);
 }
 
 void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch, dbr_time now)
@@ -279,7 +280,7 @@ static void hold_replies(struct dbr_sql_batch *batch, struct dbr_apply_outcome *
  * committed, so the answers share the fate of the last one. */
 static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time now)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     struct dbr_consensus_status status;
     dbr_consensus_status(sql->config.consensus, &status);
     hold_replies(batch, job->outcomes);
@@ -301,7 +302,7 @@ static void tried(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_time
  * before those that came meanwhile, or they would share a batch again. */
 static bool run_single(struct dbr_sql *sql, dbr_time now)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     uint32_t n = 0;
     struct dbr_list *item;
     if (!sql->execution.is_shared) {
@@ -323,7 +324,7 @@ static bool run_single(struct dbr_sql *sql, dbr_time now)
 /* SQLite has run the statements, and cannot commit them. */
 static void refuse_bad(struct dbr_sql *sql, const char *why, dbr_time now)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     struct dbr_list *item;
     struct dbr_list *tmp;
     if (run_single(sql, now)) {
@@ -342,7 +343,7 @@ static void refuse_bad(struct dbr_sql *sql, const char *why, dbr_time now)
 /* A batch has the lowest rank of its requests. */
 static enum dbr_room_rank rank_of(struct dbr_sql *sql, const struct dbr_room_need *need)
 {
-    const struct dbr_sql_batch *batch = running(sql);
+    const struct dbr_sql_batch *batch = dbr_sql_running(sql);
     enum dbr_room_rank rank = DBR_ROOM_VITAL;
     if (dbr_list_is_empty(&batch->items) && need->bytes > DBR_ROOM_VITAL_MAX) {
         return DBR_ROOM_SPARING; /* they have all ended meanwhile */
@@ -363,7 +364,7 @@ static enum dbr_room_rank rank_of(struct dbr_sql *sql, const struct dbr_room_nee
 static void lack_room(struct dbr_sql *sql, const struct dbr_room_refusal *refusal,
                       dbr_time now)
 {
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     dbr_time again_at = dbr_time_add(now, SHORT_MS + now - batch->proposed_at);
     if (run_single(sql, now)) {
         return;
@@ -421,7 +422,7 @@ static void fill_own_disk(struct dbr_sql *sql, dbr_time now)
 static void run_short(struct dbr_sql *sql, int err, dbr_time now)
 {
     char why[DBR_SHORTAGE_REFUSAL];
-    struct dbr_sql_batch *batch = running(sql);
+    struct dbr_sql_batch *batch = dbr_sql_running(sql);
     struct dbr_list *item;
     struct dbr_list *tmp;
     if (run_single(sql, now)) {
@@ -446,7 +447,7 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
     bool went_on = job->entries == NULL; /* parts before these are in the log */
     execution->has_more = false;
     execution->n_requests = 0;
-    if (running(sql) == NULL) {
+    if (dbr_sql_running(sql) == NULL) {
         return;
     }
     execution->is_cut = execution->is_cut || (job->status != 0 && went_on);
@@ -457,7 +458,7 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
             propose_all(sql, job, now);
         }
     } else if (job->status == DEBROS_ENOSPC && sql->route == DBR_SQL_ROUTE_SELF &&
-               !dbr_list_is_empty(&running(sql)->items)) {
+               !dbr_list_is_empty(&dbr_sql_running(sql)->items)) {
         fill_own_disk(sql, now);
     } else if (dbr_is_exhaustion(job->status)) {
         run_short(sql, job->status, now);

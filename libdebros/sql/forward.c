@@ -55,7 +55,8 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .statement = t.statements[0],
                                     .level = p->level,
                                     .freshness_ms = p->freshness_ms,
-                                    .min_index = p->min_index};
+                                    .min_index = p->min_index,
+                                    .lease = t.lease};
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
@@ -194,12 +195,24 @@ void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr
         }
         p->stream = 0; /* nobody to tell */
         /* It may be the last copy that keeps a running write from being stopped. */
-        if (p->is_query || (p->state == DBR_PENDING_WAITING && !p->sent &&
-                            !dbr_abandon_is_running(sql, p))) {
+        bool waits = p->state == DBR_PENDING_WAITING || p->state == DBR_PENDING_QUEUED;
+        if (p->is_query || (waits && !p->sent && !dbr_abandon_is_running(sql, p))) {
             dbr_sql_finish(sql, p, NULL, now);
         } else {
             dbr_abandon_orphan(sql, p, now);
         }
+    }
+    if (status == DEBROS_EUNREACHABLE) { /* after a reset, it may come another way */
+        dbr_leases_connection_lost(sql, stream);
+    }
+}
+
+void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_buf frame = {0};
+    if (p->takes_notices && p->stream != 0) {
+        dbr_sql_frame_notice(&frame, p->remote_id);
+        (void)send_frame(sql, p->stream, &frame, now); /* the next one may get through */
     }
 }
 
@@ -297,6 +310,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;
+    p->takes_notices = frame->takes_notices;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
 }
@@ -359,7 +373,8 @@ static void follow_redirect(struct dbr_sql *sql, struct dbr_pending *p,
 static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
                         struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (!is_retriable(reply->status) || p->deadline <= now) {
+    if (!is_retriable(reply->status) || reply->reason == DEBROS_REASON_LOCKED ||
+        p->deadline <= now) {
         return false;
     }
     if (reply->leader.len > 0 && sql->config.consensus == NULL) {
@@ -437,6 +452,18 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     dbr_sql_finish(sql, p, frame->reply, now);
 }
 
+/* The peer is not slow: it counts as if it had just got the request. */
+static void recv_notice(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
+{
+    struct dbr_pending *p;
+    HASH_FIND(hh, sql->table, &id, sizeof(id), p);
+    if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->upstream) {
+        p->sent_at = now;
+        dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
+        dbr_sql_send_notice(sql, p, now);
+    }
+}
+
 void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now)
 {
@@ -445,7 +472,9 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller 
     dbr_arena_init(&arena, MESSAGE_ARENA_MAX);
     int err = dbr_sql_frame_decode(&frame, &arena, message);
     bool is_ours = asked_peer(sql, stream) != NULL;
-    if (err != 0 || (is_ours != (frame.kind == DBR_SQL_FRAME_REPLY))) {
+    if (err == 0 && frame.kind == DBR_SQL_FRAME_NOTICE) {
+        recv_notice(sql, stream, frame.id, now);
+    } else if (err != 0 || (is_ours != (frame.kind == DBR_SQL_FRAME_REPLY))) {
         if (err == 0 && frame.kind == DBR_SQL_FRAME_REPLY) {
             dbr_sql_reply_destroy(frame.reply); /* of a stream that we have left */
         } else {

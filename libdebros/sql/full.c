@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "sql/token.h"
+#include "sql/tx.h"
 
 bool dbr_full_add(struct dbr_full **list, const char *ns, uint64_t size, uint64_t limit)
 {
@@ -75,7 +76,8 @@ static bool grows(const char *sql)
 bool dbr_full_grows(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
-        if (grows(transaction->statements[i].sql)) {
+        const debros_statement *statement = &transaction->statements[i];
+        if (grows(statement->sql) || dbr_tx_commits_open_trial(statement)) {
             return true;
         }
     }

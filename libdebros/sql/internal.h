@@ -8,6 +8,7 @@
 
 #include "sql/answers.h"
 #include "sql/delays.h"
+#include "sql/lease.h"
 #include "sql/near.h"
 #include "sql/pending.h"
 #include "sql/sql.h"
@@ -106,6 +107,7 @@ struct dbr_sql {
     struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
     struct dbr_near near;
+    struct dbr_leases leases;
     struct dbr_list directs; /* direct.c's: streams to certain peers */
     dbr_time sweep_at;       /* the same: for results that nobody reads; NEVER: none */
     dbr_time next_deadline;  /* no later than any pending's deadline */
@@ -175,6 +177,7 @@ void dbr_sql_expire_log(struct dbr_sql *sql, dbr_time now);
 /* The same, since DBR_FEATURE_PAGES. */
 void dbr_sql_execute(struct dbr_sql *sql, dbr_time now);
 bool dbr_sql_is_executing(const struct dbr_sql *sql);
+struct dbr_sql_batch *dbr_sql_running(const struct dbr_sql *sql); /* or NULL */
 /* All entries that a batch of trials has seen are committed: its answers go out. */
 void dbr_sql_answer_trials(struct dbr_sql *sql, struct dbr_sql_batch *batch,
                            dbr_time now);
@@ -193,6 +196,8 @@ struct dbr_caller dbr_sql_take_caller(struct dbr_sql_frame *frame,
                                       const struct dbr_caller *from);
 /* Whether `p` may run here and now. If not, it was refused, or it waits for the table. */
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+/* Whether its namespace exists, and its caller may write there. It tells nobody. */
+bool dbr_sql_may_write(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* For the reply to a write that was sent before: it may have been allowed then. */
 void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply);
 
@@ -254,6 +259,8 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
 void dbr_sql_call_off(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now);
 void dbr_sql_answer(struct dbr_sql *sql, uint64_t stream, uint64_t id,
                     const struct dbr_sql_reply *reply, dbr_time now);
+/* Tells the sender of `p` that it is not forgotten. */
+void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now);
 /* Who has sent the write has the answers to all its writes below this number. */
 uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* 0, ELIMIT, ENOMEM, or what the swarm says. */

@@ -72,6 +72,11 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
             dbr_sql_lacks_clock(sql, p, clock_ms, now)) {
             continue;
         }
+        /* Its trial is gone if a neighbour makes the batch run again. */
+        bool is_alone = dbr_tx_commits_open_trial(p->transaction.statements);
+        if (is_alone && count > 0) {
+            return;
+        }
         size_t before = entry->len;
         struct dbr_sql_transaction transaction = p->transaction;
         transaction.confirmed =
@@ -94,7 +99,7 @@ static void gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         dbr_list_push_back(&batch->items, &p->batch);
         batch->writes_system = batch->writes_system || transaction.ns[0] == '_';
         note_deadlines(batch, &transaction, clock_ms);
-        if (++count == max) {
+        if (++count == max || is_alone) {
             return;
         }
     }
@@ -364,7 +369,7 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
         struct dbr_list *q;
         while (status == 0 && (q = dbr_list_pop_front(&batch->items)) != NULL) {
             struct dbr_pending *p = DBR_LIST_ENTRY(q, struct dbr_pending, batch);
-            p->index = at_least(index, p->min_index);
+            p->index = at_least(at_least(index, p->min_index), p->after);
             p->state = DBR_PENDING_CATCHING;
         }
         dbr_sql_batch_retry(sql, batch, now + sql->config.limits.retry_ms);
@@ -416,6 +421,7 @@ void dbr_sql_leave_log(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     dbr_sql_execution_leave(sql, now);
+    dbr_leases_leave(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);

@@ -17,6 +17,8 @@ sql_sources = files(
   'full.c',
   'job.c',
   'leader.c',
+  'lease.c',
+  'lease_notices.c',
   'like_mark.c',
   'near.c',
   'opcode.c',

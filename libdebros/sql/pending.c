@@ -12,6 +12,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->confirmed = from->confirmed;
     to->for_user = from->for_user;
     to->is_repeated = from->is_repeated;
+    to->lease = from->lease;
     to->caller = from->caller;
     to->ns = dbr_arena_strdup(&p->arena, from->ns);
     to->statements = statements;
@@ -43,6 +44,7 @@ struct dbr_pending *dbr_pending_create(uint64_t id,
     dbr_list_init(&p->link);
     dbr_list_init(&p->batch);
     dbr_list_init(&p->own);
+    dbr_list_init(&p->turn);
     dbr_arena_init(&p->arena, 0);
     if (!copy_transaction(p, transaction)) {
         dbr_pending_destroy(p);
@@ -57,6 +59,7 @@ void dbr_pending_destroy(struct dbr_pending *p)
         dbr_list_remove(&p->link);
         dbr_list_remove(&p->batch);
         dbr_list_remove(&p->own);
+        dbr_list_remove(&p->turn);
         dbr_arena_finish(&p->arena);
         dbr_free(p);
     }

@@ -11,6 +11,7 @@
 
 enum dbr_pending_state {
     DBR_PENDING_WAITING,   /* for a route, or for its retry time */
+    DBR_PENDING_QUEUED,    /* for its turn: see lease.h */
     DBR_PENDING_FORWARDED, /* a peer has it */
     DBR_PENDING_PROPOSED,  /* in the log at (index, term) */
     DBR_PENDING_READING,   /* for its read index */
@@ -19,10 +20,13 @@ enum dbr_pending_state {
     DBR_PENDING_WATCHING   /* for a key to change */
 };
 
+struct dbr_lease;
+
 struct dbr_pending {
     struct dbr_list link;  /* in the machine's waiting, busy or done list */
     struct dbr_list batch; /* PROPOSED: those of one entry; else unlinked */
     struct dbr_list own;   /* a local write: in the machine's list of these */
+    struct dbr_list turn;  /* in a list of `lease` */
     UT_hash_handle hh;     /* by id */
     uint64_t id;           /* ours; also the id on the wire when forwarded */
     enum dbr_pending_state state;
@@ -44,6 +48,10 @@ struct dbr_pending {
     uint64_t stream; /* remote: where the answer goes, and under which id */
     uint64_t remote_id;
     uint32_t hops;
+    bool takes_notices;      /* remote: see lease_notices.h */
+    struct dbr_lease *lease; /* that it waits for, goes ahead of, or holds; or NULL */
+    int lease_lost;          /* why its transaction has lost the lease; 0: it has not */
+    uint64_t after;          /* a read with the lease sees this entry, too */
     const char *refusal; /* for room: its next run only notes that; see abandon.h */
     dbr_time deadline;
     dbr_time gives_up_at; /* without a deadline and a route; 0: not known yet */

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "internal.h"
 #include "sql/abandon.h"
+#include "sql/lease_notices.h"
 #include "sql/upstream.h"
 
 static void limits_default(struct dbr_sql_limits *limits)
@@ -38,6 +39,7 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
     dbr_list_init(&sql->left);
     dbr_list_init(&sql->own);
     dbr_answers_init(&sql->answers);
+    dbr_leases_init(&sql->leases);
     sql->jobs_tail = &sql->jobs;
     sql->next_deadline = sql->sweep_at = DBR_TIME_NEVER;
     dbr_watch_log_init(&sql->changes);
@@ -75,6 +77,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     destroy_batches(&sql->entries);
     dbr_sql_execution_finish(sql);
     destroy_batches(&sql->reads);
+    dbr_leases_finish(&sql->leases);
     dbr_sql_directs_finish(sql);
     dbr_upstream_finish(sql);
     dbr_answers_finish(&sql->answers);
@@ -119,8 +122,10 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
 struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
                                        const struct dbr_sql_read *read, dbr_time deadline)
 {
-    struct dbr_sql_transaction transaction = {
-        .ns = read->ns, .statements = &read->statement, .n_statements = 1};
+    struct dbr_sql_transaction transaction = {.ns = read->ns,
+                                              .statements = &read->statement,
+                                              .n_statements = 1,
+                                              .lease = read->lease};
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
     if (p != NULL) {
         p->is_query = true;
@@ -169,6 +174,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
     let_go(sql, p, reply, now);
+    dbr_lease_request_ends(sql, p, reply, now);
     if (p->reply != reply) {
         dbr_sql_reply_destroy(p->reply);
     }
@@ -257,21 +263,14 @@ static bool refuse(struct dbr_sql *sql, struct dbr_pending *p, bool may_be_inter
     return why != NULL;
 }
 
-int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
-                 const debros_statement *statements, size_t n_statements,
-                 const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
-                 dbr_time now)
+static int submit(struct dbr_sql *sql, uint64_t token,
+                  struct dbr_sql_transaction transaction, bool internal,
+                  dbr_time deadline, dbr_time now)
 {
-    bool internal = origin != DBR_SQL_OF_USER;
-    struct dbr_sql_transaction transaction = {.ns = ns,
-                                              .statements = statements,
-                                              .n_statements = n_statements,
-                                              .expect = expect,
-                                              .for_user = origin != DBR_SQL_OF_NODE};
     memcpy(transaction.key.client, sql->client, sizeof(sql->client));
     transaction.key.seq = ++sql->next_seq;
     bool fits = dbr_sql_entry_fits(&transaction);
-    transaction.n_statements = fits ? n_statements : 0; /* no copy to refuse it */
+    transaction.n_statements = fits ? transaction.n_statements : 0; /* no copy */
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
     if (p == NULL) {
         return DEBROS_EBUSY;
@@ -285,6 +284,31 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                          DBR_SQL_TOO_LARGE, DBR_SQL_MAX_REQUEST);
     }
     return 0;
+}
+
+int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
+                 const debros_statement *statements, size_t n_statements,
+                 const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
+                 dbr_time now)
+{
+    struct dbr_sql_transaction transaction = {.ns = ns,
+                                              .statements = statements,
+                                              .n_statements = n_statements,
+                                              .expect = expect,
+                                              .for_user = origin != DBR_SQL_OF_NODE};
+    return submit(sql, token, transaction, origin != DBR_SQL_OF_USER, deadline, now);
+}
+
+int dbr_sql_exec_step(struct dbr_sql *sql, uint64_t token, const char *ns,
+                      const debros_statement *statements, size_t n_statements,
+                      enum dbr_lease_wish lease, dbr_time deadline, dbr_time now)
+{
+    struct dbr_sql_transaction transaction = {.ns = ns,
+                                              .statements = statements,
+                                              .n_statements = n_statements,
+                                              .for_user = true,
+                                              .lease = lease};
+    return submit(sql, token, transaction, false, deadline, now);
 }
 
 int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
@@ -390,6 +414,8 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
     }
     if (route == DBR_SQL_ROUTE_PEER) {
         dbr_sql_hurry_lost(sql, now);
+    } else if (route == DBR_SQL_ROUTE_SELF) {
+        dbr_leases_lead(sql, now);
     }
 }
 
@@ -452,6 +478,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         bool may_be_here = sql->has_replica || (p->is_local && p->internal);
         if (p->only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
+        } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {
+            dbr_lease_announced(sql, p, now);
         } else if (p->is_query && sql->has_replica && dbr_sql_is_watch(p)) {
             dbr_sql_watch(sql, p, now);
         } else if (p->is_query && p->level == DEBROS_NONE && may_be_here) {
@@ -461,9 +489,12 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now &&
                    !dbr_near_ask(sql, p, now)) {
             dbr_sql_forward(sql, p, now);
+        } else if (sql->route == DBR_SQL_ROUTE_SELF) {
+            dbr_lease_admit(sql, p, now);
         }
     }
     if (sql->route == DBR_SQL_ROUTE_SELF) {
+        dbr_leases_flush(sql, now);
         dbr_sql_start_reads(sql, now);
         dbr_sql_propose(sql, now);
     }

@@ -120,6 +120,10 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                  const debros_statement *statements, size_t n_statements,
                  const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
                  dbr_time now);
+/* The same for a step TRY or COMMIT of an interactive transaction (tx.h). */
+int dbr_sql_exec_step(struct dbr_sql *sql, uint64_t token, const char *ns,
+                      const debros_statement *statements, size_t n_statements,
+                      enum dbr_lease_wish lease, dbr_time deadline, dbr_time now);
 /* `internal` ones may name _system. The same statuses. */
 int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
                   bool internal, dbr_time deadline, dbr_time now);
@@ -195,5 +199,9 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql);
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now);
 
 size_t dbr_sql_count_pending(const struct dbr_sql *sql);
+/* Fills the fields of `out` about leases, as `caller` may see them. 0 or ENOMEM. */
+int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
+                        const struct dbr_sql *sql, const struct dbr_caller *caller,
+                        dbr_time now);
 
 #endif

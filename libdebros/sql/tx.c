@@ -43,6 +43,13 @@ bool dbr_tx_head_decode(struct dbr_tx_head *out, const debros_statement *stateme
     return !r.bad && out->seed != 0 && out->digests.len % DBR_TX_DIGEST_SIZE == 0;
 }
 
+bool dbr_tx_commits_open_trial(const debros_statement *statement)
+{
+    struct dbr_tx_head head;
+    return dbr_tx_head_decode(&head, statement) && head.step == DBR_TX_COMMIT &&
+           head.first > 0;
+}
+
 bool dbr_tx_outcome_encode(debros_result *out, struct dbr_arena *arena,
                            const struct dbr_tx_outcome *outcome)
 {
@@ -82,6 +89,13 @@ bool dbr_tx_outcome_decode(struct dbr_tx_outcome *out, const struct dbr_sql_repl
     out->detail = dbr_reader_bytes(&r, dbr_reader_le32(&r));
     out->digests = dbr_reader_bytes(&r, dbr_reader_left(&r));
     return !r.bad && out->digests.len == (reply->n_results - 1) * DBR_TX_DIGEST_SIZE;
+}
+
+const char *dbr_tx_loss_words(int reason)
+{
+    return reason == DEBROS_REASON_LEADER_CHANGED
+               ? "the lease of the transaction has ended with a leader change"
+               : "the transaction has lost its lease after a pause or a lost connection";
 }
 
 /* Leaders with another byte order would only see conflicts, never a wrong match. */

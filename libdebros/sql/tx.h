@@ -1,7 +1,7 @@
 /* Interactive transactions: what travels for one call.
  *
  * The caller's node keeps the statements and a digest of each result
- * (requests/transaction.c). The leader keeps nothing that it could not lose.
+ * (requests/tx_history.h). The leader keeps nothing that it could not lose.
  *
  *   READ    a read before the first write, on a snapshot (store/tx_snapshot.c)
  *   END     the snapshot is not needed any more
@@ -9,6 +9,7 @@
  *           ones, and commits nothing (store/tx_trial.c)
  *   COMMIT  an ordinary write that replays all statements
  *
+ * Both skip the replay if the last trial is still open: nothing was written since then.
  * If a replayed statement has another digest, the answer is ECONFLICT. So a committed
  * transaction has seen exactly what it would have seen alone, at its place in the log.
  *
@@ -36,8 +37,9 @@ struct dbr_tx_head {
     int64_t time_ms;  /* 'now' for all statements; 0: the leader chooses */
     uint32_t first;   /* so many earlier statements are not in the request */
     uint32_t n_reads; /* so many statements at the start have run on the snapshot */
-    uint64_t
-        resumes; /* TRY with first > 0: the last `state`. EAGAIN: send all statements */
+    /* The last `state`, or 0. With first > 0 the leader needs it open: else TRY gets
+     * EAGAIN, and COMMIT a conflict. */
+    uint64_t resumes;
     debros_bytes digests; /* of the statements to replay */
 };
 
@@ -57,10 +59,16 @@ enum dbr_tx_step dbr_tx_step_of(const debros_statement *statement);
 void dbr_tx_head_encode(struct dbr_buf *out, const struct dbr_tx_head *head);
 /* The decoders borrow from their input. False: it is malformed. */
 bool dbr_tx_head_decode(struct dbr_tx_head *out, const debros_statement *statement);
+/* Whether it is the head of a COMMIT that does not carry the history. */
+bool dbr_tx_commits_open_trial(const debros_statement *statement);
 /* False: out of memory. */
 bool dbr_tx_outcome_encode(debros_result *out, struct dbr_arena *arena,
                            const struct dbr_tx_outcome *outcome);
 bool dbr_tx_outcome_decode(struct dbr_tx_outcome *out, const struct dbr_sql_reply *reply);
+
+/* The beginning of a conflict's message, for DEBROS_REASON_LEASE_LOST or LEADER_CHANGED.
+ */
+const char *dbr_tx_loss_words(int reason);
 
 /* Of all that the caller sees of a statement. A failed one has an empty `result`. */
 uint64_t dbr_tx_digest(int status, int reason, const debros_result *result);

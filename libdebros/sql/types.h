@@ -51,6 +51,16 @@ static inline bool dbr_sql_key_equal(const struct dbr_sql_key *a,
     return a->seq == b->seq && memcmp(a->client, b->client, sizeof(a->client)) == 0;
 }
 
+/* What a step of an interactive transaction says about the lease (sql/lease.h). It is a
+ * field of the frame, which members before 0.8 ignore. */
+enum dbr_lease_wish {
+    DBR_LEASE_NONE,
+    DBR_LEASE_WANTED,
+    DBR_LEASE_HELD,     /* wanted, and an earlier call has had it */
+    DBR_LEASE_DONE,     /* the transaction ends without a commit */
+    DBR_LEASE_ANNOUNCED /* from the leader to a voter: the namespace uses leases */
+};
+
 /* All statements run in one transaction, or none of them does. */
 struct dbr_sql_transaction {
     struct dbr_sql_key key;
@@ -58,6 +68,7 @@ struct dbr_sql_transaction {
     uint64_t confirmed; /* the client has the answers to all its writes below it */
     bool for_user;      /* somebody waits for it who can be told to try later */
     bool is_repeated;   /* it was sent before: there may be copies of it */
+    enum dbr_lease_wish lease;
     struct dbr_caller caller;
     bool is_restricted; /* the leader has found that the caller is not an admin */
     const char *ns;
@@ -137,7 +148,8 @@ struct dbr_sql_read {
     uint32_t freshness_ms;
     uint64_t min_index; /* who answers waits until it holds this entry; 0: any */
     struct dbr_caller caller; /* of a request that a member passes on */
-    bool may_be_near;         /* see near.h; it does not travel */
+    enum dbr_lease_wish lease;
+    bool may_be_near; /* see near.h; it does not travel */
 };
 
 /* Whether an application that reads at this level takes the state of any replica. */

@@ -38,9 +38,41 @@ int dbr_apply_trouble(struct dbr_apply *a, const struct dbr_namespace *ns, int r
 
 /* ---- Transactions of SQLite ------------------------------------------------------ */
 
-int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
+/* SQLite's transaction has begun, if `rc` says so. */
+static int use_transaction(struct dbr_apply *a, struct dbr_namespace *ns, int rc)
 {
     bool changed = false;
+    if (rc == SQLITE_OK) {
+        rc = dbr_dedup_set_paged(ns->db, a->proposes != 0, &changed);
+    }
+    if (rc == SQLITE_OK && a->proposes != 0) {
+        rc = dbr_reindex(ns->db);
+    }
+    if (rc != SQLITE_OK) {
+        return dbr_apply_trouble(a, ns, rc);
+    }
+    ns->is_paged = a->proposes != 0;
+    /* The other replicas may hold the same rows on other pages. */
+    ns->image_at = changed ? a->proposes : ns->image_at;
+    ns->begun = true;
+    return 0;
+}
+
+int dbr_apply_adopt_trial(struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    dbr_assert(ns->db->trial != 0 && !ns->begun && a->proposes != 0);
+    int64_t id = sqlite3_last_insert_rowid(ns->db->sql);
+    ns->db->trial = 0;
+    ns->db->is_restricted = false;
+    ns->in_entry = true;
+    ns->proposed_at = a->proposes;
+    int err = use_transaction(a, ns, dbr_db_propose(ns->db, a->proposes));
+    sqlite3_set_last_insert_rowid(ns->db->sql, id);
+    return err;
+}
+
+int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
+{
     dbr_assert(atomic_load(&a->store->is_applying));
     if (a->proposes != 0 && ns->differs) { /* all others would get what it holds */
         return dbr_detail_set(&a->job->detail, DEBROS_ECANCELED,
@@ -70,20 +102,7 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (rc == SQLITE_OK) {
         rc = dbr_builtin_run(ns->db, DBR_BUILTIN_BEGIN);
     }
-    if (rc == SQLITE_OK) {
-        rc = dbr_dedup_set_paged(ns->db, a->proposes != 0, &changed);
-    }
-    if (rc == SQLITE_OK && a->proposes != 0) {
-        rc = dbr_reindex(ns->db);
-    }
-    if (rc != SQLITE_OK) {
-        return dbr_apply_trouble(a, ns, rc);
-    }
-    ns->is_paged = a->proposes != 0;
-    /* The other replicas may hold the same rows on other pages. */
-    ns->image_at = changed ? a->proposes : ns->image_at;
-    ns->begun = true;
-    return 0;
+    return use_transaction(a, ns, rc);
 }
 
 void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *item,

@@ -91,6 +91,8 @@ int dbr_vacuum_run(struct dbr_apply *a, const struct dbr_apply_item *item,
 /* The job's entries, up to the last commit, with as much care as they need. */
 int dbr_apply_attempt(struct dbr_apply *a);
 int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns);
+/* Like that, but the open trial of `ns` becomes the transaction of the batch. */
+int dbr_apply_adopt_trial(struct dbr_apply *a, struct dbr_namespace *ns);
 int dbr_apply_commit(struct dbr_apply *a);
 /* The job's entries, all but the last commit. The same errors. */
 int dbr_apply_run(struct dbr_apply *a);

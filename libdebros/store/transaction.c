@@ -31,6 +31,7 @@ struct attempt {
     int reason; /* of `err`: it is told, and not remembered */
     size_t failed;
     bool is_replay; /* the COMMIT of an interactive transaction: it has one result */
+    bool is_open;   /* its trial is the transaction of the batch: nothing came before */
     bool is_vacuum;
     bool saved;     /* inside a savepoint of its own */
     bool undone; /* SQLite has rolled back the whole batch */
@@ -64,7 +65,7 @@ static int run_one(struct attempt *t, size_t i)
     const struct dbr_sql_transaction *transaction = t->item->transaction;
     struct dbr_run run;
     if (t->is_replay) {
-        dbr_tx_replay(&run, t->ns, t->item);
+        dbr_tx_replay(&run, t->ns, t->item, t->is_open);
     } else {
         dbr_run(&run, t->ns->db, t->a->store->vfs, &transaction->statements[i],
                 t->reply == NULL ? NULL : &t->rows);
@@ -136,11 +137,11 @@ static int run_all(struct attempt *t)
 static int run_within_reserve(struct attempt *t)
 {
     struct dbr_namespace *ns = t->ns;
-    uint64_t before = 0;
+    uint64_t before = ns->size; /* as it was committed */
     uint64_t after = 0;
     uint64_t ceiling =
         t->a->proposes == 0 ? 0 : dbr_reserve_ceiling(ns, t->item->transaction);
-    int rc = ceiling == 0 ? SQLITE_OK : dbr_db_size(ns->db, &before);
+    int rc = ceiling == 0 || t->is_open ? SQLITE_OK : dbr_db_size(ns->db, &before);
     int err = rc == SQLITE_OK ? run_all(t) : dbr_apply_trouble(t->a, ns, rc);
     if (ceiling == 0 || err != 0 || t->err != 0) {
         return err;
@@ -231,8 +232,8 @@ static uint64_t oldest_kept(const struct dbr_apply *a, const struct dbr_apply_it
 static int undo(struct attempt *t)
 {
     struct dbr_namespace *ns = t->ns;
-    bool is_whole = t->a->proposes != 0 && ns->db->schema_changed;
-    if ((t->undone || is_whole) && !t->a->alone) {
+    bool is_whole = t->is_open || (t->a->proposes != 0 && ns->db->schema_changed);
+    if ((t->undone || is_whole) && !t->a->alone && !t->is_open) {
         return DBR_APPLY_ALONE;
     }
     if (is_whole && !t->undone) {
@@ -244,6 +245,9 @@ static int undo(struct attempt *t)
     }
     if (t->undone) {
         ns->begun = false;
+        if (t->is_open) {
+            dbr_dedup_drop(ns->db);
+        }
         return dbr_apply_begin(t->a, ns);
     }
     if (!t->saved) {
@@ -381,9 +385,11 @@ static int run_statements(struct attempt *t)
 {
     struct dbr_db *db = t->ns->db;
     dbr_apply_use_item(t->a, t->item, db);
-    dbr_db_begin_transaction(db, t->item->seed, t->item->index);
     t->last_change = db->changes.last;
-    dbr_script_begin(db, t->item->transaction);
+    if (!t->is_open) {
+        dbr_db_begin_transaction(db, t->item->seed, t->item->index);
+        dbr_script_begin(db, t->item->transaction);
+    }
     db->quick = t->a->quick;
     bool is_image = dbr_apply_is_command(t->a, t->item, DBR_SQL_IMAGE) ||
                     dbr_apply_is_command(t->a, t->item, DBR_SQL_ERASE);
@@ -397,29 +403,31 @@ static int run_statements(struct attempt *t)
 }
 
 static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
-                       struct dbr_namespace *ns)
+                       struct dbr_namespace *ns, bool is_open)
 {
     DBR_FAILPOINT("store.transaction.attempt_run");
-    struct attempt t = {.a = a, .item = item, .ns = ns};
+    struct attempt t = {.a = a, .item = item, .ns = ns, .is_open = is_open};
     t.is_replay = a->proposes != 0 &&
                   dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT;
     t.is_vacuum = dbr_vacuum_is(item) && !dbr_db_is_unreadable(ns->db);
-    int err = t.is_vacuum                                    ? dbr_vacuum_run(a, item, ns)
+    int err = is_open       ? dbr_apply_adopt_trial(a, ns)
+              : t.is_vacuum ? dbr_vacuum_run(a, item, ns)
               : dbr_apply_is_command(a, item, DBR_SQL_ERASE) ? dbr_erase_run(a, ns)
                                                              : use_dates(a, item, ns);
     bool is_alone = item->feature_level >= DBR_FEATURE_SCRIPTS &&
                     dbr_script_is_alone(item->transaction);
-    if (err == 0 && is_alone) {
+    if (err == 0 && is_alone && !is_open) {
         err = stand_alone(a, ns);
     }
     if (err == 0 && item->wanted) {
         err = dbr_apply_add_outcome(a, item, ns, &t.reply);
     }
     if (err != 0) {
+        ns->is_stale = ns->is_stale || is_open; /* it has the settings of the trial */
         return err;
     }
     dbr_buf_init(&t.pairs);
-    t.saved = needs_savepoint(a, item->transaction);
+    t.saved = !is_open && needs_savepoint(a, item->transaction);
     int rc = t.saved ? dbr_builtin_run(ns->db, DBR_BUILTIN_SAVEPOINT) : SQLITE_OK;
     if (rc != SQLITE_OK) {
         err = dbr_apply_trouble(a, ns, rc);
@@ -439,7 +447,8 @@ static int attempt_run(struct dbr_apply *a, const struct dbr_apply_item *item,
     }
     dbr_rows_finish(&t.rows);
     dbr_buf_finish(&t.pairs);
-    return err == 0 && is_alone ? dbr_apply_commit(a) : err;
+    /* A trial may have left savepoints, to which no neighbour may go back. */
+    return err == 0 && (is_alone || is_open) ? dbr_apply_commit(a) : err;
 }
 
 /* The leader has run it before, and has found no room for it. */
@@ -583,6 +592,28 @@ static bool is_quick(const struct dbr_apply *a, const struct dbr_apply_item *ite
     return quick;
 }
 
+static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace *ns, uint64_t max)
+{
+    struct dbr_request request = {0};
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_dedup_find(ns->db, &item->transaction->key, oldest(a, item), max,
+                            &request, &stmt);
+    (void)sqlite3_reset(stmt);
+    return rc == SQLITE_DONE;
+}
+
+/* Whether it can commit its trial as it is, without a replay. */
+static bool commits_open_trial(const struct dbr_apply *a,
+                               const struct dbr_apply_item *item,
+                               struct dbr_namespace *ns)
+{
+    return a->proposes != 0 && dbr_tx_can_commit(ns, item) &&
+           is_new(a, item, ns, item->index) &&
+           (!may_have_been_unknown(a, item, ns) ||
+            is_new(a, item, a->store->system, ns->created));
+}
+
 int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_namespace *ns = NULL;
@@ -599,6 +630,10 @@ int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item
     if (item->index <= ns->applied) {
         return answer_skipped(a, item, ns);
     }
+    bool is_refused = item->request != NULL && item->request->refusal != NULL;
+    if (!is_refused && commits_open_trial(a, item, ns)) {
+        return attempt_run(a, item, ns, true);
+    }
     err = dbr_apply_begin(a, ns);
     bool known = false;
     if (err == 0) {
@@ -610,6 +645,5 @@ int dbr_apply_transaction(struct dbr_apply *a, const struct dbr_apply_item *item
     if (err != 0 || known) {
         return err;
     }
-    bool is_refused = item->request != NULL && item->request->refusal != NULL;
-    return is_refused ? refuse(a, item, ns) : attempt_run(a, item, ns);
+    return is_refused ? refuse(a, item, ns) : attempt_run(a, item, ns, false);
 }

@@ -133,12 +133,21 @@ static int replay(struct trial *t)
     return err;
 }
 
+static int replay_all(struct trial *t)
+{
+    return t->head.first == 0
+               ? replay(t)
+               : fail(t, DEBROS_ECONFLICT,
+                      "the leader has rolled the transaction back, which is too large to "
+                      "be replayed" DBR_TX_AGAIN);
+}
+
 void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
-                   const struct dbr_apply_item *item)
+                   const struct dbr_apply_item *item, bool is_open)
 {
     struct dbr_db *db = ns->db;
     struct trial t = {.db = db};
-    bool is_equal = read_request(&t, item) == 0 && replay(&t) == 0;
+    bool is_equal = read_request(&t, item) == 0 && (is_open || replay_all(&t) == 0);
     if (is_equal && db->script.has_temp) {
         is_equal = check_temp(&t, dbr_temp_drop(db)) == 0;
         ns->is_stale = true; /* only a new connection gives their file back */
@@ -175,10 +184,23 @@ static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
     struct dbr_db *db = ns->db;
     struct dbr_dates_set dates;
     return db->trial != 0 && db->trial == t->head.resumes && !ns->is_stale &&
+           db->is_restricted == item->transaction->is_restricted &&
            dbr_peer_id_equal(&db->caller, &item->transaction->caller.peer) &&
            dbr_dates_needed(db, item->feature_level, item->transaction, &dates) ==
                SQLITE_OK &&
            dbr_dates_cover(db->dates, dates);
+}
+
+bool dbr_tx_can_commit(const struct dbr_namespace *ns, const struct dbr_apply_item *item)
+{
+    struct trial t = {0};
+    if (ns->db->trial == 0 || ns->differs ||
+        !dbr_tx_head_decode(&t.head, item->transaction->statements)) {
+        return false;
+    }
+    /* A replay gives debros_version() the index of the commit. */
+    return t.head.step == DBR_TX_COMMIT && (ns->db->versions == 0 || t.head.first > 0) &&
+           can_resume(&t, ns, item);
 }
 
 static int begin(struct dbr_apply *a, struct dbr_namespace *ns,
@@ -259,17 +281,18 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
     if (ns->differs) {
         return fail(t, DEBROS_EBUSY, a->store->differs);
     }
-    if (t->head.first > 0 && !can_resume(t, ns, item)) {
+    bool is_open = can_resume(t, ns, item);
+    if (t->head.first > 0 && !is_open) {
         return fail(t, DEBROS_EAGAIN, "the leader needs all statements");
     }
-    int err = t->head.first > 0 ? 0 : begin(a, ns, item);
+    int err = is_open ? 0 : begin(a, ns, item);
     if (err != 0) {
         fail(t, err, a->job->detail.text);
     } else {
         t->db = ns->db;
         t->db->trial = name_state(item);
         dbr_apply_use_item(a, item, t->db);
-        err = replay(t);
+        err = is_open ? 0 : replay(t);
     }
     err = err == 0 ? run_new(t, t->db->trial, reply) : err;
     if (err != 0 || t->run.undone) {

@@ -1,6 +1,6 @@
 /* Interactive transactions on the connection of the applier: the steps TRY and COMMIT of
- * sql/tx.h. After a trial its SQLite transaction stays open, so the next call need not
- * replay it. Whoever else needs the database rolls it back at once. */
+ * sql/tx.h. After a trial its SQLite transaction stays open, so the next call and the
+ * commit need not replay it. Whoever else needs the database rolls it back at once. */
 #ifndef DBR_STORE_TX_TRIAL_H
 #define DBR_STORE_TX_TRIAL_H
 
@@ -10,9 +10,12 @@
 
 /* Runs a job with `is_trial`. 0 or ENOMEM. */
 int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry);
-/* Runs the statements of a COMMIT, within the transaction of its batch. */
+/* Whether the item is the COMMIT of the trial that is open. */
+bool dbr_tx_can_commit(const struct dbr_namespace *ns, const struct dbr_apply_item *item);
+/* Runs the statements of a COMMIT, within the transaction of its batch. With `is_open`
+ * that is the transaction of the trial, in which they have run. */
 void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
-                   const struct dbr_apply_item *item);
+                   const struct dbr_apply_item *item, bool is_open);
 /* Rolls back the open trial, if there is one. */
 void dbr_tx_drop(struct dbr_namespace *ns);
 

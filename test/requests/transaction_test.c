@@ -14,6 +14,8 @@ enum step { BEGIN, READ_A, READ_B, WRITE, READ_C, NOTE, COMMIT, STEPS };
 
 struct record {
     bool writes;
+    unsigned mode;
+    dbr_time wakes_at; /* after a pause, in which it can lose the lease */
     int key[3];
     int64_t seen[3];
     size_t n_seen;
@@ -30,6 +32,8 @@ struct history {
 
 static struct fixture f;
 static struct history h;
+static bool is_calm; /* no pauses, and no leader dies */
+static size_t n_conflicts;
 
 /* ---- The checker ------------------------------------------------------------------- */
 
@@ -94,7 +98,7 @@ static struct sim_op *submit(int64_t id)
                        : "SELECT ifnull(max(v), 0) FROM r WHERE k = ?2",
         op->params, step == NOTE ? 1 : 2};
     op->request.tx = (debros_tx)id;
-    op->request.tx_flags = DEBROS_TX_NO_INSERT_ID;
+    op->request.tx_flags = step == BEGIN ? r->mode : DEBROS_TX_NO_INSERT_ID;
     op->request.deadline = f.world.now + 60000;
     dbr_list_push_back(&f.world.nodes[f.client].ops, &op->link);
     dbr_core_request(f.world.nodes[f.client].core, &op->request, f.world.now);
@@ -102,12 +106,36 @@ static struct sim_op *submit(int64_t id)
     return op;
 }
 
+/* Who holds the lease from the start has a conflict only after losing it. */
+static void check_conflict(const struct record *r, const struct dbr_sql_reply *reply)
+{
+    bool has_cause = reply->reason == DEBROS_REASON_LEASE_LOST ||
+                     reply->reason == DEBROS_REASON_LEADER_CHANGED;
+    n_conflicts += has_cause;
+    if (is_calm ? has_cause || r->mode == DEBROS_TX_IMMEDIATE
+                : !has_cause && r->mode == DEBROS_TX_IMMEDIATE) {
+        fail_msg("seed %d, step %d: %s", (int)f.world.config.seed, r->step,
+                 reply->detail);
+    }
+}
+
 /* Returns the next call of the transaction; NULL: it has ended. */
 static struct sim_op *go_on(struct sim_op *op)
 {
     int64_t id = (int64_t)op->request.tx;
     struct record *r = &h.records[id];
+    if (r->wakes_at == 0) {
+        bool pauses = !is_calm && dbr_rng_below(&f.world.load_rng, 25) == 0;
+        r->wakes_at = f.world.now + (pauses ? dbr_rng_below(&f.world.load_rng, 2000) : 0);
+    }
+    if (r->wakes_at > f.world.now) {
+        return op;
+    }
+    r->wakes_at = 0;
     r->status = op->request.status;
+    if (r->status == DEBROS_ECONFLICT) {
+        check_conflict(r, op->request.sql);
+    }
     if (r->status != 0 && r->status != DEBROS_ECONFLICT) {
         fail_msg("seed %d, step %d: %s", (int)f.world.config.seed, r->step,
                  op->request.detail);
@@ -126,8 +154,10 @@ static struct sim_op *go_on(struct sim_op *op)
 
 static struct sim_op *start(int64_t id)
 {
+    static const unsigned modes[] = {0, DEBROS_TX_DEFERRED, DEBROS_TX_IMMEDIATE};
     struct record *r = &h.records[id];
     r->writes = dbr_rng_below(&f.world.load_rng, 4) != 0;
+    r->mode = modes[dbr_rng_below(&f.world.load_rng, DBR_COUNT(modes))];
     r->after = h.n_commits;
     for (int i = 0; i < 3; i++) {
         r->key[i] = (int)dbr_rng_below(&f.world.load_rng, KEYS);
@@ -151,7 +181,7 @@ static void run_load(void)
             ops[w] = ops[w] == NULL && last < RECORDS ? start(++last) : ops[w];
             is_busy = is_busy || ops[w] != NULL;
             int leader = sim_leader(&f.world);
-            if (ops[w] != NULL && last >= kill_from && leader >= 0 &&
+            if (!is_calm && ops[w] != NULL && last >= kill_from && leader >= 0 &&
                 h.records[ops[w]->request.tx].step == kill_at) {
                 tenant_wait(&f, (uint32_t)dbr_rng_below(&f.world.load_rng, 20));
                 sim_crash_node(&f.world, leader, true);
@@ -202,6 +232,16 @@ static void histories_are_serializable_while_leaders_die(void **state)
             fail_msg("seed %d is not serializable", (int)seed);
         }
     }
+    assert_true(n_conflicts > 0); /* leases were lost */
+}
+
+static void a_holder_that_keeps_its_lease_has_no_conflict(void **state)
+{
+    (void)state;
+    is_calm = true;
+    record_history(1);
+    is_calm = false;
+    assert_true(is_serializable(&h));
 }
 
 static void the_checker_finds_planted_violations(void **state)
@@ -295,6 +335,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(histories_are_serializable_while_leaders_die),
+        cmocka_unit_test(a_holder_that_keeps_its_lease_has_no_conflict),
         cmocka_unit_test(the_checker_finds_planted_violations),
         cmocka_unit_test(roles_count_in_each_call_and_at_commit),
         cmocka_unit_test(a_long_statement_does_not_end_the_transaction_of_an_admin),

@@ -1,0 +1,563 @@
+#include "sql/lease.h"
+
+#include <stdio.h>
+
+#include "base/alloc.h"
+#include "internal.h"
+#include "sql/lease_notices.h"
+
+/* For so long after a leader change, the holders of the last leader go first. */
+#define RETURN_MS 5000u
+
+#define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, turn)
+#define LEASE_OF(item)   DBR_LIST_ENTRY(item, struct dbr_lease, link)
+
+/* ---- The table --------------------------------------------------------------------- */
+
+void dbr_leases_init(struct dbr_leases *leases)
+{
+    dbr_list_init(&leases->active);
+}
+
+static void destroy(struct dbr_leases *leases, struct dbr_lease *lease)
+{
+    HASH_DELETE(hh, leases->table, lease);
+    dbr_list_remove(&lease->link);
+    dbr_free(lease);
+}
+
+void dbr_leases_finish(struct dbr_leases *leases)
+{
+    while (leases->table != NULL) {
+        destroy(leases, leases->table);
+    }
+}
+
+static struct dbr_lease *find(const struct dbr_leases *leases, const char *ns)
+{
+    struct dbr_lease *lease;
+    HASH_FIND(hh, leases->table, ns, strlen(ns), lease);
+    return lease;
+}
+
+/* Forgets the leases that nobody has used for the age of a transaction. */
+static void sweep(struct dbr_leases *leases, dbr_time now)
+{
+    struct dbr_lease *lease;
+    struct dbr_lease *tmp;
+    leases->sweep_at = dbr_time_add(now, DBR_LEASE_RECALL_MS);
+    HASH_ITER(hh, leases->table, lease, tmp)
+    {
+        if (dbr_list_is_empty(&lease->link) && now - lease->used_at >= DBR_TX_AGE_MS) {
+            destroy(leases, lease);
+        }
+    }
+}
+
+struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_time now)
+{
+    if (leases->sweep_at <= now) {
+        sweep(leases, now);
+    }
+    struct dbr_lease *lease = find(leases, ns);
+    if (lease == NULL && (lease = dbr_calloc(1, sizeof(*lease))) != NULL) {
+        (void)snprintf(lease->ns, sizeof(lease->ns), "%s", ns);
+        dbr_list_init(&lease->link);
+        dbr_list_init(&lease->queue);
+        dbr_list_init(&lease->ahead);
+        dbr_list_init(&lease->calls);
+        HASH_ADD_KEYPTR(hh, leases->table, lease->ns, strlen(lease->ns), lease);
+        if (!dbr_hash_added(lease)) {
+            dbr_free(lease);
+            return NULL;
+        }
+    }
+    if (lease != NULL) {
+        lease->used_at = now;
+    }
+    return lease;
+}
+
+/* ---- Requests ---------------------------------------------------------------------- */
+
+/* 0: it is no step of an interactive transaction. */
+static uint64_t seed_of(const struct dbr_pending *p)
+{
+    struct dbr_tx_head head;
+    return dbr_tx_head_decode(&head, p->transaction.statements) ? head.seed : 0;
+}
+
+static bool is_of_holder(const struct dbr_lease *lease, const struct dbr_pending *p)
+{
+    return lease->state == DBR_LEASE_TAKEN && seed_of(p) == lease->seed &&
+           dbr_peer_id_equal(&lease->peer, &p->transaction.caller.peer);
+}
+
+/* A later read has its snapshot, and a commit is one call: they need no lease. */
+static bool takes_lease(const struct dbr_pending *p)
+{
+    struct dbr_tx_head head;
+    enum dbr_lease_wish wish = p->transaction.lease;
+    return (wish == DBR_LEASE_WANTED || wish == DBR_LEASE_HELD) &&
+           dbr_tx_head_decode(&head, p->transaction.statements) &&
+           (p->is_query ? head.step == DBR_TX_READ && head.time_ms == 0
+                        : head.step == DBR_TX_TRY);
+}
+
+/* The cluster's own writes do not wait, and a key must not expire because its renewal
+ * waits. */
+static bool must_queue(const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    size_t n = 0;
+    while (n < t->n_statements && dbr_opcode_of(t->statements[n].sql) == DBR_OP_TOUCH) {
+        n++;
+    }
+    return !p->is_query && !p->internal && !p->is_expiry && n < t->n_statements &&
+           dbr_opcode_of(t->statements[0].sql) != DBR_OP_EXPIRE &&
+           dbr_sql_refuse_others(t) == NULL;
+}
+
+/* Moves `p` to the end of one of the lists of `lease`. */
+static void put(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_list *list,
+                struct dbr_pending *p, dbr_time now)
+{
+    if (dbr_list_is_empty(&lease->link)) {
+        dbr_list_push_back(&sql->leases.active, &lease->link);
+        lease->notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+    }
+    dbr_list_remove(&p->turn);
+    dbr_list_push_back(list, &p->turn);
+    p->lease = lease;
+}
+
+static void hold_back(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    sql->leases.n_queued++;
+    dbr_sql_set_busy(sql, p, DBR_PENDING_QUEUED);
+}
+
+static void let_run(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->state == DBR_PENDING_QUEUED) {
+        sql->leases.n_queued--;
+        dbr_sql_wait(sql, p, now);
+    }
+}
+
+static void detach(struct dbr_pending *p)
+{
+    dbr_list_remove(&p->turn);
+    p->lease = NULL;
+}
+
+static void detach_all(struct dbr_sql *sql, struct dbr_list *list, dbr_time now)
+{
+    while (!dbr_list_is_empty(list)) {
+        struct dbr_pending *p = PENDING_OF(list->next);
+        detach(p);
+        let_run(sql, p, now);
+    }
+}
+
+/* ---- The end of a lease ------------------------------------------------------------ */
+
+static void release(struct dbr_lease *lease)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    struct dbr_list later;
+    dbr_list_init(&later);
+    DBR_LIST_FOREACH(item, tmp, &lease->calls)
+    {
+        struct dbr_pending *p = PENDING_OF(item);
+        if (p->state == DBR_PENDING_QUEUED) {
+            dbr_list_remove(item);
+            dbr_list_push_back(&lease->queue, item);
+        } else {
+            detach(p);
+        }
+    }
+    DBR_LIST_FOREACH(item, tmp, &lease->queue)
+    {
+        const struct dbr_pending *p = PENDING_OF(item);
+        if (dbr_peer_id_equal(&p->transaction.caller.peer, &lease->peer)) {
+            dbr_list_remove(item);
+            dbr_list_push_back(&later, item);
+        }
+    }
+    while ((item = dbr_list_pop_front(&later)) != NULL) {
+        dbr_list_push_back(&lease->queue, item);
+    }
+    lease->state = DBR_LEASE_FREE;
+    lease->peer = (struct dbr_peer_id){0};
+}
+
+static void take_away(struct dbr_sql *sql, struct dbr_lease *lease, uint64_t *count)
+{
+    struct dbr_leases *leases = &sql->leases;
+    if (lease->state == DBR_LEASE_TAKEN) {
+        uint64_t n = leases->n_lost_idle + leases->n_lost_disconnected;
+        leases->lost[n % DBR_LEASE_LOST_MAX] = lease->seed;
+        ++*count;
+    }
+    release(lease);
+}
+
+static dbr_time pause_began_at(const struct dbr_lease *lease)
+{
+    return lease->idle_since > lease->waits_since ? lease->idle_since
+                                                  : lease->waits_since;
+}
+
+static dbr_time ends_at(const struct dbr_lease *lease)
+{
+    if (lease->state == DBR_LEASE_FREE || dbr_list_is_empty(&lease->queue) ||
+        !dbr_list_is_empty(&lease->calls)) {
+        return DBR_TIME_NEVER;
+    }
+    dbr_time left =
+        DBR_LEASE_PAUSES_MS - dbr_time_min(lease->paused_ms, DBR_LEASE_PAUSES_MS);
+    return dbr_time_min(lease->idle_since + DBR_LEASE_IDLE_MS,
+                        pause_began_at(lease) + left);
+}
+
+/* Why a transaction that has held the lease does not hold it now. */
+static int cause_of_loss(const struct dbr_leases *leases, const struct dbr_pending *p)
+{
+    uint64_t seed = seed_of(p);
+    for (size_t i = 0; i < DBR_LEASE_LOST_MAX; i++) {
+        if (leases->lost[i] == seed) {
+            return DEBROS_REASON_LEASE_LOST;
+        }
+    }
+    return DEBROS_REASON_LEADER_CHANGED;
+}
+
+void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream)
+{
+    for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
+        if (l->state == DBR_LEASE_TAKEN && l->stream == stream) {
+            take_away(sql, l, &sql->leases.n_lost_disconnected);
+        }
+    }
+}
+
+/* ---- Turns ------------------------------------------------------------------------- */
+
+static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
+                     dbr_time now)
+{
+    if (dbr_list_is_empty(&lease->calls) && !dbr_list_is_empty(&lease->queue)) {
+        lease->paused_ms += now - pause_began_at(lease);
+    }
+    /* A member that has passed the call on can fail while the holder lives. */
+    lease->stream = p->is_local || p->hops > 1 ? 0 : p->stream;
+    lease->used_at = now;
+    p->lease_lost = lease->lost_before;
+    put(sql, lease, &lease->calls, p, now);
+}
+
+/* Writes that were admitted while the lease was free. */
+static void put_ahead(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
+                      dbr_time now)
+{
+    if (p->lease == NULL && strcmp(p->transaction.ns, lease->ns) == 0 && must_queue(p)) {
+        put(sql, lease, &lease->ahead, p, now);
+    }
+}
+
+static void grant(struct dbr_sql *sql, struct dbr_lease *lease,
+                  const struct dbr_pending *first, dbr_time now)
+{
+    const struct dbr_sql_batch *running = dbr_sql_running(sql);
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    lease->state = DBR_LEASE_TAKEN;
+    lease->seed = seed_of(first);
+    lease->peer = first->transaction.caller.peer;
+    lease->is_known = first->transaction.lease == DBR_LEASE_HELD;
+    lease->lost_before = first->lease_lost;
+    lease->taken_at = lease->idle_since = lease->waits_since = now;
+    lease->paused_ms = 0;
+    DBR_LIST_FOREACH(item, tmp, &lease->queue)
+    {
+        if (is_of_holder(lease, PENDING_OF(item))) { /* it may have been sent twice */
+            add_call(sql, lease, PENDING_OF(item), now);
+        }
+    }
+    for (item = sql->waiting.next; item != &sql->waiting; item = item->next) {
+        put_ahead(sql, lease, DBR_LIST_ENTRY(item, struct dbr_pending, link), now);
+    }
+    for (item = running != NULL ? running->items.next : NULL;
+         running != NULL && item != &running->items; item = item->next) {
+        put_ahead(sql, lease, DBR_LIST_ENTRY(item, struct dbr_pending, batch), now);
+    }
+}
+
+static bool returns(const struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
+{
+    return p->lease_lost == DEBROS_REASON_LEADER_CHANGED &&
+           now - sql->leases.leads_since < RETURN_MS;
+}
+
+/* The holder of the last leader goes on before anything else is written. */
+static void resume_former_holder(struct dbr_sql *sql, struct dbr_lease *lease,
+                                 dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &lease->queue)
+    {
+        struct dbr_pending *p = PENDING_OF(item);
+        if (!returns(sql, p, now)) {
+            continue;
+        }
+        if (takes_lease(p) && dbr_sql_may_write(sql, p)) {
+            grant(sql, lease, p, now);
+            return;
+        }
+        /* A commit may be a copy of one that is done, and then its successor held it. */
+        if (!takes_lease(p)) {
+            put(sql, lease, &lease->ahead, p, now);
+            let_run(sql, p, now);
+        }
+    }
+}
+
+static void next_turn(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    const struct dbr_pending *next = NULL;
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    DBR_LIST_FOREACH(item, tmp, &lease->queue)
+    {
+        struct dbr_pending *p = PENDING_OF(item);
+        if (!takes_lease(p)) {
+            put(sql, lease, &lease->ahead, p, now);
+            let_run(sql, p, now);
+        } else if (next == NULL && !dbr_sql_may_write(sql, p)) {
+            detach(p); /* it has lost its role meanwhile */
+            let_run(sql, p, now);
+        } else if (next == NULL) {
+            next = p;
+        }
+    }
+    if (next != NULL) {
+        grant(sql, lease, next, now);
+    }
+}
+
+/* A write whose caller has given up is in no list, but it may still reach the log. */
+static bool runs_unknown_write(const struct dbr_sql *sql)
+{
+    const struct dbr_sql_batch *running = dbr_sql_running(sql);
+    size_t n = 0;
+    if (running == NULL || running->is_trial) {
+        return false;
+    }
+    for (const struct dbr_list *i = running->items.next; i != &running->items;
+         i = i->next) {
+        n++;
+    }
+    return n == 0 || n < sql->execution.n_requests;
+}
+
+static void start_calls(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    for (struct dbr_list *i = lease->calls.next; i != &lease->calls; i = i->next) {
+        struct dbr_pending *p = PENDING_OF(i);
+        if (p->state != DBR_PENDING_QUEUED || (p->is_query && runs_unknown_write(sql))) {
+            continue;
+        }
+        /* A trial runs on top of proposed entries. A snapshot must wait for them. */
+        p->after = p->is_query ? sql->execution.last : 0;
+        lease->is_known = true;
+        let_run(sql, p, now);
+    }
+}
+
+static bool knows_roles(struct dbr_sql *sql)
+{
+    return sql->config.access->is_current && dbr_sql_has_caught_up(sql);
+}
+
+static void step(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    if (lease->state != DBR_LEASE_TAKEN && now - sql->leases.leads_since < RETURN_MS) {
+        resume_former_holder(sql, lease, now);
+    }
+    if (ends_at(lease) <= now) {
+        take_away(sql, lease, &sql->leases.n_lost_idle);
+    }
+    if (lease->state == DBR_LEASE_FREE) {
+        next_turn(sql, lease, now);
+    }
+    if (dbr_list_is_empty(&lease->ahead)) {
+        start_calls(sql, lease, now);
+    }
+}
+
+void dbr_leases_flush(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    sql->leases.has_news = false;
+    DBR_LIST_FOREACH(item, tmp, &sql->leases.active)
+    {
+        struct dbr_lease *lease = LEASE_OF(item);
+        if (knows_roles(sql)) {
+            step(sql, lease, now);
+        } else if (lease->state == DBR_LEASE_RESERVED) {
+            lease->idle_since = sql->leases.leads_since = now; /* nobody could use it */
+        } else if (ends_at(lease) <= now) {
+            take_away(sql, lease, &sql->leases.n_lost_idle);
+        }
+        dbr_lease_notify(sql, lease, now);
+        if (dbr_list_is_empty(&lease->queue) && dbr_list_is_empty(&lease->ahead) &&
+            dbr_list_is_empty(&lease->calls)) {
+            dbr_list_remove(item);
+        }
+    }
+}
+
+dbr_time dbr_leases_deadline(const struct dbr_sql *sql)
+{
+    const struct dbr_list *active = &sql->leases.active;
+    dbr_time at = sql->leases.has_news && !dbr_list_is_empty(active) ? 0 : DBR_TIME_NEVER;
+    for (const struct dbr_list *item = active->next; item != active; item = item->next) {
+        const struct dbr_lease *lease = LEASE_OF(item);
+        at = dbr_time_min(at, dbr_time_min(ends_at(lease), lease->notice_at));
+    }
+    return at;
+}
+
+/* ---- What comes and goes ----------------------------------------------------------- */
+
+static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
+                    dbr_time now)
+{
+    /* The holders, and other namespaces, need room for their requests too. */
+    if (sql->leases.n_queued >= sql->config.limits.pending / 2 && !p->sent) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         "database is locked: %zu requests wait for transactions "
+                         "already; try again later",
+                         sql->leases.n_queued);
+        return;
+    }
+    if (dbr_list_is_empty(&lease->queue)) {
+        lease->waits_since = now;
+    }
+    put(sql, lease, &lease->queue, p, now);
+    hold_back(sql, p);
+}
+
+void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    enum dbr_lease_wish wish = p->transaction.lease;
+    if (p->lease != NULL ||
+        (wish == DBR_LEASE_NONE && (p->is_query || sql->leases.table == NULL))) {
+        return;
+    }
+    struct dbr_lease *lease = find(&sql->leases, p->transaction.ns);
+    if (lease != NULL && wish != DBR_LEASE_NONE && is_of_holder(lease, p)) {
+        if (wish == DBR_LEASE_DONE) {
+            release(lease);
+            return;
+        }
+        add_call(sql, lease, p, now);
+        if (takes_lease(p) || !p->is_query) {
+            hold_back(sql, p);
+        }
+        return;
+    }
+    if (wish == DBR_LEASE_HELD && p->lease_lost == 0) {
+        p->lease_lost = cause_of_loss(&sql->leases, p);
+    }
+    bool takes = takes_lease(p) && sql->feature_level >= DBR_FEATURE_ROLES;
+    bool waits = lease != NULL && lease->state != DBR_LEASE_FREE && must_queue(p);
+    if (!(takes || waits) || (knows_roles(sql) && !dbr_sql_may_write(sql, p))) {
+        return;
+    }
+    lease = takes ? dbr_lease_of(&sql->leases, p->transaction.ns, now) : lease;
+    if (lease != NULL) { /* without memory it runs like one that wants no lease */
+        enqueue(sql, lease, p, now);
+    }
+}
+
+static bool is_commit_of_holder(const struct dbr_pending *p)
+{
+    return dbr_sql_tx_step(p) == DBR_TX_COMMIT && is_of_holder(p->lease, p);
+}
+
+void dbr_leases_proposed(const struct dbr_sql_batch *batch)
+{
+    const struct dbr_list *items = &batch->items;
+    for (struct dbr_list *item = items->next; item != items; item = item->next) {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, batch);
+        if (p->lease != NULL && is_commit_of_holder(p)) {
+            release(p->lease);
+        }
+        detach(p);
+    }
+}
+
+static void explain(struct dbr_sql_reply *reply, int cause)
+{
+    /* The client makes a conflict of EAGAIN if it cannot send its statements again. */
+    if (reply->status == DEBROS_ECONFLICT) {
+        (void)dbr_sql_reply_fail(reply, reply->status, "%s, and %s",
+                                 dbr_tx_loss_words(cause), reply->detail);
+    }
+    if (reply->status == DEBROS_ECONFLICT || reply->status == DEBROS_EAGAIN) {
+        reply->reason = cause;
+    }
+}
+
+void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
+                            struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_lease *lease = p->lease;
+    if (p->lease_lost != 0 && reply != NULL) {
+        explain(reply, p->lease_lost);
+    }
+    if (lease == NULL) {
+        return;
+    }
+    bool is_commit = is_commit_of_holder(p);
+    bool is_call = is_of_holder(lease, p);
+    sql->leases.has_news = true;
+    sql->leases.n_queued -= p->state == DBR_PENDING_QUEUED;
+    detach(p);
+    if (is_call && dbr_list_is_empty(&lease->calls)) {
+        lease->idle_since = lease->used_at = now;
+        if (is_commit || !lease->is_known) {
+            release(lease);
+        }
+    }
+}
+
+/* ---- Leader changes ---------------------------------------------------------------- */
+
+void dbr_leases_lead(struct dbr_sql *sql, dbr_time now)
+{
+    sql->leases.leads_since = now;
+    for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
+        if (now - l->used_at < DBR_LEASE_RECALL_MS) {
+            l->state = DBR_LEASE_RESERVED;
+            l->taken_at = l->idle_since = now;
+            l->paused_ms = l->announce_at = 0;
+        }
+    }
+}
+
+void dbr_leases_leave(struct dbr_sql *sql, dbr_time now)
+{
+    for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
+        detach_all(sql, &l->ahead, now);
+        detach_all(sql, &l->calls, now);
+        detach_all(sql, &l->queue, now);
+        release(l);
+        dbr_list_remove(&l->link);
+    }
+}

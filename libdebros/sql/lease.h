@@ -1,0 +1,86 @@
+/* The lease on the writer of a namespace. While an interactive transaction holds it, the
+ * other writes of the namespace wait in a queue. It is in the memory of the leader, and
+ * only chooses the order: a transaction that has lost it is replayed and checked like one
+ * that never had it (sql/tx.h).
+ *
+ * Between two leases, all waiting writes without a lease go ahead. Then the next holder
+ * is the first one in the queue, and the peer of the last holder goes to its end. */
+#ifndef DBR_SQL_LEASE_H
+#define DBR_SQL_LEASE_H
+
+#include "sql/pending.h"
+
+#define DBR_LEASE_IDLE_MS   1000u /* one pause of a holder for whom others wait, */
+#define DBR_LEASE_PAUSES_MS 5000u /* and all of them together */
+#define DBR_LEASE_RECALL_MS                                                              \
+    60000u /* a new leader expects the holder of such a recent one */
+#define DBR_LEASE_LOST_MAX 1024u /* holders that are told why they have a conflict */
+#define DBR_LEASE_LIST_MAX 64u   /* in a status */
+
+struct dbr_sql;
+struct dbr_sql_batch;
+
+enum dbr_lease_state {
+    DBR_LEASE_FREE,
+    DBR_LEASE_RESERVED, /* by a new leader, for whoever held it at the last one */
+    DBR_LEASE_TAKEN
+};
+
+struct dbr_lease {
+    UT_hash_handle hh;
+    struct dbr_list link; /* in `active`, while a request has to do with it */
+    char ns[DBR_SQL_MAX_NAME + 1];
+    enum dbr_lease_state state;
+    uint64_t seed;           /* of the holder's transaction */
+    struct dbr_peer_id peer; /* the same */
+    uint64_t stream;         /* of its last call; 0: not its own connection */
+    bool is_known;           /* a call has run, so the holder may know that it is one */
+    int lost_before;         /* why the holder has had to take it again; or 0 */
+    dbr_time taken_at;
+    dbr_time idle_since;  /* the end of the holder's last call */
+    dbr_time waits_since; /* the queue has not been empty since then */
+    dbr_time paused_ms;   /* while others waited, before `idle_since` */
+    dbr_time used_at;     /* here, or as the leader has announced */
+    dbr_time announce_at; /* see lease_notices.h */
+    dbr_time notice_at;
+    /* Of dbr_pending.turn: */
+    struct dbr_list queue;
+    struct dbr_list ahead; /* writes that run before the holder */
+    struct dbr_list calls; /* of the holder */
+};
+
+struct dbr_leases {
+    struct dbr_lease *table; /* by namespace; also free ones that were used recently */
+    struct dbr_list active;
+    size_t n_queued;
+    bool has_news; /* since the last flush: somebody may have a turn */
+    dbr_time leads_since;
+    dbr_time sweep_at;
+    uint64_t n_lost_idle;
+    uint64_t n_lost_disconnected;
+    uint64_t lost[DBR_LEASE_LOST_MAX]; /* the seeds of the last ones; a ring */
+};
+
+void dbr_leases_init(struct dbr_leases *leases);
+void dbr_leases_finish(struct dbr_leases *leases); /* after the requests */
+/* Finds or creates it. NULL: out of memory. */
+struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_time now);
+
+/* This node leads from now on, or no longer. */
+void dbr_leases_lead(struct dbr_sql *sql, dbr_time now);
+void dbr_leases_leave(struct dbr_sql *sql, dbr_time now);
+
+/* In each flush of the leader: first for each request that waits, which may go into a
+ * queue or end a lease. Then once, to give requests their turn. */
+void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+void dbr_leases_flush(struct dbr_sql *sql, dbr_time now);
+dbr_time dbr_leases_deadline(const struct dbr_sql *sql);
+
+/* The writes of `batch` are in the log. Whatever runs next sees them. */
+void dbr_leases_proposed(const struct dbr_sql_batch *batch);
+/* `p` ends with `reply`, which may be NULL. A conflict gets its cause. */
+void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
+                            struct dbr_sql_reply *reply, dbr_time now);
+void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream);
+
+#endif

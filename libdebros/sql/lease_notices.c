@@ -1,0 +1,116 @@
+#include "sql/lease_notices.h"
+
+#include "internal.h"
+#include "multi/base58.h"
+
+/* Nobody waits for the answer. */
+static void send_to(struct dbr_sql *sql, const struct dbr_peer_id *peer,
+                    const struct dbr_sql_read *read, dbr_time now)
+{
+    struct dbr_pending *p =
+        dbr_sql_admit_read(sql, read, dbr_time_add(now, DBR_LEASE_ANNOUNCE_MS));
+    if (p != NULL) {
+        p->is_local = true;
+        p->only = *peer;
+        dbr_sql_ask_directly(sql, p, now);
+    }
+}
+
+/* It is the END of a transaction that never was, so a member before 0.8 does nothing. */
+static void announce(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_time now)
+{
+    struct dbr_consensus_status status;
+    struct dbr_buf head = {0};
+    dbr_tx_head_encode(&head, &(struct dbr_tx_head){.step = DBR_TX_END, .seed = 2});
+    debros_value param = dbr_sql_blob(head.data, head.len);
+    struct dbr_sql_read read = {.ns = lease->ns,
+                                .statement = {DBR_SQL_TX, &param, 1},
+                                .level = DEBROS_NONE,
+                                .lease = DBR_LEASE_ANNOUNCED};
+    dbr_consensus_status(sql->config.consensus, &status);
+    for (size_t i = 0; i < status.n_servers && !head.failed; i++) {
+        const struct dbr_server *server = &status.servers[i];
+        struct dbr_peer_id peer;
+        if (server->role == DBR_SERVER_VOTER && server->id != status.leader &&
+            dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0) {
+            send_to(sql, &peer, &read, now);
+        }
+    }
+    dbr_buf_finish(&head);
+}
+
+static void notify_all(struct dbr_sql *sql, const struct dbr_list *list, dbr_time now)
+{
+    for (const struct dbr_list *item = list->next; item != list; item = item->next) {
+        dbr_sql_send_notice(sql, DBR_LIST_ENTRY(item, struct dbr_pending, turn), now);
+    }
+}
+
+void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    if (lease->state == DBR_LEASE_TAKEN && lease->announce_at <= now) {
+        lease->announce_at = dbr_time_add(now, DBR_LEASE_ANNOUNCE_MS);
+        announce(sql, lease, now);
+    }
+    if (lease->notice_at <= now) {
+        lease->notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+        notify_all(sql, &lease->queue, now);
+        notify_all(sql, &lease->ahead, now);
+        notify_all(sql, &lease->calls, now);
+    }
+}
+
+void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->transaction.caller.kind == DBR_CALLER_MEMBER) {
+        (void)dbr_lease_of(&sql->leases, p->transaction.ns, now);
+    }
+    dbr_sql_finish(sql, p, dbr_sql_reply_create(), now);
+}
+
+/* ---- Status ------------------------------------------------------------------------ */
+
+static uint32_t count_queue(const struct dbr_lease *lease)
+{
+    uint32_t n = 0;
+    for (const struct dbr_list *i = lease->queue.next; i != &lease->queue; i = i->next) {
+        n++;
+    }
+    return n;
+}
+
+static bool is_shown(const struct dbr_sql *sql, const struct dbr_lease *lease,
+                     const struct dbr_caller *caller)
+{
+    debros_detail unused;
+    return (lease->state == DBR_LEASE_TAKEN || !dbr_list_is_empty(&lease->queue)) &&
+           dbr_access_check(sql->config.access, caller, DBR_RIGHT_READ,
+                            dbr_bytes_str(lease->ns), "a read", &unused) == 0;
+}
+
+int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
+                        const struct dbr_sql *sql, const struct dbr_caller *caller,
+                        dbr_time now)
+{
+    debros_lease *list = dbr_arena_calloc(arena, DBR_LEASE_LIST_MAX, sizeof(*list));
+    bool is_whole = list != NULL;
+    out->leases = list;
+    out->n_leases = 0;
+    out->leases_lost_idle = sql->leases.n_lost_idle;
+    out->leases_lost_disconnected = sql->leases.n_lost_disconnected;
+    for (const struct dbr_lease *l = sql->leases.table;
+         l != NULL && is_whole && out->n_leases < DBR_LEASE_LIST_MAX; l = l->hh.next) {
+        char text[DBR_PEER_ID_TEXT_SIZE];
+        if (!is_shown(sql, l, caller)) {
+            continue;
+        }
+        debros_lease *lease = &list[out->n_leases++];
+        lease->ns = dbr_arena_strdup(arena, l->ns);
+        lease->holder = dbr_arena_strdup(
+            arena, l->state == DBR_LEASE_TAKEN ? dbr_peer_id_text(&l->peer, text) : "");
+        lease->held_ms = now - l->taken_at;
+        lease->n_waiting = count_queue(l);
+        is_whole = lease->ns != NULL && lease->holder != NULL;
+    }
+    return is_whole ? 0 : DEBROS_ENOMEM;
+}

@@ -1,0 +1,19 @@
+/* What the leader tells others about its leases (lease.h). */
+#ifndef DBR_SQL_LEASE_NOTICES_H
+#define DBR_SQL_LEASE_NOTICES_H
+
+#include "sql/lease.h"
+
+/* A client turns to another member if one is silent for too long. So the requests that
+ * wait for a lease, and those of its holder, get a notice this often. */
+#define DBR_LEASE_NOTICE_MS 250u
+/* While a lease is in use, the other voters hear of it this often. One of them may be the
+ * next leader, which keeps the lease for its holder. */
+#define DBR_LEASE_ANNOUNCE_MS 5000u
+
+/* Sends what is due. */
+void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now);
+/* `p` is an announcement, and ends. */
+void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+
+#endif

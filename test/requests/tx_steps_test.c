@@ -1,0 +1,142 @@
+#include "sim/transactions.h"
+
+#define GET "SELECT n FROM counter"
+#define ADD "UPDATE counter SET n = n + 1"
+
+static struct fixture f;
+static int leader;
+
+static int up(void **state)
+{
+    (void)state;
+    leader = tx_up(&f);
+    return 0;
+}
+
+static int down(void **state)
+{
+    (void)state;
+    fixture_down(&f);
+    return 0;
+}
+
+static struct sim_op *start_for_update(debros_tx tx, const char *sql)
+{
+    struct sim_op *op = tx_op(&f, f.client, tx, sql);
+    op->request.tx_flags = DEBROS_TX_FOR_UPDATE;
+    return tx_submit(&f, op, TX_TIMEOUT_MS);
+}
+
+static void reads_are_repeated_on_a_new_snapshot(void **state)
+{
+    (void)state;
+    tx_begin(&f, f.client, 1, DEBROS_TX_READ_ONLY);
+    tx_begin(&f, f.client, 2, 0);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 0);
+    assert_true(tx_run(&f, f.client, 1, "SELECT abs(random() % 1000000)") >= 0);
+    assert_int_equal(tx_run(&f, f.client, 2, GET), 0);
+    assert_int_equal(tx_run(&f, f.client, 2, "SELECT count(*) FROM t"), 0);
+    sim_crash_node(&f.world, leader, true);
+    assert_int_equal(tx_run(&f, f.client, 0, "INSERT INTO t VALUES(1)"), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, "SELECT count(*) FROM t"), 1);
+    tx_fails(&f, tx_start(&f, f.client, 2, GET), DEBROS_ECONFLICT, 0, "snapshot is gone");
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+}
+
+static void read_committed_begins_at_its_first_write(void **state)
+{
+    (void)state;
+    tx_begin(&f, f.client, 1, DEBROS_TX_READ_COMMITTED);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 0);
+    assert_int_equal(tx_run(&f, leader, 0, ADD), 0);
+    tenant_wait(&f, 400000);
+    tx_begin(&f, f.client, 2, 0); /* it drops old ones */
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 1);
+    assert_int_equal(tx_run(&f, leader, 0, ADD), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 3);
+    assert_int_equal(tx_query(&f, leader, GET), 2);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    assert_int_equal(tx_query(&f, leader, GET), 3);
+}
+
+static void for_update_sees_the_newest_state_and_holds_it(void **state)
+{
+    (void)state;
+    const unsigned modes[] = {0, DEBROS_TX_DEFERRED, DEBROS_TX_READ_COMMITTED};
+    for (debros_tx tx = 1; tx <= 3; tx++) {
+        tx_begin(&f, f.client, tx, modes[tx - 1]);
+        assert_int_equal(tx_run(&f, f.client, tx, "SELECT count(*) FROM t"), 0);
+        assert_int_equal(tx_run(&f, leader, 0, ADD), 0);
+        assert_int_equal(tx_finish(&f, start_for_update(tx, GET)), 2 * tx - 1);
+        struct sim_op *write = tx_start(&f, leader, 0, ADD);
+        tenant_wait(&f, 500);
+        assert_false(write->done);
+        assert_int_equal(tx_commit(&f, f.client, tx), 0);
+        assert_int_equal(tx_finish(&f, write), 0);
+    }
+    tenant_become(&f, "shop", "reader");
+    tx_begin(&f, f.client, 4, DEBROS_TX_DEFERRED);
+    assert_int_equal(tx_run(&f, f.client, 4, GET), 6);
+    assert_int_equal(tx_finish(&f, start_for_update(4, GET)), 6);
+}
+
+/* Each call adds 6 MiB to the history, and one small row to the table. */
+static int64_t run_large(debros_tx tx)
+{
+    static const uint8_t large[6 << 20];
+    struct sim_op *op = tx_op(&f, leader, tx, "INSERT INTO t VALUES(length(?))");
+    op->params[0] = dbr_sql_blob(large, sizeof(large));
+    op->statements[0].params = op->params;
+    op->statements[0].n_params = 1;
+    return tx_finish(&f, tx_submit(&f, op, TX_TIMEOUT_MS));
+}
+
+static void only_a_holder_passes_the_size_of_a_request(void **state)
+{
+    (void)state;
+    tx_begin(&f, leader, 1, 0);
+    tx_begin(&f, leader, 2, DEBROS_TX_DEFERRED);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(run_large(1), i < 2 ? 0 : DEBROS_ELIMIT);
+    }
+    for (int i = 0; i < 4; i++) {
+        assert_int_equal(run_large(2), 0);
+        if (i == 1) { /* so the next call sends the history alone first */
+            assert_int_equal(tx_run(&f, f.client, 0, ADD), 0);
+        }
+    }
+    assert_int_equal(tx_commit(&f, leader, 2), 0);
+    assert_int_equal(tx_query(&f, f.client, "SELECT count(*) FROM t"), 4);
+}
+
+static void without_its_history_it_ends_with_its_lease(void **state)
+{
+    (void)state;
+    for (debros_tx tx = 1; tx <= 2; tx++) {
+        tx_begin(&f, leader, tx, DEBROS_TX_DEFERRED);
+        for (int i = 0; i < 3; i++) {
+            assert_int_equal(run_large(tx), 0);
+        }
+        assert_int_equal(tx_run(&f, f.client, 0, ADD), 0);
+        tx_fails(&f,
+                 tx == 1 ? tx_start(&f, leader, tx, GET)
+                         : tx_start_call(&f, leader, tx, DBR_REQUEST_TX_COMMIT, 0),
+                 DEBROS_ECONFLICT, DEBROS_REASON_LEASE_LOST, "replayed");
+    }
+    assert_int_equal(tx_query(&f, f.client, "SELECT count(*) FROM t"), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(reads_are_repeated_on_a_new_snapshot),
+        TEST(read_committed_begins_at_its_first_write),
+        TEST(for_update_sees_the_newest_state_and_holds_it),
+        TEST(only_a_holder_passes_the_size_of_a_request),
+        TEST(without_its_history_it_ends_with_its_lease),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
