@@ -77,7 +77,9 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
         return t->run.trouble || t->run.err == DEBROS_ELIMIT ? t->run.err : 0;
     }
     if (rows->too_large) {
-        return fail(t, DEBROS_ELIMIT, "the results of one call are larger than 16 MiB");
+        fail(t, DEBROS_ELIMIT, "the results of one call are larger than 16 MiB");
+        t->run.reason = DEBROS_REASON_RESULT_TOO_LARGE;
+        return t->run.err;
     }
     dbr_rows_end(rows, out);
     out->rows_affected = t->run.rows_affected;
