@@ -272,8 +272,9 @@ def _python(table: Table, *, client: bool) -> Lines:
 
 
 def _python_defaults(table: Table) -> Lines:
-    s = table.all["connect_timeout"]
-    yield f"CONNECT_TIMEOUT = {s.number(s.default) / 1000}"
+    for name in ("connect_timeout", "request_timeout"):
+        s = table.all[name]
+        yield f"{name.upper()} = {s.number(s.default) / 1000}"
 
 
 def _typescript(table: Table, *, client: bool) -> Lines:

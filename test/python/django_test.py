@@ -1,8 +1,12 @@
 """The backend for Django, with the settings and the program of docs/django.md."""
 import installed  # isort: skip
 
+import contextlib
+import hashlib
+import os
 import re
 import unittest
+import unittest.mock
 from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo
 
@@ -10,8 +14,12 @@ import django
 import package_test
 from debros.django import is_conflict, run_transaction
 from django.conf import settings
+from django.core import signals
+from django.core.exceptions import ImproperlyConfigured
 from django.db import IntegrityError, OperationalError, connection, models, transaction
-from django.db.models import F, Value, functions
+from django.db.backends.sqlite3 import _functions
+from django.db.models import F, Func, Value, functions
+from lease_test import has_lease
 
 SETTINGS, PROGRAM = re.findall(r"^```python\n(.*?)^```$",
                                (installed.ROOT / "docs/django.md").read_text(), re.M | re.S)
@@ -19,6 +27,8 @@ exec(SETTINGS, page := {})
 settings.configure(DATABASES=page["DATABASES"], DEBUG=True,
                    INSTALLED_APPS=["django.contrib.contenttypes"])
 django.setup()
+
+TEXT = models.TextField()
 
 
 class Product(models.Model):
@@ -134,6 +144,115 @@ class Backend(unittest.TestCase):
         self.assertEqual(value(functions.LPad("name", 6, Value("%s"))), "%s%cup")
         self.assertEqual(value(F("stock").bitxor(6)), 5)
         self.assertEqual(Product.objects.order_by("?").first(), self.cup)
+        self.assertEqual(value(Func("name", 2, function="repeat", output_field=TEXT)), "cupcup")
+        self.assertEqual(value(functions.Reverse("name")), "puc")
+        self.assertEqual(value(functions.SHA224("name")), hashlib.sha224(b"cup").hexdigest())
+        self.assertEqual(Product.objects.get(name__iregex=r"^C\w+$"), self.cup)
+        Product.objects.create(name="mug", stock=7)
+        self.assertEqual(Product.objects.aggregate(models.StdDev("stock")), {"stock__stddev": 2})
+        if django.VERSION >= (6, 0):
+            self.assertIn(Product.objects.aggregate(it=models.AnyValue("stock"))["it"], (3, 7))
+
+    def test_no_function_of_django_is_missing(self):
+        """operations.py and compiler.py never use those whose names begin with django_."""
+        sqlite = unittest.mock.MagicMock()
+        sqlite.execute().fetchone.return_value = [False]  # so it also adds those for numbers
+        _functions.register(sqlite)
+        calls = sqlite.create_function.call_args_list + sqlite.create_aggregate.call_args_list
+        self.assertGreater(len(calls), 40)
+        for name, count, _ in (call.args for call in calls):
+            if not name.startswith("django_") and name != "ANY_VALUE":
+                with self.subTest(name):
+                    value(Func(*[Value("1")] * count, function=name, output_field=TEXT))
+
+    def test_a_conflict_that_the_function_catches_runs_it_again(self):
+        for inner in (contextlib.nullcontext, transaction.atomic):
+            for goes_on in (False, True):
+                def work(inner=inner, goes_on=goes_on):
+                    stock = Product.objects.get().stock
+                    self.other.execute("UPDATE shop_product SET stock = 4")
+                    with contextlib.suppress(OperationalError), inner():
+                        Product.objects.update(stock=stock + 10)
+                    return goes_on and Product.objects.count()
+                Product.objects.update(stock=3)
+                run_transaction(work)
+                self.assertEqual(self.stock(), 14)
+
+    def test_a_child_process_opens_its_own_connection(self):
+        if (child := os.fork()) == 0:
+            try:
+                os._exit(not connection.is_usable() and Product.objects.get().stock)
+            finally:
+                os._exit(1)
+        self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 3)
+        self.assertTrue(connection.is_usable())
+
+
+class Lease(unittest.TestCase):
+
+    def setUp(self):
+        self.other = package_test.node.namespace("test_default")
+        Product.objects.get_or_create(name="cup")
+
+    def leases(self, *steps):
+        """Whether a block has the lease after each of its steps."""
+        self.other.execute("DELETE FROM shop_sale")  # it waits for the last holder
+        with transaction.atomic():
+            return [step() is not None and has_lease(self.other) for step in steps]
+
+    def configure(self, **options):
+        self.addCleanup(setattr, connection, "transaction_mode", None)
+        self.addCleanup(connection.close)
+        self.enterContext(unittest.mock.patch.dict(connection.settings_dict["OPTIONS"], options))
+        connection.close()
+
+    def test_a_block_takes_it_at_its_first_statement(self):
+        self.assertEqual(self.leases(Product.objects.count), [True])
+
+    def test_deferred_takes_it_at_a_write_or_for_update(self):
+        self.configure(transaction_mode="deferred", timeout=5,
+                       init_command="PRAGMA foreign_keys = ON; PRAGMA journal_mode = WAL;")
+        products = Product.objects
+        locked = products.select_for_update(skip_locked=True, of=["self"])
+        for last in (lambda: products.update(stock=1), locked.first, transaction.savepoint,
+                     products.filter(pk__in=locked.values("pk")).count):
+            self.assertEqual(self.leases(lambda: str(locked.query), products.count, last),
+                             [False, False, True])
+        self.assertEqual(connection.transaction_mode, "DEFERRED")
+        connection.transaction_mode = "EXCLUSIVE"
+        self.assertEqual(self.leases(products.count), [True])
+        self.assertIsNotNone(locked.first())  # as with SQLite, it needs no block
+        self.configure(transaction_mode="never")
+        self.assertRaises(ImproperlyConfigured, connection.connect)
+
+    def test_read_committed_sees_new_rows(self):
+        self.configure(isolation_level="READ COMMITTED")
+        self.assertEqual(
+            self.leases(Product.objects.count,
+                        lambda: self.other.execute("UPDATE shop_product SET stock = 77"),
+                        lambda: Product.objects.get(stock=77),
+                        lambda: Product.objects.update(stock=1)),
+            [False, False, False, True])
+
+    def test_atomic_requests_defers_it_only_in_a_request(self):
+        self.enterContext(unittest.mock.patch.dict(connection.settings_dict, ATOMIC_REQUESTS=True))
+        signals.request_started.send(None)
+        self.assertEqual(self.leases(Product.objects.count), [False])
+        signals.request_finished.send(None)
+        self.assertEqual(self.leases(Product.objects.count), [True])
+
+    def test_run_transaction_takes_it_from_the_third_attempt(self):
+        seen = []
+
+        def work():
+            cup = Product.objects.get(name="cup")
+            if not has_lease(self.other):
+                self.other.execute("UPDATE shop_product SET stock = stock + 1")
+            seen.append(has_lease(self.other))
+            cup.save()
+        self.other.execute("DELETE FROM shop_sale")
+        run_transaction(work)
+        self.assertEqual(seen, [False, False, True])
 
 
 if __name__ == "__main__":

@@ -5,12 +5,14 @@ import asyncio
 import contextlib
 import io
 import itertools
+import os
 import re
 import unittest
 
 import package_test
 import sqlalchemy as sa
 from debros.sqlalchemy import is_conflict, run_transaction, run_transaction_async
+from lease_test import has_lease
 from package_test import setUpModule  # noqa: F401  the same node
 from sqlalchemy import orm
 from sqlalchemy.dialects import sqlite
@@ -165,6 +167,92 @@ class Blocking(Bank, unittest.TestCase):
         for rest in ("data/node", "/a?node=b", "/a?timeout=1", "/a?max_pending=many",
                      "/a?namespace=a&namespace=b", "/a?schema=main", "/a?schema=a.b"):
             self.assertRaises(sa.exc.ArgumentError, sa.create_engine, "debros://" + rest)
+
+
+class Lease(Bank, unittest.TestCase):
+
+    def create(self, prefix="sqlite+", more="", **options):
+        engine = sa.create_engine(prefix + self.url + more, **options)
+        self.addCleanup(engine.dispose)
+        return engine
+
+    def leases(self, engine, *statements):
+        """Whether a transaction has the lease after each of its statements."""
+        self.other.execute("DELETE FROM card WHERE false")  # it waits for the last holder
+        with engine.begin() as connection:
+            return [bool(connection.execute(one)) and has_lease(self.other) for one in statements]
+
+    def test_a_write_or_for_update_takes_it(self):
+        read = sa.select(Account.money)
+        comment = sa.text("SELECT 'FOR UPDATE' /* FOR UPDATE */")
+        locked = read.with_for_update(nowait=True, of=Account)
+        for engine in (self.engine, self.create(), self.create(more="&schema=shop")):
+            # The second `locked` comes from the cache of compiled statements.
+            for last in (sa.update(Account).values(money=0), locked, locked,
+                         sa.select(locked.subquery())):
+                self.assertEqual(self.leases(engine, read, comment, last), [False, False, True])
+            begin = sa.text("BEGIN IMMEDIATE TRANSACTION")
+            self.assertEqual(self.leases(engine, read, begin, read), [False, False, True])
+
+    def test_the_url_and_the_options_choose_the_level(self):
+        weak, strong = {"isolation_level": "READ COMMITTED"}, {"isolation_level": "SERIALIZABLE"}
+        engine = self.create(more="&timeout=5", connect_args={"check_same_thread": False})
+        # As many programs do, it leaves a transaction open on each new connection.
+        sa.event.listen(engine, "connect", lambda driver, _: driver.execute("SELECT 1"))
+        for one, sees_more in ((engine.execution_options(**strong), False), (engine, True),
+                               (self.engine.execution_options(**weak), True),
+                               (self.engine, False), (self.create("", **weak), True),
+                               (self.create(connect_args={"autocommit": False}), False)):
+            with one.connect() as connection:
+                before = connection.scalar(sa.select(Account.money))
+                self.other.execute("UPDATE account SET money = money + 1")
+                self.assertEqual(connection.scalar(sa.select(Account.money)) - before, sees_more)
+
+    def test_run_transaction_takes_it_from_the_third_attempt(self):
+        def work(scope):
+            money = scope.scalar(sa.select(Account.money))
+            seen.append(has_lease(self.other))
+            if not seen[-1]:
+                self.other.execute("UPDATE account SET money = money + 1")
+            with contextlib.suppress(sa.exc.OperationalError):
+                scope.execute(sa.update(Account).values(money=money))
+
+        async def with_asyncio():
+            engine = create_async_engine("sqlite+" + self.url)
+            for source in (engine, async_sessionmaker(engine)):
+                await run_transaction_async(source, lambda scope: scope.run_sync(work))
+            await engine.dispose()
+        seen = []
+        for source in (self.engine, orm.sessionmaker(self.create())):
+            run_transaction(source, work)
+        asyncio.run(with_asyncio())
+        self.assertEqual(seen, [False, False, True] * 4)
+
+    def test_a_conflict_is_found_among_the_causes(self):
+        with self.assertRaises(KeyError) as caught, self.engine.begin() as connection:
+            connection.scalar(sa.select(Account.money))
+            self.other.execute("UPDATE account SET money = 1")
+            try:
+                connection.execute(sa.delete(Card))
+            except sa.exc.OperationalError as error:
+                raise KeyError from error
+        self.assertTrue(is_conflict(caught.exception))
+        self.assertFalse(is_conflict(KeyError()))
+
+    def test_a_child_process_opens_its_own_connection(self):
+        engine = self.create()
+        engine.connect().close()
+        if (child := os.fork()) == 0:
+            try:
+                os._exit(engine.connect().scalar(sa.select(7)))
+            finally:
+                os._exit(1)
+        self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 7)
+
+    def test_regexp_match(self):
+        with self.engine.connect() as connection:
+            found = sa.select(Card.name.regexp_match(r"^\w$"), ~Card.name.regexp_match("a"))
+            self.assertEqual(connection.execute(found).all(), [(True, False)])
 
 
 class Schemas(Bank, unittest.TestCase):

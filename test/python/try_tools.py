@@ -31,6 +31,15 @@ class Tools(Bank, unittest.TestCase):
         frame.to_sql("big", engine, chunksize=500, index=False)
         pandas.testing.assert_frame_equal(pandas.read_sql("SELECT * FROM big", engine), frame)
 
+    def test_pandas_with_a_million_rows(self):
+        frame = pandas.DataFrame({"n": range(1_000_000), "x": 0.5, "text": "x" * 40})
+        for url in (self.url, "sqlite+" + self.url):
+            engine = sa.create_engine(url)
+            self.addCleanup(engine.dispose)
+            written = frame.to_sql("big", engine, if_exists="replace", index=False)
+            self.assertEqual(written, len(frame))
+            pandas.testing.assert_frame_equal(pandas.read_sql("big", engine), frame)
+
     def test_sqlmodel(self):
         class Hero(sqlmodel.SQLModel, table=True):
             id: int | None = sqlmodel.Field(default=None, primary_key=True)

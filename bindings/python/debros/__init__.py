@@ -63,6 +63,7 @@ from ._values import (
     Entry,
     Grant,
     Health,
+    Lease,
     Lost,
     Member,
     Message,
@@ -82,6 +83,8 @@ from ._values import (
     Token,
     Topic,
 )
+
+__version__ = version()
 
 __all__ = [
     "AccessError",
@@ -117,6 +120,7 @@ __all__ = [
     "InvalidError",
     "Kv",
     "KvTransaction",
+    "Lease",
     "LimitError",
     "ListAgainError",
     "Lock",

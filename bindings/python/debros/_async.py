@@ -16,7 +16,7 @@ from ._async_seal import AsyncSeal
 from ._async_tx import AsyncTx, repeat
 from ._errors import CanceledError, StateError
 from ._reply import Reply
-from ._retry import ATTEMPTS
+from ._retry import ATTEMPTS, Mode
 from ._sql import Params, in_order, rows_in_order
 from ._values import (
     Backup,
@@ -135,9 +135,14 @@ class AsyncNamespace:
         """
         return self._native.schema(self.name)
 
-    def begin(self, *, read_only: bool = False) -> AsyncTx:
-        """A block with an interactive transaction: each statement returns its result."""
-        return AsyncTx(self._native, self.name, read_only)
+    def begin(self, *, read_only: bool = False, mode: Mode = "optimistic") -> AsyncTx:
+        """A block with an interactive transaction: each statement returns its result.
+
+        `mode` says when it takes the lease, so that other writes wait for it. "optimistic":
+        never. "deferred": at its first write. "immediate": at its first statement.
+        "read_committed": at its first write, and earlier reads are outside the transaction.
+        """
+        return AsyncTx(self._native, self.name, read_only, mode)
 
     @overload
     def transaction(self) -> AsyncTransaction: ...
@@ -147,22 +152,35 @@ class AsyncNamespace:
         work: Callable[[AsyncTx], Awaitable[T]],
         *,
         read_only: bool = False,
+        mode: Mode = "optimistic",
         attempts: int = ATTEMPTS,
     ) -> T: ...
     def transaction(
-        self, work: Any = None, *, read_only: bool = False, attempts: int = ATTEMPTS
+        self,
+        work: Any = None,
+        *,
+        read_only: bool = False,
+        mode: Mode = "optimistic",
+        attempts: int = ATTEMPTS,
     ) -> Any:
         """Calls `work` in an interactive transaction, commits, and returns its result.
 
         After a conflict, it pauses and calls `work` again: `attempts` times at most in all.
+        From the third attempt on, it takes the lease at its first statement.
 
         Without `work`, it is a block that collects statements, and sends them as one
         transaction at its end. This takes one request and never conflicts.
         """
+
+        def begin(of_attempt: Mode) -> AsyncTx:
+            return self.begin(read_only=read_only, mode=mode if read_only else of_attempt)
+
         if work is not None:
-            return repeat(lambda: self.begin(read_only=read_only), work, attempts)
-        if read_only or attempts != ATTEMPTS:
-            raise TypeError("read_only and attempts need a function: pass one, or use begin()")
+            return repeat(begin, work, mode, attempts)
+        if read_only or mode != "optimistic" or attempts != ATTEMPTS:
+            raise TypeError(
+                "read_only, mode and attempts need a function: pass one, or use begin()"
+            )
         return AsyncTransaction(self._native, self.name)
 
     def backup(

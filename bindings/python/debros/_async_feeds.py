@@ -60,6 +60,8 @@ class AsyncStream(AsyncFeed):
         super().__init__(begin)
         self.columns: tuple[str, ...] = ()
         """Their names, from the first row on, or from the end."""
+        self.types: tuple[str, ...] = ()
+        """Their declared types, from the same moment on."""
         self._rows: Iterator[Row] = iter(())
 
     def close(self) -> None:
@@ -74,7 +76,7 @@ class AsyncStream(AsyncFeed):
             rows = await self._take()
             if rows is None:
                 raise StopAsyncIteration
-            self.columns = rows.columns
+            self.columns, self.types = rows.columns, rows.types
             self._rows = iter(rows)
 
 

@@ -12,7 +12,7 @@ from typing import Any, Self, TypeVar
 from . import _native
 from ._errors import ConflictError, Error, StateError
 from ._reply import Reply
-from ._retry import AsyncRetry, finished
+from ._retry import AsyncRetry, Mode, finished, mode_of_attempt
 from ._sql import Params, in_order, may_insert, rows_in_order
 from ._values import Row, Rows
 
@@ -26,10 +26,13 @@ class AsyncTx:
     write has changed a result that it has seen. Then nothing is written: run it again.
     """
 
-    def __init__(self, native: _native.Connection, name: str, read_only: bool) -> None:
+    def __init__(
+        self, native: _native.Connection, name: str, read_only: bool, mode: Mode
+    ) -> None:
         self._native = native
         self._name = name
         self._read_only = read_only
+        self._mode = mode
         self._id: int | None = None
         self._running: asyncio.Future[Any] | None = None
 
@@ -42,7 +45,7 @@ class AsyncTx:
         """Begins the transaction without a block. End it with commit() or rollback()."""
         if self.is_open:
             raise StateError("the transaction is already open: use SAVEPOINT to nest one")
-        self._id = await self._native.tx_begin(self._name, self._read_only)
+        self._id = await self._native.tx_begin(self._name, self._read_only, self._mode)
         return self
 
     def _open_id(self) -> int:
@@ -61,16 +64,25 @@ class AsyncTx:
         return result
 
     def execute(
-        self, sql: str, params: Params = (), *, lastrowid: bool = True, timeout: float = 0.0
+        self,
+        sql: str,
+        params: Params = (),
+        *,
+        lastrowid: bool = True,
+        for_update: bool = False,
+        timeout: float = 0.0,
     ) -> Reply[Rows]:
         """Runs one statement. If it fails, the transaction goes on, as in SQLite.
 
         With `lastrowid=False`, that attribute of the result is 0. Then it is no conflict if
         another INSERT takes the same rowid first. `timeout` is as outside a transaction.
+
+        With `for_update=True`, it takes the lease first and sees the newest state, like SELECT
+        FOR UPDATE. Other writes then wait for the end of the transaction.
         """
         wants_id = lastrowid and may_insert(sql)
         values = in_order(sql, params)
-        return self._start(self._native.tx_execute, sql, values, wants_id, timeout)
+        return self._start(self._native.tx_execute, sql, values, wants_id, for_update, timeout)
 
     def executemany(
         self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
@@ -78,14 +90,18 @@ class AsyncTx:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
         return self._start(self._native.tx_execute_many, sql, rows_in_order(sql, rows), timeout)
 
-    async def fetch_one(self, sql: str, params: Params = ()) -> Row | None:
+    async def fetch_one(
+        self, sql: str, params: Params = (), *, for_update: bool = False
+    ) -> Row | None:
         """Like execute(), but returns only the first row; None if there is no row."""
-        rows = await self.execute(sql, params, lastrowid=False)
+        rows = await self.execute(sql, params, lastrowid=False, for_update=for_update)
         return rows[0] if rows else None
 
-    async def fetch_value(self, sql: str, params: Params = ()) -> Any:
+    async def fetch_value(
+        self, sql: str, params: Params = (), *, for_update: bool = False
+    ) -> Any:
         """Returns the first column of the first row; None if there is no row."""
-        row = await self.fetch_one(sql, params)
+        row = await self.fetch_one(sql, params, for_update=for_update)
         return None if row is None else row[0]
 
     def commit(self, *, timeout: float = 0.0) -> Reply[int]:
@@ -122,12 +138,15 @@ class AsyncTx:
 
 
 async def repeat(
-    begin: Callable[[], AsyncTx], work: Callable[[AsyncTx], Awaitable[T]], attempts: int
+    begin: Callable[[Mode], AsyncTx],
+    work: Callable[[AsyncTx], Awaitable[T]],
+    mode: Mode,
+    attempts: int,
 ) -> T:
     """Runs `work` in new transactions until one has no conflict."""
 
-    async def once() -> T:
-        async with begin() as tx:
+    async def once(attempt: int) -> T:
+        async with begin(mode_of_attempt(attempt, mode)) as tx:
             return finished(await work(tx))
 
     return await AsyncRetry.run(once, lambda error: isinstance(error, ConflictError), attempts)

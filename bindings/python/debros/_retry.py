@@ -1,4 +1,4 @@
-"""How often, and after which pauses, a transaction runs again after a conflict."""
+"""How often, after which pauses and in which mode a transaction runs again."""
 
 from __future__ import annotations
 
@@ -7,16 +7,48 @@ import inspect
 import random
 import time
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
+from dataclasses import dataclass
+from typing import Literal, TypeVar
 
 from ._errors import InvalidError
 
 T = TypeVar("T")
 
+Mode = Literal["optimistic", "deferred", "immediate", "read_committed"]
+"""When a transaction takes the lease on the writer."""
+
 ATTEMPTS = 50
+_FIRST_WITH_LEASE = 3
 _MAX_DOUBLINGS = 8  # of one millisecond
 # Processes that call random.seed() with the same number must still get different pauses.
 _random = random.SystemRandom()
+
+
+@dataclass
+class Attempt:
+    """One transaction of a connection of debros.dbapi."""
+
+    mode: Mode
+    conflict: Exception | None = None
+    """The conflict that has ended it, even if the program has caught the exception."""
+
+
+def mode_of_attempt(attempt: int, mode: Mode = "optimistic") -> Mode:
+    """Two conflicts show that others write the same rows. The lease prevents a third one."""
+    checks_reads = mode in ("optimistic", "deferred")
+    return "immediate" if checks_reads and attempt >= _FIRST_WITH_LEASE else mode
+
+
+def is_caused_by(error: BaseException, kind: type[BaseException]) -> bool:
+    """Whether an error or one of its causes has the class `kind`."""
+    seen: set[int] = set()  # causes can form a circle
+    cause: BaseException | None = error
+    while cause is not None and id(cause) not in seen:
+        if isinstance(cause, kind):
+            return True
+        seen.add(id(cause))
+        cause = cause.__cause__
+    return False
 
 
 def _repetitions(attempts: int) -> range:
@@ -30,20 +62,20 @@ def _seconds(n_conflicts: int) -> float:
 
 
 class Retry:
-    """Repeats a function that blocks."""
+    """Repeats a function that blocks. It gets the number of the attempt, from 1."""
 
     @staticmethod
     def run(
-        once: Callable[[], T], is_conflict: Callable[[Exception], bool], attempts: int
+        once: Callable[[int], T], is_conflict: Callable[[Exception], bool], attempts: int
     ) -> T:
-        for n_conflicts in _repetitions(attempts):
+        for attempt in _repetitions(attempts):
             try:
-                return once()
+                return once(attempt)
             except Exception as error:
                 if not is_conflict(error):
                     raise
-            time.sleep(_seconds(n_conflicts))
-        return once()
+            time.sleep(_seconds(attempt))
+        return once(attempts)
 
 
 class AsyncRetry:
@@ -51,18 +83,18 @@ class AsyncRetry:
 
     @staticmethod
     async def run(
-        once: Callable[[], Awaitable[T]],
+        once: Callable[[int], Awaitable[T]],
         is_conflict: Callable[[Exception], bool],
         attempts: int,
     ) -> T:
-        for n_conflicts in _repetitions(attempts):
+        for attempt in _repetitions(attempts):
             try:
-                return await once()
+                return await once(attempt)
             except Exception as error:
                 if not is_conflict(error):
                     raise
-            await asyncio.sleep(_seconds(n_conflicts))
-        return await once()
+            await asyncio.sleep(_seconds(attempt))
+        return await once(attempts)
 
 
 def finished(result: T) -> T:

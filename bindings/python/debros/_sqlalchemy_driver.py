@@ -14,8 +14,10 @@ from . import _native, _open, dbapi
 from ._async import AsyncNamespace
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
+from ._blocking_tx import Tx
 from ._errors import Error
-from ._sql import Params, first_words
+from ._large import is_query
+from ._sql import Params
 from ._values import Row
 from .dbapi import _call
 
@@ -36,14 +38,15 @@ class Cursor(dbapi.Cursor):
 
 
 class StreamCursor(Cursor):
-    """Reads a result of any size in parts. A transaction cannot: it gets all rows at once."""
+    """Gets rows while the program uses them. In a transaction, it gets all of them at once."""
 
     _stream: Stream | None = None
 
-    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Self:
-        is_query = first_words(sql, 1) in (("SELECT",), ("WITH",)) and not _native.is_write(sql)
-        if not is_query or not self.connection._commits_at_once():
-            return super().execute(sql, params, lastrowid=lastrowid)
+    def execute(
+        self, sql: str, params: Params = (), *, lastrowid: bool = True, for_update: bool = False
+    ) -> Self:
+        if for_update or not is_query(sql) or not self.connection._reads_newest():
+            return super().execute(sql, params, lastrowid=lastrowid, for_update=for_update)
         sql = self.connection._marked(sql)
         stream = self._stream = _call(self.connection._database().stream, sql, params)
         rows: Iterator[Row] = iter(lambda: _call(next, stream, None), None)
@@ -70,16 +73,8 @@ class Connection(dbapi.Connection):
         self._has_written = False
         super().rollback()
 
-    def is_lost(self) -> bool:
-        """Whether it is closed, or belongs to the parent of this process."""
-        try:
-            self._database()._native.check()
-        except (Error, dbapi.Error):
-            return True
-        return False
-
     def ping(self) -> bool:
-        return not self.is_lost() and bool(_call(self._database().execute, "SELECT 1"))
+        return not self._is_lost() and bool(_call(self._database().execute, "SELECT 1"))
 
     def drop_table(self, sql: str, params: Params) -> None:
         """Drops a table without the actions of foreign keys. The commit checks these keys.
@@ -97,7 +92,7 @@ class Connection(dbapi.Connection):
                 raise
             self.commit()
             return
-        [(was_on,)] = self.execute("PRAGMA foreign_keys")
+        [(was_on,)] = self.cursor().execute("PRAGMA foreign_keys", for_update=True)
         self.execute("PRAGMA foreign_keys = OFF")
         try:
             self.execute(sql, params)
@@ -152,14 +147,12 @@ class LoopConnection(Connection):
             )
         return super()._database()
 
-    def close(self) -> None:
+    def _abandon(self, tx: Tx) -> None:
         """Awaits nothing, because the garbage collector and canceled tasks call it too."""
-        tx, self._tx, self._namespace = self._tx, None, None
-        if tx is not None and not self._loop.is_closed():
+        if not self._loop.is_closed():
             with contextlib.suppress(Error):
                 ended = self._native.tx_rollback(tx._open_id())
                 ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
-        self._close()
 
 
 def connect(node: Any = None, *, namespace: str = "default", **settings: Any) -> Connection:

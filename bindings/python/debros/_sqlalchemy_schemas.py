@@ -67,7 +67,16 @@ def with_stored_names(sql: str, schemas: tuple[str, ...]) -> str:
     return _PATH.sub(replace, sql)
 
 
-class _Compiler(SQLiteCompiler):
+class Compiler(SQLiteCompiler):
+    for_update = False
+    """Whether the statement, or a part of it, has with_for_update(). Its text does not say."""
+
+    def for_update_clause(self, select: Any, **options: Any) -> str:
+        self.for_update = True
+        return ""
+
+
+class _SchemaCompiler(Compiler):
     def visit_table(self, *args: Any, **options: Any) -> Any:
         """Keeps the schema in the subquery of an upsert too."""
         base: Any = super()
@@ -114,6 +123,7 @@ class SchemaDialect(SQLiteDialect):
     """The dialect of SQLite with the schemas that the URL declares."""
 
     schemas: tuple[str, ...] = ()
+    statement_compiler: type[Compiler] = Compiler
 
     get_table_names = _of_schema(SQLiteDialect.get_table_names)
     get_view_names = _of_schema(SQLiteDialect.get_view_names)
@@ -130,7 +140,7 @@ class SchemaDialect(SQLiteDialect):
     def _declare(self, schemas: tuple[str, ...]) -> None:
         self.schemas = schemas
         if schemas:
-            self.statement_compiler = _Compiler
+            self.statement_compiler = _SchemaCompiler
             self.ddl_compiler = _DDLCompiler
 
     def _stored(self, sql: str) -> str:

@@ -160,6 +160,18 @@ class SealInfo(NamedTuple):
     """The readers that can add and remove readers. The creator is the first one."""
 
 
+class Lease(NamedTuple):
+    """The lease of a transaction on the writer of a namespace."""
+
+    namespace: str
+    holder: str
+    """Peer id; "": it is kept for the holder of the last leader."""
+    held: float
+    """For how long the holder has had it."""
+    waiting: int
+    """Requests in its queue."""
+
+
 class Status(NamedTuple):
     """The state of a node and its cluster."""
 
@@ -188,6 +200,12 @@ class Status(NamedTuple):
     providers: int
     sqlite_version: str = ""
     """Such as "3.40.1". A member before 0.8 does not say it."""
+    leases: tuple[Lease, ...] = ()
+    """Only the leader has them: at most 64, of namespaces that the caller may read."""
+    leases_lost_idle: int = 0
+    """Leases that the node has taken from silent holders since its start."""
+    leases_lost_disconnected: int = 0
+    """The same, from holders whose connection has closed."""
 
 
 class Check(NamedTuple):

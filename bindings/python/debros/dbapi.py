@@ -3,6 +3,9 @@
 With connect(autocommit=False), the first statement begins a transaction, and commit() or
 rollback() ends it, as the standard says. By default, each statement outside BEGIN and COMMIT is
 a transaction of its own, and so is each executemany().
+
+A transaction takes the lease on the writer at its first write, and after BEGIN IMMEDIATE at its
+first statement. Other writes then wait for its end.
 """
 
 from __future__ import annotations
@@ -21,20 +24,23 @@ from datetime import time as Time  # noqa: N812
 from types import TracebackType
 from typing import Any, Self, TypeVar, Unpack
 
-from . import _errors, _native
+from . import _errors, _large, _native
 from ._blocking import Namespace
 from ._blocking_tx import Tx
+from ._errors import Reason
 from ._open import Folder
 from ._open import connect as _connect
+from ._retry import Attempt, Mode
 from ._secret import Key
-from ._settings import ClientSettings
+from ._settings import REQUEST_TIMEOUT, ClientSettings
 from ._sql import (
+    CASE_SENSITIVE_LIKE,
     STRICT_NAMES,
     Params,
     first_words,
-    foreign_keys_setting,
     may_insert,
     rows_in_order,
+    setting_of,
 )
 from ._values import Row, Rows
 
@@ -55,13 +61,16 @@ _LOST = "a connection of debros.dbapi has ended without commit(): its writes are
 _CONTROL = {
     (*words.split(), *last): action
     for action, forms in {
-        "begin": ("BEGIN", "BEGIN DEFERRED", "BEGIN IMMEDIATE", "BEGIN EXCLUSIVE"),
+        "begin": ("BEGIN", "BEGIN DEFERRED"),
+        "begin immediate": ("BEGIN IMMEDIATE", "BEGIN EXCLUSIVE"),
         "commit": ("COMMIT", "END"),
         "rollback": ("ROLLBACK",),
     }.items()
     for words in forms
     for last in ((), ("TRANSACTION",))
 }
+_LEVELS: dict[str, Mode] = {"SERIALIZABLE": "deferred", "READ COMMITTED": "read_committed"}
+_LEVELS_OF_SQLITE3 = (None, "", "DEFERRED", "IMMEDIATE", "EXCLUSIVE")
 
 
 class Warning(Exception):  # noqa: N818
@@ -88,7 +97,7 @@ class DataError(DatabaseError):
 
 
 class OperationalError(DatabaseError):
-    """No node answered, or a statement failed."""
+    """No node answered, a statement failed, or it has waited too long for the lease."""
 
 
 class ConflictError(OperationalError):
@@ -139,7 +148,8 @@ def _call(function: Callable[..., T], *args: Any) -> T:
         if error.sqlite_errorcode & 0xFF == sqlite3.SQLITE_CONSTRAINT:
             kind = IntegrityError
         raised = kind(str(error))
-        raised.sqlite_errorcode = error.sqlite_errorcode
+        is_locked = error.reason == Reason.LOCKED
+        raised.sqlite_errorcode = sqlite3.SQLITE_BUSY if is_locked else error.sqlite_errorcode
         raise raised from error
     except TypeError as error:
         raise ParameterTypeError(str(error)) from error
@@ -196,29 +206,34 @@ class Cursor:
         self._rows: Iterator[Row] | None = None
         self._is_closed = False
 
-    def execute(self, sql: str, params: Params = (), *, lastrowid: bool = True) -> Self:
+    def execute(
+        self, sql: str, params: Params = (), *, lastrowid: bool = True, for_update: bool = False
+    ) -> Self:
         """Runs one statement, with a value for each ?.
 
         With `lastrowid=False`, a transaction does not learn the rowid of an INSERT. Then it is
-        no conflict if another INSERT takes the same rowid first.
+        no conflict if another INSERT takes the same rowid first. With `for_update=True`, a
+        transaction takes the lease first, like SELECT FOR UPDATE.
         """
         self._reset()
         hides_id = not self.connection._commits_at_once()
         hides_id = hides_id and not (lastrowid and _call(may_insert, sql))
-        rows = _call(self.connection._execute, sql, params, lastrowid)
+        rows = self.connection._call(
+            self.connection._execute, sql, params, lastrowid, for_update
+        )
         if rows is not None:
             self._take(rows, len(rows) if rows.columns else rows.rowcount)
             self.lastrowid = None if hides_id else rows.lastrowid
         return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
-        """Runs one statement for each of `rows`, at most 250,000, in one request."""
+        """Runs one statement for each of `rows`, with many rows in each request."""
         self._reset()
-        results = _call(self.connection._execute_many, sql, rows)
-        self.rowcount = sum(one.rowcount for one in results)
-        if results:
-            self._take(results[-1], self.rowcount)
-            self.lastrowid = None if self.connection.in_transaction else results[-1].lastrowid
+        total = self.connection._call(self.connection._execute_many, sql, rows)
+        self.rowcount = 0
+        if total is not None:
+            self._take(total, total.rowcount)
+            self.lastrowid = None if self.connection.in_transaction else total.lastrowid
         return self
 
     def _reset(self) -> None:
@@ -303,11 +318,17 @@ class Connection:
         self._close = close
         self._autocommit = autocommit
         self._has_written = False  # by autocommit, since the last commit() or rollback()
+        self._level = "SERIALIZABLE"
         self._tx: Tx | None = None
+        self._attempt: Attempt | None = None  # of the transaction, or of the next one
+        self._has_only_read = True  # in the transaction, and without the lease
+        self._wants_lease = False  # for the next statement
         self._timeout = 0.0  # of statements; 0: request_timeout
         self._tx_timeout = 0.0  # of a migration in the transaction: later calls replay it
         self._wants_keys_off = False  # by the last PRAGMA foreign_keys,
         self._has_set_keys = False  # and whether the transaction knows it
+        self._has_case = False  # by the last PRAGMA case_sensitive_like
+        self._functions: set[str] = set()  # of create_function()
         self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()  # to use _tx
         # It exists while the transaction has writes, and also runs when the program ends.
         self._warning: weakref.finalize[Any, Any] | None = None
@@ -325,6 +346,30 @@ class Connection:
         self._has_written &= self._autocommit
 
     @property
+    def isolation_level(self) -> str | None:
+        """The level of transactions without BEGIN: "SERIALIZABLE" or "READ COMMITTED".
+
+        With "READ COMMITTED", reads before the first write are outside the transaction, as in
+        the module sqlite3. Only then do the values of that module have an effect: None
+        switches autocommit on, and the others switch it off.
+        """
+        return self._level
+
+    @isolation_level.setter
+    def isolation_level(self, level: str | None) -> None:
+        name = level and level.upper()
+        if name in _LEVELS:
+            if name != self._level:
+                self._forget_reads()
+            self._level = name
+        elif name not in _LEVELS_OF_SQLITE3:
+            raise ProgrammingError(
+                f"the isolation level {level!r} is unknown: use {' or '.join(_LEVELS)}"
+            )
+        elif self._level == "READ COMMITTED":
+            self.autocommit = name is None
+
+    @property
     def in_transaction(self) -> bool:
         """Whether a transaction has begun, and waits for commit() or rollback()."""
         return self._tx is not None
@@ -332,13 +377,47 @@ class Connection:
     def _commits_at_once(self) -> bool:
         return self._autocommit and self._tx is None
 
+    def _reads_newest(self) -> bool:
+        """Whether a query runs outside any transaction."""
+        if self._tx is None:
+            return self._autocommit or self._next_mode() == "read_committed"
+        return self._next_mode() == "read_committed" and self._has_only_read
+
+    def _next_mode(self) -> Mode:
+        return _LEVELS[self._level] if self._attempt is None else self._attempt.mode
+
+    def _is_lost(self) -> bool:
+        """Whether it is closed, or belongs to the parent of this process."""
+        try:
+            self._database()._native.check()
+        except (_errors.Error, Error):
+            return True
+        return False
+
     def _begun(self) -> Tx:
         if self._tx is None:
-            self._tx = self._database().begin().open()
+            mode = self._next_mode()
+            self._tx = self._database().begin(mode=mode).open()
+            self._attempt = self._attempt or Attempt(mode)
             self._has_written = self._has_set_keys = False
+            self._has_only_read = True
             self._tx_timeout = 0.0
         self._tx_timeout = self._timeout or self._tx_timeout
         return self._tx
+
+    def _prepare(self, attempt: Attempt) -> None:
+        """Chooses the mode of the next transaction. One that has only read makes way for it."""
+        self._forget_reads()
+        self._attempt = attempt
+
+    def _forget_reads(self) -> None:
+        if self._tx is not None and self._has_only_read:
+            self._abandon(self._tx)
+            self._leave()
+
+    def _abandon(self, tx: Tx) -> None:
+        with contextlib.suppress(_errors.Error):  # it has no effect in any case
+            tx.rollback()
 
     @contextlib.contextmanager
     def _migrating(self, timeout: float) -> Iterator[None]:
@@ -350,70 +429,161 @@ class Connection:
             self._timeout = before
 
     def _marked(self, sql: str) -> str:
+        sql = CASE_SENSITIVE_LIKE + sql if self._has_case else sql
         return STRICT_NAMES + sql if self._has_strict_names else sql
+
+    def _call(self, function: Callable[..., T], *args: Any) -> T:
+        """Runs a statement of a cursor."""
+        try:
+            return _call(function, *args)
+        except ConflictError as error:
+            if self._attempt is not None:
+                self._attempt.conflict = error
+            raise
+        except OperationalError as error:
+            if (name := str(error).rpartition(": ")[2].lower()) in self._functions:
+                error.args = (
+                    f"{error}: statements run on a node, which cannot call the "
+                    f"Python function {name}. Write it in SQL",
+                )
+            raise
+
+    def _keeps_setting(self, sql: str) -> bool:
+        """Takes a PRAGMA that needs no request. On the writer, it would take the lease."""
+        name, is_on = setting_of(sql)
+        if name == "CASE_SENSITIVE_LIKE":
+            self._has_case = is_on
+            return True
+        if name == "FOREIGN_KEYS" and is_on and (self._tx is None or self._has_only_read):
+            self._wants_keys_off = False
+            return True
+        return False
+
+    def _send(self, tx: Tx, sql: str, params: Params, lastrowid: bool) -> Rows:
+        verb = first_words(sql, 1)
+        name, is_on = setting_of(sql) if verb == ("PRAGMA",) else ("", False)
+        writes, for_update = _native.is_write(sql), self._wants_lease
+        if writes or for_update or name or verb == ("SAVEPOINT",):
+            self._has_only_read = False
+        rows = tx.execute(
+            self._marked(sql),
+            params,
+            lastrowid=lastrowid,
+            for_update=for_update,
+            timeout=self._tx_timeout,
+        )
+        self._wants_lease = False
+        if name == "FOREIGN_KEYS":
+            self._wants_keys_off, self._has_set_keys = not is_on, True
+        if writes:
+            self._note_write()
+        return rows
 
     def _execute_in(self, tx: Tx, sql: str, params: Params, lastrowid: bool) -> Rows:
         """In the module sqlite3, `foreign_keys = OFF` lasts after a commit.
 
         Here it ends with its transaction, except for DROP TABLE, which would delete child rows.
         """
-        words = first_words(sql, 2)
-        if words == ("DROP", "TABLE") and self._wants_keys_off and not self._has_set_keys:
-            tx.execute("PRAGMA foreign_keys = OFF", timeout=self._tx_timeout)
-            self._has_set_keys = True
-        rows = tx.execute(sql, params, lastrowid=lastrowid, timeout=self._tx_timeout)
-        if words[:1] == ("PRAGMA",) and (is_on := foreign_keys_setting(sql)) is not None:
-            self._wants_keys_off, self._has_set_keys = not is_on, True
-        return rows
+        needs_keys_off = self._wants_keys_off and not self._has_set_keys
+        if needs_keys_off and first_words(sql, 2) == ("DROP", "TABLE"):
+            self._send(tx, "PRAGMA foreign_keys = OFF", (), False)
+        try:
+            return self._send(tx, sql, params, lastrowid)
+        except _errors.LimitError as error:
+            if not _large.is_large_query(error, sql):
+                raise
+            if self._reads_newest():
+                return self._stream_all(sql, params)
+            if not _large.has_pages(sql):
+                raise
+        # The write that was to take the lease may have failed. Pages need one state.
+        self._wants_lease |= self._next_mode() == "read_committed"
+        return _large.read_pages(lambda page: self._send(tx, page, params, False), sql)
+
+    def _execute_alone(self, sql: str, params: Params) -> Rows:
+        try:
+            return self._database().execute(self._marked(sql), params, timeout=self._timeout)
+        except _errors.LimitError as error:
+            if not _large.is_large_query(error, sql):
+                raise
+        return self._stream_all(sql, params)
+
+    def _stream_all(self, sql: str, params: Params) -> Rows:
+        return _large.read_stream(self._database().stream(self._marked(sql), params))
 
     def _note_write(self) -> None:
         if self._warning is None and self._warns_of_lost_writes:
             self._warning = weakref.finalize(self, warnings.warn, _LOST)
 
-    def _execute(self, sql: str, params: Params, lastrowid: bool) -> Rows | None:
+    def _execute(
+        self, sql: str, params: Params, lastrowid: bool, for_update: bool
+    ) -> Rows | None:
         words = first_words(sql, 4)
         if words in _CONTROL and not params:
-            actions = {"begin": self._begin, "commit": self.commit, "rollback": self.rollback}
-            actions[_CONTROL[words]]()
+            self._control(_CONTROL[words])
             return None
-        sql = self._marked(sql)
+        self._database()
         with self._turn:
+            if words[:1] == ("PRAGMA",) and self._keeps_setting(sql):
+                return None
             if self._tx is not None or not (self._autocommit or words[:1] == ("VACUUM",)):
-                rows = self._execute_in(self._begun(), sql, params, lastrowid)
-                if _native.is_write(sql):
-                    self._note_write()
-                return rows
-        rows = self._database().execute(sql, params, timeout=self._timeout)
+                self._wants_lease |= for_update
+                return self._execute_in(self._begun(), sql, params, lastrowid)
+        rows = self._execute_alone(sql, params)
         self._has_written |= self._autocommit and _native.is_write(sql)
         return rows
 
-    def _execute_many(self, sql: str, rows: Iterable[Params]) -> list[Rows]:
+    def _execute_many_in(self, tx: Tx, sql: str, rows: list[Sequence[Any]]) -> Rows | None:
+        def write(part: list[Sequence[Any]]) -> list[Rows]:
+            self._has_only_read = False
+            results = tx.executemany(sql, part, timeout=self._tx_timeout)
+            self._note_write()
+            return results
+
+        return _large.write_in_parts(write, rows)
+
+    def _execute_many(self, sql: str, rows: Iterable[Params]) -> Rows | None:
         values = rows_in_order(sql, rows)  # `rows` may use this connection
         sql = self._marked(sql)
         with self._turn:
             if not self._commits_at_once():
-                results = self._begun().executemany(sql, values, timeout=self._tx_timeout)
-                if results:
-                    self._note_write()
-                return results
-        results = self._database().executemany(sql, values, timeout=self._timeout)
-        self._has_written |= bool(results)
-        return results
+                return self._execute_many_in(self._begun(), sql, values)
+        result = _large.write_all(self._database(), sql, values, self._timeout)
+        self._has_written |= bool(values)
+        return result
 
-    def _begin(self) -> None:
+    def _control(self, action: str) -> None:
+        if action == "commit":
+            self.commit()
+        elif action == "rollback":
+            self.rollback()
+        else:
+            self._begin("immediate" if action == "begin immediate" else "deferred")
+
+    def _begin(self, mode: Mode) -> None:
+        """Without autocommit, a transaction may be open. Then it goes on."""
         with self._turn:
             if self._autocommit and self._tx is not None:
                 raise OperationalError("BEGIN inside a transaction: use SAVEPOINT to nest one")
+            if self._next_mode() == "read_committed":
+                self._forget_reads()
+            self._attempt = self._attempt or Attempt(mode)
             self._begun()
+            self._wants_lease |= mode == "immediate" and self._attempt.mode != mode
+
+    def _leave(self) -> None:
+        """Forgets the transaction."""
+        self._tx = self._attempt = None
+        self._has_written = self._wants_lease = False
+        if self._warning is not None:
+            self._warning.detach()
+            self._warning = None
 
     def _end(self, how: Callable[[Tx], object]) -> None:
         self._database()
         with self._turn:
-            tx, self._tx = self._tx, None
-            self._has_written = False
-            if self._warning is not None:
-                self._warning.detach()
-                self._warning = None
+            tx = self._tx
+            self._leave()
             if tx is not None:
                 _call(how, tx)
 
@@ -434,6 +604,15 @@ class Connection:
     def executemany(self, sql: str, rows: Iterable[Params]) -> Cursor:
         """Runs one statement for each of `rows` with a new cursor."""
         return self.cursor().executemany(sql, rows)
+
+    def create_function(self, name: str, *args: Any, **options: Any) -> None:
+        """Only notes the name, because a node cannot call Python.
+
+        A statement uses the node's own function of this name, such as regexp, or it fails.
+        """
+        self._functions.add(name.lower())
+
+    create_aggregate = create_collation = create_window_function = create_function
 
     def commit(self) -> None:
         """Commits the transaction, if there is one. It also ends if this raises an error."""
@@ -459,8 +638,7 @@ class Connection:
         """Closes the connection. Writes without commit() are rolled back, with a warning."""
         tx, self._tx, self._namespace = self._tx, None, None
         if tx is not None:
-            with contextlib.suppress(_errors.Error):  # it has no effect in any case
-                tx.rollback()
+            self._abandon(tx)
         self._close()
         if self._warning is not None:
             self._warning()
@@ -485,8 +663,27 @@ def connect(
     namespace: str = "default",
     identity: Key | None = None,
     autocommit: bool = True,
+    isolation_level: str = "SERIALIZABLE",
     **settings: Unpack[ClientSettings],
 ) -> Connection:
     """Connects like debros.connect(). With `autocommit=False`, writes need commit()."""
-    connection = _call(_connect(node, identity=identity, **settings).open)
-    return Connection(connection.namespace(namespace), connection.close, autocommit=autocommit)
+    client = _call(_connect(node, identity=identity, **settings).open)
+    connection = Connection(client.namespace(namespace), client.close, autocommit=autocommit)
+    try:
+        connection.isolation_level = isolation_level
+    except ProgrammingError:
+        connection.close()
+        raise
+    return connection
+
+
+def _with_busy_timeout(settings: dict[str, Any]) -> dict[str, Any]:
+    """Converts the arguments that programs pass to sqlite3.connect().
+
+    Their `timeout` limits only the wait for a lock, so it never shortens that of a request.
+    """
+    for name in ("cached_statements", "check_same_thread"):
+        settings.pop(name, None)
+    if (seconds := settings.pop("timeout", 0)) > REQUEST_TIMEOUT:
+        settings.setdefault("request_timeout", seconds)
+    return settings

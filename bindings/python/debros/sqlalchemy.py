@@ -1,6 +1,7 @@
 """The dialect for SQLAlchemy 2: create_engine("debros:///data/dev/node1").
 
-The same URL works with create_async_engine(). SQLAlchemy finds this module by an entry point.
+With sqlite+debros:///data/dev/node1, transactions behave as those of the module sqlite3. Both
+URLs also work with create_async_engine(). SQLAlchemy finds this module by its entry points.
 """
 
 from __future__ import annotations
@@ -9,23 +10,39 @@ import contextlib
 import math
 import re
 import sys
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Protocol, TypeVar, get_type_hints
 
-from sqlalchemy import URL, Connection, Engine, Table, exc, pool, util
+from sqlalchemy import URL, Connection, Engine, Table, event, exc, orm, pool, util
 from sqlalchemy.dialects.sqlite.base import SQLiteExecutionContext
 from sqlalchemy.engine.interfaces import IsolationLevel
 
 from . import _sqlalchemy_driver
 from . import dbapi as _dbapi
-from ._retry import ATTEMPTS, AsyncRetry, Retry, finished
+from ._retry import (
+    ATTEMPTS,
+    AsyncRetry,
+    Attempt,
+    Retry,
+    finished,
+    is_caused_by,
+    mode_of_attempt,
+)
 from ._secret import Secret, hide_secrets, is_key
 from ._settings import ClientSettings
 from ._sql import first_words
 from ._sqlalchemy_schemas import SchemaDialect
 
-__all__ = ["AsyncDialect", "Dialect", "is_conflict", "run_transaction", "run_transaction_async"]
+__all__ = [
+    "AsyncDialect",
+    "AsyncSqliteDialect",
+    "Dialect",
+    "SqliteDialect",
+    "is_conflict",
+    "run_transaction",
+    "run_transaction_async",
+]
 
 T = TypeVar("T")
 Scope_co = TypeVar("Scope_co", covariant=True)
@@ -38,6 +55,7 @@ _OPTIONS = {
     "migration_timeout": float,
     **get_type_hints(ClientSettings),
 }
+_OF_SQLITE3 = {"cached_statements": int, "check_same_thread": bool, "timeout": float}
 _DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
@@ -52,12 +70,12 @@ def _schema(name: str) -> str:
     return name
 
 
-def _option(name: str, text: str | tuple[str, ...]) -> Any:
+def _option(name: str, text: str | tuple[str, ...], known: dict[str, Any]) -> Any:
     """Converts an option of a URL to an argument of connect()."""
-    kind = _OPTIONS.get(name)
+    kind = known.get(name)
     if kind is None:
         raise exc.ArgumentError(
-            f"the URL option {hide_secrets(name)!r} is unknown: use {', '.join(_OPTIONS)}"
+            f"the URL option {hide_secrets(name)!r} is unknown: use {', '.join(known)}"
         )
     if name == "node":
         return text
@@ -97,6 +115,10 @@ def _needs_lastrowid(context: Any) -> bool:
     return not isinstance(table, Table) or table.autoincrement_column is not None
 
 
+def _is_for_update(context: Any) -> bool:
+    return context is not None and getattr(context.compiled, "for_update", False)
+
+
 def _is_of_alembic(context: Any) -> bool:
     """Whether Alembic runs migrations on the connection of this statement."""
     operations = sys.modules.get("alembic.op")
@@ -106,8 +128,14 @@ def _is_of_alembic(context: Any) -> bool:
         return False
 
 
+def _check_out(connection: Any, *_: Any) -> None:
+    """Makes the pool replace a connection, for example in a child process after fork()."""
+    if connection._is_lost():
+        raise exc.DisconnectionError("the connection is closed, or of another process")
+
+
 class Dialect(SchemaDialect):
-    """The dialect of create_engine().
+    """The dialect of create_engine() for debros://.
 
     Its `name` is "sqlite", because Alembic, pandas and with_variant() choose their SQL by it.
     """
@@ -120,6 +148,8 @@ class Dialect(SchemaDialect):
     supports_statement_cache = True
 
     _migration_timeout = math.inf
+    _level = "SERIALIZABLE"
+    _options = _OPTIONS
 
     def __init__(self, dbapi: Any = None, **options: Any) -> None:
         # The base class would ask the module for SQLite's version, which only a node knows.
@@ -138,7 +168,9 @@ class Dialect(SchemaDialect):
 
     @classmethod
     def engine_created(cls, engine: Engine) -> None:
-        """Keeps secrets out of the repr of the engine and of its URL."""
+        """Guards the pool, and keeps secrets out of the repr of the engine and of its URL."""
+        if isinstance(engine.pool, pool.QueuePool):
+            event.listen(engine.pool, "checkout", _check_out)
         if hide_secrets(str(engine.url)) != str(engine.url):
             engine.url = _QuietURL(*engine.url)
 
@@ -151,13 +183,24 @@ class Dialect(SchemaDialect):
             raise exc.ArgumentError(f"the URL has a host, port, user or password: {_URLS}")
         if url.database and "node" in url.query:
             raise exc.ArgumentError(f"the URL has a folder and the option node: {_URLS}")
-        options = {name: _option(name, text) for name, text in url.query.items()}
+        options = {name: _option(name, text, self._options) for name, text in url.query.items()}
         self._declare(options.pop("schema", ()))
         self._migration_timeout = options.pop("migration_timeout", math.inf)
         return [], {"node": url.database or None, **options}
 
     def connect(self, *args: Any, **options: Any) -> Any:
         """Opens a connection for the pool."""
+        # In the module sqlite3, autocommit=False puts reads into the transaction too.
+        autocommit = options.pop("autocommit", None)
+        level = options.pop("isolation_level", self._level)
+        connection = self._open(*args, **_dbapi._with_busy_timeout(options))
+        connection.isolation_level = "SERIALIZABLE" if autocommit is False else self._level
+        if level != self._level:
+            connection.isolation_level = level
+        connection.autocommit |= autocommit is True
+        return connection
+
+    def _open(self, *args: Any, **options: Any) -> _dbapi.Connection:
         return _sqlalchemy_driver.connect(*args, **options)
 
     def _get_server_version_info(self, connection: Connection) -> tuple[int, ...]:
@@ -166,23 +209,26 @@ class Dialect(SchemaDialect):
 
     def is_disconnect(self, e: Any, connection: Any, cursor: Any) -> bool:
         """Only a closed connection is lost. A client replaces a lost node by itself."""
-        return connection is not None and bool(connection.is_lost())
+        return connection is not None and bool(connection._is_lost())
 
     def do_ping(self, dbapi_connection: Any) -> bool:
         """Checks a connection of the pool, without a transaction."""
         return bool(dbapi_connection.ping())
 
     def get_isolation_level_values(self, dbapi_conn: Any) -> list[IsolationLevel]:
-        """Lists the levels. There is no weaker one."""
-        return ["SERIALIZABLE", "AUTOCOMMIT"]
+        """Lists the levels."""
+        return ["SERIALIZABLE", "READ COMMITTED", "AUTOCOMMIT"]
 
     def get_isolation_level(self, dbapi_connection: Any) -> IsolationLevel:
-        """Returns the level of all transactions."""
-        return "SERIALIZABLE"
+        """Returns the level of the transactions of a connection."""
+        level: IsolationLevel = dbapi_connection.isolation_level
+        return level
 
     def set_isolation_level(self, dbapi_connection: Any, level: IsolationLevel) -> None:
-        """Switches autocommit on or off."""
+        """Switches autocommit on, or chooses the level of transactions."""
         dbapi_connection.autocommit = level == "AUTOCOMMIT"
+        if level != "AUTOCOMMIT":
+            dbapi_connection.isolation_level = level
 
     def detect_autocommit_setting(self, dbapi_conn: Any) -> bool:
         """Whether autocommit is on."""
@@ -204,7 +250,12 @@ class Dialect(SchemaDialect):
             if words == ("DROP", "TABLE"):
                 cursor.drop_table(statement, parameters)
             else:
-                cursor.execute(statement, parameters, lastrowid=_needs_lastrowid(context))
+                cursor.execute(
+                    statement,
+                    parameters,
+                    lastrowid=_needs_lastrowid(context),
+                    for_update=_is_for_update(context),
+                )
 
     def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
         """Runs one statement without parameters."""
@@ -230,9 +281,28 @@ class AsyncDialect(Dialect):
         """Returns the pool for asyncio."""
         return pool.AsyncAdaptedQueuePool
 
-    def connect(self, *args: Any, **options: Any) -> Any:
-        """Opens a connection on the running event loop."""
+    def _open(self, *args: Any, **options: Any) -> _dbapi.Connection:
         return _sqlalchemy_driver.connect_async(*args, **options)
+
+
+class SqliteDialect(Dialect):
+    """The dialect of create_engine() for sqlite+debros://. Its level is READ COMMITTED."""
+
+    supports_statement_cache = True
+
+    _level = "READ COMMITTED"
+    _options = _OPTIONS | _OF_SQLITE3
+
+    @classmethod
+    def get_async_dialect_cls(cls, url: URL) -> type[Dialect]:
+        """Lets create_async_engine() take the same URL."""
+        return AsyncSqliteDialect
+
+
+class AsyncSqliteDialect(SqliteDialect, AsyncDialect):
+    """The dialect of create_async_engine() for sqlite+debros://."""
+
+    supports_statement_cache = True
 
 
 class _Begins(Protocol[Scope_co]):
@@ -245,7 +315,33 @@ class _AsyncBegins(Protocol[Scope_co]):
 
 def is_conflict(error: BaseException) -> bool:
     """Whether an error of SQLAlchemy means: nothing is written, run the transaction again."""
-    return isinstance(error, exc.DBAPIError) and isinstance(error.orig, _dbapi.ConflictError)
+    if isinstance(error, exc.DBAPIError) and isinstance(error.orig, _dbapi.ConflictError):
+        return True
+    return is_caused_by(error, _dbapi.ConflictError)
+
+
+@contextlib.contextmanager
+def _attempt(scope: Any, number: int) -> Iterator[None]:
+    """Chooses the mode of the transaction of a Connection or a Session that has just begun."""
+    attempt = Attempt(mode_of_attempt(number))
+
+    def prepare(connection: Connection) -> None:
+        driver = connection.connection.dbapi_connection
+        if isinstance(driver, _dbapi.Connection) and not connection.in_nested_transaction():
+            driver._prepare(attempt)
+
+    scope = getattr(scope, "sync_session", getattr(scope, "sync_connection", scope))
+    if isinstance(scope, Connection):
+        prepare(scope)
+    elif isinstance(scope, orm.Session):
+        event.listen(scope, "after_begin", lambda _, __, connection: prepare(connection))
+    try:
+        yield
+    except Exception as error:
+        if attempt.conflict is None or is_conflict(error):
+            raise
+    if attempt.conflict is not None:  # the function has caught it
+        raise exc.OperationalError(None, None, attempt.conflict) from attempt.conflict
 
 
 def run_transaction(
@@ -254,10 +350,11 @@ def run_transaction(
     """Calls `work` in a transaction, and again after each conflict. Returns its result.
 
     `work` gets a Connection if `source` is an Engine, and a Session if it is a sessionmaker.
+    The transaction is serializable. It takes the lease only from the third attempt on.
     """
 
-    def once() -> T:
-        with source.begin() as scope:
+    def once(number: int) -> T:
+        with source.begin() as scope, _attempt(scope, number):
             return finished(work(scope))
 
     return Retry.run(once, is_conflict, attempts)
@@ -271,8 +368,9 @@ async def run_transaction_async(
 ) -> T:
     """Like run_transaction(), for an AsyncEngine or an async_sessionmaker."""
 
-    async def once() -> T:
+    async def once(number: int) -> T:
         async with source.begin() as scope:
-            return finished(await work(scope))
+            with _attempt(scope, number):
+                return finished(await work(scope))
 
     return await AsyncRetry.run(once, is_conflict, attempts)

@@ -390,13 +390,18 @@ py::object to_python(const std::vector<debros::Topic> &topics)
 py::object to_python(const debros::Status &s)
 {
     static const py::handle type = type_named("Status");
+    static const py::handle lease = type_named("Lease");
     py::object buckets = list_of(s.buckets, [](auto n) { return py::int_(n); });
+    py::object leases = py::tuple(list_of(s.leases, [](const debros::Lease &l) {
+        return record(lease, l.ns, l.holder, l.held, l.n_waiting);
+    }));
     return record(type, s.node_id, s.cluster_id, s.leader, debros_role_name(s.role),
                   s.term, s.commit_index, s.applied_index, s.peer_count, s.database_size,
                   s.uptime, s.members, s.voters, s.standbys, debros_health_name(s.health),
                   s.receiving_bytes, s.receiving_total, s.sending_bytes, s.sending_total,
                   s.known_peers, std::move(buckets), s.values, s.providers,
-                  s.sqlite_version);
+                  s.sqlite_version, std::move(leases), s.leases_lost_idle,
+                  s.leases_lost_disconnected);
 }
 
 py::object to_python(const debros::Health &health)

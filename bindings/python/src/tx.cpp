@@ -28,18 +28,44 @@ py::object index_of(debros::Result<std::uint64_t> &&committed)
     return py::int_(committed.value());
 }
 
-py::object begin(Connection &self, const std::string &ns, bool read_only)
+debros::TxMode mode_from(const std::string &name)
 {
-    auto mode = read_only ? debros::TxMode::read_only : debros::TxMode::read_write;
+    static const std::pair<const char *, debros::TxMode> modes[] = {
+        {"optimistic", debros::TxMode::read_write},
+        {"deferred", debros::TxMode::deferred},
+        {"immediate", debros::TxMode::immediate},
+        {"read_committed", debros::TxMode::read_committed},
+    };
+    for (const auto &[known, mode] : modes) {
+        if (name == known) {
+            return mode;
+        }
+    }
+    throw debros::Error(DEBROS_EINVAL,
+                        "there is no mode '" + name +
+                            "': use optimistic, deferred, immediate or read_committed");
+}
+
+py::object begin(Connection &self, const std::string &ns, bool read_only,
+                 const std::string &mode_name)
+{
+    debros::TxMode mode = mode_from(mode_name);
+    if (read_only && mode != debros::TxMode::read_write) {
+        throw debros::Error(DEBROS_EINVAL, "a read-only transaction takes no lease: "
+                                           "remove read_only or the mode '" +
+                                               mode_name + "'");
+    }
+    mode = read_only ? debros::TxMode::read_only : mode;
     return self.run(self.node()->ns(ns).sql().begin(mode), id_of);
 }
 
 py::object execute(Connection &self, debros_tx id, const std::string &sql,
-                   py::handle params, bool wants_id, double timeout)
+                   py::handle params, bool wants_id, bool for_update, double timeout)
 {
     debros::Statement statement = statement_from(sql, params);
+    auto lease = for_update ? debros::ForUpdate::yes : debros::ForUpdate::no;
     return self.run(tx_of(self, id)
-                        .run(std::move(statement), insert_id(wants_id))
+                        .run(std::move(statement), insert_id(wants_id), lease)
                         .timeout(timeout_from(timeout)));
 }
 

@@ -8,7 +8,7 @@ from typing import TypeVar
 from django.db import transaction
 
 from .. import dbapi
-from .._retry import ATTEMPTS, Retry, finished
+from .._retry import ATTEMPTS, Retry, finished, is_caused_by, mode_of_attempt
 
 __all__ = ["is_conflict", "run_transaction"]
 
@@ -17,13 +17,18 @@ T = TypeVar("T")
 
 def is_conflict(error: BaseException) -> bool:
     """Whether an error of Django means: nothing is written, run the transaction again."""
-    return isinstance(error.__cause__, dbapi.ConflictError)
+    return is_caused_by(error, dbapi.ConflictError)
 
 
 def run_transaction(
     work: Callable[[], T], *, using: str | None = None, attempts: int = ATTEMPTS
 ) -> T:
-    """Calls `work` in atomic(), and again after each conflict. Returns its result."""
+    """Calls `work` in atomic(), and again after each conflict. Returns its result.
+
+    The transaction takes the lease only from the third attempt on.
+    """
+    connection = transaction.get_connection(using)
+    is_ours = connection.Database is dbapi
     # Only the outermost block can begin again.
     can_repeat = transaction.get_autocommit(using)
 
@@ -31,10 +36,14 @@ def run_transaction(
         nonlocal can_repeat
         can_repeat = False  # a later conflict comes from a function of on_commit()
 
-    def once() -> T:
+    def once(number: int) -> T:
+        connection._mode_of_next_block = mode_of_attempt(number) if can_repeat else None
         with transaction.atomic(using):
             if can_repeat:
                 transaction.on_commit(committed, using)
-            return finished(work())
+            result = finished(work())
+            if is_ours and connection._conflict():  # `work` has caught it
+                connection.validate_no_broken_transaction()
+            return result
 
     return Retry.run(once, lambda error: can_repeat and is_conflict(error), attempts)

@@ -6,10 +6,12 @@ import contextlib
 import math
 import os
 import sys
+import threading
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, Self, cast
 
+from django.core import signals
 from django.core.exceptions import ImproperlyConfigured
 from django.db import transaction
 from django.db.backends.base.client import BaseDatabaseClient
@@ -19,6 +21,7 @@ from django.utils.asyncio import async_unsafe
 from django.utils.dateparse import parse_date, parse_datetime, parse_time
 
 from .. import _open, dbapi
+from .._retry import Attempt, Mode
 from .._secret import is_code, is_key, path_or_text
 from .._sql import Params
 from .._values import Row, Rows
@@ -34,6 +37,20 @@ _CONVERTERS: dict[str, Callable[[str], object]] = {
 }
 
 
+class _Request(threading.local):
+    """Whether the thread serves a request. ATOMIC_REQUESTS changes only blocks in there."""
+
+    is_running = False
+
+    def note(self, signal: Any, **_: Any) -> None:
+        self.is_running = signal is signals.request_started
+
+
+_request = _Request()
+signals.request_started.connect(_request.note)
+signals.request_finished.connect(_request.note)
+
+
 def _with_marks(sql: str, params: Params) -> str:
     """Replaces %s and %(name)s by the marks of SQLite."""
     if isinstance(params, Mapping):
@@ -42,12 +59,23 @@ def _with_marks(sql: str, params: Params) -> str:
 
 
 class _Cursor(dbapi.Cursor):
+    def __init__(self, database: DatabaseWrapper) -> None:
+        super().__init__(database.connection)
+        self._database = database
+
     def execute(
-        self, sql: str, params: Params | None = None, *, lastrowid: bool = False
+        self,
+        sql: str,
+        params: Params | None = None,
+        *,
+        lastrowid: bool = False,
+        for_update: bool = False,
     ) -> Self:
         """Django reads new keys with RETURNING. A rowid would only cause conflicts."""
         sql = sql if params is None else _with_marks(sql, params)
-        return super().execute(sql, params or (), lastrowid=lastrowid)
+        for_update |= self._database._is_for_update
+        self._database._is_for_update = False
+        return super().execute(sql, params or (), lastrowid=lastrowid, for_update=for_update)
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
         rows = list(rows)
@@ -75,7 +103,12 @@ class _Cursor(dbapi.Cursor):
 class DatabaseFeatures(sqlite.DatabaseFeatures):
     can_clone_databases = False
     can_return_columns_from_insert = True
+    max_query_params = 999  # larger batches would meet the limits for the size of a call
     supports_json_field = True
+
+    @property
+    def supports_aggregate_order_by_clause(self) -> bool:
+        return bool(self.connection.get_database_version() >= (3, 44))
 
 
 class DatabaseIntrospection(sqlite.DatabaseIntrospection):
@@ -91,6 +124,9 @@ class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
         self.connection.ensure_connection()
         with contextlib.ExitStack() as stack:
             stack.enter_context(self.connection.connection._migrating(timeout))
+            if self.atomic_migration:
+                self.connection._mode_of_next_block = "immediate"
+                stack.callback(setattr, self.connection, "_mode_of_next_block", None)
             super().__enter__()
             self._exits = stack.pop_all()
         return self
@@ -108,6 +144,8 @@ class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
 
     def _remake_table(self, *args: Any, **options: Any) -> None:
         """Foreign keys can be off only in a transaction, which a migration may not have."""
+        if self.connection.get_autocommit():
+            self.connection._mode_of_next_block = "immediate"
         with transaction.atomic(self.connection.alias, savepoint=False):
             super()._remake_table(*args, **options)
 
@@ -135,6 +173,7 @@ class DatabaseCreation(BaseDatabaseCreation):
     def _cluster(self) -> Any:
         options = self.connection.get_connection_params()
         del options["namespace"]
+        options.pop("isolation_level", None)
         return _open.connect(**options)
 
 
@@ -182,7 +221,12 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     introspection_class = DatabaseIntrospection
     ops_class = DatabaseOperations
 
+    rollback_exc: Exception | None
     _checks_keys = True
+    _is_for_update = False  # whether the compiler has seen select_for_update()
+    _mode_of_next_block: Mode | None = None  # it replaces transaction_mode once
+    _process = 0  # that has opened the connection
+    _version: tuple[int, ...] = ()
 
     def __init__(self, settings_dict: Any, *args: Any, **options: Any) -> None:
         # Django's error pages and mails show the reprs of these settings.
@@ -193,6 +237,8 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             if isinstance(value := place.get(name), str | bytes) and value:
                 place[name] = path_or_text(value)
         super().__init__(settings_dict, *args, **options)
+        mode = settings_dict.get("OPTIONS", {}).get("transaction_mode")
+        self.transaction_mode: str | None = mode.upper() if mode else None
 
     def get_connection_params(self) -> dict[str, Any]:
         given = self.settings_dict
@@ -202,25 +248,53 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
             )
         params = {"node": given["HOST"] or None, "namespace": given["NAME"], **given["OPTIONS"]}
         params.pop("migration_timeout", None)
+        self.init_commands = params.pop("init_command", "").split(";")
+        if (mode := params.pop("transaction_mode", None)) is not None:
+            if mode.upper() not in self.transaction_modes:
+                raise ImproperlyConfigured(
+                    f"transaction_mode in DATABASES is {mode!r}: "
+                    f"use {', '.join(sorted(self.transaction_modes))} or None"
+                )
+            self.transaction_mode = mode.upper()
         if key := _identity(given):
             params["identity"] = key
-        return params
+        return dbapi._with_busy_timeout(params)
 
     @async_unsafe
     def get_new_connection(self, conn_params: dict[str, Any]) -> dbapi.Connection:
         connection = dbapi.connect(**conn_params)
         connection._warns_of_lost_writes = False  # Django closes it to roll back
         connection._has_strict_names = True
+        with contextlib.ExitStack() as stack:
+            stack.callback(connection.close)
+            for command in filter(str.strip, self.init_commands):
+                connection.execute(command)
+            stack.pop_all()
+        self._process, self._version = os.getpid(), ()
         return connection
 
+    def ensure_connection(self) -> None:
+        """After fork(), the child opens its own connection, unless a transaction is open."""
+        if self.connection is not None and self._process != os.getpid() and self.autocommit:
+            self.close()
+        super().ensure_connection()
+
+    def is_usable(self) -> bool:
+        """A client replaces a lost node by itself, so this needs no request."""
+        return not self.connection._is_lost()
+
     def get_database_version(self) -> tuple[int, ...]:
-        self.ensure_connection()
-        with self.wrap_database_errors:
-            [(version,)] = self.connection.execute("SELECT sqlite_version()")
-        return tuple(map(int, version.split(".")))
+        """Django asks whenever it compiles certain expressions."""
+        if not self._version:
+            self.ensure_connection()
+            with self.wrap_database_errors:
+                read = self.connection._database().fetch_value  # outside the transaction
+                version = dbapi._call(read, "SELECT sqlite_version()")
+            self._version = tuple(map(int, version.split(".")))
+        return self._version
 
     def create_cursor(self, name: str | None = None) -> dbapi.Cursor:
-        return _Cursor(self.connection)
+        return _Cursor(self)
 
     def is_in_memory_db(self) -> bool:
         return False
@@ -229,8 +303,32 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         with self.wrap_database_errors:
             self.connection.autocommit = autocommit
 
+    def _mode_of_block(self) -> Mode:
+        if self.transaction_mode is not None:
+            return "deferred" if self.transaction_mode.upper() == "DEFERRED" else "immediate"
+        if self.connection.isolation_level == "READ COMMITTED":
+            return "read_committed"
+        # Otherwise a page that only reads would wait for each writer.
+        is_of_request = self.settings_dict["ATOMIC_REQUESTS"] and _request.is_running
+        return "deferred" if is_of_request else "immediate"
+
+    def _conflict(self) -> Exception | None:
+        """The conflict that has ended the transaction, if there was one."""
+        attempt = self.connection and self.connection._attempt
+        return attempt.conflict if attempt else None
+
+    def validate_no_broken_transaction(self) -> None:
+        """Django forgets the cause if an inner block could not roll back."""
+        if self.needs_rollback:
+            self.rollback_exc = self._conflict() or self.rollback_exc
+        super().validate_no_broken_transaction()
+
     def _start_transaction_under_autocommit(self) -> None:
-        self.cursor().execute("BEGIN")
+        mode, self._mode_of_next_block = self._mode_of_next_block or self._mode_of_block(), None
+        self.rollback_exc = None
+        if not self.connection.in_transaction:
+            self.connection._prepare(Attempt(mode))
+        self.cursor().execute("BEGIN IMMEDIATE" if mode == "immediate" else "BEGIN")
         if not self._checks_keys:
             try:
                 with self.wrap_database_errors:

@@ -5,20 +5,23 @@ from __future__ import annotations
 from typing import Any
 
 from django.core.exceptions import FieldError
-from django.db.models import functions
+from django.db.models import Func, aggregates, functions
 from django.db.models.expressions import CombinedExpression, DurationExpression
 from django.db.models.sql import compiler
 
 from .operations import MICROSECONDS, Sql, fill
 
 _PADDING = "substr(replace(hex(zeroblob({1})), '00', {2}), 1, max({1} - length({0}), 0))"
+# By name and number of arguments.
 _FUNCTIONS = {
-    functions.Cot: "CAST(1 / tan({0}) AS REAL)",
-    functions.LPad: f"substr({_PADDING} || {{0}}, 1, {{1}})",
-    functions.Random: "((random() & 9007199254740991) / 9007199254740992.0)",
-    functions.Repeat: "iif({1} IS NULL, NULL, replace(hex(zeroblob({1})), '00', {0}))",
-    functions.RPad: f"substr({{0}} || {_PADDING}, 1, {{1}})",
+    ("BITXOR", 2): "(({0} | {1}) - ({0} & {1}))",
+    ("COT", 1): "CAST(1 / tan({0}) AS REAL)",
+    ("LPAD", 3): f"substr({_PADDING} || {{0}}, 1, {{1}})",
+    ("RAND", 0): "((random() & 9007199254740991) / 9007199254740992.0)",
+    ("REPEAT", 2): "iif({1} IS NULL, NULL, replace(hex(zeroblob({1})), '00', {0}))",
+    ("RPAD", 3): f"substr({{0}} || {_PADDING}, 1, {{1}})",
 }
+_ANY_VALUE = getattr(aggregates, "AnyValue", ())  # since Django 6.0
 # From microseconds since the year 1, which are never negative, to the text of str(datetime).
 _YEAR_1 = 62135596800
 _DATE = f"date({{0}} / 1000000 - {_YEAR_1}, 'unixepoch')"
@@ -35,12 +38,33 @@ def _kind(node: Any) -> str:
         return ""
 
 
+def _template(node: Any) -> str | None:
+    if isinstance(node, CombinedExpression) and node.connector == node.BITXOR:
+        return _FUNCTIONS["BITXOR", 2]
+    if isinstance(node, functions.Random):
+        return _FUNCTIONS["RAND", 0]
+    if not isinstance(node, Func) or type(node).as_sqlite is not Func.as_sqlite:
+        return None
+    if node.extra.get("template", node.template) != Func.template:
+        return None
+    name = str(node.extra.get("function", node.function)).upper()
+    return _FUNCTIONS.get((name, len(node.source_expressions)))
+
+
 class SQLCompiler(compiler.SQLCompiler):
+    def as_sql(self, *args: Any, **options: Any) -> Any:
+        """SQLite has no FOR UPDATE, so the cursor learns it from the connection."""
+        self.connection._is_for_update |= self.query.select_for_update
+        return super().as_sql(*args, **options)
+
+    def execute_sql(self, *args: Any, **options: Any) -> Any:
+        self.connection._is_for_update = False  # str(query) also compiles it
+        return super().execute_sql(*args, **options)
+
     def compile(self, node: Any) -> Any:
-        template = _FUNCTIONS.get(type(node))
-        if isinstance(node, CombinedExpression) and node.connector == node.BITXOR:
-            template = "(({0} | {1}) - ({0} & {1}))"
-        if template is not None:
+        if isinstance(node, _ANY_VALUE):
+            return node.as_sql(self, self.connection, function="MIN")
+        if (template := _template(node)) is not None:
             sql, params = fill(template, *map(self.compile, node.get_source_expressions()))
         elif isinstance(node, DurationExpression):
             sql, params = self._with_duration(node)

@@ -145,7 +145,7 @@ class DatabaseOperations(sqlite.DatabaseOperations):
             )
 
     def _references_graph(self, table_name: str) -> list[str]:
-        """Lists a table and all that refer to it, without REGEXP."""
+        """Lists a table and all that refer to it."""
         with self.connection.cursor() as cursor:
             cursor.execute(
                 "WITH keys AS MATERIALIZED (SELECT s.name AS child, k.[table] AS parent "

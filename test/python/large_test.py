@@ -1,0 +1,62 @@
+"""More rows than one call takes, in debros.dbapi. scripts/soak also runs pandas with them."""
+
+import unittest
+
+from debros import dbapi
+from lease_test import ADD, READ, Counter
+from package_test import setUpModule  # noqa: F401  the same node
+
+# About 17 MiB, in two columns with one name.
+ROWS = 70_000
+LARGE = f"""WITH r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r LIMIT {ROWS})
+    SELECT n, i AS n, zeroblob(?) AS part FROM r, counter; """
+
+
+class Large(Counter):
+    def assert_reads(self, connection, n):
+        cursor = connection.execute(LARGE, (250,))
+        self.assertEqual([column[0] for column in cursor.description], ["n", "n", "part"])
+        self.assertTrue([row[:2] for row in cursor] == [(n, i + 1) for i in range(ROWS)])
+
+    def test_a_result_outside_a_transaction(self):
+        self.assert_reads(self.connect(), 0)
+        self.assert_reads(self.connect(autocommit=False, isolation_level="READ COMMITTED"), 0)
+
+    def test_a_result_has_the_state_of_its_transaction(self):
+        connection = self.connect(autocommit=False)
+        connection.execute("SELECT 1")
+        self.other.execute(ADD)
+        self.assert_reads(connection, 0)
+        self.assertRaises(dbapi.ConflictError, connection.execute, ADD)
+        connection.rollback()
+        connection.execute(ADD)
+        self.assert_reads(connection, 2)
+        with self.assertRaises(dbapi.DataError):
+            connection.execute(LARGE.replace(";", " WHERE random() NOTNULL"), (250,))
+        connection.commit()
+        self.assertEqual(self.other.fetch_value(READ), 2)
+
+    def test_an_error_names_the_row_of_the_whole_list(self):
+        connection = self.connect(autocommit=False)
+        insert, rows = "INSERT INTO counter VALUES (abs(?))", [(1,)] * 10_001
+        self.assertEqual(connection.executemany(insert, rows).rowcount, len(rows))
+        for last, text in ((-(2**63), "^statement 10002: "), ([], "^row 10002: ")):
+            with self.assertRaisesRegex(dbapi.DatabaseError, text):
+                connection.executemany(insert, [*rows, (last,)])
+        connection.rollback()
+
+    def test_autocommit_writes_all_rows_or_none(self):
+        connection = self.connect()
+        add, rows = (
+            "UPDATE counter SET n = n + abs(?) + 0 * length(?)",
+            [(1, bytes(1 << 20))] * 17,
+        )
+        with self.assertRaisesRegex(dbapi.OperationalError, "^statement 18: "):
+            connection.executemany(add, [*rows, (-(2**63), b"")])
+        self.assertEqual(connection.executemany(add, rows).rowcount, 17)
+        self.assertFalse(connection.in_transaction)
+        self.assertEqual(self.other.fetch_value(READ), 17)
+
+
+if __name__ == "__main__":
+    unittest.main()
