@@ -318,6 +318,50 @@ static void temp_objects_that_could_do_harm_are_refused(void **state)
     assert_no_temp();
 }
 
+static void a_commit_without_a_replay_checks_what_was_deferred(void **state)
+{
+    (void)state;
+    OK(harness_exec(node, "CREATE TABLE u(k REFERENCES t)"));
+    const char *const settings[] = {"PRAGMA defer_foreign_keys = ON",
+                                    "PRAGMA foreign_keys = OFF"};
+    for (size_t i = 0; i < 2; i++) {
+        debros_tx tx = begin(DEBROS_TX_IMMEDIATE);
+        OK(run(tx, settings[i]));
+        OK(run(tx, "UPDATE t SET v = 0"));
+        OK(run(tx, "SAVEPOINT open"));
+        OK(run(tx, "INSERT INTO u VALUES(9)"));
+        assert_int_equal(commit(tx), DEBROS_ESQL);
+        tx = begin(DEBROS_TX_IMMEDIATE);
+        assert_int_equal(run(tx, "INSERT INTO u VALUES(9)"), DEBROS_ESQL);
+        OK(run(tx, SUM));
+        assert_int_equal(number, 30);
+        OK(commit(tx));
+    }
+}
+
+static size_t count_leases(void)
+{
+    debros_net req = {0};
+    OK(debros_status_get(node, &req, NULL));
+    OK(debros_wait(node, &req.base));
+    size_t n = req.status->n_leases;
+    debros_release(node, &req.base);
+    return n;
+}
+
+static void a_client_that_stops_gives_its_lease_back(void **state)
+{
+    (void)state;
+    OK(run(begin(DEBROS_TX_DEFERRED), "UPDATE t SET v = 0"));
+    assert_int_equal(count_leases(), 1);
+    debros_node_destroy(client);
+    pair.client = NULL;
+    for (int i = 0; count_leases() > 0; i++) {
+        assert_true(i < 2000);
+        nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -346,6 +390,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_temp_table_hides_nothing_from_triggers_and_checks, up, tear_down),
         cmocka_unit_test_setup_teardown(temp_objects_that_could_do_harm_are_refused, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_commit_without_a_replay_checks_what_was_deferred, up, tear_down),
+        cmocka_unit_test_setup_teardown(a_client_that_stops_gives_its_lease_back, up,
                                         tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

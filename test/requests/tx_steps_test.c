@@ -1,4 +1,5 @@
 #include "sim/transactions.h"
+#include "store/internal.h"
 
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"
@@ -81,6 +82,42 @@ static void for_update_sees_the_newest_state_and_holds_it(void **state)
     assert_int_equal(tx_finish(&f, start_for_update(4, GET)), 6);
 }
 
+/* Rows that the leader has changed, also those that it has rolled back. */
+static int64_t count_changes(void)
+{
+    const struct dbr_namespace *ns = f.world.nodes[leader].store->namespaces;
+    while (strcmp(ns->name, "shop") != 0) {
+        ns = ns->hh.next;
+    }
+    return sqlite3_total_changes64(ns->db->sql);
+}
+
+static void alone_each_write_runs_once(void **state)
+{
+    (void)state;
+    for (debros_tx tx = 1; tx <= 2; tx++) {
+        int64_t before = count_changes();
+        tx_begin(&f, f.client, tx, tx == 1 ? 0 : DEBROS_TX_IMMEDIATE);
+        for (int i = 0; i < 30; i++) {
+            assert_int_equal(tx_run(&f, f.client, tx, ADD), 0);
+        }
+        assert_int_equal(tx_commit(&f, f.client, tx), 0);
+        assert_in_range(count_changes() - before, 30, 40); /* with the node's own rows */
+    }
+    assert_int_equal(tx_query(&f, (leader + 1) % 3, GET), 60);
+}
+
+static void a_commit_needs_the_role_of_each_statement(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "admin");
+    tx_begin(&f, f.client, 1, DEBROS_TX_DEFERRED);
+    assert_int_equal(tx_run(&f, f.client, 1, "DROP TABLE t"), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", "writer"), 0);
+    assert_true(tx_commit(&f, f.client, 1) < 0);
+    assert_int_equal(tx_query(&f, leader, "SELECT count(*) FROM t"), 0);
+}
+
 /* Each call adds 6 MiB to the history, and one small row to the table. */
 static int64_t run_large(debros_tx tx)
 {
@@ -135,6 +172,8 @@ int main(void)
         TEST(reads_are_repeated_on_a_new_snapshot),
         TEST(read_committed_begins_at_its_first_write),
         TEST(for_update_sees_the_newest_state_and_holds_it),
+        TEST(alone_each_write_runs_once),
+        TEST(a_commit_needs_the_role_of_each_statement),
         TEST(only_a_holder_passes_the_size_of_a_request),
         TEST(without_its_history_it_ends_with_its_lease),
     };

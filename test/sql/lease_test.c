@@ -52,8 +52,13 @@ static void others_wait_until_the_commit_and_see_it(void **state)
     assert_int_equal(tx_commit(&f, f.client, 1), 0);
     assert_int_equal(at_once(read), 10); /* the write came later, and went first */
     assert_int_equal(at_once(write), 0);
-    assert_int_equal(tx_commit(&f, other, 2), 0);
-    assert_int_equal(at_once(tx_start(&f, leader, 0, ADD)), 0);
+    tx_begin(&f, leader, 3, DEBROS_TX_IMMEDIATE);
+    read = tx_start(&f, leader, 3, GET);
+    write = tx_start(&f, leader, 0, ADD);
+    tenant_wait(&f, 100);
+    assert_int_equal(tx_commit(&f, other, 2), 0); /* it has only read */
+    assert_int_equal(at_once(read), 11);
+    assert_int_equal(at_once(write), 0);
 }
 
 static void a_rollback_ends_the_lease_and_the_wait_for_it(void **state)
