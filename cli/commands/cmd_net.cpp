@@ -57,6 +57,47 @@ std::string human_snapshot(const debros::Status &s)
     return text;
 }
 
+// For example "shop: 12D3KooW... for 40 ms, 3 waiting", with "; " between two leases.
+std::string human_leases(const std::vector<debros::Lease> &leases)
+{
+    std::string text;
+    for (const debros::Lease &lease : leases) {
+        text += (text.empty() ? "" : "; ") + lease.ns + ": " +
+                (lease.holder.empty() ? "the last holder" : lease.holder) + " for " +
+                std::to_string(lease.held.count()) + " ms, " +
+                std::to_string(lease.n_waiting) + " waiting";
+    }
+    return text;
+}
+
+std::string json_leases(const std::vector<debros::Lease> &leases)
+{
+    std::string text;
+    for (const debros::Lease &lease : leases) {
+        Sheet one{{"namespace", "holder", "held", "waiting"},
+                  {debros::Value(lease.ns), debros::Value(lease.holder),
+                   debros::Value(static_cast<double>(lease.held.count()) / 1000.0),
+                   integer(lease.n_waiting)}};
+        text += (text.empty() ? "" : ", ") + json_object(one, 0);
+    }
+    return "[" + text + "]";
+}
+
+// Adds the leases as the last field. A cell cannot hold objects, so CSV has JSON in it.
+std::string render_with_leases(Format format, Sheet record,
+                               const std::vector<debros::Lease> &leases)
+{
+    if (format == Format::json || format == Format::jsonl) {
+        std::string object = json_object(record, 0);
+        object.insert(object.size() - 1, ", \"leases\": " + json_leases(leases));
+        return object + "\n";
+    }
+    record.columns.emplace_back("leases");
+    record.cells.push_back(
+        debros::Value(is_csv(format) ? json_leases(leases) : human_leases(leases)));
+    return render_record(format, record);
+}
+
 Sheet status_record(const debros::Status &s)
 {
     return {{"node_id", "cluster_id", "role", "leader", "term", "commit_index",
@@ -98,7 +139,9 @@ int status(const Args &args)
         add("hub", s.hub);
     }
     add("sqlite_version", s.sqlite_version);
-    write_stdout(render_record(format, record));
+    add("leases_lost_idle", integer(s.leases_lost_idle));
+    add("leases_lost_disconnected", integer(s.leases_lost_disconnected));
+    write_stdout(render_with_leases(format, std::move(record), s.leases));
     return exit_done;
 }
 

@@ -19,7 +19,9 @@ std::vector<debros::Rows> LiveTransaction::advance(const debros::Sql &sql)
             control_of(all[begin_at_]).kind != Control::begin) {
             return {};
         }
-        tx_.emplace(sql.begin().get());
+        auto mode = control_of(all[begin_at_]).is_immediate ? debros::TxMode::immediate
+                                                            : debros::TxMode::deferred;
+        tx_.emplace(sql.begin(mode).get());
     }
     try {
         return run_until(all.size());

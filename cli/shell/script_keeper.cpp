@@ -97,16 +97,15 @@ Control control_of(std::string_view statement)
                          : take("COMMIT") || take("END") ? Control::commit
                          : take("ROLLBACK")              ? Control::rollback
                                                          : Control::none;
-    if (kind == Control::begin && !take("DEFERRED") && !take("IMMEDIATE")) {
-        take("EXCLUSIVE");
-    }
+    bool is_immediate = kind == Control::begin && !take("DEFERRED") &&
+                        (take("IMMEDIATE") || take("EXCLUSIVE"));
     if (take("TRANSACTION") && at < words.size() && words[at] != "TO") {
         at++; // SQLite ignores this name
     }
     if (kind == Control::rollback && take("TO")) {
         return named(Control::rollback_to);
     }
-    return {at == words.size() ? kind : Control::none};
+    return {at == words.size() ? kind : Control::none, "", is_immediate};
 }
 
 std::optional<bool> foreign_keys_setting(std::string_view statement)

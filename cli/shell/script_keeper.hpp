@@ -12,6 +12,7 @@ namespace cli
 struct Control {
     enum Kind { none, begin, commit, rollback, savepoint, release, rollback_to } kind;
     std::string name{}; // of the savepoint, in capitals and without quotes
+    bool is_immediate = false; // BEGIN IMMEDIATE or EXCLUSIVE
 };
 // `none` also for a statement with a syntax error, which SQLite then reports.
 Control control_of(std::string_view statement);

@@ -73,6 +73,14 @@ static void a_missing_semicolon_ends_nothing(void **)
                      cli::Control::begin);
 }
 
+static void begin_says_when_it_takes_the_lease(void **)
+{
+    assert_true(cli::control_of("begin immediate").is_immediate);
+    assert_true(cli::control_of("BEGIN /**/ EXCLUSIVE TRANSACTION").is_immediate);
+    assert_false(cli::control_of("BEGIN").is_immediate);
+    assert_false(cli::control_of("BEGIN DEFERRED TRANSACTION immediate").is_immediate);
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
@@ -80,6 +88,7 @@ int main()
         cmocka_unit_test(foreign_keys_stay_off_until_they_are_on),
         cmocka_unit_test(a_savepoint_can_begin_the_transaction),
         cmocka_unit_test(a_missing_semicolon_ends_nothing),
+        cmocka_unit_test(begin_says_when_it_takes_the_lease),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -176,7 +176,9 @@ class Output(ClusterCase):
                                         "known_peers", "buckets", "values", "providers",
                                         "database_size", "uptime", "receiving_bytes",
                                         "receiving_total", "sending_bytes",
-                                        "sending_total", "sqlite_version"])
+                                        "sending_total", "sqlite_version", "leases_lost_idle",
+                                        "leases_lost_disconnected", "leases"])
+        self.assertEqual(status["leases"], [])
         self.assertRegex(status["sqlite_version"], r"^3\.\d+\.\d+$")
         self.assertEqual(status["role"], "leader")
         self.assertEqual(status["leader"], status["node_id"])

@@ -1,4 +1,6 @@
 """Transactions in `debros sql`: at a terminal, in a dialogue over pipes, and in scripts."""
+import csv
+import json
 import os
 import pty
 import select
@@ -53,6 +55,28 @@ class ShellTransactions(ClusterCase):
         self.say("ROLLBACK TO a;\nSELECT 'sum ' || sum(n) FROM t;", "sum 3")
         self.assertEqual(self.committed(), ["1"])
         self.say("ROLLBACK;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+
+    def test_begin_takes_the_lease_at_the_first_write(self):
+        self.start(True)
+        self.say("BEGIN;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+        self.assertEqual(self.cluster.status(1)["leases"], [])
+        self.say("DELETE FROM t;", "1 row affected")
+        self.assertEqual(len(self.cluster.status(1)["leases"]), 1)
+
+    def test_status_shows_the_lease_of_begin_immediate(self):
+        self.start(True)
+        self.say("BEGIN IMMEDIATE;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
+        before = self.cluster.status(1)
+        (lease,) = before["leases"]
+        self.assertEqual(list(lease), ["namespace", "holder", "held", "waiting"])
+        self.assertEqual((lease["namespace"], lease["waiting"]), ("default", 0))
+        (row,) = csv.DictReader(self.cluster.run(1, "status", "-o", "csv").stdout.splitlines())
+        self.assertEqual(json.loads(row["leases"])[0]["holder"], lease["holder"])
+        for form in ("table", "line", "box", "markdown"):
+            self.assertRegex(self.cluster.run(1, "status", "-o", form).stdout,
+                             rf"leases .* default: {lease['holder']} for \d+ ms, 0 waiting")
+        self.script("UPDATE t SET n = 5;")
+        self.assertEqual(self.cluster.status(1)["leases_lost_idle"], before["leases_lost_idle"] + 1)
 
     def test_another_insert_is_no_conflict(self):
         self.start(True)
