@@ -1,6 +1,7 @@
 // Interactive transactions with a real node.
 #include <debros/debros.hpp>
 
+#include <algorithm>
 #include <filesystem>
 #include <stdlib.h>
 
@@ -42,6 +43,14 @@ static debros::Sql counter(const char *ns)
 template <typename From> static std::int64_t count(const From &from)
 {
     return from.run("SELECT n FROM t").get()[0][0].template as<std::int64_t>();
+}
+
+static bool has_lease(const std::string &ns)
+{
+    std::vector<debros::Lease> leases = node->status().get().leases;
+    return std::any_of(leases.begin(), leases.end(), [&](const debros::Lease &lease) {
+        return lease.ns == ns && lease.holder == node->peer_id();
+    });
 }
 
 template <typename F> static int error_of(F work)
@@ -97,7 +106,9 @@ static void a_function_runs_again_after_a_conflict(void **)
     int n_runs = 0;
     auto work = [&](Tx &tx) {
         tx.run("UPDATE t SET n = ?", count(tx) + 100).get();
-        if (++n_runs < 5) {
+        // The third attempt has the lease from its first statement.
+        assert_int_equal(has_lease("again"), ++n_runs == 5);
+        if (n_runs < 5) {
             sql.exec("UPDATE t SET n = n + 1").get();
         }
         return std::make_unique<int>(n_runs);
@@ -122,6 +133,49 @@ static void a_hidden_insert_id_does_not_conflict(void **)
     assert_int_equal(hides.commit_result().get().last_insert_id, 3);
 }
 
+static void the_mode_says_when_it_takes_the_lease(void **)
+{
+    struct Case {
+        const char *ns;
+        TxMode mode;
+        bool after_read, after_write;
+    };
+    for (const Case &c : {Case{"optimistic", TxMode::read_write, false, false},
+                          Case{"deferred", TxMode::deferred, false, true},
+                          Case{"committed", TxMode::read_committed, false, true},
+                          Case{"immediate", TxMode::immediate, true, true}}) {
+        Tx tx = counter(c.ns).begin(c.mode).get();
+        count(tx);
+        assert_int_equal(has_lease(c.ns), c.after_read);
+        tx.run("UPDATE t SET n = 1").get();
+        assert_int_equal(has_lease(c.ns), c.after_write);
+        tx.commit().get();
+    }
+}
+
+static void read_committed_sees_new_rows_until_for_update(void **)
+{
+    debros::Sql sql = counter("update");
+    Tx tx = sql.begin(TxMode::read_committed).get();
+    assert_int_equal(count(tx), 0);
+    sql.exec("UPDATE t SET n = 1").get();
+    assert_int_equal(count(tx), 1);
+    debros::Statement select("SELECT n FROM t");
+    tx.run(select, debros::InsertId::hidden, debros::ForUpdate::yes).get();
+    assert_true(has_lease("update"));
+}
+
+static void only_modes_that_check_reads_change_with_the_attempt(void **)
+{
+    for (TxMode mode : {TxMode::read_write, TxMode::deferred}) {
+        assert_true(debros::mode_of_attempt(mode, 2) == mode);
+        assert_true(debros::mode_of_attempt(mode, 3) == TxMode::immediate);
+    }
+    for (TxMode mode : {TxMode::read_only, TxMode::read_committed, TxMode::immediate}) {
+        assert_true(debros::mode_of_attempt(mode, 3) == mode);
+    }
+}
+
 int main()
 {
     const CMUnitTest tests[] = {
@@ -130,6 +184,9 @@ int main()
         cmocka_unit_test(a_read_only_transaction_sees_one_state),
         cmocka_unit_test(a_function_runs_again_after_a_conflict),
         cmocka_unit_test(a_hidden_insert_id_does_not_conflict),
+        cmocka_unit_test(the_mode_says_when_it_takes_the_lease),
+        cmocka_unit_test(read_committed_sees_new_rows_until_for_update),
+        cmocka_unit_test(only_modes_that_check_reads_change_with_the_attempt),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
