@@ -379,6 +379,17 @@ export class Sealed extends Namespace {
 export type Health = 'healthy' | 'degraded' | 'unhealthy';
 export type Role = 'leader' | 'follower' | 'candidate' | 'standby' | 'learner' | 'client' | 'none';
 
+/** The lease on the writer of a namespace: see docs/transactions.md. */
+export interface Lease {
+  namespace: string;
+  /** Peer id; '': the lease is kept for the holder of the last leader. */
+  holder: string;
+  /** Milliseconds. */
+  held: number;
+  /** Requests in its queue. */
+  waiting: number;
+}
+
 export interface Status {
   nodeId: string;
   clusterId: string;
@@ -407,6 +418,12 @@ export interface Status {
   providers: number;
   /** Such as '3.40.1'; '' from a member before 0.8. */
   sqliteVersion: string;
+  /** Only the leader has leases. At most 64, of namespaces that the caller may read. */
+  leases: Lease[];
+  /** Leases that this node has taken from silent holders since its start. */
+  leasesLostIdle: number;
+  /** The same for holders whose connection closed. */
+  leasesLostDisconnected: number;
 }
 
 export interface Check {
@@ -623,8 +640,11 @@ export class Connection extends Namespace {
   removeMember(peer: string, options?: CallOptions): Promise<void>;
   /** Makes another voter the leader; without `peer`, the best one. */
   transferLeadership(peer?: string, options?: CallOptions): Promise<void>;
-  /** Waits up to three seconds for pending requests, then closes. You can call it twice. */
-  close(): Promise<void>;
+  /**
+   * Waits for pending requests and open transactions, then closes. `timeout` limits the wait;
+   * default 3,000 ms. You can call it twice.
+   */
+  close(options?: { timeout?: number }): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -715,7 +735,7 @@ export class DebrosError extends Error {
   readonly code: string;
   /** A number of `Reason`, or the extended result code of SQLite; 0: none. */
   readonly reason: number;
-  /** The extended result code of SQLite; 0: it is not an error of SQLite. */
+  /** The extended result code of SQLite; 0: it is not an error of SQLite. Reason.LOCKED has SQLITE_BUSY. */
   readonly sqliteCode: number;
   /** For an SqlError in a transaction: the number of the statement that failed, from 1. */
   readonly statement?: number;

@@ -28,7 +28,7 @@ test('each kind of query, alone and in a batch', async () => {
   assert.deepEqual(await db.batch(queries()), expected);
   assert.deepEqual(await db.insert(account).values({}),
     { rows: [], rowsAffected: 1, lastInsertId: 3 });
-  assert.throws(() => drizzle(Promise.resolve()), /await connect/);
+  assert.throws(() => drizzle('data/a'), /result of connect/);
 });
 
 test('nested and read-only transactions', async () => {

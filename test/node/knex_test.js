@@ -61,7 +61,7 @@ test('a transaction without foreign keys', async (t) => {
 });
 
 test('nested, read-only, and inserts without an id', async (t) => {
-  const [db, raw] = await open(t, { insertId: false });
+  const [db, raw] = await open(t, { insertId: false, mode: 'optimistic' });
   const failing = async (tx) => {
     await tx('account').del();
     throw new RangeError();
@@ -77,7 +77,7 @@ test('nested, read-only, and inserts without an id', async (t) => {
 });
 
 test('a conflict is reported, and concurrent transactions lose no update', async (t) => {
-  const [db, raw] = await open(t);
+  const [db, raw] = await open(t, { mode: 'optimistic' });
   const add = (meanwhile) => db.transaction(async (tx) => {
     await tx('account').update({ money: (await tx('account').first()).money + 1 });
     await meanwhile?.();

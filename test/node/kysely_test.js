@@ -5,7 +5,7 @@ const { banks, moneyOf, need, times } = require('./project');
 
 const { ConflictError, retryOnConflict } = need('debros');
 const { DebrosDialect } = need('debros/kysely');
-const { Kysely } = need('kysely');
+const { Kysely, SqliteDialect } = need('kysely');
 const { Migrator } = need('kysely/migration');
 
 const bank = banks();
@@ -27,6 +27,12 @@ test('results, streams and introspection', async () => {
   assert.deepEqual((await db.introspection.getTables()).map(({ name }) => name), ['account']);
 });
 
+test('libraries see a dialect of SQLite, and a failed connection in each query', async () => {
+  const dialect = new DebrosDialect({ database: Promise.reject(new RangeError()) });
+  assert(dialect instanceof SqliteDialect);
+  await assert.rejects(new Kysely({ dialect }).selectFrom('a').selectAll().execute(), RangeError);
+});
+
 test('an unknown column is an error', async () => {
   const [db, raw] = await open();
   const refused = /no such column: mony/;
@@ -39,7 +45,7 @@ test('an unknown column is an error', async () => {
 });
 
 test('savepoints, read-only, and inserts without an id', async () => {
-  const [db, raw] = await open({ insertId: false });
+  const [db, raw] = await open({ insertId: false, mode: 'optimistic' });
   const tx = await db.startTransaction().execute();
   await tx.insertInto('account').values({ money: 7 }).execute();
   await db.insertInto('account').values({ money: 6 }).execute();
@@ -53,7 +59,7 @@ test('savepoints, read-only, and inserts without an id', async () => {
 });
 
 test('a conflict is reported, and concurrent transactions lose no update', async () => {
-  const [db, raw] = await open();
+  const [db, raw] = await open({ mode: 'optimistic' });
   const add = (meanwhile) => db.transaction().execute(async (tx) => {
     const { money } = await tx.selectFrom('account').select('money').executeTakeFirst();
     await tx.updateTable('account').set({ money: money + 1 }).execute();

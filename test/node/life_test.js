@@ -42,10 +42,10 @@ test('it finds another member while the node of the folder is down', async () =>
 });
 
 /** A program with `connect`, that ends by itself. */
-function run(program) {
+function run(program, ...flags) {
   const text = `const { connect } = require(${PACKAGE}); const node = process.argv[1];
     (async () => { ${program} })();`;
-  const done = spawnSync(process.execPath, ['-e', text, nodes.folders[0]],
+  const done = spawnSync(process.execPath, [...flags, '-e', text, nodes.folders[0]],
     { encoding: 'utf8', timeout: 20000 });
   assert.equal(done.signal, null, 'it goes on');
   assert.equal(done.stderr, '');
@@ -66,6 +66,21 @@ test('a process may exit in the middle', () => {
     const db = await connect(node);
     for (let i = 0; i < 100; i++) db.exec('INSERT INTO t VALUES (0)');
     process.exit(0);`), '');
+});
+
+test('a client that nobody can reach is closed, unless somebody waits for it', () => {
+  assert.equal(run(`
+    const threads = () => require('node:fs').readdirSync('/proc/self/task').length;
+    const { kv } = await connect(node);
+    const news = connect(node).then((db) => db.subscribe('news'));
+    const message = await news.then((subscription) => [subscription.next()]);
+    const before = threads();
+    for (let i = 0; i < 3; i++) await connect(node).then((db) => db.query('SELECT 1'));
+    console.log(threads() > before);
+    while (threads() > before) await new Promise((resolve) => setTimeout(resolve, 10, gc()));
+    await kv.put('kept', '');
+    await (await connect(node)).publish('news', 'hello');
+    console.log(String((await message[0]).value.payload));`, '--expose-gc'), 'true\nhello\n');
 });
 
 test('closing with a thousand pending answers all of them', async () => {

@@ -5,7 +5,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
-const { banks, moneyOf, need, times } = require('./project');
+const { addAtOnce, banks, moneyOf, need, times } = require('./project');
 
 const { retryOnConflict } = need('debros');
 const { PrismaDebros } = need('debros/prisma');
@@ -96,8 +96,23 @@ test('errors have the codes of Prisma, and roll back', async () => {
   assert.deepEqual(await moneyOf(raw), [100, 0, 4]);
 });
 
+test('transactions that read and then write need no retry', async () => {
+  const raw = await bank();
+  const db = new PatientClient({ adapter: new PrismaDebros(Promise.resolve(raw)) });
+  const where = { id: 2 };
+  await addAtOnce(raw, () => db.$transaction(async (tx) => {
+    const { money } = await tx.account.findUnique({ where });
+    await tx.account.update({ where, data: { money: money + 1 } });
+  }));
+});
+
+test('"database is locked" is P1008', () => bank.whileLocked((hasty) => {
+  const db = new PatientClient({ adapter: new PrismaDebros(hasty) });
+  return assert.rejects(db.account.deleteMany(), { code: 'P1008' });
+}));
+
 test('a conflict of a statement or of the commit runs the transaction again', async () => {
-  const [db, raw] = await open();
+  const [db, raw] = await open({ mode: 'optimistic' });
   const add = ({ early, late } = {}) => db.$transaction(async (tx) => {
     const { money } = await tx.account.findFirst();
     await early?.();

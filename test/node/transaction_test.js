@@ -50,9 +50,9 @@ test('attempts are limited, and a hidden insert id needs only one', async () => 
     await tx.exec('INSERT INTO account(money) VALUES (1)');
     await db.exec('INSERT INTO account(money) VALUES (2)');
   };
-  await assert.rejects(db.transaction(work, { attempts: 3 }), ConflictError);
+  await assert.rejects(db.transaction(work, { attempts: 2 }), ConflictError);
   await db.transaction(work, { insertId: false });
-  assert.equal(runs, 4);
+  assert.equal(runs, 3);
   await assert.rejects(retryOnConflict(work, { attempts: NaN }), RangeError);
 });
 
@@ -63,6 +63,37 @@ test('the conflict of a key does not repeat the function', async () => {
   let runs = 0;
   await assert.rejects(db.transaction(() => db.kv.cas('a', old, `${runs++}`)), ConflictError);
   assert.equal(runs, 1);
+});
+
+test('close() lets open transactions finish', async (t) => {
+  const db = await bank();
+  const own = await bank.connect(t);
+  const tx = await own.ns(db.name).begin();
+  let closing;
+  await own.ns(db.name).transaction(async (other) => {
+    const money = await other.queryValue('SELECT money FROM account WHERE id = 2');
+    if (closing === undefined) {
+      closing = own.close({ timeout: Infinity });
+      await db.exec('UPDATE account SET money = 10 WHERE id = 2'); // a second attempt follows
+    }
+    await other.exec('UPDATE account SET money = ? WHERE id = 2', [money + 1]);
+  });
+  await moneyOf(db); // the connection is idle meanwhile
+  await tx.exec('UPDATE account SET money = 1 WHERE id = 1');
+  await tx.commit();
+  await closing;
+  assert.deepEqual(await moneyOf(db), [1, 11]);
+});
+
+test('close() does not wait for ever', async (t) => {
+  const db = await bank();
+  const own = await bank.connect(t);
+  const tx = await own.ns(db.name).begin();
+  await tx.exec('DELETE FROM account');
+  await assert.rejects(own.close({ timeout: -1 }), RangeError);
+  await own.close({ timeout: 10 });
+  await assert.rejects(tx.commit(), StateError);
+  assert.deepEqual(await moneyOf(db), [100, 0]);
 });
 
 test('a read-only transaction sees one state', async () => {

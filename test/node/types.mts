@@ -10,6 +10,8 @@ export async function use(): Promise<void> {
   const cell: Value = (await db.query('SELECT 1 AS one'))[0].one;
   const id: number | bigint = (await db.transaction(['SELECT 1', ['SELECT ?', [1]]]))[0].lastInsertId;
   const n: number | undefined = await db.transaction((tx) => tx.queryValue<number>('SELECT 1'), { attempts: 2 });
+  await db.transaction((tx) => tx.query('SELECT 1', [], { forUpdate: true }), { mode: 'deferred' });
+  Math.max(...(await db.status()).leases.map((lease) => lease.waiting));
   await using tx = await db.begin({ readOnly: true });
   (await tx.run('SELECT ?', [n ?? 0], { arrays: true })).rows[0].slice();
   const value: Buffer | undefined = await db.kv.get('a');

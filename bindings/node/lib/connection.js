@@ -166,9 +166,9 @@ class Connection extends Namespace {
     return this.#link.request('cancelInvite', [token], options);
   }
 
-  /** Waits up to three seconds for pending requests, then closes. You can call it twice. */
-  close() {
-    return this.#link.close();
+  /** Waits a limited time for requests and transactions, then closes. You can call it twice. */
+  close(options) {
+    return this.#link.close(options?.timeout);
   }
 
   async [Symbol.asyncDispose]() {

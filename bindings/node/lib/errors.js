@@ -30,6 +30,8 @@ const Reason = Object.freeze({
   LEADER_CHANGED: 1000023,
 });
 
+const SQLITE_BUSY = 5;
+
 /** An operation failed. The message says why and what to do; `code` is the name in debros.h. */
 class DebrosError extends Error {
   constructor(message, code, reason = 0) {
@@ -40,6 +42,9 @@ class DebrosError extends Error {
 
   /** The extended result code of SQLite; 0: it is not an error of SQLite. */
   get sqliteCode() {
+    if (this.reason === Reason.LOCKED) {
+      return SQLITE_BUSY;
+    }
     return this.reason < Reason.RESULT_LOST ? this.reason : 0;
   }
 }

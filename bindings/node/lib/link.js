@@ -12,7 +12,9 @@ const AT_ONCE = 1024; // answers and events in one turn of the loop
 const ON_ITS_WAY = 1; // a status of blocking calls: no answer yet
 const MAX_PENDING = 4096; // the library's default limit
 const NO_DEADLINE = 2 ** 32 - 2; // DEBROS_NO_DEADLINE of the library
-const LEAVE_MS = 3000; // limit for waiting requests when the connection is closed
+const LEAVE_MS = 3000; // how long close() waits for requests and transactions
+const WEIGHT = 16 << 20; // of a link for the garbage collector, which then runs after a few
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function copyOf(value) {
   if (Array.isArray(value)) {
@@ -28,21 +30,36 @@ function copyOf(value) {
   return value instanceof Date ? new Date(value) : value;
 }
 
+// A client that the program cannot reach any more is closed: a hot reload leaves one behind each
+// time. So its socket refers to it weakly, and it is in this set while answers or events can come.
+const inUse = new Set();
+const forgotten = new FinalizationRegistry(({ socket, connection }) => {
+  socket.destroy();
+  connection.destroy();
+  native.countMemory(-WEIGHT);
+});
+
 class Link {
+  #isClient;
   #native;
   #socket;
   #waiting = []; // by the number of the request
   #underWay = 0;
   #mostUnderWay; // half of the library's limit, because others need requests too
+  #mostWithFirst; // the same with those that go first: three quarters
   #queue = new Set(); // requests that were not submitted yet
+  #firstQueue = new Set(); // the same for those that go first
+  #works = 0; // see beginWork()
   #whenIdle = () => {};
   #holds = 0;
   #subscriptions = new Map();
   #lastSubscription = 0;
   #closing = null;
+  #isStopping = false; // close() has ended its wait
 
   constructor(config) {
     this.#mostUnderWay = Math.ceil((config.maxPending || MAX_PENDING) / 2);
+    this.#mostWithFirst = Math.ceil((config.maxPending || MAX_PENDING) * 3 / 4);
     try {
       this.#native = new native.Connection(config);
     } catch (error) {
@@ -51,9 +68,24 @@ class Link {
     this.#socket = new net.Socket({
       fd: this.#native.eventFd(),
       writable: false,
-      onread: { buffer: Buffer.alloc(16), callback: () => this.#drain() },
+      onread: { buffer: Buffer.alloc(16), callback: Link.#drainer(new WeakRef(this)) },
     });
     this.#socket.unref();
+    this.#isClient = config.client;
+    forgotten.register(this, { socket: this.#socket, connection: this.#native }, this);
+    native.countMemory(WEIGHT);
+  }
+
+  static #drainer(weak) {
+    return () => {
+      const link = weak.deref();
+      return link !== undefined && link.#drain();
+    };
+  }
+
+  #noteUse() {
+    const isUsed = !this.#isClient || this.#holds > 0 || this.#subscriptions.size > 0;
+    inUse[isUsed && !this.#socket.destroyed ? 'add' : 'delete'](this);
   }
 
   /** Creates a link after its node or client has started. */
@@ -72,9 +104,9 @@ class Link {
    * Calls a method of the compiled part. `read` converts the answer to the result. options.signal
    * cancels the request; a write may still be applied.
    */
-  async request(method, args, options, read) {
+  async request(method, args, options, read, queue = this.#queue) {
     try {
-      return await this.#send(method, args, options, read);
+      return await this.#send(method, args, options, read, queue);
     } catch (error) {
       if (error instanceof classes.DebrosError) {
         Error.captureStackTrace(error, this.request); // the caller's stack, not that of drain()
@@ -83,12 +115,22 @@ class Link {
     }
   }
 
-  #send(method, args, { signal, timeout = 0 } = {}, read) {
+  /** For the holder of a lease. The requests under way may all wait for it, so it goes first. */
+  requestFirst(method, args, options) {
+    return this.request(method, args, options, undefined, this.#firstQueue);
+  }
+
+  #hasRoom(queue) {
+    return this.#underWay < (queue === this.#queue ? this.#mostUnderWay : this.#mostWithFirst);
+  }
+
+  #send(method, args, { signal, timeout = 0 } = {}, read, queue) {
     signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
-      const request = { method, args, timeout, read, signal, resolve, reject, abort: undefined };
-      const isFull = this.#underWay >= this.#mostUnderWay || this.#queue.size > 0;
-      if (!isFull || this.#closing !== null) { // after stop the library refuses requests
+      const request =
+        { method, args, timeout, read, queue, signal, resolve, reject, abort: undefined };
+      // After stop the library refuses requests.
+      if ((queue.size === 0 && this.#hasRoom(queue)) || this.#isStopping) {
         this.#begin(request);
       } else {
         this.#enqueue(request);
@@ -126,43 +168,60 @@ class Link {
       };
       onAbort(signal, request.abort);
     }
-    this.#queue.add(request);
+    request.queue.add(request);
     this.hold();
   }
 
   #dequeue(request) {
-    this.#queue.delete(request);
+    request.queue.delete(request);
     offAbort(request.signal, request.abort);
     this.release();
   }
 
+  /** Until endWork(), more requests will follow, and close() waits for them. */
+  beginWork() {
+    this.#works++;
+  }
+
+  endWork() {
+    this.#works--;
+    this.#tellIdle();
+  }
+
+  get #isIdle() {
+    return this.#underWay + this.#works + this.#queue.size + this.#firstQueue.size === 0;
+  }
+
   #tellIdle() {
-    if (this.#queue.size === 0 && this.#underWay === 0) {
+    if (this.#isIdle) {
       this.#whenIdle();
     }
   }
 
   /** Waits a limited time for the requests. Those that have not begun by then are canceled. */
-  async #finishRequests() {
-    if (this.#queue.size > 0 || this.#underWay > 0) {
+  async #finishRequests(timeout) {
+    if (!this.#isIdle) {
       await new Promise((resolve) => {
-        const timer = setTimeout(resolve, LEAVE_MS);
+        const timer = setTimeout(resolve, Math.min(timeout, MAX_TIMER_MS));
         this.#whenIdle = () => resolve(clearTimeout(timer));
       });
     }
-    for (const request of this.#queue) {
+    this.#isStopping = true;
+    for (const request of [...this.#firstQueue, ...this.#queue]) {
       this.#dequeue(request);
       request.reject(new classes.CanceledError('the connection was closed', 'ECANCELED'));
     }
   }
 
   #beginQueued() {
-    for (const request of this.#queue) {
-      if (this.#underWay >= this.#mostUnderWay) {
-        break;
+    for (const queue of [this.#firstQueue, this.#queue]) {
+      for (const request of queue) {
+        if (!this.#hasRoom(queue)) {
+          break;
+        }
+        this.#dequeue(request);
+        this.#begin(request);
       }
-      this.#dequeue(request);
-      this.#begin(request);
     }
     this.#tellIdle(); // the library may have refused the last ones
   }
@@ -213,11 +272,13 @@ class Link {
   /** Creates a subscription. `told` is called with the type and the content of each event. */
   listen(told) {
     this.#subscriptions.set(++this.#lastSubscription, told);
+    this.#noteUse();
     return this.#lastSubscription;
   }
 
   unlisten(subscription) {
     this.#subscriptions.delete(subscription);
+    this.#noteUse();
   }
 
   closeFeed(feed) {
@@ -228,28 +289,34 @@ class Link {
   hold() {
     if (this.#holds++ === 0) {
       this.#socket.ref();
+      this.#noteUse();
     }
   }
 
   release() {
     if (--this.#holds === 0) {
       this.#socket.unref();
+      this.#noteUse();
     }
   }
 
-  get isClosing() {
-    return this.#closing !== null;
+  /** close() does not wait any more. */
+  get isStopping() {
+    return this.#isStopping;
   }
 
-  /** Waits up to three seconds for pending requests, then closes. */
-  close() {
-    this.#closing ??= this.#leave();
+  /** Waits up to `timeout` for requests and transactions, then closes. */
+  close(timeout = LEAVE_MS) {
+    if (typeof timeout !== 'number' || !(timeout >= 0)) {
+      return Promise.reject(new RangeError(`timeout must be milliseconds, not ${timeout}`));
+    }
+    this.#closing ??= this.#leave(timeout);
     return this.#closing;
   }
 
-  async #leave() {
+  async #leave(timeout) {
     try {
-      await this.#finishRequests();
+      await this.#finishRequests(timeout);
       if (this.#native.hasLocks()) {
         await this.apart('releaseLocks', []);
       }
@@ -264,7 +331,11 @@ class Link {
   }
 
   destroy() {
+    if (forgotten.unregister(this)) {
+      native.countMemory(-WEIGHT);
+    }
     this.#socket.destroy();
+    this.#noteUse();
     this.#tell(this.#native.destroy());
   }
 

@@ -52,15 +52,18 @@ class Lock {
 
   async #letGo() {
     clearInterval(this.#timer);
-    if (this.#link.isClosing) {
+    if (this.#link.isStopping) {
       await this.#link.close(); // this releases the lock
-    } else if (!await this.#link.apart('releaseLock', [this.#lock])) {
+      return;
+    }
+    this.#link.beginWork();
+    if (!await this.#link.apart('releaseLock', [this.#lock]).finally(() => this.#link.endWork())) {
       throw this.#lose();
     }
   }
 
   #look() {
-    if (this.#link.isClosing) {
+    if (this.#link.isStopping) {
       clearInterval(this.#timer);
     } else if (this.#link.ask('lockIsLost', this.#lock)) {
       clearInterval(this.#timer);

@@ -1,11 +1,15 @@
 'use strict';
 // Runs a transaction again after a conflict.
 
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { setTimeout: sleep } = require('node:timers/promises');
 
 const ATTEMPTS = 50;
 const MAX_PAUSE_MS = 256;
 const MAX_CAUSES = 8; // a chain of causes can be a circle
+
+// Query builders begin the transaction, and have no argument for the number of the attempt.
+const running = new AsyncLocalStorage();
 
 /** Query builders wrap our error in one of their own. */
 function isConflict(error) {
@@ -18,6 +22,7 @@ function isConflict(error) {
   return false;
 }
 
+/** Calls `work` with the number of the attempt, from 1. */
 async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
   if (!Number.isInteger(attempts) || attempts < 1) {
     throw new RangeError(`attempts must be a whole number from 1, not ${attempts}`);
@@ -25,7 +30,7 @@ async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
   for (let attempt = 1; ; attempt++) {
     signal?.throwIfAborted();
     try {
-      return await work();
+      return await work(attempt);
     } catch (error) {
       if (attempt === attempts || !isRepeatable(error)) {
         throw error;
@@ -36,6 +41,20 @@ async function retry(work, { attempts = ATTEMPTS, signal } = {}, isRepeatable) {
   }
 }
 
-const retryOnConflict = (work, options) => retry(work, options, isConflict);
+function retryOnConflict(work, options) {
+  return retry((attempt) => {
+    const scope = { attempt };
+    return running.run(scope, async () => {
+      try {
+        return await work();
+      } finally {
+        scope.attempt = 0; // for timers and callbacks that `work` has left behind
+      }
+    });
+  }, options, isConflict);
+}
 
-module.exports = { retry, retryOnConflict };
+/** The attempt of the retryOnConflict() around the caller; 0: there is none. */
+const currentAttempt = () => running.getStore()?.attempt ?? 0;
+
+module.exports = { currentAttempt, retry, retryOnConflict };

@@ -115,7 +115,7 @@ class Subscription {
       return;
     }
     if (type === CLOSED) {
-      this.#finish(what[0] === 0 || this.#link.isClosing ? undefined : makeError(...what));
+      this.#finish(what[0] === 0 || this.#link.isStopping ? undefined : makeError(...what));
     } else if (this.#overflow !== 'listAgain' && (type === GAP || type === DROPPED)) {
       this.#queue.miss(what);
     } else if (this.#overflow !== 'listAgain' && type === REFUSED) {

@@ -5,10 +5,26 @@ export interface StatementOptions extends CallOptions {
   insertId?: boolean;
 }
 
+export interface ReadOptions extends CallOptions {
+  /** Takes the lease first, and sees the newest state, like SELECT FOR UPDATE. */
+  forUpdate?: boolean;
+}
+
+/**
+ * When a transaction takes the lease on the writer, so that other writes wait for it.
+ * - optimistic: never, except for a call with `forUpdate`.
+ * - deferred: at its first write. Its reads before that can conflict.
+ * - immediate: at its first statement.
+ * - read committed: at its first write. Its reads before that are outside the transaction.
+ */
+export type TransactionMode = 'optimistic' | 'deferred' | 'immediate' | 'read committed';
+
 /** `signal`, `timeout` and `insertId` are the defaults of each call of the transaction. */
 export interface TransactionOptions extends StatementOptions {
   /** All reads see one state. A write gets an AccessError. */
   readOnly?: boolean;
+  /** Default: optimistic. A form that retries makes this and deferred immediate from its third attempt. */
+  mode?: TransactionMode;
 }
 
 export interface RetryOptions {
@@ -23,17 +39,17 @@ export interface RetryOptions {
  */
 export class Transaction {
   private constructor();
-  run(sql: string, params: Params | undefined, options: StatementOptions & { arrays: true }): Promise<ArrayResult>;
+  run(sql: string, params: Params | undefined, options: StatementOptions & ReadOptions & { arrays: true }): Promise<ArrayResult>;
   /** Runs a statement that reads or writes. After an SqlError the transaction goes on. */
-  run<T = Row>(sql: string, params?: Params, options?: StatementOptions): Promise<Result<T>>;
+  run<T = Row>(sql: string, params?: Params, options?: StatementOptions & ReadOptions): Promise<Result<T>>;
   /** Another name of run(). */
-  exec<T = Row>(sql: string, params?: Params, options?: StatementOptions): Promise<Result<T>>;
+  exec<T = Row>(sql: string, params?: Params, options?: StatementOptions & ReadOptions): Promise<Result<T>>;
   /** Runs statements in one request, until one fails. Those before it keep their effect. */
-  batch(statements: readonly Statement[], options?: StatementOptions): Promise<Result[]>;
-  query<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<T[]>;
-  queryOne<T = Row>(sql: string, params?: Params, options?: CallOptions): Promise<T | undefined>;
-  queryValue<T = Value>(sql: string, params?: Params, options?: CallOptions): Promise<T | undefined>;
-  table(sql: string, params?: Params, options?: CallOptions): Promise<Table>;
+  batch(statements: readonly Statement[], options?: StatementOptions & ReadOptions): Promise<Result[]>;
+  query<T = Row>(sql: string, params?: Params, options?: ReadOptions): Promise<T[]>;
+  queryOne<T = Row>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
+  queryValue<T = Value>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
+  table(sql: string, params?: Params, options?: ReadOptions): Promise<Table>;
   /** Returns the log index. The transaction also ends after an error. */
   commit(options?: CallOptions): Promise<number>;
   /** It never fails, and does nothing after commit(). */
@@ -43,6 +59,7 @@ export class Transaction {
 
 /**
  * Calls `work` again, after a random pause, while it fails with a ConflictError or with an error
- * whose `cause` is one. Use it around a transaction of Drizzle, Kysely, Knex or Prisma.
+ * whose `cause` is one. Use it around a transaction of Drizzle, Kysely, Knex or Prisma: it is
+ * then optimistic, and takes the lease only from the third attempt.
  */
 export function retryOnConflict<T>(work: () => T | PromiseLike<T>, options?: RetryOptions): Promise<T>;

@@ -3,11 +3,20 @@
 
 const { classes } = require('./errors');
 const { copyOf } = require('./link');
+const { checkMode, flagOf, modeOfAttempt } = require('./modes');
 const { flatten } = require('./params');
-const { retry } = require('./retry');
+const { currentAttempt, retry } = require('./retry');
 const { resultReader, toObjects, toTable } = require('./rows');
 
 const ignore = () => {};
+
+const SELECT = /^\s*(\/\*\w+\*\/\s*)?select\b/i;
+
+/** Whether a call can take the lease. It is better to say yes too often. */
+function mayTakeLease(mode, texts, forUpdate) {
+  return forUpdate || mode === 'immediate'
+    || (mode !== 'optimistic' && !texts.every((sql) => SELECT.test(sql)));
+}
 
 class Transaction {
   #link;
@@ -16,25 +25,38 @@ class Transaction {
   #last; // a promise for the end of the last call; undefined: no call is running
   #isOpen = true;
   #hasConflict = false;
+  #mode;
+  #mayHoldLease = false; // then others wait for its calls
 
-  constructor(link, id, defaults) {
+  constructor(link, id, mode, defaults) {
     this.#link = link;
     this.#id = id;
+    this.#mode = mode;
     this.#defaults = defaults;
   }
 
-  static async begin(link, ns, { readOnly = false, signal, timeout, insertId } = {}) {
+  static async begin(link, ns, options = {}, attempt = 1) {
+    const { readOnly, signal, timeout, insertId } = options;
+    const chosen = modeOfAttempt(checkMode(options.mode), Math.max(attempt, currentAttempt()));
+    const mode = readOnly ? 'optimistic' : chosen;
     signal?.throwIfAborted();
-    const id = await link.request('txBegin', [ns, Boolean(readOnly)], { timeout });
-    return new Transaction(link, id, { signal, timeout, insertId });
+    link.beginWork();
+    try {
+      const id = await link.request('txBegin', [ns, flagOf(mode, readOnly)], { timeout });
+      return new Transaction(link, id, mode, { signal, timeout, insertId });
+    } catch (error) {
+      link.endWork();
+      throw error;
+    }
   }
 
   /** Runs `work` and commits. Only a conflict of this transaction repeats it, not one of a key. */
   static around(link, ns, work, options) {
     let tx;
-    return retry(async () => {
+    link.beginWork(); // also for the pauses between attempts
+    return retry(async (attempt) => {
       tx = undefined;
-      tx = await Transaction.begin(link, ns, options);
+      tx = await Transaction.begin(link, ns, options, attempt);
       try {
         const result = await work(tx);
         if (tx.#isOpen) {
@@ -44,7 +66,7 @@ class Transaction {
       } finally {
         await tx.rollback();
       }
-    }, options, () => tx?.#hasConflict);
+    }, options, () => tx?.#hasConflict).finally(() => link.endWork());
   }
 
   async run(sql, params, options) {
@@ -83,6 +105,8 @@ class Transaction {
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
+    } finally {
+      this.#link.endWork();
     }
   }
 
@@ -90,6 +114,7 @@ class Transaction {
     if (this.#isOpen) {
       this.#isOpen = false;
       await this.#release();
+      this.#link.endWork();
     }
   }
 
@@ -99,17 +124,25 @@ class Transaction {
 
   /** An error does not matter: without a commit, the transaction has no effect. */
   #release() {
-    return this.#link.request('txRollback', [this.#id]).catch(ignore);
+    return this.#request('txRollback', []).catch(ignore);
   }
 
   #run(statements, options) {
     this.#checkOpen();
     const insertId = options?.insertId ?? this.#defaults.insertId ?? true;
-    return this.#call('txRun', [flatten(statements), Boolean(insertId)], options);
+    const forUpdate = Boolean(options?.forUpdate);
+    const flat = flatten(statements);
+    const takesLease = mayTakeLease(this.#mode, flat.filter((_, i) => i % 2 === 0), forUpdate);
+    return this.#call('txRun', [flat, Boolean(insertId), forUpdate], options, takesLease);
+  }
+
+  #request(method, args, options) {
+    const request = this.#mayHoldLease ? 'requestFirst' : 'request';
+    return this.#link[request](method, [this.#id, ...args], options);
   }
 
   /** The library takes one call at a time, so a call waits for the one before it. */
-  async #call(method, args, options) {
+  async #call(method, args, options, takesLease = false) {
     const { signal = this.#defaults.signal, timeout = this.#defaults.timeout } = options ?? {};
     const before = this.#last;
     const kept = before ? copyOf(args) : args; // the caller may change them meanwhile
@@ -120,11 +153,12 @@ class Transaction {
       if (before) {
         await before;
       }
-      return await this.#link.request(method, [this.#id, ...kept], { signal, timeout });
+      return await this.#request(method, kept, { signal, timeout });
     } catch (error) {
       this.#hasConflict ||= error?.code === 'ECONFLICT';
       throw error;
     } finally {
+      this.#mayHoldLease ||= takesLease;
       if (this.#last === ended) {
         this.#last = undefined;
       }

@@ -31,6 +31,12 @@ inline std::string error_text(int status)
     return debros_strerror(status);
 }
 
+// Tells the garbage collector that objects hold so much more memory outside its heap.
+inline void count_memory(std::int64_t bytes, napi_env env)
+{
+    Napi::MemoryManagement::AdjustExternalMemory(env, bytes);
+}
+
 // Creates a cluster in a new folder.
 inline void init(const debros::Config &config)
 {
@@ -206,18 +212,19 @@ class Connection
         awaited_.erase(feed);
     }
 
-    // The answer is the transaction for the three calls below.
-    std::uint32_t tx_begin(std::uint32_t ms, const std::string &ns, bool read_only)
+    // The answer is the transaction for the three calls below. `mode` is a TxMode.
+    std::uint32_t tx_begin(std::uint32_t ms, const std::string &ns, std::uint32_t mode)
     {
-        auto mode = read_only ? debros::TxMode::read_only : debros::TxMode::read_write;
-        return begin(node().ns(ns).sql().begin(mode), ms);
+        return begin(node().ns(ns).sql().begin(static_cast<debros::TxMode>(mode)), ms);
     }
     std::uint32_t tx_run(std::uint32_t ms, std::uint64_t tx,
-                         std::vector<debros::Statement> statements, bool insert_id)
+                         std::vector<debros::Statement> statements, bool insert_id,
+                         bool for_update)
     {
         auto id = insert_id ? debros::InsertId::wanted : debros::InsertId::hidden;
-        return begin(debros::TxRef(node().handle(), tx).run(std::move(statements), id),
-                     ms);
+        auto lease = for_update ? debros::ForUpdate::yes : debros::ForUpdate::no;
+        return begin(
+            debros::TxRef(node().handle(), tx).run(std::move(statements), id, lease), ms);
     }
     std::uint32_t tx_commit(std::uint32_t ms, std::uint64_t tx)
     {

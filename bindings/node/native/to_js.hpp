@@ -102,6 +102,7 @@ Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
 Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
 Napi::Value to_js(Napi::Env env, const debros::Token &token);
 Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns);
+Napi::Value to_js(Napi::Env env, const debros::Lease &lease);
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
 {
@@ -354,6 +355,12 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
 
 // ---- The network ----------------------------------------------------------------
 
+inline Napi::Value to_js(Napi::Env env, const debros::Lease &lease)
+{
+    return Object(env)("namespace", lease.ns)("holder", lease.holder)("held", lease.held)(
+        "waiting", lease.n_waiting);
+}
+
 inline Napi::Value to_js(Napi::Env env, const debros::Status &s)
 {
     Object object(env);
@@ -367,7 +374,9 @@ inline Napi::Value to_js(Napi::Env env, const debros::Status &s)
     object("receivingBytes", s.receiving_bytes)("receivingTotal", s.receiving_total);
     object("sendingBytes", s.sending_bytes)("sendingTotal", s.sending_total);
     object("knownPeers", s.known_peers)("buckets", s.buckets);
-    object("sqliteVersion", s.sqlite_version);
+    object("sqliteVersion", s.sqlite_version)("leases", s.leases);
+    object("leasesLostIdle", s.leases_lost_idle);
+    object("leasesLostDisconnected", s.leases_lost_disconnected);
     return object("values", s.values)("providers", s.providers);
 }
 

@@ -26,8 +26,10 @@ new Kysely({ dialect: new DebrosDialect({ database: database.ns('a'), insertId: 
 new DebrosDialect({ database: 'a' });
 
 knex({ ...knexConfig(database), debug: true });
+knexConfig(connect('a'), { mode: 'read committed' });
+await migrate(drizzle(connect('a'), { mode: 'deferred' }), { migrationsFolder: 'a' });
 // @ts-expect-error
-knexConfig(connect('a'));
+knexConfig(database, { mode: 'exclusive' });
 
 const adapter = await new PrismaDebros(database, { timestampFormat: 'unixepoch-ms' }).connect();
 // @ts-expect-error

@@ -3,7 +3,7 @@
 // and one for `require`. `orm` has those of the program, so that `instanceof` works there.
 
 const { retryOnConflict } = require('../retry');
-const { checkDatabase, strict } = require('./database');
+const { asSqlite, checkDatabase, checkMode, modeFor, strict, withDatabase } = require('./database');
 
 // In a transaction, an id that the program could read would conflict with each other INSERT.
 const OPTIONS = { arrays: true, insertId: false };
@@ -22,7 +22,7 @@ const isMapped = (prepared) => Boolean(prepared.fields || prepared.customResultM
 
 const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   static [orm.entityKind] = 'DebrosSession';
-  #target; // a namespace or a transaction
+  #target; // a namespace, a promise for one, or a transaction
   #options;
 
   constructor(target, dialect, schema, options) {
@@ -31,10 +31,14 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     this.#options = options;
   }
 
+  #call(method, ...args) {
+    return withDatabase(this.#target, (target) => target[method](...args)).catch(asSqlite);
+  }
+
   prepareQuery(...args) {
     const prepared = super.prepareQuery(...args);
     prepared.client = async (sql, params, method) =>
-      toAnswer(await this.#target.run(strict(sql), params, OPTIONS), method, isMapped(prepared));
+      toAnswer(await this.#call('run', strict(sql), params, OPTIONS), method, isMapped(prepared));
     if (this.#options.isTransaction && prepared.queryMetadata?.type === 'select') {
       prepared.cache = undefined; // a transaction finds conflicts only in what it has read itself
     }
@@ -45,7 +49,7 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     const prepared = queries.map((query) => query._prepare());
     const built = prepared.map((one) => one.getQuery());
     built.forEach(({ sql, params }) => this.logger.logQuery(sql, params));
-    const results = await this.#target.transaction(
+    const results = await this.#call('transaction',
       built.map(({ sql, params }) => [strict(sql), params]), OPTIONS);
     return prepared.map((one, i) =>
       one.mapResult(toAnswer(results[i], built[i].method, isMapped(one)), true));
@@ -55,12 +59,13 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     return rows;
   }
 
-  transaction(work, { accessMode, timeout } = {}) {
+  transaction(work, { accessMode, behavior, timeout } = {}) {
     const { dialect, schema } = this;
-    return this.#target.transaction((tx) => {
+    const mode = behavior === 'exclusive' ? 'immediate' : behavior ?? modeFor(this.#options.mode);
+    return this.#call('transaction', (tx) => {
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
       return work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
-    }, { readOnly: accessMode === 'read only', attempts: 1, timeout });
+    }, { readOnly: accessMode === 'read only', mode, attempts: 1, timeout });
   }
 };
 
@@ -73,11 +78,14 @@ function relationsOf(orm, fullSchema) {
 module.exports = (orm) => {
   const Session = sessionClass(orm);
 
-  function drizzle(database, { schema, casing, logger, cache } = {}) {
+  function drizzle(database, { schema, casing, logger, cache, mode } = {}) {
     const dialect = new orm.SQLiteAsyncDialect({ casing });
     const relations = schema && relationsOf(orm, schema);
-    const session = new Session(checkDatabase(database), dialect, relations,
-      { logger: logger === true ? new orm.DefaultLogger() : logger || undefined, cache });
+    const session = new Session(checkDatabase(database), dialect, relations, {
+      logger: logger === true ? new orm.DefaultLogger() : logger || undefined,
+      cache,
+      mode: checkMode(mode),
+    });
     const db = new orm.SqliteRemoteDatabase('async', dialect, session, relations);
     db.$client = database;
     if (cache) {
@@ -91,8 +99,8 @@ module.exports = (orm) => {
     const migrations = orm.readMigrationFiles(config)
       .map((one) => ({ ...one, sql: one.sql.filter((text) => text.trim() !== '') }));
     const timeout = config.migrationTimeout ?? Infinity;
-    await retryOnConflict(
-      () => db.transaction((tx) => db.dialect.migrate(migrations, tx, config), { timeout }));
+    await retryOnConflict(() => db.transaction(
+      (tx) => db.dialect.migrate(migrations, tx, config), { behavior: 'immediate', timeout }));
   }
 
   return { drizzle, migrate };

@@ -1,12 +1,14 @@
 import type { Knex } from 'knex';
-import type { Namespace } from '../../index.js';
+import type { Namespace, TransactionMode } from '../../index.js';
 
 export interface KnexOptions {
+  /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
+  mode?: TransactionMode;
   /** false: insert() returns no id, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
   /** Milliseconds for each statement of a migration; default: no deadline. */
   migrationTimeout?: number;
 }
 
-/** The settings for knex(). `database` is a connection, a node or a namespace. You close it. */
-export function knexConfig(database: Namespace, options?: KnexOptions): Knex.Config;
+/** The settings for knex(). `database` is a connection, a node, a namespace, or a promise for one. You close it. */
+export function knexConfig(database: Namespace | PromiseLike<Namespace>, options?: KnexOptions): Knex.Config;

@@ -3,9 +3,10 @@
 
 const { pipeline } = require('node:stream/promises');
 const SqliteClient = require('knex/lib/dialects/sqlite3');
+const SqliteQueryCompiler = require('knex/lib/dialects/sqlite3/query/sqlite-querycompiler');
 const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
 const KnexTransaction = require('knex/lib/execution/transaction');
-const { checkDatabase, strict } = require('./database');
+const { FOR_UPDATE, asSqlite, checkDatabase, checkMode, modeFor, strict } = require('./database');
 
 const POOL_MAX = 100; // a connection of the pool only remembers its transaction
 
@@ -27,13 +28,26 @@ class Transaction extends KnexTransaction {
   }
 
   begin(connection) {
+    connection.txMode = modeFor(connection.mode, this.isolationLevel);
     return this.query(connection, this.readOnly ? 'BEGIN READ ONLY;' : this.beginning);
+  }
+}
+
+class QueryCompiler extends SqliteQueryCompiler {
+  /** Each kind of lock takes the lease. */
+  lock() {
+    return this.single.lock ? FOR_UPDATE : undefined;
+  }
+
+  /** With the lease, no row is locked by others. */
+  skipLocked() {
+    return '';
   }
 }
 
 async function begin(connection, readOnly) {
   connection.txTimeout = undefined; // of a migration in the transaction: later calls replay it
-  connection.tx = await connection.database.begin({ readOnly });
+  connection.tx = await connection.database.begin({ readOnly, mode: connection.txMode });
 }
 
 function takeTx(connection) {
@@ -108,6 +122,10 @@ class Client extends SqliteClient {
     return new Transaction(this, ...args);
   }
 
+  queryCompiler(...args) {
+    return new QueryCompiler(this, ...args);
+  }
+
   ddl(...args) {
     return new Ddl(this, ...args);
   }
@@ -115,17 +133,20 @@ class Client extends SqliteClient {
   async _query(connection, query) {
     const control = query.method === undefined && CONTROLS.get(query.sql);
     if (control) {
-      await control(connection);
+      await Promise.resolve(control(connection)).catch(asSqlite);
       return query;
     }
     const insertId = connection.insertId && query.method === 'insert' && !query.returning;
     const isLock = query.method === 'update' && MIGRATION_LOCK.test(query.sql);
-    const timeout = timeoutOf(connection, isLock || migrating.has(this.config));
+    const isMigration = isLock || migrating.has(this.config);
+    const timeout = timeoutOf(connection, isMigration);
+    const forUpdate = isMigration || query.sql.includes(FOR_UPDATE);
     if (isLock) {
       migrating.delete(this.config);
     }
     const result = await (connection.tx ?? connection.database)
-      .run(strict(query.sql), toParams(query.bindings), { insertId, timeout });
+      .run(strict(query.sql), toParams(query.bindings), { insertId, forUpdate, timeout })
+      .catch(asSqlite);
     if (isLock && query.bindings[0] === 1 && result.rowsAffected > 0) {
       migrating.add(this.config);
     }
@@ -152,13 +173,14 @@ class Client extends SqliteClient {
   }
 }
 
-function knexConfig(database, { insertId = true, migrationTimeout = Infinity } = {}) {
-  checkDatabase(database);
-  const open = () => ({ database, insertId, migrationTimeout, tx: undefined });
+function knexConfig(database, { insertId = true, migrationTimeout = Infinity, mode } = {}) {
+  const checked = checkDatabase(database);
+  const settings = { insertId, migrationTimeout, mode: checkMode(mode) };
+  const open = async () => ({ ...settings, database: await checked, tx: undefined });
   return {
     client: Client,
     // Knex copies these settings, but not what a function refers to. It warns without a filename.
-    connection: { filename: database.name, open },
+    connection: { filename: database.name ?? 'debros', open },
     useNullAsDefault: true,
   };
 }

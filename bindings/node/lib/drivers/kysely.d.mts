@@ -1,9 +1,11 @@
 import type { DatabaseIntrospector, Dialect, DialectAdapter, Driver, Kysely, QueryCompiler } from 'kysely';
-import type { Namespace } from '../../index.js';
+import type { Namespace, TransactionMode } from '../../index.js';
 
 export interface DebrosDialectConfig {
-  /** A connection, a node or a namespace. You close it. */
-  database: Namespace;
+  /** A connection, a node, a namespace, or a promise for one. You close it. */
+  database: Namespace | PromiseLike<Namespace>;
+  /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
+  mode?: TransactionMode;
   /** false: results have no `insertId`, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
   /** Milliseconds for each statement of a migration; default: no deadline. */

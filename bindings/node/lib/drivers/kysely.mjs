@@ -1,36 +1,65 @@
 // The dialect for Kysely: see docs/kysely.md. Kysely itself is only an ES module.
 
-import { CompiledQuery, SqliteAdapter, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
+import {
+  CompiledQuery, SqliteAdapter, SqliteDialect, SqliteIntrospector, SqliteQueryCompiler,
+} from 'kysely';
 import errors from '../errors.js';
-import { checkDatabase, strict } from './database.js';
+import { FOR_UPDATE, asSqlite, checkDatabase, checkMode, modeFor, strict } from './database.js';
 
 const { classes } = errors;
 const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
 
 // These pass through executeQuery() like statements, because Kysely logs only that method.
 const BEGIN = CompiledQuery.raw('begin');
-const BEGIN_READ_ONLY = CompiledQuery.raw('begin');
 const COMMIT = CompiledQuery.raw('commit');
 const ROLLBACK = CompiledQuery.raw('rollback');
+
+const LOCKS = ['ForUpdate', 'ForNoKeyUpdate', 'ForShare', 'ForKeyShare'];
+
+class QueryCompiler extends SqliteQueryCompiler {
+  /** Each kind of lock takes the lease. Then no row is locked by others, so none is skipped. */
+  visitSelectModifier(node) {
+    if (LOCKS.includes(node.modifier)) {
+      this.append(FOR_UPDATE);
+    } else if (node.modifier !== 'SkipLocked') {
+      super.visitSelectModifier(node);
+    }
+  }
+}
 
 /** It only remembers its transaction, so there is no pool. */
 class Connection {
   #database;
   #insertId;
+  #mode;
+  #timeout;
+  #txOptions; // of the next BEGIN
   #tx;
-  timeout; // set for the connection of a migrator
 
-  constructor(database, insertId) {
+  constructor(database, insertId, mode) {
     this.#database = database;
     this.#insertId = insertId;
+    this.#mode = mode;
+  }
+
+  serveMigrator(timeout) {
+    this.#mode = 'immediate';
+    this.#timeout = timeout;
+  }
+
+  begin({ accessMode, isolationLevel }) {
+    this.#txOptions =
+      { readOnly: accessMode === 'read only', mode: modeFor(this.#mode, isolationLevel) };
+    return this.executeQuery(BEGIN);
   }
 
   async executeQuery(compiled) {
-    if (compiled === BEGIN || compiled === BEGIN_READ_ONLY) {
-      this.#tx = await this.#database.begin({ readOnly: compiled === BEGIN_READ_ONLY });
+    if (compiled === BEGIN) {
+      this.#tx = await this.#database.begin(this.#txOptions);
     } else if (compiled === COMMIT || compiled === ROLLBACK) {
-      const { timeout } = this;
-      await (compiled === COMMIT ? this.#tx.commit({ timeout }) : this.#tx.rollback());
+      const timeout = this.#timeout;
+      await (compiled === COMMIT ? this.#tx.commit({ timeout }) : this.#tx.rollback())
+        .catch(asSqlite);
       this.#tx = undefined; // after a failed commit, statements fail until the rollback
     } else {
       return this.#run(compiled);
@@ -41,8 +70,9 @@ class Connection {
   async #run({ sql, parameters, query }) {
     const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
       && !query.returning;
-    const result = await (this.#tx ?? this.#database)
-      .run(strict(sql), parameters, { insertId, timeout: this.timeout });
+    const options = { insertId, forUpdate: sql.includes(FOR_UPDATE), timeout: this.#timeout };
+    const result =
+      await (this.#tx ?? this.#database).run(strict(sql), parameters, options).catch(asSqlite);
     if (result.rows.length > 0 || query.kind === 'SelectQueryNode') {
       return { rows: result.rows };
     }
@@ -93,9 +123,9 @@ class Adapter extends SqliteAdapter {
     await before;
     // A migrator does all its work on this connection, and then drops it.
     await db.getExecutor().provideConnection(async (connection) => {
-      connection.timeout = this.#timeout;
+      connection.serveMigrator(this.#timeout);
     });
-    turn.lock = await this.#database.kv.lock(options.lockTable);
+    turn.lock = await (await this.#database).kv.lock(options.lockTable);
   }
 
   /** Kysely also calls it when it did not get the lock. */
@@ -120,12 +150,16 @@ class Introspector extends SqliteIntrospector {
   }
 }
 
-export class DebrosDialect {
+/** Libraries such as better-auth choose their SQL by the class of the dialect. */
+export class DebrosDialect extends SqliteDialect {
   #database;
   #insertId;
   #migrationTimeout;
+  #mode;
 
-  constructor({ database, insertId = true, migrationTimeout = Infinity }) {
+  constructor({ database, insertId = true, migrationTimeout = Infinity, mode }) {
+    super({});
+    this.#mode = checkMode(mode);
     this.#migrationTimeout = migrationTimeout;
     this.#database = checkDatabase(database);
     this.#insertId = insertId;
@@ -138,10 +172,10 @@ export class DebrosDialect {
     return {
       init: async () => {},
       destroy: async () => {}, // the caller owns the database
-      acquireConnection: async () => new Connection(this.#database, this.#insertId),
+      acquireConnection: async () =>
+        new Connection(await this.#database, this.#insertId, this.#mode),
       releaseConnection: async () => {},
-      beginTransaction: (connection, settings) =>
-        connection.executeQuery(settings.accessMode === 'read only' ? BEGIN_READ_ONLY : BEGIN),
+      beginTransaction: (connection, settings) => connection.begin(settings),
       commitTransaction: (connection) => connection.executeQuery(COMMIT),
       rollbackTransaction: (connection) => connection.executeQuery(ROLLBACK),
       savepoint: command('savepoint'),
@@ -151,7 +185,7 @@ export class DebrosDialect {
   }
 
   createQueryCompiler() {
-    return new SqliteQueryCompiler();
+    return new QueryCompiler();
   }
 
   createAdapter() {

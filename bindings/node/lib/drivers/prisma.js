@@ -2,8 +2,8 @@
 // The driver adapter for Prisma: see docs/prisma.md. It stores values in the same form as
 // Prisma's adapter for better-sqlite3, so a loaded SQLite file works.
 
-const { classes } = require('../errors');
-const { checkDatabase, strict } = require('./database');
+const { Reason, classes } = require('../errors');
+const { checkDatabase, checkMode, modeFor, strict } = require('./database');
 
 const OPTIONS = { arrays: true, insertId: false }; // Prisma reads new ids with RETURNING
 
@@ -61,7 +61,10 @@ const KINDS = [
     (column) => ({ kind: 'ColumnNotFound', column })],
 ];
 
-function kindOf({ code, message, sqliteCode }) {
+function kindOf({ code, message, reason, sqliteCode }) {
+  if (reason === Reason.LOCKED) {
+    return { kind: 'SocketTimeout' }; // P1008, as for SQLITE_BUSY
+  }
   if (code === 'ECONFLICT') {
     return { kind: 'TransactionWriteConflict' };
   }
@@ -121,21 +124,26 @@ class PrismaDebros {
   provider = 'sqlite';
   adapterName = 'debros';
   #database;
+  #mode;
   #toTimestamp;
 
-  constructor(database, { timestampFormat = 'iso8601' } = {}) {
+  constructor(database, { timestampFormat = 'iso8601', mode } = {}) {
     if (!Object.hasOwn(TIMESTAMPS, timestampFormat)) {
       throw new RangeError(`timestampFormat is ${timestampFormat}: use iso8601 or unixepoch-ms`);
     }
     this.#database = checkDatabase(database);
+    this.#mode = checkMode(mode);
     this.#toTimestamp = TIMESTAMPS[timestampFormat];
   }
 
   async connect() {
+    const database = await this.#database;
     return {
-      ...queryable(this.#database, this.#toTimestamp),
-      startTransaction: async () =>
-        transaction(await this.#database.begin().catch(rethrow), this.#toTimestamp),
+      ...queryable(database, this.#toTimestamp),
+      startTransaction: async (isolationLevel) => {
+        const mode = modeFor(this.#mode, isolationLevel);
+        return transaction(await database.begin({ mode }).catch(rethrow), this.#toTimestamp);
+      },
       executeScript: () => Promise.reject(new Error('apply scripts with "debros migrate"')),
       dispose: async () => {}, // the caller owns the database
     };

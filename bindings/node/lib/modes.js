@@ -1,0 +1,25 @@
+'use strict';
+// When a transaction takes the lease on the writer: see docs/transactions.md.
+
+// debros_tx_flag
+const READ_ONLY = 1;
+const MODES = { 'optimistic': 0, 'deferred': 4, 'immediate': 8, 'read committed': 16 };
+
+const FIRST_ATTEMPT_WITH_LEASE = 3;
+
+function checkMode(mode) {
+  if (mode !== undefined && !Object.hasOwn(MODES, mode)) {
+    throw new TypeError(`there is no mode '${mode}'; there are: ${Object.keys(MODES).join(', ')}`);
+  }
+  return mode;
+}
+
+/** Two conflicts show that others write the same rows. With the lease there is no third one. */
+function modeOfAttempt(mode = 'optimistic', attempt = 1) {
+  const checksReads = mode === 'optimistic' || mode === 'deferred';
+  return checksReads && attempt >= FIRST_ATTEMPT_WITH_LEASE ? 'immediate' : mode;
+}
+
+const flagOf = (mode, readOnly) => (readOnly ? READ_ONLY : MODES[mode]);
+
+module.exports = { checkMode, flagOf, modeOfAttempt };

@@ -1,0 +1,195 @@
+'use strict';
+// Who takes the lease on the writer, and when.
+const assert = require('node:assert/strict');
+const { test } = require('node:test');
+const { addAtOnce, banks, moneyOf, need, patiently, times } = require('./project');
+
+const { BusyError, ConflictError, Reason, retryOnConflict } = need('debros');
+const { drizzle } = need('debros/drizzle');
+const { knexConfig } = need('debros/knex');
+const { DebrosDialect } = need('debros/kysely');
+const { sql: drizzleSql } = need('drizzle-orm');
+const knex = need('knex');
+const { Kysely, sql: kyselySql } = need('kysely');
+const { Migrator } = need('kysely/migration');
+
+const bank = banks();
+const READ = 'SELECT money FROM account WHERE id = 2';
+const WRITE = 'UPDATE account SET money = money + 1';
+
+// Each makes a function that runs `work` in a transaction.
+const TOOLS = {
+  debros: (database) => (work, options) => database.transaction((tx) => work({
+    run: (text) => tx.query(text),
+    lock: () => tx.query(READ, [], { forUpdate: true }),
+  }), options),
+  Drizzle(database, settings) {
+    const db = drizzle(database, settings);
+    return (work, options) =>
+      db.transaction((tx) => work({ run: (text) => tx.all(drizzleSql.raw(text)) }), options);
+  },
+  Knex(database, settings) {
+    const pool = { idleTimeoutMillis: 1, reapIntervalMillis: 10 }; // so it needs no destroy()
+    const db = knex({ ...knexConfig(database, settings), pool });
+    return (work, options) => db.transaction((tx) => work({
+      run: (text) => tx.raw(text),
+      lock: () => tx.from(tx('account').forUpdate().skipLocked().as('a')).first(),
+    }), options);
+  },
+  Kysely(database, settings) {
+    const db = new Kysely({ dialect: new DebrosDialect({ database, ...settings }) });
+    return (work, { isolationLevel } = {}) => {
+      const plain = db.transaction();
+      return (isolationLevel ? plain.setIsolationLevel(isolationLevel) : plain).execute((tx) =>
+        work({
+          run: async (text) => (await kyselySql.raw(text).execute(tx)).rows,
+          lock: () => tx.selectFrom('account').selectAll().forUpdate().skipLocked().execute(),
+        }));
+    };
+  },
+};
+const DRIVERS = ['Drizzle', 'Knex', 'Kysely'];
+
+/** The first step of a transaction after which it holds the lease. */
+async function leasedAt(database, transaction, options, steps = ['read', 'write']) {
+  return transaction(async (tx) => {
+    for (const step of steps) {
+      await (step === 'lock' ? tx.lock() : tx.run(step === 'read' ? READ : WRITE));
+      if (await bank.leaseOf(database)) {
+        return step;
+      }
+    }
+    return 'never';
+  }, options);
+}
+
+const COMMITTED = { mode: 'read committed' };
+const CASES = [ // the tool, the options of its driver and of the transaction
+  ['debros', {}, {}, 'never'],
+  ['debros', {}, { mode: 'deferred' }, 'write'],
+  ['debros', {}, { mode: 'immediate' }, 'read'],
+  ['debros', {}, COMMITTED, 'write'],
+  ['Drizzle', {}, { behavior: 'deferred' }, 'write'],
+  ['Drizzle', { mode: 'optimistic' }, { behavior: 'immediate' }, 'read'],
+  ['Drizzle', { mode: 'optimistic' }, { behavior: 'exclusive' }, 'read'],
+  ...DRIVERS.flatMap((tool) => [
+    [tool, {}, {}, 'read'],
+    [tool, { mode: 'optimistic' }, {}, 'never']]),
+  ...['Knex', 'Kysely'].flatMap((tool) => [
+    [tool, {}, { isolationLevel: 'read committed' }, 'read'],
+    [tool, COMMITTED, { isolationLevel: 'read committed' }, 'write'],
+    [tool, COMMITTED, { isolationLevel: 'repeatable read' }, 'read']]),
+];
+
+for (const [tool, settings, options, expected] of CASES) {
+  test(`${tool} ${JSON.stringify([settings, options])}: ${expected}`, async () => {
+    const db = await bank();
+    assert.equal(await leasedAt(db, TOOLS[tool](db, settings), options), expected);
+  });
+}
+
+for (const tool of ['debros', 'Knex', 'Kysely']) {
+  test(`${tool}: FOR UPDATE takes the lease`, async () => {
+    const db = await bank();
+    const transaction = TOOLS[tool](db, { mode: 'optimistic' });
+    assert.equal(await leasedAt(db, transaction, {}, ['read', 'lock']), 'lock');
+  });
+}
+
+for (const tool of DRIVERS) {
+  test(`${tool}: transactions that read and then write need no retry`, async () => {
+    const db = await bank();
+    const transaction = TOOLS[tool](Promise.resolve(db));
+    await addAtOnce(db, () => transaction(async (tx) => {
+      const [{ money }] = await tx.run(READ);
+      await tx.run(`UPDATE account SET money = ${money + 1} WHERE id = 2`);
+    }));
+  });
+
+  test(`${tool}: retryOnConflict() takes the lease from the third attempt`, async () => {
+    const db = await bank();
+    const transaction = TOOLS[tool](db);
+    const seen = [];
+    await retryOnConflict(async () => {
+      if (seen.push(await leasedAt(db, transaction)) < 3) {
+        throw new ConflictError('again', 'ECONFLICT');
+      }
+    });
+    assert.deepEqual(seen, ['never', 'never', 'read']);
+  });
+
+  test(`${tool}: "database is locked" has the code of SQLite`, () => bank.whileLocked(
+    (hasty) => assert.rejects(TOOLS[tool](hasty)((tx) => tx.run(WRITE)), (thrown) => {
+      const error = thrown.cause ?? thrown;
+      assert.match(error.message, /database is locked/);
+      return error instanceof BusyError && error.code === 'SQLITE_BUSY';
+    })));
+}
+
+test('the package itself keeps its code for "database is locked"', () => bank.whileLocked(
+  (hasty) => assert.rejects(hasty.exec(WRITE),
+    { code: 'EBUSY', reason: Reason.LOCKED, sqliteCode: 5 })));
+
+test('transaction() takes the lease from the third attempt', async () => {
+  const db = await bank();
+  const leases = [];
+  await db.transaction(async (tx) => {
+    await tx.query(READ);
+    if (leases.push(await bank.leaseOf(db)) < 3) {
+      await db.exec(WRITE);
+    }
+    await tx.exec(WRITE);
+  });
+  const { holder, held, ...rest } = leases.pop();
+  assert.deepEqual([leases, rest], [[undefined, undefined], { namespace: db.name, waiting: 0 }]);
+  assert(holder.startsWith('12D3') && held >= 0);
+});
+
+test('read committed sees new rows, and a wrong mode is refused', async () => {
+  const db = await bank();
+  await db.transaction(async (tx) => {
+    assert.equal(await tx.queryValue(READ), 0);
+    await db.exec(WRITE);
+    assert.equal(await tx.queryValue(READ), 1);
+    await tx.exec(WRITE);
+  }, { ...COMMITTED, attempts: 1 });
+  await assert.rejects(db.begin({ mode: 'IMMEDIATE' }), /no mode 'IMMEDIATE'/);
+  assert.throws(() => knexConfig(db, { mode: 'x' }), TypeError);
+});
+
+test('migrators take the lease in each mode', async (t) => {
+  const settings = { mode: 'optimistic' };
+  const [one, two] = [await bank(), await bank()];
+  const upOf = (database) => async () => assert(await bank.leaseOf(database));
+  const kysely = new Kysely({ dialect: new DebrosDialect({ database: one, ...settings }) });
+  const provider = { getMigrations: async () => ({ first: { up: upOf(one) } }) };
+  assert.ifError((await new Migrator({ db: kysely, provider }).migrateToLatest()).error);
+  const db = knex(knexConfig(two, settings));
+  t.after(() => db.destroy());
+  await db.migrate.latest({
+    migrationSource: {
+      getMigrations: async () => ['first'],
+      getMigrationName: (name) => name,
+      getMigration: async () => ({ up: upOf(two), down() {} }),
+    },
+  });
+});
+
+for (const mode of ['immediate', 'deferred']) {
+  test(`the holder does not wait behind the requests that wait for it (${mode})`, async (t) => {
+    const narrow = await bank.connect(t, { maxPending: 16 });
+    await patiently(async () => {
+      const db = narrow.ns((await bank()).name);
+      const tx = await db.begin({ mode });
+      await tx.exec(WRITE);
+      const waiting = times(40, () => db.exec(WRITE));
+      try {
+        assert.equal(await tx.queryValue(READ), 1);
+        await tx.commit();
+      } finally {
+        await Promise.all([tx.rollback(), waiting]);
+      }
+      assert.deepEqual(await moneyOf(db), [141, 41]);
+    });
+  });
+}
