@@ -88,7 +88,12 @@ class AsyncTx:
         self, sql: str, rows: Iterable[Params], *, timeout: float = 0.0
     ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
-        return self._start(self._native.tx_execute_many, sql, rows_in_order(sql, rows), timeout)
+        values = rows_in_order(sql, rows)
+        return self._start(self._native.tx_execute_many, sql, values, False, timeout)
+
+    def _execute_part(self, sql: str, rows: list[Any], timeout: float) -> Reply[list[Rows]]:
+        """Returns one result for all `rows`, so the pause before the next part is shorter."""
+        return self._start(self._native.tx_execute_many, sql, rows, True, timeout)
 
     async def fetch_one(
         self, sql: str, params: Params = (), *, for_update: bool = False

@@ -28,6 +28,10 @@ def _total(results: list[Rows]) -> Rows | None:
     return results[-1]
 
 
+def _is_large_call(error: Exception) -> bool:
+    return isinstance(error, LimitError) and error.reason == Reason.TRANSACTION_TOO_LARGE
+
+
 def _count_from(error: Exception, start: int) -> None:
     """Makes an error of one part name the row of the whole list."""
     if isinstance(error, Error) and error.statement:
@@ -48,7 +52,7 @@ def write_in_parts(
             results = write(part)
         except Exception as error:
             # The client refuses such a call before it sends anything.
-            if getattr(error, "reason", 0) == Reason.TRANSACTION_TOO_LARGE and len(part) > 1:
+            if _is_large_call(error) and len(part) > 1:
                 size = len(part) // 2
                 continue
             _count_from(error, start)
@@ -66,10 +70,10 @@ def write_all(
         try:
             return _total(database.executemany(sql, rows, timeout=timeout))
         except LimitError as error:
-            if error.reason != Reason.TRANSACTION_TOO_LARGE:
+            if not _is_large_call(error):
                 raise
     with database.begin(mode="immediate") as tx:
-        result = write_in_parts(lambda part: tx.executemany(sql, part, timeout=timeout), rows)
+        result = write_in_parts(lambda part: tx._execute_part(sql, part, timeout), rows)
         tx.commit(timeout=timeout)
     return result
 

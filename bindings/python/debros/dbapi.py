@@ -536,7 +536,7 @@ class Connection:
     def _execute_many_in(self, tx: Tx, sql: str, rows: list[Sequence[Any]]) -> Rows | None:
         def write(part: list[Sequence[Any]]) -> list[Rows]:
             self._has_only_read = False
-            results = tx.executemany(sql, part, timeout=self._tx_timeout)
+            results = tx._execute_part(sql, part, self._tx_timeout)
             self._note_write()
             return results
 

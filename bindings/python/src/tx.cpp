@@ -69,13 +69,27 @@ py::object execute(Connection &self, debros_tx id, const std::string &sql,
                         .timeout(timeout_from(timeout)));
 }
 
-py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
-                        py::handle rows, double timeout)
+// Only the last result, with the changed rows of all.
+py::object total_of(debros::Result<std::vector<debros::Rows>> &&done)
 {
-    auto all = statements_from(sql, rows);
-    return self.run(tx_of(self, id)
-                        .run(std::move(all), debros::InsertId::hidden)
-                        .timeout(timeout_from(timeout)));
+    std::vector<debros::Rows> all = std::move(done).value();
+    if (all.size() > 1) {
+        for (std::size_t i = 0; i + 1 < all.size(); i++) {
+            all.back().rows_affected += all[i].rows_affected;
+        }
+        all.erase(all.begin(), all.end() - 1);
+    }
+    return to_python(all);
+}
+
+py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
+                        py::handle rows, bool only_total, double timeout)
+{
+    auto operation = tx_of(self, id)
+                         .run(statements_from(sql, rows), debros::InsertId::hidden)
+                         .timeout(timeout_from(timeout));
+    return only_total ? self.run(std::move(operation), total_of)
+                      : self.run(std::move(operation));
 }
 
 py::object commit(Connection &self, debros_tx id, double timeout)
