@@ -117,6 +117,7 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
     }
     struct dbr_buf bytes = {0};
     struct dbr_buf list = {0};
+    enum dbr_lease_wish lease = history->is_dropped ? DBR_LEASE_NEEDED : tx->lease;
     dbr_tx_head_encode(&bytes, &head);
     debros_value param = dbr_sql_blob(bytes.data, bytes.len);
     debros_statement first = {DBR_SQL_TX, &param, 1};
@@ -127,7 +128,7 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
         bytes.failed || list.failed
             ? DEBROS_ENOMEM
             : dbr_sql_exec_step(core->sql, op->token, tx->ns, (const void *)list.data,
-                                list.len / sizeof(first), tx->lease, op->deadline, now);
+                                list.len / sizeof(first), lease, op->deadline, now);
     dbr_buf_finish(&bytes);
     dbr_buf_finish(&list);
     return err;

@@ -93,12 +93,17 @@ static bool is_of_holder(const struct dbr_lease *lease, const struct dbr_pending
            dbr_peer_id_equal(&lease->peer, &p->transaction.caller.peer);
 }
 
+static bool has_held(const struct dbr_pending *p)
+{
+    return p->transaction.lease == DBR_LEASE_HELD ||
+           p->transaction.lease == DBR_LEASE_NEEDED;
+}
+
 /* A later read has its snapshot, and a commit is one call: they need no lease. */
 static bool takes_lease(const struct dbr_pending *p)
 {
     struct dbr_tx_head head;
-    enum dbr_lease_wish wish = p->transaction.lease;
-    return (wish == DBR_LEASE_WANTED || wish == DBR_LEASE_HELD) &&
+    return (p->transaction.lease == DBR_LEASE_WANTED || has_held(p)) &&
            dbr_tx_head_decode(&head, p->transaction.statements) &&
            (p->is_query ? head.step == DBR_TX_READ && head.time_ms == 0
                         : head.step == DBR_TX_TRY);
@@ -248,7 +253,10 @@ void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream)
 static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                      dbr_time now)
 {
-    if (dbr_list_is_empty(&lease->calls) && !dbr_list_is_empty(&lease->queue)) {
+    /* A load of many rows pauses to make them. It would fail in each attempt. */
+    if (p->transaction.lease == DBR_LEASE_NEEDED) {
+        lease->paused_ms = 0;
+    } else if (dbr_list_is_empty(&lease->calls) && !dbr_list_is_empty(&lease->queue)) {
         lease->paused_ms += now - pause_began_at(lease);
     }
     /* A member that has passed the call on can fail while the holder lives. */
@@ -276,7 +284,7 @@ static void grant(struct dbr_sql *sql, struct dbr_lease *lease,
     lease->state = DBR_LEASE_TAKEN;
     lease->seed = seed_of(first);
     lease->peer = first->transaction.caller.peer;
-    lease->is_known = first->transaction.lease == DBR_LEASE_HELD;
+    lease->is_known = has_held(first);
     lease->lost_before = first->lease_lost;
     lease->taken_at = lease->idle_since = lease->waits_since = now;
     lease->paused_ms = 0;
@@ -471,7 +479,7 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         }
         return;
     }
-    if (wish == DBR_LEASE_HELD && p->lease_lost == 0) {
+    if (has_held(p) && p->lease_lost == 0) {
         p->lease_lost = cause_of_loss(&sql->leases, p);
     }
     bool takes = takes_lease(p) && sql->feature_level >= DBR_FEATURE_ROLES;

@@ -57,6 +57,7 @@ enum dbr_lease_wish {
     DBR_LEASE_NONE,
     DBR_LEASE_WANTED,
     DBR_LEASE_HELD,     /* wanted, and an earlier call has had it */
+    DBR_LEASE_NEEDED,   /* held, and the transaction is too large to be replayed */
     DBR_LEASE_DONE,     /* the transaction ends without a commit */
     DBR_LEASE_ANNOUNCED /* from the leader to a voter: the namespace uses leases */
 };

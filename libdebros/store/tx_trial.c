@@ -5,6 +5,7 @@
 #include "base/reader.h"
 #include "db/pragma.h"
 #include "db/temp.h"
+#include "sql/token.h"
 
 /* One request while it runs. */
 struct trial {
@@ -277,6 +278,14 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
     return err;
 }
 
+/* The call has failed, and has changed nothing. */
+static bool has_only_read(const struct trial *t)
+{
+    return t->run.reason == DEBROS_REASON_RESULT_TOO_LARGE &&
+           t->n_statements == t->n_known + 1 &&
+           dbr_sql_token_is(dbr_sql_verb(t->statements[t->n_known].sql), "SELECT");
+}
+
 static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns,
                   const struct dbr_apply_item *item, struct dbr_sql_reply *reply)
 {
@@ -297,7 +306,9 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
         err = is_open ? 0 : replay(t);
     }
     err = err == 0 ? run_new(t, t->db->trial, reply) : err;
-    if (err != 0 || t->run.undone) {
+    if (err != 0 && is_open && has_only_read(t)) {
+        t->db->trial = t->head.resumes;
+    } else if (err != 0 || t->run.undone) {
         dbr_tx_drop(ns);
         ns->is_stale = ns->is_stale || t->run.trouble;
     }

@@ -147,6 +147,24 @@ static void only_a_holder_passes_the_size_of_a_request(void **state)
     assert_int_equal(tx_query(&f, f.client, "SELECT count(*) FROM t"), 4);
 }
 
+static void a_large_holder_outlasts_many_pauses_and_a_large_result(void **state)
+{
+    (void)state;
+    tx_begin(&f, leader, 1, DEBROS_TX_DEFERRED);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(run_large(1), 0);
+    }
+    assert_int_equal(tx_run(&f, leader, 1, "SELECT zeroblob(6 << 20) FROM t"),
+                     DEBROS_ELIMIT);
+    struct sim_op *write = tx_start(&f, f.client, 0, ADD);
+    for (int i = 0; i < 20; i++) {
+        tenant_wait(&f, 500);
+        assert_int_equal(tx_run(&f, leader, 1, GET), 0);
+    }
+    assert_int_equal(tx_commit(&f, leader, 1), 0);
+    assert_int_equal(tx_finish(&f, write), 0);
+}
+
 static void without_its_history_it_ends_with_its_lease(void **state)
 {
     (void)state;
@@ -175,6 +193,7 @@ int main(void)
         TEST(alone_each_write_runs_once),
         TEST(a_commit_needs_the_role_of_each_statement),
         TEST(only_a_holder_passes_the_size_of_a_request),
+        TEST(a_large_holder_outlasts_many_pauses_and_a_large_result),
         TEST(without_its_history_it_ends_with_its_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
