@@ -113,6 +113,35 @@ static int rewrite_pragma(struct dbr_rewrite *rewrite, struct dbr_sql_token verb
     "EXCEPT GROUP HAVING INTERSECT LIMIT ORDER RETURNING UNION WHERE WINDOW "
 #define AFTER_TABLE "CROSS FULL INDEXED INNER JOIN LEFT NATURAL NOT ON RIGHT USING "
 
+/* SQLite names a result column after its text. So what we put in keeps the original:
+ * WAS original, the end of this comment, our text, DONE. */
+#define WAS  "/*debros was:"
+#define DONE "/*debros done*/"
+
+void dbr_catalog_restore_name(char *name)
+{
+    char *to = strstr(name, WAS);
+    const char *from = to;
+    while (from != NULL && *from != '\0') {
+        if (strncmp(from, WAS, strlen(WAS)) != 0) {
+            *to++ = *from++;
+            continue;
+        }
+        const char *original = from + strlen(WAS);
+        const char *done = strstr(original, DONE);
+        if (done == NULL) {
+            break;
+        }
+        size_t len = (size_t)(strstr(original, "*/") - original);
+        memmove(to, original, len);
+        to += len;
+        from = done + strlen(DONE);
+    }
+    if (from != NULL) {
+        memmove(to, from, strlen(from) + 1);
+    }
+}
+
 static bool is_alias(struct dbr_sql_token token)
 {
     return token.type == DBR_TOKEN_QUOTED ||
@@ -154,14 +183,18 @@ static struct dbr_sql_token rewrite_table(struct dbr_rewrite *rewrite, sqlite3 *
     if (table == NULL) {
         return first;
     }
-    dbr_rewrite_replace(rewrite, first.at, (size_t)(name.at + name.len - first.at), " ");
-    dbr_buf_printf(&rewrite->text, "%s ", table);
+    size_t len = (size_t)(name.at + name.len - first.at);
+    bool has_comment = memchr(first.at, '*', len) != NULL; /* it would end ours */
+    dbr_rewrite_replace(rewrite, first.at, len, WAS);
+    dbr_buf_add(&rewrite->text, has_comment ? name.at : first.at,
+                has_comment ? name.len : len);
+    dbr_buf_printf(&rewrite->text, "*/%s" DONE, table);
     struct dbr_sql_token open = dbr_sql_token_after(name);
     struct dbr_sql_token last =
         dbr_sql_token_is_sign(open, '(') ? dbr_rewrite_closing(open) : name;
     if (!is_alias(dbr_sql_token_after(last))) {
-        dbr_rewrite_replace(rewrite, last.at + last.len, 0, " AS ");
-        dbr_buf_printf(&rewrite->text, "%.*s ", (int)name.len, name.at);
+        dbr_rewrite_replace(rewrite, last.at + last.len, 0, WAS "*/AS ");
+        dbr_buf_printf(&rewrite->text, "%.*s" DONE, (int)name.len, name.at);
     }
     return last;
 }

@@ -15,5 +15,7 @@
  * *has_tables is false. SQLite's code. */
 int dbr_catalog_rewrite(struct dbr_rewrite *rewrite, const char **text, sqlite3 *sql,
                         bool *has_tables);
+/* Gives a result column the name that it has in the original statement. */
+void dbr_catalog_restore_name(char *name);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "catalog.h"
 
 void dbr_rows_init(struct dbr_rows *rows, struct dbr_arena *arena, size_t max)
 {
@@ -41,6 +42,15 @@ static const char *copy_text(struct dbr_rows *rows, const char *text)
     return copy == NULL ? "" : copy;
 }
 
+static const char *copy_name(struct dbr_rows *rows, const char *name)
+{
+    const char *copy = copy_text(rows, name);
+    if (*copy != '\0') { /* then it is in the arena */
+        dbr_catalog_restore_name((char *)copy);
+    }
+    return copy;
+}
+
 void dbr_rows_begin(struct dbr_rows *rows, sqlite3_stmt *stmt)
 {
     rows->n_cells = 0;
@@ -54,7 +64,7 @@ void dbr_rows_begin(struct dbr_rows *rows, sqlite3_stmt *stmt)
         return;
     }
     for (size_t i = 0; i < rows->n_columns; i++) {
-        rows->columns[i] = copy_text(rows, sqlite3_column_name(stmt, (int)i));
+        rows->columns[i] = copy_name(rows, sqlite3_column_name(stmt, (int)i));
         rows->types[i] = copy_text(rows, sqlite3_column_decltype(stmt, (int)i));
     }
 }

@@ -99,6 +99,21 @@ static void other_uses_of_the_names_stay(void **state)
     fixture_finish(&f);
 }
 
+static void result_columns_keep_their_names(void **state)
+{
+#define FIRST  "EXISTS(SELECT 1 FROM sqlite_master WHERE name = 'v')"
+#define SECOND "(SELECT 1 FROM main.\"sqlite_schema\" s, pragma_table_list(s.name))"
+    struct fixture f;
+    (void)state;
+    open_full(&f);
+    const struct dbr_sql_reply *reply = fixture_query(
+        &f, "default", "SELECT " FIRST ", " SECOND " FROM main/**/.sqlite_master");
+    assert_int_equal(reply->status, 0);
+    assert_string_equal(reply->results->columns[0], FIRST);
+    assert_string_equal(reply->results->columns[1], SECOND);
+    fixture_finish(&f);
+}
+
 static void writes_read_the_same_lists(void **state)
 {
     static const debros_statement script[] = {
@@ -134,6 +149,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_list_has_our_tables),
         cmocka_unit_test(other_uses_of_the_names_stay),
+        cmocka_unit_test(result_columns_keep_their_names),
         cmocka_unit_test(writes_read_the_same_lists),
         cmocka_unit_test(entries_with_statements_see_all),
     };
