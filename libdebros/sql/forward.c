@@ -440,6 +440,10 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     if (p->attempts > 1 && !p->is_query && is_not_sent(frame->reply->status) &&
         !is_final) {
         int reason = frame->reply->reason;
+        /* LOCKED promises that nothing has happened. That is always true of a trial. */
+        if (reason == DEBROS_REASON_LOCKED && dbr_sql_tx_step(p) != DBR_TX_TRY) {
+            reason = 0;
+        }
         dbr_sql_reply_fail(frame->reply, DEBROS_ETIMEDOUT,
                            "%s; it was sent before: the write may have happened or may "
                            "still happen",

@@ -8,6 +8,8 @@
 
 /* For so long after a leader change, the holders of the last leader go first. */
 #define RETURN_MS 5000u
+/* A queue may have so many requests, however long the others are. */
+#define SHORT_QUEUE 16u
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, turn)
 #define LEASE_OF(item)   DBR_LIST_ENTRY(item, struct dbr_lease, link)
@@ -217,9 +219,14 @@ static dbr_time pause_began_at(const struct dbr_lease *lease)
 
 static dbr_time ends_at(const struct dbr_lease *lease)
 {
-    if (lease->state == DBR_LEASE_FREE || dbr_list_is_empty(&lease->queue) ||
-        !dbr_list_is_empty(&lease->calls)) {
+    if (lease->state == DBR_LEASE_FREE || dbr_list_is_empty(&lease->queue)) {
         return DBR_TIME_NEVER;
+    }
+    if (!dbr_list_is_empty(&lease->calls)) { /* a tenant could always have one */
+        const struct dbr_pending *call = PENDING_OF(lease->calls.next);
+        return call->transaction.caller.kind == DBR_CALLER_TENANT
+                   ? dbr_time_add(lease->taken_at, DBR_TX_AGE_MS)
+                   : DBR_TIME_NEVER;
     }
     dbr_time left =
         DBR_LEASE_PAUSES_MS - dbr_time_min(lease->paused_ms, DBR_LEASE_PAUSES_MS);
@@ -442,11 +449,21 @@ dbr_time dbr_leases_deadline(const struct dbr_sql *sql)
 
 /* ---- What comes and goes ----------------------------------------------------------- */
 
+static bool is_short(const struct dbr_list *queue)
+{
+    const struct dbr_list *item = queue->next;
+    for (size_t n = 1; n < SHORT_QUEUE && item != queue; n++) {
+        item = item->next;
+    }
+    return item == queue;
+}
+
 static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                     dbr_time now)
 {
     /* The holders, and other namespaces, need room for their requests too. */
-    if (sql->leases.n_queued >= sql->config.limits.pending / 2 && !p->sent) {
+    if (sql->leases.n_queued >= sql->config.limits.pending / 2 && !p->sent &&
+        !is_short(&lease->queue)) {
         dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
                          "database is locked: %zu requests wait for transactions "
                          "already; try again later",

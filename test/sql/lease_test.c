@@ -1,4 +1,6 @@
+#include "core/frame.h"
 #include "sim/transactions.h"
+#include "sql/internal.h"
 #include "sql/lease.h"
 #include "sql/opcode.h"
 
@@ -163,6 +165,69 @@ static void many_idle_transactions_delay_others_by_one_lease(void **state)
     }
 }
 
+static struct dbr_sql *sql_of(int node)
+{
+    return f.world.nodes[node].core->sql;
+}
+
+static void a_write_that_was_sent_twice_is_not_told_that_it_has_no_effect(void **state)
+{
+    (void)state;
+    hold(other, 1);
+    struct sim_op *write = tx_submit(&f, tx_op(&f, f.client, 0, ADD), 3000);
+    DBR_LIST_ENTRY(sql_of(f.client)->own.next, struct dbr_pending, own)->attempts++;
+    for (int i = 0; i < 7; i++) {
+        tenant_wait(&f, AT_ONCE_MS);
+        assert_int_equal(tx_run(&f, other, 1, GET), 0);
+    }
+    tx_fails(&f, write, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN, "locked");
+}
+
+static void a_full_queue_does_not_lock_other_namespaces(void **state)
+{
+    (void)state;
+    struct sim_op *writes[20];
+    sql_of(leader)->config.limits.pending = 2 * DBR_COUNT(writes);
+    hold(other, 1);
+    for (size_t i = 0; i < DBR_COUNT(writes); i++) {
+        writes[i] = tx_start(&f, leader, 0, ADD);
+    }
+    assert_int_equal(at_once(tx_start(&f, leader, 0, ADD)), DEBROS_EBUSY);
+    struct sim_op *begin = tenant_op(&f, leader, DBR_REQUEST_TX_BEGIN, "default");
+    begin->request.tx = 2;
+    begin->request.tx_flags = DEBROS_TX_IMMEDIATE;
+    assert_int_equal(tenant_run(&f, begin), 0);
+    assert_int_equal(tx_run(&f, leader, 2, "SELECT 7"), 7);
+    for (size_t i = 0; i < DBR_COUNT(writes); i++) {
+        assert_int_equal(tx_finish(&f, writes[i]), 0);
+    }
+}
+
+static void a_call_of_a_tenant_holds_the_lease_for_the_age_at_most(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "writer");
+    struct dbr_buf head = {0};
+    dbr_tx_head_encode(&head, &(struct dbr_tx_head){.step = DBR_TX_READ, .seed = 1});
+    debros_value params[] = {dbr_sql_blob(head.data, head.len), dbr_sql_text(GET)};
+    struct dbr_sql_read read = {.ns = "shop",
+                                .statement = {DBR_SQL_TX, params, 2},
+                                .level = DEBROS_LINEARIZABLE,
+                                .min_index = UINT32_MAX, /* so it does not end */
+                                .lease = DBR_LEASE_WANTED};
+    dbr_time began = f.world.now;
+    assert_int_equal(dbr_sql_query(sql_of(f.client), 0, &read, false,
+                                   began + 2 * DBR_TX_AGE_MS, began),
+                     0);
+    dbr_buf_finish(&head);
+    assert_int_equal(tx_query(&f, f.client, GET), 0);
+    struct sim_op *write = tx_submit(&f, tx_op(&f, leader, 0, ADD), 2 * DBR_TX_AGE_MS);
+    tenant_wait(&f, DBR_TX_AGE_MS - 2000);
+    assert_false(write->done);
+    assert_true(tx_await(&f, write) < 4000);
+    assert_int_equal(tx_finish(&f, write), 0);
+}
+
 static struct sim_op *start_key(enum dbr_opcode code, int64_t ttl_ms)
 {
     struct sim_op *op = tx_op(&f, other, 0, dbr_opcode_name(code));
@@ -272,6 +337,9 @@ int main(void)
         TEST(the_lease_ends_with_its_connection),
         TEST(a_timeout_in_the_queue_is_busy_and_changes_nothing),
         TEST(many_idle_transactions_delay_others_by_one_lease),
+        TEST(a_write_that_was_sent_twice_is_not_told_that_it_has_no_effect),
+        TEST(a_full_queue_does_not_lock_other_namespaces),
+        TEST(a_call_of_a_tenant_holds_the_lease_for_the_age_at_most),
         TEST(reads_renewals_expiry_and_other_namespaces_do_not_wait),
         TEST(a_reader_neither_gets_the_lease_nor_waits_for_it),
         TEST(the_holder_goes_first_at_the_next_leader),
