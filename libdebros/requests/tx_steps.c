@@ -15,6 +15,9 @@
 #define TOO_LARGE_TO_REPLAY                                                              \
     "the transaction is larger than 16 MiB or 250,000 statements, so it cannot be "      \
     "replayed" DBR_TX_AGAIN
+#define OTHER_RESULT                                                                     \
+    "the snapshot is gone, and a new one gives an earlier read another "                 \
+    "result" DBR_TX_AGAIN
 
 static const debros_statement no_op = {.sql = "SELECT 1"};
 
@@ -256,9 +259,7 @@ static bool take_success(struct dbr_transaction *tx, const struct dbr_request *r
         return tx->is_opening && reply->status == 0;
     }
     if (!dbr_tx_history_saw(&tx->history, tx->n_checked++, outcome.digests)) {
-        conflict(reply, tx->lease_lost,
-                 "the snapshot is gone, and a new one gives an earlier read another "
-                 "result" DBR_TX_AGAIN);
+        conflict(reply, tx->lease_lost, OTHER_RESULT);
         tx->status = DEBROS_ECONFLICT;
     }
     return tx->status == 0;
@@ -276,6 +277,12 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
                              : "a call has timed out, or a key of the namespace was "
                                "renewed or has expired, and " TOO_LARGE_TO_REPLAY);
         reply->reason = reason != 0 ? reason : DEBROS_REASON_LEASE_LOST;
+    }
+    /* Each later read would repeat it, and fail in the same way. */
+    if (reply->status == DEBROS_ESQL && tx->step == DBR_TX_READ &&
+        tx->n_checked < tx->n) {
+        conflict(reply, tx->lease_lost, OTHER_RESULT);
+        reply->failed = 0;
     }
     tx->status = reply->status == DEBROS_ECONFLICT ? reply->status : 0;
     if (tx->step == DBR_TX_TRY) {

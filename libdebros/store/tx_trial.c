@@ -3,6 +3,8 @@
 #include <stdio.h>
 
 #include "base/reader.h"
+#include "db/build.h"
+#include "db/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
 #include "sql/token.h"
@@ -194,6 +196,17 @@ static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
            dbr_dates_cover(db->dates, dates);
 }
 
+/* A replay gives debros_version() the index of the commit. And it runs after the indexes
+ * that another machine has filled are made anew: see db/reindex.h. */
+static bool equals_replay(struct dbr_db *db)
+{
+    bool is_same = false;
+    return db->versions == 0 &&
+           dbr_dedup_is_filled_by(db, dbr_db_build_number(db->vfs), &is_same) ==
+               SQLITE_OK &&
+           is_same;
+}
+
 bool dbr_tx_can_commit(const struct dbr_namespace *ns, const struct dbr_apply_item *item)
 {
     struct trial t = {0};
@@ -201,9 +214,8 @@ bool dbr_tx_can_commit(const struct dbr_namespace *ns, const struct dbr_apply_it
         !dbr_tx_head_decode(&t.head, item->transaction->statements)) {
         return false;
     }
-    /* A replay gives debros_version() the index of the commit. */
-    return t.head.step == DBR_TX_COMMIT && (ns->db->versions == 0 || t.head.first > 0) &&
-           can_resume(&t, ns, item);
+    return t.head.step == DBR_TX_COMMIT && can_resume(&t, ns, item) &&
+           (t.head.first > 0 || equals_replay(ns->db));
 }
 
 static int begin(struct dbr_apply *a, struct dbr_namespace *ns,

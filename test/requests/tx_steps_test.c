@@ -4,6 +4,9 @@
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"
 
+/* db/dedup.h and core/request.h each have a struct dbr_request. */
+int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build);
+
 static struct fixture f;
 static int leader;
 
@@ -44,6 +47,16 @@ static void reads_are_repeated_on_a_new_snapshot(void **state)
     assert_int_equal(tx_commit(&f, f.client, 1), 0);
 }
 
+static void a_repeated_read_that_fails_is_a_conflict(void **state)
+{
+    (void)state;
+    tx_begin(&f, f.client, 1, 0);
+    assert_int_equal(tx_run(&f, f.client, 1, "SELECT count(*) FROM t"), 0);
+    sim_crash_node(&f.world, leader, true);
+    assert_int_equal(tx_run(&f, f.client, 0, "DROP TABLE t"), 0);
+    tx_fails(&f, tx_start(&f, f.client, 1, GET), DEBROS_ECONFLICT, 0, "snapshot is gone");
+}
+
 static void read_committed_begins_at_its_first_write(void **state)
 {
     (void)state;
@@ -82,14 +95,19 @@ static void for_update_sees_the_newest_state_and_holds_it(void **state)
     assert_int_equal(tx_finish(&f, start_for_update(4, GET)), 6);
 }
 
-/* Rows that the leader has changed, also those that it has rolled back. */
-static int64_t count_changes(void)
+static struct dbr_db *leader_db(void)
 {
     const struct dbr_namespace *ns = f.world.nodes[leader].store->namespaces;
     while (strcmp(ns->name, "shop") != 0) {
         ns = ns->hh.next;
     }
-    return sqlite3_total_changes64(ns->db->sql);
+    return ns->db;
+}
+
+/* Rows that the leader has changed, also those that it has rolled back. */
+static int64_t count_changes(void)
+{
+    return sqlite3_total_changes64(leader_db()->sql);
 }
 
 static void alone_each_write_runs_once(void **state)
@@ -105,6 +123,20 @@ static void alone_each_write_runs_once(void **state)
         assert_in_range(count_changes() - before, 30, 40); /* with the node's own rows */
     }
     assert_int_equal(tx_query(&f, (leader + 1) % 3, GET), 60);
+}
+
+static void a_trial_on_the_indexes_of_another_machine_is_replayed(void **state)
+{
+    (void)state;
+    int64_t before = count_changes();
+    tx_begin(&f, f.client, 1, DEBROS_TX_IMMEDIATE);
+    for (int i = 0; i < 30; i++) {
+        assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
+    }
+    assert_int_equal(dbr_dedup_set_filled_by(leader_db(), 1), SQLITE_OK);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    assert_in_range(count_changes() - before, 60, 70);
+    assert_int_equal(tx_query(&f, leader, GET), 30);
 }
 
 static void a_commit_needs_the_role_of_each_statement(void **state)
@@ -188,9 +220,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(reads_are_repeated_on_a_new_snapshot),
+        TEST(a_repeated_read_that_fails_is_a_conflict),
         TEST(read_committed_begins_at_its_first_write),
         TEST(for_update_sees_the_newest_state_and_holds_it),
         TEST(alone_each_write_runs_once),
+        TEST(a_trial_on_the_indexes_of_another_machine_is_replayed),
         TEST(a_commit_needs_the_role_of_each_statement),
         TEST(only_a_holder_passes_the_size_of_a_request),
         TEST(a_large_holder_outlasts_many_pauses_and_a_large_result),
