@@ -47,6 +47,9 @@ static bool has_own_list(const char *text)
     for (struct dbr_sql_token t = dbr_sql_token(text); t.type != DBR_TOKEN_END;) {
         bool is_list = list_named(t) != NULL;
         t = dbr_sql_token_after(t);
+        if (is_list && dbr_sql_token_is_sign(t, '(')) { /* its columns */
+            t = dbr_sql_token_after(dbr_rewrite_closing(t));
+        }
         struct dbr_sql_token open = dbr_sql_token_after(t);
         if (is_list && dbr_sql_token_is(t, "AS") &&
             (dbr_sql_token_is_sign(open, '(') ||
@@ -55,6 +58,22 @@ static bool has_own_list(const char *text)
         }
     }
     return false;
+}
+
+/* SELECT sqlite_master.name FROM sqlite_schema: a virtual table has only one name. */
+static bool uses_other_name(const char *text)
+{
+    unsigned qualifiers = 0;
+    unsigned tables = 0;
+    for (struct dbr_sql_token t = dbr_sql_token(text); t.type != DBR_TOKEN_END;) {
+        const struct list *list = list_named(t);
+        t = dbr_sql_token_after(t);
+        if (list != NULL) {
+            *(dbr_sql_token_is_sign(t, '.') ? &qualifiers : &tables) |= 1u
+                                                                        << (list - lists);
+        }
+    }
+    return (qualifiers & ~tables) != 0;
 }
 
 /* ---- PRAGMA table_list ------------------------------------------------------------- */
@@ -232,7 +251,7 @@ int dbr_catalog_rewrite(struct dbr_rewrite *rewrite, const char **text, sqlite3 
     const char *original = *text;
     dbr_rewrite_begin(rewrite, original);
     if (!may_name_a_list(original) || !dbr_rewrite_is_allowed(original) ||
-        has_own_list(original)) {
+        has_own_list(original) || uses_other_name(original)) {
         return SQLITE_OK;
     }
     struct dbr_sql_token verb = dbr_sql_token(original);

@@ -82,6 +82,8 @@ static void other_uses_of_the_names_stay(void **state)
         {"SELECT 1 FROM book GROUP BY 1, 'sqlite_master'", "1"},
         {"SELECT * FROM (VALUES(1), ('sqlite_master'))", "1;sqlite_master"},
         {"WITH sqlite_master AS (SELECT 7) SELECT * FROM sqlite_master", "7"},
+        {"WITH sqlite_master(a) AS (SELECT 7) SELECT a FROM sqlite_master", "7"},
+        {"SELECT sqlite_master.name FROM sqlite_schema WHERE name = 'book'", "book"},
         {"SELECT count(*) > 5 FROM v", "1"},
         {"SELECT * FROM no.sqlite_master",
          "statement 1: no such table: no.sqlite_master"},
