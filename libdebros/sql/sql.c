@@ -194,6 +194,11 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         return;
     }
     if (reply != NULL) {
+        /* A client before 0.8 would keep this reason for a write that it has sent twice.
+         */
+        if (reply->reason == DEBROS_REASON_LOCKED && !p->takes_notices) {
+            reply->reason = 0;
+        }
         dbr_sql_answer(sql, p->stream, p->remote_id, reply, now);
         dbr_sql_reply_destroy(reply);
     }
