@@ -7,7 +7,6 @@
 #include "db/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
-#include "sql/token.h"
 
 /* One request while it runs. */
 struct trial {
@@ -291,11 +290,11 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
 }
 
 /* The call has failed, and has changed nothing. */
-static bool has_only_read(const struct trial *t)
+static bool has_only_read(const struct trial *t, int64_t changes_before)
 {
     return t->run.reason == DEBROS_REASON_RESULT_TOO_LARGE &&
            t->n_statements == t->n_known + 1 &&
-           dbr_sql_token_is(dbr_sql_verb(t->statements[t->n_known].sql), "SELECT");
+           sqlite3_total_changes64(t->db->sql) == changes_before;
 }
 
 static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns,
@@ -308,6 +307,7 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
     if (t->head.first > 0 && !is_open) {
         return fail(t, DEBROS_EAGAIN, "the leader needs all statements");
     }
+    int64_t changes_before = sqlite3_total_changes64(ns->db->sql);
     int err = is_open ? 0 : begin(a, ns, item);
     if (err != 0) {
         fail(t, err, a->job->detail.text);
@@ -318,7 +318,7 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
         err = is_open ? 0 : replay(t);
     }
     err = err == 0 ? run_new(t, t->db->trial, reply) : err;
-    if (err != 0 && is_open && has_only_read(t)) {
+    if (err != 0 && is_open && has_only_read(t, changes_before)) {
         t->db->trial = t->head.resumes;
     } else if (err != 0 || t->run.undone) {
         dbr_tx_drop(ns);

@@ -197,6 +197,17 @@ static void a_large_holder_outlasts_many_pauses_and_a_large_result(void **state)
     assert_int_equal(tx_finish(&f, write), 0);
 }
 
+static void a_write_with_too_large_a_result_has_no_effect(void **state)
+{
+    (void)state;
+    tx_begin(&f, leader, 1, DEBROS_TX_DEFERRED);
+    assert_int_equal(tx_run(&f, leader, 1, ADD), 0);
+    assert_int_equal(tx_run(&f, leader, 1, ADD " RETURNING zeroblob(17 << 20)"),
+                     DEBROS_ELIMIT);
+    assert_int_equal(tx_commit(&f, leader, 1), 0);
+    assert_int_equal(tx_query(&f, leader, GET), 1);
+}
+
 static void without_its_history_it_ends_with_its_lease(void **state)
 {
     (void)state;
@@ -228,6 +239,7 @@ int main(void)
         TEST(a_commit_needs_the_role_of_each_statement),
         TEST(only_a_holder_passes_the_size_of_a_request),
         TEST(a_large_holder_outlasts_many_pauses_and_a_large_result),
+        TEST(a_write_with_too_large_a_result_has_no_effect),
         TEST(without_its_history_it_ends_with_its_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
