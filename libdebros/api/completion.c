@@ -40,6 +40,24 @@ static bool is_inner(const debros_req *req)
     return req->reserved[2] == req->reserved;
 }
 
+#define ALL_CONDS UINT32_MAX
+
+static unsigned cond_of(const struct dbr_call *call)
+{
+    return (unsigned)((uintptr_t)call * UINT64_C(0x9e3779b97f4a7c15) >> 40) %
+           DBR_COMPLETION_CONDS;
+}
+
+/* `conds` has a bit for each. */
+static void wake_conds(struct dbr_completion *c, uint32_t conds)
+{
+    for (unsigned i = 0; conds != 0; i++, conds >>= 1) {
+        if ((conds & 1) != 0) {
+            pthread_cond_broadcast(&c->changed[i]);
+        }
+    }
+}
+
 /* The caller holds the lock. True: the caller has to call send_signal(), if possible
  * after releasing the lock. */
 static bool needs_signal(struct dbr_completion *c)
@@ -137,8 +155,10 @@ void dbr_completion_keep(struct dbr_completion *c, struct dbr_call *call)
     keep(c, call);
 }
 
-static void deliver(struct dbr_completion *c, struct dbr_call *call)
+/* Returns the conditions that the caller must wake. */
+static uint32_t hand_over(struct dbr_completion *c, struct dbr_call *call)
 {
+    uint32_t own = 1u << cond_of(call);
     debros_feed feed = call->request.feed; /* the callback may free the call */
     bool is_wanted = call->status == 0;
     c->pending--;
@@ -168,9 +188,15 @@ static void deliver(struct dbr_completion *c, struct dbr_call *call)
     if (feed != 0) {
         dbr_feed_open(&c->feeds, feed, is_wanted);
     }
-    if (c->waiting + c->apart > 0) {
-        pthread_cond_broadcast(&c->changed);
+    if (feed != 0 && c->waiting + c->apart > 0) {
+        return ALL_CONDS; /* its events may be ready, for any thread */
     }
+    return c->waiting + c->apart > 0 ? own : 0;
+}
+
+static void deliver(struct dbr_completion *c, struct dbr_call *call)
+{
+    wake_conds(c, hand_over(c, call));
 }
 
 static void deliver_inner(struct dbr_completion *c, struct dbr_call *call)
@@ -253,11 +279,16 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
     c->feeds.is_fed = false;
     pthread_mutex_lock(&c->lock);
     struct dbr_list *item;
+    uint32_t conds = 0;
     while ((item = dbr_list_pop_front(list)) != NULL) {
         struct dbr_call *call = DBR_LIST_ENTRY(item, struct dbr_call, link);
         if (is_inner(call->req)) {
             deliver_inner(c, call);
+        } else if (call->waiters > 0 && !call->has_callback && is_quiet(c) &&
+                   c->mode == DBR_CALLBACKS_RING) {
+            conds |= hand_over(c, call); /* no callback has to run before it */
         } else {
+            conds |= 1u << cond_of(call);
             call->state = DBR_CALL_READY;
             dbr_list_push_back(&c->ready, item);
         }
@@ -271,12 +302,13 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
     }
     bool wake = c->waiting > 0 || c->has_thread;
     bool signal = !wake && !is_quiet(c) && needs_signal(c);
+    if (wake && !is_quiet(c)) {
+        conds |= c->has_thread ? 1 : ALL_CONDS;
+    }
     wake = wake || c->apart > 0;
     pthread_mutex_unlock(&c->lock);
     /* Release the lock first, so that the woken thread can take it at once. */
-    if (wake) {
-        pthread_cond_broadcast(&c->changed);
-    }
+    wake_conds(c, wake ? conds : 0);
     if (signal) {
         send_signal(c);
     }
@@ -285,7 +317,7 @@ void dbr_completion_publish(struct dbr_completion *c, struct dbr_list *list)
 void dbr_completion_wake(struct dbr_completion *c)
 {
     if (c->waiting > 0 || c->has_thread) {
-        pthread_cond_broadcast(&c->changed);
+        wake_conds(c, c->has_thread ? 1 : ALL_CONDS);
     } else if (c->mode == DBR_CALLBACKS_RING) {
         signal_ready(c);
     }
@@ -297,7 +329,7 @@ static void *thread_main(void *data)
     pthread_mutex_lock(&c->lock);
     while (!c->quitting) {
         if (deliver_next(c, SIZE_MAX) == 0) {
-            pthread_cond_wait(&c->changed, &c->lock);
+            pthread_cond_wait(&c->changed[0], &c->lock);
         }
     }
     pthread_mutex_unlock(&c->lock);
@@ -327,7 +359,9 @@ int dbr_completion_init(struct dbr_completion *c, enum dbr_callbacks mode)
     dbr_list_init(&c->kept);
     dbr_feeds_init(&c->feeds);
     pthread_mutex_init(&c->lock, NULL);
-    dbr_cond_init(&c->changed);
+    for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
+        dbr_cond_init(&c->changed[i]);
+    }
     pthread_cond_init(&c->inner, NULL);
     bool done = true;
     if (mode == DBR_CALLBACKS_THREAD) {
@@ -352,7 +386,7 @@ void dbr_completion_stop(struct dbr_completion *c)
     dbr_assert(!pthread_equal(c->thread, pthread_self()));
     pthread_mutex_lock(&c->lock);
     c->quitting = true;
-    pthread_cond_broadcast(&c->changed);
+    wake_conds(c, ALL_CONDS);
     pthread_mutex_unlock(&c->lock);
     pthread_join(c->thread, NULL);
     c->has_thread = false;
@@ -371,7 +405,9 @@ void dbr_completion_finish(struct dbr_completion *c)
             close(c->fds[i]);
         }
     }
-    pthread_cond_destroy(&c->changed);
+    for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
+        pthread_cond_destroy(&c->changed[i]);
+    }
     pthread_cond_destroy(&c->inner);
     pthread_mutex_destroy(&c->lock);
 }
@@ -418,7 +454,7 @@ static void wait_apart(struct dbr_completion *c, struct dbr_call *call)
             dbr_list_remove(&call->link);
             deliver(c, call);
         } else {
-            pthread_cond_wait(&c->changed, &c->lock);
+            pthread_cond_wait(&c->changed[cond_of(call)], &c->lock);
         }
     }
     c->apart--;
@@ -435,7 +471,7 @@ static void wait_until_delivered(struct dbr_completion *c, const struct dbr_call
     c->waiting++;
     while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
         if (c->mode != DBR_CALLBACKS_RING || deliver_next(c, SIZE_MAX) == 0) {
-            pthread_cond_wait(&c->changed, &c->lock);
+            pthread_cond_wait(&c->changed[cond_of(call)], &c->lock);
         }
     }
     c->waiting--;
@@ -457,7 +493,8 @@ bool dbr_completion_await(struct dbr_completion *c, const debros_req *req, int m
     while (call != NULL && call->state == DBR_CALL_FLYING && has_time &&
            !c->feeds.in_child) {
         if (!runs_others || deliver_next(c, SIZE_MAX) == 0) {
-            has_time = pthread_cond_timedwait(&c->changed, &c->lock, &until) == 0;
+            has_time =
+                pthread_cond_timedwait(&c->changed[cond_of(call)], &c->lock, &until) == 0;
         }
     }
     --*waiters;

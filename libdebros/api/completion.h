@@ -9,6 +9,8 @@
 #include "api/feed.h"
 #include "api/request.h"
 
+#define DBR_COMPLETION_CONDS 32u /* one for each bit of a uint32_t */
+
 /* The thread on which callbacks run. */
 enum dbr_callbacks {
     DBR_CALLBACKS_RING,   /* the application's thread, in debros_dispatch() and
@@ -20,7 +22,9 @@ enum dbr_callbacks {
 struct dbr_completion {
     enum dbr_callbacks mode;
     pthread_mutex_t lock;
-    pthread_cond_t changed;
+    /* A thread waits on the one of its call, so that an answer wakes few others. The
+     * callback thread waits on the first. */
+    pthread_cond_t changed[DBR_COMPLETION_CONDS];
     struct dbr_list ready;      /* completed; the oldest first */
     struct dbr_list delivering; /* calls whose callbacks are running */
     struct dbr_list kept;       /* delivered; their results are kept until they are

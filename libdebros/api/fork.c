@@ -75,7 +75,9 @@ static void end(debros_node *node)
     c->feeds.in_child = true;
     c->quitting = true;
     /* The object still counts waiting threads that do not exist in the child. */
-    pthread_cond_init(&c->changed, NULL);
+    for (unsigned i = 0; i < DBR_COMPLETION_CONDS; i++) {
+        pthread_cond_init(&c->changed[i], NULL);
+    }
     pthread_cond_init(&c->inner, NULL);
     pthread_cond_init(&c->feeds.arrived, NULL);
     if (c->mode == DBR_CALLBACKS_RING) {
