@@ -1,8 +1,10 @@
 """More rows than one call takes, in debros.dbapi. scripts/soak also runs pandas with them."""
 
+import sqlite3
 import unittest
 
-from debros import dbapi
+import debros
+from debros import _large, dbapi
 from lease_test import ADD, READ, Counter
 from package_test import setUpModule  # noqa: F401  the same node
 
@@ -35,6 +37,27 @@ class Large(Counter):
             connection.execute(LARGE.replace(";", " WHERE random() NOTNULL"), (250,))
         connection.commit()
         self.assertEqual(self.other.fetch_value(READ), 2)
+
+    def test_pages_of_different_sizes_have_one_order(self):
+        """With a very small LIMIT, SQLite would sort the rows instead of using the index."""
+        db = sqlite3.connect(":memory:")
+        self.addCleanup(db.close)
+        db.executescript("CREATE TABLE t(a, b); CREATE INDEX a ON t(a); CREATE INDEX b ON t(b)")
+        db.executemany("INSERT INTO t VALUES (?, 0)", [(-i,) for i in range(1, 41)])
+        most = [16]  # rows that fit into the next page
+
+        def read(sql):
+            rows = debros.Rows(db.execute(sql))
+            if len(rows) > most[0]:
+                error = debros.LimitError("too large")
+                error.reason = debros.Reason.RESULT_TOO_LARGE
+                raise error
+            most[0] = 1
+            rows.columns, rows.types, rows.log_index = ("a", "b"), ("", ""), 0
+            return rows
+
+        query = "SELECT * FROM t WHERE a < 0 ORDER BY b"
+        self.assertCountEqual(_large.read_pages(read, query), db.execute(query))
 
     def test_an_error_names_the_row_of_the_whole_list(self):
         connection = self.connect(autocommit=False)

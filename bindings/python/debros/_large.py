@@ -124,7 +124,8 @@ def read_pages(read: Callable[[str], Rows], sql: str) -> Rows:
     size, growth = _ROWS_OF_FIRST_PAGE, 2
     while True:
         try:
-            page = read(f"SELECT * FROM ({query}\n) LIMIT {size} OFFSET {len(rows)}")
+            # A limit that SQLite knows in advance can change its plan, and so the order.
+            page = read(f"SELECT * FROM ({query}\n) LIMIT (SELECT {size}) OFFSET {len(rows)}")
         except LimitError as error:
             if error.reason != Reason.RESULT_TOO_LARGE or size == 1:
                 raise
