@@ -228,6 +228,17 @@ class Lease(Bank, unittest.TestCase):
         asyncio.run(with_asyncio())
         self.assertEqual(seen, [False, False, True] * 4)
 
+    def test_run_transaction_keeps_the_reads_of_a_transaction_that_it_joins(self):
+        with self.engine.connect() as connection:
+            money = connection.scalar(sa.select(Account.money))
+            self.other.execute("UPDATE account SET money = 5")
+            write = sa.update(Account).values(money=money + 1)
+            sessions = orm.sessionmaker(connection)
+            with self.assertRaises(sa.exc.OperationalError):
+                run_transaction(sessions, lambda session: session.execute(write), attempts=1)
+                connection.commit()
+        self.assert_stored([5])
+
     def test_a_conflict_is_found_among_the_causes(self):
         with self.assertRaises(KeyError) as caught, self.engine.begin() as connection:
             connection.scalar(sa.select(Account.money))

@@ -320,6 +320,11 @@ def is_conflict(error: BaseException) -> bool:
     return is_caused_by(error, _dbapi.ConflictError)
 
 
+def _joins(session: orm.Session) -> bool:
+    """Whether a session continues a transaction of the program, whose reads must stay in it."""
+    return isinstance(session.bind, Connection) and session.bind.in_transaction()
+
+
 @contextlib.contextmanager
 def _attempt(scope: Any, number: int) -> Iterator[None]:
     """Chooses the mode of the transaction of a Connection or a Session that has just begun."""
@@ -333,7 +338,7 @@ def _attempt(scope: Any, number: int) -> Iterator[None]:
     scope = getattr(scope, "sync_session", getattr(scope, "sync_connection", scope))
     if isinstance(scope, Connection):
         prepare(scope)
-    elif isinstance(scope, orm.Session):
+    elif isinstance(scope, orm.Session) and not _joins(scope):
         event.listen(scope, "after_begin", lambda _, __, connection: prepare(connection))
     try:
         yield
