@@ -347,7 +347,7 @@ int topics(const Args &args)
 int peers(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session session(args);
+    Session session = Session::with_this_node(args);
     Sheet sheet{{"id", "agent", "topics", "accepted", "refused", "dropped"}, {}};
     for (const auto &p :
          session.node().ns(DEBROS_RAW_TOPICS).pubsub().gossip_peers().get()) {

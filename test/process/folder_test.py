@@ -35,7 +35,8 @@ class Folder(ClusterCase):
             os.kill(pid, signal.SIGKILL)
 
         self.assertEqual(cluster.run(1, "query", "DELETE FROM t", *PATIENT).returncode, 0)
-        for about_it in (["status"], ["health"], ["query", "--level", "none", "SELECT 1"]):
+        for about_it in (["status"], ["health"], ["pubsub", "peers"],
+                         ["query", "--level", "none", "SELECT 1"]):
             done = cluster.run(1, *about_it, "--timeout", "300ms")
             self.assertEqual(done.returncode, 5, done.stdout)
 
