@@ -4,6 +4,7 @@
 const assert = require('node:assert/strict');
 const { createRequire } = require('node:module');
 const { after, before } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Nodes } = require('./nodes');
 
 /** Finds 'debros/...' by the exports of the package, and the query builders. */
@@ -55,7 +56,12 @@ function banks() {
     const [held, hasty] = [await bank(), await need('debros').connect(nodes.folders[0], options)];
     await held.transaction(async (tx) => {
       await tx.query('SELECT 1');
-      await work(hasty.ns(held.name));
+      const working = work(hasty.ns(held.name));
+      const ended = working.then(() => true, () => true);
+      while (!await Promise.race([ended, sleep(50)])) {
+        await tx.query('SELECT 1'); // a silent holder would lose the lease to a slow `work`
+      }
+      await working;
     }, { mode: 'immediate' }).finally(() => hasty.close());
   });
   return bank;

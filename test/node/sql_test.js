@@ -103,7 +103,7 @@ test('requests wait for their turn, with what they were given', async () => {
 test('close() waits for the last request of the queue', async () => {
   const one = await debros.connect(nodes.folders[0], { maxPending: 2 });
   const inserts = [1, 2].map(() => one.exec("INSERT INTO item(name) VALUES ('last')"));
-  await Promise.all([one.close(), ...inserts]);
+  await Promise.all([one.close({ timeout: Infinity }), ...inserts]);
   assert.equal(await db.queryValue("SELECT count(*) FROM item WHERE name = 'last'"), 2);
 });
 

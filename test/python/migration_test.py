@@ -87,6 +87,7 @@ class Migrations(unittest.TestCase):
         self.assertRaises(OperationalError, self.migrate_django, "limited", ENDLESS)
         with self.engine("request_timeout=600&migration_timeout=0.2").connect() as connection:
             self.assertRaises(sa.exc.OperationalError, connection.exec_driver_sql, ENDLESS)
+        package_test.node.execute(INSERT)  # it waits for the end of the last lease
         self.assertRaises(TimeoutError, package_test.node.execute, ENDLESS, timeout=0.1)
         for wrong in (-1, math.nan):
             with self.assertRaises(debros.InvalidError):
