@@ -66,6 +66,9 @@ class Large(Counter):
         for last, text in ((-(2**63), "^statement 10002: "), ([], "^row 10002: ")):
             with self.assertRaisesRegex(dbapi.DatabaseError, text):
                 connection.executemany(insert, [*rows, (last,)])
+        # A call with a bad parameter has no effect. The table had one row before.
+        count = connection.execute("SELECT count(*) FROM counter").fetchone()[0]
+        self.assertEqual(count, 1 + 2 * len(rows))
         connection.rollback()
 
     def test_autocommit_writes_all_rows_or_none(self):

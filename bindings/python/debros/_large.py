@@ -43,9 +43,12 @@ def _count_from(error: Exception, start: int) -> None:
 def write_in_parts(
     write: Callable[[list[Sequence[Any]]], list[Rows]], rows: list[Sequence[Any]]
 ) -> Rows | None:
-    """Calls `write` with parts of `rows`, and returns the total."""
+    """Calls `write` with parts of `rows`, and returns the total.
+
+    Rows that fit into one call are one part, so that a timeout leaves none of them behind.
+    """
     result = None
-    start, size = 0, _ROWS_OF_A_WRITE
+    start, size = 0, len(rows) if len(rows) < _MAX_STATEMENTS else _ROWS_OF_A_WRITE
     while start < len(rows):
         part = rows[start : start + size]
         try:
@@ -53,7 +56,7 @@ def write_in_parts(
         except Exception as error:
             # The client refuses such a call before it sends anything.
             if _is_large_call(error) and len(part) > 1:
-                size = len(part) // 2
+                size = min(len(part) // 2, _ROWS_OF_A_WRITE)
                 continue
             _count_from(error, start)
             raise
