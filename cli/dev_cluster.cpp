@@ -211,7 +211,13 @@ bool DevCluster::answers(Member &member, bool &votes)
         }
         auto &node = member.session->node();
         node.sql().query("SELECT 1").timeout(probe_timeout).get();
-        debros_role role = node.status().timeout(probe_timeout).get().role;
+        debros::Status status = node.status().timeout(probe_timeout).get();
+        // A member without a vote sends its client to the leader, which then answers.
+        if (read_all(member.dir + "/peer.info").find(status.node_id) == std::string::npos) {
+            member.session.reset();
+            return true;
+        }
+        debros_role role = status.role;
         votes = role == DEBROS_ROLE_LEADER || role == DEBROS_ROLE_FOLLOWER ||
                 role == DEBROS_ROLE_CANDIDATE;
         return true;
