@@ -119,7 +119,7 @@ class Members:
         cls.cluster.start()
 
     def test_every_member_holds_all_rows(self):
-        index = self.cluster.status(1)["applied_index"]
+        index = max(self.cluster.status(n)["commit_index"] for n in self.cluster.numbers())
         for n in self.cluster.numbers():
             self.cluster.wait_applied(n, index)
             rows = self.cluster.run(n, "query", "--level", "none", "-o", "csv",
@@ -185,7 +185,7 @@ class Tenants07(Members):
 
     def test_every_member_holds_the_rows_of_a_tenant(self):
         web = self.run_as("web", "identity", "whoami").stdout
-        index = self.cluster.status(1)["applied_index"]
+        index = max(self.cluster.status(n)["commit_index"] for n in self.cluster.numbers())
         for n in self.cluster.numbers():
             self.cluster.wait_applied(n, index)
             row, = self.cluster.query(n, "SELECT author, count(*) AS n FROM note GROUP BY 1",
