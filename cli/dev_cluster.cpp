@@ -213,7 +213,8 @@ bool DevCluster::answers(Member &member, bool &votes)
         node.sql().query("SELECT 1").timeout(probe_timeout).get();
         debros::Status status = node.status().timeout(probe_timeout).get();
         // A member without a vote sends its client to the leader, which then answers.
-        if (read_all(member.dir + "/peer.info").find(status.node_id) == std::string::npos) {
+        std::string address = read_all(member.dir + "/peer.info");
+        if (address.find(status.node_id) == std::string::npos) {
             member.session.reset();
             return true;
         }
