@@ -175,4 +175,10 @@ logging:
   # Log file. SIGHUP opens it again. If not set: stderr. (default: none)
   output_file: ""
 
+http:
+
+  # The URL at which this member serves HTTP, such as https://db1.example.org. The list of
+  # the members shows it. (default: none)
+  advertise: ""
+
 # END keys

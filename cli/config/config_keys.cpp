@@ -213,6 +213,10 @@ const Setting working[] = {
      "--log-file", "FILE",
      "log file (default: stderr); SIGHUP opens it again",
      nullptr, {}},
+    {"http.advertise", Kind::text, "",
+     "The URL at which this member serves HTTP, such as https://db1.example.org. The"
+     " list of the members shows it.",
+     Use::works, 0, 0, "http_url", true, false, false},
     // END rows
     // clang-format on
 };

@@ -93,8 +93,9 @@ enum class Key {
     slow_request,
     log_format,
     log_file,
+    http_url,
 };
-constexpr std::size_t key_count = 38;
+constexpr std::size_t key_count = 39;
 // END keys
 // clang-format on
 

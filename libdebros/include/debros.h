@@ -375,6 +375,9 @@ typedef struct debros_config {
     /* A member logs each request that takes longer, with its caller, namespace and SQL.
      * At least 1ms. Default: 1s. */
     debros_msec slow_request;
+    /* The URL at which this member serves HTTP, such as https://db1.example.org. The list
+     * of the members shows it. */
+    const char *http_url;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -499,6 +502,22 @@ DEBROS_API int debros_stop(debros_node *node, debros_req *req, debros_req_cb cb)
  * Never blocks. */
 DEBROS_API int debros_node_check(debros_node *node, debros_detail *detail);
 
+/* Makes a handle of a member that acts for another key, such as that of an HTTP token.
+ * Each call with the handle has the roles of the peer id `peer`, exactly as if a client
+ * with this key had made it. It is cheap: it has no thread and no connection.
+ *
+ *   - Its callbacks run where those of `node` run.
+ *   - debros_node_check() also says whether this member knows a role of the key. If not:
+ *     EACCES with DEBROS_REASON_UNKNOWN_KEY. It asks no other node, so it can miss a
+ *     change of the last moment; debros_whoami() does ask the leader.
+ *   - Calls that need the private key, such as those with a seal, get EACCES. So do
+ *     debros_start(), debros_stop() and this function.
+ *   - debros_node_destroy() frees the handle, also in a callback. It does not block, and
+ *     requests and feeds go on. Free all handles before `node`.
+ *
+ * Errors: EINVAL `peer` is not a peer id; ESTATE `node` is a client; ENOMEM. */
+DEBROS_API int debros_node_as(debros_node *node, const char *peer, debros_node **out);
+
 /* The peer id of the node as text, valid until debros_node_destroy(). "" until the
  * identity is known: after create, if it is in memory or on disk, else in the callback of
  * start. */
@@ -530,7 +549,8 @@ enum debros_secret {
     DEBROS_SECRET_NONE,
     DEBROS_SECRET_JOIN_TOKEN,
     DEBROS_SECRET_ACCESS_CODE,
-    DEBROS_SECRET_KEY
+    DEBROS_SECRET_KEY,
+    DEBROS_SECRET_HTTP_TOKEN
 };
 
 /* The secret that `text` begins like; the rest can be damaged. White space in a secret is
@@ -540,6 +560,10 @@ DEBROS_API enum debros_secret debros_secret_kind(const char *text);
 /* Replaces each secret in a message by "(not shown)", also a damaged or truncated one.
  * The text never gets longer. The library does this with its own errors and log lines. */
 DEBROS_API void debros_hide_secrets(char *text);
+
+/* Writes the peer id of the key that an HTTP token stands for: see debros_ns_token().
+ * EINVAL: the text is not such a token. */
+DEBROS_API int debros_http_token_peer(const char *token, char peer_id[64]);
 
 /* ---- Replicated SQL -------------------------------------------------------- */
 
@@ -678,6 +702,19 @@ DEBROS_API int debros_sql_query_now(debros_node *node, debros_sql *req);
  * a query. */
 DEBROS_API int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb);
 
+/* Describes statements[0] without running it. Its parameters are ignored; `level` and
+ * `freshness` work as in a query. A reader can describe a write. There are three results:
+ *   results[0]  no rows, but the columns and the declared types of its result
+ *   results[1]  a row for each parameter, in their order: its name, such as ":id" or
+ *               "?2", or NULL for a plain ?
+ *   results[2]  one row with two integers, 1 or 0: it only reads; it is an EXPLAIN
+ * Errors: those of a query; ESTATE with DEBROS_REASON_OLD_VERSION. */
+DEBROS_API int debros_sql_describe(debros_node *node, debros_sql *req, debros_sql_cb cb);
+
+/* The text of the error of an SQL request without the number of the statement before it,
+ * so SQLite's own text for ESQL. It is a part of `base.detail`, or "". */
+DEBROS_API const char *debros_sql_message(const debros_req *req);
+
 /* ---- Interactive transactions ------------------------------------------------------ */
 
 /* A transaction over several calls: read, decide, write, commit. It is serializable. If
@@ -705,7 +742,9 @@ enum debros_tx_flag {
      * the newest state, and none can conflict. */
     DEBROS_TX_READ_COMMITTED = 16,
     /* run: takes the lease first, and sees the newest state, like SELECT FOR UPDATE. */
-    DEBROS_TX_FOR_UPDATE = 32
+    DEBROS_TX_FOR_UPDATE = 32,
+    /* run: debros_sql_describe(), with the schema that the transaction sees. */
+    DEBROS_TX_DESCRIBE = 64
 };
 
 /* Begins a transaction in req->ns, without a request to the cluster. *tx is set when this
@@ -728,6 +767,10 @@ DEBROS_API int debros_tx_commit(debros_node *node, debros_tx tx, debros_sql *req
 /* Ends the transaction without any effect. It also succeeds if it has ended before. */
 DEBROS_API int debros_tx_rollback(debros_node *node, debros_tx tx, debros_sql *req,
                                   debros_sql_cb cb);
+
+/* False if the transaction has ended, or if an error has left nothing but its rollback.
+ * In the callback of debros_tx_run(), it already knows the outcome of this call. */
+DEBROS_API bool debros_tx_is_open(debros_node *node, debros_tx tx);
 
 /* ---- Backups --------------------------------------------------------------- */
 
@@ -1035,13 +1078,13 @@ struct debros_ns {
     debros_req base;
     const char *ns;      /* for grant, revoke, code, codes and show it can be "*" */
     const char *peer;    /* a peer id; to cancel a code or a token: its id or its text */
-    const char *roles;   /* grant, code: "writer", "reader,publisher" */
-    const char *note;    /* grant: at most 200 bytes; can be NULL */
+    const char *roles;   /* grant, code, token: "writer", "reader,publisher" */
+    const char *note;    /* grant, token: at most 200 bytes; can be NULL */
     const char *setting; /* set: "backup" (ms), "read_only" (1), the name of a
                             debros_ns_limit, or that name and ".ceiling" */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
-    uint32_t ttl_s;      /* grant_for; code: 0: 7 days; at most 365 days */
+    uint32_t ttl_s;      /* grant_for, token; code: 0: 7 days; at most 365 days */
     bool now;            /* drop: erase it at once */
     /* out */
     const debros_ns_info *info; /* show, whoami and the lists */
@@ -1062,11 +1105,16 @@ DEBROS_API int debros_ns_grant_for(debros_node *node, debros_ns *req, debros_ns_
 /* After this has succeeded, no write of the key enters the log. Its subscriptions,
  * watches and streamed results in the namespace end with EACCES, and the access codes
  * that exist now do not give it a role there again. In "*" it also revokes an
- * operator.key. If `peer` is an access code or its id, it cancels the code. */
+ * operator.key. `peer` can also be an HTTP token. If it is an access code or its id, it
+ * cancels the code. */
 DEBROS_API int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Creates an access code. A client that has it as `invite` in its configuration finds the
  * members, and gets the roles for its own key. */
 DEBROS_API int debros_ns_code(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Creates an HTTP token, "dbt_" and 32 characters, and returns it in `code`. The token is
+ * the secret of a new key, which gets `roles` and `note` as in debros_ns_grant(). With
+ * ttl_s, they end after this time. The cluster does not have the token. */
+DEBROS_API int debros_ns_token(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Fills info->tokens with the access codes of the namespace; "*": of all namespaces. */
 DEBROS_API int debros_ns_codes(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Fills `info`. Only an admin sees the grants of other keys. The grants of "*" include
@@ -1320,7 +1368,9 @@ typedef struct debros_member {
     uint64_t lag;          /* log entries that it has not received yet */
     uint64_t silent_ms;    /* since its last message to the leader, or
                               DEBROS_NEVER_HEARD */
-    uint64_t reserved[4];
+    const char *http_url;  /* its setting `http_url`; "" if it has none, or is unknown */
+    uint64_t rtt_us;       /* of the leader's last ping; 0 if unknown */
+    uint64_t reserved[2];
 } debros_member;
 
 typedef struct debros_cluster debros_cluster;

@@ -122,5 +122,8 @@ export interface NodeSettings {
   /** A member logs each request that takes longer, with its caller, namespace and SQL. At
    * least 1ms. Default: 1s. In milliseconds. */
   slowRequest?: number;
+  /** The URL at which this member serves HTTP, such as https://db1.example.org. The list
+   * of the members shows it. */
+  httpUrl?: string;
   // END node
 }

@@ -130,4 +130,7 @@ class NodeSettings(ClientSettings, total=False):
     slow_request: float
     """A member logs each request that takes longer, with its caller, namespace and SQL.
     At least 1ms. Default: 1s."""
+    http_url: str
+    """The URL at which this member serves HTTP, such as https://db1.example.org. The list
+    of the members shows it."""
     # END node

@@ -87,6 +87,7 @@ static const struct setting settings[] = {
     {NUMBER(log_level, DEBROS_LOG_WARN), .max = UINT64_MAX},
     {NUMBER(slow_request, 1000u),
      .min = 1u, .max = 4294967295u, .unit = " ms"},
+    {TEXT(http_url)},
     /* END rows */
     /* clang-format on */
 };

@@ -157,6 +157,9 @@ struct Config {
     // A member logs each request that takes longer, with its caller, namespace and SQL.
     // At least 1ms. Default: 1s.
     std::chrono::milliseconds slow_request{0};
+    // The URL at which this member serves HTTP, such as https://db1.example.org. The list
+    // of the members shows it.
+    std::string http_url;
     // END settings
     // clang-format on
 };
@@ -220,6 +223,7 @@ template <typename Visit> void for_each_setting(Visit visit)
           &debros_config::client_busy_poll);
     visit("log_level", &Config::log_level, &debros_config::log_level);
     visit("slow_request", &Config::slow_request, &debros_config::slow_request);
+    visit("http_url", &Config::http_url, &debros_config::http_url);
     // END visits
     // clang-format on
 }

@@ -1,0 +1,27 @@
+// What all routes share. It outlives each request, and each state of a route.
+#pragma once
+#include "gateway/http/loop.hpp"
+#include "gateway/settings.hpp"
+
+#include <debros.h>
+
+#include <cstddef>
+#include <string>
+
+namespace gateway
+{
+
+struct Context {
+    Settings settings;
+    std::string url; // for other machines
+    Loop loop;
+    // It has all rights. For the work of a request, use Exchange::caller().
+    debros_node *node = nullptr;
+    // Streamed answers must end soon. Each is woken when this becomes true.
+    bool is_stopping = false;
+    // Calls, and work on other threads, that the gateway waits for before it ends. Such
+    // work ends early if its exchange is gone.
+    std::size_t n_pending = 0;
+};
+
+} // namespace gateway

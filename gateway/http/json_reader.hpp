@@ -1,0 +1,31 @@
+// Reads the JSON of a request, with Jansson.
+#pragma once
+#include <jansson.h>
+
+#include <memory>
+#include <string_view>
+
+namespace gateway
+{
+
+struct JsonRelease {
+    void operator()(json_t *json) const
+    {
+        json_decref(json);
+    }
+};
+using Json = std::unique_ptr<json_t, JsonRelease>;
+
+// Texts can contain \u0000. A byte order mark is skipped. Throws Refusal: 400 with the
+// line and the column, or 413 for too many values.
+Json parse_json(std::string_view text);
+
+// The text of a JSON string; "" for any other value, and for NULL.
+inline std::string_view text_of(const json_t *json)
+{
+    return json_is_string(json)
+               ? std::string_view(json_string_value(json), json_string_length(json))
+               : std::string_view();
+}
+
+} // namespace gateway

@@ -1,0 +1,74 @@
+// The event loop of the gateway: descriptors, timers, and work from other threads.
+#pragma once
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace gateway
+{
+
+using Clock = std::chrono::steady_clock;
+using Task = std::function<void()>;
+
+class Loop
+{
+  public:
+    Loop(); // throws Refusal
+    ~Loop();
+    Loop(const Loop &) = delete;
+    Loop &operator=(const Loop &) = delete;
+
+    // Runs the task in a later turn. This is the only function for other threads.
+    void post(Task task);
+    // `events` are those of epoll. False: the kernel has refused it.
+    bool watch(int fd, std::uint32_t events, Task ready);
+    void unwatch(int fd);
+    // Waits for at most this time, and runs all that is ready.
+    void turn(int timeout_ms);
+
+  private:
+    friend class Timer;
+    using Due = std::pair<Clock::time_point, std::uint64_t>;
+
+    void run_posted();
+    void run_timers();
+
+    int epoll_fd_;
+    int wake_fd_;
+    std::unordered_map<int, Task> watched_;
+    std::map<Due, Task> timers_;
+    std::uint64_t n_timers_ = 0;
+    std::mutex posted_lock_;
+    std::vector<Task> posted_;
+};
+
+// Runs a task once, unless the timer is stopped or destroyed before. The task may destroy
+// its timer.
+class Timer
+{
+  public:
+    explicit Timer(Loop &loop) : loop_(loop)
+    {
+    }
+    ~Timer()
+    {
+        stop();
+    }
+    Timer(const Timer &) = delete;
+    Timer &operator=(const Timer &) = delete;
+
+    // Replaces the earlier task.
+    void start(int delay_ms, Task task);
+    void stop();
+
+  private:
+    Loop &loop_;
+    Loop::Due due_;
+};
+
+} // namespace gateway

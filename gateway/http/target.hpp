@@ -1,0 +1,30 @@
+// The target of a request line: a path and a query (RFC 9112, section 3.2).
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gateway
+{
+
+struct Target {
+    std::string ns;   // NAME of /ns/NAME/..., decoded; else ""
+    std::string path; // without /ns/NAME, and not decoded
+    std::vector<std::pair<std::string, std::string>> query; // decoded
+
+    // The first value with this name; "" if it has no '='.
+    std::optional<std::string_view> parameter(std::string_view name) const;
+    // Throws Refusal if the value is not a whole number from 0 to `max`.
+    std::optional<std::uint64_t> number(std::string_view name, std::uint64_t max) const;
+};
+
+// Throws Refusal. It does not resolve "." and "..", because keys are in paths.
+Target parse_target(std::string_view text);
+
+// Replaces each %XX, once. Throws Refusal for any other '%'.
+std::string percent_decode(std::string_view text);
+
+} // namespace gateway
