@@ -1,0 +1,29 @@
+// A statement with the values of its parameters. Pure functions.
+#pragma once
+#include "gateway/http/refusal.hpp"
+#include "gateway/sql/text.hpp"
+
+#include <debros.h>
+
+#include <string_view>
+#include <vector>
+
+namespace gateway::sql
+{
+
+struct Statement {
+    SharedText text;
+    std::vector<debros_value> values; // by place. It does not own their bytes
+};
+
+struct NamedValue {
+    std::string_view name; // with or without its first character: ":id" or "id"
+    debros_value value;
+};
+
+// Before, `statement.values` has the values without a name, for the first places. After,
+// it has one for each parameter. A named value wins, and one that the statement does not
+// use is ignored. EINVAL with PARAMETER_COUNT: one is missing, or there are too many.
+Error bind(Statement &statement, const std::vector<NamedValue> &named);
+
+} // namespace gateway::sql
