@@ -126,6 +126,59 @@ static void wrong_arguments_are_refused(void **state)
         DEBROS_EINVAL);
 }
 
+/* The peer id is from OpenSSL. */
+static void a_token_stands_for_one_key(void **state)
+{
+    (void)state;
+    static const char *const others[] = {NULL,
+                                         "",
+                                         "dbt_k3xqw7mzp2abr5tun4cdy6efh2gjs7v",
+                                         "dbt_k3xqw7mzp2abr5tun4cdy6efh2gjs7vll",
+                                         "dbt_k3xqw7mzp2abr5tun4cdy6efh2gjs7v1",
+                                         "dbt_K3XQW7MZP2ABR5TUN4CDY6EFH2GJS7VL"};
+    char peer[64];
+    assert_int_equal(
+        debros_http_token_peer("dbt_k3xqw7mzp2abr5tun4cdy6efh2gjs7vl\n", peer), 0);
+    assert_string_equal(peer, "12D3KooWJdp6b3ugCiSGMosLnhsqFudaaaFR5Wjy8Lru88C54xSh");
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        assert_int_equal(debros_http_token_peer(others[i], peer), DEBROS_EINVAL);
+    }
+}
+
+static void a_token_is_granted_and_revoked(void **state)
+{
+    (void)state;
+    debros_ns token = {.ns = "default", .roles = "writer", .note = "web", .ttl_s = 600};
+    char peer[64];
+    assert_int_equal(call(client, debros_ns_token, &token), 0);
+    assert_int_equal(debros_http_token_peer(token.code, peer), 0);
+    debros_ns list = {.peer = token.code};
+    assert_int_equal(call(client, debros_ns_grants, &list), 0);
+    assert_int_equal(list.info->n_grants, 1);
+    assert_string_equal(list.info->grants->peer, peer);
+    assert_string_equal(list.info->grants->roles, "writer");
+    assert_string_equal(list.info->grants->note, "web");
+    assert_true(list.info->grants->expires > 0);
+    /* These are refused before they are sent. */
+    debros_ns wrong[] = {{.ns = "default", .peer = "dbt_k3xqw7mzp2abr5tun4cdy6efh2gjs7v"},
+                         {.ns = "default", .peer = "bt_k3xqw7mzp2abr5tun4cdy6efh2gjs7vl"},
+                         {.ns = token.code, .peer = "default"},
+                         {.ns = "default", .peer = peer, .note = token.code}};
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        assert_int_equal(debros_ns_revoke(client, &wrong[i], NULL), DEBROS_EINVAL);
+    }
+    assert_int_equal(status_of(client, debros_ns_revoke,
+                               (debros_ns){.ns = "default", .peer = token.code}),
+                     0);
+    assert_int_equal(call(client, debros_ns_grants, &list), 0);
+    assert_int_equal(list.info->n_grants, 0);
+    debros_release(client, &list.base);
+    token.ns = "none";
+    assert_int_equal(call(client, debros_ns_token, &token), DEBROS_ENOTFOUND);
+    assert_null(token.code);
+    debros_release(client, &token.base);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +186,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_revoked_code_gives_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(
             show_has_usage_settings_grants_and_the_last_backup, set_up, tear_down),
+        cmocka_unit_test(a_token_stands_for_one_key),
+        cmocka_unit_test_setup_teardown(a_token_is_granted_and_revoked, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(wrong_arguments_are_refused, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

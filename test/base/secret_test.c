@@ -8,6 +8,8 @@
 #define LINE1 "ChBq0n3yTfXo4KZb1Rr8sVwAEiD7mPz2LhQe9uJc5NgYxW6tBdK0aSvR3i"
 #define LINE2 "FoH8lCjU4pMhiAq5rNBiIyBH8AAAEGD6GlAyYAJAgBEiBk"
 #define BODY  LINE1 LINE2
+#define HALF1 "k3xqw7mzp2abr5tu"
+#define HALF2 "n4cdy6efh2gjs7vl"
 #define PEER  "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN"
 
 static void assert_shown(const char *message, const char *expected)
@@ -53,12 +55,38 @@ static void a_secret_is_hidden_in_every_form(void **state)
     assert_shown("file '\x08\x01\x12\x40\xf3z\x91 k\xee\x07pq", "file '(not shown)");
 }
 
+static void an_http_token_is_hidden_in_every_form(void **state)
+{
+    (void)state;
+    assert_shown("\"dbt_" HALF1 HALF2 "\" is not a peer id",
+                 "\"dbt_(not shown)\" is not a peer id");
+    assert_shown("dbt_abcdefghijklmnopqrstuvwxyzabcdef or dbt_" HALF1 HALF2 "x",
+                 "dbt_(not shown) or dbt_(not shown)");
+    assert_shown("'dbt_" HALF1 "' is not a peer id",
+                 "'dbt_(not shown)' is not a peer id");
+    assert_shown("dbt_" HALF1 "\r\n> " HALF2 " is bad", "dbt_(not shown) is bad");
+    assert_shown("dbt_abcdefghijklmnop\\nqrstuvwxyzabcdef", "dbt_(not shown)");
+    assert_shown("dbt_k3xq w7mz p2ab r5tu n4cd y6ef h2gj s7vl", "dbt_(not shown)");
+    assert_shown("dbt_!" HALF1 "0" HALF2, "dbt_(not shown)");
+    assert_shown("DBT_K3XQW7MZP2ABR5TUN4CDY6EFH2GJS7VL", "DBT_(not shown)");
+    assert_shown("folder bt_" HALF1 HALF2 "/a", "folder bt_(not shown)/a");
+    assert_shown("/?token=dbt%5f" HALF1 HALF2, "/?token=dbt%(not shown)");
+    assert_int_equal(debros_secret_kind(" dbt_" HALF1), DEBROS_SECRET_HTTP_TOKEN);
+    assert_int_equal(debros_secret_kind("dbt_models.key"), DEBROS_SECRET_NONE);
+    assert_true(dbr_secret_is_name("dbt_" HALF1 HALF2));
+}
+
 static void other_texts_stay(void **state)
 {
     (void)state;
     static const char *const texts[] = {
         "",
         "debros-code-",
+        "dbt_",
+        "no such table: dbt_project_evaluator_exceptions_2024",
+        "UNIQUE constraint failed: dbt_customers.id, dbt_customers.address2",
+        "revoked the roles in dbt_staging of " PEER,
+        "2c26b46b64ffc64ff77b453c7d3a4f3d",
         "an invite begins with \"debros-invite-\": copy all",
         "no node in debros-code-review-2026: use DEBROS_NODE",
         "/ip4/127.0.0.1/tcp/1/p2p/" PEER,
@@ -88,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(white_space_is_ignored),
         cmocka_unit_test(a_secret_is_hidden_in_every_form),
+        cmocka_unit_test(an_http_token_is_hidden_in_every_form),
         cmocka_unit_test(other_texts_stay),
         cmocka_unit_test(a_detail_has_no_secret),
     };

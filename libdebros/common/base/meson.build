@@ -16,6 +16,7 @@ base_sources = files(
   'rng.c',
   'schedule.c',
   'secret.c',
+  'secret_token.c',
   'text.c',
   'window.c',
 )

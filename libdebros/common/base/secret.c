@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "secret_token.h"
 
 #define HIDDEN     "(not shown)"
 #define HIDDEN_LEN (sizeof(HIDDEN) - 1)
@@ -72,11 +73,19 @@ static const char *behind(const char *text, const char *prefix)
     return text;
 }
 
+static bool is_http_token(const char *text)
+{
+    const char *body = behind(text, DBR_HTTP_TOKEN_PREFIX);
+    const char *end = body != NULL ? dbr_secret_token_end(body) : NULL;
+    return end != NULL && (size_t)(end - body) >= HIDDEN_LEN;
+}
+
 enum debros_secret debros_secret_kind(const char *text)
 {
     return behind(text, DBR_INVITE_PREFIX) != NULL ? DEBROS_SECRET_JOIN_TOKEN
            : behind(text, DBR_CODE_PREFIX) != NULL ? DEBROS_SECRET_ACCESS_CODE
            : behind(text, KEY_START) != NULL       ? DEBROS_SECRET_KEY
+           : is_http_token(text)                   ? DEBROS_SECRET_HTTP_TOKEN
                                                    : DEBROS_SECRET_NONE;
 }
 
@@ -200,24 +209,37 @@ static const char *find(const char **end, const char *text)
     }
 }
 
+static const char *find_token(const char **end, const char *text)
+{
+    return dbr_secret_token_find(end, text, HIDDEN_LEN);
+}
+
+bool dbr_secret_has_token(const char *text)
+{
+    const char *end;
+    return find_token(&end, text) != NULL;
+}
+
 bool dbr_secret_is_in(const char *text)
 {
     const char *end;
-    return find(&end, text) != NULL;
+    return find(&end, text) != NULL || dbr_secret_has_token(text);
 }
 
 bool dbr_secret_is_name(const char *name)
 {
+    const char *end;
+    bool is_one_word = strpbrk(name, "/.") == NULL;
     return strncmp(name, DBR_KEY_FILE_START, strlen(DBR_KEY_FILE_START)) == 0 ||
-           (strlen(name) >= SECRET_NAME_MIN && strpbrk(name, "/.") == NULL &&
-            dbr_secret_is_in(name));
+           (is_one_word && strlen(name) >= SECRET_NAME_MIN && find(&end, name) != NULL) ||
+           (is_one_word && strlen(name) >= DBR_HTTP_TOKEN_CHARS && is_http_token(name));
 }
 
-void debros_hide_secrets(char *text)
+static void hide(char *text, const char *(*find_next)(const char **, const char *))
 {
     const char *start, *end, *rest = text;
     char *out = text;
-    while ((start = find(&end, rest)) != NULL) {
+    while ((start = find_next(&end, rest)) != NULL) {
         memmove(out, rest, (size_t)(start - rest));
         out += start - rest;
         memcpy(out, HIDDEN, HIDDEN_LEN);
@@ -227,4 +249,10 @@ void debros_hide_secrets(char *text)
     if (out != rest) {
         memmove(out, rest, strlen(rest) + 1);
     }
+}
+
+void debros_hide_secrets(char *text)
+{
+    hide(text, find);
+    hide(text, find_token);
 }

@@ -1,5 +1,6 @@
 /* Secrets as text: join tokens, access codes and keys. Each is a prefix and base64url.
- * People copy them, so white space in them is ignored, and messages never show them. */
+ * People copy them, so white space in them is ignored, and messages never show them. The
+ * same holds for HTTP tokens: secret_token.h. */
 #ifndef DBR_BASE_SECRET_H
 #define DBR_BASE_SECRET_H
 
@@ -17,6 +18,8 @@ size_t dbr_secret_strip(char *out, const char *text);
 
 /* Whether debros_hide_secrets() would change the text. */
 bool dbr_secret_is_in(const char *text);
+/* The same, only for HTTP tokens. */
+bool dbr_secret_has_token(const char *text);
 
 /* Whether the name of a file or folder is a secret, perhaps a damaged one. No file gets
  * such a name: everybody who can list its folder would see it. */

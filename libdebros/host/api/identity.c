@@ -1,6 +1,7 @@
-/* The calls that make, read and export key files. */
+/* The calls that make, read and export key files, and the key of an HTTP token. */
 #include <string.h>
 
+#include "access/http_token.h"
 #include "base/detail.h"
 #include "base/secret.h"
 #include "crypto/hash.h"
@@ -64,4 +65,15 @@ int debros_identity_new(const char *path, char peer_id[64], debros_detail *detai
     err = dbr_identity_save(&keypair, path, detail);
     dbr_keypair_wipe(&keypair);
     return err != 0 ? err : debros_identity_read(path, peer_id, detail);
+}
+
+int debros_http_token_peer(const char *token, char peer_id[64])
+{
+    struct dbr_peer_id id;
+    int err = token == NULL ? DEBROS_EINVAL : dbr_crypto_init();
+    err = err != 0 ? err : dbr_http_token_peer(&id, token);
+    if (err == 0) {
+        dbr_peer_id_text(&id, peer_id);
+    }
+    return err;
 }

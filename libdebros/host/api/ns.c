@@ -2,10 +2,14 @@
 #include <string.h>
 
 #include "access/access.h"
+#include "access/http_token.h"
 #include "base/check.h"
+#include "base/secret.h"
 #include "cluster/invite.h"
 #include "cluster/tenancy.h"
 #include "core/request_kinds.h"
+#include "crypto/hash.h"
+#include "crypto/system.h"
 #include "runtime/call.h"
 #include "runtime/node.h"
 
@@ -14,11 +18,31 @@ static const char *or_empty(const char *text)
     return text != NULL ? text : "";
 }
 
-static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
-                  enum dbr_request_type type, const char *subject, uint64_t number)
+static bool is_token(const char *text)
+{
+    return debros_secret_kind(or_empty(text)) == DEBROS_SECRET_HTTP_TOKEN;
+}
+
+/* A member would see it, and the cluster would store a note. */
+static bool has_whole_token(const char *text)
+{
+    char token[DBR_HTTP_TOKEN_SIZE] = "";
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    for (text = or_empty(text); (text = strstr(text, DBR_HTTP_TOKEN_PREFIX)) != NULL;
+         text++) {
+        strncpy(token, text, sizeof(token) - 1);
+        if (debros_http_token_peer(token, peer) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes the call. On an error, which is also in the request, `out` does not change. */
+static int prepare(struct dbr_call **out, debros_ns *req, debros_ns_cb cb,
+                   enum dbr_request_type type, const char *subject, uint64_t number)
 {
     uint32_t rights = 0;
-    dbr_assert(node != NULL);
     bool has_name =
         dbr_request_kind(type)->is_for_namespace || type == DBR_REQUEST_NS_UNDROP;
     if (has_name && or_empty(req->ns)[0] == '\0') {
@@ -30,6 +54,11 @@ static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
         return dbr_call_refuse(
             &req->base, DEBROS_EINVAL,
             "an argument is too long: a name has at most 63 bytes, a note 200");
+    }
+    if (has_whole_token(req->ns) || has_whole_token(req->note) || is_token(subject)) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL,
+                               "an HTTP token is in the wrong place: it can only stand "
+                               "for a peer id");
     }
     if ((type == DBR_REQUEST_NS_GRANT || type == DBR_REQUEST_NS_GRANT_FOR ||
          type == DBR_REQUEST_NS_CODE) &&
@@ -49,22 +78,83 @@ static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
     call->request.rights = rights;
     call->request.number = number;
     call->request.ttl_s = req->ttl_s;
+    *out = call;
+    return 0;
+}
+
+static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
+                  enum dbr_request_type type, const char *subject, uint64_t number)
+{
+    struct dbr_call *call = NULL;
+    dbr_assert(node != NULL);
+    int err = prepare(&call, req, cb, type, subject, number);
+    return call == NULL ? err : dbr_call_submit(node, call);
+}
+
+/* Only the peer id of a token leaves the process. `is_new`: the call returns the token. */
+static int submit_token(debros_node *node, debros_ns *req, debros_ns_cb cb,
+                        enum dbr_request_type type, const char *token, bool is_new)
+{
+    struct dbr_call *call = NULL;
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    dbr_assert(node != NULL);
+    if (debros_http_token_peer(token, peer) != 0) {
+        return dbr_call_refuse(
+            &req->base, DEBROS_EINVAL,
+            "the HTTP token is damaged: it is dbt_ and 32 characters. "
+            "Copy all of it, or use its peer id from `debros ns grants`");
+    }
+    int err = prepare(&call, req, cb, type, peer, 0);
+    if (call == NULL) {
+        return err;
+    }
+    call->request.subject = dbr_arena_strdup(&call->request.arena, peer);
+    call->http_token = is_new ? dbr_arena_strdup(&call->request.arena, token) : NULL;
+    if (call->request.subject == NULL || (is_new && call->http_token == NULL)) {
+        dbr_call_destroy(call);
+        return dbr_call_refuse(&req->base, DEBROS_ENOMEM, "out of memory");
+    }
     return dbr_call_submit(node, call);
+}
+
+/* For the calls about the key in `peer`. */
+static int submit_peer(debros_node *node, debros_ns *req, debros_ns_cb cb,
+                       enum dbr_request_type type)
+{
+    const char *peer = or_empty(req->peer);
+    bool is_of_token =
+        is_token(peer) ||
+        (debros_secret_kind(peer) == DEBROS_SECRET_NONE && dbr_secret_has_token(peer));
+    return is_of_token ? submit_token(node, req, cb, type, peer, false)
+                       : submit(node, req, cb, type, peer, 0);
 }
 
 int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_GRANT, req->peer, 0);
+    return submit_peer(node, req, cb, DBR_REQUEST_NS_GRANT);
 }
 
 int debros_ns_grant_for(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_GRANT_FOR, req->peer, 0);
+    return submit_peer(node, req, cb, DBR_REQUEST_NS_GRANT_FOR);
 }
 
 int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_REVOKE, req->peer, 0);
+    return submit_peer(node, req, cb, DBR_REQUEST_NS_REVOKE);
+}
+
+int debros_ns_token(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    char token[DBR_HTTP_TOKEN_SIZE];
+    struct dbr_rng rng;
+    dbr_rng_system(&rng);
+    dbr_http_token_make(token, &rng);
+    enum dbr_request_type type =
+        req->ttl_s != 0 ? DBR_REQUEST_NS_GRANT_FOR : DBR_REQUEST_NS_GRANT;
+    int err = submit_token(node, req, cb, type, token, true);
+    dbr_wipe(token, sizeof(token));
+    return err;
 }
 
 int debros_ns_code(debros_node *node, debros_ns *req, debros_ns_cb cb)
@@ -105,7 +195,7 @@ int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb)
 
 int debros_ns_grants(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_GRANTS, req->peer, 0);
+    return submit_peer(node, req, cb, DBR_REQUEST_NS_GRANTS);
 }
 
 int debros_ns_list_dropped(debros_node *node, debros_ns *req, debros_ns_cb cb)

@@ -77,6 +77,7 @@ struct dbr_call {
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */
     bool may_write; /* SQL: a query that writes is sent again as a write */
     const debros_ns_info *info; /* NS: in the arena of the request */
+    const char *http_token;     /* NS: the same; the token that this call makes */
     const debros_request_info *request_infos; /* REQUESTS: the same */
     const struct dbr_kv_kind *kv;
     debros_pair *pairs; /* KV: in the arena of the request */

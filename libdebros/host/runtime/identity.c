@@ -49,6 +49,11 @@ int dbr_identity_parse(struct dbr_keypair *out, const char *text)
 static int refuse_secret(const char *path, debros_detail *detail)
 {
     enum debros_secret kind = debros_secret_kind(path);
+    if (kind == DEBROS_SECRET_HTTP_TOKEN) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "the identity is an HTTP token, which works only over "
+                              "HTTP: name a key file");
+    }
     if (kind == DEBROS_SECRET_JOIN_TOKEN || kind == DEBROS_SECRET_ACCESS_CODE) {
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "the identity is %s, not a key: name a key file, or use "

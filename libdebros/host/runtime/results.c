@@ -129,7 +129,9 @@ void dbr_call_show(struct dbr_call *call)
         show_seal((debros_sealed *)call->req, call);
     } else if (call->kind == DBR_CALL_NS) {
         ((debros_ns *)call->req)->info = call->info;
-        ((debros_ns *)call->req)->code = call->request.text;
+        const char *token = call->status == 0 ? call->http_token : NULL;
+        ((debros_ns *)call->req)->code =
+            call->http_token != NULL ? token : call->request.text;
     } else if (call->kind == DBR_CALL_REQUESTS) {
         dbr_request_info_show(call);
     } else if (call->kind == DBR_CALL_WATCH) {

@@ -1,5 +1,6 @@
 access_sources = files(
   'access.c',
+  'http_token.c',
   'limits.c',
   'pools.c',
   'roles.c',
