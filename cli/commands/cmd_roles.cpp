@@ -1,4 +1,4 @@
-// ns grant, revoke, grants, code, codes: give roles to keys, and take them away.
+// ns grant, revoke, grants, token, code, codes: give roles to keys, and take them away.
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "output/output.hpp"
@@ -26,6 +26,13 @@ struct Args : Options {
     unsigned uses = 1;
 };
 
+// No output shows a token.
+std::string shown_peer(const Args &args)
+{
+    return debros::is_http_token(args.peer) ? debros::http_token_peer(args.peer)
+                                            : args.peer;
+}
+
 int grant(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -37,12 +44,13 @@ int grant(const Args &args)
     } else {
         session.node().grant(args.ns, args.roles, args.peer, args.note).get();
     }
+    std::string peer = shown_peer(args);
     report_done(
         format,
-        args.peer + " is " + args.roles + " of " + args.ns +
+        peer + " is " + args.roles + " of " + args.ns +
             (expires ? " for " + args.grant_ttl : ""),
         {{"namespace", "peer_id", "roles"},
-         {debros::Value(args.ns), debros::Value(args.peer), debros::Value(args.roles)}});
+         {debros::Value(args.ns), debros::Value(peer), debros::Value(args.roles)}});
     return exit_done;
 }
 
@@ -50,13 +58,14 @@ int revoke(const Args &args)
 {
     Format format = parse_format(args.format);
     Session(args).node().revoke(args.ns, args.peer).get();
+    std::string peer = shown_peer(args);
     bool is_code = debros::is_access_code(args.peer) || args.peer.size() == id_size;
     report_done(format,
                 is_code
                     ? "canceled the access code; keys that have used it keep their roles"
-                    : "revoked the roles of " + args.peer + " for " + args.ns,
+                    : "revoked the roles of " + peer + " for " + args.ns,
                 {{"namespace", is_code ? "code" : "peer_id"},
-                 {debros::Value(args.ns), debros::Value(args.peer)}});
+                 {debros::Value(args.ns), debros::Value(peer)}});
     return exit_done;
 }
 
@@ -73,6 +82,24 @@ int code(const Args &args)
     write_stdout(format == Format::table
                      ? text + "\n"
                      : render_record(format, {{"code"}, {debros::Value(text)}}));
+    return exit_done;
+}
+
+int token(const Args &args)
+{
+    using debros::Value;
+    Format format = parse_format(args.format);
+    auto ttl =
+        args.grant_ttl != never ? parse_ttl(args.grant_ttl) : std::chrono::seconds(0);
+    if (args.grant_ttl.empty()) {
+        throw UsageError("--ttl is empty: use a time such as 30d, or never");
+    }
+    std::string text =
+        Session(args).node().http_token(args.ns, args.roles, args.note, ttl).get();
+    Sheet record{{"token", "namespace", "peer_id", "roles"},
+                 {Value(text), Value(args.ns), Value(debros::http_token_peer(text)),
+                  Value(args.roles)}};
+    write_stdout(format == Format::table ? text + "\n" : render_record(format, record));
     return exit_done;
 }
 
@@ -115,20 +142,29 @@ void add_commands(Command ns)
 
     Command command = add("grant", "give roles to a key", grant);
     command.option("ROLES", args->roles, roles).required();
-    command.option("PEER", args->peer, "the peer id of the key").required();
+    command.option("PEER", args->peer, "the peer id of the key, or an HTTP token")
+        .required();
     command.option("--note", args->note, "whose key it is; at most 200 bytes");
     command.option("--ttl", args->grant_ttl, "when the roles end (default: never)")
         .type("TIME");
     command.footer("The roles replace the earlier roles of the key in this namespace.");
 
     add("revoke", "take the roles of a key away, or cancel an access code", revoke)
-        .option("PEER", args->peer, "a peer id, an access code, or the id of a code")
+        .option("PEER", args->peer,
+                "a peer id, an HTTP token, an access code, or the id of a code")
         .required();
 
     command = ns.command("grants", "list the roles of all keys in all namespaces");
     command.option("PEER", args->peer, "only the roles that this key has, or has given");
     add_client_options(command, *args);
     command.run(grants, args);
+
+    command = add("token", "print a new token for HTTP, which has these roles", token);
+    command.option("ROLES", args->roles, roles).required();
+    command.option("--note", args->note, "whose token it is; at most 200 bytes");
+    command.option("--ttl", args->grant_ttl, "when the roles end (default: never)")
+        .type("TIME");
+    command.footer("The cluster does not store the token, so nobody can print it again.");
 
     command = add("code", "print an access code, which gives roles to its users", code);
     command.option("ROLES", args->roles, roles).required();

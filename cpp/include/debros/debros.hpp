@@ -222,7 +222,8 @@ class Node
         return manage<std::vector<Grant>, detail::read_grants>(debros_ns_grants,
                                                                {"", "", std::move(peer)});
     }
-    // Takes the roles of a key away. If `peer` is an access code or its id, cancels it.
+    // Takes the roles of a key or an HTTP token away. If `peer` is an access code or its
+    // id, cancels it.
     Operation<Done> revoke(std::string name, std::string peer)
     {
         return manage(debros_ns_revoke, {std::move(name), "", std::move(peer)});
@@ -236,6 +237,15 @@ class Node
         inputs.uses = uses;
         inputs.ttl = ttl;
         return manage<std::string, detail::read_code>(debros_ns_code, std::move(inputs));
+    }
+    // Creates a token for HTTP, whose key has these roles. 0 seconds: they never end.
+    Operation<std::string> http_token(std::string name, std::string roles,
+                                      std::string note = "",
+                                      std::chrono::seconds ttl = std::chrono::seconds{0})
+    {
+        detail::NsInputs inputs{std::move(name), std::move(roles), "", std::move(note)};
+        inputs.ttl = ttl;
+        return manage<std::string, detail::read_code>(debros_ns_token, std::move(inputs));
     }
     // The access codes of a namespace that can still be used; "*": of all namespaces.
     Operation<std::vector<Token>> access_codes(std::string name = "*")

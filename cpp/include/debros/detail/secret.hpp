@@ -1,4 +1,5 @@
-// Secrets as text: join tokens, access codes and keys. White space in them is ignored.
+// Secrets as text: join tokens, access codes, keys and HTTP tokens. White space in them
+// is ignored.
 #pragma once
 #include "error.hpp"
 
@@ -17,6 +18,24 @@ inline bool is_access_code(const std::string &text)
 inline bool is_key_text(const std::string &text)
 {
     return debros_secret_kind(text.c_str()) == DEBROS_SECRET_KEY;
+}
+
+// Whether the text begins like an HTTP token.
+inline bool is_http_token(const std::string &text)
+{
+    return debros_secret_kind(text.c_str()) == DEBROS_SECRET_HTTP_TOKEN;
+}
+
+// Returns the peer id of the key that an HTTP token stands for. Throws Error.
+inline std::string http_token_peer(const std::string &token)
+{
+    char peer[64];
+    if (token.find('\0') != std::string::npos ||
+        debros_http_token_peer(token.c_str(), peer) != 0) {
+        throw Error(DEBROS_EINVAL, "this is not an HTTP token, which is dbt_ and 32 "
+                                   "characters");
+    }
+    return peer;
 }
 
 // Returns the text of a key, for Config::identity_path. It is a secret. Throws Error.
