@@ -362,6 +362,56 @@ static void a_client_that_stops_gives_its_lease_back(void **state)
     }
 }
 
+static void it_is_open_until_only_its_rollback_is_left(void **state)
+{
+    (void)state;
+    static const char *const fatal[] = {"INSERT OR ROLLBACK INTO t VALUES(1, 0)",
+                                        "DELETE FROM t"};
+    OK(harness_exec(node, "CREATE TRIGGER keep BEFORE DELETE ON t BEGIN "
+                          "SELECT RAISE(ROLLBACK, 'kept'); END"));
+    for (size_t i = 0; i < 2; i++) {
+        debros_tx tx = begin(DEBROS_TX_DEFERRED);
+        assert_false(debros_tx_is_open(node, tx));
+        assert_int_equal(run(tx, "INSERT INTO t VALUES(1, 0)"), DEBROS_ESQL);
+        assert_int_equal(run(tx, "SELEKT"), DEBROS_ESQL);
+        assert_true(debros_tx_is_open(client, tx));
+        assert_int_equal(run(tx, fatal[i]), DEBROS_ESQL);
+        assert_false(debros_tx_is_open(client, tx));
+        rollback(tx);
+    }
+    debros_tx tx = begin(0);
+    OK(run(tx, SUM));
+    OK(harness_exec(node, "UPDATE t SET v = 0"));
+    assert_int_equal(run(tx, "UPDATE t SET v = 1"), DEBROS_ECONFLICT);
+    assert_false(debros_tx_is_open(client, tx));
+    tx = begin(DEBROS_TX_READ_COMMITTED);
+    OK(commit(tx));
+    assert_false(debros_tx_is_open(client, tx));
+    debros_sql req = {.ns = "Not a name"};
+    assert_int_equal(finish(debros_tx_begin(client, &tx, 0, &req, NULL), &req),
+                     DEBROS_EINVAL);
+    assert_false(debros_tx_is_open(client, tx));
+    req.ns = NULL;
+    OK(debros_tx_begin(client, &tx, 0, &req, NULL));
+    assert_true(debros_tx_is_open(client, tx));
+    OK(finish(0, &req));
+    OK(harness_stop(client));
+    assert_false(debros_tx_is_open(client, tx));
+}
+
+static void the_message_has_no_number_of_a_statement(void **state)
+{
+    (void)state;
+    const debros_statement statements[] = {{"SELECT 1"}, {"SELECT nothing_here"}};
+    debros_sql req = {.statements = statements, .n_statements = 2};
+    assert_string_equal(debros_sql_message(&req.base), "");
+    assert_int_equal(debros_sql_exec_now(client, &req), DEBROS_ESQL);
+    assert_string_equal(debros_sql_message(&req.base), "no such column: nothing_here");
+    assert_int_equal(debros_sql_query_now(client, &req), DEBROS_EINVAL);
+    assert_string_equal(debros_sql_message(&req.base), "a query takes 1 statement");
+    debros_release(client, &req.base);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +443,10 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             a_commit_without_a_replay_checks_what_was_deferred, up, tear_down),
+        cmocka_unit_test_setup_teardown(it_is_open_until_only_its_rollback_is_left, up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_message_has_no_number_of_a_statement, up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_client_that_stops_gives_its_lease_back, up,
                                         tear_down),
     };

@@ -49,7 +49,7 @@ static void the_names_on_the_wire_stay(void **state)
         "@kv.take",     "@kv.delete",  "@kv.get",     "@kv.list",      "@kv.many",
         "@kv.watch",    "@kv.usage",   "@kv/put",     "@kv/create",    "@kv/cas",
         "@kv/touch",    "@kv/check",   "@kv/absent",  "@kv/add",       "@kv/clear",
-        "@kv/expire"};
+        "@kv/expire",   "@describe"};
     for (size_t i = 0; i < DBR_COUNT(names); i++) {
         debros_statement got = send_and_receive((debros_statement){names[i]});
         assert_true(dbr_command_type(got.sql) > DBR_CMD_UNKNOWN);

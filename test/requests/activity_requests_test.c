@@ -5,6 +5,7 @@
 
 #include "core/operations.h"
 #include "requests/survey.h"
+#include "requests/transaction.h"
 #include "sim/activity.h"
 
 #define GET "SELECT n FROM counter"
@@ -91,6 +92,7 @@ static void a_tenant_sees_its_own_and_an_admin_its_namespace(void **state)
     assert_int_equal(count(f.client, ""), 1);
     assert_int_equal(activity_cancel(&f, f.client, id), 0);
     assert_int_equal(tx_run(&f, follower, 1, GET), DEBROS_ECANCELED);
+    assert_int_equal(dbr_transaction_open_until(f.world.nodes[follower].core, 1), 0);
 }
 
 /* The question of a member names a viewer. That of a client must not. */

@@ -1,3 +1,5 @@
+#include "requests/transaction.h"
+#include "requests/tx_steps.h"
 #include "sim/transactions.h"
 #include "store/internal.h"
 
@@ -225,6 +227,100 @@ static void without_its_history_it_ends_with_its_lease(void **state)
     assert_int_equal(tx_query(&f, f.client, "SELECT count(*) FROM t"), 0);
 }
 
+static bool is_open(int node, debros_tx tx)
+{
+    return f.world.now < dbr_transaction_open_until(f.world.nodes[node].core, tx);
+}
+
+static void it_ends_with_its_role_and_with_its_age(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "reader");
+    tx_begin(&f, f.client, 1, 0);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, ADD), DEBROS_EACCES);
+    assert_true(is_open(f.client, 1));
+    assert_int_equal(tenant_grant(&f, 0, "shop", "writer"), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", "reader"), 0);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), DEBROS_EACCES);
+    assert_false(is_open(f.client, 1));
+    assert_int_equal(tenant_grant(&f, 0, "shop", "writer"), 0);
+    tx_begin(&f, f.client, 2, 0);
+    assert_int_equal(tx_run(&f, f.client, 2, ADD), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", ""), 0);
+    tenant_wait(&f, 1000);
+    assert_int_equal(tx_run(&f, f.client, 2, ADD), DEBROS_EACCES);
+    assert_false(is_open(f.client, 2));
+    tx_begin(&f, leader, 3, DEBROS_TX_DEFERRED);
+    assert_in_range(dbr_transaction_open_until(f.world.nodes[leader].core, 3),
+                    f.world.now + DBR_TX_AGE_MS - 1000, f.world.now + DBR_TX_AGE_MS);
+}
+
+/* Returns the number of columns, or the status. */
+static int64_t describe(int node, debros_tx tx, const char *sql)
+{
+    struct sim_op *op = tx_op(&f, node, tx, sql);
+    op->request.type = tx == 0 ? DBR_REQUEST_QUERY : DBR_REQUEST_TX_RUN;
+    op->request.describes = true;
+    (void)tx_await(&f, tx_submit(&f, op, TX_TIMEOUT_MS));
+    int64_t result = op->request.status != 0
+                         ? op->request.status
+                         : (int64_t)op->request.sql->results->n_columns;
+    sim_op_free(op);
+    return result;
+}
+
+static void a_describe_takes_no_lease_and_leaves_no_history(void **state)
+{
+    (void)state;
+    tx_begin(&f, f.client, 1, DEBROS_TX_IMMEDIATE);
+    tx_begin(&f, leader, 2, DEBROS_TX_DEFERRED);
+    const struct dbr_transaction *tx =
+        dbr_transaction_find(f.world.nodes[f.client].core, 1);
+    assert_int_equal(describe(f.client, 1, ADD " RETURNING n"), 1);
+    assert_true(tx->lease == DBR_LEASE_NONE && !tx->has_snapshot);
+    assert_int_equal(tx_run(&f, f.client, 1, "CREATE TABLE own(a, b)"), 0);
+    size_t size = tx->history.size;
+    assert_int_equal(describe(leader, 2, ADD), 0);
+    assert_int_equal(describe(leader, 2, "SELECT * FROM own"), DEBROS_ESQL);
+    assert_int_equal(tx->lease, DBR_LEASE_HELD);
+    assert_int_equal(describe(f.client, 1, "SELECT * FROM own"), 2);
+    sim_crash_node(&f.world, leader, true);
+    assert_int_equal(describe(f.client, 1, "SELECT *, 1 FROM own"), 3);
+    assert_int_equal(tx->history.size, size);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+}
+
+static void a_describe_outlasts_a_snapshot_and_a_dropped_history(void **state)
+{
+    (void)state;
+    tx_begin(&f, leader, 1, DEBROS_TX_DEFERRED);
+    assert_int_equal(tx_run(&f, leader, 1, "CREATE TABLE own(a, b)"), 0);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(run_large(1), 0);
+        assert_int_equal(describe(leader, 1, "SELECT * FROM own"), 2);
+        assert_int_equal(describe(leader, 1, "SELECT * FROM none"), DEBROS_ESQL);
+    }
+    assert_int_equal(tx_commit(&f, leader, 1), 0);
+    tx_begin(&f, f.client, 2, 0);
+    assert_int_equal(tx_run(&f, f.client, 2, GET), 0);
+    sim_crash_node(&f.world, leader, true);
+    assert_int_equal(tx_run(&f, f.client, 0, ADD), 0);
+    assert_int_equal(describe(f.client, 2, GET), 1);
+    assert_int_equal(tx_commit(&f, f.client, 2), 0);
+}
+
+static void a_describe_needs_the_role_reader(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "reader");
+    assert_int_equal(describe(f.client, 0, ADD " RETURNING n, 1"), 2);
+    assert_int_equal(describe(f.client, 0, "CREATE INDEX i ON t(id)"), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", "publisher"), 0);
+    assert_int_equal(describe(f.client, 0, GET), DEBROS_EACCES);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
@@ -237,6 +333,10 @@ int main(void)
         TEST(alone_each_write_runs_once),
         TEST(a_trial_on_the_indexes_of_another_machine_is_replayed),
         TEST(a_commit_needs_the_role_of_each_statement),
+        TEST(it_ends_with_its_role_and_with_its_age),
+        TEST(a_describe_takes_no_lease_and_leaves_no_history),
+        TEST(a_describe_outlasts_a_snapshot_and_a_dropped_history),
+        TEST(a_describe_needs_the_role_reader),
         TEST(only_a_holder_passes_the_size_of_a_request),
         TEST(a_large_holder_outlasts_many_pauses_and_a_large_result),
         TEST(a_write_with_too_large_a_result_has_no_effect),

@@ -484,6 +484,21 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     return rc;
 }
 
+int dbr_db_prepare_once(struct dbr_db *db, const char *text, sqlite3_stmt **out,
+                        bool *more)
+{
+    *out = NULL;
+    db->refusal[0] = '\0';
+    db->changes_schema = db->needs_admin = false;
+    db->script.word = DBR_SCRIPT_NONE;
+    /* SQLite notices only in a step that another connection has changed the schema. */
+    int rc = db->kind == DBR_DB_READER
+                 ? dbr_builtin_exec(db, "SELECT 1 FROM sqlite_schema LIMIT 1")
+                 : SQLITE_OK;
+    rc = rc == SQLITE_OK ? prepare_anew(db, text, out, more) : rc;
+    return rc == SQLITE_OK && *out != NULL ? name_column(db, out) : rc;
+}
+
 static int count_pages(struct dbr_db *db, enum dbr_builtin which, uint64_t *out)
 {
     sqlite3_stmt *stmt = NULL;

@@ -183,6 +183,10 @@ int dbr_db_below(struct dbr_db *db, int rc);
  * *out is NULL for a text without a statement, and where script.word says what it is;
  * *more: another one follows, and *out is NULL. */
 int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool *more);
+/* The same without the cache. The caller finalizes *out, which is not NULL in these two
+ * cases. */
+int dbr_db_prepare_once(struct dbr_db *db, const char *text, sqlite3_stmt **out,
+                        bool *more);
 /* From now on: see DBR_FEATURE_SCRIPTS. */
 void dbr_db_trust_schema(struct dbr_db *db, bool trusted);
 /* The text was run before, in fewer than DBR_DB_STEP_UNIT steps. */

@@ -13,6 +13,7 @@ lib_db = static_library('dbr_db', files(
   'db.c',
   'dedup.c',
   'dedup_row.c',
+  'description.c',
   'extra.c',
   'fork.c',
   'functions.c',

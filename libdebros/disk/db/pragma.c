@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "command/token.h"
@@ -54,6 +56,12 @@ bool dbr_pragma_asks(const char *sql, const char *name)
     struct dbr_sql_token token = name_of(sql);
     return dbr_sql_token_names(token, name) &&
            dbr_sql_token_after(token).type == DBR_TOKEN_END;
+}
+
+bool dbr_pragma_has_no_value(const char *sql)
+{
+    return strncasecmp(dbr_sql_skip_blanks(sql), "PRAGMA", 6) == 0 &&
+           strpbrk(sql, "=(") == NULL;
 }
 
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql)

@@ -12,5 +12,7 @@
 const char *dbr_pragma_question(char out[DBR_PRAGMA_SIZE], const char *sql);
 /* Whether `sql` reads the setting `name`, which is in capitals. */
 bool dbr_pragma_asks(const char *sql, const char *name);
+/* Then it only reads. SQLite takes PRAGMA journal_mode for a change, also without one. */
+bool dbr_pragma_has_no_value(const char *sql);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cached_settings.h"
 #include "command/token.h"
+#include "description.h"
 #include "extra.h"
 #include "pragma.h"
 #include "command/types.h"
@@ -147,13 +148,6 @@ static int bind(sqlite3_stmt *stmt, const debros_statement *statement)
     return rc;
 }
 
-/* SQLite takes PRAGMA journal_mode for a change, also without a value. */
-static bool only_asks(const char *sql)
-{
-    return strncasecmp(dbr_sql_skip_blanks(sql), "PRAGMA", 6) == 0 &&
-           strpbrk(sql, "=(") == NULL;
-}
-
 static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                       const debros_statement *statement)
 {
@@ -180,6 +174,14 @@ static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vf
                     function);
     }
     return 0;
+}
+
+static int refuse_count(struct dbr_run *out, bool has_more)
+{
+    return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT, "%s",
+                has_more ? "more than one statement in the text: send each on its own in "
+                           "one transaction"
+                         : "the text holds no statement");
 }
 
 /* 0 and a bound statement. */
@@ -210,14 +212,8 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
         }
         return out->err;
     }
-    if (more) {
-        return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT,
-                    "more than one statement in the text: send each on "
-                    "its own in one transaction");
-    }
-    if (*stmt == NULL && db->script.word == DBR_SCRIPT_NONE) {
-        return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT,
-                    "the text holds no statement");
+    if (more || (*stmt == NULL && db->script.word == DBR_SCRIPT_NONE)) {
+        return refuse_count(out, more);
     }
     size_t needed = (size_t)sqlite3_bind_parameter_count(*stmt);
     if (needed != statement->n_params) {
@@ -226,7 +222,7 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                     statement->n_params == 1 ? "" : "s", needed);
     }
     if (db->kind == DBR_DB_READER && !sqlite3_stmt_readonly(*stmt) &&
-        sqlite3_stmt_isexplain(*stmt) == 0 && !only_asks(statement->sql)) {
+        sqlite3_stmt_isexplain(*stmt) == 0 && !dbr_pragma_has_no_value(statement->sql)) {
         return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES,
                     "this statement writes: use exec");
     }
@@ -382,9 +378,38 @@ static debros_statement question(const struct dbr_db *db, char out[DBR_PRAGMA_SI
     return asked;
 }
 
+static int describe(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                    debros_bytes sql, struct dbr_rows *rows)
+{
+    char text[DBR_PRAGMA_SIZE];
+    struct dbr_description description;
+    debros_statement asked = {
+        .sql = dbr_arena_strndup(rows->arena, (const char *)sql.data, sql.len)};
+    if (asked.sql == NULL) {
+        rows->failed = true;
+        return 0;
+    }
+    asked = question(db, text, &asked);
+    db->refusal[0] = '\0';
+    if (!dbr_description_is_vacuum(asked.sql) && check_text(out, db, vfs, &asked) != 0) {
+        return out->err;
+    }
+    int rc = dbr_description_make(&description, db, asked.sql, rows);
+    if (rc != SQLITE_OK) {
+        return explain(out, db, vfs, rc);
+    }
+    out->described = description.rest;
+    return description.n_statements == 1
+               ? 0
+               : refuse_count(out, description.n_statements > 1);
+}
+
 static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *statement, struct dbr_rows *rows)
 {
+    if (rows != NULL && dbr_description_is_asked(db, statement)) {
+        return describe(out, db, vfs, statement->params[1].as.bytes, rows);
+    }
     char text[DBR_PRAGMA_SIZE];
     debros_statement asked = question(db, text, statement);
     if (db->kind == DBR_DB_APPLIER && dbr_db_is_unreadable(db) &&

@@ -12,6 +12,7 @@ struct dbr_run {
     char detail[400]; /* for people, without the statement's number */
     int64_t rows_affected;
     int64_t last_insert_id;
+    const debros_result *described; /* DBR_CMD_DESCRIBE: see description.h */
 };
 
 /* Runs to the end. `rows` may be NULL: rows are not wanted. Returns out->err. */

@@ -165,8 +165,12 @@ static int answer(struct dbr_store *store, struct dbr_query_job *job,
 {
     enum dbr_command_type type = dbr_command_type(job->statement.sql);
     int err = 0;
-    if (dbr_command_is_backup(type) || dbr_command_is_rows(type)) {
+    bool describes = type == DBR_CMD_DESCRIBE;
+    if (dbr_command_is_backup(type) || dbr_command_is_rows(type) || describes) {
         dbr_assert(dbr_command_check(&job->statement, &err) == NULL);
+    }
+    if (describes && dbr_tx_snapshot_describe(store, job)) {
+        return 0;
     }
     if (type == DBR_CMD_TX) {
         dbr_tx_snapshot_query(store, job);

@@ -1,6 +1,7 @@
 #include "store/read.h"
 
 #include "base/check.h"
+#include "command/description.h"
 #include "db/dedup.h"
 #include "db/run.h"
 #include "store/internal.h"
@@ -43,6 +44,10 @@ static void fill_reply(struct dbr_sql_reply *reply, const struct dbr_run *run,
     } else {
         reply->results = result;
         reply->n_results = 1;
+        for (; run->described != NULL && reply->n_results < DBR_DESCRIPTION_RESULTS;
+             reply->n_results++) {
+            result[reply->n_results] = run->described[reply->n_results - 1];
+        }
     }
 }
 
@@ -83,7 +88,8 @@ void dbr_store_read(struct dbr_db *db, const debros_statement *statement,
 {
     struct dbr_rows rows;
     struct dbr_run run;
-    debros_result *result = dbr_arena_calloc(&reply->arena, 1, sizeof(*result));
+    size_t n = dbr_command_is(statement, DBR_CMD_DESCRIBE) ? DBR_DESCRIPTION_RESULTS : 1;
+    debros_result *result = dbr_arena_calloc(&reply->arena, n, sizeof(*result));
     if (result == NULL) {
         (void)dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory for the result");
         return;

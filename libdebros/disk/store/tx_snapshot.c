@@ -245,3 +245,27 @@ void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job)
     }
     (void)pthread_mutex_unlock(&store->cursors.lock);
 }
+
+bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job)
+{
+    uint64_t seed = (uint64_t)job->statement.params[0].as.integer;
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    struct dbr_tx_snapshot *s = seed != 0 ? find(store, job, seed) : NULL;
+    bool is_there = s != NULL && !s->is_busy && s->pin != NULL;
+    if (is_there) {
+        s->is_busy = true;
+        (void)pthread_mutex_unlock(&store->cursors.lock);
+        dbr_store_set_deadline(store, job, s->db);
+        dbr_store_read(s->db, &job->statement, job->reply);
+        s->db->deadline = (struct dbr_db_deadline){0};
+        job->reply->index = s->index;
+        (void)pthread_mutex_lock(&store->cursors.lock);
+        s->is_busy = false;
+        s->used_ms = now_ms(store);
+        if (s->is_ended) {
+            (void)dbr_tx_snapshots_expire(store);
+        }
+    }
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+    return is_there;
+}

@@ -12,6 +12,8 @@ struct dbr_store;
 
 /* Reader thread, in a query: fills job->reply. */
 void dbr_tx_snapshot_query(struct dbr_store *store, struct dbr_query_job *job);
+/* The same for DBR_CMD_DESCRIBE. False: it names no snapshot that is still there. */
+bool dbr_tx_snapshot_describe(struct dbr_store *store, struct dbr_query_job *job);
 /* With the lock of the cursors. Closes idle and old ones; returns how many are left. */
 size_t dbr_tx_snapshots_expire(struct dbr_store *store);
 /* With the same lock. Closes those of a namespace; NULL: all. */

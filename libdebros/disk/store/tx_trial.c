@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/reader.h"
+#include "command/description.h"
 #include "db/build.h"
 #include "db/dedup.h"
 #include "db/pragma.h"
@@ -22,6 +23,7 @@ struct trial {
     const debros_statement *statements; /* without the head */
     size_t n_statements;
     size_t n_known;     /* so many have a digest */
+    bool describes;     /* the only new one is DBR_CMD_DESCRIBE */
     struct dbr_run run; /* of the last statement, or the error of the request */
 };
 
@@ -44,7 +46,9 @@ static int read_request(struct trial *t, const struct dbr_apply_item *item)
                                                   : t->n_known >= t->n_statements)) {
         return fail(t, DEBROS_EINVAL, "the head of the transaction is malformed");
     }
-    for (size_t i = 0; i < t->n_statements; i++) {
+    t->describes = t->n_known + 1 == t->n_statements &&
+                   dbr_description_ends_trial(item->transaction);
+    for (size_t i = 0; i < (t->describes ? t->n_known : t->n_statements); i++) {
         if (dbr_command_type(t->statements[i].sql) != DBR_CMD_SQL) {
             return fail(t, DEBROS_EINVAL, DBR_TX_ONLY_SQL);
         }
@@ -86,7 +90,8 @@ static int run_statement(struct trial *t, size_t i, struct dbr_rows *rows,
     dbr_rng_seed(&t->db->rng, t->head.seed + t->head.first + i);
     dbr_vfs_set_time(t->db->vfs, t->head.time_ms);
     if (dbr_run(&t->run, t->db, t->db->vfs, &t->statements[i], rows) != 0) {
-        bool ends = t->run.trouble || t->run.err == DEBROS_ELIMIT ||
+        bool is_replayed = !t->describes || i < t->n_known;
+        bool ends = t->run.trouble || (t->run.err == DEBROS_ELIMIT && is_replayed) ||
                     t->run.err == DEBROS_ENOSPC || t->db->stopped;
         return ends ? t->run.err : 0;
     }
@@ -253,8 +258,8 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
     struct dbr_rows rows;
     size_t n = 1;
     int err = 0;
-    debros_result *results = dbr_arena_calloc(
-        &reply->arena, 1 + t->n_statements - t->n_known, sizeof(*results));
+    size_t n_new = t->describes ? DBR_DESCRIPTION_RESULTS : t->n_statements - t->n_known;
+    debros_result *results = dbr_arena_calloc(&reply->arena, 1 + n_new, sizeof(*results));
     if (results == NULL) {
         return fail(t, DEBROS_ENOMEM, "out of memory");
     }
@@ -266,6 +271,10 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
             results[n].last_insert_id = 0;
         }
         dbr_buf_le64(&digests, dbr_tx_digest(t->run.err, t->run.reason, &results[n]));
+    }
+    for (; t->describes && t->run.err == 0 && n <= n_new; n++) {
+        results[n] = t->run.described[n - 2];
+        dbr_buf_le64(&digests, 0);
     }
     struct dbr_tx_outcome outcome = {.time_ms = t->head.time_ms,
                                      .state = t->run.undone ? 0 : state,
@@ -299,7 +308,7 @@ static int run_call(struct trial *t, struct dbr_apply *a, struct dbr_namespace *
 {
     struct dbr_db *db = t->db = ns->db;
     int64_t changes_before = sqlite3_total_changes64(db->sql);
-    db->trial = name_state(item);
+    db->trial = t->describes && is_open ? db->trial : name_state(item);
     dbr_apply_use_item(a, item, db);
     (void)dbr_reserve_limit(a, ns, item->transaction);
     dbr_budget_begin(a, item, ns);

@@ -10,6 +10,7 @@
 #include "runtime/key_source.h"
 #include "runtime/lifecycle.h"
 #include "runtime/node.h"
+#include "runtime/open_transactions.h"
 #include "runtime/start.h"
 
 const char *debros_version(void)
@@ -145,6 +146,7 @@ void debros_node_destroy(debros_node *node)
     dbr_completion_stop(&node->completion);
     (void)dbr_completion_dispatch(&node->completion, 0);
     dbr_completion_finish(&node->completion);
+    dbr_open_transactions_finish(node);
     dbr_loop_destroy(node->loop);
     dbr_mailbox_free(node->mailbox);
     dbr_keypair_wipe(&node->identity);

@@ -78,6 +78,14 @@ const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type)
     return NULL;
 }
 
+const char *dbr_sql_check_describe(const debros_sql *req)
+{
+    if (req->statements == NULL || req->n_statements != 1) {
+        return "describe takes 1 statement";
+    }
+    return check_statement(&(debros_statement){.sql = req->statements->sql});
+}
+
 /* ---- The setting strict_names ------------------------------------------------------ */
 
 /* The text stays as it is if it has no name in double quotes, or is a command. */
@@ -143,7 +151,7 @@ static bool read_here(debros_node *node, debros_sql *req, debros_statement state
 
 /* ---- Calls ------------------------------------------------------------------------- */
 
-enum { MAY_WRITE = 1, AS_IS = 2 };
+enum { MAY_WRITE = 1, AS_IS = 2, DESCRIBES = 4 };
 
 /* `in` is the request, or a copy with other statements. */
 static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
@@ -154,7 +162,8 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
     if (wrong != NULL) {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL, wrong);
     }
-    if (type == DBR_REQUEST_QUERY && cb == NULL &&
+    bool describes = (flags & DESCRIBES) != 0;
+    if (type == DBR_REQUEST_QUERY && cb == NULL && !describes &&
         read_here(node, req, *in->statements)) {
         return 0;
     }
@@ -165,7 +174,8 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
     call->callback.sql = cb;
     call->may_write = (flags & MAY_WRITE) != 0;
     call->request.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns;
-    call->request.statements = in->statements;
+    call->request.describes = describes;
+    call->request.statements = describes ? req->statements : in->statements;
     call->request.n_statements = in->n_statements;
     call->request.level = req->level;
     call->request.freshness_ms = req->freshness;
@@ -198,6 +208,19 @@ int debros_sql_run(debros_node *node, debros_sql *req, debros_sql_cb cb)
     bool writes = debros_sql_is_write(req->statements[0].sql);
     return submit(node, req, cb, writes ? DBR_REQUEST_EXEC : DBR_REQUEST_QUERY, req,
                   MAY_WRITE);
+}
+
+int debros_sql_describe(debros_node *node, debros_sql *req, debros_sql_cb cb)
+{
+    dbr_assert(node != NULL && req != NULL);
+    const char *wrong = dbr_sql_check_describe(req);
+    if (wrong != NULL) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL, wrong);
+    }
+    debros_statement without_params = {.sql = req->statements->sql};
+    debros_sql in = *req;
+    in.statements = &without_params;
+    return submit(node, req, cb, DBR_REQUEST_QUERY, &in, DESCRIBES);
 }
 
 /* It is an ordinary query, so that members of every version can answer it. It does not
@@ -236,6 +259,19 @@ int debros_sql_schema(debros_node *node, debros_sql *req, debros_sql_cb cb)
     in.statements = &schema;
     in.n_statements = 1;
     return submit(node, req, cb, DBR_REQUEST_QUERY, &in, 0);
+}
+
+const char *debros_sql_message(const debros_req *req)
+{
+    static const char start[] = "statement ";
+    dbr_assert(req != NULL);
+    const char *text = req->detail != NULL ? req->detail : "";
+    if (strncmp(text, start, sizeof(start) - 1) != 0) {
+        return text;
+    }
+    const char *number = text + sizeof(start) - 1;
+    const char *end = number + strspn(number, "0123456789");
+    return end != number && end[0] == ':' && end[1] == ' ' ? end + 2 : text;
 }
 
 /* ---- For threads that have nothing else to do -------------------------------------- */

@@ -6,6 +6,8 @@
 
 /* Returns NULL, or a static string that says what is wrong with the arguments. */
 const char *dbr_sql_check(const debros_sql *req, enum dbr_request_type type);
+/* The same for the statement of a describe, whose parameters are ignored. */
+const char *dbr_sql_check_describe(const debros_sql *req);
 /* dbr_call_submit() for statements of the application: it applies `strict_names`. */
 int dbr_sql_submit(debros_node *node, struct dbr_call *call);
 /* debros_sql_exec() without `strict_names`, for statements from an existing schema. */

@@ -5,11 +5,13 @@
 #include "base/check.h"
 #include "runtime/call.h"
 #include "runtime/node.h"
+#include "runtime/open_transactions.h"
 
 static bool takes(enum dbr_request_type type, unsigned flags)
 {
     if (type == DBR_REQUEST_TX_RUN) {
-        return (flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_FOR_UPDATE)) == 0;
+        return (flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_FOR_UPDATE |
+                                    DEBROS_TX_DESCRIBE)) == 0;
     }
     return flags == 0 || flags == DEBROS_TX_READ_ONLY || flags == DEBROS_TX_DEFERRED ||
            flags == DEBROS_TX_IMMEDIATE || flags == DEBROS_TX_READ_COMMITTED;
@@ -20,7 +22,10 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
 {
     dbr_assert(node != NULL && req != NULL);
     bool is_run = type == DBR_REQUEST_TX_RUN;
-    const char *wrong = is_run ? dbr_sql_check(req, DBR_REQUEST_EXEC) : NULL;
+    bool describes = (flags & DEBROS_TX_DESCRIBE) != 0;
+    const char *wrong = describes ? dbr_sql_check_describe(req)
+                        : is_run  ? dbr_sql_check(req, DBR_REQUEST_EXEC)
+                                  : NULL;
     if (!takes(type, flags)) {
         wrong = "this call does not take these flags";
     }
@@ -37,6 +42,7 @@ static int submit(debros_node *node, debros_sql *req, debros_sql_cb cb,
     call->request.n_statements = req->n_statements;
     call->request.is_write =
         is_run && req->n_statements > 0 && debros_sql_is_write(req->statements->sql);
+    call->request.describes = describes;
     call->request.tx = tx;
     call->request.tx_flags = flags;
     return is_run ? dbr_sql_submit(node, call) : dbr_call_submit(node, call);
@@ -48,7 +54,15 @@ int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags, debros_sql
     /* One counter for all nodes, so that no node knows the transaction of another one. */
     static _Atomic debros_tx last;
     debros_tx id = *tx = atomic_fetch_add(&last, 1) + 1;
-    return submit(node, req, cb, DBR_REQUEST_TX_BEGIN, id, flags);
+    dbr_assert(node != NULL && req != NULL);
+    if (!dbr_open_transactions_add(node, id)) {
+        return dbr_call_refuse(&req->base, DEBROS_ENOMEM, "out of memory");
+    }
+    int err = submit(node, req, cb, DBR_REQUEST_TX_BEGIN, id, flags);
+    if (err != 0) {
+        dbr_open_transactions_remove(node, id);
+    }
+    return err;
 }
 
 int debros_tx_run(debros_node *node, debros_tx tx, unsigned flags, debros_sql *req,
@@ -65,4 +79,10 @@ int debros_tx_commit(debros_node *node, debros_tx tx, debros_sql *req, debros_sq
 int debros_tx_rollback(debros_node *node, debros_tx tx, debros_sql *req, debros_sql_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_TX_ROLLBACK, tx, 0);
+}
+
+bool debros_tx_is_open(debros_node *node, debros_tx tx)
+{
+    dbr_assert(node != NULL);
+    return dbr_open_transactions_has(node, tx);
 }

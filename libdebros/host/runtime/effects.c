@@ -9,6 +9,7 @@
 #include "runtime/folder_address.h"
 #include "runtime/kv_answer.h"
 #include "runtime/node.h"
+#include "runtime/open_transactions.h"
 #include "runtime/start.h"
 
 /* If a member has refused the query because it writes, turns `request` into a write and
@@ -32,6 +33,9 @@ static void done(debros_node *node, struct dbr_request *request)
 {
     struct dbr_call *call = DBR_CONTAINER_OF(request, struct dbr_call, request);
     call->with_core = false;
+    if (request->tx != 0) {
+        dbr_open_transactions_update(node, request);
+    }
     bool goes_on = (call->kind == DBR_CALL_KV && dbr_kv_go_on(call)) ||
                    (call->may_write && turn_into_write(request));
     if (!goes_on) {

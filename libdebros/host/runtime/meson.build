@@ -21,6 +21,7 @@ runtime_sources = files(
   'metrics.c',
   'node.c',
   'ns_info.c',
+  'open_transactions.c',
   'process_usage.c',
   'readers.c',
   'request_info.c',

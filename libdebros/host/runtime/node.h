@@ -63,6 +63,8 @@ struct debros_node {
     enum dbr_node_state state;
     int failure; /* why the node stopped without being asked to, or 0 */
     debros_detail failure_detail;
+    struct dbr_open_transaction *transactions; /* open_transactions.h; by id */
+    size_t n_begun;                            /* those of them that the core has had */
 
     /* Written once and then published. */
     char peer_id[DBR_PEER_ID_TEXT_SIZE];

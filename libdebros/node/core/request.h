@@ -113,6 +113,7 @@ struct dbr_request {
     uint32_t timeout_ms;         /* STREAM: of each part */
     const debros_post *posts;    /* PUBLISH */
     size_t n_posts;
+    bool describes; /* QUERY, TX_RUN: its one statement is described, and does not run */
     debros_tx tx;
     unsigned tx_flags;
     bool is_write;       /* TX_RUN: it is certain, so no reader is asked first */

@@ -11,6 +11,7 @@
 #include "core/wake.h"
 #include "group/status.h"
 #include "requests/peer_requests.h"
+#include "requests/transaction.h"
 
 /* When a resource is missing, the leader transfers its role. Until then, or if no other
  * member can take over, no entry would become durable. */
@@ -37,6 +38,7 @@ void dbr_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         dbr_wake_all(core);
     }
     if (core->client->is_refused && needs_cluster) {
+        dbr_transaction_refuse(core, op->request->tx);
         dbr_operation_done(core, op, DEBROS_EACCES, dbr_client_refusal, now);
         return;
     }

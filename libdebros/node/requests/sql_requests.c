@@ -3,6 +3,7 @@
 
 #include "base/detail.h"
 #include "cluster/commands.h"
+#include "command/description.h"
 #include "command/types.h"
 #include "core/frame.h"
 #include "core/operations.h"
@@ -30,6 +31,14 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         dbr_operation_done(core, op, 0, NULL, now);
         return;
     }
+    const debros_statement *statement =
+        request->describes
+            ? dbr_description_command(&request->arena, 0, request->statements->sql)
+            : request->statements;
+    if (request->describes && statement == NULL) {
+        dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
+        return;
+    }
     op->state = DBR_OPERATION_IN_SQL;
     if (request->type == DBR_REQUEST_STREAM) {
         err = dbr_result_cursor_look(core, op, now);
@@ -39,7 +48,7 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
                            DBR_SQL_OF_USER, request->deadline, now);
     } else {
         struct dbr_sql_read read = {.ns = request->ns,
-                                    .statement = request->statements[0],
+                                    .statement = *statement,
                                     .level = request->level,
                                     .freshness_ms = request->freshness_ms,
                                     .min_index = request->min_index};
@@ -59,6 +68,9 @@ void dbr_sql_request_done(struct dbr_core *core, struct dbr_operation *op,
     if (reply == NULL) {
         dbr_operation_done(core, op, DEBROS_ENOMEM, "out of memory", now);
     } else if (request->type == DBR_REQUEST_EXEC || request->type == DBR_REQUEST_QUERY) {
+        if (request->describes) {
+            dbr_description_check(reply);
+        }
         request->sql = reply;
         dbr_operation_sql_done(core, op, now);
     } else if (request->type == DBR_REQUEST_STREAM) {

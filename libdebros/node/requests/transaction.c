@@ -26,6 +26,33 @@ void dbr_transactions_finish(struct dbr_core *core)
     }
 }
 
+void dbr_transaction_refuse(struct dbr_core *core, debros_tx id)
+{
+    struct dbr_transaction *tx = dbr_transaction_find(core, id);
+    if (tx != NULL) {
+        tx->status = DEBROS_EACCES;
+    }
+}
+
+size_t dbr_transactions_count(const struct dbr_core *core)
+{
+    return HASH_COUNT(core->transactions);
+}
+
+bool dbr_transaction_exists(const struct dbr_core *core, debros_tx id)
+{
+    return dbr_transaction_find(core, id) != NULL;
+}
+
+dbr_time dbr_transaction_open_until(const struct dbr_core *core, debros_tx id)
+{
+    const struct dbr_transaction *tx = dbr_transaction_find(core, id);
+    if (tx == NULL || tx->status != 0) {
+        return 0;
+    }
+    return dbr_transaction_is_outside(tx) ? DBR_TIME_NEVER : tx->ends_at;
+}
+
 /* The oldest are the first. One that has not begun holds nothing, and stays while there
  * is room. */
 static void drop_old(struct dbr_core *core, dbr_time now)
@@ -91,6 +118,7 @@ static bool may_go_on(struct dbr_core *core, const struct dbr_transaction *tx,
             core, op, DEBROS_ESTATE,
             "another call of this transaction is running: wait for its result", now);
     } else if (tx->status != 0) {
+        op->request->reason = tx->reason;
         dbr_operation_done(
             core, op, tx->status,
             "the transaction was rolled back after an earlier error" DBR_TX_AGAIN, now);
@@ -109,8 +137,10 @@ void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     if (!may_go_on(core, tx, op, now)) {
         return;
     }
+    bool is_case_sensitive = tx->is_case_sensitive; /* a describe does not change it */
     if (!dbr_like_mark(&request->statements, request->n_statements,
-                       &tx->is_case_sensitive, &request->arena)) {
+                       request->describes ? &is_case_sensitive : &tx->is_case_sensitive,
+                       &request->arena)) {
         dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
         return;
     }
@@ -121,7 +151,11 @@ void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     if (dbr_transaction_is_outside(tx)) {
         tx->ends_at = dbr_time_add(now, DBR_TX_AGE_MS);
     }
-    dbr_tx_steps_run(core, tx, op, now);
+    if (request->describes) {
+        dbr_tx_steps_describe(core, tx, op, now);
+    } else {
+        dbr_tx_steps_run(core, tx, op, now);
+    }
 }
 
 static void end(struct dbr_core *core, struct dbr_transaction *tx, dbr_time now)

@@ -4,6 +4,7 @@
 #define DBR_REQUESTS_TRANSACTION_H
 
 #include "base/clock.h"
+#include "debros.h"
 
 struct dbr_core;
 struct dbr_operation;
@@ -16,6 +17,14 @@ void dbr_transaction_commit(struct dbr_core *core, struct dbr_operation *op,
                             dbr_time now);
 void dbr_transaction_rollback(struct dbr_core *core, struct dbr_operation *op,
                               dbr_time now);
+/* The cluster refuses the key of this client, so the transaction `id`, if any, fails. */
+void dbr_transaction_refuse(struct dbr_core *core, debros_tx id);
 void dbr_transactions_finish(struct dbr_core *core);
+
+/* These two include those that have failed, and only wait for their end. */
+size_t dbr_transactions_count(const struct dbr_core *core);
+bool dbr_transaction_exists(const struct dbr_core *core, debros_tx id);
+/* A call before this time can run statements. 0: none can. */
+dbr_time dbr_transaction_open_until(const struct dbr_core *core, debros_tx id);
 
 #endif

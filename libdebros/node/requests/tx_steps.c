@@ -1,5 +1,7 @@
 #include "requests/tx_steps.h"
 
+#include "command/description.h"
+#include "command/token.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
@@ -219,6 +221,16 @@ static void conflict(struct dbr_sql_reply *reply, int reason, const char *why)
     reply->reason = reason;
 }
 
+/* With foreign keys off, SQLite also takes a write to a table whose parent is missing. */
+static bool changes_schema(const char *sql)
+{
+    struct dbr_sql_token verb = dbr_sql_token(sql);
+    return dbr_sql_token_is(verb, "CREATE") || dbr_sql_token_is(verb, "ALTER") ||
+           dbr_sql_token_is(verb, "DROP") || dbr_sql_token_is(verb, "ANALYZE") ||
+           (dbr_sql_token_is(verb, "PRAGMA") &&
+            dbr_sql_token_names(dbr_sql_token_after(verb), "FOREIGN_KEYS"));
+}
+
 /* Adds what has run to the history, and makes the reply that of these statements. */
 static void take_outcome(struct dbr_transaction *tx, const struct dbr_request *request,
                          const struct dbr_tx_outcome *outcome)
@@ -226,12 +238,18 @@ static void take_outcome(struct dbr_transaction *tx, const struct dbr_request *r
     struct dbr_sql_reply *reply = request->sql;
     size_t n = --reply->n_results;
     reply->results++;
-    if (!dbr_tx_history_add(&tx->history, tx->is_opening ? &no_op : request->statements,
-                            n, outcome->digests)) {
+    const debros_statement *statements = tx->is_opening ? &no_op : request->statements;
+    bool describes = request->describes && !tx->is_opening;
+    size_t n_run = describes ? 0 : n;
+    if (!describes &&
+        !dbr_tx_history_add(&tx->history, statements, n, outcome->digests)) {
         tx->status = dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory");
         return;
     }
-    tx->n += (uint32_t)n;
+    for (size_t i = 0; i < n_run && tx->step == DBR_TX_TRY && !tx->has_own_schema; i++) {
+        tx->has_own_schema = changes_schema(statements[i].sql);
+    }
+    tx->n += (uint32_t)n_run;
     tx->n_reads += tx->step == DBR_TX_READ;
     tx->n_checked = tx->n_reads;
     tx->state = outcome->state;
@@ -241,6 +259,8 @@ static void take_outcome(struct dbr_transaction *tx, const struct dbr_request *r
         reply->reason = outcome->reason;
         reply->failed = n;
         tx->status = outcome->state == 0 ? DEBROS_ESTATE : 0;
+    } else if (describes) {
+        dbr_description_check(reply);
     }
 }
 
@@ -249,8 +269,9 @@ static bool take_success(struct dbr_transaction *tx, const struct dbr_request *r
 {
     struct dbr_sql_reply *reply = request->sql;
     struct dbr_tx_outcome outcome;
+    size_t most = request->describes ? DBR_DESCRIPTION_RESULTS : request->n_statements;
     if (!dbr_tx_outcome_decode(&outcome, reply) ||
-        reply->n_results - 1 > (tx->is_opening ? 1 : request->n_statements)) {
+        reply->n_results - 1 > (tx->is_opening ? 1 : most)) {
         tx->status =
             dbr_sql_reply_fail(reply, DEBROS_EPROTO, "the member's answer is malformed");
         return false;
@@ -269,6 +290,26 @@ static bool take_success(struct dbr_transaction *tx, const struct dbr_request *r
         tx->status = DEBROS_ECONFLICT;
     }
     return tx->status == 0;
+}
+
+/* A reader that tries a write can go on. A key that has lost the role with which it has
+ * begun cannot. */
+static bool has_lost_role(const struct dbr_transaction *tx,
+                          const struct dbr_sql_reply *reply)
+{
+    bool needs_it = tx->step == DBR_TX_READ || tx->n > tx->n_reads;
+    /* A client whose key no member knows refuses the request itself. */
+    bool is_unknown = reply->reason == DEBROS_REASON_UNKNOWN_KEY ||
+                      (reply->reason == 0 && reply->by.len == 0);
+    return reply->status == DEBROS_EACCES && tx->n > 0 &&
+           (is_unknown || (reply->reason == DEBROS_REASON_MISSING_ROLE && needs_it));
+}
+
+/* By the clock of the leader, which also counts the time of the statements. */
+static bool is_too_old(const struct dbr_sql_reply *reply)
+{
+    return reply->status == DEBROS_ELIMIT &&
+           strncmp(reply->detail, DBR_TX_TOO_OLD, strlen(DBR_TX_TOO_OLD)) == 0;
 }
 
 /* The statements of a call without an outcome are not in the history, so they have no
@@ -292,7 +333,10 @@ static void take_error(struct dbr_transaction *tx, struct dbr_sql_reply *reply)
     }
     /* From a member, ECANCELED is for the whole transaction: see sql/cancel.h. */
     bool is_canceled = reply->status == DEBROS_ECANCELED && reply->by.len > 0;
-    tx->status = reply->status == DEBROS_ECONFLICT || is_canceled ? reply->status : 0;
+    bool ends = reply->status == DEBROS_ECONFLICT || is_canceled ||
+                has_lost_role(tx, reply) || is_too_old(reply);
+    tx->status = ends ? reply->status : 0;
+    tx->reason = tx->status == DEBROS_EACCES ? reply->reason : 0;
     if (tx->step == DBR_TX_TRY) {
         reply->failed = 0; /* it would count the history too */
     }
@@ -387,6 +431,10 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     }
     if (reply != NULL && reply->status != 0) {
         take_error(tx, reply);
+        /* An old leader says that a transaction takes only SQL. */
+        if (op->request->describes && reply->status == DEBROS_EINVAL) {
+            dbr_description_fail_old(reply);
+        }
     }
     if (tx->status != 0) {
         dbr_tx_steps_end(core, tx, now);
@@ -432,6 +480,42 @@ void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
     tx->n_restarts = 0;
     enum dbr_tx_step read = dbr_transaction_is_outside(tx) ? DBR_TX_NONE : DBR_TX_READ;
     (void)send_step(core, tx, op, is_trial ? DBR_TX_TRY : read, now);
+}
+
+static void described(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    dbr_description_check(op->request->sql);
+    dbr_operation_sql_done(core, op, now);
+}
+
+void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
+                           struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_request *request = op->request;
+    request->statements = dbr_description_command(
+        &request->arena, tx->has_snapshot ? tx->seed : 0, request->statements->sql);
+    request->tx_flags = DEBROS_TX_DESCRIBE;
+    if (request->statements == NULL) {
+        dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
+        return;
+    }
+    if (tx->has_own_schema) {
+        dbr_tx_steps_run(core, tx, op, now);
+        return;
+    }
+    /* It is no step: the transaction stays as it is, whatever the answer is. */
+    struct dbr_sql_read read = {.ns = tx->ns,
+                                .statement = *request->statements,
+                                .level =
+                                    tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK};
+    tx->call = op->token;
+    op->state = DBR_OPERATION_IN_SQL;
+    op->then = described;
+    int err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
+                            op->deadline, now);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
 }
 
 void dbr_tx_steps_commit(struct dbr_core *core, struct dbr_transaction *tx,

@@ -20,12 +20,14 @@ struct dbr_transaction {
     bool is_case_sensitive; /* LIKE: command/like_mark.h */
     dbr_time ends_at;
     int status; /* not 0: it has failed, and only waits for its end */
+    int reason; /* of `status`, if that is EACCES */
     uint64_t seed;
     int64_t time_ms;
     uint64_t index;
     uint64_t state;     /* of the last trial; 0: the leader needs all statements */
     bool is_slow;       /* a trial has cost more than a round trip */
     bool has_snapshot;  /* perhaps */
+    bool has_own_schema; /* perhaps: then only its trial can describe a statement */
     bool has_ended;     /* the leader was told */
     uint32_t n;         /* statements that have run, */
     uint32_t n_reads;   /* how many of them on a snapshot, */
@@ -50,7 +52,9 @@ static inline bool dbr_transaction_is_outside(const struct dbr_transaction *tx)
     return tx->mode == DEBROS_TX_READ_COMMITTED && tx->lease == DBR_LEASE_NONE;
 }
 
-/* Both end the operation, now or later. `tx` may be destroyed after the second. */
+/* All three end the operation, now or later. `tx` may be destroyed after the last. */
+void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
+                           struct dbr_operation *op, dbr_time now);
 void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
                       struct dbr_operation *op, dbr_time now);
 void dbr_tx_steps_commit(struct dbr_core *core, struct dbr_transaction *tx,

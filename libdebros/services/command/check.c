@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "command/description.h"
 #include "command/tx.h"
 
 #define WRONG_TYPE  "a parameter has the wrong type"
@@ -152,7 +153,8 @@ bool dbr_sql_may_be_long(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
         enum dbr_command_type type = dbr_command_type(transaction->statements[i].sql);
-        if (type != DBR_CMD_SQL && type != DBR_CMD_TX && type != DBR_CMD_RAW) {
+        if (type != DBR_CMD_SQL && type != DBR_CMD_TX && type != DBR_CMD_RAW &&
+            type != DBR_CMD_DESCRIBE) {
             return transaction->n_statements == 1 &&
                    (type == DBR_CMD_KV_CLEAR || type == DBR_CMD_KV_EXPIRE);
         }
@@ -193,9 +195,12 @@ int dbr_command_check_request(size_t *failed, debros_detail *why,
         if (dbr_command_type(statement->sql) == DBR_CMD_SQL) {
             continue;
         }
-        int err = i > 0 && dbr_command_is(request->statements, DBR_CMD_TX)
+        bool describes =
+            i + 1 == request->n_statements && dbr_description_ends_trial(request);
+        int err = i > 0 && !describes && dbr_command_is(request->statements, DBR_CMD_TX)
                       ? dbr_detail_set(why, DEBROS_EINVAL, DBR_TX_ONLY_SQL)
-                      : check_command(why, statement, is_query, request->is_restricted);
+                      : check_command(why, statement, is_query || describes,
+                                      request->is_restricted);
         if (err != 0) {
             *failed = i + 1;
             return err;

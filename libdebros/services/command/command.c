@@ -30,6 +30,7 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_IMAGE] = {"@image", DBR_FOR_MEMBER, .in_write = true},
     [DBR_CMD_ERASE] = {"@erase", DBR_FOR_MEMBER, .in_write = true},
     [DBR_CMD_RAW] = {"@raw ", DBR_FOR_ADMIN, .in_write = true, .params = {SQL, ANY}},
+    [DBR_CMD_DESCRIBE] = {"@describe", READ, .params = {NUMBER, SQL}},
 
     [DBR_CMD_ROWS_BEGIN] = {"@rows.begin", READ, .params = {NUMBER, SQL, ANY}},
     [DBR_CMD_ROWS_NEXT] = {"@rows.next", READ, .params = {NUMBER, NUMBER, NUMBER}},

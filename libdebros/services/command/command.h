@@ -24,11 +24,12 @@
 /* The numbers are not on the wire. */
 enum dbr_command_type {
     DBR_CMD_SQL,
-    DBR_CMD_UNKNOWN, /* a text that looks like the name of a command */
-    DBR_CMD_TX,      /* the head of a step of an interactive transaction: tx.h */
-    DBR_CMD_IMAGE,   /* the leader's entry gets all pages of the database */
-    DBR_CMD_ERASE,   /* empties the database of a dropped namespace */
-    DBR_CMD_RAW,     /* an INSERT of a restore into the tables of a search index */
+    DBR_CMD_UNKNOWN,  /* a text that looks like the name of a command */
+    DBR_CMD_TX,       /* the head of a step of an interactive transaction: tx.h */
+    DBR_CMD_IMAGE,    /* the leader's entry gets all pages of the database */
+    DBR_CMD_ERASE,    /* empties the database of a dropped namespace */
+    DBR_CMD_RAW,      /* an INSERT of a restore into the tables of a search index */
+    DBR_CMD_DESCRIBE, /* description.h */
     /* A result in parts: store/cursor.h. */
     DBR_CMD_ROWS_BEGIN,
     DBR_CMD_ROWS_NEXT,

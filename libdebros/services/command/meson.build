@@ -6,6 +6,7 @@ lib_command = static_library('dbr_command', files(
   'codec_reply.c',
   'codec_statement.c',
   'command.c',
+  'description.c',
   'full.c',
   'job.c',
   'like_mark.c',

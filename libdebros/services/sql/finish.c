@@ -49,6 +49,8 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
             bool is_unknown = reply->status == DEBROS_ETIMEDOUT;
             reply->reason = is_unknown ? DEBROS_REASON_OUTCOME_UNKNOWN : 0;
             reply->status = DEBROS_ECANCELED;
+            /* Not by its caller. This member may have learned it before the request. */
+            reply->by = reply->by.len > 0 ? reply->by : sql->config.self;
         }
         p->reply = reply;
         dbr_list_push_back(&sql->done, &p->link);
