@@ -45,6 +45,7 @@ subdir('cpp')         # debros.hpp, the RAII wrapper
 subdir('examples')    # programs to start from
 meson.override_dependency('debros', dep_debros_cpp) # of who has this as a subproject
 subdir('bindings/node')   # the Node.js package
+subdir('gateway')     # the HTTP server of the program
 subdir('cli')         # the program `debros`
 subdir('bindings/python') # import debros
 subdir('test')        # meson test

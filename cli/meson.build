@@ -12,7 +12,8 @@ edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: '>=0.2')
-cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads]
+cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
+  gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 # Each of these groups is compiled as one file: scripts/join-sources says why.
 cli_sources = []
@@ -50,7 +51,7 @@ foreach group, sources : {
   cli_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])
 endforeach
-cli_parts = static_library('dbr_cli', cli_sources, include_directories: inc, cpp_args: edit_args,
+cli_parts = static_library('dbr_cli', cli_sources, gateway_sources, include_directories: inc, cpp_args: edit_args,
   dependencies: [dep_debros_headers, cli_deps])
 # With the SQL functions of a node, for the files that users bring.
 dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_command, lib_crypto, lib_base], dependencies: [dep_debros_cpp, cli_deps],

@@ -1,4 +1,4 @@
-// What the operator decides about the gateway: the keys below `http` in the configuration.
+// What the operator decides about the gateway: the keys `http.*` of the configuration.
 #pragma once
 #include <debros.h>
 
@@ -14,8 +14,8 @@ struct Settings {
     std::string advertise; // the URL for others; "": that of `listen`
     std::string cert_file; // PEM; "": no TLS
     std::string key_file;
-    bool plain = false; // no TLS, although the address is not loopback
-    std::string default_token_file; // for requests without a token; "": they get 401
+    bool plain = false;               // no TLS, although the address is not loopback
+    std::string default_token_file;   // for requests without a token; "": they get 401
     std::vector<std::string> origins; // web pages of these origins may call
     unsigned max_connections = 1024;
     std::string temporary_folder; // for uploads and backups; its owner is the gateway

@@ -6,10 +6,22 @@
 #include <debros.h>
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <string>
+#include <string_view>
+#include <utility>
 
 namespace gateway
 {
+
+// For the metrics.
+struct Counts {
+    // By the path of the route, and the status.
+    std::map<std::pair<std::string_view, unsigned>, std::uint64_t> requests;
+    std::size_t connections = 0;
+    std::uint64_t refused_connections = 0;
+};
 
 struct Context {
     Settings settings;
@@ -22,6 +34,14 @@ struct Context {
     // Calls, and work on other threads, that the gateway waits for before it ends. Such
     // work ends early if its exchange is gone.
     std::size_t n_pending = 0;
+    Counts counts;
+
+    void log(debros_log_level level, const std::string &line) const
+    {
+        if (settings.log) {
+            settings.log(level, line);
+        }
+    }
 };
 
 } // namespace gateway

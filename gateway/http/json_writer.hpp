@@ -19,6 +19,8 @@ inline debros_bytes bytes_of(std::string_view text)
     return {reinterpret_cast<const std::uint8_t *>(text.data()), text.size()};
 }
 
+bool is_utf8(std::string_view bytes);
+
 // It has no state besides the string. So a copy goes on where another one has stopped,
 // and out.resize() takes back what was written.
 class JsonWriter

@@ -10,11 +10,13 @@ constexpr int head_timeout_ms = 10000;
 constexpr unsigned idle_timeout_s = 120;
 constexpr std::size_t max_body_bytes = 16U << 20U;
 constexpr std::size_t max_all_bodies_bytes = 128U << 20U;
-constexpr std::size_t max_json_values = 2000000; // in one body
+constexpr std::size_t max_json_values = 2000000;      // in one body
 constexpr std::size_t max_answer_bytes = 128U << 20U; // unless it is streamed
 constexpr std::size_t max_all_answers_bytes = 512U << 20U;
 // Smaller bodies and answers do not count, so that large ones cannot keep them out.
 constexpr std::size_t uncounted_bytes = 64U << 10U;
+// For so long, the rest of a refused body is read, so that the client can get the answer.
+constexpr int discard_timeout_ms = 10000;
 constexpr std::size_t max_cached_tokens = 4096;
 constexpr int token_question_timeout_ms = 3000;
 

@@ -4,6 +4,7 @@
 
 #include <exception>
 #include <string>
+#include <string_view>
 
 namespace gateway
 {
@@ -48,5 +49,8 @@ class Refusal : public std::exception
     Error error_;
     unsigned status_;
 };
+
+// A value of the user for a message: in quotes, short, and without secrets.
+std::string in_quotes(std::string_view text);
 
 } // namespace gateway

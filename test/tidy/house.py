@@ -99,12 +99,17 @@ BELOW_THE_LINE = [name for name in MAY_INCLUDE if name not in ABOVE_THE_LINE]
 CLIENTS = {
     'cpp': r'debros\.h|debros/.*\.hpp',
     'cli': r'debros/debros\.hpp|db/supplied\.h',  # files need the SQL functions of a node
+    'gateway': r'debros\.h',  # it writes answers straight from the library's results
     'examples': r'debros\.h|debros/debros\.hpp',
     'bindings': r'debros/debros\.hpp',
 }
 
 # The folders of cli/, from the bottom: each includes only those before it.
 CLI_FOLDERS = ['config', 'output', 'sqltext', 'process', 'load', 'migrations', 'shell', 'commands']
+
+# The gateway is a part of the program. It may include only these headers of cli/.
+CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'sqltext/quoted.hpp', 'sqltext/splitter.hpp',
+                   'sqltext/sql_tokens.hpp']
 
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.

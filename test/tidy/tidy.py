@@ -203,7 +203,9 @@ def check_includes(source, root):
                 for tier in house.TIERS)
             if ours and not re.fullmatch(house.CLIENTS[source.top], header):
                 yield number, f'{source.top}/ may not include {header}'
-            elif is_upwards_in_cli(source.path, header):
+            elif is_upwards_in_cli(source.path, header) or (
+                    source.top == 'gateway' and header not in house.CLI_FOR_GATEWAY
+                    and os.path.exists(os.path.join(root, 'cli', header))):
                 yield number, f'{os.path.dirname(source.path)}/ may not include {header}'
 
 

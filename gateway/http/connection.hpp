@@ -1,0 +1,81 @@
+// The socket of one client. libmicrohttpd reads and writes it; this adds what that lacks.
+#pragma once
+#include "gateway/http/loop.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace gateway
+{
+
+class Certificate;
+
+class Connection
+{
+  public:
+    Connection(Loop &loop, int fd);
+    ~Connection();
+    Connection(const Connection &) = delete;
+    Connection &operator=(const Connection &) = delete;
+
+    int fd() const
+    {
+        return fd_;
+    }
+    // The head of a request has arrived. libmicrohttpd does not watch a connection whose
+    // request waits: `on_hang_up` runs a moment after the client has closed it.
+    void begin_request(Task on_hang_up);
+    void end_request();
+    // Call it once a second. It cuts the connection if the head of a request is too slow.
+    void check_head(Clock::time_point now);
+    // libmicrohttpd notices it, and closes the connection.
+    void cut();
+    bool is_cut() const
+    {
+        return is_cut_;
+    }
+    // A new connection may replace it.
+    bool is_dispensable() const
+    {
+        return !has_token && !is_in_request_ && !is_cut_;
+    }
+
+    bool has_token = false;       // one of its requests had a valid one
+    bool has_unread_body = false; // the client may still be sending it
+    // Earlier ones, of which TLS may still use one.
+    std::vector<std::shared_ptr<const Certificate>> certificates;
+
+  private:
+    void report_hang_up();
+
+    Loop &loop_;
+    int fd_;
+    Task on_hang_up_;
+    Timer hang_up_;
+    bool is_in_request_ = false;
+    bool has_hung_up_ = false;
+    bool is_cut_ = false;
+    std::optional<std::uint64_t> bytes_before_head_ = 0;
+    std::optional<Clock::time_point> head_began_;
+};
+
+// Reads and discards what the client of a closed connection still sends. Otherwise the
+// kernel would reset the connection, and the client could lose the answer.
+class Lingering
+{
+  public:
+    // It uses a duplicate of `fd`. `ended` may destroy it.
+    Lingering(Loop &loop, int fd, Task ended);
+    ~Lingering();
+    Lingering(const Lingering &) = delete;
+    Lingering &operator=(const Lingering &) = delete;
+
+  private:
+    Loop &loop_;
+    int fd_;
+    Timer timeout_;
+};
+
+} // namespace gateway

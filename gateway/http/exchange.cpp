@@ -1,0 +1,75 @@
+#include "gateway/http/exchange.hpp"
+
+#include "gateway/http/json_writer.hpp"
+
+#include <algorithm>
+#include <new>
+
+namespace gateway
+{
+
+Answer answer_of(const Refusal &refusal)
+{
+    const Error &error = refusal.error();
+    std::string message = error.message;
+    std::replace(message.begin(), message.end(), '\0', '?');
+    debros_hide_secrets(message.data());
+
+    Answer answer;
+    answer.status = refusal.status();
+    JsonWriter json(answer.body);
+    json.begin_object().key("error").text(debros_err_name(error.code));
+    json.key("reason").integer(error.reason);
+    json.key("message").text(message.data()).end_object();
+    answer.body += '\n';
+    if (answer.status == 401) { // never Basic: a browser would keep the password
+        answer.headers.emplace_back("WWW-Authenticate", "Bearer");
+    }
+    return answer;
+}
+
+void Exchange::reply_json(std::string body)
+{
+    Answer answer;
+    answer.body = std::move(body);
+    reply(std::move(answer));
+}
+
+void Exchange::refuse(const Refusal &refusal)
+{
+    reply(answer_of(refusal));
+}
+
+void Exchange::guard(const std::function<void()> &work)
+{
+    try {
+        work();
+    } catch (const Refusal &refusal) {
+        refuse(refusal);
+    } catch (const std::bad_alloc &) {
+        refuse(Refusal(DEBROS_ENOMEM, "the node has no memory for this request"));
+    } catch (const std::exception &exception) {
+        context_.log(DEBROS_LOG_ERROR, exception.what());
+        refuse(Refusal(DEBROS_EINTERNAL, exception.what()));
+    }
+}
+
+void Exchange::abandon()
+{
+    is_gone_ = true;
+    for (Call *running : calls_) {
+        if (running != nullptr) {
+            running->cancel();
+        }
+    }
+}
+
+std::size_t Exchange::free_slot()
+{
+    auto slot = static_cast<std::size_t>(
+        std::find(calls_.begin(), calls_.end(), nullptr) - calls_.begin());
+    calls_.resize(std::max(calls_.size(), slot + 1));
+    return slot;
+}
+
+} // namespace gateway

@@ -1,0 +1,178 @@
+// Decides by its head whether a request may run.
+#include "gateway/http/browser_rules.hpp"
+#include "gateway/http/credentials.hpp"
+#include "gateway/http/header_text.hpp"
+#include "gateway/http/request.hpp"
+
+#include <charconv>
+
+namespace gateway
+{
+namespace
+{
+
+Answer preflight(std::string_view wanted_headers)
+{
+    Answer answer;
+    answer.status = 204;
+    answer.headers = {{"Access-Control-Allow-Methods", "GET, POST, PUT, DELETE"},
+                      {"Access-Control-Max-Age", "600"}};
+    if (!wanted_headers.empty()) {
+        answer.headers.emplace_back("Access-Control-Allow-Headers", wanted_headers);
+    }
+    return answer;
+}
+
+Refusal no_such_route(const Target &target)
+{
+    // libSQL's clients resolve "v2/pipeline" against the URL, as a browser does.
+    if (target.ns == "v2" || target.ns == "v3") {
+        return {DEBROS_ENOTFOUND, "the URL of a namespace must end with a slash, as in "
+                                  "http://HOST:PORT/ns/NAME/"};
+    }
+    return {DEBROS_ENOTFOUND,
+            "there is no route " + in_quotes(target.path) + ": /openapi.json lists all"};
+}
+
+} // namespace
+
+std::string_view Request::header_text(const char *name) const
+{
+    return header(name).value_or("");
+}
+
+void Request::read_head(const char *method)
+{
+    is_head_method_ = std::string_view(method) == "HEAD";
+    method_ = is_head_method_ ? "GET" : method;
+    std::string_view length = header_text("Content-Length");
+    has_body_ = length.find_first_not_of('0') != std::string_view::npos ||
+                header("Transfer-Encoding");
+
+    target_ = parse_target(std::exchange(target_text_, {}));
+    find_route();
+    keep_pages_out();
+    if (context().is_stopping) {
+        throw Refusal(DEBROS_ESTATE, "this node stops: send the request to another one");
+    }
+    if (!answer_ && route_->needs_token) {
+        find_caller();
+    }
+}
+
+// Without a route, it leaves the answer to keep_pages_out().
+void Request::find_route()
+{
+    Router::Match match = entrance_.router.find(method_, target_.path);
+    route_ = match.route;
+    if (route_ != nullptr) {
+        rest_ = percent_decode(match.rest);
+        ns_ = target_.ns.empty() ? "default" : target_.ns;
+    } else if (method_ == "OPTIONS") {
+        answer_ = preflight(header_text("Access-Control-Request-Headers"));
+    } else if (match.allowed.empty()) {
+        answer_ = answer_of(no_such_route(target_));
+    } else {
+        answer_ = answer_of(Refusal(DEBROS_EINVAL,
+                                    in_quotes(target_.path) + " does not take " +
+                                        in_quotes(method_) + ": use " + match.allowed,
+                                    405));
+        answer_->headers.emplace_back("Allow", match.allowed);
+    }
+}
+
+void Request::keep_pages_out()
+{
+    BrowserHeaders headers{header_text("Host"), header_text("Origin"),
+                           header_text("Sec-Fetch-Site")};
+    Page page = page_of(headers, context().settings.origins, context().url);
+    is_listed_page_ = page == Page::listed;
+    if (page != Page::foreign) {
+        return;
+    }
+    bool is_link_to_console = route_ != nullptr && !route_->needs_token &&
+                              header_text("Sec-Fetch-Mode") == "navigate";
+    if (!is_link_to_console) {
+        answer_.reset();
+        std::string origin =
+            headers.origin.empty() ? "another site" : in_quotes(headers.origin);
+        throw Refusal(DEBROS_EACCES, "a page of " + origin +
+                                         " may not call this node: add its origin to "
+                                         "http.origins");
+    }
+}
+
+void Request::find_caller()
+{
+    Credentials given = parse_credentials(header_text("Authorization"));
+    if (target_.ns.empty() && !given.user.empty()) {
+        ns_ = given.user;
+    }
+    if (given.token.empty() && is_loopback_host(header_text("Host"))) {
+        given.token = entrance_.default_token;
+    }
+    if (given.token.empty()) {
+        throw Refusal(DEBROS_EAUTH, "the request has no token: create one with `debros "
+                                    "ns token`, and send Authorization: Bearer TOKEN");
+    }
+    Callers::Found found = entrance_.callers.find(given.token);
+    caller_ = found.caller;
+    if (found.is_known) {
+        return;
+    }
+    entrance_.callers.confirm(caller_,
+                              [weak = weak_from_this(), this](const Error &error) {
+                                  if (std::shared_ptr<Exchange> alive = weak.lock()) {
+                                      is_confirming_ = false;
+                                      if (error) {
+                                          refuse(Refusal(error));
+                                      }
+                                      wake();
+                                  }
+                              });
+    is_confirming_ = true;
+}
+
+void Request::prepare_body()
+{
+    connection_.has_token = connection_.has_token || route_->needs_token;
+    std::string_view encoding = has_body_ ? header_text("Content-Encoding") : "";
+    if (!encoding.empty() && !is_same_word(encoding, "identity")) {
+        throw Refusal(DEBROS_EINVAL,
+                      "the body has the encoding " + in_quotes(encoding) +
+                          ": send it without compression",
+                      415);
+    }
+    if (route_->open_sink) {
+        sink_ = route_->open_sink(*this);
+    } else if (has_body_ && !route_->needs_token) {
+        throw Refusal(DEBROS_EINVAL, in_quotes(target_.path) + " takes no body");
+    } else if (has_body_) {
+        std::string_view digits = header_text("Content-Length");
+        std::size_t length = 0;
+        std::from_chars(digits.data(), digits.data() + digits.size(), length);
+        make_room(length);
+    }
+}
+
+void Request::make_room(std::size_t body_bytes)
+{
+    if (body_bytes > max_body_bytes) {
+        throw Refusal(DEBROS_ELIMIT, "the body has more than " +
+                                         std::to_string(max_body_bytes >> 20U) +
+                                         " MiB: send it in several requests");
+    }
+    if (body_bytes <= body_.capacity()) {
+        return;
+    }
+    body_bytes = std::min(std::max(body_bytes, 2 * body_.size()), max_body_bytes);
+    if (!body_share_.resize(caller_->peer(), body_bytes)) {
+        throw Refusal(DEBROS_EBUSY, "the node has no memory for another large body now: "
+                                    "nothing was done, so try again later");
+    }
+    std::string larger; // reserve() would double the old one, also above the limit
+    larger.reserve(body_bytes);
+    body_.swap(larger.append(body_));
+}
+
+} // namespace gateway

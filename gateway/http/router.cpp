@@ -1,0 +1,48 @@
+#include "gateway/http/router.hpp"
+
+#include <optional>
+
+namespace gateway
+{
+namespace
+{
+
+// The rest of the path, if it matches.
+std::optional<std::string_view> match_path(std::string_view pattern,
+                                           std::string_view path)
+{
+    bool has_rest = pattern.back() == '}';
+    std::string_view fixed = has_rest ? pattern.substr(0, pattern.rfind('{')) : pattern;
+    if (path.substr(0, fixed.size()) != fixed) {
+        return std::nullopt;
+    }
+    std::string_view rest = path.substr(fixed.size());
+    if (has_rest) {
+        return rest;
+    }
+    return rest.empty() || rest == "/" ? std::optional(std::string_view()) : std::nullopt;
+}
+
+} // namespace
+
+void Router::add(Route route)
+{
+    routes_.push_back(std::move(route));
+}
+
+Router::Match Router::find(std::string_view method, std::string_view path) const
+{
+    std::string allowed;
+    for (const Route &route : routes_) {
+        std::optional<std::string_view> rest = match_path(route.path, path);
+        if (rest && route.method == method) {
+            return {&route, *rest, ""};
+        }
+        if (rest && allowed.find(route.method) == std::string::npos) {
+            allowed.append(allowed.empty() ? "" : ", ").append(route.method);
+        }
+    }
+    return {nullptr, "", allowed};
+}
+
+} // namespace gateway

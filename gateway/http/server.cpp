@@ -1,0 +1,295 @@
+#include "gateway/http/server.hpp"
+
+#include <algorithm>
+#include <cerrno>
+
+#include <sys/epoll.h>
+#include <unistd.h>
+
+namespace gateway
+{
+namespace
+{
+
+const std::size_t accepts_in_turn = 64;
+const std::size_t max_lingering = 64;
+// For the head of the answer, and libmicrohttpd's list of the headers.
+const std::size_t spare_bytes = 4096;
+
+// The callback for the certificate gets no data of ours.
+thread_local const Certificate *current_certificate = nullptr;
+
+int give_certificate(gnutls_session_t, const gnutls_datum_t *, int,
+                     const gnutls_pk_algorithm_t *, int, gnutls_pcert_st **chain,
+                     unsigned *length, gnutls_privkey_t *key)
+{
+    *chain = current_certificate->chain();
+    *length = current_certificate->length();
+    *key = current_certificate->key();
+    return 0;
+}
+
+} // namespace
+
+Server::Server(Entrance &entrance, Address &address,
+               std::shared_ptr<const Certificate> certificate)
+    : entrance_(entrance), context_(entrance.context),
+      certificate_(std::move(certificate)), listen_fd_(listen_at(address)),
+      next_check_(context_.loop), next_accept_(context_.loop)
+{
+    start_daemon();
+    if (daemon_ == nullptr) {
+        ::close(listen_fd_);
+        throw Refusal(DEBROS_EIO, "libmicrohttpd does not start: it needs epoll, and TLS "
+                                  "for http.cert_file");
+    }
+    int fd = MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+    context_.loop.watch(fd, EPOLLIN, [] {});
+    check_heads();
+}
+
+Server::~Server()
+{
+    stop_accepting();
+    // libmicrohttpd must not stop while a connection is suspended.
+    for (Client &client : clients_) {
+        if (client.request) {
+            client.request->drop();
+        }
+    }
+    current_certificate = certificate_.get();
+    MHD_run(daemon_);
+    context_.loop.unwatch(
+        MHD_get_daemon_info(daemon_, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);
+    MHD_stop_daemon(daemon_);
+}
+
+void Server::start_daemon()
+{
+    MHD_AccessHandlerCallback advance = [](void *, MHD_Connection *, const char *,
+                                           const char *method, const char *,
+                                           const char *part, std::size_t *size,
+                                           void **state) {
+        auto *client = static_cast<Client *>(*state);
+        try {
+            std::string_view bytes(part, std::exchange(*size, 0));
+            return client != nullptr && client->request->advance(method, bytes) ? MHD_YES
+                                                                                : MHD_NO;
+        } catch (const std::bad_alloc &) {
+            return MHD_NO;
+        }
+    };
+    // It gets sockets from accept_clients(), which also limits their number.
+    unsigned flags = MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME |
+                     MHD_USE_NO_LISTEN_SOCKET | (certificate_ ? MHD_USE_TLS : 0);
+    daemon_ = MHD_start_daemon(
+        flags, 0, nullptr, nullptr, advance, nullptr,                            //
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,                       //
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, this,                            //
+        MHD_OPTION_NOTIFY_COMPLETED, on_end, this,                               //
+        MHD_OPTION_CONNECTION_LIMIT, 2 * context_.settings.max_connections + 64, //
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, max_head_bytes + spare_bytes,        //
+        MHD_OPTION_CONNECTION_TIMEOUT, idle_timeout_s,                           //
+        certificate_ ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, give_certificate,
+        MHD_OPTION_HTTPS_PRIORITIES, "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1", MHD_OPTION_END);
+}
+
+void Server::start_accepting()
+{
+    context_.loop.watch(listen_fd_, EPOLLIN, [this] { accept_clients(); });
+}
+
+void Server::stop_accepting()
+{
+    next_accept_.stop();
+    context_.loop.unwatch(listen_fd_);
+    ::close(std::exchange(listen_fd_, -1));
+    context_.is_stopping = true;
+    for (Client &client : clients_) {
+        if (client.request) {
+            client.request->wake();
+        }
+    }
+}
+
+void Server::replace(std::shared_ptr<const Certificate> certificate)
+{
+    for (Client &client : clients_) {
+        // One that has shown a token has finished its handshake with one of these.
+        if (client.connection.certificates.empty() || !client.connection.has_token) {
+            client.connection.certificates.push_back(certificate_);
+        }
+    }
+    certificate_ = std::move(certificate);
+}
+
+void Server::turn(int timeout_ms)
+{
+    MHD_UNSIGNED_LONG_LONG due_ms = 0;
+    if (MHD_get_timeout(daemon_, &due_ms) == MHD_YES) {
+        timeout_ms =
+            static_cast<int>(std::min<MHD_UNSIGNED_LONG_LONG>(due_ms, timeout_ms));
+    }
+    context_.loop.turn(timeout_ms);
+    current_certificate = certificate_.get();
+    MHD_run(daemon_);
+}
+
+bool Server::has_requests() const
+{
+    return std::any_of(clients_.begin(), clients_.end(),
+                       [](const Client &client) { return client.request != nullptr; });
+}
+
+void Server::accept_clients()
+{
+    // Newer versions of libmicrohttpd report a connection only in MHD_run().
+    std::size_t n_open = clients_.size();
+    for (std::size_t i = 0; i < accepts_in_turn; i++) {
+        Address from;
+        socklen_t size = sizeof from.socket;
+        int fd =
+            ::accept4(listen_fd_, &from.socket.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0 &&
+            (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
+            context_.loop.unwatch(listen_fd_);
+            next_accept_.start(100, [this] { start_accepting(); });
+        }
+        if (fd < 0) {
+            return;
+        }
+        if (make_room(n_open - std::min(n_open, clients_.size()))) {
+            n_open += MHD_add_connection(daemon_, fd, &from.socket.any, size) == MHD_YES
+                          ? 1
+                          : 0;
+        } else {
+            turn_away(fd);
+        }
+    }
+}
+
+// Connections that have never shown a token cannot keep others out.
+bool Server::make_room(std::size_t n_unseen)
+{
+    std::size_t limit = context_.settings.max_connections;
+    if (clients_.size() + n_unseen < limit) {
+        return true;
+    }
+    std::size_t n_open = n_unseen;
+    Connection *oldest = nullptr;
+    for (Client &client : clients_) {
+        n_open += client.connection.is_cut() ? 0 : 1;
+        if (oldest == nullptr && client.connection.is_dispensable()) {
+            oldest = &client.connection;
+        }
+    }
+    if (n_open >= limit && oldest != nullptr) {
+        oldest->cut();
+        n_open--;
+    }
+    return n_open < limit;
+}
+
+void Server::turn_away(int fd)
+{
+    std::string cause = "the node has " +
+                        std::to_string(context_.settings.max_connections) +
+                        " HTTP connections: close some, or raise http.max_connections";
+    context_.counts.refused_connections++;
+    if (Clock::now() >= next_warning_) {
+        next_warning_ = Clock::now() + std::chrono::minutes(1);
+        context_.log(DEBROS_LOG_WARN, cause);
+    }
+    if (!certificate_) {
+        std::string body = answer_of(Refusal(DEBROS_EBUSY, cause)).body;
+        std::string answer = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
+                             "Content-Type: application/json\r\nContent-Length: " +
+                             std::to_string(body.size()) + "\r\n\r\n" + body;
+        ::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL);
+        linger(fd);
+    }
+    ::close(fd);
+}
+
+void Server::linger(int fd)
+{
+    if (lingering_.size() >= max_lingering) {
+        lingering_.pop_front();
+    }
+    auto place = lingering_.emplace(lingering_.end());
+    *place = std::make_unique<Lingering>(context_.loop, fd,
+                                         [this, place] { lingering_.erase(place); });
+}
+
+void Server::check_heads()
+{
+    Clock::time_point now = Clock::now();
+    for (Client &client : clients_) {
+        client.connection.check_head(now);
+    }
+    next_check_.start(1000, [this] { check_heads(); });
+}
+
+void Server::on_connection(void *self, MHD_Connection *http, void **state,
+                           MHD_ConnectionNotificationCode what)
+{
+    auto &server = *static_cast<Server *>(self);
+    auto *client = static_cast<Client *>(*state);
+    try {
+        if (what == MHD_CONNECTION_NOTIFY_STARTED) {
+            int fd = MHD_get_connection_info(http, MHD_CONNECTION_INFO_CONNECTION_FD)
+                         ->connect_fd;
+            auto place =
+                server.clients_.emplace(server.clients_.end(), server.context_.loop, fd);
+            place->place = place;
+            *state = &*place;
+        } else if (client != nullptr) {
+            client->end_request();
+            int fd = client->connection.has_unread_body ? client->connection.fd() : -1;
+            server.clients_.erase(client->place);
+            if (fd >= 0) {
+                server.linger(fd);
+            }
+        }
+    } catch (const std::bad_alloc &) {
+        *state = nullptr; // then on_target() refuses its requests
+    }
+    server.context_.counts.connections = server.clients_.size();
+}
+
+// The request line has arrived. libmicrohttpd would decode the path too early for keys.
+void *Server::on_target(void *self, const char *target, MHD_Connection *http)
+{
+    auto *client = static_cast<Client *>(
+        MHD_get_connection_info(http, MHD_CONNECTION_INFO_SOCKET_CONTEXT)
+            ->socket_context);
+    try {
+        if (client != nullptr) {
+            client->end_request();
+            client->request = std::make_shared<Request>(
+                static_cast<Server *>(self)->entrance_, http, client->connection,
+                target != nullptr ? target : "");
+        }
+        return client;
+    } catch (const std::bad_alloc &) {
+        return nullptr;
+    }
+}
+
+void Server::on_end(void *, MHD_Connection *, void **state, MHD_RequestTerminationCode)
+{
+    if (*state != nullptr) {
+        static_cast<Client *>(*state)->end_request();
+    }
+}
+
+void Server::Client::end_request()
+{
+    if (request) {
+        // libmicrohttpd has refused a head that is too large, or malformed.
+        connection.has_unread_body = connection.has_unread_body || !request->has_head();
+        std::exchange(request, nullptr)->end();
+    }
+}
+
+} // namespace gateway

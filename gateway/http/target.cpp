@@ -1,0 +1,128 @@
+#include "gateway/http/target.hpp"
+
+#include "gateway/http/refusal.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace gateway
+{
+namespace
+{
+
+// Removes the text up to `separator`, and the separator. Returns that text.
+std::string_view take_until(std::string_view &text, char separator)
+{
+    std::string_view front = text.substr(0, text.find(separator));
+    text.remove_prefix(std::min(text.size(), front.size() + 1));
+    return front;
+}
+
+// In a query, '+' is a space.
+std::string decode_in_query(std::string_view text)
+{
+    std::string spaced(text);
+    std::replace(spaced.begin(), spaced.end(), '+', ' ');
+    return percent_decode(spaced);
+}
+
+// Clients join a URL that ends in '/' with a path that begins with it.
+std::string_view with_one_slash(std::string_view path)
+{
+    while (path.substr(0, 2) == "//") {
+        path.remove_prefix(1);
+    }
+    return path.empty() ? "/" : path;
+}
+
+// A proxy sends the whole URL.
+std::string_view without_authority(std::string_view path)
+{
+    for (std::string_view scheme : {"http://", "https://"}) {
+        if (path.substr(0, scheme.size()) == scheme) {
+            return path.substr(std::min(path.size(), path.find('/', scheme.size())));
+        }
+    }
+    return path;
+}
+
+} // namespace
+
+std::optional<std::string_view> Target::parameter(std::string_view name) const
+{
+    for (const auto &[found, value] : query) {
+        if (found == name) {
+            return value;
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<std::uint64_t> Target::number(std::string_view name,
+                                            std::uint64_t max) const
+{
+    std::optional<std::string_view> text = parameter(name);
+    if (!text) {
+        return std::nullopt;
+    }
+    std::uint64_t value = 0;
+    const char *end = text->data() + text->size();
+    auto [stop, error] = std::from_chars(text->data(), end, value);
+    if (error != std::errc() || stop != end || value > max) {
+        throw Refusal(DEBROS_EINVAL, std::string(name) + " is " + in_quotes(*text) +
+                                         ": give a whole number from 0 to " +
+                                         std::to_string(max));
+    }
+    return value;
+}
+
+std::string percent_decode(std::string_view text)
+{
+    std::string out;
+    out.reserve(text.size());
+    for (std::size_t at = 0; (at = text.find('%')) != std::string_view::npos;) {
+        std::string_view digits = text.substr(at + 1, 2);
+        const char *end = digits.data() + digits.size();
+        unsigned char byte = 0;
+        if (digits.size() < 2 ||
+            std::from_chars(digits.data(), end, byte, 16).ptr != end) {
+            throw Refusal(DEBROS_EINVAL, "the URL has " + in_quotes(text.substr(at, 3)) +
+                                             ": write a percent sign as %25");
+        }
+        out += text.substr(0, at);
+        out += static_cast<char>(byte);
+        text.remove_prefix(at + 3);
+    }
+    return out += text;
+}
+
+Target parse_target(std::string_view text)
+{
+    Target target;
+    std::string_view path = with_one_slash(without_authority(take_until(text, '?')));
+    if (path.front() != '/') {
+        throw Refusal(DEBROS_EINVAL,
+                      "the path " + in_quotes(path) + " does not begin with a slash");
+    }
+    if (path.substr(0, 4) == "/ns/") {
+        std::size_t end = std::min(path.size(), path.find('/', 4));
+        target.ns = percent_decode(path.substr(4, end - 4));
+        if (target.ns.empty() || target.ns.find('\0') != std::string::npos) {
+            throw Refusal(DEBROS_EINVAL, in_quotes(target.ns) +
+                                             " is not the name of a namespace: the path "
+                                             "must begin with /ns/NAME/");
+        }
+        path = with_one_slash(path.substr(end));
+    }
+    target.path = path;
+    while (!text.empty()) {
+        std::string_view value = take_until(text, '&');
+        if (!value.empty()) {
+            std::string name = decode_in_query(take_until(value, '='));
+            target.query.emplace_back(std::move(name), decode_in_query(value));
+        }
+    }
+    return target;
+}
+
+} // namespace gateway

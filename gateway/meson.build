@@ -1,0 +1,20 @@
+# The HTTP server of `debros node`. cli/ compiles these sources into its archive.
+if not with_cli
+  subdir_done()
+endif
+gateway_deps = [dependency('libmicrohttpd', version: '>=0.9.75'), dependency('gnutls', version: '>=3.6')]
+gateway_inc = include_directories('..')
+
+# Each of these groups is compiled as one file: scripts/join-sources says why.
+gateway_groups = {}
+gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'http/address.cpp',
+  'http/browser_rules.cpp', 'http/byte_pool.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
+  'http/certificate.cpp', 'http/connection.cpp', 'http/credentials.cpp', 'http/exchange.cpp',
+  'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
+  'http/request_head.cpp', 'http/router.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
+
+gateway_sources = []
+foreach group, sources : gateway_groups
+  gateway_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
+    command: [join_sources, '@OUTPUT@', '@INPUT@'])
+endforeach

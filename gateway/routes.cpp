@@ -1,0 +1,13 @@
+#include "gateway/routes.hpp"
+
+#include "gateway/probes.hpp"
+
+namespace gateway
+{
+
+void add_routes(Router &router, Context &context)
+{
+    probes::add_routes(router, context);
+}
+
+} // namespace gateway
