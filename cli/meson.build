@@ -46,7 +46,7 @@ foreach group, sources : {
     'process/signals.cpp', 'process/supervisor.cpp'],
   'sqltext': ['sqltext/quoted.cpp', 'sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sql_tokens.cpp', 'sqltext/sqlite3_script.cpp',
-    'sqltext/table_rebuild.cpp'],
+    'sqltext/table_rebuild.cpp', 'sqltext/write_counters.cpp'],
 }
   cli_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])

@@ -1,6 +1,8 @@
 // Replaces functions whose results SQLite keeps for each connection. For the user the
 // shell is one connection, but each request is a transaction of its own.
 #pragma once
+#include "sqltext/write_counters.hpp"
+
 #include <debros/debros.hpp>
 
 #include <string>
@@ -19,11 +21,7 @@ class EarlierWrites
               const std::vector<debros::Rows> &results);
 
   private:
-    std::string fill(const std::string &sql, bool has_inserted, bool has_written) const;
-
-    std::int64_t last_id_ = 0;
-    std::int64_t changes_ = 0;
-    std::int64_t total_ = 0;
+    WriteCounters counters_;
 };
 
 } // namespace cli

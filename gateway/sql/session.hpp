@@ -2,7 +2,9 @@
 // last row last over several calls, and over several HTTP requests.
 #pragma once
 #include "gateway/http/exchange.hpp"
+#include "gateway/sql/script.hpp"
 #include "gateway/sql/statement.hpp"
+#include "sqltext/write_counters.hpp"
 
 #include <debros.h>
 
@@ -15,6 +17,9 @@
 namespace gateway::sql
 {
 
+constexpr std::size_t max_savepoints = 4096; // that are open
+constexpr std::size_t max_savepoint_name = 255;
+
 struct Options {
     debros_level level = DEBROS_LINEARIZABLE; // of reads outside a transaction
     debros_msec freshness = 0;
@@ -24,12 +29,7 @@ struct Options {
     bool only_reads = false;
 };
 
-// What SQLite counts for each connection.
-struct Counters {
-    std::int64_t last_insert_id = 0;
-    std::int64_t changes = 0;
-    std::int64_t total_changes = 0;
-};
+using Counters = cli::WriteCounters;
 
 // It is valid until the function that gets it returns.
 struct Outcome {
@@ -71,7 +71,7 @@ class Session : public std::enable_shared_from_this<Session>
 
     bool in_transaction() const
     {
-        return tx_ != 0 || is_aborted_;
+        return tx_.id != 0;
     }
     // Whether a new session with the same counters would behave differently.
     bool has_state() const;
@@ -92,13 +92,47 @@ class Session : public std::enable_shared_from_this<Session>
     }
 
   private:
-    Context &context_;
+    using Submit = CallOf<debros_sql>::Submit;
+
+    Error refusal_of(const Text &text) const;
+    Outcome refusal_of(const Statement *statements, std::size_t n) const;
+    void begin(Exchange &exchange, Begin how, Done done);
+    void commit(Exchange &exchange, Done done);
+    void set(const Text &text);
+    void open_savepoint(Exchange &exchange, const Text &text, Done done);
+    void end_savepoint(Exchange &exchange, const Text &text, Done done);
+    void run_alone(Exchange &exchange, const Statement &statement, Done done);
+    void run_inside(Exchange &exchange, const Statement &statement, Done done);
+    void add_settings(unsigned which);
+    void add(const Statement &statement);
+    // Sends `script_`. `done` gets the results of its statements from `first` on.
+    void send(Exchange &exchange, const Submit &submit, std::size_t first, Done done);
+    void send_inside(Exchange &exchange, unsigned flags, std::size_t first, Done done);
+    void note_error(const Error &error);
+    void note_write(const Text &text, const debros_result &result);
+    void forget_transaction();
+
     std::shared_ptr<Caller> caller_;
     std::string ns_;
     Options options_;
     Counters counters_;
-    debros_tx tx_ = 0;
-    bool is_aborted_ = false;
+    unsigned settings_; // a bit for each Setting that is on
+    Script script_;     // of the running call
+    // In SQLite, a transaction is still open after a failed COMMIT.
+    bool expects_rollback_ = false;
+
+    // Settings and savepoints go to the leader with the next write. So they work for a
+    // reader too, and take no lease.
+    struct Transaction {
+        debros_tx id = 0;
+        Error abort; // why the cluster has ended it
+        unsigned unsent_settings = 0;
+        std::vector<std::string> savepoints;
+        std::size_t n_sent_savepoints = 0;
+        bool began_with_savepoint = false;
+        bool changes_schema = false;
+        bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF
+    } tx_;
 };
 
 } // namespace gateway::sql

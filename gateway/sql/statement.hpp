@@ -21,9 +21,12 @@ struct NamedValue {
     debros_value value;
 };
 
+enum class UnusedName { ignored, refused };
+
 // Before, `statement.values` has the values without a name, for the first places. After,
-// it has one for each parameter. A named value wins, and one that the statement does not
-// use is ignored. EINVAL with PARAMETER_COUNT: one is missing, or there are too many.
-Error bind(Statement &statement, const std::vector<NamedValue> &named);
+// it has one for each parameter; a named value wins. EINVAL with PARAMETER_COUNT: a value
+// is missing, or there are too many.
+Error bind(Statement &statement, const std::vector<NamedValue> &named,
+           UnusedName unused = UnusedName::ignored);
 
 } // namespace gateway::sql

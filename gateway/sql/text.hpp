@@ -1,5 +1,7 @@
 // What a session must know about the text of a statement before it runs. Pure functions.
 #pragma once
+#include "gateway/http/refusal.hpp"
+
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -41,7 +43,7 @@ struct Text {
     Begin begin = Begin::deferred;
     Setting setting = Setting::foreign_keys;
     bool is_on = false;    // of `set`
-    std::string savepoint; // in capitals, without quotes
+    std::string savepoint; // without quotes
     std::string verb;      // the first word, in capitals
     // It is ordinary, and the grammar shows that it writes. A few others write too.
     bool writes = false;
@@ -54,6 +56,9 @@ struct Text {
     // The place of each name, from 0. A name has its first character: ":id", "?2".
     std::unordered_map<std::string, std::size_t> places;
 
+    // INSERT, UPDATE or DELETE, in any form.
+    bool changes_rows() const;
+    bool changes_schema() const;
     bool switches_foreign_keys(bool on) const
     {
         return kind == Kind::set && setting == Setting::foreign_keys && is_on == on;
@@ -73,5 +78,7 @@ std::string_view take_statement(std::string_view &rest);
 
 // All statements of a text. Throws Refusal: 400 for a NUL, 413 for more than `max`.
 std::vector<SharedText> split(std::string_view sql, std::size_t max = max_statements);
+
+Refusal too_many_statements();
 
 } // namespace gateway::sql
