@@ -6,13 +6,18 @@ static void a_list_travels(void **state)
 {
     (void)state;
     const char *const addrs[] = {"/ip4/127.0.0.1/tcp/1", "/dns4/a.example/tcp/2"};
-    const debros_member members[] = {
-        {.id = "first", .addrs = addrs, .n_addrs = 2, .role = DEBROS_ROLE_LEADER},
-        {.id = "second",
-         .role = DEBROS_ROLE_LEARNER,
-         .connected = true,
-         .lag = 7,
-         .silent_ms = DEBROS_NEVER_HEARD}};
+    const debros_member members[] = {{.id = "first",
+                                      .addrs = addrs,
+                                      .n_addrs = 2,
+                                      .role = DEBROS_ROLE_LEADER,
+                                      .http_url = "http://[::1]:80/db",
+                                      .rtt_us = 90},
+                                     {.id = "second",
+                                      .role = DEBROS_ROLE_LEARNER,
+                                      .connected = true,
+                                      .lag = 7,
+                                      .http_url = "http://a\r\nSet-Cookie: b",
+                                      .silent_ms = DEBROS_NEVER_HEARD}};
     struct dbr_buf bytes = {0};
     struct dbr_arena arena;
     debros_member *got = NULL;
@@ -27,6 +32,9 @@ static void a_list_travels(void **state)
     assert_int_equal(got[0].n_addrs, 2);
     assert_string_equal(got[0].addrs[1], addrs[1]);
     assert_int_equal(got[0].role, DEBROS_ROLE_LEADER);
+    assert_string_equal(got[0].http_url, members[0].http_url);
+    assert_int_equal(got[0].rtt_us, 90);
+    assert_string_equal(got[1].http_url, "");
     assert_true(got[1].connected);
     assert_int_equal(got[1].lag, 7);
     assert_true(got[1].silent_ms == DEBROS_NEVER_HEARD);

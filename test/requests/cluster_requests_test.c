@@ -7,6 +7,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "group/status.h"
+#include "requests/cluster_requests.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;
@@ -94,9 +95,57 @@ static void members_are_listed_from_anywhere(void **state)
         const debros_member *last = find_member(op, id_of(3));
         assert_int_equal(last->role, DEBROS_ROLE_STANDBY);
         assert_true(last->connected && last->lag < 10 && last->silent_ms < 1000);
-        assert_true(last->n_addrs > 0);
+        assert_true(last->n_addrs > 0 && last->rtt_us > 0);
+        assert_string_equal(last->http_url, "");
         sim_op_free(op);
     }
+    fixture_down(&f);
+}
+
+static void restart_with(int node, const char *url)
+{
+    sim_crash_node(&f.world, node, false);
+    f.world.nodes[node].http_url = url;
+    sim_start_node(&f.world, node);
+    run(8000);
+}
+
+static void assert_url(const char *id, const char *url)
+{
+    for (int node = 0; node <= f.client; node++) {
+        if (f.world.nodes[node].core != NULL) {
+            struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_MEMBERS, "", 3000);
+            assert_int_equal(op->request.status, 0);
+            assert_string_equal(find_member(op, id)->http_url, url);
+            assert_true(find_member(op, id)->n_addrs > 0);
+            sim_op_free(op);
+        }
+    }
+}
+
+static void every_node_knows_the_url_of_a_member(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    fixture_up(&f, 3);
+    snprintf(id, sizeof(id), "%s", id_of(1));
+    restart_with(1, "http://a:1");
+    assert_url(id, "http://a:1");
+    restart_with(1, NULL);
+    assert_url(id, "");
+    restart_with(1, "https://b");
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_TRANSFER, id), 0);
+    run(1000);
+    assert_url(id, "https://b");
+    sim_crash_node(&f.world, 1, false);
+    run(8000);
+    assert_url(id, "https://b");
+    /* What a leader of 0.7 answers. */
+    debros_member old = {.id = id, .http_url = ""};
+    struct dbr_request request = {.members = &old, .n_members = 1};
+    dbr_cluster_request_amend_members(f.world.nodes[0].core, &request);
+    assert_string_equal(old.http_url, "https://b");
+    dbr_arena_finish(&request.arena);
     fixture_down(&f);
 }
 
@@ -146,6 +195,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(members_are_listed_from_anywhere),
+        cmocka_unit_test(every_node_knows_the_url_of_a_member),
         cmocka_unit_test(another_one_leads_when_told),
         cmocka_unit_test(who_is_removed_is_cut_off),
     };

@@ -377,6 +377,28 @@ static void texts_are_copied(void **state)
     dbr_config_finish(&out);
 }
 
+static void the_http_url_is_a_plain_url(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {
+        "db1:80",     "ftp://a",     "http://",     "http://:80",         "http://a b",
+        "http://a\n", "http://\xc3", "http://a/\"", "https://u:secret@a", "http://a?b"};
+    char longest[257] = "https://";
+    debros_detail detail;
+    debros_config config = node_config();
+    for (size_t i = 0; i < DBR_COUNT(bad); i++) {
+        config.http_url = bad[i];
+        assert_int_equal(debros_config_check(&config, &detail), DEBROS_EINVAL);
+        assert_memory_equal(detail.text, "http_url: ", 10);
+        assert_null(strstr(detail.text, "secret"));
+    }
+    memset(longest + 8, 'a', 247);
+    config.http_url = longest;
+    assert_int_equal(debros_config_check(&config, &detail), 0);
+    longest[255] = 'a';
+    assert_int_equal(debros_config_check(&config, &detail), DEBROS_EINVAL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -385,6 +407,7 @@ int main(void)
         cmocka_unit_test(discovery_has_bounds),
         cmocka_unit_test(what_is_advertised_can_be_dialed),
         cmocka_unit_test(the_kademlia_protocol_has_an_id),
+        cmocka_unit_test(the_http_url_is_a_plain_url),
         cmocka_unit_test(bytes_have_bounds),
         cmocka_unit_test(a_quarter_of_the_memory_may_wait_for_peers),
         cmocka_unit_test(a_node_needs_a_folder_and_a_client_none),

@@ -143,6 +143,7 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     debros_detail detail = {{0}};
     config->identity = &node->key;
     config->agent = node->agent;
+    config->http_url = node->http_url;
     config->election_ms = 500;
     config->snapshot_threshold = 40;
     config->snapshot_trailing = 10;

@@ -230,6 +230,7 @@ enum { SIM_RUN_DONE, SIM_RUN_ABANDONED, SIM_RUN_REFUSED /* only its key counts *
 struct sim_node {
     struct dbr_core *core;
     const char *agent; /* the program that it runs; NULL: this one */
+    const char *http_url;
     struct dbr_log *log;
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;

@@ -46,12 +46,19 @@ static int64_t last_time(const struct dbr_log_state *log)
     return 0;
 }
 
+/* The line with the URL of the member is no address to dial. */
 static void add_lines(debros_recovery *out, debros_bytes lines)
 {
-    size_t had = strlen(out->members);
-    if (lines.len > 0 && had + lines.len < sizeof(out->members)) {
-        memcpy(out->members + had, lines.data, lines.len);
-        out->members[had + lines.len] = '\0';
+    for (size_t at = 0; at < lines.len;) {
+        const uint8_t *line = lines.data + at;
+        const uint8_t *end = memchr(line, '\n', lines.len - at);
+        size_t len = end != NULL ? (size_t)(end - line) + 1 : lines.len - at;
+        size_t had = strlen(out->members);
+        if (line[0] == '/' && had + len < sizeof(out->members)) {
+            memcpy(out->members + had, line, len);
+            out->members[had + len] = '\0';
+        }
+        at += len;
     }
 }
 

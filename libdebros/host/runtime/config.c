@@ -8,6 +8,7 @@
 #include "base/detail.h"
 #include "cluster/invite.h"
 #include "cluster/members.h"
+#include "cluster/http_url.h"
 #include "core/core.h"
 #include "transfer/message.h"
 
@@ -108,6 +109,18 @@ static int check_protocol(const char *id, debros_detail *detail)
                               id);
     }
     return 0;
+}
+
+/* The error does not repeat it, because it can have a password. */
+static int check_http_url(const char *url, debros_detail *detail)
+{
+    const char *fault =
+        url != NULL && url[0] != '\0' ? dbr_http_url_fault(dbr_bytes_str(url)) : NULL;
+    return fault == NULL
+               ? 0
+               : dbr_detail_set(detail, DEBROS_EINVAL,
+                                "http_url: %s. An example is https://db1.example.org",
+                                fault);
 }
 
 static int parse_listen(struct dbr_config *out, debros_detail *detail)
@@ -253,6 +266,9 @@ int dbr_config_init(struct dbr_config *out, const debros_config *from,
     }
     if (err == 0) {
         err = check_protocol(c->kad_protocol, detail);
+    }
+    if (err == 0) {
+        err = check_http_url(c->http_url, detail);
     }
     if (err != 0) {
         return err;

@@ -172,6 +172,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .retry_delay_ms = c->retry_delay,
         .pool = c->client_connections,
         .dht_protocol = c->kad_protocol,
+        .http_url = c->http_url,
         .mdns = c->mdns,
         .disable_gossipsub = c->disable_gossipsub,
         .logger = &node->logger,

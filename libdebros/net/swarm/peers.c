@@ -147,6 +147,7 @@ void dbr_peer_view(const struct dbr_peer *peer, struct dbr_peer_info *info)
         .cls = peer->cls,
         .since = dbr_peer_is_connected(peer) ? peer->since : 0,
         .rtt_us = peer->rtt_us,
+        .exact_rtt_us = peer->exact_rtt_us,
         .agent = peer->info.agent,
         .protocols = peer->info.protocols,
         .n_protocols = peer->info.n_protocols,

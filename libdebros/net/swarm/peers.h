@@ -31,6 +31,7 @@ struct dbr_peer {
     struct dbr_identify_info info;
     uint64_t info_order; /* of the connection that it came by */
     uint32_t rtt_us;
+    uint64_t exact_rtt_us;
     struct dbr_token_bucket pushes;
     struct dbr_pending_event connected;
     struct dbr_pending_event disconnected;

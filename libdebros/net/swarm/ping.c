@@ -179,8 +179,9 @@ static void succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn)
     pinger->retried = false;
     pinger->answered = pinger->n_started;
     if (conn->peer->cls == DBR_PEER_MEMBER) {
-        dbr_histogram_add(&swarm->stats.member_rtt,
-                          dbr_time_since_us(pinger->sent_us, swarm->now_us, swarm->now));
+        uint64_t us = dbr_time_since_us(pinger->sent_us, swarm->now_us, swarm->now);
+        dbr_histogram_add(&swarm->stats.member_rtt, us);
+        conn->peer->exact_rtt_us = us > 0 ? us : 1;
     }
     conn->peer->rtt_us = rtt_ms * 1000;
     dbr_peer_store_rtt(&swarm->peer_store, &conn->peer->id, rtt_ms * 1000);

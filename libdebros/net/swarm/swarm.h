@@ -327,7 +327,8 @@ struct dbr_peer_info {
                                     connected */
     uint32_t failures;           /* failed dials since the last connection; only in
                                     dbr_swarm_each_known() */
-    uint32_t rtt_us;             /* 0 unknown */
+    uint32_t rtt_us;             /* in whole milliseconds; 0 unknown */
+    uint64_t exact_rtt_us;       /* only of a member */
     const char *agent;
     const char *const *protocols;
     size_t n_protocols;

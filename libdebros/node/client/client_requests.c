@@ -174,6 +174,10 @@ void dbr_client_recv_reply(struct dbr_core *core, struct dbr_operation *op,
             return;
         }
     }
+    if (frame.result.status == 0 && op->row->amend_result != NULL &&
+        core->config.mode == DBR_CORE_MEMBER) {
+        op->row->amend_result(core, request);
+    }
     request->reason = frame.result.reason;
     dbr_operation_done(core, op, frame.result.status, frame.result.detail, now);
 }

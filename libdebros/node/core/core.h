@@ -90,6 +90,7 @@ struct dbr_core_config {
     struct dbr_expiry expiry; /* expiry of keys, from the databases */
     struct dbr_disk disk;
     struct dbr_unreadable_schemas unreadable; /* from the databases too */
+    const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */
     /* The peer cache from the disk. NULL: nothing stores it, so there are no jobs for

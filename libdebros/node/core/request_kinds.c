@@ -70,6 +70,7 @@ static const struct dbr_request_kind kinds[] = {
                                    .may_repeat = true,
                                    .write_result = dbr_cluster_request_write_members,
                                    .read_result = dbr_cluster_request_read_members,
+                                   .amend_result = dbr_cluster_request_amend_members,
                                    .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_REMOVE]        = {.run = dbr_cluster_request_remove, .is_remote = true,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},

@@ -48,6 +48,8 @@ struct dbr_request_kind {
     void (*write_result)(struct dbr_buf *out, const struct dbr_request *request);
     int (*read_result)(struct dbr_request *request, debros_bytes payload,
                        debros_detail *detail);
+    /* A member that has asked the leader adds what it knows itself. */
+    void (*amend_result)(const struct dbr_core *core, struct dbr_request *request);
 };
 
 /* NULL: unknown kind. `type` can come from a peer. */

@@ -53,6 +53,11 @@ static void look_for_duplicate(struct dbr_core *core, const struct dbr_member *m
     }
 }
 
+static bool has_url(const struct dbr_member *me, const char *url)
+{
+    return strcmp(me->http_url != NULL ? me->http_url : "", url) == 0;
+}
+
 static void announce(struct dbr_core *core, dbr_time now)
 {
     DBR_FAILPOINT("core.advertised.announce");
@@ -61,12 +66,17 @@ static void announce(struct dbr_core *core, dbr_time now)
     const struct dbr_member *me =
         dbr_members_find(&core->membership->members, &core->self);
     core->advertised->announce_at = DBR_TIME_NEVER;
-    if (me == NULL || n == 0) {
+    if (me == NULL) {
         return;
     }
-    dbr_duplicate_tell(&core->advertised->duplicate, addrs, n);
-    look_for_duplicate(core, me, now);
-    if (is_announced(me, addrs, n)) {
+    if (n > 0) {
+        dbr_duplicate_tell(&core->advertised->duplicate, addrs, n);
+        look_for_duplicate(core, me, now);
+    }
+    /* A node without an address keeps the last ones. */
+    const struct dbr_multiaddr *wanted = n > 0 ? addrs : me->addrs;
+    n = n > 0 ? n : me->n_addrs;
+    if (is_announced(me, wanted, n) && has_url(me, core->config.http_url)) {
         return;
     }
     struct dbr_operation *op =
@@ -75,7 +85,7 @@ static void announce(struct dbr_core *core, dbr_time now)
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_announce(&commands, &core->self, addrs, n);
+    dbr_commands_announce(&commands, &core->self, wanted, n, core->config.http_url);
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
     core->advertised->is_announcing = err == 0;

@@ -32,6 +32,17 @@ static enum debros_role role_of(const struct dbr_consensus_status *status,
                                               : DEBROS_ROLE_FOLLOWER;
 }
 
+/* The table can be a moment behind the setting of this node. */
+static const char *url_of(const struct dbr_core *core, const struct dbr_member *member,
+                          struct dbr_arena *arena)
+{
+    const char *url = dbr_peer_id_equal(&member->peer, &core->self)
+                          ? core->config.http_url
+                          : member->http_url;
+    url = url != NULL ? dbr_arena_strdup(arena, url) : NULL;
+    return url != NULL ? url : "";
+}
+
 static void fill_member(const struct dbr_core *core, struct dbr_request *request,
                         const struct dbr_consensus_status *status,
                         const struct dbr_member *member, debros_member *out)
@@ -52,7 +63,13 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
         .n_addrs = addrs != NULL ? member->n_addrs : 0,
         .role = role_of(status, server),
         .connected = is_self || dbr_swarm_is_connected(core->swarm, &member->peer),
+        .http_url = url_of(core, member, &request->arena),
     };
+    struct dbr_peer_info info;
+    if (!is_self && out->connected &&
+        dbr_swarm_peer_info(core->swarm, &member->peer, &info)) {
+        out->rtt_us = info.exact_rtt_us;
+    }
     if (server != NULL && !is_self) {
         uint64_t match = dbr_group_server_status(core->group, server->id).match_index;
         dbr_time heard_at = dbr_group_heard_at(core->group, server->id);
@@ -94,6 +111,24 @@ int dbr_cluster_request_read_members(struct dbr_request *request, debros_bytes p
     (void)detail;
     return dbr_member_list_decode(&request->members, &request->n_members, &request->arena,
                                   payload);
+}
+
+void dbr_cluster_request_amend_members(const struct dbr_core *core,
+                                       struct dbr_request *request)
+{
+    for (size_t i = 0; i < request->n_members; i++) {
+        debros_member *out = &request->members[i];
+        struct dbr_peer_id peer;
+        if (dbr_peer_id_parse(&peer, out->id, strlen(out->id)) != 0 ||
+            (out->http_url[0] != '\0' && !dbr_peer_id_equal(&peer, &core->self))) {
+            continue;
+        }
+        const struct dbr_member *member =
+            dbr_members_find(&core->membership->members, &peer);
+        if (member != NULL) {
+            out->http_url = url_of(core, member, &request->arena);
+        }
+    }
 }
 
 /* ---- Another leader -------------------------------------------------------------- */

@@ -21,6 +21,9 @@ void dbr_cluster_request_write_members(struct dbr_buf *out,
                                        const struct dbr_request *request);
 int dbr_cluster_request_read_members(struct dbr_request *request, debros_bytes payload,
                                      debros_detail *detail);
+/* A leader before 0.8 sends no URLs, so the member that has asked it adds them. */
+void dbr_cluster_request_amend_members(const struct dbr_core *core,
+                                       struct dbr_request *request);
 void dbr_cluster_transferred(struct dbr_core *core, int status, dbr_time now);
 
 #endif

@@ -196,13 +196,18 @@ void dbr_commands_remove(struct dbr_commands *c, const struct dbr_peer_id *node,
 }
 
 void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *node,
-                           const struct dbr_multiaddr *addrs, size_t n_addrs)
+                           const struct dbr_multiaddr *addrs, size_t n_addrs,
+                           const char *http_url)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_buf lines = {0};
     for (size_t i = 0; i < n_addrs; i++) {
         char line[DBR_MULTIADDR_TEXT_SIZE];
         dbr_buf_str(&lines, dbr_multiaddr_text(&addrs[i], line));
+        dbr_buf_u8(&lines, '\n');
+    }
+    if (http_url[0] != '\0') {
+        dbr_buf_str(&lines, http_url);
         dbr_buf_u8(&lines, '\n');
     }
     debros_value params[] = {

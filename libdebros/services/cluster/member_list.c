@@ -2,6 +2,7 @@
 
 #include "base/proto.h"
 #include "cluster.pb-c.h"
+#include "http_url.h"
 
 #define ARENA_MAX (64u << 20)
 
@@ -19,6 +20,8 @@ static DbrPb__MemberRow *row(struct dbr_arena *arena, const debros_member *from)
     pb->connected = from->connected;
     pb->lag = from->lag;
     pb->silent_ms = from->silent_ms;
+    pb->http_url = dbr_proto_text(from->http_url != NULL ? from->http_url : "");
+    pb->rtt_us = from->rtt_us;
     return pb;
 }
 
@@ -52,6 +55,7 @@ static bool take_row(debros_member *out, struct dbr_arena *arena,
             return false;
         }
     }
+    debros_bytes url = dbr_bytes(pb->http_url.data, pb->http_url.len);
     *out = (debros_member){
         .id = dbr_arena_strndup(arena, (const char *)pb->id.data, pb->id.len),
         .addrs = addrs,
@@ -60,8 +64,12 @@ static bool take_row(debros_member *out, struct dbr_arena *arena,
                                                : DEBROS_ROLE_NONE,
         .connected = pb->connected,
         .lag = pb->lag,
-        .silent_ms = pb->silent_ms};
-    return out->id != NULL && addrs != NULL;
+        .silent_ms = pb->silent_ms,
+        .http_url = dbr_http_url_fault(url) == NULL
+                        ? dbr_arena_strndup(arena, (const char *)url.data, url.len)
+                        : "",
+        .rtt_us = pb->rtt_us};
+    return out->id != NULL && out->http_url != NULL && addrs != NULL;
 }
 
 int dbr_member_list_decode(debros_member **out, size_t *n, struct dbr_arena *arena,

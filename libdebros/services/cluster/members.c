@@ -2,6 +2,7 @@
 #include "members.h"
 
 #include "base/alloc.h"
+#include "http_url.h"
 
 enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
 
@@ -16,17 +17,23 @@ const char dbr_members_find_query[] =
     " OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'may:*' AND substr(key, -length(?1) "
     "- 1) = ':' || ?1)";
 
-/* Parses one multiaddr in each line and skips invalid ones. Returns 0 or ENOMEM. */
+/* Each line has a multiaddr or the URL. It skips others. Returns 0 or ENOMEM. */
 static int take_addrs(struct dbr_member *member, debros_bytes lines)
 {
     struct dbr_multiaddr addrs[DBR_MEMBER_ADDRS];
     const char *at = (const char *)lines.data;
     const char *end = at + lines.len;
-    while (at < end && member->n_addrs < DBR_MEMBER_ADDRS) {
+    while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
         size_t len = (size_t)((stop != NULL ? stop : end) - at);
         char text[DBR_MULTIADDR_TEXT_SIZE];
-        if (len < sizeof(text)) {
+        if (member->http_url == NULL && dbr_http_url_fault(dbr_bytes(at, len)) == NULL) {
+            member->http_url = dbr_calloc(len + 1, 1);
+            if (member->http_url == NULL) {
+                return DEBROS_ENOMEM;
+            }
+            memcpy(member->http_url, at, len);
+        } else if (len < sizeof(text) && member->n_addrs < DBR_MEMBER_ADDRS) {
             memcpy(text, at, len);
             text[len] = '\0';
             if (dbr_multiaddr_parse(&addrs[member->n_addrs], text, NULL) == 0) {
@@ -83,6 +90,7 @@ int dbr_members_take(struct dbr_members *members, const debros_result *rows)
     for (; taken.n < n; taken.n++) {
         int err = take_row(&taken.items[taken.n], &rows->cells[taken.n * N_COLUMNS]);
         if (err != 0) {
+            dbr_free(taken.items[taken.n].http_url);
             dbr_members_finish(&taken);
             return err;
         }
@@ -96,6 +104,7 @@ void dbr_members_finish(struct dbr_members *members)
 {
     for (size_t i = 0; i < members->n; i++) {
         dbr_free(members->items[i].addrs);
+        dbr_free(members->items[i].http_url);
     }
     dbr_free(members->items);
     *members = (struct dbr_members){0};

@@ -13,6 +13,7 @@ struct dbr_member {
     struct dbr_multiaddr *addrs; /* on the heap: most members have one address, clients
                                     have none */
     size_t n_addrs;              /* at most DBR_MEMBER_ADDRS */
+    char *http_url;              /* on the heap; NULL: none. See http_url.h */
 };
 
 struct dbr_members {

@@ -3,6 +3,7 @@ cluster_sources = files(
   'commands.c',
   'duplicate_identity.c',
   'encode.c',
+  'http_url.c',
   'invite.c',
   'listings.c',
   'member_list.c',
