@@ -82,7 +82,7 @@ class Health(ClusterCase):
 
     def test_the_reference_has_all_metrics(self) -> None:
         root = pathlib.Path(__file__).resolve().parents[2]
-        page = (root / "docs/reference/metrics.md").read_text("utf-8")
+        page = (root / "docs/reference/metrics.md").read_text("utf-8").partition("## HTTP")[0]
         rows = re.findall(r"(?m)^\| `(\w+)` \| (gauge|counter|histogram) \|(.*?)\| (.*) \|$",
                           page)
         metrics = self.cluster.json(self.cluster.leader(), "metrics")["metrics"]

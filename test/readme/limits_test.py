@@ -16,19 +16,26 @@ UNITS |= {"ms": 1, "s": 1000, "minutes": 60000}
 def read_constants():
     """The text of each macro that is only arithmetic on numbers, without the suffixes."""
     pattern = r"^#define (DBR_\w+) +([\d(][\duU ()<*+-]*?) *(?:/\*.*)?$"
-    return {
+    constants = {
         name: re.sub("[uU]", "", text)
         for header in (ROOT / "libdebros").rglob("*.h")
         for name, text in re.findall(pattern, header.read_text("utf-8"), re.M)
     }
+    pattern = r"^ *(?:constexpr|const) [\w:]+ (\w+) = ([\d(][\duU ()<*+-]*);"
+    for source in (ROOT / "gateway").rglob("*.[ch]pp"):
+        for name, text in re.findall(pattern, source.read_text("utf-8"), re.M):
+            in_ms = " * 1000" if name.endswith("_s") else ""
+            constants[f"gateway::{name}"] = re.sub("[uU]", "", text) + in_ms
+    return constants
 
 
 class Limits(unittest.TestCase):
     def test_the_page_has_the_values_of_the_constants(self):
         page = (ROOT / "docs/reference/limits.md").read_text("utf-8")
-        marked = re.findall(r"(\d[\d,]*) ?([A-Za-z]*)<!-- (DBR_\w+) -->", page)
+        marked = re.findall(r"(\d[\d,]*) ?([A-Za-z]*)<!-- ((?:DBR_|gateway::)\w+) -->", page)
         self.assertTrue(marked)
-        self.assertEqual(len(marked), page.count("<!-- DBR_"), "a comment follows no number")
+        comments = re.findall("<!-- (?:DBR_|gateway::)", page)
+        self.assertEqual(len(marked), len(comments), "a comment follows no number")
         constants = read_constants()
         for number, unit, name in marked:
             with self.subTest(name):
