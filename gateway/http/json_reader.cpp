@@ -34,7 +34,7 @@ bool has_too_many_values(std::string_view text)
 
 } // namespace
 
-Json parse_json(std::string_view text)
+Json parse_json(std::string_view text, std::size_t flags)
 {
     if (text.substr(0, 3) == "\xef\xbb\xbf") {
         text.remove_prefix(3);
@@ -51,7 +51,7 @@ Json parse_json(std::string_view text)
                                          " JSON values: send it in several requests");
     }
     json_error_t error;
-    Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL, &error));
+    Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL | flags, &error));
     if (!json) {
         throw Refusal(DEBROS_EINVAL,
                       "invalid JSON body at line " + std::to_string(error.line) +

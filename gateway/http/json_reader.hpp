@@ -17,8 +17,8 @@ struct JsonRelease {
 using Json = std::unique_ptr<json_t, JsonRelease>;
 
 // Texts can contain \u0000. A byte order mark is skipped. Throws Refusal: 400 with the
-// line and the column, or 413 for too many values.
-Json parse_json(std::string_view text);
+// line and the column, or 413 for too many values. `flags` are Jansson's.
+Json parse_json(std::string_view text, std::size_t flags = 0);
 
 // The text of a JSON string; "" for any other value, and for NULL.
 inline std::string_view text_of(const json_t *json)

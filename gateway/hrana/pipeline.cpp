@@ -1,0 +1,259 @@
+#include "gateway/hrana/pipeline.hpp"
+
+#include "gateway/hrana/answers.hpp"
+#include "gateway/hrana/batch_run.hpp"
+
+#include <utility>
+
+namespace gateway::hrana
+{
+namespace
+{
+
+constexpr std::size_t first_answer_bytes = 1024;
+
+class Pipeline final : public BatchRun
+{
+  public:
+    Pipeline(Exchange &exchange, std::shared_ptr<Streams> streams,
+             std::shared_ptr<Stream> stream, Plan plan)
+        : BatchRun(exchange, std::move(stream), std::move(plan)),
+          streams_(std::move(streams))
+    {
+        out_.reserve(first_answer_bytes);
+        out_ = R"({"results":[)";
+    }
+
+    // Without a client, nobody gets the next baton. So the stream ends with this object.
+    void resume() override
+    {
+        while (!exchange_.is_gone()) {
+            if (at_ == plan_.requests.size()) {
+                reply();
+                return;
+            }
+            if (!std::exchange(is_started_, true)) {
+                begin_request();
+            }
+            if (!advance_request()) {
+                return;
+            }
+            end_request();
+        }
+    }
+
+  private:
+    const Request &request() const
+    {
+        return plan_.requests[at_];
+    }
+    JsonWriter json()
+    {
+        return JsonWriter(out_);
+    }
+
+    void begin_request()
+    {
+        request_at_ = out_.size();
+        error_ = request().error;
+        error_code_ = error_ && request().type == RequestType::store_sql
+                          ? "SQL_STORE_TOO_LARGE"
+                          : nullptr;
+        json().raw(R"({"type":"ok","response":{"type":)").text(name_of(request().type));
+        start_batch(at_);
+        switch (request().type) {
+        case RequestType::execute:
+            json().key("result");
+            break;
+        case RequestType::batch:
+            json().key("result").raw(R"({"step_results":[)");
+            step_errors_ = "[";
+            break;
+        case RequestType::sequence:
+            rest_ = request().text->sql;
+            break;
+        case RequestType::get_autocommit:
+            json().key("is_autocommit").boolean(!stream_->session->in_transaction());
+            break;
+        case RequestType::close:
+            stream_->session->roll_back();
+            break;
+        case RequestType::describe:
+        case RequestType::store_sql:
+        case RequestType::close_sql:
+            break;
+        }
+    }
+
+    // False: a call runs.
+    bool advance_request()
+    {
+        if (error_) {
+            return true;
+        }
+        return request().type == RequestType::sequence   ? advance_sequence()
+               : request().type == RequestType::describe ? advance_describe()
+                                                         : advance();
+    }
+
+    void end_request()
+    {
+        if (error_) {
+            out_.resize(request_at_);
+            write_error(json().raw(R"({"type":"error","error":)"), error_, error_code_);
+        } else if (request().type == RequestType::batch) {
+            json().end_array().key("step_errors").raw(step_errors_).end_array();
+            json().end_object().end_object();
+            step_errors_.clear();
+        } else {
+            json().end_object();
+        }
+        json().end_object();
+        is_started_ = is_described_ = false;
+        at_++;
+    }
+
+    void reply()
+    {
+        json().end_array().key("baton");
+        if (plan_.closes) {
+            json().null();
+        } else {
+            json().text(streams_->put(std::move(stream_)));
+        }
+        json().raw(R"("base_url":null})");
+        exchange_.reply_json(std::move(out_));
+    }
+
+    std::shared_ptr<Pipeline> self()
+    {
+        return std::static_pointer_cast<Pipeline>(shared_from_this());
+    }
+
+    bool advance_sequence()
+    {
+        std::string_view sql = sql::take_statement(rest_);
+        if (sql.empty()) {
+            return true;
+        }
+        sequence_[0].text = sql::parse(sql);
+        auto take = [self = self()](const sql::Outcome &outcome) {
+            self->error_ = outcome.error;
+            self->resume();
+        };
+        if (takes_rename()) {
+            stream_->session->run_together(exchange_, sequence_, 2, take);
+        } else {
+            stream_->session->run(exchange_, sequence_[0], take);
+        }
+        return false;
+    }
+
+    // The cluster checks foreign keys at the end of each transaction, also if they are
+    // off. Between the DROP and the RENAME of a table's rebuild, they refer to nothing.
+    bool takes_rename()
+    {
+        const sql::Session &session = *stream_->session;
+        if (!sequence_[0].text->drops_table || session.in_transaction() ||
+            session.is_on(sql::Setting::foreign_keys)) {
+            return false;
+        }
+        std::string_view rest = rest_;
+        sequence_[1].text = sql::parse(sql::take_statement(rest));
+        if (sequence_[1].text->renames_table) {
+            rest_ = rest;
+        }
+        return sequence_[1].text->renames_table;
+    }
+
+    bool advance_describe()
+    {
+        if (std::exchange(is_described_, true)) {
+            return true;
+        }
+        auto take = [self = self()](const sql::Outcome &outcome) {
+            self->error_ = outcome.error;
+            if (!outcome.error) {
+                write_description(self->json().key("result"), outcome.results);
+                self->error_ = self->exchange_.hold(self->out_.size());
+            }
+            self->error_code_ = code_of(*self->request().text, self->error_);
+            self->resume();
+        };
+        stream_->session->describe(exchange_, request().text, take);
+        return false;
+    }
+
+    Error write_result(const StepResult &step) override
+    {
+        const debros_result &result = step.result;
+        std::size_t start = out_.size();
+        write_columns(json().begin_object(), result);
+        json().raw(R"("rows":[)");
+        // A result without columns is small, and must always say that it has succeeded.
+        Error error = result.n_columns > 0 ? hold_rows(size()) : Error();
+        for (std::size_t i = 0; !error && step.wants_rows && i < result.n_rows; i++) {
+            write_row(json(), result, i);
+            error = hold_rows(size());
+        }
+        if (error) {
+            out_.resize(start);
+            exchange_.hold(size());
+            return error;
+        }
+        write_counts(json().end_array(), result.rows_affected, step.last_insert_id);
+        json().raw(R"("rows_read":)").natural(result.n_rows);
+        json().raw(R"("rows_written":)").integer(result.rows_affected);
+        json().raw(R"("query_duration_ms":)").real(step.duration_ms).end_object();
+        if (request().type == RequestType::batch) {
+            JsonWriter(step_errors_).null();
+        }
+        return {};
+    }
+
+    void write_failure(const Error &error, const char *code) override
+    {
+        if (request().type == RequestType::execute) {
+            error_ = error;
+            error_code_ = code;
+        } else {
+            json().null();
+            write_error(JsonWriter(step_errors_), error, code);
+        }
+    }
+
+    void write_skip() override
+    {
+        json().null();
+        JsonWriter(step_errors_).null();
+    }
+
+    std::size_t size() const
+    {
+        return out_.size() + step_errors_.size();
+    }
+
+    std::shared_ptr<Streams> streams_;
+    std::string out_;
+    std::size_t at_ = 0; // the current request; the members below are about it
+    bool is_started_ = false;
+    bool is_described_ = false;
+    std::size_t request_at_ = 0; // in `out_`
+    Error error_;
+    const char *error_code_ = nullptr;
+    std::string step_errors_;
+    std::string_view rest_; // of a sequence
+    sql::Statement sequence_[2];
+};
+
+} // namespace
+
+void run_pipeline(Exchange &exchange, std::shared_ptr<Streams> streams,
+                  std::shared_ptr<Stream> stream, Plan plan)
+{
+    std::make_shared<Pipeline>(exchange, std::move(streams), std::move(stream),
+                               std::move(plan))
+        ->resume();
+}
+
+} // namespace gateway::hrana

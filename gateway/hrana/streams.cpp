@@ -1,0 +1,135 @@
+#include "gateway/hrana/streams.hpp"
+
+#include "gateway/hrana/limits.hpp"
+
+namespace gateway::hrana
+{
+namespace
+{
+
+constexpr unsigned too_many_requests = 429;
+
+void check_room(const char *whose, const Usage::Amount &wanted,
+                const Usage::Amount &limit, unsigned status)
+{
+    if (wanted.n_streams > limit.n_streams) {
+        throw Refusal(DEBROS_EBUSY,
+                      whose + (" has " + std::to_string(limit.n_streams)) +
+                          " streams with a transaction, a setting or stored SQL: close "
+                          "some, or try again later",
+                      status);
+    }
+    if (wanted.stored_bytes > limit.stored_bytes) {
+        throw Refusal(DEBROS_EBUSY,
+                      whose + (" has " + std::to_string(limit.stored_bytes)) +
+                          " bytes of stored SQL: close some streams, or try again later",
+                      status);
+    }
+}
+
+} // namespace
+
+Stream::Stream(const Exchange &exchange, sql::Counters counters)
+    : session(std::make_shared<sql::Session>(exchange, sql::Options(), counters))
+{
+}
+
+Stream::~Stream()
+{
+    release();
+}
+
+void Stream::reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_bytes)
+{
+    auto changed = [&](Usage::Amount amount) {
+        amount.n_streams += usage_ ? 0 : 1;
+        amount.stored_bytes = amount.stored_bytes - stored_bytes_ + stored_bytes;
+        return amount;
+    };
+    const std::string &key = session->caller()->peer();
+    auto found = usage->of_key.find(key);
+    Usage::Amount of_key =
+        changed(found != usage->of_key.end() ? found->second : Usage::Amount());
+    Usage::Amount total = changed(usage->total);
+    check_room("this token", of_key, {max_streams_of_key, max_stored_bytes_of_key},
+               too_many_requests);
+    check_room("this node", total, {max_streams, max_all_stored_bytes}, 0);
+    usage->of_key[key] = of_key;
+    usage->total = total;
+    usage_ = usage;
+    stored_bytes_ = stored_bytes;
+}
+
+void Stream::release()
+{
+    if (!usage_) {
+        return;
+    }
+    auto of_key = usage_->of_key.find(session->caller()->peer());
+    for (Usage::Amount *amount : {&usage_->total, &of_key->second}) {
+        amount->n_streams--;
+        amount->stored_bytes -= stored_bytes_;
+    }
+    if (of_key->second.n_streams == 0) {
+        usage_->of_key.erase(of_key);
+    }
+}
+
+std::shared_ptr<Stream> Streams::find(const Exchange &exchange,
+                                      std::string_view baton) const
+{
+    if (std::optional<sql::Counters> counters = counters_of(baton)) {
+        return std::make_shared<Stream>(exchange, *counters);
+    }
+    auto found = waiting_.find(std::string(baton));
+    if (found != waiting_.end()) {
+        const std::shared_ptr<Stream> &stream = found->second.stream;
+        if (!stream) {
+            throw Expired("the cursor of this stream still runs: read it to its end");
+        }
+        if (stream->session->caller()->peer() == exchange.caller()->peer() &&
+            stream->session->ns() == exchange.ns()) {
+            return stream;
+        }
+    }
+    throw Expired("the stream has expired, and its transaction was rolled back. A baton "
+                  "works once, for " +
+                  std::to_string(stream_idle_ms / 1000) +
+                  " seconds, and only with the same node, token and namespace");
+}
+
+void Streams::reserve(Stream &stream, std::size_t stored_bytes)
+{
+    stream.reserve(usage_, stored_bytes);
+}
+
+void Streams::forget(std::string_view baton)
+{
+    if (!baton.empty()) {
+        waiting_.erase(std::string(baton));
+    }
+}
+
+std::string Streams::put(std::shared_ptr<Stream> stream)
+{
+    if (!stream->has_state()) {
+        return stateless_baton(stream->session->counters());
+    }
+    std::string baton = random_baton();
+    put_as(baton, std::move(stream));
+    return baton;
+}
+
+std::string Streams::promise()
+{
+    return waiting_.try_emplace(random_baton(), loop_).first->first;
+}
+
+void Streams::put_as(const std::string &baton, std::shared_ptr<Stream> stream)
+{
+    Waiting &waiting = waiting_.try_emplace(baton, loop_).first->second;
+    waiting.stream = std::move(stream);
+    waiting.expiry.start(stream_idle_ms, [this, baton] { forget(baton); });
+}
+
+} // namespace gateway::hrana

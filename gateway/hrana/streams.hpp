@@ -1,0 +1,95 @@
+// The streams that have state wait in a table between two requests. Their batons are
+// random, and work once.
+#pragma once
+#include "gateway/hrana/baton.hpp"
+#include "gateway/hrana/stored_sql.hpp"
+#include "gateway/sql/session.hpp"
+
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+namespace gateway::hrana
+{
+
+// The refusal of a baton, with the code STREAM_EXPIRED.
+class Expired : public Refusal
+{
+  public:
+    explicit Expired(std::string message)
+        : Refusal(DEBROS_ESTATE, std::move(message), 400)
+    {
+    }
+};
+
+// What streams with state take, in total and for each key.
+struct Usage {
+    struct Amount {
+        std::size_t n_streams = 0;
+        std::size_t stored_bytes = 0;
+    };
+    Amount total;
+    std::unordered_map<std::string, Amount> of_key;
+};
+
+class Stream
+{
+  public:
+    Stream(const Exchange &exchange, sql::Counters counters);
+    ~Stream();
+    Stream(const Stream &) = delete;
+    Stream &operator=(const Stream &) = delete;
+
+    bool has_state() const
+    {
+        return session->has_state() || !stored.is_empty();
+    }
+    // From now on it counts, with so much stored SQL. Throws Refusal at a limit.
+    void reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_bytes);
+
+    const std::shared_ptr<sql::Session> session;
+    StoredSql stored;
+
+  private:
+    void release();
+
+    std::shared_ptr<Usage> usage_; // empty while it does not count
+    std::size_t stored_bytes_ = 0;
+};
+
+class Streams
+{
+  public:
+    explicit Streams(Loop &loop) : loop_(loop)
+    {
+    }
+
+    // The stream of a baton, or a new one. It changes nothing. Throws Expired.
+    std::shared_ptr<Stream> find(const Exchange &exchange, std::string_view baton) const;
+    // Makes room for a stream that can have state after its request. Throws Refusal.
+    void reserve(Stream &stream, std::size_t stored_bytes);
+    // The baton does not work any more.
+    void forget(std::string_view baton);
+    // At the end of a request: returns the next baton.
+    std::string put(std::shared_ptr<Stream> stream);
+
+    // For a cursor, which sends its baton before its end. The baton works after
+    // put_as(). Without that, call forget().
+    std::string promise();
+    void put_as(const std::string &baton, std::shared_ptr<Stream> stream);
+
+  private:
+    struct Waiting {
+        explicit Waiting(Loop &loop) : expiry(loop)
+        {
+        }
+        std::shared_ptr<Stream> stream; // empty while it is only promised
+        Timer expiry;
+    };
+
+    Loop &loop_;
+    std::shared_ptr<Usage> usage_ = std::make_shared<Usage>();
+    std::unordered_map<std::string, Waiting> waiting_;
+};
+
+} // namespace gateway::hrana
