@@ -52,6 +52,14 @@ export interface Table {
   index: number;
 }
 
+/** What a statement takes and returns. */
+export interface Description extends Pick<Table, 'columns' | 'types'> {
+  /** Such as ':id' or '?2'; null for a plain ?. */
+  params: (string | null)[];
+  readOnly: boolean;
+  explain: boolean;
+}
+
 /** The result with the option `arrays`. */
 export type ArrayResult = Table & Omit<Result, 'rows'>;
 
@@ -336,6 +344,8 @@ export class Namespace {
   restore(path: string, options?: RestoreOptions): Promise<Backup>;
   /** Lists tables and views, each followed by its columns, indexes and triggers. */
   schema(options?: CallOptions): Promise<SchemaRow[]>;
+  /** Returns the columns and the parameters of a statement, and does not run it. */
+  describe(sql: string, options?: CallOptions): Promise<Description>;
   publish(topic: string, payload: Bytes, options?: PublishOptions): Promise<Reached>;
   /** Publishes all messages in order, or none. */
   publishAll(messages: readonly Post[], options?: CallOptions): Promise<Reached>;
@@ -492,6 +502,10 @@ export interface Member {
   lag: number;
   /** Milliseconds since its last message to the leader; null: never. */
   silent: number | null;
+  /** Where it serves HTTP, or ''. */
+  httpUrl: string;
+  /** Milliseconds of the leader's last ping; 0: unknown. */
+  rtt: number;
 }
 
 export interface DhtRecord {

@@ -39,13 +39,24 @@ int members(const Args &args)
     Format format = parse_format(args.format);
     Session session(args);
     Sheet sheet{{"id", "role", "connected", "lag", "silent_s", "addrs"}, {}};
-    for (const auto &m : session.node().members().get()) {
+    std::vector<debros::Member> all = session.node().members().get();
+    // Programs always get the column, and people only if it has something.
+    bool shows_url = format != Format::table ||
+                     std::any_of(all.begin(), all.end(),
+                                 [](const auto &m) { return !m.http_url.empty(); });
+    if (shows_url) {
+        sheet.columns.emplace_back("http_url");
+    }
+    for (const auto &m : all) {
         bool has_log = m.role != DEBROS_ROLE_LEARNER;
         sheet.cells.insert(
             sheet.cells.end(),
             {debros::Value(m.id), debros::Value(debros_role_name(m.role)), m.connected,
              has_log ? debros::Value(static_cast<std::int64_t>(m.lag)) : debros::Value(),
              seconds(m.silent), m.addrs});
+        if (shows_url) {
+            sheet.cells.emplace_back(debros::Value(m.http_url));
+        }
     }
     write_stdout(render(format, sheet));
     return exit_done;

@@ -22,7 +22,7 @@ test('two nodes in one program are a cluster', async () => {
   await assert.rejects(debros.init(first), debros.ExistsError);
   const lines = [];
   const one = await debros.startNode(first,
-    { listen, logLevel: 'info', log: (line) => lines.push(line) });
+    { listen, httpUrl: 'http://one', logLevel: 'info', log: (line) => lines.push(line) });
   const two = await debros.startNode(path.join(top, 'second'),
     { listen, invite: await one.invite({ ttl: 60 }) });
   await assert.rejects(debros.startNode(first), debros.BusyError);
@@ -31,6 +31,7 @@ test('two nodes in one program are a cluster', async () => {
   assert.deepEqual(await one.query('SELECT n FROM t'), [{ n: 1 }]);
   assert.deepEqual((await one.members()).map((member) => member.id).sort(),
     [one.peerId, two.peerId].sort());
+  assert.deepEqual((await one.members()).map((member) => member.httpUrl), ['http://one', '']);
   assert((await two.ping(one.addresses[0])) > 0);
   assert.equal((await two.findPeer(one.peerId)).id, one.peerId);
   const { key } = await one.dht.put('colour', 'red');

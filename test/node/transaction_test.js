@@ -19,6 +19,20 @@ test('others see the writes after the commit', async () => {
   await assert.rejects(tx.query('SELECT 1'), StateError);
 });
 
+test('describe() runs nothing, and sees the tables of the transaction', async () => {
+  const db = await bank();
+  assert.deepEqual(await db.describe('DELETE FROM account WHERE id IN (?, :id) RETURNING 1 AS x'), {
+    columns: ['x'], types: [''], params: [null, ':id'], readOnly: false, explain: false,
+  });
+  await db.transaction(async (tx) => {
+    await tx.exec('CREATE TEMP TABLE own(x REAL)');
+    assert.deepEqual((await tx.describe('SELECT * FROM own')).types, ['REAL']);
+    await assert.rejects(db.describe('SELECT * FROM own'), SqlError);
+  });
+  await assert.rejects(db.describe(7), TypeError);
+  assert.deepEqual(await moneyOf(db), [100, 0]);
+});
+
 test('an exception, a rollback and an abort write nothing', async () => {
   const db = await bank();
   const control = new AbortController();

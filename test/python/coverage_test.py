@@ -17,7 +17,7 @@ HAVE = {
     'node_destroy': 'Connection.close', 'node_check': 'Connection.check',
     'node_peer_id': 'Connection.peer_id', 'node_listen_addr': 'Connection.addresses',
     'sql_exec': 'Connection.execute', 'sql_query': 'Connection.execute',
-    'sql_run': 'Connection.execute',
+    'sql_run': 'Connection.execute', 'sql_describe': 'Connection.describe',
     'sql_schema': 'Connection.schema', 'sql_stream': 'Connection.stream',
     'tx_begin': 'Connection.begin', 'tx_run': 'Tx.execute', 'tx_commit': 'Tx.commit',
     'tx_rollback': 'Tx.rollback',
@@ -69,6 +69,8 @@ WITHOUT = {
     'release': 'values are owned', 'secret_kind': 'connect() knows codes and keys',
     'reason': 'Error.reason', 'detail_reason': 'Error.reason',
     'sql_is_write': 'execute() takes reads and writes',
+    'sql_message': 'Error.statement has the number',
+    'tx_is_open': 'a call of a transaction that has failed raises an Error',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
 

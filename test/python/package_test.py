@@ -474,6 +474,7 @@ class Blocking(unittest.TestCase):
             self.assertEqual((status.node_id, status.role, status.members),
                              (node.peer_id, "leader", 1))
             self.assertEqual([m.id for m in db.members()], [node.peer_id])
+            self.assertEqual([(len(m), m.http_url, m.rtt) for m in db.members()], [(6, "", 0.0)])
             self.assertIn("quorum", [c.name for c in db.health().checks])
             self.assertIn(db.peer_id, [peer.id for peer in db.peers()])
             self.assertGreater(db.ping(node.addresses[0]), 0)

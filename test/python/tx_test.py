@@ -51,6 +51,15 @@ class Blocking(Tables, unittest.TestCase):
         self.assertRaises(debros.StateError, tx.execute, ADD)
         tx.rollback()
 
+    def test_describe_runs_nothing_and_sees_the_tables_of_the_transaction(self):
+        described = self.db.describe("UPDATE counter SET n = ? + :more RETURNING n")
+        self.assertEqual(described, (("n",), ("",), (None, ":more"), False, False))
+        with self.db.begin() as tx:
+            tx.execute("CREATE TEMP TABLE own(x REAL)")
+            self.assertEqual(tx.describe("SELECT * FROM own").types, ("REAL",))
+            self.assertRaises(debros.SqlError, self.db.describe, "SELECT * FROM own")
+        self.assert_stored(0)
+
     def test_an_exception_or_rollback_undoes_it(self):
         with self.db.begin() as tx:
             tx.execute(ADD)

@@ -121,6 +121,11 @@ class Namespace {
     return this.#link.request('schema', [this.#name], options, toObjects);
   }
 
+  /** Returns the columns and the parameters of a statement, and does not run it. */
+  async describe(sql, options) {
+    return this.#link.request('describe', [this.#name, [sql, []]], options);
+  }
+
   /** Publishes a message to all subscribers of the topic. */
   publish(topic, payload, { headers, ...options } = {}) {
     return this.publishAll([{ topic, payload, headers }], options);

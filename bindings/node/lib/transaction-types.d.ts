@@ -1,4 +1,4 @@
-import type { ArrayResult, CallOptions, Params, Result, Row, Statement, Table, Value } from '../index.js';
+import type { ArrayResult, CallOptions, Description, Params, Result, Row, Statement, Table, Value } from '../index.js';
 
 export interface StatementOptions extends CallOptions {
   /** false: lastInsertId is 0. Then it is no conflict if another INSERT takes that id. */
@@ -50,6 +50,8 @@ export class Transaction {
   queryOne<T = Row>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
   queryValue<T = Value>(sql: string, params?: Params, options?: ReadOptions): Promise<T | undefined>;
   table(sql: string, params?: Params, options?: ReadOptions): Promise<Table>;
+  /** Describes a statement with the schema that the transaction sees. */
+  describe(sql: string, options?: CallOptions): Promise<Description>;
   /** Returns the log index. The transaction also ends after an error. */
   commit(options?: CallOptions): Promise<number>;
   /** It never fails, and does nothing after commit(). */

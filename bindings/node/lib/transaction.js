@@ -97,6 +97,11 @@ class Transaction {
     return toTable((await this.#run([[sql, params]], { ...options, insertId: false }))[0]);
   }
 
+  async describe(sql, options) {
+    this.#checkOpen();
+    return this.#call('txDescribe', [[sql, []]], options);
+  }
+
   async commit(options) {
     this.#checkOpen();
     this.#isOpen = false;

@@ -164,6 +164,11 @@ class Connection
     {
         return begin(node().ns(ns).sql().schema(), ms);
     }
+    std::uint32_t describe(std::uint32_t ms, const std::string &ns,
+                           std::vector<debros::Statement> statement)
+    {
+        return begin(node().ns(ns).sql().describe(std::move(statement.at(0).sql)), ms);
+    }
     // The answer is the feed for the three calls below.
     std::uint32_t stream(std::uint32_t ms, const std::string &ns,
                          std::vector<debros::Statement> statement, std::uint32_t level,
@@ -212,7 +217,7 @@ class Connection
         awaited_.erase(feed);
     }
 
-    // The answer is the transaction for the three calls below. `mode` is a TxMode.
+    // The answer is the transaction for the four calls below. `mode` is a TxMode.
     std::uint32_t tx_begin(std::uint32_t ms, const std::string &ns, std::uint32_t mode)
     {
         return begin(node().ns(ns).sql().begin(static_cast<debros::TxMode>(mode)), ms);
@@ -225,6 +230,12 @@ class Connection
         auto lease = for_update ? debros::ForUpdate::yes : debros::ForUpdate::no;
         return begin(
             debros::TxRef(node().handle(), tx).run(std::move(statements), id, lease), ms);
+    }
+    std::uint32_t tx_describe(std::uint32_t ms, std::uint64_t tx,
+                              std::vector<debros::Statement> statement)
+    {
+        debros::TxRef ref(node().handle(), tx);
+        return begin(ref.describe(std::move(statement.at(0).sql)), ms);
     }
     std::uint32_t tx_commit(std::uint32_t ms, std::uint64_t tx)
     {

@@ -469,8 +469,22 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     Object object(env);
     object("id", member.id)("addresses", member.addrs);
     object("role", debros_role_name(member.role))("connected", member.connected);
+    object("httpUrl", member.http_url)("rtt", member.rtt);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Description &description)
+{
+    Napi::Array params = Napi::Array::New(env, description.params.size());
+    for (std::uint32_t i = 0; i < description.params.size(); i++) {
+        const std::string &name = description.params[i];
+        params[i] = name.empty() ? env.Null() : to_js(env, name);
+    }
+    Object object(env);
+    object("columns", description.columns)("types", description.types);
+    object("params", Napi::Value(params))("readOnly", description.is_read_only);
+    return object("explain", description.is_explain);
 }
 
 inline Napi::Value to_js(Napi::Env env, const debros::Record &record)

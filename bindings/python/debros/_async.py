@@ -21,6 +21,7 @@ from ._retry import ATTEMPTS, Mode
 from ._sql import Params, in_order, rows_in_order
 from ._values import (
     Backup,
+    Description,
     Health,
     Member,
     Message,
@@ -136,6 +137,10 @@ class AsyncNamespace:
         `refers_to` and `sql`.
         """
         return self._native.schema(self.name)
+
+    def describe(self, sql: str) -> Reply[Description]:
+        """Returns the columns and the parameters of a statement, and does not run it."""
+        return self._native.describe(self.name, sql)
 
     def begin(self, *, read_only: bool = False, mode: Mode = "optimistic") -> AsyncTx:
         """A block with an interactive transaction: each statement returns its result.

@@ -14,7 +14,7 @@ from ._errors import ConflictError, Error, StateError
 from ._reply import Reply
 from ._retry import AsyncRetry, Mode, finished, mode_of_attempt
 from ._sql import Params, in_order, may_insert, rows_in_order
-from ._values import Row, Rows
+from ._values import Description, Row, Rows
 
 T = TypeVar("T")
 
@@ -90,6 +90,10 @@ class AsyncTx:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
         values = rows_in_order(sql, rows)
         return self._start(self._native.tx_execute_many, sql, values, False, timeout)
+
+    def describe(self, sql: str) -> Reply[Description]:
+        """Describes a statement with the schema that the transaction sees."""
+        return self._start(self._native.tx_describe, sql)
 
     def _execute_part(self, sql: str, rows: list[Any], timeout: float) -> Reply[list[Rows]]:
         """Returns one result for all `rows`, so the pause before the next part is shorter."""

@@ -75,6 +75,18 @@ class Rows(list[Row]):
     """Place of the write in the cluster's log, or that the read saw."""
 
 
+class Description(NamedTuple):
+    """What a statement takes and returns: the result of describe()."""
+
+    columns: tuple[str, ...]
+    types: tuple[str, ...]
+    """As declared; "" for an expression."""
+    params: tuple[str | None, ...]
+    """Such as ":id" or "?2"; None for a plain ?."""
+    read_only: bool
+    explain: bool
+
+
 class Entry(NamedTuple):
     """A key and its value."""
 
@@ -281,9 +293,7 @@ class Peer(NamedTuple):
     services: list[str]
 
 
-class Member(NamedTuple):
-    """A node of the cluster, as the leader sees it."""
-
+class _Member(NamedTuple):
     id: str
     addrs: list[str]
     role: str
@@ -292,6 +302,22 @@ class Member(NamedTuple):
     """Entries of the log that it has not got yet."""
     silent: float | None
     """Since the leader heard it; None: never."""
+
+
+class Member(_Member):
+    """A node of the cluster, as the leader sees it.
+
+    `http_url` and `rtt` are no items of the tuple, because programs unpack six items.
+    """
+
+    http_url: str = ""
+    """Where it serves HTTP, or ""."""
+    rtt: float = 0.0
+    """Of the leader's last ping; 0.0: unknown."""
+
+    def __repr__(self) -> str:
+        items = super().__repr__()
+        return f"{items[:-1]}, http_url={self.http_url!r})" if self.http_url else items
 
 
 class Record(NamedTuple):

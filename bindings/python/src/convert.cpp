@@ -334,6 +334,16 @@ py::object to_python(const std::vector<debros::Rows> &results)
     return list_of(results, [](const auto &rows) { return to_python(rows); });
 }
 
+py::object to_python(const debros::Description &description)
+{
+    static const py::handle type = type_named("Description");
+    py::list params = list_of(description.params, [](const std::string &name) {
+        return name.empty() ? py::object(py::none()) : to_python(name);
+    });
+    return record(type, texts(description.columns), texts(description.types),
+                  py::tuple(params), description.is_read_only, description.is_explain);
+}
+
 py::object to_python(const debros::Message &m)
 {
     static const py::handle type = type_named("Message");
@@ -452,9 +462,12 @@ py::object to_python(const std::vector<debros::Member> &members)
 {
     static const py::handle type = type_named("Member");
     return list_of(members, [](const debros::Member &m) {
-        return record(type, m.id, to_python(m.addrs), debros_role_name(m.role),
-                      m.connected, m.lag,
-                      m.silent ? item(*m.silent) : py::object(py::none()));
+        py::object member =
+            record(type, m.id, to_python(m.addrs), debros_role_name(m.role), m.connected,
+                   m.lag, m.silent ? item(*m.silent) : py::object(py::none()));
+        member.attr("http_url") = to_python(m.http_url);
+        member.attr("rtt") = item(m.rtt);
+        return member;
     });
 }
 

@@ -41,6 +41,7 @@ py::object to_python(const debros::Done &);
 py::object to_python(const std::string &text);
 py::object to_python(const debros::Rows &rows);
 py::object to_python(const std::vector<debros::Rows> &results);
+py::object to_python(const debros::Description &description);
 py::object to_python(const debros::Message &message);
 py::object to_python(const debros::Event &event); // not of the end
 py::object to_python(const debros::Reached &reached);

@@ -81,6 +81,10 @@ void bind_sql(py::class_<Connection, Shared> &c)
             return self.run(self.node()->ns(ns).sql().schema());
         });
     c.def(
+        "describe", +[](Connection &self, const std::string &ns, const std::string &sql) {
+            return self.run(self.node()->ns(ns).sql().describe(sql));
+        });
+    c.def(
         "transaction", +[](Connection &self, const std::string &ns, py::list statements) {
             std::vector<debros::Statement> all;
             for (py::handle one : statements) {

@@ -92,6 +92,11 @@ py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
                       : self.run(std::move(operation));
 }
 
+py::object describe(Connection &self, debros_tx id, const std::string &sql)
+{
+    return self.run(tx_of(self, id).describe(sql));
+}
+
 py::object commit(Connection &self, debros_tx id, double timeout)
 {
     return self.run(tx_of(self, id).commit().timeout(timeout_from(timeout)), index_of);
@@ -119,6 +124,7 @@ void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def("tx_begin", &begin);
     c.def("tx_execute", &execute);
     c.def("tx_execute_many", &execute_many);
+    c.def("tx_describe", &describe);
     c.def("tx_commit", &commit);
     c.def("tx_rollback", &rollback);
 }

@@ -15,6 +15,8 @@ struct Member {
     std::uint64_t lag = 0; // log entries that it has not received yet
     std::optional<std::chrono::milliseconds>
         silent; // time since the leader last heard it; none: never
+    std::string http_url{};           // "": it has none
+    std::chrono::microseconds rtt{0}; // of the leader's last ping; 0: unknown
 };
 
 namespace detail
@@ -35,6 +37,8 @@ inline Member from_c(const debros_member &m)
     if (m.silent_ms != DEBROS_NEVER_HEARD) {
         out.silent = std::chrono::milliseconds(m.silent_ms);
     }
+    out.http_url = text(m.http_url); // NULL from a library before 0.8
+    out.rtt = std::chrono::microseconds(m.rtt_us);
     return out;
 }
 

@@ -36,6 +36,15 @@ enum class TxMode {
 // How often Sql::transaction() runs a function at most, by default.
 inline constexpr unsigned tx_attempts = 50;
 
+// What a statement takes and returns: see debros_sql_describe().
+struct Description {
+    std::vector<std::string> columns;
+    std::vector<std::string> types;  // as declared; "" for an expression
+    std::vector<std::string> params; // such as ":id" or "?2"; "" for a plain ?
+    bool is_read_only = false;
+    bool is_explain = false;
+};
+
 namespace detail
 {
 
@@ -80,6 +89,23 @@ inline std::vector<Rows> read_results(const debros_sql &req)
 inline Rows read_rows(const debros_sql &req)
 {
     return req.n_results ? from_c(req.results[0], req.index) : Rows{};
+}
+
+inline Description read_description(const debros_sql &req)
+{
+    Rows rows = read_rows(req);
+    Description out{std::move(rows.columns), std::move(rows.types), {}};
+    const debros_result &params = req.results[1];
+    out.params.resize(params.n_rows);
+    for (std::size_t i = 0; i < params.n_rows; i++) {
+        if (params.cells[i].type == DEBROS_TEXT) {
+            const debros_bytes &name = params.cells[i].as.bytes;
+            out.params[i].assign(name.data, name.data + name.len);
+        }
+    }
+    out.is_read_only = req.results[2].cells[0].as.integer != 0;
+    out.is_explain = req.results[2].cells[1].as.integer != 0;
+    return out;
 }
 
 } // namespace detail
@@ -153,6 +179,14 @@ class Sql
                            std::chrono::milliseconds freshness = {}) const
     {
         return call<Rows, detail::read_rows>(debros_sql_schema, {}, level, freshness);
+    }
+
+    // Returns the columns and the parameters of a statement, and does not run it.
+    Operation<Description> describe(std::string sql, Level level = Level::linearizable,
+                                    std::chrono::milliseconds freshness = {}) const
+    {
+        return call<Description, detail::read_description>(
+            debros_sql_describe, {Statement(std::move(sql), {})}, level, freshness);
     }
 
     // For statements that you know in advance. This never conflicts.

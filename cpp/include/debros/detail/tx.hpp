@@ -138,6 +138,13 @@ class TxRef
         return {call(detail::TxCall::runs, std::move(statements), flags),
                 detail::answer<std::vector<Rows>, debros_sql, detail::read_results>};
     }
+    // Like Sql::describe(), with the schema that the transaction sees.
+    Operation<Description> describe(std::string sql) const
+    {
+        return {call(detail::TxCall::runs, {Statement(std::move(sql), {})},
+                     DEBROS_TX_DESCRIBE),
+                detail::answer<Description, debros_sql, detail::read_description>};
+    }
     // Returns the index of the log entry. The transaction also ends after an error.
     Operation<std::uint64_t> commit() const
     {
@@ -203,6 +210,7 @@ class Tx : private TxRef
         }
     }
 
+    using TxRef::describe;
     using TxRef::id;
     using TxRef::run;
     Operation<std::uint64_t> commit()
