@@ -56,7 +56,7 @@ static struct dbr_pubsub *create(uint64_t *sent, struct dbr_rng *rng, bool is_cl
     config.limits.patterns = 4;
     dbr_assert(dbr_pubsub_create(&pubsub, &config, rng, 1000) == 0);
     dbr_assert(dbr_pubsub_subscribe(pubsub, 1, 1, "x", "a.>", &wish, &why, 1000) == 0);
-    dbr_assert(dbr_pubsub_publish(pubsub, 2, "x", &post, 1, &why, 1000) == 0);
+    dbr_assert(dbr_pubsub_publish(pubsub, 2, NULL, "x", &post, 1, &why, 1000) == 0);
     dbr_assert(dbr_pubsub_topics(pubsub, 3, "x", &why, 1000) == 0);
     return pubsub;
 }

@@ -104,12 +104,12 @@ static void a_failure_is_an_event_of_this_group_alone(void **state)
 static void only_another_gateway_wakes_it(void **state)
 {
     (void)state;
-    dbr_group_set_gateway(group, NULL);
+    dbr_group_set_gateway(group, NULL, false);
     assert_int_equal(schedule.n_ready, 0);
-    dbr_group_set_gateway(group, &f.world.nodes[f.client].id);
+    dbr_group_set_gateway(group, &f.world.nodes[f.client].id, false);
     assert_int_equal(schedule.n_ready, 1);
     (void)visit();
-    dbr_group_set_gateway(group, &f.world.nodes[f.client].id);
+    dbr_group_set_gateway(group, &f.world.nodes[f.client].id, false);
     assert_int_equal(schedule.n_ready, 0);
 }
 

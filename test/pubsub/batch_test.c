@@ -47,7 +47,7 @@ static void publish_some(void)
                                  .payload = {bytes + i, dice == 3 ? 3000 : dice % 60}};
     }
     dbr_pubsub_wall(mesh.nodes[0], (int64_t)++mesh.token);
-    assert_int_equal(dbr_pubsub_publish(mesh.nodes[0], mesh.token, "default", posts,
+    assert_int_equal(dbr_pubsub_publish(mesh.nodes[0], mesh.token, NULL, "default", posts,
                                         POSTS, &why, mesh.now),
                      0);
 }

@@ -296,8 +296,8 @@ int mesh_publish(struct mesh *mesh, int node, const char *topic, const char *tex
     *post =
         (debros_post){.topic = topic, .payload = {(const uint8_t *)text, strlen(text)}};
     mesh->answer.is_there = false;
-    return answer(mesh, dbr_pubsub_publish(mesh->nodes[node], mesh->token, "default",
-                                           post, 1, &why, mesh->now));
+    return answer(mesh, dbr_pubsub_publish(mesh->nodes[node], mesh->token, NULL,
+                                           "default", post, 1, &why, mesh->now));
 }
 
 int mesh_topics(struct mesh *mesh, int node)

@@ -36,8 +36,8 @@ static void a_client_sends_again(void **state)
 
 static int publish(int node, const debros_post *posts, size_t n, const char **why)
 {
-    return dbr_pubsub_publish(mesh.nodes[node], ++mesh.token, "default", posts, n, why,
-                              mesh.now);
+    return dbr_pubsub_publish(mesh.nodes[node], ++mesh.token, NULL, "default", posts, n,
+                              why, mesh.now);
 }
 
 static void many_are_published_in_order_or_none(void **state)

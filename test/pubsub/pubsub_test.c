@@ -16,8 +16,9 @@ static void a_machine_ends_in_the_middle(void **state)
         assert_int_equal(dbr_pubsub_subscribe(mesh.nodes[i], 1, 1, "default", "a", &wish,
                                               &why, mesh.now),
                          0);
-        assert_int_equal(
-            dbr_pubsub_publish(mesh.nodes[i], 2, "default", &post, 1, &why, mesh.now), 0);
+        assert_int_equal(dbr_pubsub_publish(mesh.nodes[i], 2, NULL, "default", &post, 1,
+                                            &why, mesh.now),
+                         0);
         assert_int_equal(dbr_pubsub_topics(mesh.nodes[i], 3, "default", &why, mesh.now),
                          0);
         dbr_pubsub_destroy(mesh.nodes[i]);

@@ -20,7 +20,7 @@ static int ask(int node, const char *topic)
     static const debros_post posts[] = {{.topic = "time"}, {.topic = "nobody"}};
     const char *why;
     mesh.answer.is_there = false;
-    int err = dbr_pubsub_ask(mesh.nodes[node], ++mesh.token, "default",
+    int err = dbr_pubsub_ask(mesh.nodes[node], ++mesh.token, NULL, "default",
                              &posts[topic[0] == 'n'], &why, mesh.now);
     mesh_run(&mesh);
     return err != 0 ? err : mesh.answer.is_there ? mesh.answer.status : DEBROS_EAGAIN;

@@ -117,9 +117,9 @@ static void ask(int node, const debros_post *post)
     const char *why;
     mesh.answer.is_there = false;
     mesh.reply[0] = '\0';
-    assert_int_equal(
-        dbr_pubsub_ask(mesh.nodes[node], ++mesh.token, "default", post, &why, mesh.now),
-        0);
+    assert_int_equal(dbr_pubsub_ask(mesh.nodes[node], ++mesh.token, NULL, "default", post,
+                                    &why, mesh.now),
+                     0);
     mesh_run(&mesh);
 }
 

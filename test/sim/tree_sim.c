@@ -103,8 +103,8 @@ static void publish(int node)
     m->post =
         (debros_post){.topic = m->topic, .payload = dbr_bytes(&m->id, sizeof(m->id))};
     dbr_pubsub_wall(tree.nodes[node].machine, (int64_t)tree.now);
-    dbr_assert(dbr_pubsub_publish(tree.nodes[node].machine, 1, "default", &m->post, 1,
-                                  &why, tree.now) == 0);
+    dbr_assert(dbr_pubsub_publish(tree.nodes[node].machine, 1, NULL, "default", &m->post,
+                                  1, &why, tree.now) == 0);
     tree_poll(node);
 }
 

@@ -212,6 +212,7 @@ static void a_call_of_a_tenant_holds_the_lease_for_the_age_at_most(void **state)
     dbr_tx_head_encode(&head, &(struct dbr_tx_head){.step = DBR_TX_READ, .seed = 1});
     debros_value params[] = {dbr_sql_blob(head.data, head.len), dbr_sql_text(GET)};
     struct dbr_sql_read read = {.ns = "shop",
+                                .caller.peer = f.world.nodes[f.client].id,
                                 .statement = {DBR_COMMAND(DBR_CMD_TX), params, 2},
                                 .level = DEBROS_LINEARIZABLE,
                                 .min_index = UINT32_MAX, /* so it does not end */

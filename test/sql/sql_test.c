@@ -125,10 +125,13 @@ static void an_unreachable_route_is_retried(void **state)
     assert_true(dbr_sql_deadline(sql) == 100);
 }
 
+static const struct dbr_caller member = {.peer = {.len = 1}};
+
 static void a_replica_answers_reads_of_level_none_itself(void **state)
 {
     struct dbr_sql_event event;
-    struct dbr_sql_read read = {"default", {.sql = "SELECT 1"}, .level = DEBROS_NONE};
+    struct dbr_sql_read read = {
+        "default", {.sql = "SELECT 1"}, .level = DEBROS_NONE, .caller = member};
     (void)state;
     dbr_sql_set_replica(sql, true, true);
     dbr_sql_query(sql, 5, &read, false, 100, 0);
@@ -144,8 +147,11 @@ static void a_replica_answers_reads_of_level_none_itself(void **state)
 static void a_read_waits_for_the_entry_that_it_names(void **state)
 {
     struct dbr_sql_event event;
-    struct dbr_sql_read read = {
-        "default", {.sql = "SELECT 1"}, .level = DEBROS_NONE, .min_index = 7};
+    struct dbr_sql_read read = {"default",
+                                {.sql = "SELECT 1"},
+                                .level = DEBROS_NONE,
+                                .min_index = 7,
+                                .caller = member};
     (void)state;
     dbr_sql_set_replica(sql, true, true);
     dbr_sql_applied(sql, NULL, 6, 0);
@@ -172,8 +178,11 @@ static void a_read_waits_for_the_entry_that_it_names(void **state)
 static void none(uint64_t token, enum debros_level level, uint32_t freshness,
                  dbr_time now)
 {
-    struct dbr_sql_read read = {
-        "default", {.sql = "SELECT 1"}, .level = level, .freshness_ms = freshness};
+    struct dbr_sql_read read = {"default",
+                                {.sql = "SELECT 1"},
+                                .level = level,
+                                .freshness_ms = freshness,
+                                .caller = member};
     dbr_sql_query(sql, token, &read, false, 5000, now);
     dbr_sql_flush(sql, now);
 }

@@ -18,7 +18,7 @@
 #include "files/atomic_file.h"
 #include "files/fs.h"
 #include "files/path.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 #include "store/backup.h"
 #include "vfs/page.h"
 
@@ -347,7 +347,7 @@ static debros_msec write_timeout(const struct talk *t)
 /* The caller can stop a long write. Frees the results. */
 static int await_write(const struct talk *t, debros_sql *req)
 {
-    while (!dbr_completion_await(&t->node->completion, &req->base, REPORT_MS)) {
+    while (!dbr_completion_await(dbr_handle_completion(t->node), &req->base, REPORT_MS)) {
         if (report(t, t->progress->bytes, t->progress->total) != 0) {
             debros_cancel(t->node, &req->base);
         }

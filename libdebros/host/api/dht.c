@@ -2,7 +2,7 @@
 #include "base/check.h"
 #include "dht/envelope.h"
 #include "requests/dht_requests.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 static const char *check(const debros_dht *req, enum dbr_request_type type)
 {

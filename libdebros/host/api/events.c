@@ -2,9 +2,9 @@
 #include <errno.h>
 
 #include "base/check.h"
+#include "driver/mailbox.h"
 #include "runtime/cond.h"
-#include "runtime/fork.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 /* False: the time is over. */
 static bool wait(struct dbr_completion *c, const struct timespec *until)
@@ -19,17 +19,17 @@ static bool wait(struct dbr_completion *c, const struct timespec *until)
 int debros_next(debros_node *node, debros_feed id, const debros_event **event,
                 int timeout_ms)
 {
-    struct dbr_completion *c = &node->completion;
+    struct dbr_completion *c = dbr_handle_completion(node);
     struct timespec until = dbr_cond_time_after(timeout_ms > 0 ? timeout_ms : 0);
     struct dbr_feed *feed;
     bool has_time = timeout_ms != 0;
-    int err = dbr_fork_is_child(node) ? DEBROS_ESTATE : 0;
+    int err = c->feeds.in_child ? DEBROS_ESTATE : 0;
     *event = NULL;
     pthread_mutex_lock(&c->lock);
     dbr_assert(!has_time || !dbr_completion_is_here(c)); /* the event would never
                                                             arrive */
     while (err == 0 && *event == NULL) {
-        feed = dbr_feeds_find(&c->feeds, id);
+        feed = dbr_handle_find_feed(node, id);
         if (feed == NULL || feed->callback != NULL) {
             err = feed == NULL ? DEBROS_ENOTFOUND : DEBROS_EINVAL;
         } else if ((*event = dbr_feed_next(&c->feeds, feed)) == NULL && !has_time) {
@@ -45,13 +45,13 @@ int debros_next(debros_node *node, debros_feed id, const debros_event **event,
 int debros_next_ready(debros_node *node, debros_feed id, debros_ready_cb ready,
                       void *data)
 {
-    struct dbr_completion *c = &node->completion;
+    struct dbr_completion *c = dbr_handle_completion(node);
     int err = 0;
-    if (dbr_fork_is_child(node)) {
+    if (c->feeds.in_child) {
         return DEBROS_ESTATE;
     }
     pthread_mutex_lock(&c->lock);
-    struct dbr_feed *feed = dbr_feeds_find(&c->feeds, id);
+    struct dbr_feed *feed = dbr_handle_find_feed(node, id);
     if (feed == NULL || feed->callback != NULL) {
         err = feed == NULL ? DEBROS_ENOTFOUND : DEBROS_EINVAL;
     } else if (ready != NULL && dbr_feed_has_event(feed)) {
@@ -68,16 +68,16 @@ int debros_next_ready(debros_node *node, debros_feed id, debros_ready_cb ready,
 
 void debros_close(debros_node *node, debros_feed id)
 {
-    struct dbr_completion *c = &node->completion;
+    struct dbr_completion *c = dbr_handle_completion(node);
     pthread_mutex_lock(&c->lock);
-    struct dbr_feed *feed = dbr_feeds_find(&c->feeds, id);
-    if (feed != NULL && !feed->has_ended && !dbr_fork_is_child(node)) {
+    struct dbr_feed *feed = dbr_handle_find_feed(node, id);
+    if (feed != NULL && !feed->has_ended && !c->feeds.in_child) {
         dbr_feed_close(&c->feeds, feed);
         feed->refs++; /* for the message */
         if (dbr_completion_is_here(c)) {
-            dbr_mailbox_put(node->mailbox, &feed->close.link);
+            dbr_mailbox_put(c->feeds.mailbox, &feed->close.link);
         } else {
-            dbr_mailbox_post(node->mailbox, &feed->close.link);
+            dbr_mailbox_post(c->feeds.mailbox, &feed->close.link);
         }
         if (!dbr_list_is_empty(&c->feeds.ready)) {
             dbr_completion_wake(c);

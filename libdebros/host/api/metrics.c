@@ -1,6 +1,6 @@
 /* The call for the metrics. */
 #include "base/check.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 int debros_metrics_get(debros_node *node, debros_metrics *req, debros_metrics_cb cb)
 {

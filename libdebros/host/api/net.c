@@ -1,7 +1,7 @@
 /* Calls about peers, namespaces and the cluster: each checks its arguments and submits a
  * call. */
 #include "base/check.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 #define DEFAULT_TTL_S 3600u
 #define MAX_TTL_S     604800u

@@ -117,6 +117,24 @@ int debros_node_create(debros_node **out, const debros_config *config,
     return 0;
 }
 
+int debros_node_as(debros_node *node, const char *peer, debros_node **out)
+{
+    struct dbr_peer_id key;
+    dbr_assert(node != NULL && out != NULL);
+    *out = NULL;
+    if (dbr_is_handle(node)) {
+        return DEBROS_EACCES;
+    }
+    if (node->config.c.client) {
+        return DEBROS_ESTATE;
+    }
+    if (peer == NULL || dbr_peer_id_parse(&key, peer, strlen(peer)) != 0) {
+        return DEBROS_EINVAL;
+    }
+    *out = dbr_handle_create(node, &key);
+    return *out != NULL ? 0 : DEBROS_ENOMEM;
+}
+
 static void end_thread(debros_node *node)
 {
     if (node->has_thread) {
@@ -134,6 +152,10 @@ static void end_thread(debros_node *node)
 
 void debros_node_destroy(debros_node *node)
 {
+    if (node != NULL && dbr_is_handle(node)) {
+        dbr_handle_destroy(node);
+        return;
+    }
     if (node == NULL || dbr_fork_is_child(node)) {
         return; /* a copy in a child process has no threads to end */
     }
@@ -147,6 +169,7 @@ void debros_node_destroy(debros_node *node)
     (void)dbr_completion_dispatch(&node->completion, 0);
     dbr_completion_finish(&node->completion);
     dbr_open_transactions_finish(node);
+    dbr_known_keys_finish(&node->known_keys);
     dbr_loop_destroy(node->loop);
     dbr_mailbox_free(node->mailbox);
     dbr_keypair_wipe(&node->identity);

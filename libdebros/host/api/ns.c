@@ -11,7 +11,7 @@
 #include "crypto/hash.h"
 #include "crypto/system.h"
 #include "runtime/call.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 static const char *or_empty(const char *text)
 {

@@ -1,7 +1,7 @@
 /* Pub/sub calls: each checks its arguments and submits a call. */
 #include "api/seal_attach.h"
 #include "base/check.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 #define DEFAULT_NAMESPACE "default"
 
@@ -35,9 +35,7 @@ static struct dbr_call *create(debros_node *node, debros_pubsub *req,
     if (call == NULL || type != DBR_REQUEST_SUBSCRIBE) {
         return call;
     }
-    pthread_mutex_lock(&node->completion.lock);
-    feed = dbr_feed_create(&node->completion.feeds, req);
-    pthread_mutex_unlock(&node->completion.lock);
+    feed = dbr_handle_create_feed(node, req);
     if (feed == NULL) {
         dbr_call_destroy(call);
         return NULL;
@@ -79,9 +77,7 @@ static int submit(debros_node *node, debros_pubsub *req, debros_pubsub_cb cb,
     int err = dbr_seal_attach_pubsub(call, req->seal);
     err = err != 0 ? err : dbr_call_submit(node, call);
     if (err != 0 && feed != 0) {
-        pthread_mutex_lock(&node->completion.lock);
-        dbr_feed_open(&node->completion.feeds, feed, false);
-        pthread_mutex_unlock(&node->completion.lock);
+        dbr_handle_drop_feed(node, feed);
     }
     return err;
 }

@@ -2,7 +2,7 @@
  * call. */
 #include "api/sql.h"
 #include "base/check.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 /* Only the number of events is limited, because the core asks for no more rows than
  * fit. */
@@ -13,10 +13,7 @@ static struct dbr_feed *create_feed(debros_node *node, const debros_stream *req)
                           .overflow = DEBROS_BLOCK,
                           .queue_events = DBR_STREAM_QUEUE_EVENTS,
                           .queue_bytes = SIZE_MAX / 2};
-    pthread_mutex_lock(&node->completion.lock);
-    struct dbr_feed *feed = dbr_feed_create(&node->completion.feeds, &like);
-    pthread_mutex_unlock(&node->completion.lock);
-    return feed;
+    return dbr_handle_create_feed(node, &like);
 }
 
 int debros_sql_stream(debros_node *node, debros_stream *req, debros_stream_cb cb)
@@ -50,9 +47,7 @@ int debros_sql_stream(debros_node *node, debros_stream *req, debros_stream_cb cb
     call->request.feed = id;
     int err = dbr_sql_submit(node, call);
     if (err != 0) {
-        pthread_mutex_lock(&node->completion.lock);
-        dbr_feed_open(&node->completion.feeds, id, false);
-        pthread_mutex_unlock(&node->completion.lock);
+        dbr_handle_drop_feed(node, id);
     }
     return err;
 }

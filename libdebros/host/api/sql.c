@@ -6,7 +6,8 @@
 
 #include "base/check.h"
 #include "command/codec.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
+#include "runtime/local_read.h"
 
 #define TOO_LONG "a statement is longer than 1 MiB"
 
@@ -91,8 +92,9 @@ const char *dbr_sql_check_describe(const debros_sql *req)
 /* The text stays as it is if it has no name in double quotes, or is a command. */
 static bool lacks_mark(const debros_node *node, const char *sql)
 {
-    return node->config.c.strict_names && dbr_command_type(sql) == DBR_CMD_SQL &&
-           !dbr_sql_is_strict(sql) && strchr(sql, '"') != NULL;
+    return dbr_handle_config(node)->strict_names &&
+           dbr_command_type(sql) == DBR_CMD_SQL && !dbr_sql_is_strict(sql) &&
+           strchr(sql, '"') != NULL;
 }
 
 /* False: out of memory. */
@@ -114,7 +116,7 @@ int dbr_sql_submit(debros_node *node, struct dbr_call *call)
 {
     struct dbr_request *request = &call->request;
     size_t n = request->n_statements;
-    if (!node->config.c.strict_names || n == 0) {
+    if (!dbr_handle_config(node)->strict_names || n == 0) {
         return dbr_call_submit(node, call);
     }
     debros_statement *all =
@@ -281,7 +283,7 @@ typedef int (*submit_call)(debros_node *node, debros_sql *req, debros_sql_cb cb)
 static int run_now(debros_node *node, debros_sql *req, submit_call call)
 {
     dbr_assert(node != NULL && req != NULL);
-    if (dbr_callback_is_in(&node->completion.feeds)) {
+    if (dbr_callback_is_in(&dbr_handle_completion(node)->feeds)) {
         return dbr_call_refuse(&req->base, DEBROS_ESTATE,
                                "a callback cannot wait for another request: submit the "
                                "request with its own callback");

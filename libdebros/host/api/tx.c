@@ -4,7 +4,6 @@
 #include "api/sql.h"
 #include "base/check.h"
 #include "runtime/call.h"
-#include "runtime/node.h"
 #include "runtime/open_transactions.h"
 
 static bool takes(enum dbr_request_type type, unsigned flags)

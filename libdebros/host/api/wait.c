@@ -1,23 +1,38 @@
 /* The calls that wait for a request, cancel it, and free its results. */
-#include "runtime/fork.h"
-#include "runtime/node.h"
+#include "driver/mailbox.h"
+#include "runtime/handle.h"
 
 int debros_event_fd(const debros_node *node)
 {
-    return node->completion.fds[0];
+    return dbr_handle_completion(node)->fds[0];
 }
 
 int debros_dispatch(debros_node *node, size_t max)
 {
-    if (node->completion.mode != DBR_CALLBACKS_RING || dbr_fork_is_child(node)) {
+    struct dbr_completion *c = dbr_handle_completion(node);
+    if (c->mode != DBR_CALLBACKS_RING || c->feeds.in_child) {
         return DEBROS_ESTATE;
     }
-    return dbr_completion_dispatch(&node->completion, max);
+    return dbr_completion_dispatch(c, max);
+}
+
+/* The caller holds the lock. */
+static bool is_of_other_key(const debros_node *node, const debros_req *req)
+{
+    const struct dbr_call *call = req->reserved[0];
+    return call != NULL && !dbr_handle_owns(node, &call->request.as);
 }
 
 int debros_wait(debros_node *node, debros_req *req)
 {
-    return dbr_completion_wait(&node->completion, req);
+    struct dbr_completion *c = dbr_handle_completion(node);
+    bool is_foreign = false;
+    if (dbr_is_handle(node)) {
+        pthread_mutex_lock(&c->lock);
+        is_foreign = is_of_other_key(node, req);
+        pthread_mutex_unlock(&c->lock);
+    }
+    return is_foreign ? DEBROS_EACCES : dbr_completion_wait(c, req);
 }
 
 int debros_reason(const debros_req *req)
@@ -27,21 +42,24 @@ int debros_reason(const debros_req *req)
 
 void debros_release(debros_node *node, debros_req *req)
 {
-    pthread_mutex_lock(&node->completion.lock);
-    (void)dbr_completion_release(req);
-    pthread_mutex_unlock(&node->completion.lock);
+    struct dbr_completion *c = dbr_handle_completion(node);
+    pthread_mutex_lock(&c->lock);
+    if (!is_of_other_key(node, req)) {
+        (void)dbr_completion_release(req);
+    }
+    pthread_mutex_unlock(&c->lock);
 }
 
 void debros_cancel(debros_node *node, debros_req *req)
 {
-    struct dbr_completion *c = &node->completion;
+    struct dbr_completion *c = dbr_handle_completion(node);
     pthread_mutex_lock(&c->lock);
     struct dbr_call *call = req->reserved[0];
     if (call != NULL && call->state == DBR_CALL_FLYING && !call->canceling &&
-        !dbr_fork_is_child(node)) {
+        !c->feeds.in_child && !is_of_other_key(node, req)) {
         call->canceling = true;
         call->refs++; /* for the message */
-        dbr_mailbox_post(node->mailbox, &call->cancel.link);
+        dbr_mailbox_post(c->feeds.mailbox, &call->cancel.link);
     }
     pthread_mutex_unlock(&c->lock);
 }

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "command/change.h"
 #include "command/command.h"
-#include "runtime/node.h"
+#include "runtime/handle.h"
 
 #define KEY_MAX    1024u
 #define DEFAULT_NS "default"
@@ -35,10 +35,7 @@ static struct dbr_feed *create_feed(debros_node *node, const debros_watch *req)
                           .overflow = DEBROS_BLOCK,
                           .queue_events = DBR_WATCH_QUEUE_EVENTS,
                           .queue_bytes = DBR_WATCH_QUEUE_SIZE};
-    pthread_mutex_lock(&node->completion.lock);
-    struct dbr_feed *feed = dbr_feed_create(&node->completion.feeds, &like);
-    pthread_mutex_unlock(&node->completion.lock);
-    return feed;
+    return dbr_handle_create_feed(node, &like);
 }
 
 static bool fill(struct dbr_call *call)
@@ -82,9 +79,7 @@ int debros_kv_watch(debros_node *node, debros_watch *req, debros_watch_cb cb)
     err = dbr_seal_attach(call, req->ns, req->seal);
     err = err != 0 ? err : dbr_call_submit(node, call);
     if (err != 0) {
-        pthread_mutex_lock(&node->completion.lock);
-        dbr_feed_open(&node->completion.feeds, id, false);
-        pthread_mutex_unlock(&node->completion.lock);
+        dbr_handle_drop_feed(node, id);
     }
     return err;
 }

@@ -97,6 +97,7 @@ struct dbr_call {
     bool unclaimed;   /* its callback has run; its results are kept for a waiting
                          thread */
     bool canceling;
+    struct dbr_pool_holder *share; /* of its key among the pending calls; or NULL */
     /* Used only by the node thread. */
     bool with_core;
 };
@@ -117,8 +118,9 @@ int dbr_call_last_reason(const debros_req *req);
 
 /* ---- submit.c ---- */
 
-/* Passes `call` to the node. On an error the call is freed, and the request's detail has
- * the reason. Errors: ESTATE the node does not run, EBUSY max_pending. */
+/* Passes `call` to the node, with the key if `node` is a handle. On an error the call is
+ * freed, and the request's detail has the reason. Errors: ESTATE the node does not run,
+ * EBUSY max_pending, EACCES a handle cannot make this call. */
 int dbr_call_submit(debros_node *node, struct dbr_call *call);
 /* The same for a call that already has its answer: debros_wait() returns it. False: the
  * call was freed, and the request may be submitted the usual way. */

@@ -141,6 +141,9 @@ static uint32_t hand_over(struct dbr_completion *c, struct dbr_call *call)
     debros_feed feed = call->request.feed; /* the callback may free the call */
     bool is_wanted = call->status == 0;
     c->pending--;
+    if (call->share != NULL) {
+        dbr_pool_remove(&c->shares, call->share, 1);
+    }
     dbr_call_set_outcome(call->req, call->status, call->request.reason);
     dbr_call_show(call);
     if (call->has_callback) {
@@ -379,6 +382,7 @@ void dbr_completion_finish(struct dbr_completion *c)
         dbr_completion_unref(DBR_LIST_ENTRY(item, struct dbr_call, link));
     }
     dbr_feeds_finish(&c->feeds);
+    dbr_pool_finish(&c->shares);
     for (int i = 0; i < 2; i++) {
         if (c->fds[i] >= 0) {
             close(c->fds[i]);

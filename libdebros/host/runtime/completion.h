@@ -32,6 +32,7 @@ struct dbr_completion {
     struct dbr_feeds feeds;
     bool feeds_turn;            /* feeds are served next, before a call */
     size_t pending;             /* calls between submit and callback */
+    struct dbr_pool shares;     /* those of handles, by the text of their key */
     size_t waiting;             /* threads in debros_wait() that run callbacks, */
     size_t apart;               /* and threads there that do not */
     bool only_dispatch;         /* RING: no thread in debros_wait() runs callbacks */

@@ -108,6 +108,7 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         dbr_health_measure(node);
         break;
     case DBR_CORE_SETTINGS:
+        dbr_node_renew_keys(node);
         if (node->phase == DBR_PHASE_RUNNING) {
             dbr_backup_schedule_update(node);
         }

@@ -22,6 +22,7 @@
 struct dbr_feed {
     UT_hash_handle hh; /* by id */
     debros_feed id;
+    struct dbr_peer_id owner; /* the key of its handle; none: the node */
     debros_event_cb callback; /* NULL: the application calls debros_next() */
     void *data;
     debros_ready_cb ready; /* called when debros_next() would return an event; may be

@@ -272,6 +272,9 @@ static dbr_time work(debros_node *node, dbr_time now)
     (void)dbr_node_now(node);
     tell_short(node, now);
     tell_crowded(node, now);
+    if (node->keys_are_old) {
+        dbr_node_renew_keys(node);
+    }
     if (dbr_core_deadline(node->core) <= now) {
         dbr_core_expire(node->core, now);
     }

@@ -67,7 +67,8 @@ static bool read_now(debros_node *node, struct dbr_query_job *job, uint64_t min_
 
 bool dbr_local_read(debros_node *node, debros_sql *req, const debros_statement *statement)
 {
-    if (req->level != DEBROS_NONE || req->freshness != 0 ||
+    /* Only the node thread knows the rights and limits of another key. */
+    if (dbr_is_handle(node) || req->level != DEBROS_NONE || req->freshness != 0 ||
         !atomic_load_explicit(&node->local_reads.is_open, memory_order_relaxed)) {
         return false;
     }

@@ -101,6 +101,20 @@ bool dbr_node_tell(debros_node *node, struct dbr_event *event)
     return goes_on;
 }
 
+void dbr_node_renew_keys(debros_node *node)
+{
+    struct dbr_known_keys keys;
+    node->keys_are_old = dbr_known_keys_init(&keys, dbr_core_access(node->core)) != 0;
+    if (node->keys_are_old) {
+        return;
+    }
+    pthread_mutex_lock(&node->completion.lock);
+    struct dbr_known_keys old = node->known_keys;
+    node->known_keys = keys;
+    pthread_mutex_unlock(&node->completion.lock);
+    dbr_known_keys_finish(&old);
+}
+
 int dbr_node_short_of(debros_node *node)
 {
     int log = atomic_load(&node->workers.log_short_of);

@@ -13,7 +13,9 @@
 #include "runtime/cluster_file.h"
 #include "runtime/completion.h"
 #include "runtime/config.h"
+#include "runtime/handle.h"
 #include "runtime/health.h"
+#include "runtime/known_keys.h"
 #include "runtime/local_read.h"
 #include "runtime/log_sink.h"
 #include "runtime/seals.h"
@@ -43,6 +45,7 @@ enum dbr_node_phase {
 #define DBR_NODE_STOP_MS 3500u
 
 struct debros_node {
+    struct dbr_handle handle; /* zeroed: this is a node */
     struct dbr_list link; /* used by fork.c */
     struct dbr_config config;
     struct dbr_completion completion;
@@ -65,6 +68,7 @@ struct debros_node {
     debros_detail failure_detail;
     struct dbr_open_transaction *transactions; /* open_transactions.h; by id */
     size_t n_begun;                            /* those of them that the core has had */
+    struct dbr_known_keys known_keys;
 
     /* Written once and then published. */
     char peer_id[DBR_PEER_ID_TEXT_SIZE];
@@ -77,6 +81,7 @@ struct debros_node {
     int told_short;  /* the shortage that was last reported to the core */
     dbr_time files_at; /* when open files are counted again */
     bool in_turn;    /* an event of this turn has been reported */
+    bool keys_are_old; /* `known_keys` could not be renewed */
     bool ending;     /* the node closes at the end of this turn, or has closed */
     size_t received; /* bytes since the core's effects were last carried out */
     struct dbr_rng rng;
@@ -116,6 +121,13 @@ struct debros_node {
     char dial_detail[160]; /* message of the last connection attempt that failed */
 };
 
+/* The node that does the work of a node or a handle. It has all rights. */
+static inline debros_node *dbr_node_behind(const debros_node *node)
+{
+    debros_node *member = dbr_handle_of(node)->member;
+    return member != NULL ? member : (debros_node *)node;
+}
+
 /* Any thread: counts a request that is refused before it reaches the core. */
 void dbr_node_count_refusal(debros_node *node, const struct dbr_request *request,
                             int status);
@@ -127,6 +139,8 @@ dbr_time dbr_node_now(debros_node *node);
 /* The node closes at the end of this turn, as requested or because of an error. */
 void dbr_node_end(debros_node *node);
 void dbr_node_fail(debros_node *node, int status, int reason, const char *detail);
+/* Copies the keys of the access table to `known_keys`. */
+void dbr_node_renew_keys(debros_node *node);
 /* The resource that writes wait for; 0: none. */
 int dbr_node_short_of(debros_node *node);
 

@@ -9,6 +9,7 @@
 struct dbr_open_transaction {
     UT_hash_handle hh;
     debros_tx id;
+    struct dbr_peer_id owner; /* the key of its handle; none: the node */
     dbr_time ends_at;
     bool has_begun; /* in the core */
 };
@@ -29,8 +30,9 @@ static void drop(debros_node *node, struct dbr_open_transaction *tx)
     }
 }
 
-bool dbr_open_transactions_add(debros_node *node, debros_tx tx)
+bool dbr_open_transactions_add(debros_node *handle, debros_tx tx)
 {
+    debros_node *node = dbr_node_behind(handle);
     if (dbr_fork_is_child(node)) {
         return true; /* the call is refused */
     }
@@ -39,6 +41,7 @@ bool dbr_open_transactions_add(debros_node *node, debros_tx tx)
         return false;
     }
     added->id = tx;
+    added->owner = dbr_handle_of(handle)->key;
     added->ends_at = DBR_TIME_NEVER;
     pthread_mutex_lock(&node->completion.lock);
     HASH_ADD(hh, node->transactions, id, sizeof(added->id), added);
@@ -50,8 +53,9 @@ bool dbr_open_transactions_add(debros_node *node, debros_tx tx)
     return is_added;
 }
 
-void dbr_open_transactions_remove(debros_node *node, debros_tx tx)
+void dbr_open_transactions_remove(debros_node *handle, debros_tx tx)
 {
+    debros_node *node = dbr_node_behind(handle);
     if (!dbr_fork_is_child(node)) {
         pthread_mutex_lock(&node->completion.lock);
         drop(node, find(node, tx));
@@ -59,15 +63,16 @@ void dbr_open_transactions_remove(debros_node *node, debros_tx tx)
     }
 }
 
-bool dbr_open_transactions_has(debros_node *node, debros_tx tx)
+bool dbr_open_transactions_has(debros_node *handle, debros_tx tx)
 {
+    debros_node *node = dbr_node_behind(handle);
     if (dbr_fork_is_child(node)) {
         return false;
     }
     pthread_mutex_lock(&node->completion.lock);
     const struct dbr_open_transaction *found = find(node, tx);
-    bool is_open = found != NULL && node->state == DBR_NODE_RUNNING &&
-                   dbr_loop_now() < found->ends_at;
+    bool is_open = found != NULL && dbr_handle_owns(handle, &found->owner) &&
+                   node->state == DBR_NODE_RUNNING && dbr_loop_now() < found->ends_at;
     pthread_mutex_unlock(&node->completion.lock);
     return is_open;
 }
@@ -92,6 +97,10 @@ void dbr_open_transactions_update(debros_node *node, const struct dbr_request *r
 {
     pthread_mutex_lock(&node->completion.lock);
     struct dbr_open_transaction *tx = find(node, request->tx);
+    if (tx != NULL && !dbr_peer_id_is_none(&request->as) &&
+        !dbr_peer_id_equal(&request->as, &tx->owner)) {
+        tx = NULL; /* it is that of another key */
+    }
     if (!dbr_transaction_exists(node->core, request->tx)) {
         drop(node, tx);
     } else if (tx != NULL) {

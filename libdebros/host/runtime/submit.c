@@ -5,6 +5,8 @@
 #include "runtime/fork.h"
 #include "runtime/node.h"
 
+#define MEMBER_PART 8u /* one of so many pending calls is never that of a handle */
+
 /* The caller holds the lock. Returns 0, or why the node accepts no request now. */
 static int check_state(const debros_node *node, struct dbr_call *call, const char **why)
 {
@@ -36,7 +38,26 @@ static int check_state(const debros_node *node, struct dbr_call *call, const cha
     return node->completion.pending < node->config.c.max_pending ? 0 : DEBROS_EBUSY;
 }
 
-int dbr_call_submit(debros_node *node, struct dbr_call *call)
+/* The caller holds the lock. A key gets a slot as a namespace does (access/pools.h), and
+ * all handles together leave a part of the slots to the member. */
+static int take_share(debros_node *node, const struct dbr_handle *handle,
+                      struct dbr_call *call, const char **why)
+{
+    struct dbr_pool *pool = &node->completion.shares;
+    debros_bytes key = dbr_bytes_str(handle->key_text);
+    size_t size = node->config.c.max_pending - node->config.c.max_pending / MEMBER_PART;
+    if (!dbr_pool_allows(dbr_pool_held(pool, key), pool->used, size)) {
+        *why = "this key has its whole share of the max_pending requests of the member";
+        call->request.reason = DEBROS_REASON_QUOTA;
+        return DEBROS_EBUSY;
+    }
+    *why = "out of memory";
+    call->share = dbr_pool_add(pool, key, 1);
+    return call->share != NULL ? 0 : DEBROS_ENOMEM;
+}
+
+static int submit(debros_node *node, const struct dbr_handle *handle,
+                  struct dbr_call *call)
 {
     struct dbr_completion *c = &node->completion;
     debros_req *req = call->req;
@@ -54,6 +75,9 @@ int dbr_call_submit(debros_node *node, struct dbr_call *call)
     bool is_free = dbr_completion_release(req);
     dbr_assert(is_free); /* the request was submitted twice */
     int err = check_state(node, call, &why);
+    if (err == 0 && handle != NULL) {
+        err = take_share(node, handle, call, &why);
+    }
     if (err != 0) {
         pthread_mutex_unlock(&c->lock);
         if (err == DEBROS_EBUSY) {
@@ -85,6 +109,25 @@ int dbr_call_submit(debros_node *node, struct dbr_call *call)
     }
     pthread_mutex_unlock(&c->lock);
     return 0;
+}
+
+int dbr_call_submit(debros_node *node, struct dbr_call *call)
+{
+    const struct dbr_handle *handle = dbr_handle_of(node);
+    if (!dbr_is_handle(node)) {
+        return submit(node, NULL, call);
+    }
+    bool is_life = call->kind == DBR_CALL_START || call->kind == DBR_CALL_STOP;
+    if (is_life || call->sealed != NULL) {
+        debros_req *req = call->req;
+        dbr_call_destroy(call);
+        return dbr_call_refuse(req, DEBROS_EACCES,
+                               is_life
+                                   ? "a handle for a key cannot start or stop its member"
+                                   : DBR_NEEDS_PRIVATE_KEY);
+    }
+    call->request.as = handle->key;
+    return submit(handle->member, handle, call);
 }
 
 bool dbr_call_answered(debros_node *node, struct dbr_call *call)

@@ -102,7 +102,8 @@ void dbr_audit_request(struct dbr_core *core, const struct dbr_operation *op,
     char by[DBR_PEER_ID_TEXT_SIZE];
     bool is_unknown = r->reason == DEBROS_REASON_OUTCOME_UNKNOWN ||
                       (r->status == DEBROS_ETIMEDOUT && r->refusals != NULL);
-    if (r->status == DEBROS_EACCES && op->stream != 0) {
+    bool is_for_other = op->stream != 0 || op->caller.kind != DBR_CALLER_MEMBER;
+    if (r->status == DEBROS_EACCES && is_for_other) {
         dbr_request_log_refusal(dbr_group_sql(core->group), &op->caller, "a request",
                                 op->row->is_for_namespace ? r->target : "",
                                 r->detail != NULL ? r->detail : "no right", now);

@@ -6,6 +6,7 @@
 #include "base/ring.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/handles.h"
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/pump.h"
@@ -158,9 +159,13 @@ void dbr_core_request(struct dbr_core *core, struct dbr_request *request, dbr_ti
         dbr_core_effect(core, &effect);
         return;
     }
-    op->caller.peer = core->self;
     op->request = request;
     request->token = op->token;
+    if (!dbr_peer_id_is_none(&request->as)) {
+        dbr_handles_request(core, op, now);
+        return;
+    }
+    op->caller.peer = core->self;
     dbr_core_stats_begin(core, op, now);
     dbr_request_run(core, op, now);
 }

@@ -10,6 +10,7 @@
 #include "cluster/members.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
+#include "core/handles.h"
 #include "core/jobs.h"
 #include "core/operations.h"
 #include "core/parts.h"
@@ -150,6 +151,7 @@ struct node {
     struct dbr_core core; /* the first member, so its address is that of the block */
     struct dbr_wakeups wakeups;
     struct dbr_operations operations;
+    struct dbr_handles handles;
     struct dbr_core_stats stats;
     struct dbr_mdns_link mdns;
     struct dbr_learner learner;
@@ -179,6 +181,8 @@ static struct dbr_core *allocate(void)
     core->operations = &node->operations;
     core->stats = &node->stats;
     dbr_calls_init(&core->operations->calls);
+    core->handles = &node->handles;
+    dbr_list_init(&core->handles->held);
     core->mdns = &node->mdns;
     core->learner = &node->learner;
     core->access = &node->access;

@@ -37,6 +37,7 @@ struct dbr_core {
     struct dbr_ring effects;
     struct dbr_wakeups *wakeups;
     struct dbr_operations *operations;
+    struct dbr_handles *handles;
     struct dbr_core_stats *stats;
     struct {
         dbr_time at; /* when STOPPED is due if everything is written and sent;

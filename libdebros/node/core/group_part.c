@@ -4,12 +4,14 @@
 #include "client/client.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/handles.h"
 #include "core/parts.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
+#include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
 #include "membership/tenants.h"
@@ -110,12 +112,13 @@ void dbr_group_part_route(struct dbr_core *core)
         /* The search may go through all connections, and only a learner needs it. */
         bool is_found =
             !dbr_group_is_in_group(core->group) && dbr_learner_route(core, &peer);
-        dbr_group_set_gateway(core->group, is_found ? &peer : NULL);
+        dbr_group_set_gateway(core->group, is_found ? &peer : NULL,
+                              is_found && dbr_group_knows_voter(core, &peer));
     } else if (core->config.mode == DBR_CORE_CLIENT) {
         const struct dbr_contact *near = dbr_contacts_near(&core->client->contacts);
         dbr_group_set_near(core->group, near != NULL ? &near->peer : NULL,
                            near != NULL && near->votes);
-        dbr_group_set_gateway(core->group, &core->client->route);
+        dbr_group_set_gateway(core->group, &core->client->route, false);
     }
 }
 
@@ -220,6 +223,9 @@ static void wake_observers(struct dbr_core *core)
     dbr_wake(core, DBR_PART_CLIENT); /* it measures how long requests wait */
     if (core->learner->stream != 0) {
         dbr_wake(core, DBR_PART_LEARNER); /* a message of the leader ends its work */
+    }
+    if (core->handles->until != 0) {
+        dbr_wake(core, DBR_PART_HANDLES); /* it waits for entries to be applied */
     }
     dbr_pubsub_rights_applied(core);
 }

@@ -7,6 +7,7 @@ core_sources = files(
   'create.c',
   'effects.c',
   'group_part.c',
+  'handles.c',
   'jobs.c',
   'ns_sweep.c',
   'operations.c',

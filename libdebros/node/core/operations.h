@@ -52,7 +52,8 @@ enum dbr_operation_state {
     DBR_OPERATION_MEASURING,    /* status or health waits for dbr_core_measured() */
     DBR_OPERATION_IDENTIFYING,  /* connected with `peer`, waits for identify */
     DBR_OPERATION_LOOKING,      /* the DHT runs it */
-    DBR_OPERATION_TELLING       /* pub/sub runs it */
+    DBR_OPERATION_TELLING,      /* pub/sub runs it */
+    DBR_OPERATION_HELD          /* it waits for newer rights: see handles.h */
 };
 
 struct dbr_operation {
@@ -79,6 +80,7 @@ struct dbr_operation {
     uint64_t expires;          /* INVITE */
     size_t needs_grant;        /* JOIN: this statement fails if the pool has no room */
     struct dbr_call_share share; /* REQUEST of a tenant */
+    struct dbr_list held;        /* HELD */
     uint32_t sends;            /* how often a client has sent it */
     uint64_t leader_stream;    /* the stream to the leader, or to the member of a
                                   SURVEY, that will answer; 0: none */

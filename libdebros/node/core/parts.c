@@ -6,6 +6,7 @@
 #include "core/cluster_link.h"
 #include "core/frame.h"
 #include "core/group_part.h"
+#include "core/handles.h"
 #include "core/ns_sweep.h"
 #include "core/operations.h"
 #include "core/wake.h"
@@ -98,6 +99,10 @@ static const struct dbr_part parts[DBR_PARTS] = {
                           .destroy = dbr_tenants_destroy,
                           .deadline = dbr_tenants_deadline,
                           .expire = dbr_tenants_expire},
+    [DBR_PART_HANDLES] = {.name = "handles",
+                          .nodes = MEMBERS,
+                          .deadline = dbr_handles_deadline,
+                          .expire = dbr_handles_expire},
     [DBR_PART_NS_SWEEP] = {.name = "ns sweep",
                            .nodes = MEMBERS,
                            .deadline = dbr_ns_sweep_deadline,

@@ -135,6 +135,14 @@ static void authorize(struct dbr_core *core, struct dbr_operation *op, dbr_time 
     }
 }
 
+void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now)
+{
+    if (op->caller.kind != DBR_CALLER_TENANT || take_share(core, op, now)) {
+        authorize(core, op, now);
+    }
+}
+
 void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                               const struct dbr_cluster_frame *frame,
                               enum dbr_peer_class cls, dbr_time now)
@@ -177,7 +185,5 @@ void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_even
     op->stream = event->stream;
     op->id = frame->id;
     dbr_core_stats_begin(core, op, now);
-    if (op->caller.kind != DBR_CALLER_TENANT || take_share(core, op, now)) {
-        authorize(core, op, now);
-    }
+    dbr_remote_requests_admit(core, op, now);
 }

@@ -7,9 +7,13 @@
 
 struct dbr_core;
 struct dbr_cluster_frame;
+struct dbr_operation;
 
 void dbr_remote_requests_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                               const struct dbr_cluster_frame *frame,
                               enum dbr_peer_class cls, dbr_time now);
+/* Runs a request if its caller has the right and a share. `op` has its row. */
+void dbr_remote_requests_admit(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now);
 
 #endif

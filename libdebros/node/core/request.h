@@ -86,11 +86,16 @@ enum dbr_drop {
 #define DBR_STREAM_QUEUE_SIZE   (16u << 20)
 #define DBR_STREAM_PART         (256u << 10)
 
+#define DBR_NEEDS_PRIVATE_KEY                                                            \
+    "this call needs the private key, and a member that acts for a key does not have "   \
+    "it: use a client with this key"
+
 struct dbr_request {
     struct dbr_list link; /* api/ uses it before and after, the core in between */
     enum dbr_request_type type;
     dbr_time deadline;
     uint64_t token; /* for the core */
+    struct dbr_peer_id as; /* the key of its handle (core/handles.h); none: this node */
     /* In: borrowed from the request of the caller until DONE. */
     const char *ns; /* never NULL for EXEC, QUERY and pub/sub */
     const debros_statement *statements;

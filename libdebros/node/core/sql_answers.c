@@ -1,5 +1,6 @@
 #include "core/sql_answers.h"
 
+#include "core/handles.h"
 #include "core/operations.h"
 #include "core/request_kinds.h"
 #include "core/wake.h"
@@ -52,6 +53,7 @@ void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *even
         break;
     case DBR_OPERATION_RIGHTS:
         dbr_pubsub_rights_answered(core, op->token, reply, now);
+        dbr_handles_answered(core, op->token, reply, now);
         break;
     case DBR_OPERATION_WATCH:
         dbr_watch_answered(core, op, reply, now);

@@ -89,11 +89,14 @@ struct dbr_sql *dbr_group_sql(struct dbr_group *group)
     return group->sql;
 }
 
-void dbr_group_set_gateway(struct dbr_group *group, const struct dbr_peer_id *peer)
+void dbr_group_set_gateway(struct dbr_group *group, const struct dbr_peer_id *peer,
+                           bool votes)
 {
     const struct dbr_peer_id gateway = peer != NULL ? *peer : (struct dbr_peer_id){0};
-    if (!dbr_peer_id_equal(&gateway, &group->route.gateway)) {
+    if (!dbr_peer_id_equal(&gateway, &group->route.gateway) ||
+        votes != group->route.gateway_votes) {
         group->route.gateway = gateway;
+        group->route.gateway_votes = votes;
         wake(group);
     }
 }

@@ -72,7 +72,8 @@ void dbr_group_destroy(struct dbr_group *group);
 struct dbr_sql *dbr_group_sql(struct dbr_group *group);
 /* The peer that takes requests while this node is not in the group. NULL: none. The
  * group forgets it when this node is in the group. */
-void dbr_group_set_gateway(struct dbr_group *group, const struct dbr_peer_id *peer);
+void dbr_group_set_gateway(struct dbr_group *group, const struct dbr_peer_id *peer,
+                           bool votes);
 /* A client's member for reads that need no leader (sql/near.h). NULL: none. */
 void dbr_group_set_near(struct dbr_group *group, const struct dbr_peer_id *peer,
                         bool votes);

@@ -99,6 +99,7 @@ static void route_member(struct dbr_group *group, dbr_time now)
     }
     dbr_sql_set_replica(group->sql, is_in_group && dbr_group_has_rows(group),
                         self != NULL && self->role == DBR_SERVER_VOTER);
+    dbr_sql_set_route_votes(group->sql, status.leader != 0 || group->route.gateway_votes);
     dbr_sql_set_fresh(group->sql, status.fresh_at, status.fresh_index);
     dbr_sql_set_route(group->sql, route, peer, now);
 }

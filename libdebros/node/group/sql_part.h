@@ -13,6 +13,7 @@ struct dbr_group_event;
 
 struct dbr_route {
     struct dbr_peer_id gateway; /* see dbr_group_set_gateway() */
+    bool gateway_votes;
     struct dbr_peer_id near;    /* see dbr_group_set_near() */
     bool near_votes;
     uint64_t servers_sum;           /* checksum of the servers that the node knows of */

@@ -12,6 +12,9 @@
 #include "membership/membership.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
+#include "requests/result_cursor.h"
+#include "requests/transaction.h"
+#include "requests/watch.h"
 #include "sql/sql.h"
 
 #define MODULE   "access"
@@ -119,6 +122,10 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
     old.time = core->tenants->acted_time;
     core->tenants->acted_time = core->access->time;
     dbr_sql_access_changed(dbr_group_sql(core->group), now);
+    dbr_transactions_access_changed(core, &old);
+    dbr_watches_access_changed(core, &old, now);
+    dbr_result_cursors_access_changed(core, &old, now);
+    dbr_pubsub_access_changed(core->pubsub->machine, &old, now);
     classify_all(core, &old, now);
 }
 

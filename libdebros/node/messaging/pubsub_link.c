@@ -330,6 +330,24 @@ void dbr_pubsub_link_stream(struct dbr_core *core, const struct dbr_swarm_event 
 
 /* ---- The application ------------------------------------------------------------- */
 
+static int subscribe(struct dbr_core *core, struct dbr_operation *op, const char **why,
+                     dbr_time now)
+{
+    struct dbr_request *request = op->request;
+    struct dbr_pubsub_wish wish = request->wish;
+    if (!dbr_peer_id_is_none(&request->as)) {
+        wish.key = request->as;
+        wish.block_events = 0; /* it would stop the publishers of all other keys */
+    }
+    if (!dbr_pubsub_key_has_share(core->pubsub->machine, &wish.key)) {
+        request->reason = DEBROS_REASON_QUOTA;
+        *why = "this key has its whole share of the subscriptions of this member";
+        return DEBROS_ELIMIT;
+    }
+    return dbr_pubsub_subscribe(core->pubsub->machine, op->token, request->feed,
+                                request->ns, request->target, &wish, why, now);
+}
+
 static int run(struct dbr_core *core, struct dbr_operation *op, const char **why,
                dbr_time now)
 {
@@ -343,15 +361,13 @@ static int run(struct dbr_core *core, struct dbr_operation *op, const char **why
     }
     switch (request->type) {
     case DBR_REQUEST_SUBSCRIBE:
-        return dbr_pubsub_subscribe(core->pubsub->machine, token, request->feed,
-                                    request->ns, request->target, &request->wish, why,
-                                    now);
+        return subscribe(core, op, why, now);
     case DBR_REQUEST_PUBLISH:
-        return dbr_pubsub_publish(core->pubsub->machine, token, request->ns,
+        return dbr_pubsub_publish(core->pubsub->machine, token, &request->as, request->ns,
                                   request->posts, request->n_posts, why, now);
     case DBR_REQUEST_ASK:
-        return dbr_pubsub_ask(core->pubsub->machine, token, request->ns, request->posts,
-                              why, now);
+        return dbr_pubsub_ask(core->pubsub->machine, token, &request->as, request->ns,
+                              request->posts, why, now);
     default:
         return dbr_pubsub_topics(core->pubsub->machine, token, request->ns, why, now);
     }

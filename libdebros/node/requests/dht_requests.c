@@ -27,13 +27,6 @@ static bool is_of_values(enum dbr_request_type type)
            type == DBR_REQUEST_DHT_REMOVE;
 }
 
-/* The owner of the name: this node, or the client that calls. */
-static const struct dbr_peer_id *owner_of(const struct dbr_core *core,
-                                          const struct dbr_operation *op)
-{
-    return op->stream != 0 ? &op->caller.peer : &core->self;
-}
-
 /* ---- Arguments ------------------------------------------------------------------- */
 
 /* Signs the value to be stored. */
@@ -114,7 +107,7 @@ static int check_value(struct dbr_core *core, const struct dbr_operation *op,
                        debros_detail *detail)
 {
     struct dbr_request *request = op->request;
-    const struct dbr_peer_id *owner = owner_of(core, op);
+    const struct dbr_peer_id *owner = &op->caller.peer;
     int err = dbr_dht_name_to_key(&request->full_key, &request->arena, owner,
                                   request->key, detail);
     if (err != 0 || request->type == DBR_REQUEST_DHT_GET) {

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "access/losses.h"
 #include "base/alloc.h"
 #include "base/event.h"
 #include "base/hash.h"
@@ -26,6 +27,7 @@
 struct dbr_result_cursor {
     UT_hash_handle hh; /* by id of the feed */
     debros_feed feed;
+    struct dbr_caller caller;
     uint64_t token;        /* of the query that is running; 0: none */
     struct dbr_peer_id at; /* the member that answers; empty: this node */
     char ns[DBR_SQL_MAX_NAME + 1];
@@ -141,8 +143,10 @@ static int query(struct dbr_core *core, const struct dbr_result_cursor *s, uint6
         {.type = DEBROS_INTEGER, .as.integer = s->id},
         {.type = DEBROS_INTEGER, .as.integer = (int64_t)s->parts},
         {.type = DEBROS_INTEGER, .as.integer = DBR_STREAM_PART}};
-    struct dbr_sql_read read = {
-        .ns = s->ns, .statement = {step, params, n_params}, .level = DEBROS_NONE};
+    struct dbr_sql_read read = {.ns = s->ns,
+                                .caller = s->caller,
+                                .statement = {step, params, n_params},
+                                .level = DEBROS_NONE};
     dbr_time deadline = dbr_time_add(now, s->timeout_ms);
     return s->at.len == 0 ? dbr_sql_query(dbr_group_sql(core->group), token, &read, false,
                                           deadline, now)
@@ -273,6 +277,25 @@ void dbr_result_cursor_close(struct dbr_core *core, debros_feed feed, dbr_time n
     destroy(core, s);
 }
 
+void dbr_result_cursors_access_changed(struct dbr_core *core,
+                                       const struct dbr_access *before, dbr_time now)
+{
+    struct dbr_result_cursor *s;
+    struct dbr_result_cursor *tmp;
+    debros_detail why;
+    HASH_ITER(hh, core->cursors, s, tmp)
+    {
+        if (s->caller.kind != DBR_CALLER_MEMBER &&
+            dbr_access_check_kept(before, core->access, &s->caller.peer, DBR_RIGHT_READ,
+                                  dbr_bytes_str(s->ns), &why) != 0 &&
+            dbr_core_end_feed(core, s->feed, DEBROS_EACCES, debros_detail_reason(&why),
+                              why.text)) {
+            s->caller.kind = DBR_CALLER_MEMBER; /* the key may not even free its slot */
+            dbr_result_cursor_close(core, s->feed, now);
+        }
+    }
+}
+
 /* ---- Begin ------------------------------------------------------------------------- */
 
 static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step step,
@@ -281,6 +304,7 @@ static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step 
     struct dbr_request *request = op->request;
     const debros_statement *statement = request->statements;
     struct dbr_sql_read read = {.ns = request->ns,
+                                .caller = op->caller,
                                 .level = request->level,
                                 .freshness_ms = request->freshness_ms,
                                 .min_index = request->min_index,
@@ -311,24 +335,44 @@ static int ask_first(struct dbr_core *core, struct dbr_operation *op, enum step 
                          request->deadline, now);
 }
 
+/* One key that this member acts for must leave room for the others. */
+static bool has_share(const struct dbr_core *core, const struct dbr_caller *caller)
+{
+    size_t used = HASH_COUNT(core->cursors);
+    size_t held = 0;
+    if (caller->kind == DBR_CALLER_MEMBER || dbr_pool_allows(used, used, STREAMS_MAX)) {
+        return true;
+    }
+    for (const struct dbr_result_cursor *s = core->cursors; s != NULL; s = s->hh.next) {
+        held += dbr_peer_id_equal(&s->caller.peer, &caller->peer);
+    }
+    return dbr_pool_allows(held, used, STREAMS_MAX);
+}
+
 int dbr_result_cursor_look(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     bool is_any = op->request->level == DEBROS_NONE;
     if (HASH_COUNT(core->cursors) >= STREAMS_MAX) {
         return DEBROS_EBUSY;
     }
+    if (!has_share(core, &op->caller)) {
+        op->request->reason = DEBROS_REASON_QUOTA;
+        return DEBROS_EBUSY;
+    }
     op->request->timeout_ms = (uint32_t)(op->request->deadline - now);
     return ask_first(core, op, is_any ? STEP_BEGIN : STEP_LOOK, now);
 }
 
-static bool create(struct dbr_core *core, const struct dbr_request *request,
+static bool create(struct dbr_core *core, const struct dbr_operation *op,
                    const struct dbr_sql_reply *reply, dbr_time now)
 {
+    const struct dbr_request *request = op->request;
     struct dbr_result_cursor *s = dbr_calloc(1, sizeof(*s));
     if (s == NULL) {
         return false;
     }
     s->feed = request->feed;
+    s->caller = op->caller;
     s->at = reply->by;
     snprintf(s->ns, sizeof(s->ns), "%s", request->ns);
     s->id = id_of(reply);
@@ -358,7 +402,7 @@ static void open_feed(struct dbr_core *core, struct dbr_operation *op,
     request->index = reply->index;
     const debros_result *rows = &reply->results[reply->n_results - 1];
     debros_feed feed = request->feed;
-    bool ok = (id == 0 || create(core, request, reply, now)) &&
+    bool ok = (id == 0 || create(core, op, reply, now)) &&
               tell(core, feed, reply, rows) &&
               (id != 0 || dbr_core_end_feed(core, feed, 0, 0, "the result is complete"));
     if (!ok) {

@@ -9,6 +9,7 @@
 #include "debros.h"
 #include "multi/peer_id.h"
 
+struct dbr_access;
 struct dbr_core;
 struct dbr_sql_reply;
 struct dbr_operation;
@@ -27,6 +28,9 @@ bool dbr_result_cursor_reads_from(const struct dbr_core *core,
 /* Ends the results that the member `at` sends; NULL: all of them. */
 void dbr_result_cursors_end(struct dbr_core *core, const struct dbr_peer_id *at,
                             int status, const char *detail);
+/* Ends the results of keys that may no longer read, also those that ask nothing now. */
+void dbr_result_cursors_access_changed(struct dbr_core *core,
+                                       const struct dbr_access *before, dbr_time now);
 void dbr_result_cursor_close(struct dbr_core *core, debros_feed feed, dbr_time now);
 void dbr_result_cursor_drained(struct dbr_core *core, debros_feed feed, size_t events,
                                size_t size, dbr_time now);

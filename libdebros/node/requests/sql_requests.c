@@ -43,11 +43,16 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     if (request->type == DBR_REQUEST_STREAM) {
         err = dbr_result_cursor_look(core, op, now);
     } else if (request->type == DBR_REQUEST_EXEC) {
-        err = dbr_sql_exec(dbr_group_sql(core->group), op->token, request->ns,
-                           request->statements, request->n_statements, request->expect,
-                           DBR_SQL_OF_USER, request->deadline, now);
+        const struct dbr_sql_transaction write = {.caller = op->caller,
+                                                  .ns = request->ns,
+                                                  .statements = request->statements,
+                                                  .n_statements = request->n_statements,
+                                                  .expect = request->expect};
+        err = dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &write,
+                               request->deadline, now);
     } else {
         struct dbr_sql_read read = {.ns = request->ns,
+                                    .caller = op->caller,
                                     .statement = *statement,
                                     .level = request->level,
                                     .freshness_ms = request->freshness_ms,

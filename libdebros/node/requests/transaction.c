@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "access/losses.h"
 #include "base/alloc.h"
 #include "cluster/commands.h"
 #include "command/like_mark.h"
@@ -73,6 +74,22 @@ static void drop_old(struct dbr_core *core, dbr_time now)
     }
 }
 
+/* One key that this member acts for must leave room for the others. */
+static bool has_share(const struct dbr_core *core, const struct dbr_caller *caller)
+{
+    size_t used = HASH_COUNT(core->transactions);
+    size_t held = 0;
+    if (caller->kind == DBR_CALLER_MEMBER ||
+        dbr_pool_allows(used, used, DBR_TRANSACTIONS_MAX)) {
+        return true;
+    }
+    for (const struct dbr_transaction *tx = core->transactions; tx != NULL;
+         tx = tx->hh.next) {
+        held += dbr_peer_id_equal(&tx->caller.peer, &caller->peer);
+    }
+    return dbr_pool_allows(held, used, DBR_TRANSACTIONS_MAX);
+}
+
 void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     const struct dbr_request *request = op->request;
@@ -88,9 +105,19 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
                            "4,096 transactions are open: commit or roll back some", now);
         return;
     }
+    if (!has_share(core, &op->caller)) {
+        op->request->reason = DEBROS_REASON_QUOTA;
+        dbr_operation_done(
+            core, op, DEBROS_EBUSY,
+            "this key has its whole share of the open transactions of this "
+            "member: commit or roll back some",
+            now);
+        return;
+    }
     struct dbr_transaction *tx = dbr_calloc(1, sizeof(*tx));
     if (tx != NULL) {
         tx->id = request->tx;
+        tx->caller = op->caller;
         tx->mode = request->tx_flags & ~(unsigned)DEBROS_TX_NO_INSERT_ID;
         tx->ends_at = dbr_time_add(now, DBR_TX_AGE_MS);
         tx->seed = dbr_rng_u64(core->rng) | 1;
@@ -102,6 +129,20 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
         dbr_free(tx);
     }
     dbr_operation_done(core, op, is_added ? 0 : DEBROS_ENOMEM, NULL, now);
+}
+
+/* For a key, the transactions of other keys do not exist. */
+static struct dbr_transaction *find_own(const struct dbr_core *core,
+                                        const struct dbr_operation *op)
+{
+    struct dbr_transaction *tx = dbr_transaction_find(core, op->request->tx);
+    if (tx == NULL || op->caller.kind == DBR_CALLER_MEMBER) {
+        return tx;
+    }
+    return tx->caller.kind != DBR_CALLER_MEMBER &&
+                   dbr_peer_id_equal(&tx->caller.peer, &op->caller.peer)
+               ? tx
+               : NULL;
 }
 
 /* False: the request has ended. */
@@ -133,7 +174,7 @@ static bool may_go_on(struct dbr_core *core, const struct dbr_transaction *tx,
 void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
-    struct dbr_transaction *tx = dbr_transaction_find(core, request->tx);
+    struct dbr_transaction *tx = find_own(core, op);
     if (!may_go_on(core, tx, op, now)) {
         return;
     }
@@ -174,7 +215,7 @@ static void end(struct dbr_core *core, struct dbr_transaction *tx, dbr_time now)
 void dbr_transaction_commit(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
-    struct dbr_transaction *tx = dbr_transaction_find(core, request->tx);
+    struct dbr_transaction *tx = find_own(core, op);
     if (!may_go_on(core, tx, op, now)) {
         end(core, tx, now);
         return;
@@ -191,9 +232,36 @@ void dbr_transaction_commit(struct dbr_core *core, struct dbr_operation *op, dbr
     end(core, tx, now);
 }
 
+void dbr_transaction_refuse_call(struct dbr_core *core, const struct dbr_operation *op,
+                                 dbr_time now)
+{
+    struct dbr_transaction *tx = find_own(core, op);
+    if (op->request->type == DBR_REQUEST_TX_COMMIT) {
+        end(core, tx, now);
+    } else if (tx != NULL) {
+        tx->status = DEBROS_EACCES;
+        tx->reason = op->request->reason;
+    }
+}
+
+void dbr_transactions_access_changed(struct dbr_core *core,
+                                     const struct dbr_access *before)
+{
+    debros_detail why;
+    for (struct dbr_transaction *tx = core->transactions; tx != NULL; tx = tx->hh.next) {
+        uint32_t needs = tx->n > tx->n_reads ? DBR_RIGHT_WRITE : DBR_RIGHT_READ;
+        if (tx->caller.kind != DBR_CALLER_MEMBER &&
+            dbr_access_check_kept(before, core->access, &tx->caller.peer, needs,
+                                  dbr_bytes_str(tx->ns), &why) != 0) {
+            tx->status = DEBROS_EACCES;
+            tx->reason = debros_detail_reason(&why);
+        }
+    }
+}
+
 void dbr_transaction_rollback(struct dbr_core *core, struct dbr_operation *op,
                               dbr_time now)
 {
-    end(core, dbr_transaction_find(core, op->request->tx), now);
+    end(core, find_own(core, op), now);
     dbr_operation_done(core, op, 0, NULL, now);
 }

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "debros.h"
 
+struct dbr_access;
 struct dbr_core;
 struct dbr_operation;
 
@@ -19,6 +20,12 @@ void dbr_transaction_rollback(struct dbr_core *core, struct dbr_operation *op,
                               dbr_time now);
 /* The cluster refuses the key of this client, so the transaction `id`, if any, fails. */
 void dbr_transaction_refuse(struct dbr_core *core, debros_tx id);
+/* The member refuses the key of the handle of `op`, so its transaction, if any, fails. */
+void dbr_transaction_refuse_call(struct dbr_core *core, const struct dbr_operation *op,
+                                 dbr_time now);
+/* The transactions of keys that have lost the right for what they have done fail. */
+void dbr_transactions_access_changed(struct dbr_core *core,
+                                     const struct dbr_access *before);
 void dbr_transactions_finish(struct dbr_core *core);
 
 /* These two include those that have failed, and only wait for their end. */

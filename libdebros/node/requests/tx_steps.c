@@ -55,6 +55,7 @@ static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
     /* The first read chooses the state. The others only have to find the leader. */
     struct dbr_sql_read read = {
         .ns = tx->ns,
+        .caller = tx->caller,
         .statement = {DBR_COMMAND(DBR_CMD_TX), (const void *)params.data,
                       params.len / sizeof(value)},
         .level = tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK,
@@ -134,11 +135,15 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
     dbr_buf_add(&list, &first, sizeof(first));
     dbr_buf_add(&list, history->statements.data, is_whole ? history->statements.len : 0);
     dbr_buf_add(&list, statements, n * sizeof(first));
+    const struct dbr_sql_transaction step = {.caller = tx->caller,
+                                             .ns = tx->ns,
+                                             .statements = (const void *)list.data,
+                                             .n_statements = list.len / sizeof(first),
+                                             .lease = lease};
     int err = bytes.failed || list.failed
                   ? DEBROS_ENOMEM
-                  : dbr_sql_exec_step(dbr_group_sql(core->group), op->token, tx->ns,
-                                      (const void *)list.data, list.len / sizeof(first),
-                                      lease, op->deadline, now);
+                  : dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &step,
+                                     op->deadline, now);
     dbr_buf_finish(&bytes);
     dbr_buf_finish(&list);
     return err;
@@ -164,8 +169,10 @@ static int send_request(struct dbr_core *core, struct dbr_transaction *tx,
 {
     const debros_statement *statement = op->request->statements;
     if (tx->step == DBR_TX_NONE) {
-        struct dbr_sql_read read = {
-            .ns = tx->ns, .statement = *statement, .level = DEBROS_LINEARIZABLE};
+        struct dbr_sql_read read = {.ns = tx->ns,
+                                    .caller = tx->caller,
+                                    .statement = *statement,
+                                    .level = DEBROS_LINEARIZABLE};
         return dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
                              op->deadline, now);
     }
@@ -505,6 +512,7 @@ void dbr_tx_steps_describe(struct dbr_core *core, struct dbr_transaction *tx,
     }
     /* It is no step: the transaction stays as it is, whatever the answer is. */
     struct dbr_sql_read read = {.ns = tx->ns,
+                                .caller = tx->caller,
                                 .statement = *request->statements,
                                 .level =
                                     tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK};

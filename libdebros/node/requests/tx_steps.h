@@ -15,6 +15,7 @@ struct dbr_operation;
 struct dbr_transaction {
     UT_hash_handle hh;
     debros_tx id;
+    struct dbr_caller caller; /* all its steps have these rights */
     char ns[DBR_SQL_MAX_NAME + 1];
     unsigned mode;          /* the flag of debros_tx_begin(), or 0 */
     bool is_case_sensitive; /* LIKE: command/like_mark.h */

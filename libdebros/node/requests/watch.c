@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "access/losses.h"
 #include "base/alloc.h"
 #include "base/event.h"
 #include "base/hash.h"
@@ -31,6 +32,7 @@
 struct dbr_watch {
     UT_hash_handle hh; /* by id of the feed */
     debros_feed feed;
+    struct dbr_caller caller;
     uint64_t token; /* of the query that is running; 0: none */
     char ns[DBR_SQL_MAX_NAME + 1];
     struct dbr_buf key;
@@ -95,6 +97,7 @@ static void ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time now)
         {.type = DEBROS_INTEGER, .as.integer = wait}};
     struct dbr_sql_read read = {
         .ns = watch->ns,
+        .caller = watch->caller,
         .statement = {DBR_COMMAND(DBR_CMD_KV_WATCH), params, DBR_WATCH_PARAMS},
         .level = DEBROS_NONE};
     struct dbr_operation *op =
@@ -309,6 +312,21 @@ static struct dbr_watch *create(struct dbr_core *core, const struct dbr_request 
     return watch;
 }
 
+/* One key that this member acts for must leave room for the others. */
+static bool has_share(const struct dbr_core *core, const struct dbr_caller *caller)
+{
+    size_t used = HASH_COUNT(core->watches);
+    size_t held = 0;
+    if (caller->kind == DBR_CALLER_MEMBER || dbr_pool_allows(used, used, WATCHES_MAX)) {
+        return true;
+    }
+    for (const struct dbr_watch *watch = core->watches; watch != NULL;
+         watch = watch->hh.next) {
+        held += dbr_peer_id_equal(&watch->caller.peer, &caller->peer);
+    }
+    return dbr_pool_allows(held, used, WATCHES_MAX);
+}
+
 void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op,
                      const struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -328,11 +346,19 @@ void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op,
                            "this node has reached the limit of 4,096 watches", now);
         return;
     }
+    if (!has_share(core, &op->caller)) {
+        op->request->reason = DEBROS_REASON_QUOTA;
+        dbr_operation_done(core, op, DEBROS_ELIMIT,
+                           "this key has its whole share of the watches of this member",
+                           now);
+        return;
+    }
     struct dbr_watch *watch = create(core, request);
     if (watch == NULL) {
         dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
         return;
     }
+    watch->caller = op->caller;
     if (request->watch->after.len == 0 ||
         !dbr_moment_read(&watch->after, request->watch->after)) {
         watch->after = dbr_moment_after(reply->index);
@@ -349,6 +375,24 @@ void dbr_watch_close(struct dbr_core *core, debros_feed feed, dbr_time now)
         destroy(core, watch);
         if (token != 0) {
             dbr_sql_cancel(dbr_group_sql(core->group), token, now);
+        }
+    }
+}
+
+void dbr_watches_access_changed(struct dbr_core *core, const struct dbr_access *before,
+                                dbr_time now)
+{
+    struct dbr_watch *watch;
+    struct dbr_watch *tmp;
+    debros_detail why;
+    HASH_ITER(hh, core->watches, watch, tmp)
+    {
+        if (watch->caller.kind != DBR_CALLER_MEMBER &&
+            dbr_access_check_kept(before, core->access, &watch->caller.peer,
+                                  DBR_RIGHT_READ, dbr_bytes_str(watch->ns), &why) != 0 &&
+            dbr_core_end_feed(core, watch->feed, DEBROS_EACCES,
+                              debros_detail_reason(&why), why.text)) {
+            dbr_watch_close(core, watch->feed, now);
         }
     }
 }

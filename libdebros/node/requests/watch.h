@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "debros.h"
 
+struct dbr_access;
 struct dbr_core;
 struct dbr_sql_reply;
 struct dbr_operation;
@@ -20,6 +21,9 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
                         const struct dbr_sql_reply *reply, dbr_time now);
 /* Ends all watches, because of a permanent error. */
 void dbr_watches_end(struct dbr_core *core, int status, const char *detail);
+/* Ends the watches of keys that may no longer read, also those that ask nothing now. */
+void dbr_watches_access_changed(struct dbr_core *core, const struct dbr_access *before,
+                                dbr_time now);
 void dbr_watch_close(struct dbr_core *core, debros_feed feed, dbr_time now);
 void dbr_watch_drained(struct dbr_core *core, debros_feed feed, size_t events,
                        size_t size, dbr_time now);

@@ -2,6 +2,7 @@ access_sources = files(
   'access.c',
   'http_token.c',
   'limits.c',
+  'losses.c',
   'pools.c',
   'roles.c',
 )

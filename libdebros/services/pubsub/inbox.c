@@ -48,7 +48,9 @@ void dbr_inbox_take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *
     {
         struct dbr_pubsub_pending *waiter =
             DBR_LIST_ENTRY(item, struct dbr_pubsub_pending, node);
-        if (waiter->id == id && is_asked(waiter)) {
+        /* All namespaces have the same reply topics, but not the same publishers. */
+        if (waiter->id == id && is_asked(waiter) &&
+            dbr_bytes_equal(dbr_bytes_str(waiter->ns), message->ns)) {
             struct dbr_event *reply =
                 dbr_pubsub_event_make(pubsub, DEBROS_EVENT_MESSAGE, message);
             const struct dbr_pubsub_event event = {.type = DBR_PUBSUB_DONE,

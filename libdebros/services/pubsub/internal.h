@@ -223,6 +223,7 @@ struct dbr_pubsub_pending {
     uint32_t subscribers;
     uint32_t peers;
     char ns[DBR_NAMESPACE_MAX + 1]; /* LISTED, PARKED */
+    struct dbr_peer_id key;         /* the author of `posts`; none: this node */
     bool is_ask;                    /* REQUESTING, PUBLISHED, REQUESTED */
     const debros_post *posts;       /* REQUESTING, PARKED; borrowed */
     size_t n_posts;
@@ -264,6 +265,9 @@ struct dbr_pubsub {
     uint64_t number;
     uint64_t last_ms; /* time of the last one; it never decreases */
     struct dbr_sequences own;
+    /* Of the other keys that it publishes for: `turn` is the session, and `place` the
+     * last number. */
+    struct dbr_sequences authors;
     struct dbr_list unsent; /* messages that were not sent to the server yet, */
     struct dbr_list sent;   /* and those that were sent on the present stream and have no
                                ACK */
@@ -318,6 +322,9 @@ bool dbr_held_add(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
  * the member has no room for the subscription with this id. */
 void dbr_refusal_of_interests(struct dbr_pubsub *pubsub,
                               const struct dbr_pubsub_frame *frame, dbr_time now);
+void dbr_refusal_of_subscription(struct dbr_pubsub *pubsub,
+                                 const struct dbr_subscription *subscription,
+                                 const debros_detail *why, dbr_time now);
 void dbr_refusal_of_sync(struct dbr_pubsub *pubsub, uint64_t sync, int status,
                          dbr_time now);
 

@@ -11,6 +11,7 @@ pubsub_sources = files(
   'incarnations.c',
   'input.c',
   'interest.c',
+  'keys.c',
   'message.c',
   'message_pb.c',
   'missing.c',

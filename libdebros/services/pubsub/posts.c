@@ -3,28 +3,58 @@
 #include "pubsub/internal.h"
 #include "pubsub/uplink.h"
 
-/* When the table of topics is full, a new session begins. */
-static int number(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message)
+/* Each key has its own session and numbers, as it has in a client. */
+static int take_session(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
+                        const struct dbr_peer_id *key, uint64_t **counter)
 {
-    if (dbr_sequences_is_full(&pubsub->own) &&
-        dbr_sequences_find(&pubsub->own, pubsub->session, message->ns, message->topic) ==
+    if (dbr_peer_id_is_none(key)) {
+        message->author = pubsub->config.self;
+        message->session = pubsub->session;
+        *counter = &pubsub->number;
+        return 0;
+    }
+    struct dbr_sequence *author = dbr_sequences_take(
+        &pubsub->authors, 0, dbr_bytes("", 0), dbr_bytes(key->bytes, key->len));
+    if (author == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    if (author->place == 0) {
+        author->turn = dbr_rng_u64(pubsub->rng);
+    }
+    message->author = *key;
+    message->session = author->turn;
+    *counter = &author->place;
+    return 0;
+}
+
+/* When the table of topics is full, new sessions begin. */
+static int number(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
+                  const struct dbr_peer_id *key)
+{
+    uint64_t *counter = NULL;
+    int err = take_session(pubsub, message, key, &counter);
+    if (err == 0 && dbr_sequences_is_full(&pubsub->own) &&
+        dbr_sequences_find(&pubsub->own, message->session, message->ns, message->topic) ==
             NULL) {
         dbr_sequences_finish(&pubsub->own);
+        dbr_sequences_finish(&pubsub->authors);
         pubsub->session = dbr_rng_u64(pubsub->rng);
         pubsub->number = 0;
+        err = take_session(pubsub, message, key, &counter);
     }
-    struct dbr_sequence *last =
-        dbr_sequences_take(&pubsub->own, pubsub->session, message->ns, message->topic);
+    struct dbr_sequence *last = err != 0
+                                    ? NULL
+                                    : dbr_sequences_take(&pubsub->own, message->session,
+                                                         message->ns, message->topic);
     if (last == NULL) {
         return DEBROS_ENOMEM;
     }
     uint64_t wall_ms = pubsub->wall_ms > 0 ? (uint64_t)pubsub->wall_ms : 0;
     pubsub->last_ms = wall_ms > pubsub->last_ms ? wall_ms : pubsub->last_ms;
-    message->session = pubsub->session;
-    message->number = last->number = ++pubsub->number;
+    message->number = last->number = ++*counter;
     message->place = ++last->place;
     message->time_ms = last->time_ms = pubsub->last_ms;
-    message->author = last->author = pubsub->config.self;
+    last->author = message->author;
     return 0;
 }
 
@@ -127,7 +157,7 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
             headers[message.n_headers++].value = dbr_bytes_str(reply_to);
         }
         message.has_next = i + 1 < waiter->n_posts;
-        err = number(pubsub, &message);
+        err = number(pubsub, &message, &waiter->key);
         err = err != 0 ? err : dbr_publish_accept(pubsub, &message, waiter, now);
     }
     if (err != 0) {

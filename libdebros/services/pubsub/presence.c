@@ -219,13 +219,15 @@ void dbr_presence_begin(struct dbr_pubsub *pubsub, struct dbr_subscription *subs
         }
     }
     if (wish->member != NULL) {
+        bool is_own = dbr_peer_id_is_none(&wish->key);
         const struct dbr_pubsub_frame frame = {.id = subscription->feed,
                                                .boot = pubsub->boot,
                                                .ns = pattern->ns,
                                                .pattern = pattern->pattern,
                                                .member = dbr_bytes_str(wish->member),
                                                .meta = wish->meta,
-                                               .peer = pubsub->config.self};
+                                               .peer = is_own ? pubsub->config.self
+                                                              : wish->key};
         enter(pubsub, &frame, 0, true, now);
     }
 }

@@ -75,7 +75,8 @@ void dbr_publish_unpark(struct dbr_pubsub *pubsub, dbr_time now)
     dbr_pubsub_pending_look(pubsub, now);
 }
 
-int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token, const char *ns_text,
+int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token,
+                       const struct dbr_peer_id *key, const char *ns_text,
                        const debros_post *posts, size_t n_posts, const char **why,
                        dbr_time now)
 {
@@ -91,6 +92,9 @@ int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token, const char *ns
         return DEBROS_ENOMEM;
     }
     waiter->token = token;
+    if (key != NULL) {
+        waiter->key = *key;
+    }
     waiter->posts = posts;
     waiter->n_posts = n_posts;
     memcpy(waiter->ns, ns.data, ns.len);

@@ -39,6 +39,7 @@ int dbr_pubsub_create(struct dbr_pubsub **out, const struct dbr_pubsub_config *c
         (struct dbr_pool){.kind = DBR_POOL_PRESENCE, .size = DBR_PRESENCE_MAX};
     dbr_sequences_init(&pubsub->seen, config->limits.sequences);
     dbr_sequences_init(&pubsub->own, config->limits.sequences);
+    dbr_sequences_init(&pubsub->authors, config->limits.sequences);
     dbr_recent_init(&pubsub->recent, config->limits.recent);
     dbr_list_init(&pubsub->unsent);
     dbr_list_init(&pubsub->sent);
@@ -99,6 +100,7 @@ void dbr_pubsub_destroy(struct dbr_pubsub *pubsub)
     dbr_pool_finish(&pubsub->presence);
     dbr_sequences_finish(&pubsub->seen);
     dbr_sequences_finish(&pubsub->own);
+    dbr_sequences_finish(&pubsub->authors);
     dbr_recent_finish(&pubsub->recent);
     dbr_buf_finish(&pubsub->batch);
     dbr_free(pubsub);

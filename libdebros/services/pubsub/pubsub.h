@@ -147,24 +147,28 @@ struct dbr_pubsub_wish {
     bool presence;      /* report who else subscribes */
     const char *member; /* this subscriber's name; NULL: it does not announce itself */
     debros_bytes meta;
+    struct dbr_peer_id key; /* for which a member subscribes; none: for itself */
     bool is_inbox; /* the machine's own subscription for replies */
 };
 
 /* Each function returns 0, and DONE follows with `token`; or it returns an error, and
- * `why` explains it. `posts` are borrowed until DONE. */
+ * `why` explains it. `posts` are borrowed until DONE. A member can publish for another
+ * `key`, whose rights the caller has checked; NULL or none: for itself. */
 int dbr_pubsub_subscribe(struct dbr_pubsub *pubsub, uint64_t token, debros_feed feed,
                          const char *ns, const char *pattern,
                          const struct dbr_pubsub_wish *wish, const char **why,
                          dbr_time now);
-int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
+int dbr_pubsub_publish(struct dbr_pubsub *pubsub, uint64_t token,
+                       const struct dbr_peer_id *key, const char *ns,
                        const debros_post *posts, size_t n_posts, const char **why,
                        dbr_time now);
 int dbr_pubsub_topics(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
                       const char **why, dbr_time now);
 /* Sends a request. DONE brings the first reply as `event`. ENOTFOUND: nobody subscribes
  * to the topic. */
-int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token, const char *ns,
-                   const debros_post *post, const char **why, dbr_time now);
+int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token,
+                   const struct dbr_peer_id *key, const char *ns, const debros_post *post,
+                   const char **why, dbr_time now);
 /* On a member: publishes at once, without DONE. It does not wait for a full subscription.
  * Returns the errors of dbr_pubsub_publish(). */
 int dbr_pubsub_inject(struct dbr_pubsub *pubsub, const char *ns, const debros_post *post,
@@ -182,6 +186,16 @@ void dbr_pubsub_drained(struct dbr_pubsub *pubsub, debros_feed feed, size_t even
  * end. */
 void dbr_pubsub_give_up(struct dbr_pubsub *pubsub, int status, const char *why,
                         dbr_time now);
+/* Asks `check` whether `key` may have this subscription. */
+int dbr_pubsub_check_interest(const struct dbr_pubsub *pubsub,
+                              const struct dbr_peer_id *key,
+                              const struct dbr_interest *interest, debros_detail *why);
+/* Ends what the application does for keys that have lost the right to it. */
+void dbr_pubsub_access_changed(struct dbr_pubsub *pubsub, const struct dbr_access *before,
+                               dbr_time now);
+/* Whether the application may have one more subscription for `key`. */
+bool dbr_pubsub_key_has_share(const struct dbr_pubsub *pubsub,
+                              const struct dbr_peer_id *key);
 /* Sets the Unix time for published messages. */
 void dbr_pubsub_wall(struct dbr_pubsub *pubsub, int64_t wall_ms);
 

@@ -1,5 +1,5 @@
-/* On a client: its member has refused subscriptions. They end, and so do the requests
- * that need them. */
+/* Subscriptions that are refused: by the member of this client, or because a key has lost
+ * its right. They end, and so do the requests that need them. */
 #include "pubsub/internal.h"
 
 /* Ends the requests that need the subscription. False: there was none. */
@@ -28,7 +28,8 @@ static bool end_requests(struct dbr_pubsub *pubsub,
 }
 
 /* False: out of memory. */
-static bool close_feed(struct dbr_pubsub *pubsub, debros_feed feed, debros_bytes refusal)
+static bool close_feed(struct dbr_pubsub *pubsub, debros_feed feed, int reason,
+                       debros_bytes refusal)
 {
     struct dbr_event *event =
         dbr_event_create(DEBROS_EVENT_CLOSED, feed, refusal.len + 1);
@@ -39,7 +40,7 @@ static bool close_feed(struct dbr_pubsub *pubsub, debros_feed feed, debros_bytes
     }
     uint8_t *to = (uint8_t *)event->data;
     event->event.status = DEBROS_EACCES;
-    event->event.reason = DEBROS_REASON_MISSING_ROLE;
+    event->event.reason = reason;
     event->event.detail = dbr_pubsub_copy_text(&to, refusal);
     return true;
 }
@@ -57,7 +58,8 @@ void dbr_refusal_of_interests(struct dbr_pubsub *pubsub,
                 DBR_LIST_ENTRY(pattern->users.next, struct dbr_subscription, node);
             if (!end_requests(pubsub, subscription, frame->refusal) &&
                 !subscription->wish.is_inbox &&
-                !close_feed(pubsub, subscription->feed, frame->refusal)) {
+                !close_feed(pubsub, subscription->feed, DEBROS_REASON_MISSING_ROLE,
+                            frame->refusal)) {
                 dbr_pubsub_streams_end(pubsub, now); /* it will be refused again */
                 return;
             }
@@ -65,6 +67,18 @@ void dbr_refusal_of_interests(struct dbr_pubsub *pubsub,
         }
     }
     dbr_publish_unpark(pubsub, now);
+}
+
+/* Without memory the feed gets no last event, but it gets no more messages either. */
+void dbr_refusal_of_subscription(struct dbr_pubsub *pubsub,
+                                 const struct dbr_subscription *subscription,
+                                 const debros_detail *why, dbr_time now)
+{
+    debros_bytes text = dbr_bytes_str(why->text);
+    if (!end_requests(pubsub, subscription, text)) {
+        (void)close_feed(pubsub, subscription->feed, debros_detail_reason(why), text);
+    }
+    dbr_subscription_end(pubsub, subscription->feed, now);
 }
 
 void dbr_refusal_of_sync(struct dbr_pubsub *pubsub, uint64_t sync, int status,

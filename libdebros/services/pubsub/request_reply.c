@@ -17,7 +17,8 @@ static int listen(struct dbr_pubsub *pubsub, debros_bytes ns, dbr_time now)
                                 &wish, now);
 }
 
-int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token, const char *ns_text,
+int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token,
+                   const struct dbr_peer_id *key, const char *ns_text,
                    const debros_post *post, const char **why, dbr_time now)
 {
     debros_bytes ns = dbr_bytes_str(ns_text);
@@ -33,6 +34,9 @@ int dbr_pubsub_ask(struct dbr_pubsub *pubsub, uint64_t token, const char *ns_tex
         return err != 0 ? err : DEBROS_ENOMEM;
     }
     waiter->token = token;
+    if (key != NULL) {
+        waiter->key = *key;
+    }
     waiter->id = token;
     waiter->is_ask = true;
     dbr_pubsub_pending_await(pubsub, waiter, now);

@@ -12,14 +12,14 @@ static int check(const struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream
 }
 
 /* Only a pattern that begins like a reply topic can match one (topic.h). */
-static enum dbr_pubsub_action action_of(const struct dbr_pubsub_stream *link,
+static enum dbr_pubsub_action action_of(const struct dbr_peer_id *key,
                                         debros_bytes pattern)
 {
     char own[DBR_INBOX_PREFIX_SIZE];
     if (!dbr_topic_is_inbox(pattern)) {
         return DBR_PUBSUB_TO_SUBSCRIBE;
     }
-    size_t len = strlen(dbr_inbox_prefix(own, &link->peer));
+    size_t len = strlen(dbr_inbox_prefix(own, key));
     return pattern.len >= len && memcmp(pattern.data, own, len) == 0
                ? DBR_PUBSUB_TO_ASK
                : DBR_PUBSUB_TO_READ_REPLIES;
@@ -41,15 +41,18 @@ static int check_tail(const struct dbr_pubsub *pubsub,
     return err;
 }
 
-static int check_interest(const struct dbr_pubsub *pubsub,
-                          const struct dbr_pubsub_stream *link,
-                          const struct dbr_interest *interest, debros_detail *why)
+int dbr_pubsub_check_interest(const struct dbr_pubsub *pubsub,
+                              const struct dbr_peer_id *key,
+                              const struct dbr_interest *interest, debros_detail *why)
 {
+    const struct dbr_pubsub_config *config = &pubsub->config;
     int err = interest->group.len > 0
-                  ? check(pubsub, link, DBR_PUBSUB_TO_JOIN_GROUP, interest->ns, why)
+                  ? config->check(config->wire.user, key, DBR_PUBSUB_TO_JOIN_GROUP,
+                                  interest->ns, why)
                   : 0;
     if (err == 0) {
-        err = check(pubsub, link, action_of(link, interest->pattern), interest->ns, why);
+        err = config->check(config->wire.user, key, action_of(key, interest->pattern),
+                            interest->ns, why);
     }
     return err;
 }
@@ -68,7 +71,8 @@ static int check_frame(const struct dbr_pubsub *pubsub,
     case DBR_PUBSUB_REPLAY: /* without a pattern it is for the accepted subscriptions */
         return frame->pattern.len == 0
                    ? 0
-                   : check(pubsub, link, action_of(link, frame->pattern), frame->ns, why);
+                   : check(pubsub, link, action_of(&link->peer, frame->pattern),
+                           frame->ns, why);
     case DBR_PUBSUB_REPLAYED:
         return check_tail(pubsub, link, frame->inner, why);
     case DBR_PUBSUB_HELLO:
@@ -148,7 +152,7 @@ bool dbr_rights_allow_interest(struct dbr_pubsub *pubsub, struct dbr_pubsub_stre
     if (!dbr_rights_are_checked(pubsub, link)) {
         return true;
     }
-    int err = check_interest(pubsub, link, interest, &why);
+    int err = dbr_pubsub_check_interest(pubsub, &link->peer, interest, &why);
     if (err != 0 && can_tell(pubsub, link, err, &why, now)) {
         const struct dbr_pubsub_frame answer = {.type = DBR_PUBSUB_INTEREST,
                                                 .interests = interest,
@@ -167,7 +171,9 @@ bool dbr_rights_would_refuse(const struct dbr_pubsub *pubsub,
     int err = check_frame(pubsub, link, frame, &why);
     for (size_t i = 0; err == 0 && i < frame->n_interests; i++) {
         const struct dbr_interest *interest = &frame->interests[i];
-        err = interest->over ? 0 : check_interest(pubsub, link, interest, &why);
+        err = interest->over
+                  ? 0
+                  : dbr_pubsub_check_interest(pubsub, &link->peer, interest, &why);
     }
     return err == DEBROS_EACCES || err == DEBROS_EAGAIN;
 }

@@ -99,7 +99,7 @@ void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream
 
 void dbr_tail_plan(struct dbr_pubsub *pubsub, dbr_time now)
 {
-    if (pubsub->n_past > 0 && pubsub->number > 0) {
+    if (pubsub->n_past > 0 && pubsub->own.all != NULL) {
         pubsub->tail_at = dbr_time_add(now, CLIENT_AFTER_MS);
     }
 }

@@ -11,7 +11,6 @@
 #include "sql/upstream.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
-#define MAX_TIMEOUT_MS     600000
 #define QUOTA_ATTEMPTS     20u
 /* For the decoded form of one frame: 145 bytes for each parameter. A NULL has 2 on its
  * way, so that DBR_SQL_MAX_ENTRY holds two million. */
@@ -63,8 +62,12 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     int err = 0;
     /* A member without a vote may route to an old member, which would lose the caller. */
     bool is_tenant = p->transaction.caller.kind == DBR_CALLER_TENANT;
-    if ((p->from_client || is_tenant) && !sql->votes) {
+    if ((p->from_client || is_tenant) && !sql->votes && !p->is_local) {
         redirect(sql, p, now);
+        return;
+    }
+    if (is_tenant && !sql->votes && !sql->route_votes) {
+        p->retry_at = now + sql->config.limits.retry_ms;
         return;
     }
     if (!has_attempts(sql, p)) {
@@ -223,8 +226,9 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         return;
     }
     uint32_t timeout = frame->timeout_ms != 0 ? frame->timeout_ms : DEFAULT_TIMEOUT_MS;
-    if (timeout > MAX_TIMEOUT_MS && (is_query || caller.kind == DBR_CALLER_TENANT)) {
-        timeout = MAX_TIMEOUT_MS;
+    if (timeout > DBR_SQL_MAX_TIMEOUT_MS &&
+        (is_query || caller.kind == DBR_CALLER_TENANT)) {
+        timeout = DBR_SQL_MAX_TIMEOUT_MS;
     }
     dbr_time deadline =
         timeout == DEBROS_NO_DEADLINE ? DBR_TIME_NEVER : dbr_time_to_answer(now, timeout);

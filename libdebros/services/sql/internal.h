@@ -76,6 +76,8 @@ struct dbr_sql_clock {
     dbr_time retry_at;    /* the next one, not before */
 };
 
+#define DBR_SQL_MAX_TIMEOUT_MS 600000u /* of a read of a peer, and of a tenant's write */
+
 struct dbr_sql {
     struct dbr_sql_config config;
     uint8_t client[DBR_SQL_CLIENT_SIZE];
@@ -90,6 +92,7 @@ struct dbr_sql {
     struct dbr_peer_id route_peer;
     bool has_replica;
     bool votes;
+    bool route_votes;
     int short_of;
     uint32_t reachable; /* voters, of so many: */
     uint32_t voters;

@@ -20,7 +20,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
     struct dbr_buf frame = {0};
     uint32_t left = dbr_deadline_left(p->deadline, now);
     struct dbr_sql_transaction t = p->transaction;
-    if (p->is_local) {
+    if (p->is_local && t.caller.kind == DBR_CALLER_MEMBER) {
         t.caller = (struct dbr_caller){0}; /* the connection names it */
     }
     if (p->is_query) {

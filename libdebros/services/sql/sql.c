@@ -1,6 +1,7 @@
 #include "sql/sql.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "command/token.h"
 #include "sql/internal.h"
 #include "sql/abandon.h"
@@ -170,6 +171,22 @@ static bool refuse(struct dbr_sql *sql, struct dbr_pending *p, bool may_be_inter
     return refuse_names(sql, p, now) || !dbr_sql_take_share(sql, p, now);
 }
 
+/* The application can act for a key. Its request is then like that of a client. */
+static void make_local(struct dbr_sql *sql, struct dbr_pending *p, uint64_t token,
+                       const struct dbr_caller *caller, dbr_time now)
+{
+    p->is_local = true;
+    p->token = token;
+    if (caller->kind == DBR_CALLER_MEMBER) {
+        return;
+    }
+    p->transaction.caller = *caller;
+    if (p->is_query || caller->kind == DBR_CALLER_TENANT) {
+        p->deadline = dbr_time_min(p->deadline, now + DBR_SQL_MAX_TIMEOUT_MS);
+        dbr_sql_note_deadline(sql, p);
+    }
+}
+
 static int submit(struct dbr_sql *sql, uint64_t token,
                   struct dbr_sql_transaction transaction, bool internal,
                   dbr_time deadline, dbr_time now)
@@ -182,8 +199,7 @@ static int submit(struct dbr_sql *sql, uint64_t token,
     if (p == NULL) {
         return DEBROS_EBUSY;
     }
-    p->is_local = true;
-    p->token = token;
+    make_local(sql, p, token, &transaction.caller, now);
     p->internal = internal;
     dbr_list_push_back(&sql->own, &p->own);
     if (!refuse(sql, p, internal, now) && !fits) {
@@ -206,27 +222,25 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
     return submit(sql, token, transaction, origin != DBR_SQL_OF_USER, deadline, now);
 }
 
-int dbr_sql_exec_step(struct dbr_sql *sql, uint64_t token, const char *ns,
-                      const debros_statement *statements, size_t n_statements,
-                      enum dbr_lease_wish lease, dbr_time deadline, dbr_time now)
+int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
+                     const struct dbr_sql_transaction *transaction, dbr_time deadline,
+                     dbr_time now)
 {
-    struct dbr_sql_transaction transaction = {.ns = ns,
-                                              .statements = statements,
-                                              .n_statements = n_statements,
-                                              .for_user = true,
-                                              .lease = lease};
-    return submit(sql, token, transaction, false, deadline, now);
+    struct dbr_sql_transaction of_user = *transaction;
+    dbr_assert(!dbr_peer_id_is_none(&transaction->caller.peer));
+    of_user.for_user = true;
+    return submit(sql, token, of_user, false, deadline, now);
 }
 
 int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
                   bool internal, dbr_time deadline, dbr_time now)
 {
+    dbr_assert(internal || !dbr_peer_id_is_none(&read->caller.peer));
     struct dbr_pending *p = dbr_sql_admit_read(sql, read, deadline);
     if (p == NULL) {
         return DEBROS_EBUSY;
     }
-    p->is_local = true;
-    p->token = token;
+    make_local(sql, p, token, &read->caller, now);
     p->internal = internal;
     p->may_be_near = read->may_be_near && sql->config.consensus == NULL;
     refuse(sql, p, internal, now);
@@ -240,8 +254,7 @@ int dbr_sql_query_at(struct dbr_sql *sql, uint64_t token, const struct dbr_peer_
     if (p == NULL) {
         return DEBROS_EBUSY;
     }
-    p->is_local = true;
-    p->token = token;
+    make_local(sql, p, token, &read->caller, now);
     p->only = *peer;
     refuse(sql, p, false, now);
     return 0;
@@ -331,6 +344,11 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
 {
     sql->has_replica = has_replica;
     sql->votes = votes;
+}
+
+void dbr_sql_set_route_votes(struct dbr_sql *sql, bool votes)
+{
+    sql->route_votes = votes;
 }
 
 bool dbr_sql_has_replica(const struct dbr_sql *sql)

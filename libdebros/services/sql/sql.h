@@ -80,6 +80,8 @@ bool dbr_sql_wants_near(const struct dbr_sql *sql); /* there was such a read */
 /* Whether local reads are possible: this node holds the databases; and whether it votes.
  */
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
+/* Whether the peer of the route is known to be a voter. */
+void dbr_sql_set_route_votes(struct dbr_sql *sql, bool votes);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
@@ -127,11 +129,13 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                  const debros_statement *statements, size_t n_statements,
                  const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
                  dbr_time now);
-/* The same for a step TRY or COMMIT of an interactive transaction (tx.h). */
-int dbr_sql_exec_step(struct dbr_sql *sql, uint64_t token, const char *ns,
-                      const debros_statement *statements, size_t n_statements,
-                      enum dbr_lease_wish lease, dbr_time deadline, dbr_time now);
-/* `internal` ones may name _system. The same statuses. */
+/* The same for a request of the application. It names its `caller`: this node, or the key
+ * that a member acts for. It can have a `lease` (tx.h). */
+int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
+                     const struct dbr_sql_transaction *transaction, dbr_time deadline,
+                     dbr_time now);
+/* `internal` ones may name _system, and the others must name their `caller`. The same
+ * statuses. */
 int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
                   bool internal, dbr_time deadline, dbr_time now);
 /* The same for one certain peer, which has answered before (dbr_sql_reply.by): asked once
