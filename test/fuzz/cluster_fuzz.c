@@ -2,6 +2,7 @@
  * and decoded once more. */
 #include "base/alloc.h"
 #include "cluster/invite.h"
+#include "cluster/http_url.h"
 #include "cluster/member_list.h"
 #include "cluster/message.h"
 #include "fuzz.h"
@@ -48,6 +49,10 @@ static void check_members(debros_bytes bytes)
     debros_member *members = NULL;
     size_t n = 0;
     dbr_arena_init(&arena, ARENA_CAP);
+    /* A URL is one line in the table of members. */
+    dbr_assert(dbr_http_url_fault(bytes) != NULL ||
+               (memchr(bytes.data, '\n', bytes.len) == NULL &&
+                memchr(bytes.data, '\0', bytes.len) == NULL));
     if (dbr_member_list_decode(&members, &n, &arena, bytes) == 0) {
         dbr_member_list_encode(&out, members, n);
         dbr_assert(!out.failed);
