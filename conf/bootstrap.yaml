@@ -101,6 +101,10 @@ database:
   # disk, from 32MiB to 1GiB, but at most an eighth of the disk. (default: none)
   disk_reserve: ""
 
+  # If http.listen is not set, the node serves HTTP at this port of 127.0.0.1. If the port
+  # is taken, the node runs without HTTP. From 0 to 65535. (default: none)
+  rqlite_port: ""
+
 discovery:
 
   # Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64
@@ -177,8 +181,36 @@ logging:
 
 http:
 
+  # HOST:PORT at which the node serves HTTP, such as 127.0.0.1:8080. With port 0 the
+  # kernel chooses a port. An address other than loopback needs http.cert_file or
+  # http.plain. If not set: no HTTP. (default: none)
+  listen: ""
+
   # The URL at which this member serves HTTP, such as https://db1.example.org. The list of
   # the members shows it. (default: none)
   advertise: ""
+
+  # The certificate for TLS and its chain, as PEM. SIGHUP reads it again. If not set: no
+  # TLS. (default: none)
+  cert_file: ""
+
+  # The private key of http.cert_file, as PEM. (default: none)
+  key_file: ""
+
+  # If true, an address other than loopback needs no TLS. Use it only behind a proxy that
+  # has TLS: others on the network can read the tokens. (default: false)
+  plain: false
+
+  # A file with the token for requests that have none. Only for an address of loopback. If
+  # not set: such requests get 401. (default: none)
+  default_token_file: ""
+
+  # Origins of the web pages that may call the node, such as https://app.example.org. At
+  # most 64. (default: none)
+  origins: []
+
+  # Maximum number of HTTP connections. They get at most half of the open files of the
+  # process. From 1 to 65536. (default: 1024)
+  max_connections: 1024
 
 # END keys

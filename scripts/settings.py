@@ -28,7 +28,7 @@ UNITS = {
     "bytes": {"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40},
 }
 TEXTS = ("text", "path", "protocol", "word")
-LISTS = ("listen", "advertise", "peers")
+LISTS = ("listen", "advertise", "peers", "texts")
 LANGUAGES = ("c", "cpp", "python", "javascript")
 # The types in each of LANGUAGES.
 TYPES = {
@@ -153,7 +153,7 @@ class Table:
         s = replace(s, **getattr(s, language, {}))
         parts = [s.about]
         if s.type in LISTS:
-            parts.append(f"At most {s.max} multiaddrs.")
+            parts.append(f"At most {s.max}{'' if s.type == 'texts' else ' multiaddrs'}.")
         elif s.type in UNITS:
             parts.append(f"From {s.min} to {s.max}." if s.max else f"At least {s.min}.")
         if s.none:

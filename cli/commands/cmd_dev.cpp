@@ -26,9 +26,10 @@ int run_dev(const DevArgs &args)
     if (!wrong.empty()) {
         throw UsageError("--data-dir: " + wrong);
     }
-    client_configuration(args.config, {}); // reports errors once, before any node would
+    // It reports errors once, before any node would.
+    Configuration config = client_configuration(args.config, {});
     Signals signals({SIGINT, SIGTERM, SIGHUP, SIGCHLD});
-    DevCluster cluster(args, signals);
+    DevCluster cluster(args, config, signals);
     try {
         cluster.start();
     } catch (const Interrupted &) {
@@ -38,8 +39,9 @@ int run_dev(const DevArgs &args)
         cluster.stop();
         throw;
     }
-    std::cout << "ready: " << cluster.size() << " nodes answer; try: debros query --node "
-              << cluster.dir(0) << " 'SELECT 1'" << std::endl;
+    std::cout << cluster.http_lines() << "ready: " << cluster.size()
+              << " nodes answer; try: debros query --node " << cluster.dir(0)
+              << " 'SELECT 1'" << std::endl;
     cluster.watch();
     cluster.stop();
     return exit_done;
@@ -64,6 +66,11 @@ void add_commands(Command app)
                 "port of node1; node2 uses the next port, and so on (default: any free "
                 "ports)")
         .type("P");
+    command
+        .option("--http", args->http,
+                "node1 serves HTTP at this address, node2 at the next port, and so on; "
+                "port 0: any free ports")
+        .type("HOST:PORT");
     command
         .option(
             "--config", args->config,

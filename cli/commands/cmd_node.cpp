@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "log.hpp"
+#include "process/node_http.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
 #include "target.hpp"
@@ -27,6 +28,7 @@ namespace
 {
 
 const int stop_timeout_ms = 8000; // less than the 10 s after which `dev` kills a node
+const int http_stop_timeout_ms = 3000; // the first part of this time
 // how often it is checked whether the node has stopped by itself
 const int check_interval_ms = 500;
 
@@ -156,7 +158,7 @@ bool await_members(debros::Node &node, Signals &signals)
 
 // False: the disk has no room for them. The node runs all the same, because only a node
 // that runs can delete data.
-bool write_files(const Args &args, const debros::Node &node)
+bool write_files(const Args &args, const debros::Node &node, const NodeHttp &http)
 {
     std::string lines;
     for (const auto &addr : node.listen_addrs()) {
@@ -165,6 +167,7 @@ bool write_files(const Args &args, const debros::Node &node)
     try {
         // The next run listens at the same addresses, because other nodes know no others.
         keep_file(args.data_dir + "/peer.info", lines);
+        http.write_url();
         write_file(pid_file(args), std::to_string(::getpid()) + "\n");
     } catch (const Failure &failure) {
         if (failure.code() != exit_unavailable) {
@@ -244,17 +247,19 @@ std::unique_ptr<debros::Node> start_or_join(const Args &args, Signals &signals,
     return start_anywhere(member, signals, log);
 }
 
-// SIGHUP means that the log file was moved. Without a log file it ends the node, as when
-// a terminal closes.
-bool reopens(LogWriter &log, int signal)
+// SIGHUP means that the log file was moved, or that the certificate is new. Without both
+// it ends the node, as when a terminal closes. SIGUSR1 never ends it.
+bool reopens(LogWriter &log, NodeHttp &http, int signal)
 {
-    if (signal != SIGHUP || !log.has_file()) {
+    bool has_files = log.has_file() || http.has_certificate();
+    if (signal != SIGUSR1 && (signal != SIGHUP || !has_files)) {
         return false;
     }
     if (!log.reopen()) {
         std::cerr << "debros: node: the log file cannot be opened again: the node still "
                      "uses the old one\n";
     }
+    http.reload();
     return true;
 }
 
@@ -292,9 +297,20 @@ class Thrift
     std::clock_t used_ = std::clock();
 };
 
-int run_node(const Args &args)
+void stop(debros::Node &node, NodeHttp &http, Signals &signals)
 {
-    Signals signals({SIGINT, SIGTERM, SIGHUP});
+    using std::chrono::milliseconds;
+    auto end = std::chrono::steady_clock::now() + milliseconds(stop_timeout_ms);
+    http.stop(http_stop_timeout_ms);
+    auto left = std::chrono::ceil<milliseconds>(end - std::chrono::steady_clock::now());
+    await(node, signals, node.stop(), false, std::max(1, static_cast<int>(left.count())));
+}
+
+int run_node(const Configuration &config)
+{
+    Args args = config.node();
+    need_data_dir(args.data_dir);
+    Signals signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
     Thrift thrift;
     LogWriter log(args.log_file, args.log_json);
     if (args.invite.empty()) {
@@ -302,37 +318,42 @@ int run_node(const Args &args)
     } else {
         make_directory(args.data_dir);
     }
-    auto node = start_or_join(args, signals, log);
-    if (!node) {
+    NodeHttp http(config, wanted_listen(args), log);
+    http.configure(args);
+    auto started = start_or_join(args, signals, log);
+    if (!started) {
         return exit_interrupted;
     }
+    debros::Node &node = http.keep(std::move(started));
     PidFile pid(args);
-    if (await_members(*node, signals)) {
-        bool has_files = write_files(args, *node);
-        auto addrs = node->listen_addrs();
-        std::cout << "ready " << (addrs.empty() ? "" : addrs.front()) << std::endl;
+    if (await_members(node, signals)) {
+        http.start();
+        bool has_files = write_files(args, node, http);
+        auto addrs = node.listen_addrs();
+        std::cout << "ready " + (addrs.empty() ? "" : addrs.front()) + "\n" +
+                         http.announcement()
+                  << std::flush;
         int signal = 0;
-        while (signal == 0 || reopens(log, signal)) {
-            node->check(); // throws an exception when the node has stopped by itself
+        while (signal == 0 || reopens(log, http, signal)) {
+            node.check(); // throws an exception when the node has stopped by itself
             thrift.look();
-            has_files = has_files || write_files(args, *node);
-            signal = signals.next(check_interval_ms);
+            has_files = has_files || write_files(args, node, http);
+            signal = http.serve(signals, check_interval_ms);
         }
     }
-    await(*node, signals, node->stop(), false, stop_timeout_ms);
+    stop(node, http, signals);
     return exit_done;
 }
 
 int run(const Given &command)
 {
     Configuration config = checked_configuration(command.config, "node");
+    check_http(http_settings(config));
     if (command.check_only) {
         std::cout << "the configuration is valid" << std::endl;
         return exit_done;
     }
-    NodeSettings settings = config.node();
-    need_data_dir(settings.data_dir);
-    return run_node(settings);
+    return run_node(config);
 }
 
 } // namespace

@@ -135,9 +135,10 @@ void Configuration::put_list(const Setting &setting, Entry &entry,
              path + "there is no usable address: add one such as /ip4/0.0.0.0/tcp/4001"});
     }
     if (taken.size() > setting.max) {
-        problems_.push_back({entry.place, path + std::to_string(taken.size()) +
-                                              " addresses, at most " +
-                                              std::to_string(setting.max)});
+        problems_.push_back(
+            {entry.place, path + std::to_string(taken.size()) +
+                              (setting.kind == Kind::texts ? " items" : " addresses") +
+                              ", at most " + std::to_string(setting.max)});
     }
     entry.items = std::move(taken);
 }
@@ -151,7 +152,12 @@ void Configuration::put(const Setting &setting, Entry entry,
     } else {
         entry.text = plain_value(setting, entry.text);
         std::string why = value_error(setting, entry.text);
-        if (!why.empty()) {
+        // Earlier versions accepted any value of this key.
+        if (!why.empty() && index_of(setting) == static_cast<size_t>(Key::rqlite_port)) {
+            warnings_.push_back(
+                {entry.place, std::string(setting.path) + ": ignored; " + why});
+            entry.text.clear();
+        } else if (!why.empty()) {
             problems_.push_back({entry.place, std::string(setting.path) + ": " + why});
         }
     }

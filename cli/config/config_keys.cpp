@@ -126,6 +126,10 @@ const Setting working[] = {
      " locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: "
      "5 % of the disk, from 32MiB to 1GiB, but at most an eighth of the disk.",
      Use::works, 1048576, 17592186044416, "disk_reserve", true, false, false},
+    {"database.rqlite_port", Kind::number, "",
+     "If http.listen is not set, the node serves HTTP at this port of 127.0.0.1. If "
+     "the port is taken, the node runs without HTTP. From 0 to 65535.",
+     Use::works, 0, 65535, "rqlite_port", true, false, false},
     {"discovery.bootstrap_peers", Kind::peers, "",
      "Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64 "
      "multiaddrs.",
@@ -213,10 +217,41 @@ const Setting working[] = {
      "--log-file", "FILE",
      "log file (default: stderr); SIGHUP opens it again",
      nullptr, {}},
+    {"http.listen", Kind::text, "",
+     "HOST:PORT at which the node serves HTTP, such as 127.0.0.1:8080. With port 0 "
+     "the kernel chooses a port. An address other than loopback needs http.cert_file"
+     " or http.plain. If not set: no HTTP.",
+     Use::works, 0, 0, "http_listen", true, false, false,
+     "--http", "HOST:PORT",
+     "serve HTTP at this address, such as 127.0.0.1:8080",
+     nullptr, {}},
     {"http.advertise", Kind::text, "",
      "The URL at which this member serves HTTP, such as https://db1.example.org. The"
      " list of the members shows it.",
      Use::works, 0, 0, "http_url", true, false, false},
+    {"http.cert_file", Kind::path, "",
+     "The certificate for TLS and its chain, as PEM. SIGHUP reads it again. If not "
+     "set: no TLS.",
+     Use::works, 0, 0, "http_cert_file", true, false, false},
+    {"http.key_file", Kind::path, "",
+     "The private key of http.cert_file, as PEM.",
+     Use::works, 0, 0, "http_key_file", true, false, false},
+    {"http.plain", Kind::flag, "false",
+     "If true, an address other than loopback needs no TLS. Use it only behind a "
+     "proxy that has TLS: others on the network can read the tokens.",
+     Use::works, 0, 0, "http_plain", true, false, false},
+    {"http.default_token_file", Kind::path, "",
+     "A file with the token for requests that have none. Only for an address of "
+     "loopback. If not set: such requests get 401.",
+     Use::works, 0, 0, "http_default_token_file", true, false, false},
+    {"http.origins", Kind::texts, "",
+     "Origins of the web pages that may call the node, such as "
+     "https://app.example.org. At most 64.",
+     Use::works, 0, 64, "http_origins", true, false, false},
+    {"http.max_connections", Kind::number, "1024",
+     "Maximum number of HTTP connections. They get at most half of the open files of"
+     " the process. From 1 to 65536.",
+     Use::works, 1, 65536, "http_max_connections", true, false, false},
     // END rows
     // clang-format on
 };
@@ -235,14 +270,13 @@ const Other obsolete[] = {
     {"database.replication_factor", own_replicas},
     {"database.shard_count", own_replicas},
     {"database.min_cluster_size", own_replicas},
-    {"database.rqlite_port", one_port},
     {"database.rqlite_raft_port", one_port},
     {"database.rqlite_join_address", explicit_join},
     {"database.cluster_sync_interval", explicit_join},
     {"database.peer_inactivity_limit", explicit_join},
     {"database.ipfs", no_ipfs},
     {"discovery.bootstrap_port", one_port},
-    {"discovery.http_adv_address", one_port},
+    {"discovery.http_adv_address", "http.advertise is the URL for other machines"},
     {"discovery.raft_adv_address", one_port},
     {"discovery.enable_mdns", own_mdns},
     {"discovery.enable_dht", own_dht},
@@ -315,7 +349,7 @@ std::string name_of(const Setting &setting)
 bool is_list(const Setting &setting)
 {
     return setting.kind == Kind::listen || setting.kind == Kind::advertise ||
-           setting.kind == Kind::peers;
+           setting.kind == Kind::peers || setting.kind == Kind::texts;
 }
 
 std::string variable_of(const Setting &setting)

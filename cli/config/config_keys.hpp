@@ -13,17 +13,18 @@ namespace cli
 enum class Kind {
     text,
     path,
-    number, // an integer from min to max
-    bytes, // a number that may have a unit, such as 64MiB
+    number,    // an integer from min to max
+    bytes,     // a number that may have a unit, such as 64MiB
     duration,  // "500ms", "30s"; min and max in ms
     flag,      // true or false
     word,      // one of `words`
-    level, // a log level
-    protocol, // a protocol id
+    level,     // a log level
+    protocol,  // a protocol id
     listen,    // a list of multiaddrs to listen on
     advertise, // a list of multiaddrs that others can connect to
     peers,     // a list of multiaddrs with /p2p/PEER_ID
-    other // only in files of the original program: the value is ignored
+    texts,     // a list of other texts
+    other      // only in files of the original program: the value is ignored
 };
 
 enum class Use {
@@ -76,6 +77,7 @@ enum class Key {
     max_database_size,
     max_retained_log,
     disk_reserve,
+    rqlite_port,
     bootstrap,
     mdns,
     kad_protocol,
@@ -93,9 +95,16 @@ enum class Key {
     slow_request,
     log_format,
     log_file,
+    http_listen,
     http_url,
+    http_cert_file,
+    http_key_file,
+    http_plain,
+    http_default_token_file,
+    http_origins,
+    http_max_connections,
 };
-constexpr std::size_t key_count = 39;
+constexpr std::size_t key_count = 47;
 // END keys
 // clang-format on
 

@@ -2,6 +2,7 @@
 
 #include "errors.hpp"
 #include "files.hpp"
+#include "process/node_http.hpp"
 #include "process/process.hpp"
 
 #include <algorithm>
@@ -41,6 +42,16 @@ bool has_run(const std::string &dir)
     return exists(dir + "/peer.info");
 }
 
+// The cluster expects all nodes that it has.
+size_t count_nodes(const DevArgs &args)
+{
+    size_t n = args.nodes;
+    while (has_run(node_dir(args, n + 1))) {
+        n++;
+    }
+    return n;
+}
+
 ClientSettings probe_settings()
 {
     ClientSettings settings;
@@ -67,21 +78,18 @@ std::string last_line(const std::string &path)
 
 } // namespace
 
-DevCluster::DevCluster(const DevArgs &args, Signals &signals)
-    : args_(args), signals_(signals)
+DevCluster::DevCluster(const DevArgs &args, const Configuration &config, Signals &signals)
+    : args_(args), signals_(signals), members_(count_nodes(args)),
+      http_(args.http, members_.size(), args.data_dir, config)
 {
-    size_t n = args.nodes;
-    while (has_run(node_dir(args, n + 1))) {
-        n++; // the cluster expects all nodes that it has
-    }
+    size_t n = members_.size();
     if (n > args.nodes) {
         std::cerr << "debros: dev: " << args.data_dir << " holds " << n
                   << " nodes: starting all of them\n";
     }
     for (size_t i = 1; i <= n; i++) {
-        members_.emplace_back();
-        members_.back().dir = node_dir(args, i);
-        members_.back().joined = has_run(node_dir(args, i));
+        members_[i - 1].dir = node_dir(args, i);
+        members_[i - 1].joined = has_run(node_dir(args, i));
     }
 }
 
@@ -113,10 +121,11 @@ void DevCluster::launch(Member &member, const std::string &invite)
                                      "logging.output_file=",
                                      "--set",
                                      "discovery.bootstrap_peers="};
-    size_t port = 0; // the port of the last run, or any
-    if (args_.base_port != 0) {
-        port = args_.base_port + static_cast<size_t>(&member - members_.data());
-    }
+    auto index = static_cast<size_t>(&member - members_.data());
+    auto http = http_.node_args(index);
+    args.insert(args.end(), http.begin(), http.end());
+    // 0: the port of the last run, or any
+    size_t port = args_.base_port != 0 ? args_.base_port + index : 0;
     args.insert(args.end(), {"--listen", "/ip4/127.0.0.1/tcp/" + std::to_string(port)});
     if (!args_.config.empty()) {
         args.insert(args.end(), {"--config", args_.config});
@@ -148,6 +157,7 @@ void DevCluster::await_pid(Member &member)
                                                 member.dir + "/node.log");
         }
     }
+    member.url = read_line(url_file(member.dir));
 }
 
 std::vector<std::string> DevCluster::invites(size_t count)
@@ -272,6 +282,57 @@ void DevCluster::await_all()
     }
 }
 
+// False: the operator has taken away the right to do it, or the namespace.
+bool DevCluster::grant_tokens()
+{
+    auto end = Clock::now() + start_timeout;
+    for (;;) {
+        try {
+            Options options;
+            options.node = members_[0].dir;
+            Session session(resolve_target(options), probe_settings());
+            http_.grant(session.node());
+            return true;
+        } catch (const std::exception &problem) {
+            const auto *error = dynamic_cast<const debros::Error *>(&problem);
+            if (is_refusal(problem) || (error && error->err() == DEBROS_ENOTFOUND) ||
+                !exists(members_[0].dir + "/operator.key")) {
+                std::cerr << "debros: dev: warning: the tokens in " << args_.data_dir
+                          << " may have no roles: " << problem.what() << "\n";
+                return false;
+            }
+            if (Clock::now() > end) {
+                throw;
+            }
+        }
+        pause(probe_interval_ms);
+    }
+}
+
+void DevCluster::await_http()
+{
+    auto end = Clock::now() + start_timeout;
+    for (const auto &member : members_) {
+        while (!http_.accepts_tokens(member.url)) {
+            if (Clock::now() > end) {
+                throw Failure(exit_unavailable, member.url +
+                                                    " does not accept the tokens: see " +
+                                                    member.dir + "/node.log");
+            }
+            pause(probe_interval_ms);
+        }
+    }
+}
+
+std::string DevCluster::http_lines() const
+{
+    std::vector<std::string> urls;
+    for (const auto &member : members_) {
+        urls.push_back(member.url);
+    }
+    return http_.announcement(urls);
+}
+
 void DevCluster::start()
 {
     Member &first = members_[0];
@@ -281,6 +342,7 @@ void DevCluster::start()
         config.data_dir = first.dir;
         debros::init(config);
     }
+    http_.keep_tokens();
     first.joined = true;
     for (auto &member : members_) {
         if (member.joined) {
@@ -294,6 +356,9 @@ void DevCluster::start()
     }
     add_members();
     await_all();
+    if (http_.is_on() && grant_tokens()) {
+        await_http();
+    }
 }
 
 // Waits, and checks for nodes that have ended and for a signal to stop.
@@ -328,7 +393,7 @@ bool DevCluster::reap(bool starting)
         std::cerr << "debros: dev: " << text
                   << "; the other nodes continue. Its log: " << member.dir
                   << "/node.log; start it again: debros node --data-dir " << member.dir
-                  << std::endl;
+                  << http_.restart_args(member.url) << std::endl;
     }
     return any;
 }

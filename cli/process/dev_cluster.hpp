@@ -1,5 +1,6 @@
 // The node processes of `debros dev`.
 #pragma once
+#include "process/dev_http.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
 
@@ -18,6 +19,7 @@ struct DevArgs {
     unsigned base_port = 0; // 0: the kernel chooses the ports
     bool open = false;
     std::string config; // the nodes' configuration file; "": none
+    std::string http;   // HOST:PORT of the first node; "": no HTTP
 };
 
 // Thrown by start() when a signal asks to stop.
@@ -27,7 +29,7 @@ struct Interrupted {
 class DevCluster
 {
   public:
-    DevCluster(const DevArgs &args, Signals &signals);
+    DevCluster(const DevArgs &args, const Configuration &config, Signals &signals);
     ~DevCluster(); // kills the processes that stop() has left
 
     // Starts the nodes in DIR, adds missing ones, and waits until all answer. Throws
@@ -46,6 +48,8 @@ class DevCluster
     {
         return members_[i].dir;
     }
+    // The URLs of the nodes and of the console; "" without HTTP.
+    std::string http_lines() const;
 
   private:
     struct Member {
@@ -53,6 +57,7 @@ class DevCluster
         pid_t pid = 0; // 0: not running
         bool joined = false;
         std::unique_ptr<Session> session{};
+        std::string url{};
     };
 
     void add_members();
@@ -61,6 +66,8 @@ class DevCluster
     std::vector<std::string> invites(size_t count);
     bool answers(Member &member, bool &votes);
     void await_all();
+    bool grant_tokens();
+    void await_http();
     void pause(int ms);
     bool reap(bool starting);
     bool running() const;
@@ -68,6 +75,7 @@ class DevCluster
     DevArgs args_;
     Signals &signals_;
     std::vector<Member> members_;
+    DevHttp http_;
 };
 
 } // namespace cli

@@ -370,16 +370,16 @@ static void one_warning_for_each_reason(void **)
         warnings(config).c_str(),
         "f:7: node.listen_addresses: /ip4/0.0.0.0/udp/4001/quic is skipped: QUIC is not "
         "supported yet\nf:3: node.type, node.is_bootstrap: ignored; every node can be a "
-        "bootstrap peer\nf:9: database.rqlite_port, database.rqlite_raft_port: ignored; "
+        "bootstrap peer\nf:10: database.rqlite_raft_port: ignored; "
         "everything uses the listen address\nf:11: database.ipfs: ignored; there is no "
         "IPFS\nf:14: discovery.enable_mdns: ignored; discovery.mdns turns it on\n");
     assert_int_equal(config.node().discovery_interval.count(), 300000);
     assert_int_equal(config.node().listen.size(), 1);
     Configuration flags;
-    flags.assign("database.rqlite_port=1");
+    flags.assign("database.rqlite_raft_port=1");
     flags.assign("discovery.enable_dht=true");
     assert_string_equal(warnings(flags).c_str(),
-                        "--set: database.rqlite_port: ignored; everything uses the "
+                        "--set: database.rqlite_raft_port: ignored; everything uses the "
                         "listen address\n--set: discovery.enable_dht: ignored; every "
                         "node runs the DHT; discovery.kad_protocol is its protocol id\n");
 }
@@ -419,9 +419,9 @@ static void the_original_s_files_load(void **)
         assert_int_equal(node.max_database_size, 1073741824);
         assert_true(warnings(config).find("max_database_size") == std::string::npos);
         assert_true(warnings(config).find("udp/") != std::string::npos);
-        assert_true(warnings(config).find(
-                        "rqlite_port, database.rqlite_raft_port: ignored; everything "
-                        "uses the listen address") != std::string::npos);
+        assert_true(
+            warnings(config).find("database.rqlite_raft_port: ignored; everything "
+                                  "uses the listen address") != std::string::npos);
     }
 }
 
@@ -439,7 +439,7 @@ static void the_shipped_files_hold_every_key(void **)
             std::string fallback = *setting.fallback ? setting.fallback : "none";
             std::string comment = "(default: " + fallback + ")";
             std::string key = "\n  " + name_of(setting) + ":";
-            size_t at = text.find(key);
+            size_t at = text.find(key, text.find("\n" + section_of(setting) + ":\n"));
             if (at == std::string::npos) {
                 fail_msg("%s: %s is not there", name, setting.path);
             }

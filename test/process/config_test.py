@@ -94,7 +94,7 @@ class Check(Case):
         path = self.file("database: {rqlite_port: 5001, rqlite_raft_port: 7001}\n")
         done = run("node", "--config", path, "--check-config")
         self.assertEqual(done.returncode, 0)
-        self.assertEqual(done.stderr, f"debros: node: warning: {path}:1: database.rqlite_port, database.rqlite_raft_port: ignored; everything uses the listen address\n")
+        self.assertEqual(done.stderr, f"debros: node: warning: {path}:1: database.rqlite_raft_port: ignored; everything uses the listen address\n")
 
     def test_files_that_are_none(self):
         self.fails(run("node", "--config", "/nonexistent/x.yaml"), 4,

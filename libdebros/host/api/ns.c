@@ -91,7 +91,7 @@ static int submit(debros_node *node, debros_ns *req, debros_ns_cb cb,
     return call == NULL ? err : dbr_call_submit(node, call);
 }
 
-/* Only the peer id of a token leaves the process. `is_new`: the call returns the token. */
+/* Only the peer id of a token leaves the process. `is_new`: the call made the token. */
 static int submit_token(debros_node *node, debros_ns *req, debros_ns_cb cb,
                         enum dbr_request_type type, const char *token, bool is_new)
 {

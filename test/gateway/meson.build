@@ -1,0 +1,11 @@
+# The HTTP gateway. The tests in Python run real nodes through harness.py.
+if not with_cli
+  subdir_done()
+endif
+gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}
+foreach name : [
+  'program',
+]
+  test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
+    env: gateway_env, suite: 'gateway', timeout: 600)
+endforeach
