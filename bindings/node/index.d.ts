@@ -686,10 +686,12 @@ export class Connection extends Namespace {
   grant(namespace: string, roles: string, peer: string, options?: CallOptions & { note?: string; ttl?: number }): Promise<void>;
   /** Lists the roles of all keys in all namespaces, or those that `peer` has or has given. */
   grants(options?: CallOptions & { peer?: string }): Promise<Grant[]>;
-  /** Takes the roles of a key away. If `peer` is an access code or its id, cancels it. */
+  /** Takes the roles of a key or an HTTP token away. If `peer` is an access code or its id, cancels it. */
   revoke(namespace: string, peer: string, options?: CallOptions): Promise<void>;
   /** Creates a code for connect(), valid for `uses` keys (one) and `ttl` seconds (7 days). */
   accessCode(namespace: string, roles: string, options?: CallOptions & { uses?: number; ttl?: number }): Promise<string>;
+  /** Creates a token for HTTP with these roles, for `ttl` seconds (for ever). The cluster does not store it. */
+  httpToken(namespace: string, roles: string, options?: CallOptions & { note?: string; ttl?: number }): Promise<string>;
   /** Lists the access codes that can still be used; by default those of all namespaces. */
   accessCodes(namespace?: string, options?: CallOptions): Promise<Token[]>;
   /** Lists the running requests and open transactions that this key may see. */
@@ -751,6 +753,8 @@ export type Key = string | Uint8Array;
 export function identity(key: Key): Promise<string>;
 /** Returns the text of a key, which works in the place of its file. It is a secret. */
 export function exportIdentity(key: Key): Promise<string>;
+/** Returns the peer id of the key that an HTTP token stands for. */
+export function httpTokenPeer(token: string): Promise<string>;
 /** Creates a key file, and returns its peer id. ExistsError: the file exists. */
 export function newIdentity(path: string): Promise<string>;
 

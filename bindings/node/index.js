@@ -3,7 +3,7 @@
 const { connect, Connection } = require('./lib/connection');
 const { Dht } = require('./lib/dht');
 const { classes, Reason } = require('./lib/errors');
-const { exportIdentity, identity, newIdentity } = require('./lib/identity');
+const { exportIdentity, httpTokenPeer, identity, newIdentity } = require('./lib/identity');
 const { Kv } = require('./lib/kv');
 const { Lock } = require('./lib/lock');
 const { Namespace, Sealed } = require('./lib/namespace');
@@ -14,6 +14,6 @@ const { Transaction } = require('./lib/transaction');
 
 module.exports = {
   connect, init, startNode, Connection, Dht, Kv, Lock, Namespace, Node, Reason, Sealed,
-  Subscription, Transaction, retryOnConflict, exportIdentity, identity, newIdentity,
+  Subscription, Transaction, retryOnConflict, exportIdentity, httpTokenPeer, identity, newIdentity,
   ...classes,
 };

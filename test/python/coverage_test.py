@@ -34,6 +34,7 @@ HAVE = {
     'ns_undrop': 'Connection.undrop_namespace', 'whoami': 'Connection.whoami',
     'identity_new': 'new_identity', 'identity_export': 'export_identity',
     'hide_secrets': 'hide_secrets',
+    'ns_token': 'Connection.http_token', 'http_token_peer': 'http_token_peer',
     'ns_grant_for': 'Connection.grant', 'ns_grants': 'Connection.grants',
     'ns_codes': 'Connection.access_codes', 'ns_list_dropped': 'Connection.dropped_namespaces',
     'invite_list': 'Connection.invites', 'invite_cancel': 'Connection.cancel_invite',

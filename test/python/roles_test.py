@@ -33,6 +33,15 @@ class Roles(unittest.IsolatedAsyncioTestCase):
         await self.node.revoke('shop', peer)
         self.assertEqual((await self.node.show_namespace('shop')).grants, [])
 
+    async def test_http_token(self):
+        token = await self.node.http_token('shop', 'writer', note='web', ttl=600)
+        [grant] = await self.node.grants(debros.http_token_peer(token))
+        self.assertEqual((grant.roles, grant.note, grant.expires - grant.since),
+                         ('writer', 'web', 600))
+        self.assertRaises(debros.InvalidError, debros.http_token_peer, token[:-1])
+        await self.node.revoke('shop', token)
+        self.assertEqual((await self.node.show_namespace('shop')).grants, [])
+
     async def test_access_code(self):
         code = await self.node.access_code('shop', 'writer', ttl=600)
         self.assertRaises(debros.InvalidError, debros.connect(code).open)

@@ -88,6 +88,10 @@ class Connection extends Namespace {
     return this.#link.request('accessCode', [namespace, roles, uses, ttl], options);
   }
 
+  httpToken(namespace, roles, { note = '', ttl = 0, ...options } = {}) {
+    return this.#link.request('httpToken', [namespace, roles, note, ttl], options);
+  }
+
   accessCodes(namespace = '*', options = undefined) {
     return this.#link.request('accessCodes', [namespace], options);
   }

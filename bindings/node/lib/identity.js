@@ -33,4 +33,7 @@ const exportIdentity = (key) => call('exportIdentity', pathOrText(key));
 /** Creates a key file, and returns its peer id. */
 const newIdentity = (path) => call('newIdentity', path);
 
-module.exports = { exportIdentity, identity, newIdentity, pathOrText };
+/** Returns the peer id of the key that an HTTP token stands for. */
+const httpTokenPeer = (token) => call('httpTokenPeer', token);
+
+module.exports = { exportIdentity, httpTokenPeer, identity, newIdentity, pathOrText };

@@ -59,6 +59,10 @@ inline std::string export_identity(const std::string &path)
 {
     return debros::export_identity(path);
 }
+inline std::string http_token_peer(const std::string &token)
+{
+    return debros::http_token_peer(token);
+}
 inline std::string hide_secrets(const std::string &message)
 {
     return debros::hide_secrets(message);
@@ -561,6 +565,12 @@ class Connection
     {
         return begin(node().access_code(ns, roles, uses, std::chrono::seconds(ttl_s)),
                      ms);
+    }
+    std::uint32_t http_token(std::uint32_t ms, const std::string &ns,
+                             const std::string &roles, const std::string &note,
+                             std::uint32_t ttl_s)
+    {
+        return begin(node().http_token(ns, roles, note, std::chrono::seconds(ttl_s)), ms);
     }
     std::uint32_t access_codes(std::uint32_t ms, const std::string &ns)
     {

@@ -53,7 +53,7 @@ from ._open import (
     recover,
 )
 from ._reply import Reply
-from ._secret import hide_secrets
+from ._secret import hide_secrets, http_token_peer
 from ._values import (
     Backup,
     Bucket,
@@ -182,6 +182,7 @@ __all__ = [
     "connect",
     "export_identity",
     "hide_secrets",
+    "http_token_peer",
     "identity",
     "init",
     "new_identity",

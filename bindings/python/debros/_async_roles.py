@@ -36,7 +36,10 @@ class AsyncRoles:
         return self._native.grants(peer)
 
     def revoke(self, namespace: str, peer: str) -> Reply[None]:
-        """Takes the roles of a key away. If `peer` is an access code or its id, cancels it."""
+        """Takes the roles of a key or an HTTP token away, or cancels an access code.
+
+        `peer` is a peer id, a token, a code, or the id of a code.
+        """
         return self._native.revoke(namespace, peer)
 
     def access_code(
@@ -44,6 +47,15 @@ class AsyncRoles:
     ) -> Reply[str]:
         """Creates a code for connect(), valid for `uses` keys and `ttl` seconds or 7 days."""
         return self._native.access_code(namespace, roles, uses, _round_up(ttl))
+
+    def http_token(
+        self, namespace: str, roles: str, *, note: str = "", ttl: float = 0.0
+    ) -> Reply[str]:
+        """Creates a token for HTTP with these roles, for `ttl` seconds or for ever.
+
+        The cluster does not store the token.
+        """
+        return self._native.http_token(namespace, roles, note, _round_up(ttl))
 
     def access_codes(self, namespace: str = "*") -> Reply[list[Token]]:
         """Lists the access codes that can still be used. "*": those of all namespaces."""

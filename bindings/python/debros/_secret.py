@@ -1,4 +1,4 @@
-"""Secrets as text: join tokens, access codes and keys."""
+"""Secrets as text: join tokens, access codes, keys and HTTP tokens."""
 
 from __future__ import annotations
 
@@ -23,6 +23,11 @@ def _utf8(text: str) -> bytes:
 def hide_secrets(message: str) -> str:
     """Returns a message with "(not shown)" in the place of each secret."""
     return _native.hide_secrets(_utf8(message)).decode(errors="surrogateescape")
+
+
+def http_token_peer(token: str) -> str:
+    """Returns the peer id of the key that an HTTP token stands for."""
+    return _native.http_token_peer(_utf8(token))
 
 
 class Secret(str):

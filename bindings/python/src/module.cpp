@@ -496,6 +496,7 @@ void bind_module(py::module_ &m)
     });
     m.def("new_identity", &debros::new_identity);
     m.def("export_identity", &debros::export_identity);
+    m.def("http_token_peer", &debros::http_token_peer);
     m.def("is_access_code", &debros::is_access_code);
     m.def("is_key_text", &debros::is_key_text);
     m.def("hide_secrets",

@@ -138,6 +138,12 @@ void bind_roles(py::class_<Connection, std::shared_ptr<Connection>> &c)
                                                      std::chrono::seconds(ttl_s)));
         });
     c.def(
+        "http_token",
+        +[](Connection &self, Text ns, Text roles, Text note, std::int64_t ttl_s) {
+            return self.run(self.node()->http_token(name_from(ns), roles, note,
+                                                    std::chrono::seconds(ttl_s)));
+        });
+    c.def(
         "whoami",
         +[](Connection &self) { return self.run(self.node()->whoami(), grants_of); });
     c.def(
