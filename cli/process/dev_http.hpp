@@ -29,8 +29,8 @@ class DevHttp
     std::string restart_args(const std::string &url) const;
     // Gives the tokens their roles. Throws debros::Error.
     void grant(debros::Node &admin) const;
-    // Whether the node accepts the tokens. A node with TLS, or outside of loopback, is not
-    // asked.
+    // Whether the node accepts the tokens. A node with TLS, or outside of loopback, is
+    // not asked.
     bool accepts_tokens(const std::string &url) const;
     // The lines with the URLs.
     std::string announcement(const std::vector<std::string> &urls) const;

@@ -27,7 +27,7 @@ std::string url_file(const std::string &data_dir);
 class NodeHttp
 {
   public:
-    // Takes the port. `listen` has the multiaddrs that the node will take. Throws Failure.
+    // Takes the port. `listen` has the multiaddrs of the node. Throws Failure.
     NodeHttp(const Configuration &config, const std::vector<std::string> &listen,
              LogWriter &log);
     ~NodeHttp();

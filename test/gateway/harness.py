@@ -30,7 +30,8 @@ def _process_harness() -> Any:
 
 
 process = _process_harness()
-Process, run, soak, environment = process.Process, process.run, process.soak, process.environment
+Process, run = process.Process, process.run
+soak, environment = process.soak, process.environment
 
 
 @dataclass
@@ -60,7 +61,7 @@ def connect(url: str, tls: ssl.SSLContext | None = None) -> http.client.HTTPConn
     return http.client.HTTPConnection(parts.netloc, timeout=TIMEOUT)
 
 
-def fetch(
+def fetch(  # noqa: PLR0917
     url: str,
     method: str,
     path: str,
@@ -189,7 +190,7 @@ class GatewayCase(NodeCase):
         return new_token(cls.cluster.dir(1), ns, roles, *flags)
 
     @classmethod
-    def request(
+    def request(  # noqa: PLR0917
         cls,
         method: str,
         path: str,

@@ -21,7 +21,7 @@ class Dev(GatewayCase):
     def grants(self, token: str | None, node: int = 1) -> list[tuple[str, str]]:
         answer = self.request("GET", "/whoami", token=token, node=node)
         self.assertEqual(answer.status, 200, answer.body)
-        return [(grant["namespace"], grant["roles"]) for grant in answer.json["grants"]]
+        return [(grant["ns"], grant["roles"]) for grant in answer.json["grants"]]
 
     def test_a_each_node_takes_both_tokens_when_dev_is_ready(self) -> None:
         for n in self.cluster.numbers():
@@ -36,10 +36,11 @@ class Dev(GatewayCase):
     def test_a_token_works_until_it_is_revoked(self) -> None:
         made = json.loads(self.debros("ns", "token", "default", "reader", "-o", "json"))
         token = made["token"]
-        self.assertEqual(self.request("GET", "/whoami", token=token).json["peer"], made["peer_id"])
+        caller = self.request("GET", "/whoami", token=token).json
+        self.assertEqual(caller["peer"], made["peer_id"])
         self.assertEqual(self.grants(token, 2), [("default", "reader")])
-        said = self.debros("ns", "revoke", "default", token)
-        self.assertEqual(said, f"revoked the roles of {made['peer_id']} for default")
+        said = json.loads(self.debros("ns", "revoke", "default", token, "-o", "json"))
+        self.assertEqual(said, {"namespace": "default", "peer_id": made["peer_id"]})
         until(lambda: self.request("GET", "/whoami", token=token).status == 401)
 
     def test_a_token_has_a_note_and_a_time(self) -> None:
@@ -49,7 +50,7 @@ class Dev(GatewayCase):
         self.assertEqual((grant["roles"], grant["note"]), ("writer", "web"))
         self.assertIsNotNone(grant["expires"])
         for ttl in ("", "0s", "soon"):
-            done = run("ns", "token", "default", "reader", "--ttl", ttl, "--node", self.cluster.dir(1))
+            done = self.cluster.run(1, "ns", "token", "default", "reader", "--ttl", ttl)
             self.fails(done, 2, "--ttl")
 
     def test_no_message_shows_a_token(self) -> None:
@@ -148,7 +149,7 @@ class Single(NodeCase):
 
     def certificate(self) -> ssl.SSLContext:
         """Writes a new one, and returns a client that trusts only this one."""
-        command = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -keyout key -out cert"
+        command = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout key -out cert"
         args = [*command.split(), "-addext", "subjectAltName=IP:127.0.0.1"]
         subprocess.run(args, cwd=self.folder, check=True, capture_output=True)
         return ssl.create_default_context(cafile=f"{self.folder}/cert")

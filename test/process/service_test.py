@@ -20,7 +20,7 @@ def read_unit():
 class Service(FolderCase):
     def commands(self):
         """The words of each ExecStart line, without the program's path."""
-        lines = re.findall(r"(?m)^Exec\w+=(\S+) (.*)$", read_unit())
+        lines = re.findall(r"(?m)^ExecStart\w*=(\S+) (.*)$", read_unit())
         self.assertEqual([path for path, _ in lines], ["/usr/bin/debros"] * len(lines))
         self.assertTrue(lines)
         return [words.split() for _, words in lines]
