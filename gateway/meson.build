@@ -17,9 +17,14 @@ gateway_groups += {'sql': files('sql/errors.cpp', 'sql/session.cpp', 'sql/snapsh
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',
   'hrana/condition.cpp', 'hrana/cursor.cpp', 'hrana/fields.cpp', 'hrana/pipeline.cpp',
   'hrana/plan.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
+gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
+  'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
+  'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
 
 gateway_sources = []
 foreach group, sources : gateway_groups
   gateway_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])
 endforeach
+gateway_sources += configure_file(input: 'openapi.cpp.in', output: 'openapi.cpp',
+  configuration: {'OPENAPI': import('fs').read('openapi.json')})

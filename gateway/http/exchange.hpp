@@ -103,6 +103,8 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     }
     // The name can have any case. Empty after is_gone().
     virtual std::optional<std::string_view> header(const char *name) const = 0;
+    // For a header that is a list: all its lines, with commas between them.
+    virtual std::optional<std::string> list_header(const char *name) const = 0;
 
     // The request has ended, or the client has closed the connection.
     bool is_gone() const

@@ -1,5 +1,7 @@
 #include "gateway/http/request.hpp"
 
+#include "gateway/http/header_text.hpp"
+
 #include <cstring>
 
 namespace gateway
@@ -225,6 +227,26 @@ std::optional<std::string_view> Request::header(const char *name) const
     const char *value =
         is_gone() ? nullptr : MHD_lookup_connection_value(http_, MHD_HEADER_KIND, name);
     return value != nullptr ? std::optional<std::string_view>(value) : std::nullopt;
+}
+
+std::optional<std::string> Request::list_header(const char *name) const
+{
+    struct Search {
+        const char *name;
+        std::optional<std::string> list;
+    } search{name, std::nullopt};
+    auto add = [](void *data, MHD_ValueKind, const char *key, const char *value) {
+        auto &[wanted, list] = *static_cast<Search *>(data);
+        if (is_same_word(key, wanted)) {
+            (list ? list->append(",") : list.emplace())
+                .append(value != nullptr ? value : "");
+        }
+        return MHD_YES;
+    };
+    if (!is_gone()) {
+        MHD_get_connection_values(http_, MHD_HEADER_KIND, add, &search);
+    }
+    return search.list;
 }
 
 void Request::reply(Answer answer)

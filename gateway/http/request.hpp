@@ -42,6 +42,7 @@ class Request final : public Exchange
     void end();
 
     std::optional<std::string_view> header(const char *name) const override;
+    std::optional<std::string> list_header(const char *name) const override;
     void reply(Answer answer) override;
     void wake() override;
     Error hold(std::size_t answer_bytes) override;

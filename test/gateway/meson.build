@@ -4,7 +4,9 @@ if not with_cli
 endif
 gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}
 foreach name : [
+  'admin',
   'program',
+  'rest',
 ]
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)

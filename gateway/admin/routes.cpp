@@ -1,0 +1,228 @@
+#include "gateway/admin/routes.hpp"
+
+#include "gateway/admin/answers.hpp"
+#include "gateway/admin/bodies.hpp"
+#include "gateway/http/parameters.hpp"
+
+namespace gateway::admin
+{
+namespace
+{
+
+template <typename Req> struct Reply {
+    unsigned status;
+    void (*write)(JsonWriter &, const Req &); // NULL: no body
+};
+
+// `input` owns the texts of `req` that are not in the exchange.
+template <typename Req>
+void ask(Exchange &exchange, int (*submit)(debros_node *, Req *, void (*)(Req *, int)),
+         const Req &req, Reply<Req> reply, std::shared_ptr<const void> input = nullptr)
+{
+    exchange.call<Req>(submit, req,
+                       [&exchange, reply, input = std::move(input)](const Req &result,
+                                                                    const Error &error) {
+                           if (error) {
+                               throw Refusal(error);
+                           }
+                           Answer answer;
+                           answer.status = reply.status;
+                           if (reply.write != nullptr) {
+                               JsonWriter json(answer.body);
+                               reply.write(json.begin_object(), result);
+                               json.end_object();
+                           }
+                           exchange.reply(std::move(answer));
+                       });
+}
+
+// It points into the exchange. NULL if the query does not have it.
+const char *text_parameter(const Exchange &exchange, std::string_view name)
+{
+    for (const auto &[key, value] : exchange.target().query) {
+        if (key == name) {
+            refuse_nul(value, "the parameter " + in_quotes(name));
+            if (value.empty()) {
+                throw Refusal(DEBROS_EINVAL,
+                              "the parameter " + in_quotes(name) + " is empty");
+            }
+            return value.c_str();
+        }
+    }
+    return nullptr;
+}
+
+// The library also takes tokens and access codes, but a secret must not be in a URL.
+void check_peer(const Exchange &exchange, const char *peer)
+{
+    debros_node *handle = nullptr;
+    int status = debros_node_as(exchange.context().node, peer, &handle);
+    debros_node_destroy(handle);
+    if (status == DEBROS_EINVAL) {
+        throw Refusal(status, "'peer' must be a peer id, as in the list of the grants, "
+                              "and not " +
+                                  in_quotes(peer));
+    }
+}
+
+void get_status(Exchange &exchange)
+{
+    ask(exchange, debros_status_get, debros_net{}, {200, write_status});
+}
+
+void get_health(Exchange &exchange)
+{
+    ask(exchange, debros_health_get, debros_net{}, {200, write_health});
+}
+
+void get_members(Exchange &exchange)
+{
+    ask(exchange, debros_cluster_members, debros_cluster{}, {200, write_members});
+}
+
+void get_namespaces(Exchange &exchange)
+{
+    ask(exchange, debros_ns_list, debros_net{}, {200, write_namespaces});
+}
+
+void post_namespace(Exchange &exchange)
+{
+    auto name = std::make_shared<std::string>(decode_namespace(exchange.body()));
+    debros_net req{};
+    req.target = name->c_str();
+    auto write = [](JsonWriter &json, const debros_net &done) {
+        json.key("name").text(done.target);
+    };
+    ask(exchange, debros_ns_create, req, {201, write}, name);
+}
+
+void get_namespace(Exchange &exchange)
+{
+    debros_ns req{};
+    req.ns = exchange.ns().c_str();
+    ask(exchange, debros_ns_show, req, {200, write_namespace});
+}
+
+void get_schema(Exchange &exchange)
+{
+    debros_sql req{};
+    req.ns = exchange.ns().c_str();
+    ask(exchange, debros_sql_schema, req, {200, write_schema});
+}
+
+void get_topics(Exchange &exchange)
+{
+    debros_pubsub req{};
+    req.ns = exchange.ns().c_str();
+    ask(exchange, debros_topics, req, {200, write_topics});
+}
+
+void get_grants(Exchange &exchange)
+{
+    allow_parameters(exchange.target(), {"peer"});
+    debros_ns req{};
+    req.peer = text_parameter(exchange, "peer");
+    if (req.peer != nullptr) {
+        check_peer(exchange, req.peer);
+    }
+    ask(exchange, debros_ns_grants, req, {200, write_grants});
+}
+
+debros_ns request_of(const Grant &grant)
+{
+    debros_ns req{};
+    req.ns = grant.ns.c_str();
+    req.peer = grant.peer.empty() ? nullptr : grant.peer.c_str();
+    req.roles = grant.roles.c_str();
+    req.note = grant.note.c_str();
+    req.ttl_s = grant.ttl_s;
+    return req;
+}
+
+void post_grant(Exchange &exchange)
+{
+    auto grant = std::make_shared<Grant>(decode_grant(exchange.body()));
+    check_peer(exchange, grant->peer.c_str());
+    ask(exchange, grant->ttl_s != 0 ? debros_ns_grant_for : debros_ns_grant,
+        request_of(*grant), {204, nullptr}, grant);
+}
+
+void delete_grant(Exchange &exchange)
+{
+    allow_parameters(exchange.target(), {"ns", "peer"});
+    debros_ns req{};
+    req.ns = text_parameter(exchange, "ns");
+    req.peer = text_parameter(exchange, "peer");
+    if (req.ns == nullptr || req.peer == nullptr) {
+        throw Refusal(DEBROS_EINVAL, "the parameter " +
+                                         in_quotes(req.ns == nullptr ? "ns" : "peer") +
+                                         " is missing: use ?ns=NAME&peer=PEER_ID");
+    }
+    check_peer(exchange, req.peer);
+    ask(exchange, debros_ns_revoke, req, {204, nullptr});
+}
+
+void post_token(Exchange &exchange)
+{
+    auto grant = std::make_shared<Grant>(decode_token(exchange.body()));
+    ask(exchange, debros_ns_token, request_of(*grant), {201, write_token}, grant);
+}
+
+// Only /ns/NAME/ in the path leaves out the other namespaces.
+debros_requests listing_of(const Exchange &exchange)
+{
+    debros_requests req{};
+    req.ns = exchange.target().ns.empty() ? nullptr : exchange.ns().c_str();
+    return req;
+}
+
+void get_requests(Exchange &exchange)
+{
+    ask(exchange, debros_requests_list, listing_of(exchange), {200, write_requests});
+}
+
+void get_slow_requests(Exchange &exchange)
+{
+    ask(exchange, debros_requests_slow, listing_of(exchange), {200, write_requests});
+}
+
+void delete_request(Exchange &exchange)
+{
+    refuse_nul(exchange.rest(), "the id of a request");
+    debros_requests req{};
+    req.id = exchange.rest().c_str();
+    ask(exchange, debros_requests_cancel, req, {204, nullptr});
+}
+
+} // namespace
+
+void add_routes(Router &router, Context & /*context*/)
+{
+    auto add = [&](std::string_view method, std::string_view path,
+                   std::function<void(Exchange &)> handle) {
+        router.add({method, path, std::move(handle), true, nullptr});
+    };
+    auto without_query = [](void (*handle)(Exchange &)) {
+        return [handle](Exchange &exchange) {
+            allow_parameters(exchange.target(), {});
+            handle(exchange);
+        };
+    };
+    add("GET", "/admin/status", without_query(get_status));
+    add("GET", "/admin/health", without_query(get_health));
+    add("GET", "/admin/members", without_query(get_members));
+    add("GET", "/admin/namespaces", without_query(get_namespaces));
+    add("POST", "/admin/namespaces", without_query(post_namespace));
+    add("GET", "/admin/namespace", without_query(get_namespace));
+    add("GET", "/admin/schema", without_query(get_schema));
+    add("GET", "/admin/topics", without_query(get_topics));
+    add("GET", "/admin/grants", get_grants);
+    add("POST", "/admin/grants", without_query(post_grant));
+    add("DELETE", "/admin/grants", delete_grant);
+    add("POST", "/admin/tokens", without_query(post_token));
+    add("GET", "/admin/requests", without_query(get_requests));
+    add("GET", "/admin/requests/slow", without_query(get_slow_requests));
+    add("DELETE", "/admin/requests/{id}", without_query(delete_request));
+}
+
+} // namespace gateway::admin

@@ -1,0 +1,18 @@
+// The limits of server-sent events: see docs/reference/limits.md.
+#pragma once
+#include <cstddef>
+
+namespace gateway::rest
+{
+
+constexpr int event_comment_ms = 15000;
+constexpr std::size_t event_part_bytes = 16U << 10U; // and the event that passes it
+constexpr std::size_t event_slice_bytes = 6U << 10U; // of a large value
+constexpr std::size_t topic_queue_bytes = 2U << 20U;
+// A reader is stalled if its socket has taken nothing from one check to the next.
+constexpr int stall_check_ms = 250;
+constexpr std::size_t max_stalled_queues = 16;
+// The ends of the events that all other stalled readers have begun.
+constexpr std::size_t max_stalled_bytes = 32U << 20U;
+
+} // namespace gateway::rest
