@@ -28,3 +28,5 @@ foreach group, sources : gateway_groups
 endforeach
 gateway_sources += configure_file(input: 'openapi.cpp.in', output: 'openapi.cpp',
   configuration: {'OPENAPI': import('fs').read('openapi.json')})
+install_data('openapi.json', '../conf/alerts.yaml', '../conf/grafana.json',
+  install_dir: get_option('datadir') / 'debros')

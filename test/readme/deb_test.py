@@ -29,6 +29,8 @@ def main(source, program):
             unit = file.read()
         for path in re.findall(r'(?:^Exec\w+=| --config )(/\S+)', unit, re.M):
             assert os.path.exists(root + path), f'{path} is not in the package'
+        for name in ('alerts.yaml', 'grafana.json', 'openapi.json'):
+            assert os.path.exists(f'{root}/usr/share/debros/{name}'), f'{name} is not in the package'
         needs = run('dpkg-deb', '-f', package, 'Depends')
         assert 'libsqlite3-0' in needs, needs
         assert 'libraft' not in needs, f'Debian 12 has none that is new enough: {needs}'

@@ -1,0 +1,145 @@
+# Alert rules for Prometheus: see docs/operate/monitor.md. Each cluster is one job, whose
+# name contains "debros". The thresholds for Raft, requests and disks are those of etcd.
+groups:
+  - name: debros
+    rules:
+      - alert: DebrosMemberDown
+        expr: up{job=~".*debros.*"} == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus gets no metrics from {{ $labels.instance }}."
+          action: Check that the node runs, and that the token of Prometheus is valid.
+
+      - alert: DebrosVoterLost
+        expr: debros_voters_reachable < debros_voters
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not reach all voters."
+          action: Run `debros cluster members`. Start the missing member, or replace it.
+
+      - alert: DebrosNoMajority
+        expr: debros_voters_reachable <= debros_voters / 2
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no majority of the voters."
+          action: Start the missing members, or repair the network.
+
+      - alert: DebrosNoLeader
+        expr: debros_raft_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader."
+          action: Run `debros health` on each voter.
+
+      - alert: DebrosFrequentLeaderChanges
+        expr: max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of {{ $labels.job }} has changed four times or more in 15 minutes."
+          action: Look for a slow network, disk or machine.
+
+      - alert: DebrosUnhealthy
+        expr: debros_health_state == 2
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The check {{ $labels.check }} of {{ $labels.instance }} is unhealthy."
+          action: Run `debros health` there. It names the reason.
+
+      # Errors of the caller, such as wrong SQL or a missing key, do not count.
+      - alert: DebrosFailedRequests
+        expr: >-
+          sum by (job, instance, kind) (rate(debros_requests_total{status=~"EBUSY|EINTERNAL|EIO|ENOMEM|ENOSPC|EPROTO|EQUORUM|ETIMEDOUT|EUNREACHABLE"}[5m]))
+          / sum by (job, instance, kind) (rate(debros_requests_total[5m])) > 0.01
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the requests of the kind {{ $labels.kind }} fail at {{ $labels.instance }}."
+          action: Look at the label `status` of debros_requests_total, and at the log.
+
+      - alert: DebrosSlowRequests
+        expr: histogram_quantile(0.99, rate(debros_request_duration_seconds_bucket{kind!~"admin|backup|dht"}[5m])) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of the requests of the kind {{ $labels.kind }} take more than 150 ms at {{ $labels.instance }}."
+          action: Run `debros requests slow`.
+
+      - alert: DebrosSlowNetwork
+        expr: histogram_quantile(0.99, rate(debros_peer_rtt_seconds_bucket[5m])) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of the round trips of {{ $labels.instance }} to other members take more than 150 ms."
+          action: Check the network, and the load of the machines.
+
+      - alert: DebrosSlowApply
+        expr: histogram_quantile(0.99, rate(debros_apply_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of the batches of writes take more than 250 ms at {{ $labels.instance }}."
+          action: Look for large writes with `debros requests slow`, and check the disk.
+
+      - alert: DebrosSlowFlush
+        expr: histogram_quantile(0.99, rate(debros_log_flush_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of the flushes of the log take more than 500 ms at {{ $labels.instance }}."
+          action: Give the node a faster disk, or one that it does not share.
+
+      - alert: DebrosDatabaseNearlyFull
+        expr: max by (job, namespace) (debros_database_size_bytes / debros_database_limit_bytes) > 0.95
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The namespace {{ $labels.namespace }} uses more than 95 % of its limit."
+          action: Delete data, or raise the limit with `debros ns set`.
+
+      - alert: DebrosLowDisk
+        expr: debros_health_state{check="disk_free"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full."
+          action: Make room on the disk, or make it larger.
+
+      - alert: DebrosDiskFillsUp
+        expr: predict_linear(debros_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "At the rate of the last hour, the disk of {{ $labels.instance }} is full in four hours."
+          action: Make room on the disk, or make it larger.
+
+      # For backups that are made once a day or more often.
+      - alert: DebrosOldBackup
+        expr: time() - max by (job, namespace) (debros_backup_timestamp_seconds) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of {{ $labels.namespace }} is more than 26 hours old."
+          action: Run `debros health` on the members that make backups.
+
+      - alert: DebrosLostMessages
+        expr: increase(debros_pubsub_lost_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Messages have not reached a subscriber at {{ $labels.instance }}: {{ $labels.reason }}."
+          action: Look for a slow subscriber, or for a member that was cut off.
+
+      - alert: DebrosHttpErrors
+        expr: >-
+          sum by (job, instance) (rate(debros_http_requests_total{code=~"5.."}[5m]))
+          / sum by (job, instance) (rate(debros_http_requests_total[5m])) > 0.01
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the HTTP requests get a status of 5xx at {{ $labels.instance }}."
+          action: Look at the labels `route` and `code` of debros_http_requests_total.
