@@ -387,7 +387,9 @@ std::string suggest_key(const std::string &path)
         if (setting.use != Use::works) {
             continue;
         }
-        if (name == name_of(setting)) {
+        // node.listen is node.listen_addresses, although there is http.listen.
+        bool is_short = setting.path == path + "_addresses";
+        if (name == name_of(setting) || is_short) {
             return std::string(": did you mean ") + setting.path + "?";
         }
         if (path.substr(0, dot) == section_of(setting)) {
@@ -406,7 +408,8 @@ std::string suggest_key(const std::string &path)
 std::string suggest_section(const std::string &name)
 {
     for (const auto &setting : settings()) {
-        if (setting.use == Use::works && name == name_of(setting)) {
+        if (setting.use == Use::works &&
+            (name == name_of(setting) || name + "_addresses" == name_of(setting))) {
             return std::string(": did you mean ") + setting.path + "?";
         }
     }

@@ -110,7 +110,7 @@ static void size_depth_and_length_are_bounded(void **)
                 "f:2: nested more than 8 levels deep");
     assert_says(repeat("{a: ", 15000),
                 "f:1: a: unknown section; the values are node, database, discovery, "
-                "security, client, logging\nf:1: nested more than 8 levels deep");
+                "security, client, logging, http\nf:1: nested more than 8 levels deep");
     assert_says("node:\n  data_dir: " + std::string(4096, 'x') + "\n",
                 "f:2: node.data_dir: a path of 4096 bytes; at most 4095");
     assert_says("node:\n  " + std::string(65, 'k') + ": 1\n",
@@ -145,9 +145,10 @@ static void a_bomb_of_aliases_is_refused(void **)
         text += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [" + last + "," +
                 last + "]\n";
     }
-    assert_says(text, "f:1: a0: unknown section; the values are node, database, "
-                      "discovery, security, client, logging\nf:1: an anchor or alias "
-                      "(&name, *name) is not allowed: write the value itself");
+    assert_says(text,
+                "f:1: a0: unknown section; the values are node, database, "
+                "discovery, security, client, logging, http\nf:1: an anchor or alias "
+                "(&name, *name) is not allowed: write the value itself");
 }
 
 static void a_layer_names_itself(void **)

@@ -146,7 +146,9 @@ void each_bound_holds_in_each_way(void **)
             bool inside = value >= s.min && value <= s.max;
             std::string unit = s.kind == Kind::duration ? "ms" : "";
             for (const auto &config : in_each_way(s, text_of(value) + unit)) {
-                assert_int_equal(config.problems().size(), inside ? 0 : 1);
+                bool warns = &s == &cli::setting(cli::Key::rqlite_port);
+                assert_int_equal(config.problems().size(), inside || warns ? 0 : 1);
+                assert_int_equal(config.warnings().size(), !inside && warns ? 1 : 0);
             }
             if (library.count(s.name) && text_of(value) != library[s.name]) {
                 assert_int_equal(library_accepts(s.name, value), inside || is_lenient);
