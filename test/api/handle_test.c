@@ -95,16 +95,84 @@ static void a_handle_is_not_its_member(void **state)
                      DEBROS_EACCES);
 }
 
+/* headers/handles_test.py checks that this file has each function that takes a node. */
+#define REFUSE_ALL(type, arguments, ...)                                                 \
+    do {                                                                                 \
+        int (*const calls[])(debros_node *, type *, type##_cb) = {__VA_ARGS__};          \
+        for (size_t i = 0; i < DBR_COUNT(calls); i++) {                                  \
+            type req = arguments;                                                        \
+            if (done(nobody, calls[i](nobody, &req, NULL), &req.base) !=                 \
+                DEBROS_EACCES) {                                                         \
+                fail_msg("call %zu with a " #type " was not refused", i);                \
+            }                                                                            \
+        }                                                                                \
+    } while (0)
+
+static void an_unknown_key_gets_no_data(void **state)
+{
+    (void)state;
+    const debros_statement one = {.sql = "SELECT 1"};
+    const debros_bytes key = {(const uint8_t *)"k", 1};
+    const uint8_t version[12] = {[7] = 1};
+    const debros_kv_op op = {.type = DEBROS_KV_GET, .key = key};
+    const debros_post post = {.topic = "news"};
+    const debros_sql sql = {.statements = &one, .n_statements = 1};
+    const debros_kv kv = {
+        .key = key, .version = {version, sizeof(version)}, .ops = &op, .n_ops = 1};
+    const debros_pubsub pubsub = {.pattern = "news", .posts = &post, .n_posts = 1};
+    REFUSE_ALL(debros_sql, sql, debros_sql_exec, debros_sql_query, debros_sql_run,
+               debros_sql_schema, debros_sql_describe);
+    REFUSE_ALL(debros_stream, {.statement = &one}, debros_sql_stream);
+    REFUSE_ALL(debros_kv, kv, debros_kv_put, debros_kv_create, debros_kv_cas,
+               debros_kv_get, debros_kv_take, debros_kv_delete, debros_kv_exists,
+               debros_kv_list, debros_kv_touch, debros_kv_add, debros_kv_clear,
+               debros_kv_get_many, debros_kv_commit);
+    REFUSE_ALL(debros_watch, {.key = key}, debros_kv_watch);
+    REFUSE_ALL(debros_pubsub, pubsub, debros_subscribe, debros_publish, debros_ask,
+               debros_topics, debros_gossip_peers);
+    debros_sql now = sql;
+    assert_int_equal(done(nobody, debros_sql_exec_now(nobody, &now), &now.base),
+                     DEBROS_EACCES);
+}
+
+static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
+{
+    (void)state;
+    const char *peer = debros_node_peer_id(nobody);
+    const debros_ns ns = {.ns = "default", .peer = peer, .roles = "admin", .ttl_s = 60};
+    REFUSE_ALL(debros_net, {.target = peer}, debros_status_get, debros_health_get,
+               debros_peers, debros_find_peer, debros_connect, debros_disconnect,
+               debros_ping, debros_identify, debros_ns_create, debros_ns_list,
+               debros_invite);
+    REFUSE_ALL(debros_ns, ns, debros_ns_grant, debros_ns_grant_for, debros_ns_revoke,
+               debros_ns_code, debros_ns_token, debros_ns_codes, debros_ns_show,
+               debros_ns_set, debros_ns_drop, debros_ns_undrop, debros_whoami,
+               debros_ns_grants, debros_ns_list_dropped, debros_invite_list,
+               debros_invite_cancel);
+    REFUSE_ALL(debros_requests, {.id = "0123456789abcdef"}, debros_requests_list,
+               debros_requests_slow, debros_requests_cancel);
+    REFUSE_ALL(debros_metrics, {0}, debros_metrics_get);
+    REFUSE_ALL(debros_cluster, {.target = peer}, debros_cluster_members,
+               debros_cluster_remove, debros_cluster_transfer);
+    REFUSE_ALL(debros_dht, {.key = "k"}, debros_dht_put, debros_dht_get,
+               debros_dht_remove, debros_dht_provide, debros_dht_unprovide,
+               debros_dht_providers, debros_dht_table);
+}
+
 static void seals_need_the_private_key(void **state)
 {
     (void)state;
-    debros_sealed sealed = {.seal = "s"};
+    const char *peer = debros_node_peer_id(admin);
+    debros_sealed sealed = {.seal = "s", .peers = &peer, .n_peers = 1};
     debros_kv kv = {.key = {(const uint8_t *)"k", 1}, .seal = "s"};
     debros_watch watch = {.seal = "s"};
     debros_pubsub pubsub = {.pattern = "news", .seal = "s"};
-    assert_int_equal(debros_seal_create(admin, &sealed, NULL), DEBROS_EACCES);
-    assert_int_equal(debros_seal_list(admin, &sealed, NULL), DEBROS_EACCES);
-    assert_int_equal(debros_open(admin, &sealed, NULL), DEBROS_EACCES);
+    int (*const calls[])(debros_node *, debros_sealed *, debros_sealed_cb) = {
+        debros_seal,        debros_open,        debros_seal_create, debros_seal_add,
+        debros_seal_remove, debros_seal_rotate, debros_seal_list,   debros_seal_show};
+    for (size_t i = 0; i < DBR_COUNT(calls); i++) {
+        assert_int_equal(calls[i](admin, &sealed, NULL), DEBROS_EACCES);
+    }
     assert_int_equal(debros_kv_get(admin, &kv, NULL), DEBROS_EACCES);
     assert_int_equal(debros_kv_watch(admin, &watch, NULL), DEBROS_EACCES);
     assert_int_equal(debros_subscribe(admin, &pubsub, NULL), DEBROS_EACCES);
@@ -264,6 +332,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_handle_is_not_its_member),
+        cmocka_unit_test(an_unknown_key_gets_no_data),
+        cmocka_unit_test(an_unknown_key_gets_nothing_about_the_cluster),
         cmocka_unit_test(seals_need_the_private_key),
         cmocka_unit_test(the_check_follows_the_roles),
         cmocka_unit_test(a_read_of_level_none_needs_the_role),

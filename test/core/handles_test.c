@@ -5,6 +5,8 @@
 #include "core/frame.h"
 #include "core/request_kinds.h"
 #include "group/status.h"
+#include "requests/transaction.h"
+#include "requests/tx_steps.h"
 #include "sim/tenant.h"
 
 enum { LEADER, FOLLOWER, LEARNER, PLACES };
@@ -444,6 +446,7 @@ static void without_a_leader_a_known_key_gets_local_answers(void **state)
         }
     }
     struct sim_op *whoami = start(make(node, DBR_REQUEST_WHOAMI, "", ""));
+    struct sim_op *refused = start(make(node, DBR_REQUEST_PUBLISH, "shop", "news"));
     dbr_time began = f.world.now;
     struct sim_op *read = make(node, DBR_REQUEST_QUERY, "shop", READ);
     read->request.level = DEBROS_NONE;
@@ -452,10 +455,26 @@ static void without_a_leader_a_known_key_gets_local_answers(void **state)
     assert_int_equal(run(node, DBR_REQUEST_HEALTH, "", ""), 0);
     assert_int_equal(run(node, DBR_REQUEST_METRICS, "", ""), 0);
     assert_true(f.world.now - began < 1000);
+    assert_int_equal(await(refused), DEBROS_EACCES);
     assert_int_equal(await(whoami), DEBROS_ETIMEDOUT);
     new_key();
     assert_int_equal(run(node, DBR_REQUEST_STATUS, "", ""), DEBROS_EACCES);
     assert_int_equal(run(node, DBR_REQUEST_WHOAMI, "", ""), DEBROS_ETIMEDOUT);
+}
+
+static void the_loss_of_the_leader_gives_no_error(void **state)
+{
+    (void)state;
+    new_key();
+    grant("shop", "writer", 0);
+    sim_crash_node(&f.world, at[LEADER], false);
+    struct sim_op *ops[] = {start(make(at[FOLLOWER], DBR_REQUEST_WHOAMI, "", "")),
+                            start(make(at[LEARNER], DBR_REQUEST_WHOAMI, "", "")),
+                            start(make(at[FOLLOWER], DBR_REQUEST_EXEC, "shop", WRITE))};
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        assert_int_equal(await(ops[i]), 0);
+    }
+    assert_int_equal(run(at[LEARNER], DBR_REQUEST_EXEC, "shop", WRITE), 0);
 }
 
 /* ---- Between keys ------------------------------------------------------------------ */
@@ -532,21 +551,54 @@ static void a_full_subscription_stops_no_other_key(void **state)
     }
 }
 
-static void a_key_gets_half_of_the_transactions(void **state)
+static void a_key_gets_half_of_what_the_member_has(void **state)
 {
     (void)state;
-    int status = 0;
-    int n = -1;
+    static const struct {
+        enum dbr_request_type type;
+        int status;
+        int half;
+    } pools[] = {{DBR_REQUEST_TX_BEGIN, DEBROS_EBUSY, 2048},
+                 {DBR_REQUEST_SUBSCRIBE, DEBROS_ELIMIT, 8192}};
+    for (size_t i = 0; i < DBR_COUNT(pools); i++) {
+        int status = 0;
+        int n = -1;
+        new_key();
+        grant("shop", "reader", 0);
+        for (; status == 0; n++) {
+            status = run(at[LEADER], pools[i].type, "shop", "news");
+        }
+        assert_int_equal(status, pools[i].status);
+        assert_int_equal(reason, DEBROS_REASON_QUOTA);
+        assert_int_equal(n, pools[i].half);
+        key = f.world.nodes[f.client].id;
+        assert_int_equal(run(at[LEADER], pools[i].type, "shop", "news"), 0);
+    }
+}
+
+static int run_large_read(void)
+{
+    static const uint8_t large[100000];
+    assert_int_equal(run(at[LEADER], DBR_REQUEST_TX_BEGIN, "shop", ""), 0);
+    struct sim_op *op = make(at[LEADER], DBR_REQUEST_TX_RUN, "shop", "SELECT length(?)");
+    op->params[0] = dbr_sql_blob(large, sizeof(large));
+    op->statements[0].params = op->params;
+    op->statements[0].n_params = 1;
+    return finish(op);
+}
+
+static void a_key_gets_half_of_the_memory_for_transactions(void **state)
+{
+    (void)state;
     new_key();
     grant("shop", "reader", 0);
-    for (; status == 0; n++) {
-        status = run(at[LEADER], DBR_REQUEST_TX_BEGIN, "shop", "");
-    }
-    assert_int_equal(status, DEBROS_EBUSY);
+    assert_int_equal(run_large_read(), 0);
+    core_of(at[LEADER])->transactions->history.size = DBR_HANDLE_HISTORIES_SIZE / 2;
+    assert_int_equal(run_large_read(), DEBROS_EBUSY);
     assert_int_equal(reason, DEBROS_REASON_QUOTA);
-    assert_int_equal(n, 2048);
+    assert_int_equal(run(at[LEADER], DBR_REQUEST_TX_RUN, "shop", READ), 0);
     key = f.world.nodes[f.client].id;
-    assert_int_equal(run(at[LEADER], DBR_REQUEST_TX_BEGIN, "shop", ""), 0);
+    assert_int_equal(run_large_read(), 0);
 }
 
 int main(void)
@@ -562,10 +614,12 @@ int main(void)
         TEST(all_ends_with_the_role),
         TEST(no_commit_after_a_revocation_that_the_member_does_not_know),
         TEST(without_a_leader_a_known_key_gets_local_answers),
+        TEST(the_loss_of_the_leader_gives_no_error),
         TEST(each_key_is_an_author_with_its_own_numbers),
         TEST(a_reply_comes_only_from_the_same_namespace),
         TEST(a_full_subscription_stops_no_other_key),
-        TEST(a_key_gets_half_of_the_transactions),
+        TEST(a_key_gets_half_of_what_the_member_has),
+        TEST(a_key_gets_half_of_the_memory_for_transactions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

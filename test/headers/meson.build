@@ -9,3 +9,5 @@ test('wrapper_test.cpp', executable('wrapper_test', 'wrapper_test.cpp', cpp_args
     dependencies: dep_debros_cpp), suite: 'headers', timeout: 60)
 test('exports_test', find_program('exports_test.py'), suite: 'headers', timeout: 60,
   args: [libdebros, meson.project_source_root() / 'libdebros/include/debros.h'])
+test('handles_test', find_program('handles_test.py'), suite: 'headers', timeout: 60,
+  args: [meson.project_source_root()])

@@ -72,6 +72,7 @@ WITHOUT = {
     'sql_is_write': 'execute() takes reads and writes',
     'sql_message': 'Error.statement has the number',
     'tx_is_open': 'a call of a transaction that has failed raises an Error',
+    'node_as': 'a matter for the HTTP gateway',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
 

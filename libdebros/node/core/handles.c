@@ -26,8 +26,7 @@ enum rule {
     RULE_NEVER,  /* nobody, so it is refused */
     RULE_REMOTE, /* core/remote_requests.c */
     RULE_SQL,    /* sql/authorize.c, where it runs */
-    RULE_PUBSUB,
-    RULE_ANYBODY /* it only gives something back */
+    RULE_PUBSUB
 };
 
 /* What is known of the access table. */
@@ -47,9 +46,8 @@ static enum rule rule_of(enum dbr_request_type type)
     case DBR_REQUEST_TX_BEGIN:
     case DBR_REQUEST_TX_RUN:
     case DBR_REQUEST_TX_COMMIT:
-        return RULE_SQL;
     case DBR_REQUEST_TX_ROLLBACK:
-        return RULE_ANYBODY;
+        return RULE_SQL;
     case DBR_REQUEST_SUBSCRIBE:
     case DBR_REQUEST_PUBLISH:
     case DBR_REQUEST_TOPICS:
@@ -103,9 +101,8 @@ static int check_pubsub(struct dbr_core *core, const struct dbr_request *request
 static int check(struct dbr_core *core, const struct dbr_request *request,
                  debros_detail *why)
 {
-    enum rule rule = rule_of(request->type);
-    if (rule == RULE_ANYBODY) {
-        return 0;
+    if (request->type == DBR_REQUEST_TX_ROLLBACK) {
+        return 0; /* it only gives something back */
     }
     if (!core->access->is_current) {
         return dbr_detail_set(why, DEBROS_EBUSY,
@@ -114,7 +111,7 @@ static int check(struct dbr_core *core, const struct dbr_request *request,
     if (!dbr_access_admits(core->access, &request->as)) {
         return dbr_access_refuse_unknown(why);
     }
-    return rule == RULE_PUBSUB ? check_pubsub(core, request, why) : 0;
+    return rule_of(request->type) == RULE_PUBSUB ? check_pubsub(core, request, why) : 0;
 }
 
 /* An unknown key gets no line in the log: anybody can make up keys. */
@@ -139,19 +136,16 @@ static struct dbr_operation *held_at(struct dbr_list *item)
     return DBR_LIST_ENTRY(item, struct dbr_operation, held);
 }
 
-static bool keeps_order(const struct dbr_operation *op)
-{
-    return !dbr_request_kind(op->request->type)->is_remote;
-}
-
-/* The writes and messages of one key must not overtake each other. */
+/* The requests of one key for SQL must not overtake each other, nor those for pub/sub. */
 static bool is_behind_held(const struct dbr_core *core, const struct dbr_operation *op)
 {
     const struct dbr_list *held = &core->handles->held;
-    for (struct dbr_list *item = held->prev; item != held; item = item->prev) {
+    enum rule rule = rule_of(op->request->type);
+    for (struct dbr_list *item = held->prev; item != held && rule != RULE_REMOTE;
+         item = item->prev) {
         const struct dbr_operation *other = held_at(item);
         if (dbr_peer_id_equal(&other->caller.peer, &op->caller.peer) &&
-            keeps_order(other)) {
+            rule_of(other->request->type) == rule) {
             return true;
         }
     }
@@ -170,7 +164,7 @@ static void enter(struct dbr_core *core, struct dbr_operation *op, enum table ta
                            : err != 0 && table == TABLE_UNCONFIRMED;
     op->caller.kind =
         key != NULL && key->is_operator ? DBR_CALLER_OPERATOR : DBR_CALLER_TENANT;
-    if (needs_newer || (keeps_order(op) && is_behind_held(core, op))) {
+    if (needs_newer || is_behind_held(core, op)) {
         op->state = DBR_OPERATION_HELD;
         dbr_list_init(&op->held);
         dbr_list_push_back(&core->handles->held, &op->held);

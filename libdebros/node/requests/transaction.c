@@ -171,11 +171,40 @@ static bool may_go_on(struct dbr_core *core, const struct dbr_transaction *tx,
     return false;
 }
 
+static bool has_memory(const struct dbr_core *core, const struct dbr_transaction *tx,
+                       const struct dbr_request *request)
+{
+    size_t held = 0;
+    size_t used = 0;
+    if (tx->caller.kind == DBR_CALLER_MEMBER || tx->history.is_dropped ||
+        tx->history.size +
+                dbr_tx_history_size_of(request->statements, request->n_statements) <=
+            DBR_SMALL_HISTORY_SIZE) {
+        return true;
+    }
+    for (const struct dbr_transaction *t = core->transactions; t != NULL;
+         t = t->hh.next) {
+        size_t size = t->caller.kind != DBR_CALLER_MEMBER ? t->history.size : 0;
+        used += size;
+        held += dbr_peer_id_equal(&t->caller.peer, &tx->caller.peer) ? size : 0;
+    }
+    return dbr_pool_allows(held, used, DBR_HANDLE_HISTORIES_SIZE);
+}
+
 void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
     struct dbr_transaction *tx = find_own(core, op);
     if (!may_go_on(core, tx, op, now)) {
+        return;
+    }
+    if (!has_memory(core, tx, request)) {
+        request->reason = DEBROS_REASON_QUOTA;
+        dbr_operation_done(
+            core, op, DEBROS_EBUSY,
+            "the open transactions of this key have its whole share of the "
+            "memory of this member: commit or roll back some",
+            now);
         return;
     }
     bool is_case_sensitive = tx->is_case_sensitive; /* a describe does not change it */

@@ -11,6 +11,9 @@ struct dbr_core;
 struct dbr_operation;
 
 #define DBR_TRANSACTIONS_MAX 4096u /* open ones of one node */
+/* A member keeps the histories of the keys that it acts for. A small one always grows. */
+#define DBR_HANDLE_HISTORIES_SIZE (512u << 20)
+#define DBR_SMALL_HISTORY_SIZE    (64u << 10)
 
 void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 void dbr_transaction_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now);

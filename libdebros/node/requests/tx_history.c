@@ -12,7 +12,7 @@ static size_t count(const struct dbr_tx_history *history)
     return history->statements.len / sizeof(debros_statement);
 }
 
-static size_t size_of(const debros_statement *statements, size_t n)
+size_t dbr_tx_history_size_of(const debros_statement *statements, size_t n)
 {
     size_t size = 0;
     for (size_t i = 0; i < n; i++) {
@@ -37,7 +37,7 @@ bool dbr_tx_history_fits(const struct dbr_tx_history *history,
                          const debros_statement *statements, size_t n)
 {
     return count(history) + n < DBR_SQL_MAX_STATEMENTS &&
-           history->size + size_of(statements, n) <= SIZE_MAX_BYTES;
+           history->size + dbr_tx_history_size_of(statements, n) <= SIZE_MAX_BYTES;
 }
 
 bool dbr_tx_history_add(struct dbr_tx_history *history,
@@ -57,7 +57,7 @@ bool dbr_tx_history_add(struct dbr_tx_history *history,
         dbr_buf_add(&history->statements, &copy, sizeof(copy));
     }
     dbr_buf_add(&history->digests, digests.data, digests.len);
-    history->size += size_of(statements, n);
+    history->size += dbr_tx_history_size_of(statements, n);
     return !history->statements.failed && !history->digests.failed;
 }
 

@@ -17,6 +17,8 @@ struct dbr_tx_history {
 };
 
 void dbr_tx_history_finish(struct dbr_tx_history *history);
+/* What these statements add to the `size` of a history. */
+size_t dbr_tx_history_size_of(const debros_statement *statements, size_t n);
 /* Whether one request can hold the history and these statements. */
 bool dbr_tx_history_fits(const struct dbr_tx_history *history,
                          const debros_statement *statements, size_t n);

@@ -25,14 +25,14 @@ struct dbr_transaction {
     uint64_t seed;
     int64_t time_ms;
     uint64_t index;
-    uint64_t state;     /* of the last trial; 0: the leader needs all statements */
-    bool is_slow;       /* a trial has cost more than a round trip */
-    bool has_snapshot;  /* perhaps */
+    uint64_t state;      /* of the last trial; 0: the leader needs all statements */
+    bool is_slow;        /* a trial has cost more than a round trip */
+    bool has_snapshot;   /* perhaps */
     bool has_own_schema; /* perhaps: then only its trial can describe a statement */
-    bool has_ended;     /* the leader was told */
-    uint32_t n;         /* statements that have run, */
-    uint32_t n_reads;   /* how many of them on a snapshot, */
-    uint32_t n_checked; /* and on the present one */
+    bool has_ended;      /* the leader was told */
+    uint32_t n;          /* statements that have run, */
+    uint32_t n_reads;    /* how many of them on a snapshot, */
+    uint32_t n_checked;  /* and on the present one */
     enum dbr_lease_wish lease;
     int lease_lost; /* the reason that came with the loss of the snapshot */
     struct dbr_tx_history history;
