@@ -51,7 +51,8 @@ test('a role is granted and revoked', async () => {
 test('an HTTP token is a key with roles', async () => {
   const token = await db.httpToken('shop', 'writer', { note: 'web', ttl: 600 });
   const [grant] = await db.grants({ peer: await debros.httpTokenPeer(token) });
-  assert.deepEqual([grant.roles, grant.note, grant.expires - grant.since], ['writer', 'web', 600_000]);
+  assert.deepEqual([grant.roles, grant.note, grant.expires - grant.since],
+    ['writer', 'web', 600_000]);
   await assert.rejects(debros.httpTokenPeer(token.slice(0, -1)), debros.InvalidError);
   await db.revoke('shop', token);
   assert.deepEqual(await db.grants({ peer: grant.peer }), []);
