@@ -146,7 +146,7 @@ Session::~Session()
 
 bool Session::has_state() const
 {
-    return in_transaction() || settings_ != default_settings;
+    return in_transaction() || expects_rollback_ || settings_ != default_settings;
 }
 
 bool Session::is_on(Setting setting) const
