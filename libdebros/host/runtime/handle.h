@@ -17,21 +17,21 @@ struct dbr_handle {
     char key_text[DBR_PEER_ID_TEXT_SIZE];
 };
 
-static inline const struct dbr_handle *dbr_handle_of(const debros_node *node)
+static inline const struct dbr_handle *dbr_handle_of(const debros_node *any)
 {
-    return (const struct dbr_handle *)(const void *)node;
+    return (const struct dbr_handle *)(const void *)any;
 }
 
-static inline bool dbr_is_handle(const debros_node *node)
+static inline bool dbr_is_handle(const debros_node *any)
 {
-    return dbr_handle_of(node)->member != NULL;
+    return dbr_handle_of(any)->member != NULL;
 }
 
-/* Whether `node` may use a call or a feed of the key `owner`. A member may use all. */
-static inline bool dbr_handle_owns(const debros_node *node,
+/* Whether `any` may use a call or a feed of the key `owner`. A member may use all. */
+static inline bool dbr_handle_owns(const debros_node *any,
                                    const struct dbr_peer_id *owner)
 {
-    return !dbr_is_handle(node) || dbr_peer_id_equal(&dbr_handle_of(node)->key, owner);
+    return !dbr_is_handle(any) || dbr_peer_id_equal(&dbr_handle_of(any)->key, owner);
 }
 
 /* NULL: out of memory. */

@@ -122,10 +122,10 @@ struct debros_node {
 };
 
 /* The node that does the work of a node or a handle. It has all rights. */
-static inline debros_node *dbr_node_behind(const debros_node *node)
+static inline debros_node *dbr_node_behind(const debros_node *any)
 {
-    debros_node *member = dbr_handle_of(node)->member;
-    return member != NULL ? member : (debros_node *)node;
+    debros_node *member = dbr_handle_of(any)->member;
+    return member != NULL ? member : (debros_node *)any;
 }
 
 /* Any thread: counts a request that is refused before it reaches the core. */
