@@ -85,6 +85,7 @@ static void route_member(struct dbr_group *group, dbr_time now)
     notice_servers(group, &status);
     if (is_in_group) {
         group->route.gateway = (struct dbr_peer_id){0};
+        group->route.gateway_votes = false;
     }
     if (status.role == DBR_CONSENSUS_LEADER) {
         route = status.ready ? DBR_SQL_ROUTE_SELF : DBR_SQL_ROUTE_NONE;
