@@ -35,11 +35,16 @@ Source::State write_closed(std::string &out, const Error &error)
 
 } // namespace
 
+bool Readers::is_crowd() const
+{
+    return streams_.size() > crowd_streams;
+}
+
 void Readers::plan_check()
 {
     if (!is_check_planned_) {
         is_check_planned_ = true;
-        timer_.start(stall_check_ms, [this] { check(); });
+        timer_.start(is_crowd() ? crowd_check_ms : stall_check_ms, [this] { check(); });
     }
 }
 

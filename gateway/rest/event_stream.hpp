@@ -21,6 +21,7 @@ class Readers
     explicit Readers(Loop &loop) : timer_(loop)
     {
     }
+    bool is_crowd() const;
 
   private:
     friend class EventStream;
@@ -54,6 +55,10 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     void opened(debros_feed feed, const Error &error);
     // Adds an event without data, before those of the next feed.
     void announce(const char *name, std::string_view id);
+    const Readers &readers() const
+    {
+        return *readers_;
+    }
     EventWriter &writer()
     {
         return writer_;

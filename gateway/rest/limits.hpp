@@ -11,6 +11,10 @@ constexpr std::size_t event_slice_bytes = 6U << 10U; // of a large value
 constexpr std::size_t topic_queue_bytes = 2U << 20U;
 // A reader is stalled if its socket has taken nothing from one check to the next.
 constexpr int stall_check_ms = 250;
+// With more streams, new queues are smaller, and the checks are more frequent.
+constexpr std::size_t crowd_streams = 128;
+constexpr std::size_t crowd_queue_bytes = 256U << 10U;
+constexpr int crowd_check_ms = 50;
 constexpr std::size_t max_stalled_queues = 16;
 // The ends of the events that all other stalled readers have begun.
 constexpr std::size_t max_stalled_bytes = 32U << 20U;

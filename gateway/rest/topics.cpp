@@ -45,7 +45,7 @@ class TopicStream final : public EventStream
         debros_pubsub req{};
         req.ns = exchange.ns().c_str();
         req.pattern = topic_of(exchange);
-        req.queue_bytes = topic_queue_bytes;
+        req.queue_bytes = readers().is_crowd() ? crowd_queue_bytes : topic_queue_bytes;
         req.last = std::exchange(query_.last, 0);
         req.group = query_.group.empty() ? nullptr : query_.group.c_str();
         exchange.call<debros_pubsub>(debros_subscribe, req,
