@@ -176,6 +176,7 @@ ssize_t Request::read_source(char *out, std::size_t room)
         return static_cast<ssize_t>(size);
     }
     if (is_gone() || source_state_ == Source::State::broken) {
+        connection_.cut(); // libmicrohttpd closes it only at the next event of the socket
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (source_state_ == Source::State::end) {
