@@ -62,6 +62,12 @@ void Readers::check()
             stream->was_checked_ = true;
         }
     }
+    for (std::size_t n = 0; n < new_feeds_per_check && !returning_.empty(); n++) {
+        plan_check();
+        EventStream *stream = returning_.front();
+        returning_.pop_front();
+        stream->open(*stream->exchange_.lock());
+    }
 }
 
 EventStream::EventStream(Exchange &exchange, std::shared_ptr<Readers> readers)
@@ -77,6 +83,7 @@ EventStream::~EventStream()
     close_feed();
     forget_copy();
     readers_->streams_.erase(place_);
+    readers_->returning_.remove(this);
 }
 
 // An id alone would do for browsers, but other clients take it only from an event.
@@ -175,7 +182,8 @@ Source::State EventStream::take(std::string &out)
     }
     if (feed_ == 0) {
         if (!std::exchange(is_opening_, true)) {
-            open(*exchange_.lock());
+            readers_->returning_.push_back(this);
+            readers_->plan_check();
         }
         return Source::State::wait;
     }

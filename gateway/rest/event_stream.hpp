@@ -30,6 +30,7 @@ class Readers
     void check();
 
     std::list<EventStream *> streams_;
+    std::list<EventStream *> returning_; // they read again, and wait for a new feed
     std::size_t stalled_bytes_ = 0;
     Timer timer_;
     bool is_check_planned_ = false;

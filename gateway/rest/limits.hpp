@@ -16,6 +16,8 @@ constexpr std::size_t crowd_streams = 128;
 constexpr std::size_t crowd_queue_bytes = 256U << 10U;
 constexpr int crowd_check_ms = 50;
 constexpr std::size_t max_stalled_queues = 16;
+// A new feed of a watch fills its queue at once, and its reader may stall again.
+constexpr std::size_t new_feeds_per_check = 8;
 // The ends of the events that all other stalled readers have begun.
 constexpr std::size_t max_stalled_bytes = 32U << 20U;
 

@@ -339,7 +339,7 @@ class Rest(GatewayCase):
         last = self.events("/topics/flood", is_small=True)
         large = "x" * 500000
         self.put("/kv/flood/a", large)
-        until(lambda: self.publish("flood", large)["subscribers"] == 17)
+        self.assertEqual(self.publish("flood", large)["subscribers"], 17)
         until(lambda: self.publish("flood", "")["subscribers"] == 16)
         for _ in range(5):
             self.publish("flood", large)
@@ -352,6 +352,13 @@ class Rest(GatewayCase):
         self.assertEqual(last.next().data["payload"], "again")
         self.assertEqual(readers[0].next().data["payload"], large)
         self.assertGreater(readers[0].next().data["count"], 0)
+
+    def test_without_room_for_a_stalled_event_the_connection_breaks(self) -> None:
+        readers = [self.events("/topics/huge", is_small=True) for _ in range(16 + 40)]
+        self.publish("huge", "x" * 1040000)
+        until(lambda: self.publish("huge", "")["subscribers"] == 16)
+        with self.assertRaisesRegex(AssertionError, "has ended"):
+            [events.next() for events in reversed(readers)]
 
     @soak
     def test_a_silent_stream_has_comments(self) -> None:
