@@ -71,6 +71,7 @@ class Pipeline final : public BatchRun
             break;
         case RequestType::sequence:
             rest_ = request().text->sql;
+            keys_off_.reset();
             break;
         case RequestType::get_autocommit:
             json().key("is_autocommit").boolean(!stream_->session->in_transaction());
@@ -136,34 +137,46 @@ class Pipeline final : public BatchRun
         if (sql.empty()) {
             return true;
         }
-        sequence_[0].text = sql::parse(sql);
+        sql::SharedText text = sql::parse(sql);
+        if (text->switches_foreign_keys(false)) {
+            keys_off_ = text;
+        }
         auto take = [self = self()](const sql::Outcome &outcome) {
             self->error_ = outcome.error;
             self->resume();
         };
-        if (takes_rename()) {
-            stream_->session->run_together(exchange_, sequence_, 2, take);
-        } else {
-            stream_->session->run(exchange_, sequence_[0], take);
+        sql::Session &session = *stream_->session;
+        sql::SharedText rename = take_rename(*text);
+        if (!rename) {
+            sequence_ = {{text, {}}};
+            session.run(exchange_, sequence_[0], take);
+            return false;
         }
+        sequence_ = {{text, {}}, {rename, {}}};
+        if (keys_off_) {
+            sequence_.insert(sequence_.begin(), {keys_off_, {}});
+        }
+        session.run_together(exchange_, sequence_.data(), sequence_.size(), take);
         return false;
     }
 
-    // The cluster checks foreign keys at the end of each transaction, also if they are
-    // off. Between the DROP and the RENAME of a table's rebuild, they refer to nothing.
-    bool takes_rename()
+    // The DROP and the RENAME of a rebuild are one transaction, because the cluster checks
+    // foreign keys at each commit. The keys stay off for each rebuild of the sequence:
+    // drizzle-kit switches them on after the first one.
+    sql::SharedText take_rename(const sql::Text &before)
     {
         const sql::Session &session = *stream_->session;
-        if (!sequence_[0].text->drops_table || session.in_transaction() ||
-            session.is_on(sql::Setting::foreign_keys)) {
-            return false;
+        if (!before.drops_table || session.in_transaction() ||
+            (session.is_on(sql::Setting::foreign_keys) && !keys_off_)) {
+            return nullptr;
         }
         std::string_view rest = rest_;
-        sequence_[1].text = sql::parse(sql::take_statement(rest));
-        if (sequence_[1].text->renames_table) {
-            rest_ = rest;
+        sql::SharedText next = sql::parse(sql::take_statement(rest));
+        if (!next->renames_table) {
+            return nullptr;
         }
-        return sequence_[1].text->renames_table;
+        rest_ = rest;
+        return next;
     }
 
     bool advance_describe()
@@ -242,8 +255,9 @@ class Pipeline final : public BatchRun
     Error error_;
     const char *error_code_ = nullptr;
     std::string step_errors_;
-    std::string_view rest_; // of a sequence
-    sql::Statement sequence_[2];
+    std::string_view rest_;                // of a sequence
+    sql::SharedText keys_off_;             // the PRAGMA, if the sequence has had it
+    std::vector<sql::Statement> sequence_; // its statements that run now
 };
 
 } // namespace

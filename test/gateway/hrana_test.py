@@ -399,7 +399,8 @@ class Hrana(GatewayCase):
             [transaction(*both)],
             map(execute, (OFF, "BEGIN", *both, "COMMIT")),
             [sequence(";".join(("BEGIN", *both, "COMMIT")))],
-            [sequence(";".join((OFF, *rebuild("a"), *rebuild("b"), ON)))],
+            [sequence(";".join(both))],
+            [execute(OFF), sequence(";".join((*rebuild("a"), *rebuild("b"))))],
         ):
             self.assertNotIn("message", str(self.db.send(*requests, CLOSE)))
             self.assertEqual(self.db.rows("SELECT * FROM child"), [(1, 1)])
@@ -467,6 +468,15 @@ class Hrana(GatewayCase):
             rows_of(self.db.result({"type": "execute", "stmt": {"sql_id": 2}})), [(0,)]
         )
         self.db.send(CLOSE)
+
+    @soak
+    def test_the_stored_sql_of_one_token_has_a_limit(self) -> None:
+        token = self.token("default", "reader")
+        large = store(1, "SELECT '" + "x" * 1_000_000 + "'")
+        answers = (self.stream(2, token).try_send(large) for _ in range(200))
+        refused = next(answer for answer in answers if answer.status != http.HTTPStatus.OK)
+        self.assertIn("bytes of stored SQL", refused.json["message"])
+        self.stream(2).send(large)
 
     def test_one_token_cannot_take_all_streams(self) -> None:
         token = self.token("default", "writer")
@@ -551,7 +561,7 @@ class Hrana(GatewayCase):
         self.assertEqual(self.node_js("--input-type=module", program=program), "Solaris 1961\n")
 
     def test_the_death_of_the_leader_causes_no_error(self) -> None:
-        self.db.run("CREATE TABLE log(n)")
+        self.db.run("CREATE TABLE log(n PRIMARY KEY) WITHOUT ROWID")
         others = [n for n in (1, 2, 3) if n != self.cluster.leader()]
         numbers, written, ends = itertools.count(), [], threading.Event()
 
