@@ -62,14 +62,14 @@ void decode_each(const json_t *object, const char *name, const Decode &decode)
 class Decoder
 {
   public:
-    Decoder(Json body, const StoredSql &stored) : stored_before_(stored)
+    Decoder(const json_t *body, const StoredSql &stored)
+        : body_(body), stored_before_(stored)
     {
-        plan_.json = std::move(body);
     }
 
     Plan pipeline() &&
     {
-        decode_each(plan_.json.get(), "requests",
+        decode_each(body_, "requests",
                     [this](const json_t *json, std::size_t) { add_request(json); });
         if (plan_.closes) {
             refuse_lost_switches();
@@ -80,7 +80,7 @@ class Decoder
     Plan cursor() &&
     {
         plan_.requests.emplace_back().type = RequestType::batch;
-        add_batch(plan_.json.get());
+        add_batch(body_);
         return std::move(plan_);
     }
 
@@ -111,6 +111,7 @@ class Decoder
     {
         std::string_view type = text_field(json, "type");
         debros_value value{};
+        plan_.footprint += sizeof(value) + sizeof(std::string);
         if (type == "integer") {
             value.type = DEBROS_INTEGER;
             value.as.integer = decode_integer(json);
@@ -119,9 +120,10 @@ class Decoder
             value.as.real = decode_float(json);
         } else if (type == "text") {
             value.type = DEBROS_TEXT;
-            value.as.bytes = bytes_of(text_field(json, "value"));
+            value.as.bytes =
+                bytes_of(plan_.bytes.emplace_front(text_field(json, "value")));
         } else if (type == "blob") {
-            std::string &bytes = plan_.blobs.emplace_front();
+            std::string &bytes = plan_.bytes.emplace_front();
             if (!cli::parse_base64(bytes, text_field(json, "base64"))) {
                 refuse_field("base64", "a string in base64");
             }
@@ -133,14 +135,16 @@ class Decoder
         return value;
     }
 
-    sql::SharedText decode_text(const json_t *json) const
+    sql::SharedText decode_text(const json_t *json)
     {
         bool has_id = optional_field(json, "sql_id") != nullptr;
         if (has_id == (optional_field(json, "sql") != nullptr)) {
             throw Refusal(DEBROS_EINVAL, R"(give either "sql" or "sql_id")");
         }
         if (!has_id) {
-            return sql::parse(text_field(json, "sql"));
+            sql::SharedText text = sql::parse(text_field(json, "sql"));
+            plan_.footprint += text->footprint();
+            return text;
         }
         std::int32_t id = int32_field(json, "sql_id");
         sql::SharedText text = stored().find(id);
@@ -179,6 +183,7 @@ class Decoder
             {std::move(condition), !json_is_false(wants_rows), std::move(error)});
         plan_.statements.push_back(std::move(statement));
         plan_.requests.back().n_steps++;
+        plan_.footprint += sizeof(Step) + sizeof(statement);
     }
 
     void add_batch(const json_t *holder)
@@ -229,6 +234,7 @@ class Decoder
         Request &request = plan_.requests.emplace_back();
         request.type = static_cast<RequestType>(known - std::begin(request_names));
         request.first = plan_.steps.size();
+        plan_.footprint += sizeof(request);
         if (plan_.closes && request.type != RequestType::close) {
             throw Refusal(DEBROS_EINVAL, "no request can follow \"close\"");
         }
@@ -288,6 +294,7 @@ class Decoder
         }
     }
 
+    const json_t *body_;
     Plan plan_;
     const StoredSql &stored_before_;
     std::vector<Switch> unused_switches_;
@@ -331,14 +338,14 @@ std::string_view baton_of(const json_t *body)
     return optional_field(body, "baton") != nullptr ? text_field(body, "baton") : "";
 }
 
-Plan decode_pipeline(Json body, const StoredSql &stored)
+Plan decode_pipeline(const json_t *body, const StoredSql &stored)
 {
-    return Decoder(std::move(body), stored).pipeline();
+    return Decoder(body, stored).pipeline();
 }
 
-Plan decode_cursor(Json body, const StoredSql &stored)
+Plan decode_cursor(const json_t *body, const StoredSql &stored)
 {
-    return Decoder(std::move(body), stored).cursor();
+    return Decoder(body, stored).cursor();
 }
 
 bool leaves_state(const sql::Text &text)

@@ -40,9 +40,9 @@ struct Request {
     Error error;          // it fails with this, and does not run
 };
 
+// It does not point into the tree of the JSON, which can be much larger.
 struct Plan {
-    Json json;                            // values point into it,
-    std::forward_list<std::string> blobs; // and into these
+    std::forward_list<std::string> bytes; // of the values
     std::vector<Request> requests;
     std::vector<Step> steps;
     std::vector<sql::Statement> statements; // one for each step
@@ -50,15 +50,17 @@ struct Plan {
     bool closes = false;
     // Some statement begins a transaction or changes a setting.
     bool may_leave_state = false;
+    std::size_t footprint = 0;  // about the memory that it takes
+    std::shared_ptr<void> room; // its share of the memory for all plans
 };
 
 // Each of these throws Refusal if the body breaks the protocol.
 
 // "" for a new stream.
 std::string_view baton_of(const json_t *body);
-Plan decode_pipeline(Json body, const StoredSql &stored);
+Plan decode_pipeline(const json_t *body, const StoredSql &stored);
 // It has one request: the batch.
-Plan decode_cursor(Json body, const StoredSql &stored);
+Plan decode_cursor(const json_t *body, const StoredSql &stored);
 
 // Whether this statement can give a stream state.
 bool leaves_state(const sql::Text &text);

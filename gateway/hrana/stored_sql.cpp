@@ -4,21 +4,6 @@
 
 namespace gateway::hrana
 {
-namespace
-{
-
-std::size_t footprint_of(const sql::Text &text)
-{
-    constexpr std::size_t node_bytes = 80; // of a map
-    std::size_t n = node_bytes + sizeof(text) + text.sql.size() + text.verb.size() +
-                    text.savepoint.size();
-    for (const auto &place : text.places) {
-        n += node_bytes + place.first.size();
-    }
-    return n;
-}
-
-} // namespace
 
 sql::SharedText StoredSql::find(std::int32_t id) const
 {
@@ -36,7 +21,7 @@ Error StoredSql::store(std::int32_t id, std::string_view sql)
     }
     const sql::Text &text = *texts_.emplace(id, sql::parse(sql)).first->second;
     n_bytes_ += text.sql.size();
-    footprint_ += footprint_of(text);
+    footprint_ += text.footprint();
     return {};
 }
 
@@ -44,7 +29,7 @@ void StoredSql::close(std::int32_t id)
 {
     if (sql::SharedText text = find(id)) {
         n_bytes_ -= text->sql.size();
-        footprint_ -= footprint_of(*text);
+        footprint_ -= text->footprint();
         texts_.erase(id);
     }
 }

@@ -343,6 +343,17 @@ bool Text::changes_schema() const
                       verb == "VACUUM" || verb == "REINDEX" || verb == "ANALYZE");
 }
 
+std::size_t Text::footprint() const
+{
+    constexpr std::size_t node_bytes = 80; // of a map
+    std::size_t n =
+        node_bytes + sizeof(*this) + sql.size() + verb.size() + savepoint.size();
+    for (const auto &place : places) {
+        n += node_bytes + place.first.size();
+    }
+    return n;
+}
+
 std::string_view take_statement(std::string_view &rest)
 {
     while (!rest.empty()) {

@@ -59,6 +59,8 @@ struct Text {
     // INSERT, UPDATE or DELETE, in any form.
     bool changes_rows() const;
     bool changes_schema() const;
+    // About the memory that it takes.
+    std::size_t footprint() const;
     bool switches_foreign_keys(bool on) const
     {
         return kind == Kind::set && setting == Setting::foreign_keys && is_on == on;

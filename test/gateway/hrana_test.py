@@ -527,6 +527,16 @@ class Hrana(GatewayCase):
         until(lambda: "has expired" in self.db.try_send().json["message"])
         self.assertEqual(self.stored(), [])
 
+    @soak
+    def test_stalled_cursors_cannot_take_all_memory(self) -> None:
+        names = ",".join(f":p{i}" for i in range(30_000))
+        endless = NUMBERS.format(-1) + "SELECT hex(zeroblob(5000)) FROM n"
+        request = batch(endless, *[f"SELECT {names}"] * 30)
+        for _ in range(2):
+            self.open_cursor(self.stream(), request)
+        self.assertIn("no memory for so many", self.db.try_send(request).text)
+        self.db.run("SELECT 1")
+
     def test_a_cursor_can_begin_a_transaction(self) -> None:
         large = NUMBERS.format(100) + "SELECT hex(zeroblob(1000)) FROM n"
         self.db.cursor(batch("BEGIN", large, "INSERT INTO t(v) VALUES (1)"))
