@@ -160,9 +160,9 @@ class Pipeline final : public BatchRun
         return false;
     }
 
-    // The DROP and the RENAME of a rebuild are one transaction, because the cluster checks
-    // foreign keys at each commit. The keys stay off for each rebuild of the sequence:
-    // drizzle-kit switches them on after the first one.
+    // The DROP and the RENAME of a rebuild are one transaction, because the cluster
+    // checks foreign keys at each commit. The keys stay off for each rebuild of the
+    // sequence: drizzle-kit switches them on after the first one.
     sql::SharedText take_rename(const sql::Text &before)
     {
         const sql::Session &session = *stream_->session;
