@@ -30,3 +30,7 @@ gateway_sources += configure_file(input: 'openapi.cpp.in', output: 'openapi.cpp'
   configuration: {'OPENAPI': import('fs').read('openapi.json')})
 install_data('openapi.json', '../conf/alerts.yaml', '../conf/grafana.json',
   install_dir: get_option('datadir') / 'debros')
+
+gateway_sources += [files('console/routes.cpp'), custom_target(output: 'console_files.cpp', depfile: 'console_files.d',
+  command: [find_program('console/embed.py'), '@OUTPUT@', '@DEPFILE@', meson.current_source_dir() / 'console/web',
+    '/usr/share/javascript'])]

@@ -1,7 +1,8 @@
 #include "gateway/routes.hpp"
 
-#include "gateway/hrana/routes.hpp"
 #include "gateway/admin/routes.hpp"
+#include "gateway/console/routes.hpp"
+#include "gateway/hrana/routes.hpp"
 #include "gateway/openapi.hpp"
 #include "gateway/probes.hpp"
 #include "gateway/rest/routes.hpp"
@@ -15,6 +16,7 @@ void add_routes(Router &router, Context &context)
     hrana::add_routes(router, context);
     rest::add_routes(router, context);
     admin::add_routes(router, context);
+    console::add_routes(router, context);
     openapi::add_routes(router, context);
 }
 

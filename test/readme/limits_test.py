@@ -26,13 +26,16 @@ def read_constants():
         for name, text in re.findall(pattern, source.read_text("utf-8"), re.M):
             in_ms = " * 1000" if name.endswith("_s") else ""
             constants[f"gateway::{name}"] = re.sub("[uU]", "", text) + in_ms
+    for source in (ROOT / "gateway/console/web").rglob("*.js"):
+        found = re.findall(r"const (\w+) = (\d[\d_ <]*);", source.read_text("utf-8"))
+        constants |= {f"gateway::console::{name}": text for name, text in found}
     return constants
 
 
 class Limits(unittest.TestCase):
     def test_the_page_has_the_values_of_the_constants(self):
         page = (ROOT / "docs/reference/limits.md").read_text("utf-8")
-        marked = re.findall(r"(\d[\d,]*) ?([A-Za-z]*)<!-- ((?:DBR_|gateway::)\w+) -->", page)
+        marked = re.findall(r"(\d[\d,]*) ?([A-Za-z]*)<!-- ((?:DBR_|gateway::)[\w:]+) -->", page)
         self.assertTrue(marked)
         comments = re.findall("<!-- (?:DBR_|gateway::)", page)
         self.assertEqual(len(marked), len(comments), "a comment follows no number")

@@ -1,0 +1,58 @@
+// The members, as the leader sees them.
+/** @import { Member } from '../core/types.js' */
+import { get } from '../core/api.js';
+import { capital, count, duration, hostAndPort, oneLine } from '../core/format.js';
+import { monitor } from '../core/monitor.js';
+import { poll } from '../core/poll.js';
+import { can } from '../core/session.js';
+import { badge, card, light, peer } from '../ui/controls.js';
+import { h } from '../ui/dom.js';
+import { empty, needsRole } from '../ui/states.js';
+import { table } from '../ui/table.js';
+
+const ROLES = ['leader', 'follower', 'standby', 'learner'];
+
+/** @param {Member} member */
+function connection({ connected, silent_ms: silent }) {
+  if (connected) return light('healthy', 'Connected');
+  const wasHeard = silent !== null && silent < Number.MAX_SAFE_INTEGER;
+  return light('unhealthy', wasHeard ? `Silent for ${duration(silent)}` : 'Not connected');
+}
+
+/** @param {Member} a @param {Member} b */
+const order = (a, b) => +a.connected - +b.connected ||
+  ROLES.indexOf(a.role) - ROLES.indexOf(b.role) || a.id.localeCompare(b.id);
+
+/** @param {AbortSignal} signal */
+export function members(signal) {
+  if (!can('reader', '*')) return card('Members', [], needsRole('list the members', 'reader', '*'));
+  const list = table({
+    name: 'Members',
+    pageSize: 10,
+    key: (/** @type {Member} */ member) => member.id,
+    empty: () => empty('cluster', 'No members', 'The leader has named no member.'),
+    columns: [
+      { title: 'Member', cell: (m) => [peer(m.id),
+        m.id === monitor.last?.status.node_id && h('span', 'aside', 'this one')] },
+      { title: 'Role', cell: (m) => badge(capital(m.role), m.role === 'leader' ? 'accent' : '') },
+      { title: 'State', cell: connection },
+      { title: 'Address', kind: 'mono dim', cell: (m) =>
+        h('span', { title: m.addrs.join('\n') }, oneLine(hostAndPort(m.addrs[0] ?? '–'), 48)) },
+      { title: 'HTTP', kind: 'mono dim', cell: (m) => oneLine(m.http_url || '–', 48) },
+      { title: 'Lag', kind: 'number', cell: (m) => (m.role === 'learner' ? '–' : count(m.lag)) },
+      { title: 'Round trip', kind: 'number',
+        cell: (m) => (m.rtt_us && m.connected ? duration(m.rtt_us / 1000) : '–') },
+    ],
+  });
+  poll({
+    ms: 2000,
+    signal,
+    async load() {
+      if (monitor.last?.status.leader === '') throw new Error('Only a leader knows the members');
+      return (await get('admin/members', { signal })).members;
+    },
+    show: (/** @type {Member[]} */ all) => list.show(all.sort(order)),
+    fail: list.fail,
+  });
+  return card('Members', [h('span', 'hint', 'As the leader sees them')], list.element);
+}

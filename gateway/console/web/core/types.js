@@ -1,0 +1,26 @@
+// The answers of the gateway, and what a page is.
+
+/**
+ * @typedef {'healthy' | 'degraded' | 'unhealthy'} State
+ * @typedef {{name: string, state: State, value: number, limit: number, is_floor: boolean,
+ *   unit: string, reason: string}} Check
+ * @typedef {{state: State, node_id: string, checks: Check[]}} Health
+ * @typedef {{node_id: string, cluster_id: string, leader: string, role: string, term: number,
+ *   commit_index: number, database_size: number, uptime_ms: number, members: number,
+ *   voters: number, standbys: number}} Status
+ * @typedef {{id: string, addrs: string[], role: string, connected: boolean, lag: number,
+ *   silent_ms: number | null, http_url: string, rtt_us: number}} Member
+ * @typedef {{ns: string, peer: string, roles: string, since: number, by: string, note: string,
+ *   expires: number}} Grant
+ * @typedef {{size: number, tables: number, keys: number, max_size: number, read_only: boolean,
+ *   last_backup: number, grants: Grant[]}} Namespace
+ * @typedef {{id: string, member: string, caller: string, ns: string, kind: string, state: string,
+ *   sql: string, age_ms: number, rows: number, ended_ms: number, status: string}} RequestInfo
+ *
+ * @typedef {object} Visit One visit of a page.
+ * @property {string} ns The chosen namespace.
+ * @property {string} tab The part of the address after the name of the page.
+ * @property {AbortSignal} signal Says that the user has left.
+ * @property {(hasChanges: () => boolean) => void} guard While this is true, leaving asks first.
+ */
+export {};

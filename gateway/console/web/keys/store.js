@@ -1,0 +1,66 @@
+// The keys of a namespace. Keys and values are bytes.
+/** @import { Bytes } from '../core/bytes.js' */
+import { ApiError, get, request } from '../core/api.js';
+import { bytesOf, toHex, toUrl } from '../core/bytes.js';
+
+/** @typedef {{key: Bytes, value: Bytes, version: string, ttlMs: number}} Pair */
+
+/** A browser resolves "." and ".." in a path, also if they are escaped. @param {Bytes} key */
+export const isAddressable = (key) => !['', '.', '..'].includes(toUrl(key));
+
+const changedMeanwhile = () => new ApiError(
+  'The key has changed since you opened it, so nothing was written.', 'ECONFLICT', 412);
+
+/** @param {string} ns @param {AbortSignal} signal */
+export function store(ns, signal) {
+  /** @param {string} query @returns {Promise<{pairs: Pair[], more: boolean}>} */
+  async function query(query) {
+    const { pairs, more } = await get(`kv?${query}`, { ns, signal });
+    return { more, pairs: pairs.map((/** @type {any} */ pair) => ({
+      key: bytesOf(pair, 'key'), value: bytesOf(pair, 'value'), version: pair.version,
+      ttlMs: pair.ttl_ms })) };
+  }
+
+  /** A list has value, version and time to live of one moment. @param {Bytes} key */
+  async function read(key) {
+    const [pair] = (await query(`limit=1&prefix=${toUrl(key)}`)).pairs;
+    return pair && toHex(pair.key) === toHex(key) ? pair : null;
+  }
+
+  /**
+   * @param {string} method @param {Bytes} key @param {string | null} version Null: a new key.
+   * @param {Bytes} [body]
+   */
+  async function change(method, key, version, body, ttlMs = 0) {
+    if (!isAddressable(key)) throw new Error('A browser cannot write this key. Use “debros kv”.');
+    /** @type {Record<string, string>} */
+    const headers = version === null ? { 'If-None-Match': '*' } : { 'If-Match': `"${version}"` };
+    const path = `kv/${toUrl(key)}${ttlMs ? `?ttl_ms=${ttlMs}` : ''}`;
+    try {
+      await request(path, { ns, method, headers, body });
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 412) throw error;
+      throw version === null ? new Error('This key exists already.') : changedMeanwhile();
+    }
+  }
+
+  return {
+    read,
+    /** Without the values. @param {Bytes} prefix @param {Bytes | undefined} after
+     * @param {number} limit */
+    list: (prefix, after, limit) => query(`values=false&limit=${limit}&prefix=${toUrl(prefix)}` +
+      (after ? `&after=${toUrl(after)}` : '')),
+    /** @param {Bytes} key @param {Bytes} value @param {number} ttlMs */
+    create: (key, value, ttlMs) => change('PUT', key, null, value, ttlMs),
+    /** Keeps the time at which the key expires. @param {Pair} old @param {Bytes} value */
+    async replace(old, value) {
+      const now = await read(old.key);
+      if (now?.version !== old.version) throw changedMeanwhile();
+      await change('PUT', old.key, old.version, value, now.ttlMs);
+    },
+    /** @param {Pair} old */
+    remove: (old) => change('DELETE', old.key, old.version),
+  };
+}
+
+/** @typedef {ReturnType<typeof store>} Store */

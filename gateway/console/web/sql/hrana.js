@@ -1,0 +1,105 @@
+// Runs statements over Hrana. Each has its own cursor, so that none runs after one that has
+// failed or was stopped.
+/** @import { Statement } from './statements.js' */
+/** @import { Value } from './values.js' */
+import { ApiError, request } from '../core/api.js';
+import { linesOf } from '../core/lines.js';
+import { verbOf } from './statements.js';
+
+const MAX_ROWS = 5000;
+const MAX_RESULT_TEXT = 16 << 20; // of one result, as JSON
+const MAX_RESULTS = 8;
+
+/**
+ * @typedef {{number: number, columns: {name: string, decltype: string | null}[],
+ *   rows: Value[][], isCut: boolean, changed: number}} Result
+ * @typedef {object} Outcome
+ * @property {Result[]} results The last ones that have columns.
+ * @property {number} done Statements that have run.
+ * @property {number} changed Rows.
+ * @property {number} ms
+ * @property {unknown} error Of the statement after those that have run.
+ * @property {boolean} isRolledBack A transaction was open at the end.
+ * @typedef {{ns: string, baton: string | null, signal: AbortSignal}} Stream
+ */
+
+/** @param {Stream} stream @param {string} sql @param {number} number */
+async function execute(stream, sql, number) {
+  const { ns, baton, signal } = stream;
+  const json = { baton, batch: { steps: [{ stmt: { sql, want_rows: true } }] } };
+  /** @type {Result} */
+  const result = { number, columns: [], rows: [], isCut: false, changed: 0 };
+  let length = 0;
+  let end;
+  const isFull = () => result.rows.length >= MAX_ROWS || length >= MAX_RESULT_TEXT;
+  stream.baton = null;
+  for await (const lines of linesOf(await request('v3/cursor', { ns, json, signal }))) {
+    for (const line of lines.filter(Boolean)) {
+      const entry = JSON.parse(line);
+      if (!entry.type) stream.baton = entry.baton;
+      else if (entry.type === 'step_begin') result.columns = entry.cols;
+      else if (entry.type !== 'row') end = entry;
+      else if (isFull()) return { ...result, isCut: true };
+      else result.rows.push(entry.row);
+      length += line.length;
+    }
+  }
+  if (!end) throw new Error('The connection has closed. The statement may have run.');
+  if (end.error) throw new ApiError(end.error.message, end.error.code ?? '', 200);
+  return { ...result, changed: end.affected_row_count };
+}
+
+/** Ends a transaction at once, so that other writers do not wait. @param {Stream} stream */
+async function close({ ns, baton }) {
+  if (!baton) return;
+  const json = { baton, requests: [{ type: 'close' }] };
+  // If this fails, the stream has ended, or it will expire.
+  await request('v3/pipeline', { ns, json, signal: AbortSignal.timeout(2000) }).catch(() => {});
+}
+
+/** @param {Statement[]} statements That have run. */
+function leavesTransaction(statements) {
+  /** @type {string[]} The savepoints; "" stands for BEGIN. */
+  let open = [];
+  for (const { words } of statements) {
+    const name = words.at(-1) ?? '';
+    if (words[0] === 'BEGIN') open = [''];
+    else if (words[0] === 'SAVEPOINT') open.push(words[1] ?? 'RELEASE');
+    else if (words[0] === 'RELEASE') open = open.slice(0, open.lastIndexOf(name));
+    else if (/^(COMMIT|END|ROLLBACK)$/.test(words[0]) && !words.includes('TO')) open = [];
+  }
+  return open.length > 0;
+}
+
+/**
+ * @param {string} ns @param {Statement[]} statements @param {AbortSignal} signal
+ * @returns {Promise<Outcome>}
+ */
+export async function run(ns, statements, signal) {
+  const stream = { ns, baton: null, signal };
+  const start = performance.now();
+  /** @type {Outcome} */
+  const outcome = { results: [], done: 0, changed: 0, ms: 0, error: null, isRolledBack: false };
+  try {
+    for (const statement of statements) {
+      const result = await execute(stream, statement.sql, outcome.done + 1);
+      outcome.done++;
+      if (/^(INSERT|REPLACE|UPDATE|DELETE)$/.test(verbOf(statement))) {
+        outcome.changed += result.changed;
+      }
+      if (result.columns.length) outcome.results = [...outcome.results, result].slice(-MAX_RESULTS);
+      if (result.isCut) break; // its connection is closed, and so is the stream
+    }
+  } catch (error) {
+    outcome.error = error;
+  }
+  outcome.ms = performance.now() - start;
+  // A COMMIT without an answer may have happened.
+  const isAnswered = outcome.error instanceof ApiError && outcome.error.status === 200 &&
+    /^SQLITE_(BUSY|CONSTRAINT)/.test(outcome.error.code);
+  const isInDoubt = Boolean(outcome.error) && !isAnswered &&
+    /^(COMMIT|END|RELEASE)$/.test(statements[outcome.done].words[0]);
+  outcome.isRolledBack = !isInDoubt && leavesTransaction(statements.slice(0, outcome.done));
+  await close(stream);
+  return outcome;
+}
