@@ -134,6 +134,11 @@ Database Database::open(const std::string &path)
     return database;
 }
 
+Database Database::open_to_write(const std::string &path)
+{
+    return Database(path, SQLITE_OPEN_READWRITE);
+}
+
 Database Database::temporary()
 {
     Database database("", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);

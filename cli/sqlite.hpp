@@ -34,6 +34,7 @@ class Database
   public:
     // Opens a file for reading only, as it is at this moment. Throws Failure.
     static Database open(const std::string &path);
+    static Database open_to_write(const std::string &path);
     // A temporary database. When it is large it is on the disk; it disappears with the
     // process.
     static Database temporary();

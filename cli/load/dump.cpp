@@ -109,15 +109,20 @@ void write_tables(Database &source,
 
 void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys)
 {
-    const size_t piece = 64 << 10;
     TemporaryFolder folder;
     debros::Backup backup;
     backup.path = folder.path() + "/dump.db";
     backup.ns = ns;
     node.backup(backup);
-    Database source = Database::open(backup.path);
+    dump_backup(backup.path, node.ns(ns).kv(), with_keys);
+}
+
+void dump_backup(const std::string &path, const debros::Kv &kv, bool with_keys)
+{
+    const size_t piece = 64 << 10;
+    Database source = Database::open(path);
     with_keys = with_keys && count_keys(source) > 0;
-    std::int64_t clock = with_keys ? present_clock(source, node.ns(ns).kv()) : 0;
+    std::int64_t clock = with_keys ? present_clock(source, kv) : 0;
     std::string text = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
     auto write = [&text](const std::string &sql) {
         text += sql;

@@ -10,5 +10,7 @@ namespace cli
 // Writes to stdout, from a backup. So the script shows the data of one moment, and a
 // large namespace needs no memory.
 void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys);
+// The same for a backup that was just made of the namespace of `kv`.
+void dump_backup(const std::string &path, const debros::Kv &kv, bool with_keys);
 
 } // namespace cli

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include <poll.h>
 
@@ -46,10 +47,14 @@ class Loader
 
     Loaded run()
     {
-        if (schema_.tables.empty() && !keys_) {
+        if (schema_.tables.empty() && !keys_ && !options_.may_be_empty) {
             throw Failure(exit_failed, "it has no tables");
         }
-        check_names();
+        if (options_.replace) {
+            put_off_indexes();
+        } else {
+            check_names();
+        }
         if (keys_) {
             keys_->check();
         }
@@ -80,6 +85,39 @@ class Loader
                 }
             }
         }
+    }
+
+    // The old tables still have indexes with these names.
+    void put_off_indexes()
+    {
+        for (LoadTable &table : schema_.tables) {
+            table.indexes.clear();
+        }
+        schema_.last.insert(schema_.last.begin(), schema_.indexes.begin(),
+                            schema_.indexes.end());
+    }
+
+    void drop_old(std::vector<debros::Statement> &last)
+    {
+        auto there = target_
+                         .query("SELECT name, type = 'view' FROM pragma_table_list WHERE "
+                                "schema = 'main' AND type <> 'shadow' AND name NOT GLOB "
+                                "'sqlite_*' AND name NOT GLOB '_debros_*'")
+                         .get();
+        std::set<std::string> own;
+        for (const LoadTable &table : schema_.tables) {
+            own.insert(table.staging);
+        }
+        for (const auto &row : there) {
+            const std::string &name = row[0].as<std::string>();
+            if (own.count(name) == 0) {
+                last.emplace_back(
+                    (row[1].as<std::int64_t>() != 0 ? "DROP VIEW " : "DROP TABLE ") +
+                    quoted_name(name));
+            }
+        }
+        last.emplace_back("PRAGMA user_version = 0");
+        last.emplace_back("PRAGMA application_id = 0");
     }
 
     void copy_all()
@@ -243,6 +281,9 @@ class Loader
         std::vector<debros::Statement> last;
         last.emplace_back("PRAGMA foreign_keys = OFF");
         last.emplace_back("PRAGMA legacy_alter_table = ON");
+        if (options_.replace) {
+            drop_old(last);
+        }
         for (const LoadTable &table : schema_.tables) {
             if (table.is_copied && table.exists) {
                 last.emplace_back(

@@ -22,6 +22,8 @@ struct LoadOptions {
     bool append; // adds rows to a table that exists
     bool with_keys;
     std::chrono::milliseconds timeout; // of each transaction
+    bool replace = false;      // the last transaction drops all other tables and views
+    bool may_be_empty = false; // a source without tables is no error
 };
 
 // After an error nothing is left behind. Throws Failure and debros::Error.

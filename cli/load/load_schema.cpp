@@ -202,9 +202,11 @@ LoadSchema read_schema(Database &source)
                                         "('view', 'trigger') ORDER BY rowid")) {
         schema.last.emplace_back(sql);
     }
-    Cursor version = source.query("PRAGMA user_version");
-    if (version.next() && version.integer(0) != 0) {
-        schema.last.emplace_back("PRAGMA user_version = " + version.text(0));
+    for (std::string pragma : {"PRAGMA user_version", "PRAGMA application_id"}) {
+        Cursor number = source.query(pragma);
+        if (number.next() && number.integer(0) != 0) {
+            schema.last.emplace_back(pragma + " = " + number.text(0));
+        }
     }
     return schema;
 }

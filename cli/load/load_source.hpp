@@ -23,6 +23,10 @@ class LoadSource
     {
         return kind_ == Kind::csv || kind_ == Kind::json;
     }
+    bool is_database() const
+    {
+        return kind_ == Kind::database;
+    }
     // `notes` receives messages for the user about the result. In SQL, debros_caller()
     // returns `caller`. Throws Failure with the file and the line.
     Database read(const debros::Sql &target, const std::string &caller,

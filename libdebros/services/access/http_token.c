@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/token_key.h"
 #include "base/check.h"
 #include "base/secret.h"
 #include "crypto/hash.h"
@@ -22,20 +23,10 @@ void dbr_http_token_make(char out[DBR_HTTP_TOKEN_SIZE], struct dbr_rng *rng)
     dbr_wipe(random, sizeof(random));
 }
 
-static void derive(struct dbr_peer_id *out, const char *token)
+static int derive(struct dbr_keypair *out, const char *text)
 {
     static const char domain[] = "debros token 1";
     uint8_t seed[DBR_SHA256_SIZE];
-    struct dbr_keypair keypair;
-    dbr_sha256_two(seed, dbr_bytes(domain, sizeof(domain)), dbr_bytes_str(token));
-    dbr_keypair_from_seed(&keypair, seed);
-    dbr_peer_id_from_key(out, keypair.public_key);
-    dbr_keypair_wipe(&keypair);
-    dbr_wipe(seed, sizeof(seed));
-}
-
-int dbr_http_token_peer(struct dbr_peer_id *out, const char *text)
-{
     char token[TEXT_MAX + 1];
     if (strlen(text) > TEXT_MAX) {
         return DEBROS_EINVAL;
@@ -45,8 +36,38 @@ int dbr_http_token_peer(struct dbr_peer_id *out, const char *text)
                     strspn(token + PREFIX_LEN, "abcdefghijklmnopqrstuvwxyz234567") ==
                         DBR_HTTP_TOKEN_CHARS;
     if (is_token) {
-        derive(out, token);
+        dbr_sha256_two(seed, dbr_bytes(domain, sizeof(domain)), dbr_bytes_str(token));
+        dbr_keypair_from_seed(out, seed);
     }
+    dbr_wipe(seed, sizeof(seed));
     dbr_wipe(token, sizeof(token));
     return is_token ? 0 : DEBROS_EINVAL;
+}
+
+int dbr_http_token_peer(struct dbr_peer_id *out, const char *text)
+{
+    struct dbr_keypair keypair;
+    int err = derive(&keypair, text);
+    if (err == 0) {
+        dbr_peer_id_from_key(out, keypair.public_key);
+        dbr_keypair_wipe(&keypair);
+    }
+    return err;
+}
+
+int dbr_http_token_key(char out[DBR_TOKEN_KEY_SIZE], const char *text)
+{
+    const size_t prefix = strlen(DBR_KEY_PREFIX);
+    struct dbr_keypair keypair;
+    uint8_t message[DBR_PRIVATE_KEY_MESSAGE_SIZE];
+    int err = derive(&keypair, text);
+    if (err == 0) {
+        dbr_private_key_encode(message, &keypair);
+        memcpy(out, DBR_KEY_PREFIX, sizeof(DBR_KEY_PREFIX));
+        dbr_base64url_encode(out + prefix, DBR_TOKEN_KEY_SIZE - prefix,
+                             dbr_bytes(message, sizeof(message)));
+        dbr_wipe(message, sizeof(message));
+        dbr_keypair_wipe(&keypair);
+    }
+    return err;
 }
