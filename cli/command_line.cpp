@@ -4,6 +4,8 @@
 
 #include "commands/commands.hpp"
 #include "errors.hpp"
+#include "gateway/rqlite/job_protocol.hpp"
+#include "load/http_job.hpp"
 #include "nearest.hpp"
 #include "output/terminal.hpp"
 #include "process/signals.hpp"
@@ -187,6 +189,10 @@ int cli::run_command_line(int argc, char **argv)
     raise_file_limit();
     // Without statistics, SQLite takes no global mutex for each allocation.
     sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+
+    if (argc > 1 && std::string_view(argv[1]) == gateway::rqlite::job::command) {
+        return run([&] { return cli::run_http_job({argv + 2, argv + argc}); }, argv[1]);
+    }
 
     cli::Run chosen;
     CLI::App app("A node of a replicated SQL database, and its tools.", "debros");

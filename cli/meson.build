@@ -30,7 +30,8 @@ foreach group, sources : {
     'commands/cmd_ns.cpp', 'commands/cmd_pubsub.cpp', 'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_watch.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',
-    'load/dump.cpp', 'load/dumped_keys.cpp', 'load/file_options.cpp', 'load/json_columns.cpp',
+    'load/dump.cpp', 'load/dumped_keys.cpp', 'load/file_options.cpp', 'load/http_job.cpp',
+    'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
     'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_schema.cpp', 'load/load_script.cpp',
     'load/load_source.cpp', 'load/plain_insert.cpp', 'load/text_file.cpp'],
@@ -43,7 +44,8 @@ foreach group, sources : {
   'output': ['output/output.cpp', 'output/output_csv.cpp', 'output/output_grid.cpp', 'output/output_json.cpp',
     'output/output_table.cpp', 'output/progress.cpp', 'output/terminal.cpp'],
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
-    'process/node_http.cpp', 'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'],
+    'process/job_watch.cpp', 'process/node_http.cpp',
+    'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'],
   'sqltext': ['sqltext/quoted.cpp', 'sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sql_tokens.cpp', 'sqltext/sqlite3_script.cpp',
     'sqltext/table_rebuild.cpp', 'sqltext/write_counters.cpp'],
@@ -53,8 +55,9 @@ foreach group, sources : {
 endforeach
 cli_parts = static_library('dbr_cli', cli_sources, gateway_sources, include_directories: inc, cpp_args: edit_args,
   dependencies: [dep_debros_headers, cli_deps])
-# With the SQL functions of a node, for the files that users bring.
-dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_command, lib_crypto, lib_base], dependencies: [dep_debros_cpp, cli_deps],
+# With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
+dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
+  dependencies: [dep_debros_cpp, cli_deps],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.
 to_top = []

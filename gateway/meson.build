@@ -20,6 +20,10 @@ gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'h
 gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
   'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
   'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
+gateway_groups += {'rqlite': files('rqlite/backup.cpp', 'rqlite/cluster.cpp', 'rqlite/dates.cpp',
+  'rqlite/groups.cpp', 'rqlite/job_process.cpp', 'rqlite/load.cpp', 'rqlite/options.cpp', 'rqlite/report.cpp',
+  'rqlite/request.cpp', 'rqlite/results.cpp', 'rqlite/routes.cpp', 'rqlite/statements.cpp',
+  'rqlite/transfers.cpp', 'rqlite/work_folder.cpp')}
 
 gateway_sources = []
 foreach group, sources : gateway_groups

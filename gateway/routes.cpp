@@ -6,6 +6,7 @@
 #include "gateway/openapi.hpp"
 #include "gateway/probes.hpp"
 #include "gateway/rest/routes.hpp"
+#include "gateway/rqlite/routes.hpp"
 
 namespace gateway
 {
@@ -18,6 +19,7 @@ void add_routes(Router &router, Context &context)
     admin::add_routes(router, context);
     console::add_routes(router, context);
     openapi::add_routes(router, context);
+    rqlite::add_routes(router, context);
 }
 
 } // namespace gateway

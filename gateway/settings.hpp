@@ -2,6 +2,7 @@
 #pragma once
 #include <debros.h>
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -19,6 +20,7 @@ struct Settings {
     std::vector<std::string> origins; // web pages of these origins may call
     unsigned max_connections = 1024;
     std::string temporary_folder; // for uploads and backups; its owner is the gateway
+    std::uint64_t disk_reserve = 0; // that of the node; 0: its default
     std::function<void(debros_log_level, const std::string &)> log;
 };
 

@@ -61,6 +61,7 @@ gateway::Settings http_settings(const Configuration &config)
     settings.max_connections =
         static_cast<unsigned>(number_of(text(Key::http_max_connections)));
     settings.temporary_folder = text(Key::data_dir) + "/http-tmp";
+    settings.disk_reserve = config.node().disk_reserve;
     return settings;
 }
 

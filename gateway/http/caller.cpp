@@ -7,7 +7,8 @@
 namespace gateway
 {
 
-Caller::Caller(debros_node *member, std::string peer) : peer_(std::move(peer))
+Caller::Caller(debros_node *member, std::string peer, std::string token)
+    : peer_(std::move(peer)), token_(std::move(token))
 {
     if (int err = debros_node_as(member, peer_.c_str(), &node_)) {
         throw Refusal(err, "the node cannot act for the key " + peer_ + ": " +

@@ -10,7 +10,7 @@ namespace gateway
 class Caller
 {
   public:
-    Caller(debros_node *member, std::string peer); // throws Refusal
+    Caller(debros_node *member, std::string peer, std::string token); // throws Refusal
     ~Caller();
     Caller(const Caller &) = delete;
     Caller &operator=(const Caller &) = delete;
@@ -24,9 +24,15 @@ class Caller
     {
         return peer_;
     }
+    // A secret. The process of a backup or a load needs it for its key.
+    const std::string &token() const
+    {
+        return token_;
+    }
 
   private:
     std::string peer_;
+    std::string token_;
     debros_node *node_ = nullptr;
 };
 

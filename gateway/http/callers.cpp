@@ -56,7 +56,7 @@ Callers::Found Callers::find(const std::string &token)
         throw Refusal(DEBROS_EAUTH, "this is not a token, which has dbt_ and 32 letters "
                                     "and digits: create one with `debros ns token`");
     }
-    auto caller = std::make_shared<Caller>(context_.node, std::move(peer));
+    auto caller = std::make_shared<Caller>(context_.node, std::move(peer), token);
     if (debros_node_check(caller->node(), nullptr) != 0) {
         return {caller, false};
     }

@@ -37,6 +37,8 @@ class Sink
 {
   public:
     virtual ~Sink() = default;
+    // While this is false, no body is read. Exchange::wake() or an answer ends the wait.
+    virtual bool is_ready() const = 0;
     virtual void write(std::string_view part) = 0; // can throw Refusal
 };
 

@@ -92,8 +92,12 @@ bool Request::end_head()
         suspend();
         return true;
     }
-    if (!answer_) {
+    if (!answer_ && !sink_) {
         guard([this] { prepare_body(); });
+    }
+    if (!answer_ && sink_ && !sink_->is_ready()) {
+        suspend();
+        return true;
     }
     phase_ = Phase::body;
     if (answer_ && has_body_) {
@@ -133,7 +137,8 @@ bool Request::send_answer()
         answer.headers.emplace_back("Access-Control-Expose-Headers", "ETag");
         answer.headers.emplace_back("Vary", "Origin");
     }
-    if (context().is_stopping) {
+    if (context().is_stopping ||
+        (answer.status >= 400 && route_ != nullptr && route_->closes_after_error)) {
         answer.headers.emplace_back("Connection", "close");
     }
     auto read = [](void *self, std::uint64_t, char *out, std::size_t room) {

@@ -22,6 +22,8 @@ struct Route {
     // If it is set, it runs before the body is read, and the body has no limit but the
     // sink's. It can throw Refusal.
     std::function<std::shared_ptr<Sink>(Exchange &)> open_sink;
+    // For clients that do not read the answer to an error, and so spoil their connection.
+    bool closes_after_error = false;
 };
 
 class Router

@@ -10,6 +10,7 @@ foreach name : [
   'monitoring',
   'program',
   'rest',
+  'rqlite',
 ]
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)

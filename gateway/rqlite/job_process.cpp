@@ -1,0 +1,141 @@
+#include "gateway/rqlite/job_process.hpp"
+
+#include "gateway/rqlite/job_protocol.hpp"
+
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <cstring>
+#include <utility>
+
+#include <spawn.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace gateway::rqlite
+{
+namespace
+{
+
+constexpr std::size_t max_job_answer_bytes = 4096;
+constexpr int collect_interval_ms = 2;
+
+// Returns 0 or an errno. Unlike fork(), it does not copy the page tables of the node.
+int spawn_this_program(pid_t &pid, std::vector<std::string> &args, int input)
+{
+    std::vector<char *> argv;
+    argv.reserve(args.size() + 1);
+    for (std::string &arg : args) {
+        argv.push_back(arg.data());
+    }
+    argv.push_back(nullptr);
+    sigset_t none;
+    sigemptyset(&none);
+    posix_spawnattr_t attributes;
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_init(&attributes);
+    posix_spawn_file_actions_init(&actions);
+    // With a group of its own, it gets no Ctrl-C: the node stops it in order.
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    int err = posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+    if (err == 0) {
+        err = posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, argv.data(),
+                          environ);
+    }
+    posix_spawn_file_actions_destroy(&actions);
+    posix_spawnattr_destroy(&attributes);
+    return err;
+}
+
+bool take_number(std::string_view &text, int &number)
+{
+    auto read = std::from_chars(text.data(), text.data() + text.size(), number);
+    text.remove_prefix(static_cast<std::size_t>(read.ptr - text.data()));
+    if (read.ec != std::errc() || text.substr(0, 1) != " ") {
+        return false;
+    }
+    text.remove_prefix(1);
+    return true;
+}
+
+Error outcome_of_job(std::string_view answer)
+{
+    Error error;
+    if (!take_number(answer, error.code) || !take_number(answer, error.reason)) {
+        return {DEBROS_EIO, DEBROS_REASON_OUTCOME_UNKNOWN,
+                "the process for the file has ended without an answer: a load is either "
+                "complete, or has changed no table"};
+    }
+    error.message = answer;
+    return error;
+}
+
+} // namespace
+
+JobProcess::JobProcess(Context &context, std::vector<std::string> args,
+                       const std::string &token, Ended ended)
+    : context_(context), ended_(std::move(ended)), next_look_(context.loop)
+{
+    args.insert(args.begin(), {"debros", job::command});
+    std::string line = token + "\n";
+    int pair[2] = {-1, -1};
+    int err = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
+    socket_ = pair[0];
+    if (err == 0) {
+        bool is_ready = ::send(socket_, line.data(), line.size(), MSG_DONTWAIT) > 0 &&
+                        context_.loop.watch(socket_, EPOLLIN, [this] { read_answer(); });
+        err = is_ready ? spawn_this_program(pid_, args, pair[1]) : ENOMEM;
+        ::close(pair[1]);
+        if (err != 0) {
+            context_.loop.unwatch(socket_);
+            ::close(socket_);
+        }
+    }
+    if (err != 0) {
+        throw Refusal(DEBROS_EBUSY,
+                      std::string("the node cannot start a process for the file: ") +
+                          std::strerror(err)); // NOLINT(concurrency-mt-unsafe)
+    }
+    context_.n_pending++;
+}
+
+JobProcess::~JobProcess()
+{
+    context_.n_pending--;
+    context_.loop.unwatch(socket_);
+    ::close(socket_);
+}
+
+void JobProcess::stop() const
+{
+    ::shutdown(socket_, SHUT_WR);
+}
+
+void JobProcess::read_answer()
+{
+    char bytes[max_job_answer_bytes];
+    ssize_t size = ::recv(socket_, bytes, sizeof bytes, MSG_DONTWAIT);
+    if (size > 0) {
+        answer_.append(bytes, static_cast<std::size_t>(size));
+        answer_.resize(std::min(answer_.size(), max_job_answer_bytes));
+    } else if (size == 0 || (errno != EAGAIN && errno != EINTR)) {
+        next_look_.start(0, [this] { collect(); });
+        context_.loop.unwatch(socket_);
+    }
+}
+
+// The socket closes a moment before the process has ended.
+void JobProcess::collect()
+{
+    if (::waitpid(pid_, nullptr, WNOHANG) == 0) {
+        next_look_.start(collect_interval_ms, [this] { collect(); });
+        return;
+    }
+    Ended ended = std::move(ended_);
+    ended(outcome_of_job(answer_));
+}
+
+} // namespace gateway::rqlite
