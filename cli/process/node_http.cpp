@@ -67,12 +67,19 @@ gateway::Settings http_settings(const Configuration &config)
 
 void check_http(const gateway::Settings &settings)
 {
+    debros::Config node;
+    node.data_dir = "node";
+    node.http_url = settings.advertise;
     try {
+        debros::check(node);
         if (!settings.listen.empty()) {
             gateway::check(settings);
         }
     } catch (const gateway::Refusal &refusal) {
         throw UsageError(refusal.what());
+    } catch (const debros::Error &error) { // it begins with the library's name of the key
+        std::string why = describe(error);
+        throw UsageError("http.advertise: " + why.substr(why.find(' ') + 1));
     }
 }
 

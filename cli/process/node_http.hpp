@@ -17,7 +17,7 @@ namespace cli
 // neither, `listen` is "".
 gateway::Settings http_settings(const Configuration &config);
 
-// Throws UsageError if a gateway is wanted, and its settings do not fit together.
+// Throws UsageError if the settings are wrong, or do not fit together.
 void check_http(const gateway::Settings &settings);
 
 // The file in the folder of a node that has its URL while it serves HTTP.

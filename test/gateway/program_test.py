@@ -100,6 +100,8 @@ class Single(NodeCase):
     def test_wrong_settings_are_refused(self) -> None:
         self.fails(run("node", "--check-config", "--http", "192.0.2.1:80"), 2, "http.plain")
         self.fails(run("node", "--check-config", "--http", "80"), 2, "http.listen")
+        wrong = ("--set", "http.advertise=no URL")
+        self.fails(run("node", "--check-config", *wrong), 2, "http.advertise")
         dev = ("dev", "--data-dir", f"{self.folder}/never", "--http")
         self.fails(run(*dev, "127.0.0.1:65535"), 2, "enough ports")
         self.fails(run(*dev, "127.0.0.1"), 2, "127.0.0.1")

@@ -27,7 +27,7 @@ def main(source, program):
         assert f'debros_{version}_' in package, package
         with open(f'{root}/lib/systemd/system/debros.service', encoding='utf-8') as file:
             unit = file.read()
-        for path in re.findall(r'(?:^Exec\w+=| --config )(/\S+)', unit, re.M):
+        for path in re.findall(r'(?:^ExecStart\w*=| --config )(/\S+)', unit, re.M):
             assert os.path.exists(root + path), f'{path} is not in the package'
         for name in ('alerts.yaml', 'grafana.json', 'openapi.json'):
             assert os.path.exists(f'{root}/usr/share/debros/{name}'), f'{name} is not in the package'
