@@ -11,6 +11,7 @@ foreach name : [
   'program',
   'rest',
   'rqlite',
+  'server',
 ]
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)
