@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import unittest
 import urllib.parse
+from typing import ClassVar
 
 from harness import ROOT, TIMEOUT, GatewayCase, NodeCase, connect, fetch, run, soak, until
 
@@ -57,7 +58,7 @@ def is_closed(own):
 
 class Server(GatewayCase):
     nodes = 3
-    settings = {"http.origins": [PAGE + ":443/"]}
+    settings: ClassVar = {"http.origins": [PAGE + ":443/"]}
 
     def status(self, path="/whoami", headers=None, **more):
         return self.request("GET", path, headers=headers, **more).status
