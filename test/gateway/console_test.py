@@ -4,6 +4,8 @@
 import http.server
 import json
 import os
+import re
+import shlex
 import shutil
 import subprocess
 import threading
@@ -101,9 +103,11 @@ class Console(GatewayCase):
 
     def test_pages(self) -> None:
         """At its end, it kills two nodes. The other tests need no leader."""
+        manual = (ROOT / "docs/operate/console.md").read_text("utf-8")
+        (command,) = re.findall(r"^debros (ns token .*)", manual, re.MULTILINE)
         cluster = {
             "url": self.url(1),
-            "token": self.admin_token,
+            "token": self.debros(*shlex.split(command)),
             "otherPort": self.other_port,
             "otherNodes": [self.cluster.pid(n) for n in (2, 3)],
         }

@@ -15,7 +15,7 @@ await node.sql('default', 'CREATE TABLE sale(id INTEGER PRIMARY KEY, cents INTEG
 
 const browser = await launch();
 const page = await browser.newPage(
-  { viewport: { width: 1280, height: 820 }, deviceScaleFactor: 1.5 });
+  { viewport: { width: 1280, height: 916 }, deviceScaleFactor: 1.5 });
 await page.goto(link);
 const start = Date.now();
 const seconds = () => (Date.now() - start) / 1000;

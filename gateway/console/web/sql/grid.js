@@ -18,7 +18,8 @@ export function grid({ columns, rows }) {
     { scope: 'col', class: rows.find((row) => row[i].type !== 'null')?.[i].type },
     oneLine(name, 60), decltype && h('small', {}, oneLine(decltype.toLowerCase(), 20))));
   const frame = h('div', 'grid', h('table', { role: 'grid', 'aria-label': 'Result' },
-    h('thead', {}, h('tr', {}, h('th', { 'aria-label': 'Row' }), head, h('td', 'filler'))), body));
+    h('thead', {}, h('tr', {}, h('th', {}, h('span', 'unseen', 'Row')), head, h('td', 'filler'))),
+    body));
   const pages = pager((step) => {
     first += step * pageSize;
     draw();

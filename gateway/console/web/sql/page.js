@@ -37,7 +37,7 @@ function workbench({ ns, signal }) {
   const text = editor(recall(`draft.${ns}`) ?? '', signal,
     (sql) => keep(`draft.${ns}`, sql.length > MAX_DRAFT ? '' : sql));
   const output = h('section', { class: 'results', 'aria-label': 'Results' }, empty('sql',
-    'Results appear here', `Write SQL above and press ${MOD}+Enter. A selection runs alone.`));
+    'Results appear here', `${MOD}+Enter runs the selection, or else all statements.`));
   const schema = schemaTree(ns, signal, {
     loaded: text.setTables,
     browse(table) {
