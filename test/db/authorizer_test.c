@@ -126,6 +126,26 @@ static void triggers_and_views_reach_no_further(void **state)
     fixture_finish(&f);
 }
 
+/* SQLite does not show this constraint to the authorizer. */
+static void an_added_constraint_reaches_no_further(void **state)
+{
+    static const char *const added[] = {
+        "ALTER TABLE t ADD b CHECK (length(fts3_tokenizer('simple')) > 0)",
+        "ALTER TABLE t ADD b CHECK (length(fts3_tokenizer('x', zeroblob(8))) > 0)"};
+    (void)state;
+    struct fixture f;
+    fixture_init_default(&f);
+    for (size_t i = 0; i < DBR_COUNT(added); i++) {
+        fixture_must(&f, "default", "CREATE TABLE t(a)");
+        (void)fixture_exec(&f, "default", added[i]); /* a newer SQLite can refuse it */
+        assert_int_equal(
+            fixture_exec(&f, "default", "INSERT INTO t VALUES(1, 2)")->status,
+            DEBROS_ESQL);
+        fixture_must(&f, "default", "DROP TABLE t");
+    }
+    fixture_finish(&f);
+}
+
 static void looking_at_the_schema_is_allowed(void **state)
 {
     (void)state;
@@ -187,6 +207,7 @@ int main(void)
         cmocka_unit_test(refusals_are_in_words_for_writes_and_reads),
         cmocka_unit_test(a_pragma_may_open_a_search_index),
         cmocka_unit_test(triggers_and_views_reach_no_further),
+        cmocka_unit_test(an_added_constraint_reaches_no_further),
         cmocka_unit_test(looking_at_the_schema_is_allowed),
         cmocka_unit_test(full_text_search_works),
         cmocka_unit_test(altering_and_indexing_work),

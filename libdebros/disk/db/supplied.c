@@ -9,6 +9,7 @@
 #include "dates.h"
 #include "extra.h"
 #include "string_agg.h"
+#include "tokenizers.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
 
@@ -207,6 +208,7 @@ int dbr_supplied_add(sqlite3 *sql)
 {
     int rc = dbr_supplied_switch(sql, true);
     rc = rc == SQLITE_OK ? dbr_extra_switch(sql, NULL, true) : rc;
+    rc = rc == SQLITE_OK ? dbr_tokenizers_repair(sql) : rc;
     return rc == SQLITE_OK && dbr_date_lacks_subsec()
                ? dbr_dates_add_subsec(sql, NULL, DBR_DATE_ALL_FORMS)
                : rc;

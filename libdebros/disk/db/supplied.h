@@ -12,8 +12,8 @@
 extern "C" {
 #endif
 
-/* Adds all of them, and those of extra.h, to a new connection to a file of a user.
- * SQLite's code. */
+/* Adds all of them, and those of extra.h, to a new connection to a file of a user. It
+ * also repairs its tokenizers (tokenizers.h). SQLite's code. */
 int dbr_supplied_add(sqlite3 *sql);
 /* Adds or removes those that are not about dates, while no statement runs. SQLite's code.
  */

@@ -32,7 +32,7 @@ static fts5_api *find_api(sqlite3 *sql)
     return api;
 }
 
-int dbr_tokenizers_repair(sqlite3 *sql)
+static int repair_trigram(sqlite3 *sql)
 {
     fts5_api *api = sqlite3_libversion_number() < 3041000 ? find_api(sql) : NULL;
     struct original *original = NULL;
@@ -51,6 +51,25 @@ int dbr_tokenizers_repair(sqlite3 *sql)
     }
     if (rc != SQLITE_OK) {
         dbr_free(original);
+    }
+    return rc;
+}
+
+static void refuse_call(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+    (void)argc;
+    (void)argv;
+    sqlite3_result_error(
+        context, "fts3_tokenizer is not allowed: it reaches outside the database", -1);
+}
+
+int dbr_tokenizers_repair(sqlite3 *sql)
+{
+    int rc = repair_trigram(sql);
+    for (int n_args = 1; rc == SQLITE_OK && n_args <= 2; n_args++) {
+        rc = sqlite3_create_function(sql, "fts3_tokenizer", n_args,
+                                     SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL, refuse_call,
+                                     NULL, NULL);
     }
     return rc;
 }
