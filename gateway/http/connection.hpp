@@ -39,7 +39,11 @@ class Connection
     // A new connection may replace it.
     bool is_dispensable() const
     {
-        return !has_token && !is_in_request_ && !is_cut_;
+        return !has_token && !is_cut_;
+    }
+    bool is_idle() const
+    {
+        return !is_in_request_;
     }
 
     bool has_token = false;       // one of its requests had a valid one

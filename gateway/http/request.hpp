@@ -52,6 +52,7 @@ class Request final : public Exchange
 
     // request_head.cpp
     void read_head(const char *method);
+    void find_body();
     void keep_pages_out();
     void find_route();
     void find_caller();

@@ -45,10 +45,7 @@ void Request::read_head(const char *method)
 {
     is_head_method_ = std::string_view(method) == "HEAD";
     method_ = is_head_method_ ? "GET" : method;
-    std::string_view length = header_text("Content-Length");
-    has_body_ = length.find_first_not_of('0') != std::string_view::npos ||
-                header("Transfer-Encoding");
-
+    find_body();
     target_ = parse_target(std::exchange(target_text_, {}));
     find_route();
     keep_pages_out();
@@ -57,6 +54,47 @@ void Request::read_head(const char *method)
     }
     if (!answer_ && route_->needs_token) {
         find_caller();
+    }
+}
+
+// libmicrohttpd would guess where a doubtful body ends. Then it could store a part of it,
+// and take the rest for a request that a proxy has not seen.
+void Request::find_body()
+{
+    struct Framing {
+        std::optional<std::string_view> length;
+        bool is_chunked = false;
+        const char *fault = nullptr;
+    } framing;
+    auto note = [](void *data, MHD_ValueKind, const char *key, const char *text) {
+        auto &[length, is_chunked, fault] = *static_cast<Framing *>(data);
+        std::string_view name = key;
+        std::string_view value = text != nullptr ? text : "";
+        if (without_spaces(name).size() != name.size()) {
+            fault = "the name of a header has white space: remove it";
+        } else if (is_same_word(name, "Content-Length")) {
+            if (length.value_or(value) != value) {
+                fault = "the request has two values of Content-Length: send one";
+            }
+            length = value;
+        } else if (is_same_word(name, "Transfer-Encoding")) {
+            if (is_chunked || !is_same_word(value, "chunked")) {
+                fault = "Transfer-Encoding can only be chunked";
+            }
+            is_chunked = true;
+        }
+        return MHD_YES;
+    };
+    MHD_get_connection_values(http_, MHD_HEADER_KIND, note, &framing);
+    if (framing.fault == nullptr && framing.length && framing.is_chunked) {
+        framing.fault = "the request has Content-Length and Transfer-Encoding: send one";
+    }
+    // After a fault too, because then the answer closes the connection.
+    has_body_ =
+        framing.fault != nullptr || framing.is_chunked ||
+        framing.length.value_or("").find_first_not_of('0') != std::string_view::npos;
+    if (framing.fault != nullptr) {
+        throw Refusal(DEBROS_EINVAL, framing.fault);
     }
 }
 

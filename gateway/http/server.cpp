@@ -168,7 +168,8 @@ void Server::accept_clients()
     }
 }
 
-// Connections that have never shown a token cannot keep others out.
+// Connections that have never shown a token cannot keep others out, not even with an
+// answer that they do not read. Idle ones go first.
 bool Server::make_room(std::size_t n_unseen)
 {
     std::size_t limit = context_.settings.max_connections;
@@ -179,7 +180,9 @@ bool Server::make_room(std::size_t n_unseen)
     Connection *oldest = nullptr;
     for (Client &client : clients_) {
         n_open += client.connection.is_cut() ? 0 : 1;
-        if (oldest == nullptr && client.connection.is_dispensable()) {
+        bool goes_earlier =
+            oldest == nullptr || (!oldest->is_idle() && client.connection.is_idle());
+        if (goes_earlier && client.connection.is_dispensable()) {
             oldest = &client.connection;
         }
     }

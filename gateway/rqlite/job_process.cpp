@@ -2,6 +2,7 @@
 
 #include "gateway/rqlite/job_protocol.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <csignal>
@@ -81,6 +82,7 @@ JobProcess::JobProcess(Context &context, std::vector<std::string> args,
 {
     args.insert(args.begin(), {"debros", job::command});
     std::string line = token + "\n";
+    std::replace(line.begin(), line.end() - 1, '\n', ' '); // a token can have white space
     int pair[2] = {-1, -1};
     int err = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     socket_ = pair[0];

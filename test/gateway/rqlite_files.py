@@ -1,5 +1,6 @@
 """/db/backup and /db/load. rqlite_test.py runs these."""
 
+import base64
 import gzip
 import http.client
 import os
@@ -89,7 +90,9 @@ class FileTests(RqliteCase):
         self.await_no_files()
 
     def test_an_empty_namespace_has_a_backup(self) -> None:
-        backup = self.call("/db/backup").body
+        # White space in a token does not count, also for the process of the backup.
+        wrapped = base64.b64encode(f":{self.key[:20]}\n{self.key[20:]}\n".encode()).decode()
+        backup = self.call("/db/backup", headers={"Authorization": f"Basic {wrapped}"}).body
         self.assertEqual(self.results("/db/load", backup), [])
         self.refused(self.call("/db/load?replace", backup), 400, "no tables")
 
@@ -119,6 +122,8 @@ class FileTests(RqliteCase):
     def test_a_bad_file_changes_nothing(self) -> None:
         file, table = self.shop_file().read_bytes(), "CREATE TABLE t(a);\n"
         outside = Path(self.folder, "outside.db")
+        halved = "trigram case_sensitive"  # this crashes SQLite 3.40
+        hidden = "CREATE TEMP TABLE h(a DEFAULT (fts3_tokenizer('simple')));"
         for body, cause in [
             (b"", "empty"),
             (file[:-100], "incomplete"),
@@ -130,6 +135,10 @@ class FileTests(RqliteCase):
             (f"{table}ATTACH '{outside}' AS o;", "attached"),
             (f"{table}PRAGMA temp_store_directory = '{self.folder}';", "not authorized"),
             (f"{table}SELECT fts3_tokenizer('simple');", "not authorized"),
+            (f"{hidden}INSERT INTO h DEFAULT VALUES;", "fts3_tokenizer"),
+            (f"{table}VACUUM INTO '{outside}';", "attached"),
+            (f"{table}.shell touch {outside}\n", "not SQL"),
+            (f"CREATE VIRTUAL TABLE v USING fts5(a, tokenize = '{halved}');", "tokenizer"),
         ]:
             with self.subTest(cause):
                 self.refused(self.call("/db/load", body), 400, cause)

@@ -217,6 +217,21 @@ class Server(GatewayCase):
             self.assertNotIn(b" 20", own.makefile("rb").readline())
         self.assertEqual(self.status("/kv/half"), 404)
 
+    def test_a_body_with_a_doubtful_end_is_refused(self):
+        chunked = "Transfer-Encoding: chunked"
+        for headers in (
+            ["Content-Length: 0", "Content-Length: 11"],
+            ["Content-Length : 11"],
+            ["Content-Length: 3", chunked],
+            [chunked, "Transfer-Encoding: gzip"],
+            ["Transfer-Encoding: gzip, chunked"],
+        ):
+            sent = head("PUT", "/kv/doubt", *headers) + b"1\r\na\r\n0\r\n\r\n"
+            own = dial(self, self.url(), sent + head("PUT", "/kv/doubt"))
+            got = own.makefile("rb").read()
+            self.assertEqual(set(re.findall(rb"HTTP/1.1 (\d+)", got)), {b"400"}, headers)
+        self.assertEqual(self.status("/kv/doubt"), 404)
+
     def test_requests_can_follow_each_other_without_a_pause(self):
         sent = (
             head("PUT", "/kv/piped", "Content-Length: 3") + b"one" + head("HEAD", "/kv/piped")
@@ -341,6 +356,12 @@ class Single(NodeCase):
             callers[0].sendall(body)
             self.assertEqual(status_from(callers[0]), 200)
             self.assertEqual(stopped.result(), 0)
+
+    def test_a_stranger_that_does_not_read_cannot_keep_callers_out(self):
+        node = self.single({"http.max_connections": 1})
+        stranger = dial(self, node.url, head("GET", "/openapi.json") * 1000)
+        stranger.recv(1)
+        self.assertEqual(node.request("GET", "/whoami", token=node.token()).status, 200)
 
     def listens(self, url):
         try:
