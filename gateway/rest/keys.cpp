@@ -123,6 +123,8 @@ void write_if(Exchange &exchange, const debros_kv_op &write, debros_kv_type guar
     auto steps = std::make_shared<Steps>(Steps{std::move(version), {{{}, write}}});
     steps->ops[0].type = guard;
     steps->ops[0].key = write.key;
+    // The write replaces this time. A full namespace refuses to keep a key for long.
+    steps->ops[0].ttl_ms = guard == DEBROS_KV_TOUCH ? 1 : 0;
     steps->ops[0].version = bytes_of(steps->version);
     debros_kv req = key_request(exchange);
     req.ops = steps->ops.data();

@@ -143,6 +143,20 @@ class Rest(GatewayCase):
         lines = {"If-None-Match": '"x"', "if-none-match": tag, "IF-NONE-MATCH": '"y"'}
         self.assertEqual(self.request("PUT", "/kv/lines", "new", lines).status, 412)
 
+    def test_a_full_namespace_takes_a_deletion_with_a_condition(self) -> None:
+        self.debros("ns", "create", "full")
+        self.debros("ns", "set", "full", "max_size=1MiB")
+
+        def status(method: str, key: str, headers: Mapping[str, str] | None = None) -> int:
+            body = bytes(1 << 20) if method == "PUT" else None
+            return self.request(
+                method, f"/ns/full/kv/{key}", body, headers, self.admin_token
+            ).status
+
+        self.assertEqual(status("PUT", "a"), 204)
+        until(lambda: status("PUT", "b") == 507)
+        self.assertEqual(status("DELETE", "a", {"If-Match": "*"}), 204)
+
     def test_one_of_many_writers_wins(self) -> None:
         tag = self.put("/kv/race")
 
