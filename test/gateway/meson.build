@@ -7,7 +7,9 @@ foreach name : [
   'admin',
   'console',
   'hrana',
+  'manual',
   'monitoring',
+  'openapi',
   'program',
   'rest',
   'rqlite',
@@ -16,3 +18,8 @@ foreach name : [
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)
 endforeach
+
+# The parts that need no node.
+test_programs += {'gateway_tests': {
+  'files': ['openapi_routes'],
+  'ending': '.cpp', 'include_directories': ['cpp'], 'dependencies': [dep_cli, dep_cmocka]}}
