@@ -11,7 +11,7 @@ gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'htt
   'http/browser_rules.cpp', 'http/byte_pool.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
   'http/certificate.cpp', 'http/connection.cpp', 'http/credentials.cpp', 'http/exchange.cpp',
   'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
-  'http/request_head.cpp', 'http/router.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
+  'http/request_head.cpp', 'http/router.cpp', 'http/seats.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
 gateway_groups += {'sql': files('sql/errors.cpp', 'sql/session.cpp', 'sql/snapshot_read.cpp',
   'sql/statement.cpp', 'sql/text.cpp')}
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace gateway
@@ -39,14 +40,15 @@ class Connection
     // A new connection may replace it.
     bool is_dispensable() const
     {
-        return !has_token && !is_cut_;
+        return key.empty() && !is_cut_;
     }
     bool is_idle() const
     {
         return !is_in_request_;
     }
 
-    bool has_token = false;       // one of its requests had a valid one
+    const Clock::time_point opened = Clock::now();
+    std::string key;              // of its first valid token, while it has a seat
     bool has_unread_body = false; // the client may still be sending it
     // Earlier ones, of which TLS may still use one.
     std::vector<std::shared_ptr<const Certificate>> certificates;

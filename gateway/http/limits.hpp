@@ -8,6 +8,8 @@ namespace gateway
 constexpr std::size_t max_head_bytes = 64U << 10U; // the request line and the headers
 constexpr int head_timeout_ms = 10000;
 constexpr unsigned idle_timeout_s = 120;
+// Above http.max_connections, for probes and for clients that have yet to show a token.
+constexpr unsigned spare_connections = 16;
 constexpr std::size_t max_body_bytes = 16U << 20U;
 constexpr std::size_t max_all_bodies_bytes = 128U << 20U;
 constexpr std::size_t max_json_values = 2000000;      // in one body

@@ -7,6 +7,7 @@
 #include "gateway/http/exchange.hpp"
 #include "gateway/http/limits.hpp"
 #include "gateway/http/router.hpp"
+#include "gateway/http/seats.hpp"
 
 #include <microhttpd.h>
 
@@ -18,6 +19,7 @@ struct Entrance {
     Context &context;
     const Router &router;
     Callers callers{context};
+    Seats seats{context};
     BytePool bodies{max_all_bodies_bytes};
     BytePool answers{max_all_answers_bytes};
     std::string default_token; // "": there is none

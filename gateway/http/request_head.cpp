@@ -173,7 +173,9 @@ void Request::find_caller()
 
 void Request::prepare_body()
 {
-    connection_.has_token = connection_.has_token || route_->needs_token;
+    if (caller_) {
+        entrance_.seats.take(connection_, caller_->peer());
+    }
     std::string_view encoding = has_body_ ? header_text("Content-Encoding") : "";
     if (!encoding.empty() && !is_same_word(encoding, "identity")) {
         throw Refusal(DEBROS_EINVAL,

@@ -12,6 +12,8 @@ namespace
 {
 
 const std::size_t accepts_in_turn = 64;
+// A connection has this time to show its token, before a new one may replace it.
+const int grace_ms = 100;
 const std::size_t max_lingering = 64;
 // For the head of the answer, and libmicrohttpd's list of the headers.
 const std::size_t spare_bytes = 4096;
@@ -83,13 +85,14 @@ void Server::start_daemon()
     unsigned flags = MHD_USE_EPOLL | MHD_USE_TURBO | MHD_ALLOW_SUSPEND_RESUME |
                      MHD_USE_NO_LISTEN_SOCKET | (certificate_ ? MHD_USE_TLS : 0);
     daemon_ = MHD_start_daemon(
-        flags, 0, nullptr, nullptr, advance, nullptr,                            //
-        MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,                       //
-        MHD_OPTION_URI_LOG_CALLBACK, on_target, this,                            //
-        MHD_OPTION_NOTIFY_COMPLETED, on_end, this,                               //
-        MHD_OPTION_CONNECTION_LIMIT, 2 * context_.settings.max_connections + 64, //
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, max_head_bytes + spare_bytes,        //
-        MHD_OPTION_CONNECTION_TIMEOUT, idle_timeout_s,                           //
+        flags, 0, nullptr, nullptr, advance, nullptr,      //
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, this, //
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, this,      //
+        MHD_OPTION_NOTIFY_COMPLETED, on_end, this,         //
+        MHD_OPTION_CONNECTION_LIMIT,
+        2 * (context_.settings.max_connections + spare_connections),      //
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, max_head_bytes + spare_bytes, //
+        MHD_OPTION_CONNECTION_TIMEOUT, idle_timeout_s,                    //
         certificate_ ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, give_certificate,
         MHD_OPTION_HTTPS_PRIORITIES, "NORMAL:-VERS-TLS1.0:-VERS-TLS1.1", MHD_OPTION_END);
 }
@@ -116,7 +119,7 @@ void Server::replace(std::shared_ptr<const Certificate> certificate)
 {
     for (Client &client : clients_) {
         // One that has shown a token has finished its handshake with one of these.
-        if (client.connection.certificates.empty() || !client.connection.has_token) {
+        if (client.connection.certificates.empty() || client.connection.key.empty()) {
             client.connection.certificates.push_back(certificate_);
         }
     }
@@ -144,46 +147,52 @@ bool Server::has_requests() const
 void Server::accept_clients()
 {
     // Newer versions of libmicrohttpd report a connection only in MHD_run().
-    std::size_t n_open = clients_.size();
+    std::size_t n_added = clients_.size();
+    std::size_t limit = context_.settings.max_connections + spare_connections;
     for (std::size_t i = 0; i < accepts_in_turn; i++) {
+        // Only at the first one it is certain that a client waits.
+        if (n_added >= limit && i > 0) {
+            return;
+        }
+        if (n_added >= limit && !make_room(limit)) {
+            pause_accepting();
+            return;
+        }
         Address from;
         socklen_t size = sizeof from.socket;
         int fd =
             ::accept4(listen_fd_, &from.socket.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0 &&
-            (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)) {
-            context_.loop.unwatch(listen_fd_);
-            next_accept_.start(100, [this] { start_accepting(); });
-        }
         if (fd < 0) {
+            if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
+                errno == ENOMEM) {
+                pause_accepting();
+            }
             return;
         }
-        if (make_room(n_open - std::min(n_open, clients_.size()))) {
-            n_open += MHD_add_connection(daemon_, fd, &from.socket.any, size) == MHD_YES
-                          ? 1
-                          : 0;
-        } else {
-            turn_away(fd);
-        }
+        n_added +=
+            MHD_add_connection(daemon_, fd, &from.socket.any, size) == MHD_YES ? 1 : 0;
     }
+}
+
+void Server::pause_accepting()
+{
+    context_.loop.unwatch(listen_fd_);
+    next_accept_.start(grace_ms / 10, [this] { start_accepting(); });
 }
 
 // Connections that have never shown a token cannot keep others out, not even with an
 // answer that they do not read. Idle ones go first.
-bool Server::make_room(std::size_t n_unseen)
+bool Server::make_room(std::size_t limit)
 {
-    std::size_t limit = context_.settings.max_connections;
-    if (clients_.size() + n_unseen < limit) {
-        return true;
-    }
-    std::size_t n_open = n_unseen;
+    Clock::time_point old = Clock::now() - std::chrono::milliseconds(grace_ms);
+    std::size_t n_open = 0;
     Connection *oldest = nullptr;
     for (Client &client : clients_) {
-        n_open += client.connection.is_cut() ? 0 : 1;
-        bool goes_earlier =
-            oldest == nullptr || (!oldest->is_idle() && client.connection.is_idle());
-        if (goes_earlier && client.connection.is_dispensable()) {
-            oldest = &client.connection;
+        Connection &one = client.connection;
+        n_open += one.is_cut() ? 0 : 1;
+        bool goes_earlier = oldest == nullptr || (!oldest->is_idle() && one.is_idle());
+        if (goes_earlier && one.is_dispensable() && one.opened <= old) {
+            oldest = &one;
         }
     }
     if (n_open >= limit && oldest != nullptr) {
@@ -191,27 +200,6 @@ bool Server::make_room(std::size_t n_unseen)
         n_open--;
     }
     return n_open < limit;
-}
-
-void Server::turn_away(int fd)
-{
-    std::string cause = "the node has " +
-                        std::to_string(context_.settings.max_connections) +
-                        " HTTP connections: close some, or raise http.max_connections";
-    context_.counts.refused_connections++;
-    if (Clock::now() >= next_warning_) {
-        next_warning_ = Clock::now() + std::chrono::minutes(1);
-        context_.log(DEBROS_LOG_WARN, cause);
-    }
-    if (!certificate_) {
-        std::string body = answer_of(Refusal(DEBROS_EBUSY, cause)).body;
-        std::string answer = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n"
-                             "Content-Type: application/json\r\nContent-Length: " +
-                             std::to_string(body.size()) + "\r\n\r\n" + body;
-        ::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL);
-        linger(fd);
-    }
-    ::close(fd);
 }
 
 void Server::linger(int fd)
@@ -249,6 +237,7 @@ void Server::on_connection(void *self, MHD_Connection *http, void **state,
         } else if (client != nullptr) {
             client->end_request();
             int fd = client->connection.has_unread_body ? client->connection.fd() : -1;
+            server.entrance_.seats.leave(client->connection);
             server.clients_.erase(client->place);
             if (fd >= 0) {
                 server.linger(fd);

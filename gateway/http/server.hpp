@@ -47,8 +47,8 @@ class Server
 
     void start_daemon();
     void accept_clients();
-    bool make_room(std::size_t n_unseen);
-    void turn_away(int fd);
+    void pause_accepting();
+    bool make_room(std::size_t limit);
     void linger(int fd);
     void check_heads();
     static void on_connection(void *self, MHD_Connection *http, void **client,
@@ -66,7 +66,6 @@ class Server
     std::list<std::unique_ptr<Lingering>> lingering_;
     Timer next_check_;
     Timer next_accept_;
-    Clock::time_point next_warning_;
 };
 
 } // namespace gateway

@@ -332,19 +332,22 @@ class Single(NodeCase):
         until(lambda: "is not the key of the first certificate" in node.log())
         self.assertTrue(works(second))
 
-    def test_strangers_cannot_keep_callers_out_and_a_stop_answers_first(self):
+    def test_nobody_keeps_callers_out_and_a_stop_answers_first(self):
+        def enter(token):
+            own = dial(self, node.url, head("GET", "/whoami", token))
+            return own, status_from(own)
+
         node = self.single({"http.max_connections": 4})
-        bearer = f"Authorization: Bearer {node.token()}"
-        strangers = [dial(self, node.url, head("GET", "/livez")) for _ in range(4)]
+        greedy, bearer = (f"Authorization: Bearer {node.token()}" for _ in range(2))
+        strangers = [dial(self, node.url, head("GET", "/livez")) for _ in range(4 + 16)]
         self.assertEqual({status_from(own) for own in strangers}, {200})
-        callers = []
-        for stranger in strangers:
-            callers.append(dial(self, node.url, head("GET", "/whoami", bearer)))
-            self.assertEqual(status_from(callers[-1]), 200)
-            self.assertTrue(is_closed(stranger))
-        refused = node.request("GET", "/livez")
-        self.assertEqual(refused.status, 503)
-        self.assertIn("http.max_connections", refused.json["message"])
+        held = [enter(greedy) for _ in range(5)]
+        self.assertEqual([status for _, status in held], [200] * 4 + [503])
+        self.assertTrue(all(map(is_closed, strangers[:5])))
+        self.assertEqual(node.request("GET", "/livez").status, 200)
+        callers, statuses = zip(*(enter(bearer) for _ in range(3)), strict=True)
+        self.assertEqual(statuses, (200, 200, 503))
+        self.assertTrue(is_closed(held[0][0]) and is_closed(held[1][0]))
 
         body = json.dumps(["CREATE TABLE t(a)"]).encode()
         more = [bearer, f"Content-Length: {len(body)}", "Expect: 100-continue"]
@@ -359,8 +362,8 @@ class Single(NodeCase):
 
     def test_a_stranger_that_does_not_read_cannot_keep_callers_out(self):
         node = self.single({"http.max_connections": 1})
-        stranger = dial(self, node.url, head("GET", "/openapi.json") * 1000)
-        stranger.recv(1)
+        for _ in range(1 + 16):
+            dial(self, node.url, head("GET", "/openapi.json") * 1000).recv(1)
         self.assertEqual(node.request("GET", "/whoami", token=node.token()).status, 200)
 
     def listens(self, url):
