@@ -3,6 +3,7 @@
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
+#include "sql/lease_notices.h"
 
 #define ADD "UPDATE counter SET n = n + 1"
 
@@ -44,6 +45,25 @@ static void voters_hear_which_namespaces_use_leases(void **state)
     fixture_down(&f);
 }
 
+/* In an update of all members, it may lead a moment later. */
+static void a_voter_that_has_restarted_hears_of_the_next_lease(void **state)
+{
+    (void)state;
+    int voter = (tx_up(&f) + 1) % 3;
+    for (debros_tx tx = 1; tx <= 2; tx++) {
+        sim_crash_node(&f.world, voter, true);
+        sim_start_node(&f.world, voter);
+        tenant_wait(&f, DBR_LEASE_ANNOUNCE_MS / 2);
+        assert_null(sql_of(voter)->leases.table);
+        tx_begin(&f, f.client, tx, DEBROS_TX_DEFERRED);
+        assert_int_equal(tx_run(&f, f.client, tx, ADD), 0);
+        assert_int_equal(tx_commit(&f, f.client, tx), 0);
+        tenant_wait(&f, 200);
+        assert_non_null(sql_of(voter)->leases.table);
+    }
+    fixture_down(&f);
+}
+
 static void status_shows_leases_to_those_who_may_read(void **state)
 {
     (void)state;
@@ -79,6 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_client_that_waits_does_not_send_its_write_again),
         cmocka_unit_test(voters_hear_which_namespaces_use_leases),
+        cmocka_unit_test(a_voter_that_has_restarted_hears_of_the_next_lease),
         cmocka_unit_test(status_shows_leases_to_those_who_may_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

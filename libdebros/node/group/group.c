@@ -190,6 +190,9 @@ void dbr_group_connected(struct dbr_group *group, const struct dbr_peer_id *peer
 {
     wake(group);
     dbr_raft_connection(group, peer, now);
+    if (group->consensus != NULL && group->sql != NULL) {
+        dbr_sql_server_connected(group->sql, dbr_server_id(peer));
+    }
 }
 
 void dbr_group_disconnected(struct dbr_group *group, const struct dbr_peer_id *peer,

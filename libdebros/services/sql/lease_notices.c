@@ -39,6 +39,20 @@ static void announce(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_tim
     dbr_buf_finish(&head);
 }
 
+void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server)
+{
+    struct dbr_consensus_status status;
+    bool votes = false;
+    dbr_consensus_status(sql->config.consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        votes |=
+            status.servers[i].id == server && status.servers[i].role == DBR_SERVER_VOTER;
+    }
+    for (struct dbr_lease *l = sql->leases.table; l != NULL && votes; l = l->hh.next) {
+        l->announce_at = 0;
+    }
+}
+
 static void notify_all(struct dbr_sql *sql, const struct dbr_list *list, dbr_time now)
 {
     for (const struct dbr_list *item = list->next; item != list; item = item->next) {

@@ -91,6 +91,8 @@ dbr_time dbr_sql_fresh_at(const struct dbr_sql *sql);
 bool dbr_sql_is_due(const struct dbr_sql *sql, dbr_time now);
 /* Before that: how many voters this node can reach, of how many. They are told. */
 void dbr_sql_set_voters(struct dbr_sql *sql, uint32_t reachable, uint32_t voters);
+/* A peer has connected. A voter may have restarted, and lost what it knew. */
+void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server);
 /* What this node is short of (base/exhaustion.h), 0: nothing. As the leader it refuses
  * writes meanwhile that it has not sent on their way yet. */
 void dbr_sql_set_short(struct dbr_sql *sql, int of);
