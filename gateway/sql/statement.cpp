@@ -28,9 +28,12 @@ Error wrong_count(const Text &text, std::size_t n_values)
 Error missing_value(const Text &text, std::size_t place)
 {
     std::string shown = std::to_string(place + 1);
-    for (const auto &[name, at] : text.places) {
-        if (at == place) {
-            shown = name.substr(0, max_shown_name);
+    // ?1, ?01 and ?001 name one place. The work must not be larger than the request.
+    if (text.places.size() <= 2 * text.n_parameters) {
+        for (const auto &[name, at] : text.places) {
+            if (at == place) {
+                shown = name.substr(0, max_shown_name);
+            }
         }
     }
     return wrong_values("there is no value for the parameter " + shown);
