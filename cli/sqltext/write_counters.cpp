@@ -33,6 +33,13 @@ size_t call_end(const std::string &sql, size_t at)
     return close < sql.size() && sql[open] == '(' && sql[close] == ')' ? close + 1 : at;
 }
 
+// Whether an item of a SELECT ends at `at`, without a name.
+bool ends_item(const std::string &sql, size_t at)
+{
+    return at == sql.size() || sql[at] == ',' ||
+           (upper_case(sql.substr(at, 4)) == "FROM" && !is_name_char(sql[at + 4]));
+}
+
 } // namespace
 
 bool has_empty_call(const std::string &sql)
@@ -66,8 +73,7 @@ std::string fill_counters(const std::string &sql, const WriteCounters &counters,
             std::int64_t number = is_id      ? counters.last_insert_id
                                   : is_count ? counters.changes
                                              : counters.total_changes;
-            size_t next = behind_blanks(sql, behind);
-            bool is_alone = is_item && (next == sql.size() || sql[next] == ',');
+            bool is_alone = is_item && ends_item(sql, behind_blanks(sql, behind));
             std::string value = "CAST(" + std::to_string(number) + " AS INTEGER)";
             out += is_total && has_written ? "(" + value + " + total_changes())" : value;
             out += is_alone ? " AS \"" + word + "()\"" : "";

@@ -367,7 +367,7 @@ class Run : public std::enable_shared_from_this<Run>
 
     void finish()
     {
-        if (session_->in_transaction() && !has_snapshot_) {
+        if (session_->in_transaction() && !session_->is_aborted() && !has_snapshot_) {
             report_.fail_last({DEBROS_ESTATE, 0,
                                "the transaction is rolled back, because its request has "
                                "ended before a COMMIT"});

@@ -1,5 +1,6 @@
 #include "gateway/sql/session.hpp"
 
+#include "gateway/sql/errors.hpp"
 #include "gateway/sql/snapshot_read.hpp"
 #include "sqltext/sql_tokens.hpp"
 
@@ -246,6 +247,14 @@ void Session::note_error(const Error &error)
     }
 }
 
+// As in SQLite, a write that breaks a constraint has changed no row.
+void Session::note_failed_write(const Text &text, const Error &error)
+{
+    if (text.changes_rows() && breaks_constraint(error)) {
+        counters_.note(0, 0);
+    }
+}
+
 void Session::note_write(const Text &text, const debros_result &result)
 {
     if (text.changes_rows()) {
@@ -308,11 +317,16 @@ void Session::commit(Exchange &exchange, Done done)
     };
     script_.changes_schema = tx_.changes_schema;
     send(exchange, submit, 0, [this, done = std::move(done)](const Outcome &outcome) {
-        if (outcome.error) {
+        if (outcome.error.code == DEBROS_ESQL) {
+            // A deferred foreign key. SQLite's transaction would still be open, so the
+            // next statements must not commit one by one.
+            tx_.abort = outcome.error;
+        } else if (outcome.error) {
             roll_back(); // the library may not have seen the commit
             expects_rollback_ = true;
+        } else {
+            forget_transaction();
         }
-        forget_transaction();
         done(outcome_of(outcome.error, outcome.index));
     });
 }
@@ -335,6 +349,17 @@ void Session::open_savepoint(Exchange &exchange, const Text &text, Done done)
         tx_.began_with_savepoint = true;
         begin(exchange, Begin::deferred, std::move(done));
     }
+}
+
+// Whether it is a ROLLBACK TO the savepoint that has begun the transaction.
+bool Session::undoes_all(const Text &text) const
+{
+    if (text.kind != Kind::rollback_to || !tx_.began_with_savepoint) {
+        return false;
+    }
+    const std::vector<std::string> &all = tx_.savepoints;
+    return all[0] == cli::upper_case(text.savepoint) &&
+           std::count(all.begin(), all.end(), all[0]) == 1;
 }
 
 // RELEASE or ROLLBACK TO
@@ -407,6 +432,7 @@ void Session::run_alone(Exchange &exchange, const Statement &statement, Done don
              if (!outcome.error) {
                  note_write(text, outcome.results[0]);
              }
+             note_failed_write(text, outcome.error);
              forget_transaction();
              done(outcome);
          });
@@ -441,6 +467,7 @@ void Session::run_inside(Exchange &exchange, const Statement &statement, Done do
                     if (!outcome.error) {
                         note_write(text, outcome.results[0]);
                     }
+                    note_failed_write(text, outcome.error);
                     done(outcome);
                 });
 }
@@ -461,6 +488,10 @@ void Session::run(Exchange &exchange, const Statement &statement, Done done)
     const Text &text = *statement.text;
     bool may_roll_back = std::exchange(expects_rollback_, false) || in_transaction();
     Error error = refusal_of(text);
+    if (!error && tx_.abort && undoes_all(text)) {
+        roll_back();
+        return open_savepoint(exchange, text, std::move(done));
+    }
     if (!error && tx_.abort && !begins_or_ends(text)) {
         error = aborted(tx_.abort);
     }

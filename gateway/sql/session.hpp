@@ -73,6 +73,11 @@ class Session : public std::enable_shared_from_this<Session>
     {
         return tx_.id != 0;
     }
+    // The cluster has ended the transaction, and the client has got that error.
+    bool is_aborted() const
+    {
+        return static_cast<bool>(tx_.abort);
+    }
     // Whether a new session with the same counters would behave differently.
     bool has_state() const;
     bool is_on(Setting setting) const;
@@ -100,6 +105,7 @@ class Session : public std::enable_shared_from_this<Session>
     void commit(Exchange &exchange, Done done);
     void set(const Text &text);
     void open_savepoint(Exchange &exchange, const Text &text, Done done);
+    bool undoes_all(const Text &text) const;
     void end_savepoint(Exchange &exchange, const Text &text, Done done);
     void run_alone(Exchange &exchange, const Statement &statement, Done done);
     void run_inside(Exchange &exchange, const Statement &statement, Done done);
@@ -109,6 +115,7 @@ class Session : public std::enable_shared_from_this<Session>
     void send(Exchange &exchange, const Submit &submit, std::size_t first, Done done);
     void send_inside(Exchange &exchange, unsigned flags, std::size_t first, Done done);
     void note_error(const Error &error);
+    void note_failed_write(const Text &text, const Error &error);
     void note_write(const Text &text, const debros_result &result);
     void forget_transaction();
 

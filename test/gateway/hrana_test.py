@@ -341,6 +341,19 @@ class Hrana(GatewayCase):
         self.db.run("ROLLBACK")
         self.assertEqual(self.stored(), [1])
 
+    def test_nothing_commits_after_a_broken_deferred_key(self) -> None:
+        self.db.run("CREATE TABLE late(t REFERENCES t DEFERRABLE INITIALLY DEFERRED)")
+        self.db.run("BEGIN", "INSERT INTO late VALUES (1)")
+        for sql in "COMMIT", "INSERT INTO t VALUES (1, 1)":
+            with self.fails("SQLITE_CONSTRAINT.*FOREIGN KEY"):
+                self.db.run(sql)
+            self.assertFalse(self.db.is_autocommit())
+        self.db.run("ROLLBACK", "SAVEPOINT a", "INSERT INTO late VALUES (1)")
+        with self.fails("FOREIGN KEY"):
+            self.db.run("RELEASE a")
+        self.db.run("ROLLBACK TO a", "INSERT INTO t VALUES (2, 2)", "RELEASE a")
+        self.assertEqual((self.stored(), self.db.rows("SELECT * FROM late")), ([2], []))
+
     def test_a_revoked_token_cannot_commit(self) -> None:
         token = self.token("default", "writer")
         writer = self.stream(3, token)
@@ -375,6 +388,13 @@ class Hrana(GatewayCase):
         self.assertEqual(
             [c["name"] for c in result["cols"]], ["last_insert_rowid()", "changes()"]
         )
+
+    def test_a_failed_write_has_changed_no_row(self) -> None:
+        self.db.run("INSERT INTO t(v) VALUES (1)")
+        with self.fails("UNIQUE"):
+            self.db.run("INSERT INTO t(v) VALUES (1)")
+        result = self.db.result(execute("SELECT changes() FROM t"))
+        self.assertEqual((result["cols"][0]["name"], rows_of(result)), ("changes()", [(0,)]))
 
     def test_settings_last(self) -> None:
         self.db.send(sequence(FAMILY))
@@ -490,6 +510,43 @@ class Hrana(GatewayCase):
         streams[-2].send(CLOSE)
         streams[-1].send(execute("BEGIN"))
 
+    def fill_node(self, *requests: Json) -> tuple[int, str]:
+        """How many streams five tokens get at a new node, and why they get no more."""
+        node = self.single()
+        tokens = [node.token("default", "reader") for _ in range(6)]
+        streams = [Stream(node.url, "default", tokens[i % 5]) for i in range(1100)]
+        started = time.monotonic()
+        answers = enumerate(stream.try_send(*requests) for stream in streams)
+        full = next((pair for pair in answers if pair[1].status != http.HTTPStatus.OK), None)
+        if time.monotonic() - started > 9:
+            self.skipTest("the first streams have expired")
+        assert full
+        n, refused = full
+        self.assertEqual((refused.status, refused.json["code"]), (503, "EBUSY"))
+        other = Stream(node.url, "default", tokens[5])
+        other.run("SELECT 1")
+        other.send(*requests, CLOSE)
+        streams[n - 1].send(CLOSE)
+        other.send(*requests)
+        time.sleep(11)  # all expire, and give their room back
+        for stream in streams[: n // 2]:
+            stream.baton = None
+            stream.send(*requests)
+        return n, refused.json["message"]
+
+    @soak
+    def test_the_streams_of_a_node_have_a_limit(self) -> None:
+        n, message = self.fill_node(execute("BEGIN"))
+        self.assertEqual(n, 1024)
+        self.assertIn("this node has 1024 streams", message)
+
+    @soak
+    def test_the_stored_sql_of_a_node_has_a_limit(self) -> None:
+        names = ",".join(f":{i:x}" for i in range(12_000))  # each takes 80 bytes or more
+        n, message = self.fill_node(store(1, f"SELECT {names}"))
+        self.assertIn(n, range(100, 140))
+        self.assertIn(f"this node has {128 << 20} bytes of stored SQL", message)
+
     # ---- Cursors
 
     def test_a_cursor_has_the_entries_of_each_step(self) -> None:
@@ -579,10 +636,14 @@ class Hrana(GatewayCase):
             db = self.stream(others[worker % 2])
             while not ends.is_set():
                 insert = f"INSERT INTO log VALUES ({(n := next(numbers))})"
+                insert += " RETURNING n"
                 if worker % 3 == 0:
-                    db.run(insert, "SELECT count(*) FROM log")
+                    self.assertEqual(db.value(insert), n)
+                    db.run("SELECT count(*) FROM log")
                 elif worker % 3 == 1:
-                    self.assertEqual(states(db.result(transaction(insert))), "+++.")
+                    result = db.result(transaction(insert))
+                    self.assertEqual(states(result), "+++.")
+                    self.assertEqual(rows_of(result["step_results"][1]), [(n,)])
                 else:
                     db.run("BEGIN IMMEDIATE", insert, "COMMIT")
                 written.append(n)

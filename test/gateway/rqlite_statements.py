@@ -149,6 +149,15 @@ class StatementTests(RqliteCase):
         self.assertIn("rolled back", last or "")
         self.assertEqual(self.rows("SELECT id FROM t"), [[1], [2], [4]])
 
+    def test_nothing_commits_after_a_broken_deferred_key(self) -> None:
+        self.execute(TABLE, "CREATE TABLE c(t REFERENCES t DEFERRABLE INITIALLY DEFERRED)")
+        broken = ["BEGIN", "INSERT INTO c VALUES (1)", "COMMIT"]
+        error = self.errors("/db/execute", broken)[2]
+        self.assertEqual(error, "FOREIGN KEY constraint failed")
+        errors = self.errors("/db/execute", [*broken, insert(1), "ROLLBACK", insert(2)])
+        self.assertEqual([bool(error) for error in errors], [0, 0, 1, 1, 0, 0])
+        self.assertEqual(self.rows("SELECT id FROM t"), [[2]])
+
     def test_foreign_keys_stay_off_only_in_their_request(self) -> None:
         off = "PRAGMA foreign_keys = OFF"
         self.execute(TABLE, "CREATE TABLE c(t REFERENCES t ON DELETE CASCADE)", insert(1))
