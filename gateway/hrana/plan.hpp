@@ -1,5 +1,5 @@
 // What the body of a pipeline or of a cursor asks for. Pure functions.
-// The protocol: docs/HRANA_3_SPEC.md of github.com/tursodatabase/libsql.
+// The protocol: the file HRANA_3_SPEC of github.com/tursodatabase/libsql.
 #pragma once
 #include "gateway/hrana/condition.hpp"
 #include "gateway/hrana/stored_sql.hpp"
