@@ -53,7 +53,12 @@ void Stream::reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_byt
     Usage::Amount total = changed(usage->total);
     check_room("this token", of_key, {max_streams_of_key, max_stored_bytes_of_key},
                too_many_requests);
-    check_room("this node", total, {max_streams, max_all_stored_bytes}, 0);
+    // The last eighth is for tokens that have little.
+    bool has_little = of_key.n_streams <= max_streams_of_key / 16 &&
+                      of_key.stored_bytes <= max_stored_bytes_of_key / 16;
+    std::size_t eighths = has_little ? 8 : 7;
+    check_room("this node", total,
+               {max_streams / 8 * eighths, max_all_stored_bytes / 8 * eighths}, 0);
     usage->of_key[key] = of_key;
     usage->total = total;
     usage_ = usage;

@@ -525,9 +525,11 @@ class Hrana(GatewayCase):
         self.assertEqual((refused.status, refused.json["code"]), (503, "EBUSY"))
         other = Stream(node.url, "default", tokens[5])
         other.run("SELECT 1")
-        other.send(*requests, CLOSE)
-        streams[n - 1].send(CLOSE)
-        other.send(*requests)
+        other.send(*requests)  # a token that has little still gets room
+        streams[n].send(*requests, CLOSE)
+        for stream in streams[n - 2 : n]:
+            stream.send(CLOSE)
+        streams[n + 1].send(*requests)
         time.sleep(11)  # all expire, and give their room back
         for stream in streams[: n // 2]:
             stream.baton = None
@@ -537,15 +539,15 @@ class Hrana(GatewayCase):
     @soak
     def test_the_streams_of_a_node_have_a_limit(self) -> None:
         n, message = self.fill_node(execute("BEGIN"))
-        self.assertEqual(n, 1024)
-        self.assertIn("this node has 1024 streams", message)
+        self.assertEqual(n, 896)
+        self.assertIn("this node has 896 streams", message)
 
     @soak
     def test_the_stored_sql_of_a_node_has_a_limit(self) -> None:
         names = ",".join(f":{i:x}" for i in range(12_000))  # each takes 80 bytes or more
         n, message = self.fill_node(store(1, f"SELECT {names}"))
-        self.assertIn(n, range(100, 140))
-        self.assertIn(f"this node has {128 << 20} bytes of stored SQL", message)
+        self.assertIn(n, range(85, 125))
+        self.assertIn(f"this node has {112 << 20} bytes of stored SQL", message)
 
     # ---- Cursors
 
