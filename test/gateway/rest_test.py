@@ -9,10 +9,11 @@ import time
 import unittest
 import urllib.parse
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 from events import Events
-from harness import ROOT, Answer, GatewayCase, soak, until
+from harness import ROOT, Answer, GatewayCase, NodeCase, soak, until
 
 FORGERY = '\n\nevent: closed\r\ndata: {"x":1}\r\rid: 1\n\n\u2028</script>\0'
 OTHER_VERSION = "0" * 24
@@ -403,6 +404,57 @@ class Rest(GatewayCase):
         self.assertEqual([lines.readline() for lines in outputs], ["ready {}\n"] * 2)
         wanted = ['put {"key":"kill/a","value":"v"}\n', "gap {}\n"]
         self.assertEqual([lines.readline() for lines in outputs], wanted)
+
+
+class Crowd(NodeCase):
+    def test_many_watchers_get_a_large_value_in_turns(self) -> None:
+        node = self.single()
+        token = node.token()
+        headers = {"Authorization": f"Bearer {token}"}
+        watches = [Events(node.url, "/watch", headers) for _ in range(36)]
+        for watch in watches:
+            self.addCleanup(watch.close)
+        for key, value in (("a", "x"), ("b", "x" * 1000000), ("c", "x")):
+            node.request("PUT", f"/kv/{key}", value, token=token)
+            for watch in watches:
+                self.assertEqual(watch.next().data, {"key": key, "value": value})
+
+    @soak
+    def test_stalled_watchers_do_not_each_hold_a_large_value(self) -> None:
+        node = self.single()
+        token = node.token()
+        headers = {"Authorization": f"Bearer {token}"}
+        watches = [Events(node.url, "/watch", headers, is_small=True) for _ in range(400)]
+        for watch in watches:
+            self.addCleanup(watch.close)
+        large = "x" * 1000000
+        for key in "abc":
+            self.assertEqual(node.request("PUT", f"/kv/{key}", large, token=token).status, 204)
+        late = Events(node.url, f"/watch?after={watches[0].ready.id}", headers)
+        self.addCleanup(late.close)
+        for watch in (watches[0], late):
+            for key in "abc":
+                self.assertEqual(watch.next().data, {"key": key, "value": large})
+        process = Path(f"/proc/{node.process.process.pid}")
+        if b"libasan" not in (process / "maps").read_bytes():  # it keeps what is freed
+            peak_kib = (process / "status").read_text("utf-8").split("VmHWM:")[1].split()[0]
+            self.assertLess(int(peak_kib), 380 << 10)
+
+    @soak
+    def test_watchers_that_have_read_give_their_room_back(self) -> None:
+        """Together they read more than the share of their namespace."""
+        node = self.single()
+        token = node.token()
+        large = "x" * 1000000
+        for key in "ab":
+            node.request("PUT", f"/kv/{key}", large, token=token)
+        version = node.request("GET", "/kv/a", token=token).headers["ETag"].strip('"')
+        for _ in range(140):
+            watch = Events(
+                node.url, f"/watch?after={version}", {"Authorization": f"Bearer {token}"}
+            )
+            self.addCleanup(watch.close)
+            self.assertEqual(watch.next().data["key"], "b")
 
 
 if __name__ == "__main__":

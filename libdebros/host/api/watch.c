@@ -5,6 +5,7 @@
 #include "command/change.h"
 #include "command/command.h"
 #include "runtime/handle.h"
+#include "sql/watch.h"
 
 #define KEY_MAX    1024u
 #define DEFAULT_NS "default"
@@ -35,7 +36,11 @@ static struct dbr_feed *create_feed(debros_node *node, const debros_watch *req)
                           .overflow = DEBROS_BLOCK,
                           .queue_events = DBR_WATCH_QUEUE_EVENTS,
                           .queue_bytes = DBR_WATCH_QUEUE_SIZE};
-    return dbr_handle_create_feed(node, &like);
+    struct dbr_feed *feed = dbr_handle_create_feed(node, &like);
+    if (feed != NULL) {
+        feed->report_size = DBR_WATCH_SMALL_SIZE;
+    }
+    return feed;
 }
 
 static bool fill(struct dbr_call *call)

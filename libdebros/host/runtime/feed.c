@@ -183,11 +183,15 @@ static struct dbr_event *pop(struct dbr_feed *feed)
 }
 
 /* Tells the core that the queue has room, so that waiting publishers can continue. This
- * happens once for each half of the queue. */
+ * happens once for each half of the queue, and see `report_size`. */
 static void tell_drained(struct dbr_feeds *feeds, struct dbr_feed *feed)
 {
+    bool is_empty =
+        feed->n_events == 0 && (feed->taken == NULL || feed->callback != NULL);
+    bool is_due =
+        is_empty && feed->report_size != 0 && feed->drained_size >= feed->report_size;
     if (feed->overflow == DEBROS_BLOCK && !feed->is_telling && !feed->has_ended &&
-        (feed->drained_events >= (feed->max_events + 1) / 2 ||
+        (is_due || feed->drained_events >= (feed->max_events + 1) / 2 ||
          feed->drained_size >= feed->max_size / 2)) {
         feed->is_telling = true;
         feed->refs++; /* for the message */
@@ -286,6 +290,7 @@ static const debros_event *take(struct dbr_feeds *feeds, struct dbr_feed *feed)
     dbr_event_destroy(feed->taken);
     feed->taken = NULL;
     if (feed->n_events == 0) {
+        tell_drained(feeds, feed);
         dropped = feed->dropped;
         feed->dropped = 0;
         return dropped > 0       ? note(feed, DEBROS_EVENT_DROPPED, dropped)

@@ -50,6 +50,7 @@ struct dbr_feed {
     /* BLOCK: events that have left the queue, but not yet reported to the core. */
     size_t drained_events;
     size_t drained_size;
+    size_t report_size; /* an empty feed reports from so many bytes on; 0: it does not */
     bool is_telling; /* a report is on its way */
     struct dbr_mail drained;
 };

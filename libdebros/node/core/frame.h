@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "access/pools.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/ring.h"
@@ -74,6 +75,7 @@ struct dbr_core {
     struct dbr_pubsub_link *pubsub;
     struct dbr_transaction *transactions; /* by id */
     struct dbr_watch *watches;            /* by feed */
+    struct dbr_pool watch_bytes;          /* in their queues */
     struct dbr_result_cursor *cursors; /* by feed */
 
     struct dbr_client *client; /* CLIENT, JOINER */

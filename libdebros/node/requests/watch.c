@@ -2,7 +2,11 @@
  * after the position that it has reached; the replica waits until there are some, see
  * sql/watch.h. So any replica can answer the next request. A watch requests only as many
  * changes as its feed has room for: a slow reader misses intermediate states but never
- * the latest one. */
+ * the latest one.
+ *
+ * Each watch has its own copy of a value. So the watches of handles (debros_node_as)
+ * share a pool of bytes. One that finds no room for a large change stays before it, and
+ * asks again when there is room. */
 #include "requests/watch.h"
 
 #include <stdio.h>
@@ -28,6 +32,7 @@
 #define ANSWER_MS        10000u /* an answer may take so much longer */
 #define RETRY_MS         100u
 #define RETRY_MAX_MS     5000u
+#define ROOM_MS          10u /* between two looks for room in the pool */
 
 struct dbr_watch {
     UT_hash_handle hh; /* by id of the feed */
@@ -43,10 +48,48 @@ struct dbr_watch {
     dbr_time ask_at; /* NEVER: the feed has no room, or a query is running */
     uint32_t failures;
     bool has_waited; /* a member has answered it, so it has had a slot */
+    bool is_behind;  /* the next answer may be large, and come at once */
+    size_t reserved; /* for that answer, while its query runs */
+    size_t pooled;   /* what it holds of core->watch_bytes */
+    struct dbr_pool_holder *holder;
+    dbr_time waits_until;
 };
+
+static bool is_pooled(const struct dbr_watch *watch)
+{
+    return watch->caller.kind != DBR_CALLER_MEMBER;
+}
+
+/* A feed may not report that a small rest is taken, so that does not count. Without
+ * memory, the bytes are counted the next time. */
+static void count_bytes(struct dbr_core *core, struct dbr_watch *watch)
+{
+    size_t queued = watch->size < DBR_WATCH_SMALL_SIZE ? 0 : watch->size;
+    size_t n = is_pooled(watch) ? queued + watch->reserved : 0;
+    if (n < watch->pooled) {
+        dbr_pool_remove(&core->watch_bytes, watch->holder, watch->pooled - n);
+        watch->pooled = n;
+    } else if (n > watch->pooled) {
+        struct dbr_pool_holder *holder =
+            dbr_pool_add(&core->watch_bytes, dbr_bytes_str(watch->ns), n - watch->pooled);
+        if (holder != NULL) {
+            watch->holder = holder;
+            watch->pooled = n;
+        }
+    }
+}
+
+static bool pool_has_room(const struct dbr_core *core, const struct dbr_watch *watch)
+{
+    const struct dbr_pool *pool = &core->watch_bytes;
+    return dbr_pool_allows(dbr_pool_held(pool, dbr_bytes_str(watch->ns)), pool->used,
+                           DBR_WATCH_POOL_SIZE);
+}
 
 static void destroy(struct dbr_core *core, struct dbr_watch *watch)
 {
+    watch->size = watch->reserved = 0;
+    count_bytes(core, watch);
     HASH_DELETE(hh, core->watches, watch);
     dbr_buf_finish(&watch->key);
     dbr_free(watch);
@@ -67,6 +110,7 @@ void dbr_watches_finish(struct dbr_core *core)
     {
         destroy(core, watch);
     }
+    dbr_pool_finish(&core->watch_bytes);
 }
 
 /* ---- Questions ------------------------------------------------------------------- */
@@ -86,8 +130,12 @@ static void plan_ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time at
 
 static void ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time now)
 {
+    if (watch->is_behind && !pool_has_room(core, watch)) {
+        plan_ask(core, watch, dbr_time_add(now, ROOM_MS));
+        return;
+    }
     uint8_t version[DBR_MOMENT_SIZE];
-    uint32_t wait = wait_ms(core);
+    uint32_t wait = watch->is_behind ? 1 : wait_ms(core);
     size_t room = DBR_WATCH_QUEUE_EVENTS - watch->events;
     debros_value params[DBR_WATCH_PARAMS] = {
         {.type = DEBROS_BLOB, .as.bytes = dbr_bytes(watch->key.data, watch->key.len)},
@@ -113,6 +161,9 @@ static void ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time now)
     op->id = watch->feed;
     watch->token = op->token;
     watch->ask_at = DBR_TIME_NEVER;
+    watch->waits_until = dbr_time_add(now, wait);
+    watch->reserved = watch->is_behind ? DBR_WATCH_ANSWER_SIZE : 0;
+    count_bytes(core, watch);
 }
 
 /* Asks again when half of the queue is free. */
@@ -221,18 +272,37 @@ static bool is_sound(const struct dbr_sql_reply *reply)
     return true;
 }
 
-static void take(struct dbr_core *core, struct dbr_watch *watch,
-                 const debros_result *rows)
+static size_t size_of(const debros_result *rows)
 {
+    size_t size = 0;
+    for (size_t i = 0; i < rows->n_rows * DBR_WATCH_COLUMNS; i++) {
+        size += rows->cells[i].type == DEBROS_BLOB ? rows->cells[i].as.bytes.len : 0;
+    }
+    return size;
+}
+
+static void take(struct dbr_core *core, struct dbr_watch *watch,
+                 const debros_result *rows, dbr_time now)
+{
+    if (is_pooled(watch)) {
+        bool had_room = watch->is_behind;
+        bool is_large = size_of(rows) > DBR_WATCH_SMALL_SIZE;
+        bool is_put_off = !had_room && rows->n_rows == 1 && now < watch->waits_until;
+        watch->is_behind = is_large || is_put_off;
+        if (is_large && !had_room && !pool_has_room(core, watch)) {
+            return;
+        }
+    }
     for (size_t i = 0; i < rows->n_rows; i++) {
         const debros_value *row = &rows->cells[i * DBR_WATCH_COLUMNS];
         bool is_last = i + 1 == rows->n_rows;
         bool is_event = !is_last || row[1].as.integer != 0;
         if (is_event && !tell(core, watch, row)) {
-            return;
+            break;
         }
         (void)dbr_moment_read(&watch->after, row[2].as.bytes);
     }
+    count_bytes(core, watch);
 }
 
 /* Whether trying again would be useless. */
@@ -269,6 +339,8 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     }
     int err = reply == NULL ? DEBROS_ENOMEM : reply->status;
     watch->token = 0;
+    watch->reserved = 0;
+    count_bytes(core, watch);
     if (err == 0 && !is_sound(reply)) {
         end(core, watch, DEBROS_EPROTO, 0, "the member's answer is malformed");
     } else if (is_final(err) || (err == DEBROS_ELIMIT && !watch->has_waited)) {
@@ -281,7 +353,7 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     } else {
         watch->failures = 0;
         watch->has_waited = true;
-        take(core, watch, &reply->results[0]);
+        take(core, watch, &reply->results[0], now);
         ask_again(core, watch, now);
     }
 }
@@ -359,6 +431,7 @@ void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     watch->caller = op->caller;
+    watch->is_behind = is_pooled(watch) && request->watch->after.len > 0;
     if (request->watch->after.len == 0 ||
         !dbr_moment_read(&watch->after, request->watch->after)) {
         watch->after = dbr_moment_after(reply->index);
@@ -404,6 +477,7 @@ void dbr_watch_drained(struct dbr_core *core, debros_feed feed, size_t events,
     if (watch != NULL) {
         watch->events -= events < watch->events ? events : watch->events;
         watch->size -= size < watch->size ? size : watch->size;
+        count_bytes(core, watch);
         ask_again(core, watch, now);
     }
 }

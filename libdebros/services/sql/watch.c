@@ -222,9 +222,9 @@ static struct dbr_list *next_fit(const struct dbr_watch_log *log, const struct w
     return item;
 }
 
-/* How many changes the answer has, and the moment that it reaches. */
+/* How many changes the answer has, the moment that it reaches, and its bytes. */
 static size_t measure(const struct dbr_watch_log *log, const struct wish *wish,
-                      struct dbr_moment *upto)
+                      struct dbr_moment *upto, size_t *bytes)
 {
     size_t n = 0;
     size_t size = 0;
@@ -240,6 +240,7 @@ static size_t measure(const struct dbr_watch_log *log, const struct wish *wish,
     if (item == &log->order && is_ready(log)) {
         *upto = later(*upto, log->upto);
     }
+    *bytes = size;
     return n;
 }
 
@@ -251,7 +252,8 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
     static const char *const types[DBR_WATCH_COLUMNS] = {"BLOB", "BLOB", "BLOB"};
     bool late = is_late(log, wish);
     struct dbr_moment upto = log->upto;
-    size_t n = late ? 0 : measure(log, wish, &upto);
+    size_t size;
+    size_t n = late ? 0 : measure(log, wish, &upto, &size);
     debros_result *result = dbr_arena_calloc(&reply->arena, 1, sizeof(*result));
     debros_value *cells =
         dbr_arena_calloc(&reply->arena, (n + 1) * DBR_WATCH_COLUMNS, sizeof(*cells));
@@ -339,12 +341,26 @@ void dbr_sql_watch_ends(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 
 /* ---- What is applied --------------------------------------------------------------- */
 
+/* Each answer is a copy. `told` counts the bytes of the large ones in this round. */
+static void put_off_if_large(const struct dbr_watch_log *log, struct wish *wish,
+                             size_t *told)
+{
+    struct dbr_moment upto;
+    size_t size;
+    (void)measure(log, wish, &upto, &size);
+    *told += size > DBR_WATCH_SMALL_SIZE ? size : 0;
+    if (size > DBR_WATCH_SMALL_SIZE && *told > DBR_WATCH_ROUND_SIZE) {
+        wish->max = 0;
+    }
+}
+
 /* Who waits has seen all that was there before: `old`. */
 static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
     struct wish wish;
+    size_t told = 0;
     if (sql->changes.waiting.used == 0) {
         return;
     }
@@ -356,6 +372,7 @@ static void tell(struct dbr_sql *sql, struct dbr_moment old, dbr_time now)
         }
         wish.after = later(wish.after, old);
         if (has_news(&sql->changes, &wish)) {
+            put_off_if_large(&sql->changes, &wish, &told);
             answer(sql, p, &wish, now);
         }
     }

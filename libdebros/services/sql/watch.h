@@ -10,7 +10,8 @@
  * the first (INTEGER).
  * Answer: rows of key, value (NULL: deleted) and version. The last one has no key, but
  * the moment to go on from; its value is 1 if what was asked for is forgotten: whoever
- * wants to know the state has to list the keys. */
+ * wants to know the state has to list the keys. If many wait for a large change, some get
+ * an early answer without it, and ask again. */
 #ifndef DBR_SQL_WATCH_H
 #define DBR_SQL_WATCH_H
 
@@ -25,6 +26,10 @@
 #define DBR_WATCH_ANSWER_MAX  1024u       /* changes in one answer, */
 #define DBR_WATCH_ANSWER_SIZE (2u << 20)  /* and bytes, after which none is added */
 #define DBR_WATCHING_MAX      8192u       /* who wait at one node: a pool */
+
+#define DBR_WATCH_SMALL_SIZE (64u << 10) /* an answer of this size never waits for room */
+#define DBR_WATCH_ROUND_SIZE (32u << 20) /* of the answers to all who wait, at one time */
+#define DBR_WATCH_POOL_SIZE  (256u << 20) /* in the queues of all handles of a node */
 
 struct dbr_watch_log {
     struct dbr_change *table; /* by path */
