@@ -203,7 +203,22 @@ test('keys: an edit keeps bytes, line ends and the time to live', async () => {
   await save();
   assert.deepEqual([...await bytesAt('/ns/shop/kv/b%ff')], [0, 13, 255, 10]);
 
-  await append(name, 'mine');
+  // A slow save takes no more input, and leaves the edit of the next key alone.
+  const { promise: isSlow, resolve: hurry } = Promise.withResolvers();
+  await page.route('**/kv/b%ff', (held) => isSlow.then(() => held.continue()), { times: 1 });
+  await page.keyboard.insertText(' 0b');
+  await press('Control+Enter');
+  await see('.pair textarea[readonly]');
+  await click(name);
+  await click('Discard');
+  await see('.pair h2', name);
+  await page.locator('.pair textarea').fill('mine');
+  await page.$$eval('.toast', (all) => all.forEach((toast) => toast.remove()));
+  hurry();
+  await see('.toast', 'Saved');
+  assert.deepEqual([...await bytesAt('/ns/shop/kv/b%ff')], [0, 13, 255, 10, 11]);
+  assert.equal(await page.locator('.pair textarea').inputValue(), 'mine');
+
   await node.call('PUT', route, 'theirs');
   await press('Control+Enter');
   await see('[role=alert]', 'has changed since');

@@ -57,7 +57,8 @@ function detail(keys, canWrite, changed) {
     chosen = key;
     editor = null;
     element.inert = !element.contains(document.activeElement); // the old key is still there
-    const reload = () => load(key);
+    // A save can end when another key is open, with changes of its own.
+    const reload = () => chosen === key && load(key);
     try {
       const pair = await keys.read(key);
       if (chosen !== key) return;

@@ -66,7 +66,8 @@ function valueField(first, canWrite, changed) {
   }
 
   show(first, false);
-  return { view, modes, read, show };
+  const lock = (/** @type {boolean} */ isLocked) => { area.readOnly = isLocked; };
+  return { view, modes, read, show, lock };
 }
 
 /** @param {(bytes: Bytes) => void} use */
@@ -104,6 +105,7 @@ export function valueEditor(keys, pair, mayWrite, on) {
   async function save() {
     if (!canWrite || isSaving) return;
     isSaving = true;
+    value.lock(true); // the saved value replaces what is typed meanwhile
     try {
       await keys.replace(pair, value.read());
       isChanged = false;
@@ -115,6 +117,7 @@ export function valueEditor(keys, pair, mayWrite, on) {
           button('Load the new value', on.reload, { kind: 'small' })));
     }
     isSaving = false;
+    value.lock(false);
   }
 
   async function remove() {
