@@ -3,8 +3,8 @@
 
     libsql_clients.py BUILD_ROOT [TEST]...      such as: Clients.test_go
 
-It installs what libsql/ names into BUILD_ROOT/soak/libsql, and needs `go` and `cargo`. The
-programs are those of docs/use/libsql.md.
+It installs what libsql/ names into BUILD_ROOT/soak/libsql, and needs `go` and `cargo`
+(scripts/setup soak). The programs are those of docs/use/libsql.md.
 """
 
 import importlib
@@ -24,7 +24,7 @@ PAGE = (ROOT / "docs/use/libsql.md").read_text("utf-8")
 SECONDS = 1200  # for one command
 
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
-os.environ["PATH"] = f"{ROOT}/.deps/bin:{os.environ['PATH']}"
+os.environ["PATH"] = f"{ROOT}/.deps/bin:{ROOT}/.deps/go/bin:{os.environ['PATH']}"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "test/gateway"))
 harness, hrana = map(importlib.import_module, ("harness", "hrana"))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs gorqlite, unchanged, at three nodes. It needs `go`.
+"""Runs gorqlite, unchanged, at three nodes. It needs `go` (scripts/setup soak).
 
     rqlite_clients.py BUILD_ROOT
 
@@ -19,6 +19,7 @@ BUILD = Path(sys.argv.pop(1)).resolve()
 SECONDS = 600  # for one command
 
 os.environ["DEBROS"] = str(BUILD / "cli/debros")
+os.environ["PATH"] = f"{ROOT}/.deps/go/bin:{os.environ['PATH']}"
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(ROOT / "test/gateway"))
 harness, rqlite_case = map(importlib.import_module, ("harness", "rqlite_case"))
