@@ -310,7 +310,7 @@ int run_node(const Configuration &config)
 {
     Args args = config.node();
     need_data_dir(args.data_dir);
-    Signals signals({SIGINT, SIGTERM, SIGHUP, SIGUSR1});
+    Signals signals({SIGINT, SIGTERM, SIGHUP}, {SIGUSR1}); // each signal ends a start
     Thrift thrift;
     LogWriter log(args.log_file, args.log_json);
     if (args.invite.empty()) {
@@ -333,6 +333,7 @@ int run_node(const Configuration &config)
         std::cout << "ready " + (addrs.empty() ? "" : addrs.front()) + "\n" +
                          http.announcement()
                   << std::flush;
+        signals.take_all();
         int signal = 0;
         while (signal == 0 || reopens(log, http, signal)) {
             node.check(); // throws an exception when the node has stopped by itself

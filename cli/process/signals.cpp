@@ -13,14 +13,18 @@
 namespace cli
 {
 
-Signals::Signals(std::initializer_list<int> numbers)
+Signals::Signals(std::initializer_list<int> numbers, std::initializer_list<int> later)
 {
     sigset_t set;
     sigemptyset(&set);
     for (int number : numbers) {
         sigaddset(&set, number);
     }
-    sigprocmask(SIG_BLOCK, &set, nullptr);
+    all_ = set;
+    for (int number : later) {
+        sigaddset(&all_, number);
+    }
+    sigprocmask(SIG_BLOCK, &all_, nullptr);
     fd_ = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     if (fd_ < 0) {
         throw Failure(exit_failed, std::string("signalfd: ") + std::strerror(errno));
@@ -30,6 +34,11 @@ Signals::Signals(std::initializer_list<int> numbers)
 Signals::~Signals()
 {
     ::close(fd_);
+}
+
+void Signals::take_all()
+{
+    signalfd(fd_, &all_, 0);
 }
 
 int Signals::next(int timeout_ms)

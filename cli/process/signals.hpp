@@ -11,7 +11,9 @@ namespace cli
 class Signals
 {
   public:
-    explicit Signals(std::initializer_list<int> numbers);
+    // Those of `later` wait until take_all().
+    explicit Signals(std::initializer_list<int> numbers,
+                     std::initializer_list<int> later = {});
     ~Signals();
     Signals(const Signals &) = delete;
     Signals &operator=(const Signals &) = delete;
@@ -22,8 +24,10 @@ class Signals
     }
     // Returns the next signal; 0: none has arrived within the time. -1: no time limit.
     int next(int timeout_ms);
+    void take_all();
 
   private:
+    sigset_t all_{};
     int fd_;
 };
 

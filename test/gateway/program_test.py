@@ -118,6 +118,14 @@ class Single(NodeCase):
         self.assertEqual(node.process.stop(signal.SIGHUP), 0)
         self.assertFalse(Path(node.dir, "http.url").exists())
 
+    def test_a_reload_does_not_end_a_node_that_starts(self) -> None:
+        node = self.single()
+        self.assertEqual(node.process.stop(), 0)
+        early = ("env", "--block-signal=USR1", "bash", "-c", 'kill -USR1 $$ && exec "$@"', "-")
+        again = Process("node", "--data-dir", node.dir, inside=early)
+        self.addCleanup(again.kill)
+        self.assertEqual(again.wait_ready().stop(), 0)
+
     def test_a_taken_port_stops_a_node_unless_it_is_the_rqlite_port(self) -> None:
         port = self.taken_port()
         node = self.single({"http.listen": "", "database.rqlite_port": port})
