@@ -19,7 +19,7 @@ struct Settings {
     std::string default_token_file;   // for requests without a token; "": they get 401
     std::vector<std::string> origins; // web pages of these origins may call
     unsigned max_connections = 1024;
-    std::string temporary_folder; // for uploads and backups; its owner is the gateway
+    std::string temporary_folder;   // for uploads and backups; its owner is the gateway
     std::uint64_t disk_reserve = 0; // that of the node; 0: its default
     std::function<void(debros_log_level, const std::string &)> log;
 };

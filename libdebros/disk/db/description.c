@@ -4,6 +4,7 @@
 
 #include "command/check.h"
 #include "command/token.h"
+#include "command/writes.h"
 #include "db/pragma.h"
 #include "db/rewrite.h"
 
@@ -55,7 +56,7 @@ static bool only_reads(sqlite3_stmt *stmt, const char *sql)
                !dbr_rewrite_is_among(dbr_sql_token_after(verb), "IMMEDIATE EXCLUSIVE ");
     }
     return sqlite3_stmt_isexplain(stmt) != 0 || dbr_pragma_has_no_value(sql) ||
-           (sqlite3_stmt_readonly(stmt) != 0 && !debros_sql_is_write(sql));
+           (sqlite3_stmt_readonly(stmt) != 0 && !dbr_sql_is_write(sql));
 }
 
 static int list_params(debros_result *out, struct dbr_db *db, sqlite3_stmt *stmt,

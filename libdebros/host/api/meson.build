@@ -20,7 +20,6 @@ lib_api = static_library('dbr_api', files(
   'seal.c',
   'seal_attach.c',
   'sql.c',
-  'sql_route.c',
   'tx.c',
   'wait.c',
   'watch.c',

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "command/codec.h"
+#include "command/writes.h"
 #include "runtime/handle.h"
 #include "runtime/local_read.h"
 
@@ -300,4 +301,9 @@ int debros_sql_exec_now(debros_node *node, debros_sql *req)
 int debros_sql_query_now(debros_node *node, debros_sql *req)
 {
     return run_now(node, req, debros_sql_query);
+}
+
+bool debros_sql_is_write(const char *sql)
+{
+    return dbr_sql_is_write(sql);
 }

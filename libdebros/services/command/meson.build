@@ -17,6 +17,7 @@ lib_command = static_library('dbr_command', files(
   'token.c',
   'tx.c',
   'types.c',
+  'writes.c',
 ), proto_gen.process('sql.proto'), include_directories: inc,
   dependencies: [dep_proto], pic: true)
 layers += lib_command

@@ -1,23 +1,10 @@
 #include "sql/connection_state.h"
 
 #include "command/token.h"
+#include "command/writes.h"
 #include "sql/internal.h"
 
 /* ---- Objects in temp ------------------------------------------------------------- */
-
-/* The other pragmas that db/script.c allows do not change the file. */
-bool dbr_pragma_stores_number(struct dbr_sql_token pragma)
-{
-    struct dbr_sql_token name = dbr_sql_token_after(pragma);
-    struct dbr_sql_token next = dbr_sql_token_after(name);
-    if (dbr_sql_token_is_sign(next, '.')) {
-        name = dbr_sql_token_after(next);
-        next = dbr_sql_token_after(name);
-    }
-    return (dbr_sql_token_names(name, "USER_VERSION") ||
-            dbr_sql_token_names(name, "APPLICATION_ID")) &&
-           (dbr_sql_token_is_sign(next, '=') || dbr_sql_token_is_sign(next, '('));
-}
 
 /* An interactive transaction may have what db/temp.c removes at its end. */
 static const char *temp_refusal(const struct dbr_sql_transaction *transaction,

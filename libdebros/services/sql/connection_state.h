@@ -13,7 +13,4 @@
 const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *transaction,
                                          size_t *statement, int *err);
 
-/* Whether the statement that begins with the word PRAGMA writes to the database. */
-bool dbr_pragma_stores_number(struct dbr_sql_token pragma);
-
 #endif

@@ -1,17 +1,22 @@
-/* Decides whether debros_sql_run() sends a statement as a query or as a write.
- *
- * SQLite decides it on the member that prepares the query (sqlite3_stmt_readonly). A
- * client cannot do this, because it has no schema. But if every write were a query first,
- * it would take two round trips, overtake other writes, and fail on a replica that does
- * not have its table yet. So a statement that cannot be a read in the grammar of SQLite
- * is sent as a write at once. */
+#include "command/writes.h"
+
 #include <string.h>
 
-#include "api/sql.h"
 #include "base/check.h"
-#include "command/codec.h"
-#include "command/token.h"
-#include "sql/connection_state.h"
+
+/* The other pragmas that db/script.c allows do not change the file. */
+bool dbr_pragma_stores_number(struct dbr_sql_token pragma)
+{
+    struct dbr_sql_token name = dbr_sql_token_after(pragma);
+    struct dbr_sql_token next = dbr_sql_token_after(name);
+    if (dbr_sql_token_is_sign(next, '.')) {
+        name = dbr_sql_token_after(next);
+        next = dbr_sql_token_after(name);
+    }
+    return (dbr_sql_token_names(name, "USER_VERSION") ||
+            dbr_sql_token_names(name, "APPLICATION_ID")) &&
+           (dbr_sql_token_is_sign(next, '=') || dbr_sql_token_is_sign(next, '('));
+}
 
 /* The name of a parameter such as $a(...) can contain quotes and brackets. */
 static bool is_parameter_with_brackets(struct dbr_sql_token token)
@@ -45,7 +50,7 @@ static struct dbr_sql_token skip_tables(struct dbr_sql_token token)
     return dbr_sql_token("");
 }
 
-bool debros_sql_is_write(const char *sql)
+bool dbr_sql_is_write(const char *sql)
 {
     static const char *const verbs[] = {"INSERT",  "UPDATE",   "DELETE",    "REPLACE",
                                         "CREATE",  "DROP",     "ALTER",     "ANALYZE",
