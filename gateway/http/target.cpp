@@ -18,6 +18,14 @@ std::string_view take_until(std::string_view &text, char separator)
     return front;
 }
 
+// False unless the whole text is a number that fits.
+template <typename Number> bool read_number(Number &out, std::string_view text, int base)
+{
+    auto [stop, error] =
+        std::from_chars(text.data(), text.data() + text.size(), out, base);
+    return error == std::errc() && stop == text.data() + text.size();
+}
+
 // In a query, '+' is a space.
 std::string decode_in_query(std::string_view text)
 {
@@ -66,9 +74,7 @@ std::optional<std::uint64_t> Target::number(std::string_view name,
         return std::nullopt;
     }
     std::uint64_t value = 0;
-    const char *end = text->data() + text->size();
-    auto [stop, error] = std::from_chars(text->data(), end, value);
-    if (error != std::errc() || stop != end || value > max) {
+    if (!read_number(value, *text, 10) || value > max) {
         throw Refusal(DEBROS_EINVAL, std::string(name) + " is " + in_quotes(*text) +
                                          ": give a whole number from 0 to " +
                                          std::to_string(max));
@@ -82,10 +88,8 @@ std::string percent_decode(std::string_view text)
     out.reserve(text.size());
     for (std::size_t at = 0; (at = text.find('%')) != std::string_view::npos;) {
         std::string_view digits = text.substr(at + 1, 2);
-        const char *end = digits.data() + digits.size();
         unsigned char byte = 0;
-        if (digits.size() < 2 ||
-            std::from_chars(digits.data(), end, byte, 16).ptr != end) {
+        if (digits.size() < 2 || !read_number(byte, digits, 16)) {
             throw Refusal(DEBROS_EINVAL, "the URL has " + in_quotes(text.substr(at, 3)) +
                                              ": write a percent sign as %25");
         }
