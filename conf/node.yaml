@@ -63,6 +63,10 @@ database:
   # leader counts. From 1s to 24h. (default: 20s)
   replace_after: 20s
 
+  # Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
+  # them are down. The value of the leader counts. From 3 to 7. (default: 3)
+  voters: 3
+
   # Maximum rate for sending snapshots to members that are far behind, in bytes per second
   # for all members together. From 256KiB to 16GiB. (default: 67108864)
   snapshot_rate: 67108864

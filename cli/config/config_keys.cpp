@@ -90,6 +90,10 @@ const Setting working[] = {
      "Silence of a voter or standby after which another member replaces it. The "
      "value of the leader counts. From 1s to 24h.",
      Use::works, 1000, 86400000, "replace_after", true, false, false},
+    {"database.voters", Kind::number, "3",
+     "Number of members that vote: 3, 5 or 7. The cluster works while fewer than "
+     "half of them are down. The value of the leader counts. From 3 to 7.",
+     Use::works, 3, 7, "voters", true, false, false},
     {"database.snapshot_rate", Kind::bytes, "67108864",
      "Maximum rate for sending snapshots to members that are far behind, in bytes "
      "per second for all members together. From 256KiB to 16GiB.",

@@ -69,6 +69,7 @@ enum class Key {
     request_timeout,
     election_timeout,
     replace_after,
+    voters,
     snapshot_rate,
     snapshot_chunk,
     backup_interval,
@@ -104,7 +105,7 @@ enum class Key {
     http_origins,
     http_max_connections,
 };
-constexpr std::size_t key_count = 47;
+constexpr std::size_t key_count = 48;
 // END keys
 // clang-format on
 

@@ -378,6 +378,9 @@ typedef struct debros_config {
     /* The URL at which this member serves HTTP, such as https://db1.example.org. The list
      * of the members shows it. */
     const char *http_url;
+    /* Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
+     * them are down. The value of the leader counts. From 3 to 7. Default: 3. */
+    uint32_t voters;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -510,8 +513,11 @@ DEBROS_API int debros_node_check(debros_node *node, debros_detail *detail);
  *   - debros_node_check() also says whether this member knows a role of the key. If not:
  *     EACCES with DEBROS_REASON_UNKNOWN_KEY. It asks no other node, so it can miss a
  *     change of the last moment; debros_whoami() does ask the leader.
- *   - Calls that need the private key, such as those with a seal, get EACCES. So do
+ *   - Calls that need the private key get EACCES: those with a seal, debros_dht_put(),
+ *     and a publish on a raw topic. So do debros_ping(), debros_identify(),
  *     debros_start(), debros_stop() and this function.
+ *   - One key gets only a share of the requests, transactions and feeds of the node.
+ *     Beyond it, the reason is DEBROS_REASON_QUOTA.
  *   - debros_node_destroy() frees the handle, also in a callback. It does not block, and
  *     requests and feeds go on. Free all handles before `node`.
  *
@@ -755,8 +761,8 @@ DEBROS_API int debros_tx_begin(debros_node *node, debros_tx *tx, unsigned flags,
 /* Runs req->statements, which can read or write, until one fails (`failed`). As in
  * SQLite, the transaction goes on after an error, with the effect of the statements
  * before. After a timeout it goes on without this call. It cannot go on after ECONFLICT,
- * or after OR ROLLBACK. ESTATE: it has ended, another call of it is running, or a member
- * with a replica runs a version before 0.7. */
+ * OR ROLLBACK, the loss of the role, or debros_requests_cancel(). ESTATE: it has ended,
+ * another call of it is running, or a member with a replica runs a version before 0.7. */
 DEBROS_API int debros_tx_run(debros_node *node, debros_tx tx, unsigned flags,
                              debros_sql *req, debros_sql_cb cb);
 /* Ends the transaction, with any status. 0: it is durable, `index` is its log entry, and
@@ -915,6 +921,11 @@ typedef struct debros_peer {
     size_t n_services;
 } debros_peer;
 
+/* How the node reaches a peer of a result: "tcp", "quic", or "relay " and the peer id of
+ * the member between them. "" if it is not connected, or an older member has answered.
+ * `peer` must not be a copy. The text is valid as long as `peer`. */
+DEBROS_API const char *debros_peer_route(const debros_peer *peer);
+
 typedef struct debros_net debros_net;
 typedef void (*debros_net_cb)(debros_net *req, int status);
 
@@ -951,6 +962,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   leader_contact  ms since the last message from a leader; 0: this node is the leader
  *   peers           connected members, out of those that should always be connected: the
  *                   Raft group, and bootstrap peers that were reached before
+ *   relays          only if members need a relay: relays whose loss alone would take the
+ *                   majority
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
  *   catch_up        ms by which the databases are older than the leader's
@@ -1365,12 +1378,14 @@ typedef struct debros_member {
     enum debros_role role; /* leader, follower, standby (has the log, does not vote) or
                               learner (has no replica) */
     bool connected;        /* with the leader */
+    bool needs_relay;      /* it reaches some member only through a relay */
     uint64_t lag;          /* log entries that it has not received yet */
     uint64_t silent_ms;    /* since its last message to the leader, or
                               DEBROS_NEVER_HEARD */
     const char *http_url;  /* its setting `http_url`; "" if it has none, or is unknown */
     uint64_t rtt_us;       /* of the leader's last ping; 0 if unknown */
-    uint64_t reserved[2];
+    const char *route;     /* how the leader reaches it: see debros_peer_route() */
+    uint64_t reserved[1];
 } debros_member;
 
 typedef struct debros_cluster debros_cluster;

@@ -66,6 +66,9 @@ export interface NodeSettings {
   /** Silence of a voter or standby after which another member replaces it. The value of
    * the leader counts. From 1s to 24h. Default: 20s. In milliseconds. */
   replaceAfter?: number;
+  /** Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
+   * them are down. The value of the leader counts. From 3 to 7. Default: 3. */
+  voters?: number;
   /** Maximum rate for sending snapshots to members that are far behind, in bytes per
    * second for all members together. From 256KiB to 16GiB. Default: 64MiB. */
   snapshotRate?: number;

@@ -48,6 +48,8 @@ static const struct setting settings[] = {
      .min = 100u, .max = 60000u, .unit = " ms"},
     {NUMBER(replace_after, 20000u),
      .min = 1000u, .max = 86400000u, .unit = " ms"},
+    {NUMBER(voters, 3u),
+     .min = 3u, .max = 7u, .unit = ""},
     {NUMBER(snapshot_rate, 67108864u),
      .min = 262144u, .max = 17179869184u, .unit = " bytes"},
     {NUMBER(snapshot_chunk, 262144u),

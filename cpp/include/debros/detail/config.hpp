@@ -160,6 +160,9 @@ struct Config {
     // The URL at which this member serves HTTP, such as https://db1.example.org. The list
     // of the members shows it.
     std::string http_url;
+    // Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
+    // them are down. The value of the leader counts. From 3 to 7. Default: 3.
+    std::uint32_t voters = 0;
     // END settings
     // clang-format on
 };
@@ -193,6 +196,7 @@ template <typename Visit> void for_each_setting(Visit visit)
     visit("election_timeout", &Config::election_timeout,
           &debros_config::election_timeout);
     visit("replace_after", &Config::replace_after, &debros_config::replace_after);
+    visit("voters", &Config::voters, &debros_config::voters);
     visit("snapshot_rate", &Config::snapshot_rate, &debros_config::snapshot_rate);
     visit("snapshot_chunk", &Config::snapshot_chunk, &debros_config::snapshot_chunk);
     visit("backup_interval", &Config::backup_interval, &debros_config::backup_interval);
