@@ -48,6 +48,7 @@ struct dbr_conn {
     uint64_t id;
     uint64_t order; /* of those that were secured */
     enum dbr_conn_state state;
+    struct dbr_route route; /* TCP, unless it is set right after dbr_conn_create() */
     bool inbound;
     bool gone;     /* the socket is closed; received data is still processed */
     bool stopping; /* GoAway received: open no new streams */
@@ -99,6 +100,11 @@ struct dbr_conn {
     struct dbr_list in_dirty; /* the session may have output */
     UT_hash_handle hh;
 };
+
+static inline bool dbr_conn_is_circuit(const struct dbr_conn *conn)
+{
+    return conn->route.kind == DBR_CONN_CIRCUIT;
+}
 
 struct dbr_conn *dbr_conn_find(const struct dbr_swarm *swarm, uint64_t id);
 /* NULL: out of memory. */

@@ -245,6 +245,7 @@ static bool view(const struct dbr_peer *peer, struct dbr_peer_info *info)
     dbr_peer_view(peer, info);
     if (dbr_peer_is_connected(peer)) {
         info->remote = dbr_conn_of(peer)->remote;
+        info->route = dbr_conn_of(peer)->route;
     }
     for (const struct dbr_list *item = peer->conns.next; item != &peer->conns;
          item = item->next) {
@@ -337,6 +338,15 @@ bool dbr_swarm_is_connected(const struct dbr_swarm *swarm, const struct dbr_peer
 {
     const struct dbr_peer *peer = dbr_peers_find(&swarm->peers, id);
     return peer != NULL && dbr_peer_is_connected(peer);
+}
+
+bool dbr_swarm_route(const struct dbr_swarm *swarm, const struct dbr_peer_id *id,
+                     struct dbr_route *route)
+{
+    const struct dbr_peer *peer = dbr_peers_find(&swarm->peers, id);
+    const struct dbr_conn *conn = peer != NULL ? dbr_conn_of(peer) : NULL;
+    *route = conn != NULL ? conn->route : (struct dbr_route){0};
+    return conn != NULL;
 }
 
 /* ---- Time ------------------------------------------------------------------ */

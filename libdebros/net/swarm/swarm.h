@@ -37,6 +37,14 @@ enum dbr_peer_class {
     DBR_PEER_MEMBER
 };
 
+/* What carries a connection. A CIRCUIT is a stream through another member, the relay. */
+enum dbr_conn_kind { DBR_CONN_TCP, DBR_CONN_QUIC, DBR_CONN_CIRCUIT };
+
+struct dbr_route {
+    enum dbr_conn_kind kind;
+    struct dbr_peer_id relay; /* CIRCUIT; else none */
+};
+
 /* A protocol above the swarm, registered at creation. Events contain its index. */
 struct dbr_swarm_protocol {
     const char *id;                /* "/debros/raft/1.0.0" */
@@ -321,6 +329,7 @@ struct dbr_peer_info {
     bool kept;
     enum dbr_peer_class cls;
     struct dbr_multiaddr remote; /* remote address of the connection for new streams */
+    struct dbr_route route;      /* of the same connection; only if `connected` */
     uint32_t n_conns;
     uint32_t n_streams;          /* of registered protocols, in both directions */
     dbr_time since;              /* when the oldest of its connections started; 0: not
@@ -368,6 +377,9 @@ size_t dbr_swarm_known_addrs(const struct dbr_swarm *swarm,
                              size_t n);
 bool dbr_swarm_is_connected(const struct dbr_swarm *swarm,
                             const struct dbr_peer_id *peer);
+/* The route of the connection for new streams. False: `peer` is not connected. */
+bool dbr_swarm_route(const struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
+                     struct dbr_route *route);
 
 /* ---- The peer store ----------------------------------------------------------- */
 
