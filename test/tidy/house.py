@@ -12,7 +12,7 @@ TIERS = {
     'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'sql', 'cluster', 'pubsub'],
     'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
-    'host': ['driver', 'runtime', 'api'],
+    'host': ['tls', 'driver', 'runtime', 'api'],
 }
 TIER_OF = {folder: tier for tier, folders in TIERS.items() for folder in folders}
 
@@ -59,9 +59,12 @@ MAY_INCLUDE = {
     'peer_cache': ['base', 'files', 'vfs'],
     'store': ['base', 'crypto', 'access', 'command', 'files', 'log', 'vfs', 'pages', 'db',
               'snapshot'],
+    'tls': BELOW_SWARM,
     'driver': BELOW_SWARM + ['core'],
-    'runtime': BELOW_NODE + NODE + ['seal', 'files', 'log', 'db', 'peer_cache', 'store', 'driver'],
-    'api': BELOW_NODE + NODE + ['seal', 'files', 'log', 'vfs', 'db', 'store', 'driver', 'runtime'],
+    'runtime': BELOW_NODE + NODE + ['seal', 'files', 'log', 'db', 'peer_cache', 'store', 'tls',
+                                    'driver'],
+    'api': BELOW_NODE + NODE + ['seal', 'files', 'log', 'vfs', 'db', 'store', 'tls', 'driver',
+                                'runtime'],
 }
 
 # (folder, header) -> why this one header may be included all the same.
@@ -80,7 +83,7 @@ MAY_ALSO_INCLUDE = {
 # Folders that hide their state -> the only headers that other folders may include.
 ENTRANCES = {
     'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h'],
-    'conn': ['session.h', 'limits.h'],
+    'conn': ['session.h', 'limits.h', 'quic.h'],
 }
 # (file, header) -> why this one file may include another header of such a folder.
 ENTRANCES_ALSO = {

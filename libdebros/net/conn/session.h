@@ -21,6 +21,7 @@
 
 struct dbr_aead_library;
 struct dbr_buf;
+struct dbr_quic_start;
 
 enum dbr_session_event_type {
     /* The handshake is complete, `peer` is proven, and streams can be opened. */
@@ -53,6 +54,7 @@ struct dbr_session_config {
     const struct dbr_aead_library *aead; /* borrowed until destroy(); may be NULL */
     struct dbr_peer_id expected;         /* dialer: the expected peer; none: any peer */
     struct dbr_stack_limits limits;
+    const struct dbr_quic_start *quic; /* only for a session of quic.h */
 };
 
 /* A member of the struct of each kind of session. */
