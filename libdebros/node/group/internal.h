@@ -37,7 +37,7 @@ struct dbr_group {
     struct dbr_consensus *consensus; /* NULL on a client */
     struct dbr_transfer *transfer;   /* NULL on a client */
 
-    struct dbr_route route;
+    struct dbr_group_route route;
     struct dbr_raft_links raft;
     struct dbr_applier applier;
     struct dbr_disk_part disk;

@@ -41,7 +41,7 @@ void dbr_sql_part_expire(struct dbr_group *group, dbr_time now)
 /* ---- Where requests go ----------------------------------------------------------- */
 
 /* Each flush asks this, so only the id of a new leader is parsed. */
-static bool find_leader(struct dbr_route *route,
+static bool find_leader(struct dbr_group_route *route,
                         const struct dbr_consensus_status *status)
 {
     const char *address = status->leader_address;

@@ -11,7 +11,7 @@
 struct dbr_group;
 struct dbr_group_event;
 
-struct dbr_route {
+struct dbr_group_route {
     struct dbr_peer_id gateway; /* see dbr_group_set_gateway() */
     bool gateway_votes;
     struct dbr_peer_id near;    /* see dbr_group_set_near() */
