@@ -1,4 +1,6 @@
 /* How a client finds members, keeps its connections, and leaves. */
+#include <stdio.h>
+
 #include "fixture.h"
 
 #include "client/client.h"
@@ -99,18 +101,97 @@ static void a_client_goes_to_those_that_it_learned(void **state)
     fixture_down(&f);
 }
 
-static void a_member_without_a_vote_redirects(void **state)
+static int insert(int id, uint32_t timeout_ms)
+{
+    char sql[64];
+    snprintf(sql, sizeof(sql), "INSERT INTO t(id) VALUES(%d)", id);
+    struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_EXEC, sql, timeout_ms);
+    int status = op->request.status;
+    sim_op_free(op);
+    return status;
+}
+
+static void a_client_of_any_member_ends_up_at_the_leader(void **state)
+{
+    (void)state;
+    fixture_up(&f, 6);
+    int leader = fixture_leader(&f);
+    for (int given = 0; given < 6; given++) {
+        struct dbr_core *client = restart_client(&given, 1);
+        assert_int_equal(insert(given, 5000), 0);
+        sim_step_until(&f.world, f.world.now + 3000);
+        assert_true(is_route(client, leader));
+    }
+    fixture_down(&f);
+}
+
+/* Its other dials hang for a second, and fail then. */
+static void a_client_that_reaches_one_member_is_served_by_it(void **state)
+{
+    (void)state;
+    fixture_up(&f, 6);
+    for (int given = 0; given < 6; given++) {
+        for (int i = 0; i < 6; i++) {
+            f.world.blocked[f.client][i] = i != given;
+        }
+        struct dbr_core *client = restart_client(&given, 1);
+        assert_int_equal(insert(given, 950), 0);
+        sim_step_until(&f.world, f.world.now + 3000);
+        assert_int_equal(fixture_number(&f, f.client, "SELECT count(*) FROM t"),
+                         given + 1);
+        assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_MEMBERS, ""), 0);
+        assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_INVITE, ""), 0);
+        assert_true(is_route(client, given));
+    }
+    fixture_down(&f);
+}
+
+static void a_leader_out_of_reach_costs_no_reserve(void **state)
+{
+    (void)state;
+    fixture_up(&f, 5);
+    int leader = fixture_leader(&f);
+    f.world.blocked[f.client][leader] = true;
+    struct dbr_core *client = restart_client((int[]){4}, 1);
+    sim_step_until(&f.world, f.world.now + 5000);
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(dbr_swarm_connected_count(client->swarm), client->config.pool);
+        sim_step_until(&f.world, f.world.now + 100);
+    }
+    f.world.blocked[f.client][leader] = false;
+    sim_step_until(&f.world, f.world.now + 5000);
+    assert_true(is_route(client, leader));
+    assert_int_equal(dbr_swarm_connected_count(client->swarm), client->config.pool);
+    fixture_down(&f);
+}
+
+/* A standby of version 0.7 does so. */
+static void after_a_redirect_to_a_hidden_leader_a_voter_serves(void **state)
 {
     (void)state;
     fixture_up(&f, 4);
     int leader = fixture_leader(&f);
+    f.world.blocked[f.client][leader] = true;
     struct dbr_core *client = restart_client((int[]){3}, 1);
-    sim_step_until(&f.world, f.world.now + 500);
-    assert_true(is_route(client, 3)); /* it does not look around yet */
-    assert_int_equal(
-        fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(1)"), 0);
-    assert_true(is_route(client, leader));
-    assert_int_equal(fixture_number(&f, 3, "SELECT count(*) FROM t"), 1);
+    sim_step_until(&f.world, f.world.now + 3000);
+    assert_true(is_route(client, 3));
+    dbr_client_redirected(client, &f.world.nodes[leader].id, NULL, 0, f.world.now);
+    assert_true(
+        dbr_contacts_find(&client->client->contacts, &client->client->route)->votes);
+    fixture_down(&f);
+}
+
+/* The paused members take connections, and say nothing. */
+static void silent_addresses_do_not_keep_a_client_waiting(void **state)
+{
+    (void)state;
+    fixture_up(&f, 5);
+    for (int i = 1; i < 5; i++) {
+        f.world.nodes[i].paused_until = f.world.now + 20000;
+    }
+    struct dbr_core *client = restart_client((int[]){1, 2, 3, 4, 0}, 5);
+    sim_step_until(&f.world, f.world.now + DBR_CONTACT_SLOW_MS + 900);
+    assert_true(is_route(client, 0));
     fixture_down(&f);
 }
 
@@ -150,7 +231,11 @@ int main(void)
         cmocka_unit_test(the_connect_timeout_ends_it_and_says_what_was_tried),
         cmocka_unit_test(the_members_are_learned_and_the_pool_is_small),
         cmocka_unit_test(a_client_goes_to_those_that_it_learned),
-        cmocka_unit_test(a_member_without_a_vote_redirects),
+        cmocka_unit_test(a_client_of_any_member_ends_up_at_the_leader),
+        cmocka_unit_test(a_client_that_reaches_one_member_is_served_by_it),
+        cmocka_unit_test(a_leader_out_of_reach_costs_no_reserve),
+        cmocka_unit_test(after_a_redirect_to_a_hidden_leader_a_voter_serves),
+        cmocka_unit_test(silent_addresses_do_not_keep_a_client_waiting),
         cmocka_unit_test(only_a_new_client_asks_a_full_member_often),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,7 +4,7 @@ test_programs += {'sql_tests': {
             'connection_state',
             'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'leader',
             'lease', 'lease_notices', 'owners',
-            'near', 'outcomes', 'pending', 'read_lanes', 'refusals', 'room', 'sql', 'unequal',
+            'near', 'outcomes', 'pending', 'pins', 'read_lanes', 'refusals', 'room', 'sql', 'unequal',
             'slow', 'upstream', 'watch'],
   'dependencies': dep_sim,
   'run': {'timeout': 120}}}

@@ -106,10 +106,11 @@ static void a_member_without_a_replica_is_asked_once(void **state)
 {
     (void)state;
     fixture_up(&f, 6);
-    name_only(member_with(DEBROS_ROLE_LEARNER));
+    int learner = member_with(DEBROS_ROLE_LEARNER);
+    name_only(learner);
     const struct dbr_near *near =
         &dbr_group_sql(f.world.nodes[f.client].core->group)->near;
-    assert_int_equal(who_answers(DEBROS_NONE, 1000), fixture_leader(&f));
+    assert_int_equal(who_answers(DEBROS_NONE, 1000), learner); /* it passes the read on */
     dbr_time paused_until = near->paused_until;
     assert_true(paused_until > f.world.now);
     assert_int_equal(who_answers(DEBROS_NONE, 1000), fixture_leader(&f));

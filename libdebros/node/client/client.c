@@ -42,13 +42,11 @@ void dbr_client_redirected(struct dbr_core *core, const struct dbr_peer_id *lead
             dbr_contacts_add(&core->client->contacts, &addrs[i]);
         }
     }
-    /* A leader that was slow is still better than a member that only sends us there. */
-    struct dbr_contact *named = dbr_contacts_find(&core->client->contacts, leader);
+    /* The leader may be out of reach, so any other member is better than this one. */
     struct dbr_contact *asked =
         dbr_contacts_find(&core->client->contacts, &core->client->route);
-    if (named != NULL && asked != NULL && !asked->votes &&
-        asked->suspect_until < named->suspect_until) {
-        asked->suspect_until = named->suspect_until;
+    if (asked != NULL) {
+        asked->redirects = true;
     }
     core->client->leader = *leader;
     core->client->grow_at = now;
@@ -72,6 +70,20 @@ static void dial(struct dbr_core *core, struct dbr_contact *contact, dbr_time no
     dbr_swarm_connect(core->swarm, dbr_contact_addr(contact), op->token, now);
 }
 
+/* A slow dial can succeed after the next one. A pool of one has no place for both. */
+static void greet(struct dbr_core *core, struct dbr_contact *contact, dbr_time now)
+{
+    const struct dbr_contacts *contacts = &core->client->contacts;
+    if (pool_size(core) == 1 && dbr_contacts_active(contacts) >
+                                    dbr_contacts_count(contacts, DBR_CONTACT_DIALING)) {
+        contact->state = DBR_CONTACT_IDLE;
+        contact->until = now;
+        dbr_swarm_disconnect(core->swarm, &contact->peer, now);
+    } else {
+        dbr_client_greet(core, contact, now);
+    }
+}
+
 void dbr_client_reached(struct dbr_core *core, const struct dbr_peer_id *peer,
                         const struct dbr_swarm_event *event, dbr_time now)
 {
@@ -80,7 +92,7 @@ void dbr_client_reached(struct dbr_core *core, const struct dbr_peer_id *peer,
         return;
     }
     if (event->status == 0) {
-        dbr_client_greet(core, contact, now);
+        greet(core, contact, now);
     } else {
         dbr_client_failed(core, contact, event->status, event->reason, event->detail,
                           now);
@@ -92,7 +104,7 @@ void dbr_client_connected(struct dbr_core *core, const struct dbr_peer_id *peer,
 {
     struct dbr_contact *contact = dbr_contacts_find(&core->client->contacts, peer);
     if (contact != NULL && contact->state == DBR_CONTACT_DIALING) {
-        dbr_client_greet(core, contact, now);
+        greet(core, contact, now);
     }
 }
 
@@ -210,11 +222,30 @@ static void turn_from_the_slow(struct dbr_core *core, dbr_time now)
     }
 }
 
-static bool may_grow(const struct dbr_core *core, dbr_time now)
+static dbr_time later(dbr_time a, dbr_time b)
 {
-    return !core->is_stopping && !core->client->is_joined &&
-           core->client->grow_at <= now &&
-           dbr_contacts_active(&core->client->contacts) < pool_size(core);
+    return a > b ? a : b;
+}
+
+/* From this time on, the pool takes another contact. */
+static dbr_time grows_at(const struct dbr_core *core)
+{
+    return core->is_stopping || core->client->is_joined
+               ? DBR_TIME_NEVER
+               : later(core->client->grow_at,
+                       dbr_contacts_room_at(&core->client->contacts, pool_size(core)));
+}
+
+/* The leader is dialed even if the pool is full. It may be behind a router, so a reserve
+ * is closed only when it has answered. */
+static struct dbr_contact *lost_leader(const struct dbr_core *core)
+{
+    struct dbr_contact *leader =
+        dbr_contacts_find(&core->client->contacts, &core->client->leader);
+    return leader != NULL && leader->state == DBR_CONTACT_IDLE && pool_size(core) > 1 &&
+                   !core->is_stopping
+               ? leader
+               : NULL;
 }
 
 /* The near member is dialed even if the pool is full. It may be down for long, so a
@@ -229,8 +260,8 @@ static struct dbr_contact *lost_near(const struct dbr_core *core)
 
 static bool is_crowded(const struct dbr_core *core)
 {
-    return dbr_contacts_active(&core->client->contacts) > pool_size(core) &&
-           pool_size(core) > 1 && dbr_contacts_near(&core->client->contacts) != NULL;
+    return dbr_contacts_count(&core->client->contacts, DBR_CONTACT_READY) >
+           pool_size(core);
 }
 
 /* The member has a call, a request or the rest of a result to answer, or it sends pub/sub
@@ -249,7 +280,7 @@ static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *co
            dbr_pubsub_has(core->pubsub->machine, &contact->peer);
 }
 
-/* Closes a connection that is only a reserve, or else the one with the near member. */
+/* Closes a connection that is only a reserve. */
 static void drop_reserve(struct dbr_core *core, dbr_time now)
 {
     struct dbr_contacts *contacts = &core->client->contacts;
@@ -257,15 +288,16 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
                                          ? dbr_contacts_near(contacts)
                                          : NULL;
     struct dbr_contact *reserve = NULL;
-    for (size_t i = 0; i < contacts->n && (reserve == NULL || reserve == near); i++) {
+    for (size_t i = 0; i < contacts->n && reserve == NULL; i++) {
         struct dbr_contact *contact = &contacts->items[i];
-        if (contact->state == DBR_CONTACT_READY &&
+        if (contact->state == DBR_CONTACT_READY && contact != near &&
+            !dbr_peer_id_equal(&contact->peer, &core->client->leader) &&
             !dbr_peer_id_equal(&contact->peer, &core->client->route) &&
             !is_at_work(core, contact)) {
             reserve = contact;
         }
     }
-    if (reserve == NULL || (reserve == near && is_crowded(core))) {
+    if (reserve == NULL) {
         core->client->grow_at = dbr_time_add(now, ROOM_MS);
         return;
     }
@@ -273,19 +305,6 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
     reserve->stream = 0;
     reserve->until = dbr_time_add(now, core->config.retry_delay_ms);
     dbr_swarm_disconnect(core->swarm, &reserve->peer, now);
-}
-
-/* A connection to the leader is more useful than one that is only a reserve. */
-static void make_room(struct dbr_core *core, dbr_time now)
-{
-    const struct dbr_contact *leader =
-        dbr_contacts_find(&core->client->contacts, &core->client->leader);
-    bool needs_room = leader != NULL && leader->state == DBR_CONTACT_IDLE &&
-                      leader->until <= now && pool_size(core) > 1 &&
-                      dbr_contacts_active(&core->client->contacts) >= pool_size(core);
-    if (core->client->grow_at <= now && (needs_room || is_crowded(core))) {
-        drop_reserve(core, now);
-    }
 }
 
 static void drop_silent(struct dbr_core *core, dbr_time now)
@@ -307,9 +326,6 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
                       ? DBR_TIME_NEVER
                       : dbr_time_min(core->client->connect_by, core->client->fallback_at);
     dbr_time idle = dbr_contacts_deadline(&core->client->contacts);
-    const struct dbr_contact *leader =
-        dbr_contacts_find(&core->client->contacts, &core->client->leader);
-    bool wants_leader = leader != NULL && leader->state == DBR_CONTACT_IDLE;
     if (core->is_fatal) {
         return DBR_TIME_NEVER;
     }
@@ -322,13 +338,10 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
     if (core->is_stopping || core->client->is_joined) {
         return at;
     }
-    if (dbr_contacts_active(&core->client->contacts) < pool_size(core)) {
-        at =
-            dbr_time_min(at, idle > core->client->grow_at ? idle : core->client->grow_at);
-    } else if (wants_leader && pool_size(core) > 1) {
-        at = dbr_time_min(at, leader->until > core->client->grow_at
-                                  ? leader->until
-                                  : core->client->grow_at);
+    at = dbr_time_min(at, later(idle, grows_at(core)));
+    const struct dbr_contact *leader = lost_leader(core);
+    if (leader != NULL) {
+        at = dbr_time_min(at, later(leader->until, core->client->grow_at));
     }
     const struct dbr_contact *near = lost_near(core);
     at = near != NULL ? dbr_time_min(at, near->until) : at;
@@ -364,9 +377,14 @@ static void act(struct dbr_core *core, dbr_time now)
     if (stall_at(core) <= now) {
         turn_from_the_slow(core, now);
     }
-    make_room(core, now);
-    struct dbr_contact *next;
-    while (may_grow(core, now) &&
+    if (core->client->grow_at <= now && is_crowded(core)) {
+        drop_reserve(core, now);
+    }
+    struct dbr_contact *next = lost_leader(core);
+    if (next != NULL && later(next->until, core->client->grow_at) <= now) {
+        dial(core, next, now);
+    }
+    while (grows_at(core) <= now &&
            (next = dbr_contacts_next(&core->client->contacts, &core->client->leader,
                                      now)) != NULL) {
         dial(core, next, now);

@@ -193,13 +193,55 @@ void dbr_contacts_learn(struct dbr_contacts *contacts,
 
 /* ---- Choices --------------------------------------------------------------------- */
 
-size_t dbr_contacts_active(const struct dbr_contacts *contacts)
+size_t dbr_contacts_count(const struct dbr_contacts *contacts,
+                          enum dbr_contact_state state)
 {
     size_t n = 0;
     for (size_t i = 0; i < contacts->n; i++) {
-        n += contacts->items[i].state != DBR_CONTACT_IDLE;
+        n += contacts->items[i].state == state;
     }
     return n;
+}
+
+size_t dbr_contacts_active(const struct dbr_contacts *contacts)
+{
+    return contacts->n - dbr_contacts_count(contacts, DBR_CONTACT_IDLE);
+}
+
+/* Voters of all versions pass requests on. */
+static bool serves(const struct dbr_contact *contact)
+{
+    return contact->state == DBR_CONTACT_READY && (!contact->redirects || contact->votes);
+}
+
+static size_t count_dials_until(const struct dbr_contacts *contacts, dbr_time until)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < contacts->n; i++) {
+        const struct dbr_contact *contact = &contacts->items[i];
+        n += contact->state == DBR_CONTACT_DIALING && contact->dialed_at <= until;
+    }
+    return n;
+}
+
+dbr_time dbr_contacts_room_at(const struct dbr_contacts *contacts, size_t pool)
+{
+    size_t active = dbr_contacts_active(contacts);
+    dbr_time at = DBR_TIME_NEVER;
+    if (active < pool) {
+        return 0;
+    }
+    for (size_t i = 0; i < contacts->n; i++) {
+        const struct dbr_contact *contact = &contacts->items[i];
+        if (serves(contact)) {
+            return DBR_TIME_NEVER;
+        }
+        if (contact->state == DBR_CONTACT_DIALING &&
+            active - count_dials_until(contacts, contact->dialed_at) < pool) {
+            at = dbr_time_min(at, dbr_time_add(contact->dialed_at, DBR_CONTACT_SLOW_MS));
+        }
+    }
+    return at;
 }
 
 static int worth(const struct dbr_contact *contact, const struct dbr_peer_id *leader)
@@ -246,7 +288,7 @@ struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
         if (contact->state != DBR_CONTACT_READY) {
             continue;
         }
-        int value = 16 * !contact->no_database +
+        int value = 32 * !contact->no_database + 16 * serves(contact) +
                     8 * (contact->suspect_until <= now) +
                     4 * dbr_peer_id_equal(&contact->peer, leader) +
                     2 * dbr_peer_id_equal(&contact->peer, current) + contact->votes;
@@ -336,6 +378,7 @@ void dbr_contact_failed(struct dbr_contact *contact, int status, const char *why
 void dbr_contact_ready(struct dbr_contact *contact)
 {
     contact->state = DBR_CONTACT_READY;
+    contact->redirects = false;
     contact->status = 0;
     contact->reason = 0;
     contact->delay_ms = 0;

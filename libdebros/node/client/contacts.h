@@ -13,6 +13,7 @@
 #define DBR_CONTACT_HINTS 3   /* unconfirmed addresses of one member */
 #define DBR_CONTACT_HINT_MS 1000 /* how long a hint waits at most for a pause or an
                                     attempt to end */
+#define DBR_CONTACT_SLOW_MS 1000 /* a dial that takes so long may never be answered */
 
 enum dbr_contact_state {
     DBR_CONTACT_IDLE, /* not connected, can be dialed from `until` on */
@@ -31,6 +32,7 @@ struct dbr_contact {
     size_t next_addr; /* in this round of dials */
     bool given;       /* from the configuration: never deleted */
     bool votes;
+    bool redirects;   /* on this connection, it has not passed a request on */
     bool no_database; /* it has reported its services, without the database */
     enum dbr_contact_state state;
     uint64_t stream; /* the stream to this member; 0: none */
@@ -67,6 +69,12 @@ struct dbr_contact *dbr_contacts_of_stream(const struct dbr_contacts *contacts,
                                            uint64_t stream);
 /* Contacts that are not idle. */
 size_t dbr_contacts_active(const struct dbr_contacts *contacts);
+/* Contacts in this state. */
+size_t dbr_contacts_count(const struct dbr_contacts *contacts,
+                          enum dbr_contact_state state);
+/* From when on fewer than `pool` contacts are in use; NEVER: not as they are. While no
+ * member serves the client, slow dials do not count: a router drops them silently. */
+dbr_time dbr_contacts_room_at(const struct dbr_contacts *contacts, size_t pool);
 /* The contact to dial next: the leader, then voters, then the others in their order;
  * contacts with the database service first. NULL: none can be dialed now. */
 struct dbr_contact *dbr_contacts_next(const struct dbr_contacts *contacts,
@@ -74,8 +82,8 @@ struct dbr_contact *dbr_contacts_next(const struct dbr_contacts *contacts,
 /* When the next idle contact can be dialed; NEVER: none is idle. */
 dbr_time dbr_contacts_deadline(const struct dbr_contacts *contacts);
 /* The contact for requests: the leader, else `current`, else a voter, else any ready
- * contact. Suspects come later, contacts without the database last. NULL: none is
- * ready. */
+ * contact. Suspects come later, then those that redirect, and contacts without the
+ * database last. NULL: none is ready. */
 struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
                                       const struct dbr_peer_id *leader,
                                       const struct dbr_peer_id *current, dbr_time now);

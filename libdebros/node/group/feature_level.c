@@ -71,6 +71,13 @@ static bool find_known(const struct dbr_group *group, const struct dbr_peer_id *
     return true;
 }
 
+bool dbr_feature_level_peer_knows(const struct dbr_group *group,
+                                  const struct dbr_peer_id *peer, uint32_t feature_level)
+{
+    uint32_t known = 0;
+    return find_known(group, peer, &known) && known >= feature_level;
+}
+
 bool dbr_feature_level_is_supported(struct dbr_group *group,
                                     const struct dbr_peer_id *peer, dbr_time now)
 {

@@ -21,6 +21,9 @@ struct dbr_feature_level {
 /* The leader proposes a higher level if all replicas support it. */
 void dbr_feature_level_raise(struct dbr_group *group,
                              const struct dbr_consensus_status *status, dbr_time now);
+/* Whether `peer` is this node or connected, and has told a version with this level. */
+bool dbr_feature_level_peer_knows(const struct dbr_group *group,
+                                  const struct dbr_peer_id *peer, uint32_t feature_level);
 /* Whether a member's program supports the level, so that it may hold a replica. */
 bool dbr_feature_level_is_supported(struct dbr_group *group,
                                     const struct dbr_peer_id *peer, dbr_time now);

@@ -74,6 +74,12 @@ static enum dbr_sql_route to_gateway(const struct dbr_group *group)
                                                       : DBR_SQL_ROUTE_PEER;
 }
 
+static bool gateway_keeps_caller(const struct dbr_group *group)
+{
+    return group->route.gateway_votes ||
+           dbr_feature_level_peer_knows(group, &group->route.gateway, DBR_FEATURE_ROLES);
+}
+
 static void route_member(struct dbr_group *group, dbr_time now)
 {
     struct dbr_consensus_status status;
@@ -100,7 +106,8 @@ static void route_member(struct dbr_group *group, dbr_time now)
     }
     dbr_sql_set_replica(group->sql, is_in_group && dbr_group_has_rows(group),
                         self != NULL && self->role == DBR_SERVER_VOTER);
-    dbr_sql_set_route_votes(group->sql, status.leader != 0 || group->route.gateway_votes);
+    dbr_sql_set_route_keeps_caller(group->sql,
+                                   status.leader != 0 || gateway_keeps_caller(group));
     dbr_sql_set_fresh(group->sql, status.fresh_at, status.fresh_index);
     dbr_sql_set_route(group->sql, route, peer, now);
 }

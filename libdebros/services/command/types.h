@@ -171,7 +171,7 @@ struct dbr_sql_reply {
     debros_result *results;
     size_t n_results;
     struct dbr_peer_id by;     /* the peer that has sent it; none: made here */
-    struct dbr_peer_id leader; /* with ENOTLEADER: whom to ask instead; or none */
+    struct dbr_peer_id leader; /* a hint whom to ask instead (sql.proto); or none */
     const struct dbr_multiaddr *leader_addrs; /* with /p2p */
     size_t n_leader_addrs;
     struct dbr_arena arena; /* everything above lives here */

@@ -16,7 +16,7 @@
  * way, so that DBR_SQL_MAX_ENTRY holds two million. */
 #define MESSAGE_ARENA_MAX (304u << 20)
 
-/* This node has no vote: whoever asked can reach the leader without it. */
+/* The peer of the route would lose the caller. A client can ask it, or others, itself. */
 static void redirect(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct dbr_multiaddr addrs[DBR_SQL_MAX_LEADER_ADDRS];
@@ -26,7 +26,8 @@ static void redirect(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return;
     }
     dbr_sql_reply_fail(reply, DEBROS_ENOTLEADER,
-                       "this member does not vote: ask the leader");
+                       "this member reaches the leader only through an old member: ask "
+                       "another one");
     reply->n_leader_addrs = dbr_swarm_known_addrs(sql->config.swarm, &sql->route_peer,
                                                   addrs, DBR_SQL_MAX_LEADER_ADDRS);
     for (size_t i = 0; i < reply->n_leader_addrs; i++) {
@@ -60,14 +61,13 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     DBR_FAILPOINT("sql.forward.forward");
     dbr_assert(sql->route == DBR_SQL_ROUTE_PEER && p->state == DBR_PENDING_WAITING);
     int err = 0;
-    /* A member without a vote may route to an old member, which would lose the caller. */
     bool is_tenant = p->transaction.caller.kind == DBR_CALLER_TENANT;
-    if ((p->from_client || is_tenant) && !sql->votes && !p->is_local) {
-        redirect(sql, p, now);
-        return;
-    }
-    if (is_tenant && !sql->votes && !sql->route_votes) {
-        p->retry_at = now + sql->config.limits.retry_ms;
+    if ((p->from_client || is_tenant) && !sql->route_keeps_caller) {
+        if (p->is_local) {
+            p->retry_at = now + sql->config.limits.retry_ms;
+        } else {
+            redirect(sql, p, now);
+        }
         return;
     }
     if (!has_attempts(sql, p)) {
@@ -250,6 +250,10 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->takes_notices = frame->takes_notices;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
+    const struct dbr_peer_id *pinned = dbr_pins_find(&sql->pins, p);
+    if (pinned != NULL) {
+        p->only = *pinned;
+    }
     dbr_sql_stats_begin(sql, p, now);
     dbr_owners_note(sql, p, frame);
     (void)dbr_sql_take_share(sql, p, now);
@@ -358,6 +362,21 @@ static const struct dbr_peer_id *asked_peer(const struct dbr_sql *sql, uint64_t 
     return peer != NULL ? peer : dbr_sql_direct_peer(sql, stream);
 }
 
+/* A read that went well names the peer that has answered it, if this member could not.
+ * The client then knows that it is not near. Old clients ignore this hint. */
+static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
+                      struct dbr_sql_reply *reply, dbr_time now)
+{
+    if (reply->status != 0) {
+        return;
+    }
+    if (reply->leader.len > 0 && dbr_near_has(sql, p)) {
+        dbr_near_pause(sql, now);
+    }
+    bool is_hint = p->from_client && p->is_query && !sql->has_replica;
+    reply->leader = is_hint ? reply->by : (struct dbr_peer_id){0};
+}
+
 static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_frame *frame,
                        dbr_time now)
 {
@@ -384,6 +403,10 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
         return;
     }
     frame->reply->by = *asked_peer(sql, stream);
+    take_hint(sql, p, frame->reply, now);
+    if (!p->is_local) {
+        dbr_pins_note(&sql->pins, p, frame->reply, now);
+    }
     if (frame->reply->reason == 0 && frame->reply->status != 0) {
         frame->reply->reason =
             dbr_sql_reason_of_text(frame->reply->status, frame->reply->detail);

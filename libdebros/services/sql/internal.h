@@ -13,6 +13,7 @@
 #include "sql/near.h"
 #include "sql/owners.h"
 #include "sql/pending.h"
+#include "sql/pins.h"
 #include "sql/request_log.h"
 #include "sql/sessions.h"
 #include "sql/slow.h"
@@ -92,7 +93,7 @@ struct dbr_sql {
     struct dbr_peer_id route_peer;
     bool has_replica;
     bool votes;
-    bool route_votes;
+    bool route_keeps_caller;
     int short_of;
     uint32_t reachable; /* voters, of so many: */
     uint32_t voters;
@@ -125,6 +126,7 @@ struct dbr_sql {
     struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
     struct dbr_near near;
+    struct dbr_pins pins;
     struct dbr_sql_stats stats;
     struct dbr_leases leases;
     struct dbr_lanes lanes;

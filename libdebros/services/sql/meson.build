@@ -25,6 +25,7 @@ sql_sources = files(
   'outcomes.c',
   'owners.c',
   'pending.c',
+  'pins.c',
   'queue.c',
   'read_lanes.c',
   'reads.c',

@@ -38,10 +38,15 @@ bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
            dbr_sql_direct_peer(sql, p->upstream) != NULL;
 }
 
+void dbr_near_pause(struct dbr_sql *sql, dbr_time now)
+{
+    sql->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
+}
+
 void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(p->may_be_near && p->attempts > 0);
-    sql->near.paused_until = dbr_time_add(now, DBR_NEAR_PAUSE_MS);
+    dbr_near_pause(sql, now);
     p->may_be_near = false;
     p->attempts--;
     dbr_sql_wait(sql, p, now);

@@ -1,7 +1,8 @@
 /* The near member of a client: the one whose address it was given. Reads that need no
  * leader go there, on a stream of direct.c. All other requests take the route. If the
- * near member refuses a read or is lost, reads take the route for a while. A slow query
- * stays where it is; the swarm closes the connection with a member that is silent. */
+ * near member refuses a read, passes it on or is lost, reads take the route for a while.
+ * A slow query stays where it is; the swarm closes the connection with a member that is
+ * silent. */
 #ifndef DBR_SQL_NEAR_H
 #define DBR_SQL_NEAR_H
 
@@ -24,6 +25,8 @@ struct dbr_near {
 bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* Whether `p` waits for the answer of a near member, or of a former one. */
 bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p);
+/* Reads take the route for a while. */
+void dbr_near_pause(struct dbr_sql *sql, dbr_time now);
 /* The near member has failed: `p` takes the route at once. It loses no attempt. */
 void dbr_near_take_back(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* A stream of direct.c has ended: the reads that it had take the usual route. */

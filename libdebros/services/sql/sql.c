@@ -95,6 +95,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     dbr_upstream_finish(sql);
     dbr_answers_finish(&sql->answers);
     dbr_owners_finish(&sql->owners);
+    dbr_pins_finish(&sql->pins);
     dbr_pool_finish(&sql->requests);
     dbr_pool_finish(&sql->request_bytes);
     dbr_sql_reply_destroy(sql->redirect);
@@ -346,9 +347,9 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
     sql->votes = votes;
 }
 
-void dbr_sql_set_route_votes(struct dbr_sql *sql, bool votes)
+void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller)
 {
-    sql->route_votes = votes;
+    sql->route_keeps_caller = keeps_caller;
 }
 
 bool dbr_sql_has_replica(const struct dbr_sql *sql)

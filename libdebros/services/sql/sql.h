@@ -80,8 +80,9 @@ bool dbr_sql_wants_near(const struct dbr_sql *sql); /* there was such a read */
 /* Whether local reads are possible: this node holds the databases; and whether it votes.
  */
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
-/* Whether the peer of the route is known to be a voter. */
-void dbr_sql_set_route_votes(struct dbr_sql *sql, bool votes);
+/* Whether the peer of the route is known to lead, or to pass on for whom a request is. A
+ * member before 0.7 would make it a request of its own. */
+void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
