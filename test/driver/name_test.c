@@ -39,7 +39,7 @@ static void localhost_is_found_in_each_way(void **state)
         struct bench bench;
         bench_init(&bench, step_connected);
         struct dbr_name name = name_of("localhost", version, listen_on(&bench, false));
-        dbr_tcp_dial_name(bench.loop, 2, &name);
+        dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
         bench_run(&bench);
         assert_true(dbr_endpoint_is_loopback(&bench_accepted(&bench)->remote));
         assert_false(bench_accepted(&bench)->remote.is_ip6);
@@ -54,13 +54,13 @@ static void ip6_is_found_and_asked_for(void **state)
     struct bench bench;
     bench_init(&bench, step_connected);
     struct dbr_name name = name_of("::1", 6, listen_on(&bench, true));
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     assert_true(bench_accepted(&bench)->remote.is_ip6);
     bench_finish(&bench);
     bench_init(&bench, step_failed);
     name = name_of("127.0.0.1", 6, 1); /* not what was asked for */
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     assert_non_null(
         strstr(bench_conn(&bench, 2)->detail, "cannot resolve \"127.0.0.1\""));
@@ -74,7 +74,7 @@ static void a_name_that_cannot_be_says_so(void **state)
     bench_init(&bench, step_failed);
     /* A name with two dots in a row is refused without a request to any server. */
     struct dbr_name name = name_of("no..such..host", 0, 4001);
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     assert_non_null(
         strstr(bench_conn(&bench, 2)->detail, "cannot resolve \"no..such..host\""));
@@ -91,7 +91,7 @@ static void a_host_that_refuses_says_so(void **state)
     uint16_t port = listen_on(&bench, false);
     dbr_tcp_stop_listening(bench.loop);
     struct dbr_name name = name_of("localhost", 0, port);
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     assert_non_null(strstr(bench_conn(&bench, 2)->detail, "connection refused"));
     assert_int_equal(bench_conn(&bench, 2)->reason, DEBROS_REASON_CONNECTION_REFUSED);
@@ -102,8 +102,8 @@ static bool step_closed(struct bench *bench)
 {
     if (bench->phase++ == 0) {
         struct dbr_name name = name_of("localhost", 0, 1);
-        dbr_tcp_dial_name(bench->loop, 2, &name);
-        dbr_tcp_dial_name(bench->loop, 4, &name);
+        dbr_tcp_dial_name(bench->loop, 2, &name, DBR_DIAL_LISTEN_PORT);
+        dbr_tcp_dial_name(bench->loop, 4, &name, DBR_DIAL_LISTEN_PORT);
         dbr_tcp_close(bench->loop, 2); /* while it is resolved */
         bench->wake = dbr_time_add(dbr_loop_now(), 50);
         return false;
@@ -127,7 +127,7 @@ static bool step_at_once(struct bench *bench)
 {
     struct dbr_name name = name_of("localhost", 0, 1);
     for (uint64_t id = 2; id < 12; id += 2) {
-        dbr_tcp_dial_name(bench->loop, id, &name);
+        dbr_tcp_dial_name(bench->loop, id, &name, DBR_DIAL_LISTEN_PORT);
     }
     return true;
 }
@@ -149,11 +149,12 @@ static void the_next_address_is_dialed_when_one_refuses(void **state)
     struct bench bench;
     bench_init(&bench, step_connected);
     struct dbr_name name = name_of("two.test", 0, listen_on(&bench, false));
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     bench_finish(&bench);
     bench_init(&bench, step_failed);
-    dbr_tcp_dial_name(bench.loop, 2, &name); /* nobody listens any more */
+    dbr_tcp_dial_name(bench.loop, 2, &name,
+                      DBR_DIAL_LISTEN_PORT); /* nobody listens any more */
     bench_run(&bench);
     assert_string_equal(bench_conn(&bench, 2)->detail,
                         "none of the 2 addresses of two.test answers: connection "
@@ -188,7 +189,7 @@ static void a_silent_address_gives_way_in_time(void **state)
     int silent = make_silent(fds, port);
     struct dbr_name name = name_of("two.test", 0, port);
     bench.wake = 0;
-    dbr_tcp_dial_name(bench.loop, 2, &name);
+    dbr_tcp_dial_name(bench.loop, 2, &name, DBR_DIAL_LISTEN_PORT);
     bench_run(&bench);
     assert_false(bench_conn(&bench, 2)->dial_failed);
     bench_finish(&bench);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "driver/address.h"
 #include "driver/socket.h"
+#include "driver/source_port.h"
 
 /* ---- Birth and death of a socket ---------------------------------------------- */
 
@@ -182,8 +183,8 @@ static void on_connect(uv_connect_t *request, int status)
     loop->handler->dialed(loop->data, id, dbr_loop_now());
 }
 
-int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
-                  struct name_dial *name, dbr_conn_end *tell)
+static int start_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
+                      bool from_listen_port, struct name_dial *name, dbr_conn_end *tell)
 {
     dbr_assert(dbr_tcp_find(loop, id) == NULL);
     struct tcp_conn *conn = conn_create(loop, id);
@@ -194,10 +195,29 @@ int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *add
     conn->name = name;
     conn->tell = tell;
     conn->connect.data = conn;
-    int err = uv_tcp_connect(&conn->connect, &conn->handle, address, on_connect);
+    int err = from_listen_port ? dbr_source_port_bind(loop, &conn->handle, address) : 0;
+    if (err == 0) {
+        err = uv_tcp_connect(&conn->connect, &conn->handle, address, on_connect);
+    }
     dbr_socket_opened((uv_handle_t *)&conn->handle);
+    if (err == 0 && from_listen_port &&
+        dbr_source_port_is_remote(&conn->handle, address)) {
+        err = UV_EADDRINUSE;
+    }
     if (err != 0) {
         dbr_conn_abandon(conn);
+    }
+    return err;
+}
+
+/* The listen port fails at once if a socket has the same two addresses and ports: an open
+ * connection with the peer, or one that is closing. */
+int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
+                  enum dbr_dial_source source, struct name_dial *name, dbr_conn_end *tell)
+{
+    int err = start_dial(loop, id, address, source != DBR_DIAL_ANY_PORT, name, tell);
+    if (err != 0 && source == DBR_DIAL_LISTEN_PORT) {
+        err = start_dial(loop, id, address, false, name, tell);
     }
     return err;
 }

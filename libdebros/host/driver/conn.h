@@ -46,7 +46,8 @@ struct tcp_conn {
 /* Connects to an address, which may be one of `name`. Returns 0, or an error when the
  * attempt could not begin; then `tell` is not called. */
 int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
-                  struct name_dial *name, dbr_conn_end *tell);
+                  enum dbr_dial_source source, struct name_dial *name,
+                  dbr_conn_end *tell);
 /* The DEBROS_REASON_* for an error of libuv, or 0. */
 int dbr_conn_reason(int err);
 /* Gives up a connection attempt. */
@@ -58,6 +59,13 @@ void dbr_tcp_close_conn(struct tcp_conn *conn);
 void dbr_conn_drop(struct tcp_conn *conn);
 /* Accepts one connection from `server` and reports it to the owner. */
 void dbr_conn_accept(struct dbr_loop *loop, uv_stream_t *server);
+
+/* ---- listen.c ---------------------------------------------------------------------- */
+
+/* The descriptor and the endpoint of the first listener of this family that other
+ * machines can reach. -1: there is none. */
+int dbr_tcp_outer_listener(struct dbr_endpoint *endpoint, const struct dbr_loop *loop,
+                           bool is_ip6);
 
 /* ---- name.c ------------------------------------------------------------------------ */
 

@@ -10,6 +10,7 @@ driver_sources = files(
   'multicast.c',
   'name.c',
   'socket.c',
+  'source_port.c',
   'tcp.c',
   'thread.c',
   'wake.c',

@@ -12,6 +12,7 @@ struct name_dial {
     uint64_t id;
     struct dbr_loop *loop;
     struct dbr_name name;
+    enum dbr_dial_source source;
     uv_getaddrinfo_t request;
     bool resolving;
     bool abandoned; /* the owner has closed it while the name was being resolved */
@@ -83,7 +84,8 @@ static void try_next(struct name_dial *name, int err)
         struct addrinfo *info = name->next;
         name->next = info->ai_next;
         name->n_tried++;
-        err = dbr_conn_dial(name->loop, name->id, info->ai_addr, name, on_dialed);
+        err = dbr_conn_dial(name->loop, name->id, info->ai_addr, name->source, name,
+                            on_dialed);
         if (err == 0) {
             if (name->next != NULL) {
                 name->try_by = dbr_time_add(dbr_loop_now(), DBR_TCP_TRY_MS);
@@ -109,7 +111,8 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     }
 }
 
-void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t id, const struct dbr_name *wanted)
+void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t id, const struct dbr_name *wanted,
+                       enum dbr_dial_source source)
 {
     struct name_dial *name = dbr_calloc(1, sizeof(*name));
     char port[8];
@@ -121,6 +124,7 @@ void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t id, const struct dbr_name
     name->id = id;
     name->loop = loop;
     name->name = *wanted;
+    name->source = source;
     name->request.data = name;
     dbr_list_init(&name->trying);
     HASH_ADD(hh, loop->names, id, sizeof(name->id), name);

@@ -23,10 +23,16 @@ static void tell_failed(struct dbr_loop *loop, uint64_t id, struct name_dial *na
 
 void dbr_tcp_dial(struct dbr_loop *loop, uint64_t id, const struct dbr_endpoint *endpoint)
 {
+    dbr_tcp_dial_from(loop, id, endpoint, DBR_DIAL_ANY_PORT);
+}
+
+void dbr_tcp_dial_from(struct dbr_loop *loop, uint64_t id,
+                       const struct dbr_endpoint *endpoint, enum dbr_dial_source source)
+{
     struct sockaddr_storage address;
     dbr_address_from_endpoint(&address, endpoint);
-    int err =
-        dbr_conn_dial(loop, id, (const struct sockaddr *)&address, NULL, tell_failed);
+    int err = dbr_conn_dial(loop, id, (const struct sockaddr *)&address, source, NULL,
+                            tell_failed);
     if (err != 0) {
         tell_failed(loop, id, NULL, err);
     }

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/dial_source.h"
 #include "driver/loop.h"
 
 /* After a connection was closed, so much time is left to send the rest and to wait until
@@ -39,10 +40,13 @@ void dbr_tcp_stop_listening(struct dbr_loop *loop);
 /* `dialed` or `dial_failed` follows, perhaps during this call. */
 void dbr_tcp_dial(struct dbr_loop *loop, uint64_t conn,
                   const struct dbr_endpoint *endpoint);
+void dbr_tcp_dial_from(struct dbr_loop *loop, uint64_t conn,
+                       const struct dbr_endpoint *endpoint, enum dbr_dial_source source);
 /* The same for a host name: its addresses are tried one after the other until one
  * answers. If the DNS does not answer, the loop cannot end before the resolver's timeout,
  * which the system configures. */
-void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t conn, const struct dbr_name *name);
+void dbr_tcp_dial_name(struct dbr_loop *loop, uint64_t conn, const struct dbr_name *name,
+                       enum dbr_dial_source source);
 /* Takes over the content of `bytes`. For an unknown connection the bytes are dropped. */
 void dbr_tcp_write(struct dbr_loop *loop, uint64_t conn, struct dbr_buf *bytes);
 /* Sends what was written. True: this caused new events. */

@@ -60,9 +60,9 @@ static void dial(debros_node *node, const struct dbr_effect *effect)
 {
     struct dbr_name name;
     if (!effect->by_name) {
-        dbr_tcp_dial(node->loop, effect->conn, &effect->endpoint);
+        dbr_tcp_dial_from(node->loop, effect->conn, &effect->endpoint, effect->source);
     } else if (dbr_core_dial_name(node->core, effect->conn, &name)) {
-        dbr_tcp_dial_name(node->loop, effect->conn, &name);
+        dbr_tcp_dial_name(node->loop, effect->conn, &name, effect->source);
     }
 }
 

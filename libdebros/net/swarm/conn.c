@@ -337,6 +337,9 @@ static void goaway(struct dbr_swarm *swarm, struct dbr_conn *conn)
 void dbr_conn_broken(struct dbr_swarm *swarm, struct dbr_conn *conn, int err)
 {
     char reason[256];
+    if (err == DEBROS_EPROTO && dbr_dialer_crossed(swarm, conn)) {
+        return;
+    }
     /* The reason text belongs to the session, which is freed below. */
     snprintf(reason, sizeof(reason), "%s", dbr_session_reason(conn->session));
     swarm->stats.broken += err == DEBROS_EPROTO || err == DEBROS_ELIMIT;

@@ -57,6 +57,7 @@ struct dbr_conn {
     bool is_tenant; /* the node has said so; the class follows later */
     bool is_guest;  /* it does not count for limits.connections yet */
     bool dial_told;
+    enum dbr_dial_source source;
     bool stale;                  /* `deadline` must be computed again */
     struct dbr_multiaddr remote; /* without /p2p */
     struct dbr_peer_id expected; /* the peer that was dialed; none: any peer */

@@ -23,6 +23,10 @@ static void back_off(struct dbr_swarm *swarm, struct dbr_peer *peer)
 {
     dbr_redial_back_off(&peer->redial, swarm->limits.redial_min_ms,
                         swarm->limits.redial_max_ms, swarm->rng, swarm->now);
+    /* A firewall can have old state for one pair of ports, and drop all its packets. */
+    peer->redial.avoids_listen_port =
+        !peer->redial.avoids_listen_port &&
+        peer->redial.delay_ms == swarm->limits.redial_max_ms;
 }
 
 /* ---- Rounds ---------------------------------------------------------------- */
@@ -107,6 +111,17 @@ void dbr_swarm_requests_done(struct dbr_swarm *swarm, struct dbr_list *requests,
 
 /* ---- Attempts -------------------------------------------------------------- */
 
+static enum dbr_dial_source source_for(const struct dbr_swarm *swarm,
+                                       const struct dbr_peer *peer,
+                                       const struct dbr_multiaddr *addr)
+{
+    struct dbr_endpoint to;
+    bool is_local = dbr_multiaddr_endpoint(addr, &to) && dbr_endpoint_is_loopback(&to);
+    bool is_avoided = peer != NULL && peer->redial.avoids_listen_port;
+    return swarm->n_listen == 0 || is_local || is_avoided ? DBR_DIAL_ANY_PORT
+                                                          : DBR_DIAL_LISTEN_PORT;
+}
+
 /* Starts a connection attempt; DIAL follows. On failure it returns NULL and a reason. */
 static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *peer,
                                       const struct dbr_multiaddr *addr, int *status)
@@ -123,6 +138,7 @@ static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *
         return NULL;
     }
     swarm->next_conn += 2;
+    conn->source = source_for(swarm, peer, addr);
     conn->dial_at = dbr_time_add(swarm->now, swarm->limits.dial_ms);
     if (peer != NULL) {
         conn->expected = peer->id;
@@ -358,6 +374,28 @@ void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int statu
         }
     }
     dbr_peers_release(&swarm->peers, peer);
+}
+
+bool dbr_dialer_crossed(struct dbr_swarm *swarm, struct dbr_conn *conn)
+{
+    struct dbr_list *item;
+    int status;
+    if (conn->state != DBR_CONN_HANDSHAKE || conn->source != DBR_DIAL_LISTEN_PORT) {
+        return false;
+    }
+    struct dbr_peer *peer = dbr_peers_find(&swarm->peers, &conn->expected);
+    struct dbr_conn *next = start_attempt(swarm, peer, &conn->remote, &status);
+    if (next == NULL) {
+        return false;
+    }
+    next->source = DBR_DIAL_ANY_PORT;
+    while ((item = dbr_list_pop_front(&conn->requests)) != NULL) {
+        dbr_list_push_back(&next->requests, item);
+    }
+    conn->expected = (struct dbr_peer_id){0}; /* it is not the peer's attempt now */
+    dbr_conn_end(swarm, conn, DBR_CONN_BROKEN, DEBROS_ECANCELED,
+                 "both ends may have dialed at the same moment; dialing again");
+    return true;
 }
 
 /* ---- Kept peers ------------------------------------------------------------ */

@@ -22,6 +22,7 @@ struct dbr_redial {
     dbr_time at;       /* kept peers: the next round or address; NEVER: no known
                           address */
     uint32_t delay_ms; /* the last pause without jitter; 0: none yet */
+    bool avoids_listen_port; /* in this round */
     /* The addresses from the peer store at the start of the round; NULL: no round is
      * running. */
     struct dbr_multiaddr *round;
@@ -67,6 +68,10 @@ void dbr_dialer_succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn,
                           struct dbr_peer *peer);
 void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int status,
                        const char *words);
+/* The handshake of `conn` has read nonsense. If two nodes dial each other from their
+ * listen ports at the same moment, TCP makes one connection with two clients of it. True:
+ * that is possible, so `conn` has ended, and a dial from another port replaces it. */
+bool dbr_dialer_crossed(struct dbr_swarm *swarm, struct dbr_conn *conn);
 void dbr_dialer_keep(struct dbr_swarm *swarm, struct dbr_peer *peer, bool keep);
 /* The peer store has a new address of a peer. */
 void dbr_dialer_found(struct dbr_swarm *swarm, const struct dbr_peer_id *peer);

@@ -42,6 +42,7 @@ static void tell_conn(struct dbr_swarm *swarm, struct dbr_conn *conn,
     event->peer = conn->expected;
     if (event->type == DBR_SWARM_DIAL) {
         conn->dial_told = true;
+        event->source = conn->source;
     } else if (event->type == DBR_SWARM_CLOSE) {
         dbr_conn_destroy(swarm, conn);
     }

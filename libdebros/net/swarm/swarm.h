@@ -14,6 +14,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/dial_source.h"
 #include "base/histogram.h"
 #include "base/logger.h"
 #include "base/rng.h"
@@ -288,6 +289,7 @@ enum dbr_swarm_event_type {
 
 struct dbr_swarm_event {
     enum dbr_swarm_event_type type;
+    enum dbr_dial_source source; /* DIAL */
     uint64_t conn;
     uint64_t stream;
     uint64_t token;

@@ -15,6 +15,7 @@
 #include "base/buf.h"
 #include "access/pools.h"
 #include "base/clock.h"
+#include "base/dial_source.h"
 #include "base/event.h"
 #include "base/logger.h"
 #include "base/rng.h"
@@ -236,6 +237,7 @@ struct dbr_effect {
     uint64_t conn;
     bool by_name; /* DIAL: use dbr_core_dial_name() instead of `endpoint` */
     struct dbr_endpoint endpoint;
+    enum dbr_dial_source source; /* DIAL */
     enum dbr_job_kind kind;
     void *job;
     struct dbr_request *request;

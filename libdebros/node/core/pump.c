@@ -34,6 +34,7 @@ static void driver_effect(struct dbr_core *core, const struct dbr_swarm_event *e
     struct dbr_effect effect = {.conn = event->conn};
     if (event->type == DBR_SWARM_DIAL) {
         effect.type = DBR_CORE_DIAL;
+        effect.source = event->source;
         effect.by_name = !dbr_multiaddr_endpoint(&event->addr, &effect.endpoint);
         if (!dbr_multiaddr_is_dialable(&event->addr)) {
             dbr_swarm_dial_failed(core->swarm, event->conn, 0,
