@@ -12,6 +12,7 @@ fuzz_targets = [
   'cluster_file',
   'configuration',
   'database',
+  'dcutr',
   'descriptor',
   'dht',
   'dht_message',

@@ -5,6 +5,7 @@ swarm_sources = files(
   'conn_choice.c',
   'conn_incoming.c',
   'conn_timeouts.c',
+  'dcutr.c',
   'dialer.c',
   'dns.c',
   'events.c',
@@ -28,7 +29,7 @@ swarm_sources = files(
   'swarm.c',
   'transport.c',
 )
-swarm_generated = proto_gen.process('peer_store.proto', 'identify.proto', 'peer_record.proto')
+swarm_generated = proto_gen.process('dcutr.proto', 'peer_store.proto', 'identify.proto', 'peer_record.proto')
 lib_swarm = static_library('dbr_swarm', swarm_sources, swarm_generated,
   include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_swarm
