@@ -43,6 +43,12 @@ struct tcp_conn {
     dbr_time leave_by;
 };
 
+struct tcp_listener {
+    struct dbr_list link;
+    uv_tcp_t handle;
+    struct dbr_endpoint endpoint;
+};
+
 /* Connects to an address, which may be one of `name`. Returns 0, or an error when the
  * attempt could not begin; then `tell` is not called. */
 int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
@@ -59,13 +65,6 @@ void dbr_tcp_close_conn(struct tcp_conn *conn);
 void dbr_conn_drop(struct tcp_conn *conn);
 /* Accepts one connection from `server` and reports it to the owner. */
 void dbr_conn_accept(struct dbr_loop *loop, uv_stream_t *server);
-
-/* ---- listen.c ---------------------------------------------------------------------- */
-
-/* The descriptor and the endpoint of the first listener of this family that other
- * machines can reach. -1: there is none. */
-int dbr_tcp_outer_listener(struct dbr_endpoint *endpoint, const struct dbr_loop *loop,
-                           bool is_ip6);
 
 /* ---- name.c ------------------------------------------------------------------------ */
 

@@ -5,12 +5,6 @@
 #include "driver/conn.h"
 #include "driver/socket.h"
 
-struct tcp_listener {
-    struct dbr_list link;
-    uv_tcp_t handle;
-    struct dbr_endpoint endpoint;
-};
-
 static void on_listener_closed(uv_handle_t *handle)
 {
     dbr_free(handle->data);
@@ -96,24 +90,6 @@ int dbr_tcp_listen(struct dbr_loop *loop, struct dbr_endpoint *endpoint,
     }
     listener->endpoint = *endpoint;
     return 0;
-}
-
-int dbr_tcp_outer_listener(struct dbr_endpoint *endpoint, const struct dbr_loop *loop,
-                           bool is_ip6)
-{
-    const struct dbr_list *all = &loop->listeners;
-    for (const struct dbr_list *item = all->next; item != all; item = item->next) {
-        const struct tcp_listener *listener =
-            DBR_LIST_ENTRY(item, struct tcp_listener, link);
-        uv_os_fd_t fd;
-        if (listener->endpoint.is_ip6 == is_ip6 &&
-            !dbr_endpoint_is_loopback(&listener->endpoint) &&
-            uv_fileno((const uv_handle_t *)&listener->handle, &fd) == 0) {
-            *endpoint = listener->endpoint;
-            return fd;
-        }
-    }
-    return -1;
 }
 
 void dbr_tcp_stop_listening(struct dbr_loop *loop)

@@ -10,6 +10,26 @@
 #include "driver/address.h"
 #include "driver/conn.h"
 
+/* The descriptor and the endpoint of the first listener of this family that other
+ * machines can reach. -1: there is none. */
+static int outer_listener(struct dbr_endpoint *endpoint, const struct dbr_loop *loop,
+                          bool is_ip6)
+{
+    const struct dbr_list *all = &loop->listeners;
+    for (const struct dbr_list *item = all->next; item != all; item = item->next) {
+        const struct tcp_listener *listener =
+            DBR_LIST_ENTRY(item, struct tcp_listener, link);
+        uv_os_fd_t fd;
+        if (listener->endpoint.is_ip6 == is_ip6 &&
+            !dbr_endpoint_is_loopback(&listener->endpoint) &&
+            uv_fileno((const uv_handle_t *)&listener->handle, &fd) == 0) {
+            *endpoint = listener->endpoint;
+            return fd;
+        }
+    }
+    return -1;
+}
+
 static bool turn_on(int fd, int level, int option)
 {
     int on = 1;
@@ -42,7 +62,7 @@ int dbr_source_port_bind(struct dbr_loop *loop, uv_tcp_t *handle,
     }
     /* A listener gets SO_REUSEPORT only here, after its bind. A second node binds without
      * it, whatever its version, and so it still finds the port in use. */
-    int listener = dbr_tcp_outer_listener(&listen, loop, to.is_ip6);
+    int listener = outer_listener(&listen, loop, to.is_ip6);
     if (listener < 0 || !turn_on(listener, SOL_SOCKET, SO_REUSEPORT)) {
         return UV_EADDRNOTAVAIL;
     }
