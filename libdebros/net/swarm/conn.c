@@ -22,6 +22,9 @@ static uint32_t *counter_of(struct dbr_swarm *swarm, const struct dbr_conn *conn
     switch (conn->state) {
     case DBR_CONN_DIALING:
     case DBR_CONN_HANDSHAKE:
+        if (dbr_conn_is_circuit(conn)) {
+            break; /* the streams of its carrier have a limit */
+        }
         return conn->inbound ? &swarm->n_half_open : &swarm->n_outbound;
     case DBR_CONN_SECURED:
         return &swarm->n_secured;
@@ -64,6 +67,7 @@ struct dbr_conn *dbr_conn_create(struct dbr_swarm *swarm, uint64_t id, bool inbo
     dbr_multiaddr_cut_peer(&conn->remote);
     conn->dial_at = DBR_TIME_NEVER;
     conn->unread_at = DBR_TIME_NEVER;
+    conn->answer_by = DBR_TIME_NEVER;
     conn->setup_at = dbr_time_add(swarm->now, swarm->limits.setup_ms);
     conn->stale = true;
     dbr_list_init(&conn->requests);
@@ -96,6 +100,7 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn)
     {
         dbr_stream_destroy(swarm, stream);
     }
+    dbr_circuit_release(swarm, conn);
     HASH_DEL(swarm->conns, conn);
     dbr_list_remove(&conn->in_peer);
     dbr_list_remove(&conn->in_ready);
@@ -160,9 +165,13 @@ static void log_end(struct dbr_swarm *swarm, const struct dbr_conn *conn, int st
     }
     /* A failed connection that this node wanted is important; clients connect and leave
      * all the time. */
-    enum debros_log_level level = bad                                ? DEBROS_LOG_WARN
-                                  : !conn->inbound && !was_connected ? DEBROS_LOG_INFO
-                                                                     : DEBROS_LOG_DEBUG;
+    struct dbr_route route;
+    bool is_missed =
+        !conn->inbound && !was_connected && !dbr_conn_is_circuit(conn) &&
+        !(dbr_swarm_route(swarm, peer, &route) && route.kind == DBR_CONN_CIRCUIT);
+    enum debros_log_level level = bad         ? DEBROS_LOG_WARN
+                                  : is_missed ? DEBROS_LOG_INFO
+                                              : DEBROS_LOG_DEBUG;
     dbr_log_peer(swarm->logger, level, DBR_SWARM_MODULE, id,
                  "connection %s %s%s%s ended: %s", conn->inbound ? "from" : "to", addr,
                  id[0] == '\0' ? "" : "/p2p/", id, why);
@@ -172,6 +181,7 @@ static void end_streams(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
     struct dbr_stream *stream;
     struct dbr_stream *tmp;
+    conn->is_ending = true;
     conn->asked.stream = NULL;
     conn->pushed.stream = NULL;
     conn->push = NULL;
@@ -189,12 +199,20 @@ static void leave_peer(struct dbr_swarm *swarm, struct dbr_conn *conn)
     conn->peer = NULL;
     if (dbr_peer_is_connected(peer)) {
         dbr_conn_choose(swarm, peer);
+        if (!dbr_conn_is_circuit(conn) && !dbr_conn_is_direct_with(peer)) {
+            dbr_dialer_disconnected(swarm, peer, swarm->now - conn->secured_at);
+        }
         return;
     }
     dbr_peers_set_connected(&swarm->peers, peer, false);
     dbr_peer_store_write_disconnected(swarm, peer);
     dbr_pending_event_push(&swarm->pending_events, &peer->disconnected);
     dbr_dialer_disconnected(swarm, peer, swarm->now - conn->secured_at);
+    if (peer->keep) { /* a circuit that the peer closes at once counts as failing */
+        bool has_worked = dbr_conn_is_circuit(conn) &&
+                          swarm->now - conn->secured_at >= DBR_CONN_RETIRE_MS;
+        dbr_relay_search_start(swarm, peer, has_worked ? 0 : DBR_RELAY_AFTER_MS);
+    }
 }
 
 /* Handles the last results of the socket's writes. */
@@ -236,6 +254,8 @@ void dbr_conn_end(struct dbr_swarm *swarm, struct dbr_conn *conn,
     dbr_conn_set_state(swarm, conn, DBR_CONN_CLOSING);
     if (state == DBR_CONN_SECURED) {
         leave_peer(swarm, conn);
+    } else if (!conn->inbound && dbr_conn_is_circuit(conn)) {
+        dbr_relay_search_failed(swarm, conn, status);
     } else if (!conn->inbound) {
         swarm->stats.dials_failed++;
         dbr_dialer_failed(swarm, conn, status, why);
@@ -293,6 +313,11 @@ static void secured(struct dbr_swarm *swarm, struct dbr_conn *conn,
                      "the address belongs to this node itself");
         return;
     }
+    if (dbr_conn_is_circuit(conn) && !dbr_peer_id_equal(id, &conn->expected)) {
+        dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_EAUTH,
+                     "the relay has named another peer than the one that has connected");
+        return;
+    }
     struct dbr_peer *peer = dbr_peers_get(&swarm->peers, id);
     if (peer == NULL) {
         dbr_conn_end(swarm, conn, DBR_CONN_POLITELY, DEBROS_ENOMEM, "out of memory");
@@ -311,6 +336,8 @@ static void secured(struct dbr_swarm *swarm, struct dbr_conn *conn,
         return;
     }
     enter_peer(swarm, conn, peer);
+    dbr_relay_search_connected(swarm, conn);
+    dbr_circuit_check_older(swarm, conn);
     dbr_peer_store_write_connected(swarm, conn);
     dbr_conn_retire_oldest(swarm, conn);
     if (conn->state != DBR_CONN_SECURED) {
@@ -352,7 +379,8 @@ void dbr_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn, debros_bytes 
         return; /* it is already being closed */
     }
     conn->received_at = swarm->now;
-    conn->is_silent = false;
+    conn->is_silent = conn->is_mute = false;
+    conn->answer_by = DBR_TIME_NEVER;
     dbr_conn_touch(swarm, conn);
     int err = dbr_session_recv(conn->session, bytes, swarm->now);
     if (err != 0) {
@@ -410,7 +438,7 @@ static void check_writable(struct dbr_swarm *swarm, struct dbr_conn *conn)
 
 void dbr_conn_close(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
-    if (conn->gone || (!conn->inbound && !conn->dial_told)) {
+    if (conn->gone || dbr_conn_is_circuit(conn) || (!conn->inbound && !conn->dial_told)) {
         dbr_conn_destroy(swarm, conn); /* the driver has nothing to close */
         return;
     }
@@ -429,11 +457,19 @@ void dbr_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn)
         return;
     }
     dbr_conn_check_idle(swarm, conn);
-    size_t len = output(conn)->len;
+    if (dbr_conn_is_circuit(conn) && conn->state == DBR_CONN_SECURED && conn->spare) {
+        dbr_move_streams(swarm, conn);
+    }
+    struct dbr_buf *out = output(conn);
+    if (dbr_conn_is_circuit(conn)) {
+        dbr_circuit_write(swarm, conn, out);
+    }
+    size_t len = out->len;
     check_writable(swarm, conn);
     if (len == 0 && conn->state == DBR_CONN_CLOSING) {
         dbr_conn_close(swarm, conn);
-    } else if (len > 0 && conn->in_flight < DBR_CONN_OUTPUT_MAX) {
+    } else if (len > 0 && conn->in_flight < DBR_CONN_OUTPUT_MAX &&
+               !dbr_conn_is_circuit(conn)) {
         dbr_pending_event_push(&swarm->pending_events, &conn->write);
     }
 }

@@ -56,6 +56,8 @@ struct dbr_conn {
     bool is_silent; /* nothing was received since dbr_swarm_probe() */
     bool is_tenant; /* the node has said so; the class follows later */
     bool is_guest;  /* it does not count for limits.connections yet */
+    bool is_ending; /* its streams end because it ends */
+    bool is_mute;   /* it carries circuits, and has not answered a ping in time */
     bool dial_told;
     enum dbr_dial_source source;
     bool stale;                  /* `deadline` must be computed again */
@@ -67,7 +69,11 @@ struct dbr_conn {
     size_t in_flight;            /* bytes that the driver has */
     struct dbr_gate_pass pass;   /* inbound */
     struct dbr_stream *streams;
-    uint32_t n_messages; /* streams of registered protocols */
+    struct dbr_stream *pipe;     /* of a circuit; NULL: it has ended */
+    uint32_t n_relay_streams[2]; /* of the peer, and ours */
+    uint32_t n_carried;          /* of those: the pipes of own circuits */
+    uint64_t heir_of;            /* the last circuit whose streams have moved here */
+    uint32_t n_messages;         /* streams of registered protocols, relays and moves */
     uint32_t n_choked;
     uint32_t n_waiting;              /* streams with bytes in their own queue */
     uint16_t n_in[DBR_STREAM_SLOTS]; /* streams of the peer, by dbr_stream_slot() */
@@ -90,6 +96,7 @@ struct dbr_conn {
     dbr_time secured_at;
     dbr_time stranger_at;
     dbr_time received_at;
+    dbr_time answer_by; /* it ends if it receives nothing until then */
     dbr_time retire_at;
     dbr_time drain_at;
     dbr_time deadline;
@@ -143,6 +150,8 @@ struct dbr_buf dbr_conn_take_output(struct dbr_swarm *swarm, struct dbr_conn *co
 
 /* The connection for new streams with `peer`, or NULL. */
 struct dbr_conn *dbr_conn_of(const struct dbr_peer *peer);
+/* Whether `peer` has a connection that is no circuit. */
+bool dbr_conn_is_direct_with(const struct dbr_peer *peer);
 /* Puts the best connection first; the others are spare. */
 void dbr_conn_choose(struct dbr_swarm *swarm, struct dbr_peer *peer);
 /* Enforces limits.conns_per_peer and conns_per_known: closes the oldest connection. If

@@ -11,6 +11,12 @@ struct dbr_conn *dbr_conn_of(const struct dbr_peer *peer)
                : NULL;
 }
 
+bool dbr_conn_is_direct_with(const struct dbr_peer *peer)
+{
+    const struct dbr_conn *best = dbr_conn_of(peer);
+    return best != NULL && !dbr_conn_is_circuit(best);
+}
+
 /* Decides which of two connections to one peer is used for new streams. */
 static bool is_better(const struct dbr_swarm *swarm, const struct dbr_conn *a,
                       const struct dbr_conn *b)
@@ -19,6 +25,9 @@ static bool is_better(const struct dbr_swarm *swarm, const struct dbr_conn *a,
     const struct dbr_conn *older = newer == a ? b : a;
     if (a->stopping != b->stopping) {
         return !a->stopping;
+    }
+    if (dbr_conn_is_circuit(a) != dbr_conn_is_circuit(b)) {
+        return dbr_conn_is_circuit(b);
     }
     if (a->inbound == b->inbound ||
         newer->secured_at - older->secured_at > DBR_CONN_SIMULTANEOUS_MS) {
@@ -55,6 +64,7 @@ void dbr_conn_choose(struct dbr_swarm *swarm, struct dbr_peer *peer)
         /* When the peer has opened both connections, only the peer knows which one is
          * newer. */
         bool spare = conn != best && !(conn->inbound && best->inbound);
+        spare = spare || (dbr_conn_is_circuit(conn) && !dbr_conn_is_circuit(best));
         if (spare && !conn->spare) {
             conn->retire_at = dbr_time_add(swarm->now, DBR_CONN_RETIRE_MS);
         }

@@ -81,6 +81,10 @@ void dbr_conn_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
     DBR_FAILPOINT("swarm.conn_incoming.conn_incoming");
     enum dbr_stream_kind kind;
     uint32_t protocol;
+    if (dbr_relay_stream_incoming(swarm, conn, event) ||
+        dbr_move_incoming(swarm, conn, event)) {
+        return;
+    }
     if (!find_protocol(swarm, conn, event->protocol, &kind, &protocol)) {
         dbr_session_refuse(conn->session, event->stream);
         return;

@@ -239,10 +239,14 @@ static void connect_peer(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
     }
     if (request->addr.len > 0) {
         attach(swarm, peer->attempt, peer, &request->addr, request);
-    } else if (!attach_to_round(swarm, peer, request)) {
+    } else if (attach_to_round(swarm, peer, request)) {
+        dbr_relay_search_start(swarm, peer,
+                               peer->keep ? DBR_RELAY_AFTER_MS : DBR_RELAY_REQUEST_MS);
+    } else {
         dbr_swarm_request_done(swarm, request, DEBROS_EUNREACHABLE,
                                "no address of %s is known",
                                dbr_peer_id_text(id, id_text));
+        dbr_relay_search_hold(swarm, peer, request);
     }
     dbr_peers_release(&swarm->peers, peer);
 }
@@ -285,7 +289,9 @@ void dbr_dialer_succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn,
     if (peer->attempt == conn) {
         peer->attempt = NULL;
     }
-    end_round(peer);
+    if (!dbr_conn_is_circuit(conn)) {
+        end_round(peer);
+    }
 }
 
 /* Completes the requests for the address that failed; the others wait for another
@@ -333,6 +339,7 @@ static void try_again(struct dbr_swarm *swarm, struct dbr_peer *peer,
         is_over = is_over || !attach_to_round(swarm, peer, request);
         if (is_over) {
             dbr_swarm_request_done(swarm, request, status, "%s", words);
+            dbr_relay_search_hold(swarm, peer, request);
         }
     }
 }
@@ -365,12 +372,13 @@ void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int statu
         dbr_peer_store_failed(&swarm->peer_store, &peer->id, &conn->remote);
     }
     try_again(swarm, peer, &others, status, words.text);
-    if (peer->keep && peer->attempt == NULL && !dbr_peer_is_connected(peer)) {
+    if (peer->keep && peer->attempt == NULL && !dbr_conn_is_direct_with(peer)) {
         if (round_has_more(peer)) {
             peer->redial.at = swarm->now;
         } else {
             end_round(peer);
             back_off(swarm, peer);
+            dbr_relay_search_start(swarm, peer, 0);
         }
     }
     dbr_peers_release(&swarm->peers, peer);
@@ -412,6 +420,9 @@ void dbr_dialer_keep(struct dbr_swarm *swarm, struct dbr_peer *peer, bool keep)
         dbr_list_push_back(&swarm->kept, &peer->in_kept);
         peer->redial.at = swarm->now;
         peer->redial.delay_ms = 0;
+        if (!dbr_peer_is_connected(peer)) {
+            dbr_relay_search_start(swarm, peer, DBR_RELAY_AFTER_MS);
+        }
     }
 }
 
@@ -438,7 +449,7 @@ void dbr_dialer_disconnected(struct dbr_swarm *swarm, struct dbr_peer *peer,
 
 static bool is_idle(const struct dbr_peer *peer)
 {
-    return !dbr_peer_is_connected(peer) && peer->attempt == NULL;
+    return !dbr_conn_is_direct_with(peer) && peer->attempt == NULL;
 }
 
 dbr_time dbr_dialer_deadline(const struct dbr_swarm *swarm)

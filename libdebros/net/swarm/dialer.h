@@ -75,7 +75,8 @@ bool dbr_dialer_crossed(struct dbr_swarm *swarm, struct dbr_conn *conn);
 void dbr_dialer_keep(struct dbr_swarm *swarm, struct dbr_peer *peer, bool keep);
 /* The peer store has a new address of a peer. */
 void dbr_dialer_found(struct dbr_swarm *swarm, const struct dbr_peer_id *peer);
-/* The last connection of `peer` is closed. It has existed for `lived_ms`. */
+/* The last connection of `peer` is closed, or the last direct one. It has existed for
+ * `lived_ms`. */
 void dbr_dialer_disconnected(struct dbr_swarm *swarm, struct dbr_peer *peer,
                              uint64_t lived_ms);
 /* Dials the next address of a peer that is connected, unless an attempt runs. */

@@ -125,6 +125,11 @@ static bool tell_lost(struct dbr_swarm *swarm, struct dbr_swarm_event *event)
  * event. */
 static bool work(struct dbr_swarm *swarm)
 {
+    /* A circuit is drained before its carrier brings more, as after a socket's bytes. */
+    if (swarm->fed != NULL && dbr_conn_step(swarm, swarm->fed)) {
+        return true;
+    }
+    swarm->fed = NULL;
     struct dbr_list *item = dbr_list_pop_front(&swarm->ready);
     if (item == NULL) {
         return false;

@@ -247,7 +247,7 @@ static ProtobufCBinaryData binary(const void *data, size_t len)
 int dbr_identify_encode(struct dbr_buf *out, const struct dbr_identify_answer *answer)
 {
     uint8_t key[DBR_PUBLIC_KEY_MESSAGE_SIZE];
-    ProtobufCBinaryData protocols[DBR_SWARM_PROTOCOLS_MAX + DBR_IDENTIFY_STOCK];
+    ProtobufCBinaryData protocols[DBR_IDENTIFY_OWN_MAX];
     ProtobufCBinaryData addrs[DBR_SWARM_LISTEN_MAX];
     DbrPb__Identify message = DBR_PB__IDENTIFY__INIT;
     dbr_assert(answer->n_protocols <= DBR_COUNT(protocols));

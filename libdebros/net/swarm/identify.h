@@ -17,6 +17,8 @@
 #define DBR_IDENTIFY_ID      "/ipfs/id/1.0.0"
 #define DBR_IDENTIFY_PUSH_ID "/ipfs/id/push/1.0.0"
 #define DBR_IDENTIFY_STOCK   3 /* protocols that every node of debros has */
+/* With the registered ones, and those that the swarm offers to members. */
+#define DBR_IDENTIFY_OWN_MAX (DBR_SWARM_PROTOCOLS_MAX + DBR_IDENTIFY_STOCK + 4)
 /* Limits for reading: bytes of one message, and number of messages; the same as in go and
  * js. */
 #define DBR_IDENTIFY_MESSAGE_MAX   8192

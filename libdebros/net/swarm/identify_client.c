@@ -120,6 +120,10 @@ static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
             return;
         }
     }
+    if (dbr_conn_is_circuit(conn)) {
+        exchange->info.observed =
+            (struct dbr_multiaddr){0}; /* the peer sees no address */
+    }
     if (conn->inbound && (peer->cls >= DBR_PEER_CLIENT || swarm->open) &&
         exchange->info.observed.len > 0 &&
         dbr_observed_add(&swarm->observed, &exchange->info.observed, &conn->remote,
@@ -131,6 +135,7 @@ static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
     dbr_peer_store_write_identified(swarm, conn);
     dbr_pending_event_push(&swarm->pending_events, &peer->identified);
     dbr_identify_server_identified(swarm, conn);
+    dbr_relay_search_identified(swarm, conn);
 }
 
 static uint64_t push_every_us(const struct dbr_swarm *swarm)

@@ -215,8 +215,8 @@ static debros_bytes record_of(struct dbr_swarm *swarm, const struct dbr_multiadd
 static int encode(struct dbr_swarm *swarm, const struct dbr_conn *conn,
                   struct dbr_buf *out)
 {
-    const char *protocols[DBR_SWARM_PROTOCOLS_MAX + DBR_IDENTIFY_STOCK] = {
-        DBR_IDENTIFY_ID, DBR_PING_ID, DBR_IDENTIFY_PUSH_ID};
+    const char *protocols[DBR_IDENTIFY_OWN_MAX] = {DBR_IDENTIFY_ID, DBR_PING_ID,
+                                                   DBR_IDENTIFY_PUSH_ID};
     struct dbr_multiaddr addrs[DBR_SWARM_LISTEN_MAX];
     struct dbr_identify_answer answer = {
         .identity = swarm->identity,
@@ -225,12 +225,17 @@ static int encode(struct dbr_swarm *swarm, const struct dbr_conn *conn,
         .n_protocols = DBR_IDENTIFY_STOCK,
         .addrs = addrs,
         .n_addrs = dbr_swarm_own_addrs(swarm, addrs, DBR_SWARM_LISTEN_MAX),
-        .observed = conn->remote,
+        .observed = dbr_conn_is_circuit(conn) ? (struct dbr_multiaddr){0} : conn->remote,
     };
     for (size_t i = 0; i < swarm->n_protocols; i++) {
         if (!swarm->hidden[i]) {
             protocols[answer.n_protocols++] = swarm->protocols[i].id;
         }
+    }
+    /* Only members can use them. Other libp2p programs would ask for reservations. */
+    if (swarm->relays && conn->peer->cls == DBR_PEER_MEMBER) {
+        protocols[answer.n_protocols++] = DBR_RELAY_HOP_ID;
+        protocols[answer.n_protocols++] = DBR_RELAY_STOP_ID;
     }
     answer.record = record_of(swarm, addrs, answer.n_addrs);
     return dbr_identify_encode(out, &answer);
@@ -291,6 +296,14 @@ static void push_newest(struct dbr_swarm *swarm, struct dbr_conn *conn)
         dbr_session_reset(conn->session, raw);
     } else if (!send_answer(swarm, conn->push)) {
         conn->push = NULL;
+    }
+}
+
+void dbr_identify_server_outdated(struct dbr_swarm *swarm, struct dbr_conn *conn)
+{
+    if (conn->told_version != 0) {
+        conn->told_version = UINT64_MAX;
+        dbr_identify_server_identified(swarm, conn);
     }
 }
 

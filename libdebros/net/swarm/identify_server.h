@@ -40,6 +40,8 @@ void dbr_identify_server_answer(struct dbr_swarm *swarm, struct dbr_stream *stre
 void dbr_identify_server_identified(struct dbr_swarm *swarm, struct dbr_conn *conn);
 /* The stream of a push is closed. */
 void dbr_identify_server_pushed(struct dbr_swarm *swarm, struct dbr_stream *stream);
+/* The answer for this peer alone has changed. */
+void dbr_identify_server_outdated(struct dbr_swarm *swarm, struct dbr_conn *conn);
 dbr_time dbr_identify_server_deadline(const struct dbr_swarm *swarm);
 void dbr_identify_server_expire(struct dbr_swarm *swarm);
 

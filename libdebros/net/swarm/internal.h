@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "circuit.h"
 #include "conn.h"
 #include "dialer.h"
 #include "gate.h"
@@ -15,6 +16,7 @@
 #include "peer_store_writer.h"
 #include "peers.h"
 #include "ping.h"
+#include "relay.h"
 #include "stream.h"
 #include "swarm.h"
 
@@ -36,6 +38,7 @@ struct dbr_swarm {
     struct dbr_peer_id self;
     char agent[DBR_SWARM_AGENT_MAX + 1];
     bool open;
+    bool relays;
     struct dbr_swarm_protocol *protocols;
     size_t n_protocols;
     struct dbr_swarm_limits limits;
@@ -57,6 +60,9 @@ struct dbr_swarm {
     struct dbr_peers peers;
     struct dbr_peer_store peer_store;
     struct dbr_list kept;
+    struct dbr_list searches; /* peers for which this node looks for a circuit */
+    struct dbr_relay relay;
+    struct dbr_conn *fed; /* the circuit that has just received bytes, or NULL */
     struct dbr_conn *conns;
     uint64_t n_ended;     /* connections that were secured */
     uint32_t n_half_open; /* inbound, not yet secured */
@@ -78,6 +84,9 @@ struct dbr_swarm {
     size_t n_lost;
     struct dbr_swarm_request *told; /* the last event points to its detail */
 };
+
+/* The byte pipe of `conn` is connected: starts Noise and yamux on it. */
+void dbr_swarm_start_stack(struct dbr_swarm *swarm, struct dbr_conn *conn);
 
 /* Time never goes back. */
 static inline void dbr_swarm_set_now(struct dbr_swarm *swarm, dbr_time now)

@@ -1,6 +1,7 @@
 swarm_sources = files(
   'addr_filter.c',
   'addrs.c',
+  'circuit.c',
   'conn.c',
   'conn_choice.c',
   'conn_incoming.c',
@@ -21,15 +22,21 @@ swarm_sources = files(
   'peer_store_writer.c',
   'peers.c',
   'ping.c',
+  'relay.c',
+  'relay_message.c',
+  'relay_search.c',
+  'relay_stream.c',
   'requests.c',
   'splitter.c',
   'stream.c',
   'stream_memory.c',
   'stream_messages.c',
+  'stream_move.c',
   'swarm.c',
   'transport.c',
 )
-swarm_generated = proto_gen.process('dcutr.proto', 'peer_store.proto', 'identify.proto', 'peer_record.proto')
+swarm_generated = proto_gen.process('dcutr.proto', 'peer_store.proto', 'identify.proto', 'peer_record.proto',
+  'relay.proto')
 lib_swarm = static_library('dbr_swarm', swarm_sources, swarm_generated,
   include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_swarm

@@ -32,10 +32,11 @@ void dbr_peer_store_write_connected(struct dbr_swarm *swarm, const struct dbr_co
 {
     const struct dbr_peer *peer = conn->peer;
     if (has_entry(swarm, peer)) {
+        bool is_dialed = !conn->inbound && !dbr_conn_is_circuit(conn);
         complain(swarm, &peer->id,
                  dbr_peer_store_connected(&swarm->peer_store, &peer->id,
-                                          conn->inbound ? NULL : &conn->remote,
-                                          swarm->now, wall_ms(swarm)));
+                                          is_dialed ? &conn->remote : NULL, swarm->now,
+                                          wall_ms(swarm)));
     }
 }
 

@@ -85,6 +85,8 @@ struct dbr_peer *dbr_peers_get(struct dbr_peers *peers, const struct dbr_peer_id
     dbr_list_init(&peer->conns);
     dbr_list_init(&peer->in_order);
     dbr_list_init(&peer->in_kept);
+    dbr_list_init(&peer->search.requests);
+    dbr_list_init(&peer->search.in_swarm);
     dbr_pending_event_init(&peer->connected, DBR_SWARM_CONNECTED);
     dbr_pending_event_init(&peer->disconnected, DBR_SWARM_DISCONNECTED);
     dbr_pending_event_init(&peer->identified, DBR_SWARM_IDENTIFIED);
@@ -145,6 +147,7 @@ void dbr_peer_view(const struct dbr_peer *peer, struct dbr_peer_info *info)
         .inbound = peer->inbound,
         .kept = peer->keep,
         .cls = peer->cls,
+        .no_route = peer->search.no_route,
         .since = dbr_peer_is_connected(peer) ? peer->since : 0,
         .rtt_us = peer->rtt_us,
         .exact_rtt_us = peer->exact_rtt_us,

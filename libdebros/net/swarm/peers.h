@@ -12,6 +12,7 @@
 #include "dialer.h"
 #include "identify.h"
 #include "pending_event.h"
+#include "relay_search.h"
 #include "swarm.h"
 #include "token_bucket.h"
 
@@ -28,6 +29,7 @@ struct dbr_peer {
     struct dbr_list conns;    /* secured connections, the one for new streams first */
     struct dbr_conn *attempt; /* the outbound attempt, or NULL */
     struct dbr_redial redial;
+    struct dbr_relay_search search;
     struct dbr_identify_info info;
     uint64_t info_order; /* of the connection that it came by */
     uint32_t rtt_us;

@@ -53,7 +53,11 @@ void dbr_swarm_set_class(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
     }
     bool lowered = cls < peer->cls;
     bool is_new = peer->cls == DBR_PEER_STRANGER && cls != DBR_PEER_STRANGER;
+    bool was_member = peer->cls == DBR_PEER_MEMBER;
     peer->cls = cls;
+    if (lowered && was_member) {
+        dbr_relay_expel(swarm, peer);
+    }
     if (is_new) {
         dbr_peer_store_write_welcome(swarm, peer);
     }
@@ -62,6 +66,9 @@ void dbr_swarm_set_class(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
         struct dbr_conn *conn = DBR_LIST_ENTRY(item, struct dbr_conn, in_peer);
         if (cls != DBR_PEER_STRANGER) {
             dbr_gate_trust(&swarm->gate, &swarm->limits, &conn->pass);
+        }
+        if (swarm->relays && cls == DBR_PEER_MEMBER && !was_member) {
+            dbr_identify_server_outdated(swarm, conn);
         }
         dbr_conn_touch(swarm, conn);
     }
@@ -121,6 +128,7 @@ void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
         return;
     }
     end_conns(swarm, peer, 0, "closed by this node");
+    dbr_relay_search_cancel(swarm, peer);
     if (peer->attempt != NULL) {
         dbr_conn_end(swarm, peer->attempt, DBR_CONN_DEAD, DEBROS_ECANCELED,
                      "canceled by this node");
@@ -198,6 +206,7 @@ bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
     }
     conn->is_silent = true;
     dbr_dialer_probe(swarm, conn->peer);
+    dbr_relay_search_start(swarm, conn->peer, 0);
     return true;
 }
 

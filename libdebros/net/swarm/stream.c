@@ -71,6 +71,45 @@ static void free_stream(struct dbr_stream *stream)
 
 /* ---- The end --------------------------------------------------------------- */
 
+/* Removes the stream from the table and the counters of its connection. */
+static void leave_conn(struct dbr_swarm *swarm, struct dbr_stream *stream)
+{
+    struct dbr_conn *conn = stream->conn;
+    if (stream->in_conn.tbl != NULL) {
+        HASH_DELETE(in_conn, conn->streams, stream);
+    }
+    conn->n_choked -= stream->choked ? 1 : 0;
+    conn->n_waiting -= stream->waits;
+    stream->waits = false;
+    dbr_stream_hold(swarm, stream, 0, 0);
+    conn->n_in[dbr_stream_slot(stream->kind, stream->protocol)] -= stream->inbound;
+}
+
+static bool enter_conn(struct dbr_swarm *swarm, struct dbr_stream *stream,
+                       struct dbr_conn *conn, uint32_t raw)
+{
+    stream->conn = conn;
+    stream->raw = raw;
+    stream->flush_ping = 0;
+    conn->n_choked += stream->choked ? 1 : 0;
+    conn->n_in[dbr_stream_slot(stream->kind, stream->protocol)] += stream->inbound;
+    dbr_stream_account(swarm, stream);
+    dbr_conn_touch(swarm, conn);
+    HASH_ADD(in_conn, conn->streams, raw, sizeof(stream->raw), stream);
+    return stream->in_conn.tbl != NULL;
+}
+
+bool dbr_stream_exchange(struct dbr_swarm *swarm, struct dbr_stream *stream,
+                         struct dbr_stream *rest)
+{
+    struct dbr_conn *old_conn = stream->conn;
+    uint32_t old_raw = stream->raw;
+    leave_conn(swarm, stream);
+    leave_conn(swarm, rest);
+    bool is_in = enter_conn(swarm, stream, rest->conn, rest->raw);
+    return enter_conn(swarm, rest, old_conn, old_raw) && is_in;
+}
+
 /* Removes the stream from the tables: nobody can refer to it any more. */
 static void unlink_stream(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
@@ -78,16 +117,17 @@ static void unlink_stream(struct dbr_swarm *swarm, struct dbr_stream *stream)
     if (conn == NULL) {
         return;
     }
-    HASH_DELETE(in_conn, conn->streams, stream);
+    if (stream->kind == DBR_STREAM_RELAY) {
+        dbr_relay_stream_unlink(swarm, stream);
+    } else if (stream->kind == DBR_STREAM_MOVE || stream->other != NULL) {
+        dbr_move_unlink(swarm, stream);
+    }
     if (stream->kind == DBR_STREAM_MESSAGES) {
         HASH_DELETE(hh, swarm->streams, stream);
         conn->n_messages--;
     }
-    conn->n_choked -= stream->choked ? 1 : 0;
+    leave_conn(swarm, stream);
     stream->choked = false;
-    conn->n_waiting -= stream->waits;
-    dbr_stream_hold(swarm, stream, 0, 0);
-    conn->n_in[dbr_stream_slot(stream->kind, stream->protocol)] -= stream->inbound;
     stream->conn = NULL;
 }
 
@@ -146,6 +186,9 @@ static void take_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
     case DBR_STREAM_IDENTIFY_ANSWER:
     case DBR_STREAM_IDENTIFY_PUSH:
         break; /* the peer sends nothing on this stream */
+    case DBR_STREAM_RELAY:
+    case DBR_STREAM_MOVE:
+        dbr_unreachable();
     }
     if (conn->state == DBR_CONN_SECURED) {
         dbr_session_consume(session, raw, len);
@@ -172,6 +215,9 @@ static void end_input(struct dbr_swarm *swarm, struct dbr_stream *stream)
     case DBR_STREAM_IDENTIFY_ANSWER:
     case DBR_STREAM_IDENTIFY_PUSH:
         break; /* the peer may end its side at once */
+    case DBR_STREAM_RELAY:
+    case DBR_STREAM_MOVE:
+        dbr_unreachable();
     }
 }
 
@@ -193,6 +239,18 @@ static void lose_stream(struct dbr_swarm *swarm, struct dbr_stream *stream,
 void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
                       const struct dbr_session_event *event)
 {
+    struct dbr_session_event rest;
+    if (stream->kind == DBR_STREAM_RELAY) {
+        dbr_relay_stream_event(swarm, stream, event);
+        return;
+    }
+    if (stream->kind == DBR_STREAM_MOVE || dbr_move_is_running(stream->move)) {
+        rest = *event;
+        if (dbr_move_event(swarm, stream, &rest)) {
+            return;
+        }
+        event = &rest;
+    }
     switch (event->type) {
     case DBR_SESSION_DATA:
         take_data(swarm, stream, event->data);

@@ -12,7 +12,9 @@
 #include "base/hash.h"
 #include "conn/session.h"
 #include "pending_event.h"
+#include "relay_stream.h"
 #include "splitter.h"
+#include "stream_move.h"
 
 struct dbr_conn;
 struct dbr_swarm;
@@ -30,6 +32,8 @@ enum dbr_stream_kind {
     DBR_STREAM_IDENTIFY_ANSWER,
     DBR_STREAM_IDENTIFY_PUSH, /* ours */
     DBR_STREAM_IDENTIFY_PUSHED,
+    DBR_STREAM_RELAY,    /* relay_stream.h */
+    DBR_STREAM_MOVE,     /* stream_move.h */
     DBR_STREAM_PING_ASK, /* ours */
     DBR_STREAM_PING_ECHO
 };
@@ -58,6 +62,9 @@ struct dbr_stream {
     size_t partial;    /* its share of conn->partial */
     dbr_time moved_at; /* when the session has last accepted bytes of `out` */
     uint64_t flush_ping; /* the ping that follows its bytes; 0: none was needed */
+    struct dbr_stream *other; /* its partner at a relay, or during a move */
+    struct dbr_relay_stream relay;
+    enum dbr_move_state move;
     struct dbr_pending_event opened;
     struct dbr_pending_event message;
     struct dbr_pending_event finished;
@@ -79,6 +86,10 @@ void dbr_stream_destroy(struct dbr_swarm *swarm, struct dbr_stream *stream);
 void dbr_stream_drop(struct dbr_swarm *swarm, struct dbr_stream *stream, int status);
 /* Also resets it on the wire. */
 void dbr_stream_abort(struct dbr_swarm *swarm, struct dbr_stream *stream, int status);
+/* `stream` and `rest`, of the kind MOVE, take each other's place in the sessions. False:
+ * out of memory; abort both. */
+bool dbr_stream_exchange(struct dbr_swarm *swarm, struct dbr_stream *stream,
+                         struct dbr_stream *rest);
 
 /* An event of the session for this stream. */
 void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,

@@ -27,6 +27,9 @@ static size_t waiting(const struct dbr_stream *stream)
 static bool pump_all(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     struct dbr_session *session = stream->conn->session;
+    if (dbr_move_holds_bytes(stream->move)) {
+        return true;
+    }
     while (stream->out_pos < stream->out.len) {
         size_t left = stream->out.len - stream->out_pos;
         size_t len = left < DBR_STREAM_CHUNK ? left : DBR_STREAM_CHUNK;
@@ -42,7 +45,8 @@ static bool pump_all(struct dbr_swarm *swarm, struct dbr_stream *stream)
         stream->moved_at = swarm->now;
     }
     clear_buffer(&stream->out, &stream->out_pos);
-    if (stream->finish_asked && !stream->finish_told) {
+    if (stream->finish_asked && !stream->finish_told &&
+        !dbr_move_is_running(stream->move)) {
         stream->finish_told = true;
         dbr_session_finish(session, stream->raw);
     }
@@ -68,7 +72,7 @@ static int choke(struct dbr_stream *stream)
 static bool adopt(struct dbr_stream *stream, struct dbr_buf *message)
 {
     struct dbr_buf length = {0};
-    if (message->len <= DBR_STREAM_KEEP_SIZE) {
+    if (message->len <= DBR_STREAM_KEEP_SIZE || dbr_move_holds_bytes(stream->move)) {
         return false;
     }
     dbr_buf_uvarint(&length, message->len);
@@ -128,8 +132,13 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
     if (before == 0) {
         stream->moved_at = swarm->now;
     }
+    if (stream->conn->n_relay_streams[0] + stream->conn->n_relay_streams[1] > 0) {
+        /* Heartbeats must not wait for a frame of each circuit. */
+        dbr_session_urge(stream->conn->session, stream->raw);
+    }
     int err = DEBROS_EBUSY;
-    if (stream->out_pos == stream->out.len && size <= DBR_STREAM_CHUNK) {
+    if (stream->out_pos == stream->out.len && size <= DBR_STREAM_CHUNK &&
+        !dbr_move_holds_bytes(stream->move)) {
         err = dbr_session_send_message(stream->conn->session, stream->raw, message);
     }
     if (err == 0) {
@@ -151,7 +160,8 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
  * receipt. It is needed: a socket that is closed with unread input loses its output. */
 bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
-    if (stream->flush_ping == 0 && waiting(stream) > 0) {
+    if (dbr_move_is_running(stream->move) ||
+        (stream->flush_ping == 0 && waiting(stream) > 0)) {
         return false;
     }
     if (stream->flush_ping == 0) {

@@ -34,6 +34,8 @@ void dbr_swarm_limits_default(struct dbr_swarm_limits *limits)
         .unread = 4u << 20,
         .peer_memory = 16u << 20,
         .memory = 256u << 20,
+        .circuits = 4096,
+        .relay_memory = 64u << 20,
     };
     dbr_stack_limits_default(&limits->stack);
 }
@@ -108,6 +110,7 @@ int dbr_swarm_create(struct dbr_swarm **out, const struct dbr_swarm_config *conf
     swarm->identity = config->identity;
     swarm->aead = config->aead;
     swarm->open = config->open;
+    swarm->relays = config->relays;
     swarm->tenants = config->tenants;
     swarm->limits = config->limits;
     swarm->logger = config->logger;
@@ -122,6 +125,8 @@ int dbr_swarm_create(struct dbr_swarm **out, const struct dbr_swarm_config *conf
     dbr_peers_init(&swarm->peers);
     init_peer_store(swarm);
     dbr_list_init(&swarm->kept);
+    dbr_list_init(&swarm->searches);
+    dbr_list_init(&swarm->relay.circuits);
     dbr_list_init(&swarm->pending_events);
     dbr_pending_event_init(&swarm->moved, DBR_SWARM_MOVED);
     dbr_list_init(&swarm->ready);
@@ -147,6 +152,10 @@ static void free_conns(struct dbr_swarm *swarm)
 {
     struct dbr_conn *conn;
     struct dbr_conn *tmp;
+    struct dbr_list *item;
+    while ((item = dbr_list_pop_front(&swarm->searches)) != NULL) {
+        free_waiters(&DBR_LIST_ENTRY(item, struct dbr_relay_search, in_swarm)->requests);
+    }
     HASH_ITER(hh, swarm->conns, conn, tmp)
     {
         free_waiters(&conn->requests);
@@ -214,7 +223,15 @@ uint64_t dbr_swarm_conn_of_stream(const struct dbr_swarm *swarm, uint64_t stream
 bool dbr_swarm_has_conn(const struct dbr_swarm *swarm, uint64_t conn)
 {
     const struct dbr_conn *found = dbr_conn_find(swarm, conn);
-    return found != NULL && found->state == DBR_CONN_SECURED;
+    if (found != NULL && found->state == DBR_CONN_SECURED) {
+        return true;
+    }
+    for (found = swarm->conns; found != NULL && conn != 0; found = found->hh.next) {
+        if (found->heir_of == conn && found->state == DBR_CONN_SECURED) {
+            return true;
+        }
+    }
+    return false;
 }
 
 uint64_t dbr_swarm_ended_count(const struct dbr_swarm *swarm)
@@ -230,6 +247,9 @@ uint32_t dbr_swarm_max_connections(const struct dbr_swarm *swarm)
 void dbr_swarm_get_stats(const struct dbr_swarm *swarm, struct dbr_swarm_stats *stats)
 {
     *stats = swarm->stats;
+    for (const struct dbr_conn *c = swarm->conns; c != NULL; c = c->hh.next) {
+        stats->circuits += dbr_conn_is_circuit(c) && c->state == DBR_CONN_SECURED;
+    }
 }
 
 size_t dbr_swarm_connected_count(const struct dbr_swarm *swarm)
@@ -356,6 +376,7 @@ dbr_time dbr_swarm_deadline(const struct dbr_swarm *swarm)
     dbr_time deadline =
         dbr_time_min(dbr_dialer_deadline(swarm), dbr_identify_server_deadline(swarm));
     deadline = dbr_time_min(deadline, dbr_peer_store_deadline(&swarm->peer_store));
+    deadline = dbr_time_min(deadline, dbr_relay_search_deadline(swarm));
     struct dbr_conn *conn;
     struct dbr_conn *tmp;
     HASH_ITER(hh, swarm->conns, conn, tmp)
@@ -379,4 +400,5 @@ void dbr_swarm_expire(struct dbr_swarm *swarm, dbr_time now)
     dbr_identify_server_expire(swarm);
     dbr_peer_store_expire(&swarm->peer_store, swarm->now);
     dbr_dialer_expire(swarm);
+    dbr_relay_search_expire(swarm);
 }

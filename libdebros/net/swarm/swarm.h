@@ -46,6 +46,13 @@ struct dbr_route {
     struct dbr_peer_id relay; /* CIRCUIT; else none */
 };
 
+/* What the relays have said about a member without a connection. */
+enum dbr_no_route {
+    DBR_NO_ROUTE_UNKNOWN, /* none of them has it: most likely it is down */
+    DBR_NO_ROUTE_REFUSED, /* it is alive, but a relay is full or it takes no circuit */
+    DBR_NO_ROUTE_NO_RELAY /* all connected members have a version without a relay */
+};
+
 /* A protocol above the swarm, registered at creation. Events contain its index. */
 struct dbr_swarm_protocol {
     const char *id;                /* "/debros/raft/1.0.0" */
@@ -101,6 +108,9 @@ struct dbr_swarm_limits {
                                       unauthenticated peers can use half of it, and the
                                       small messages of others always fit; default
                                       256 MiB */
+    uint32_t circuits;             /* that this node relays; default 4,096 */
+    size_t relay_memory;           /* bytes that wait in them; above it, the fullest
+                                      circuit is reset; default 64 MiB */
     struct dbr_stack_limits stack;
 };
 void dbr_swarm_limits_default(struct dbr_swarm_limits *limits);
@@ -136,6 +146,12 @@ struct dbr_swarm_stats {
                                      large */
     uint64_t broken;              /* connections closed: the peer has violated a
                                      protocol */
+    uint64_t circuits;            /* now: own connections through a relay */
+    uint64_t circuits_asked;      /* CONNECTs to relays */
+    uint64_t relaying;            /* now: circuits of other members through this node */
+    uint64_t relayed;             /* all such circuits so far */
+    uint64_t relayed_bytes;
+    uint64_t relay_full; /* refused or reset: limits.circuits, relay_memory */
     struct dbr_histogram member_rtt;
 };
 
@@ -160,6 +176,7 @@ struct dbr_swarm_config {
     const struct dbr_aead_library *aead; /* borrowed, may be NULL */
     const char *agent;                  /* "debros/0.1.0" */
     bool open;
+    bool relays; /* it is a member: it relays for members, and uses their relays */
     const struct dbr_swarm_protocol *protocols; /* copied */
     size_t n_protocols;                         /* at most DBR_SWARM_PROTOCOLS_MAX */
     struct dbr_swarm_limits limits;
@@ -317,7 +334,8 @@ bool dbr_swarm_remote(const struct dbr_swarm *swarm, uint64_t conn,
                       struct dbr_multiaddr *remote);
 /* The connection of `stream`; 0: one of them has ended. */
 uint64_t dbr_swarm_conn_of_stream(const struct dbr_swarm *swarm, uint64_t stream);
-/* Whether `conn` is secured, and has not ended. */
+/* Whether `conn` is secured and has not ended, or its streams have moved to such a
+ * connection. */
 bool dbr_swarm_has_conn(const struct dbr_swarm *swarm, uint64_t conn);
 /* How many secured connections have ended so far. */
 uint64_t dbr_swarm_ended_count(const struct dbr_swarm *swarm);
@@ -332,6 +350,7 @@ struct dbr_peer_info {
     enum dbr_peer_class cls;
     struct dbr_multiaddr remote; /* remote address of the connection for new streams */
     struct dbr_route route;      /* of the same connection; only if `connected` */
+    enum dbr_no_route no_route;  /* only if not `connected` */
     uint32_t n_conns;
     uint32_t n_streams;          /* of registered protocols, in both directions */
     dbr_time since;              /* when the oldest of its connections started; 0: not

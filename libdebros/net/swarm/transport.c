@@ -13,6 +13,11 @@ static void count_refused(struct dbr_swarm_stats *stats, enum dbr_gate_verdict v
     stats->too_many_handshakes += verdict == DBR_GATE_HANDSHAKES;
 }
 
+void dbr_swarm_start_stack(struct dbr_swarm *swarm, struct dbr_conn *conn)
+{
+    dbr_conn_start(swarm, conn, &dbr_stack_session_ops);
+}
+
 void dbr_swarm_accepted(struct dbr_swarm *swarm, uint64_t id,
                         const struct dbr_multiaddr *remote, dbr_time now)
 {

@@ -76,6 +76,7 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
         .aead = core->config.aead,
         .agent = core->config.agent,
         .open = core->config.open,
+        .relays = core->config.mode == DBR_CORE_MEMBER,
         .protocols = all,
         .n_protocols = DBR_PROTOCOLS,
         .now_us = &core->now_us,
