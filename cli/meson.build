@@ -44,7 +44,7 @@ foreach group, sources : {
   'output': ['output/output.cpp', 'output/output_csv.cpp', 'output/output_grid.cpp', 'output/output_json.cpp',
     'output/output_table.cpp', 'output/progress.cpp', 'output/terminal.cpp'],
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
-    'process/job_watch.cpp', 'process/node_http.cpp',
+    'process/job_watch.cpp', 'process/last_ports.cpp', 'process/node_http.cpp',
     'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'],
   'sqltext': ['sqltext/quoted.cpp', 'sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
     'sqltext/splitter.cpp', 'sqltext/sql_tokens.cpp', 'sqltext/sqlite3_script.cpp',

@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "log.hpp"
+#include "process/last_ports.hpp"
 #include "process/node_http.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
@@ -57,43 +58,12 @@ std::vector<std::string> last_listen(const Args &args)
     return addrs;
 }
 
-bool is_wildcard(const std::string &addr)
-{
-    return addr.rfind("/ip4/0.0.0.0/", 0) == 0 || addr.rfind("/ip6/::/", 0) == 0;
-}
-
-// For a wildcard address, the file has the addresses that the machine had then; they may
-// have changed. `front` ends in /tcp/.
-std::string with_last_port(const std::string &front, const std::vector<std::string> &last)
-{
-    for (const auto &addr : last) {
-        size_t port = addr.rfind("/tcp/");
-        if (port != addr.npos && addr.compare(0, 5, front, 0, 5) == 0) {
-            return front + addr.substr(port + 5);
-        }
-    }
-    return front + "0";
-}
-
 // The requested addresses; port 0 is replaced by the port of the last run.
 std::vector<std::string> wanted_listen(const Args &args)
 {
     auto last = last_listen(args);
-    if (!args.listen_given) {
-        return last.empty() ? args.listen : last;
-    }
-    auto wanted = args.listen;
-    for (size_t i = 0; i < wanted.size(); i++) {
-        size_t port = wanted[i].rfind("/tcp/0");
-        bool any = port != wanted[i].npos && port + 6 == wanted[i].size();
-        if (any && is_wildcard(wanted[i])) {
-            wanted[i] = with_last_port(wanted[i].substr(0, port + 5), last);
-        } else if (any && i < last.size() &&
-                   last[i].compare(0, port + 5, wanted[i], 0, port + 5) == 0) {
-            wanted[i] = last[i];
-        }
-    }
-    return wanted;
+    return args.listen_given || last.empty() ? with_last_ports(args.listen, last)
+                                             : without_taken_udp_ports(last);
 }
 
 debros::Config node_config(const Args &args, const std::vector<std::string> &listen,

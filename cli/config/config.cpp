@@ -114,9 +114,11 @@ void Configuration::put_list(const Setting &setting, Entry &entry,
     for (size_t i = 0; i < entry.items.size(); i++) {
         const std::string &item = entry.items[i];
         Place place{entry.place.name, i < lines.size() ? lines[i] : entry.place.line};
-        if (setting.kind == Kind::listen && is_quic(item)) {
-            warnings_.push_back(
-                {place, path + item + " is skipped: QUIC is not supported yet"});
+        std::string no_quic = setting.kind == Kind::listen && is_quic(item)
+                                  ? why_skipped(setting, item, entry.items.size())
+                                  : "";
+        if (!no_quic.empty()) {
+            warnings_.push_back({place, path + item + " is skipped: " + no_quic});
         } else if (setting.kind == Kind::peers && is_placeholder(item)) {
             warnings_.push_back(
                 {place,

@@ -193,6 +193,16 @@ bool is_quic(const std::string &multiaddr)
     return false;
 }
 
+std::string why_skipped(const Setting &setting, const std::string &multiaddr,
+                        std::size_t n_items)
+{
+    if (n_items > setting.max) {
+        return "there are more than " + std::to_string(setting.max) + " addresses";
+    }
+    std::string why = library_error(setting, multiaddr);
+    return why.empty() ? why : why.substr(why.rfind("': ") + 3);
+}
+
 bool is_placeholder(const std::string &multiaddr)
 {
     return multiaddr.find("/p2p/1111KooW") != multiaddr.npos;

@@ -17,8 +17,12 @@ std::string plain_value(const Setting &setting, const std::string &text);
 // value. For lists: checks one item. The value must have been converted by plain_value().
 std::string value_error(const Setting &setting, const std::string &text);
 
-// A listen address with QUIC, which nodes do not support yet.
+// An address with QUIC, or with a protocol on top of it.
 bool is_quic(const std::string &multiaddr);
+// Why a node cannot listen on such an address, which is one of `n_items`; empty: it can.
+// This is no error, because earlier versions have started with any such address.
+std::string why_skipped(const Setting &setting, const std::string &multiaddr,
+                        std::size_t n_items);
 // A peer id that the original program's sample file has as an example.
 bool is_placeholder(const std::string &multiaddr);
 

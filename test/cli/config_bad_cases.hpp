@@ -219,8 +219,8 @@
      "wildcard; use an address that leads to the node\nf:4: node.advertise_addresses: "
      "'/ip6/::/tcp/1': other nodes cannot dial a wildcard; use an address that leads to "
      "the node"},
-    {"node:\n  advertise_addresses:\n    - /ip4/192.0.2.1/udp/1/quic\n",
-     "f:3: node.advertise_addresses: '/ip4/192.0.2.1/udp/1/quic': it must have the form "
+    {"node:\n  advertise_addresses:\n    - /ip4/192.0.2.1/udp/1\n",
+     "f:3: node.advertise_addresses: '/ip4/192.0.2.1/udp/1': it must have the form "
      "/ip4/ADDRESS/tcp/PORT or /dns4/NAME/tcp/PORT"},
     {"node:\n  advertise_addresses:\n    - /ip4/192.0.2.1/tcp/1/p2p/"
      "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN\n",
@@ -255,7 +255,7 @@
      "/ip4/127.0.0.1/tcp/4001"},
     {"node:\n  listen_addresses:\n    - /ip4/127.0.0.1\n",
      "f:3: node.listen_addresses: '/ip4/127.0.0.1': it must have the form "
-     "/ip4/ADDRESS/tcp/PORT"},
+     "/ip4/ADDRESS/tcp/PORT or /ip4/ADDRESS/udp/PORT/quic-v1"},
     {"node:\n  listen_addresses:\n    - /ip4/127.0.0.1/tcp\n",
      "f:3: node.listen_addresses: '/ip4/127.0.0.1/tcp': \"\" is not a valid value for "
      "/tcp"},
@@ -270,7 +270,7 @@
      "value for /ip4"},
     {"node:\n  listen_addresses:\n    - /ip4/127.0.0.1/udp/4001\n",
      "f:3: node.listen_addresses: '/ip4/127.0.0.1/udp/4001': it must have the form "
-     "/ip4/ADDRESS/tcp/PORT"},
+     "/ip4/ADDRESS/tcp/PORT or /ip4/ADDRESS/udp/PORT/quic-v1"},
     {"node:\n  listen_addresses:\n    - /ip6/127.0.0.1/tcp/1\n",
      "f:3: node.listen_addresses: '/ip6/127.0.0.1/tcp/1': \"127.0.0.1\" is not a valid "
      "value for /ip6"},
@@ -281,14 +281,14 @@
      "TN\n",
      "f:3: node.listen_addresses: "
      "'/ip4/127.0.0.1/tcp/1/p2p/12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN': "
-     "it must have the form /ip4/ADDRESS/tcp/PORT"},
+     "it must have the form /ip4/ADDRESS/tcp/PORT or /ip4/ADDRESS/udp/PORT/quic-v1"},
     {"node:\n  listen_addresses:\n    - /foo/1\n",
      "f:3: node.listen_addresses: '/foo/1': unknown protocol \"foo\" in an "
      "address; write it like /ip4/127.0.0.1/tcp/4001 or /ip6/::1/tcp/4001/p2p/ID"},
     {"node:\n  listen_addresses:\n    - \"/ip4/127.0.0.1/tcp/1 \"\n",
      "f:3: node.listen_addresses: '/ip4/127.0.0.1/tcp/1 ': \"1 \" is not a valid value "
      "for /tcp"},
-    {"node:\n  listen_addresses:\n    - /ip4/0.0.0.0/udp/4001/quic\n",
+    {"node:\n  listen_addresses:\n    - /ip4/0.0.0.0/udp/4001/quic-v1/webtransport\n",
      "f:2: node.listen_addresses: there is no usable address: add one such as "
      "/ip4/0.0.0.0/tcp/4001"},
     {"discovery:\n  bootstrap_peers:\n    - /ip4/127.0.0.1/tcp/4001\n",

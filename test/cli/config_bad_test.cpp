@@ -164,7 +164,7 @@ static void a_layer_names_itself(void **)
         {"client.client_connections=1", "--set: client.client_connections: unknown key: "
                                         "did you mean client.connections?"},
         {"=", "--set: : unknown key; `debros config show` lists all keys"},
-        {"node.listen_addresses=/ip4/1.2.3.4/udp/1/quic-v1",
+        {"node.listen_addresses=/ip4/1.2.3.4/udp/1/quic-v1/webtransport",
          "--set: node.listen_addresses: there is no usable address: add one such as "
          "/ip4/0.0.0.0/tcp/4001"},
     };

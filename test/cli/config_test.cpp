@@ -360,7 +360,7 @@ static void one_warning_for_each_reason(void **)
     Configuration config;
     config.add_file("node:\n  id: \"\"\n  type: node\n  is_bootstrap: false\n"
                     "  listen_addresses:\n    - /ip4/0.0.0.0/tcp/4001\n"
-                    "    - /ip4/0.0.0.0/udp/4001/quic\n"
+                    "    - /ip4/0.0.0.0/udp/4001/quic/p2p-circuit\n"
                     "database:\n  rqlite_port: 5001\n  rqlite_raft_port: 7001\n"
                     "  ipfs: {a: {b: [c]}}\n"
                     "discovery:\n  discovery_interval: 5m\n  enable_mdns: true\n",
@@ -368,8 +368,10 @@ static void one_warning_for_each_reason(void **)
     config.check();
     assert_string_equal(
         warnings(config).c_str(),
-        "f:7: node.listen_addresses: /ip4/0.0.0.0/udp/4001/quic is skipped: QUIC is not "
-        "supported yet\nf:3: node.type, node.is_bootstrap: ignored; every node can be a "
+        "f:7: node.listen_addresses: /ip4/0.0.0.0/udp/4001/quic/p2p-circuit is skipped: "
+        "it "
+        "must have the form /ip4/ADDRESS/tcp/PORT or /ip4/ADDRESS/udp/PORT/quic-v1"
+        "\nf:3: node.type, node.is_bootstrap: ignored; every node can be a "
         "bootstrap peer\nf:10: database.rqlite_raft_port: ignored; "
         "everything uses the listen address\nf:11: database.ipfs: ignored; there is no "
         "IPFS\nf:14: discovery.enable_mdns: ignored; discovery.mdns turns it on\n");
@@ -413,12 +415,12 @@ static void the_original_s_files_load(void **)
         config.add_file(read(std::string(ORIGINAL) + "/" + name + ".yaml"), name);
         config.check();
         cli::NodeSettings node = config.node();
-        assert_int_equal(node.listen.size(), 1);
+        bool is_skipped = warnings(config).find("has no QUIC") != std::string::npos;
+        assert_int_equal(node.listen.size(), is_skipped ? 1 : 2);
         assert_true(node.bootstrap.empty()); // none, and a placeholder
         assert_int_equal(node.discovery_interval.count(), 300000); // of the file
         assert_int_equal(node.max_database_size, 1073741824);
         assert_true(warnings(config).find("max_database_size") == std::string::npos);
-        assert_true(warnings(config).find("udp/") != std::string::npos);
         assert_true(
             warnings(config).find("database.rqlite_raft_port: ignored; everything "
                                   "uses the listen address") != std::string::npos);

@@ -61,7 +61,7 @@ static void useless_addresses_are_left_out(void **state)
     struct dbr_multiaddr addrs[5] = {
         addr_of("/ip4/127.0.0.1/tcp/1"), /* nobody on this machine says so */
         addr_of("/ip4/0.0.0.0/tcp/1"), rig_addr(RIG_SELF),
-        addr_of("/ip4/1.2.3.4/udp/1/quic-v1"), addr_of("/ip4/20.9.0.1/tcp/1")};
+        addr_of("/ip4/1.2.3.4/udp/1/quic"), addr_of("/ip4/20.9.0.1/tcp/1")};
     look(&rig);
     tell(&rig, rig_next(&rig, DBR_DHT_EVENT_SEND), 41, addrs, 4); /* nowhere, then */
     tell(&rig, rig_next(&rig, DBR_DHT_EVENT_SEND), 40, addrs, 5);

@@ -255,16 +255,17 @@ class Nodes(Case):
         self.assertEqual(node.stop(), 0)
         self.assertEqual(node.stderr, [])
 
-    def test_quic_is_skipped(self):
+    def test_what_lies_on_top_of_quic_is_skipped(self):
         folder = os.path.join(self.folder, "quic")
         path = self.file(f"node:\n  data_dir: {folder}\n  listen_addresses:\n"
-                         "    - /ip4/127.0.0.1/udp/0/quic\n    - /ip4/127.0.0.1/tcp/0\n",
+                         "    - /ip4/127.0.0.1/udp/0/quic-v1/webtransport\n"
+                         "    - /ip4/127.0.0.1/tcp/0\n",
                          "quic.yaml")
         run("init", "--config", path)
         node = self.run_node("--config", path)
         self.assertEqual(run("status", "--config", path).returncode, 0)
         self.assertEqual(node.stop(), 0)
-        self.assertIn(f"{path}:4: node.listen_addresses: /ip4/127.0.0.1/udp/0/quic is skipped: QUIC is not supported yet", "".join(node.stderr))
+        self.assertIn(f"{path}:4: node.listen_addresses: /ip4/127.0.0.1/udp/0/quic-v1/webtransport is skipped: it must have", "".join(node.stderr))
 
     def test_dev_takes_a_file_and_keeps_what_is_a_node_s_own(self):
         folder = os.path.join(self.folder, "dev")

@@ -187,7 +187,7 @@ static void what_is_advertised_can_be_dialed(void **state)
     assert_advertise_refused("/ip6/::/tcp/4001", wildcard);
     assert_advertise_refused("/ip4/192.0.2.1/tcp/4001/p2p/" PEER,
                              "remove /p2p/ID: the node adds its own id");
-    assert_advertise_refused("/ip4/192.0.2.1/udp/4001/quic-v1", shape);
+    assert_advertise_refused("/ip4/192.0.2.1/udp/4001", shape);
     assert_advertise_refused("/ip4/192.0.2.1", shape);
     assert_advertise_refused("/p2p/" PEER, shape);
     assert_advertise_refused(

@@ -344,7 +344,10 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
 {
     switch (effect->type) {
     case DBR_CORE_DIAL:
-        sim_dial(w, i, effect);
+        (effect->endpoint.is_quic ? sim_udp_dial : sim_dial)(w, i, effect);
+        break;
+    case DBR_CORE_SEND_TO:
+        sim_send_to(w, i, effect->datagrams);
         break;
     case DBR_CORE_WRITE:
         sim_write(w, i, effect->conn);

@@ -1,3 +1,4 @@
+#include "tls/tls.h"
 #include "world.h"
 
 #include "look.h"
@@ -27,6 +28,8 @@ static void end_node(struct sim_world *w, int i)
     sim_drop_jobs(w, i);
     dbr_core_destroy(node->core);
     node->core = NULL;
+    dbr_tls_quic_destroy(node->quic);
+    node->quic = NULL;
     sim_ops_lost(w, i);
     dbr_storage_close(&node->log, &node->store, &node->peer_cache);
     node->phase = SIM_DOWN;
@@ -141,6 +144,10 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
 {
     struct sim_node *node = &w->nodes[i];
     debros_detail detail = {{0}};
+    if (w->config.quic && node->quic == NULL) {
+        node->quic = dbr_tls_quic_create(&node->key);
+    }
+    config->quic = node->quic;
     config->identity = &node->key;
     config->agent = node->agent;
     config->http_url = node->http_url;

@@ -54,6 +54,7 @@ static void init_node(struct sim_world *w, int i)
         sim_disk_set_size(node->disk, w->config.disk_size);
     }
     dbr_peer_id_from_key(&node->id, node->key.public_key);
+    endpoint.is_quic = w->config.quic;
     dbr_multiaddr_from_endpoint(&node->addr, &endpoint);
     dbr_multiaddr_set_peer(&node->addr, &node->id);
 }
@@ -69,6 +70,7 @@ void sim_init(struct sim_world *w, const struct sim_config *config,
                       ? config->workload
                       : (enum sim_workload)(config->seed % SIM_WORK_COUNT);
     w->n_nodes = config->n_nodes + 1;
+    dbr_list_init(&w->datagrams);
     w->logger = (struct dbr_logger){config->verbose ? DEBROS_LOG_DEBUG : DEBROS_LOG_INFO,
                                     log_line, w};
     dbr_rng_seed(&w->net_rng, config->seed * 4 + 1);
@@ -109,6 +111,7 @@ void sim_finish(struct sim_world *w)
         dbr_query_job_destroy(event->query);
     }
     sim_links_finish(w);
+    sim_datagrams_finish(w);
     sim_history_finish(w);
     timeline_finish(&w->timeline);
     free(w->records);

@@ -4,6 +4,7 @@
  *   sim_test --nodes N --seed SEED [--verbose] [--only 3,7]    replays one
  *       --nemesis NAME  --work NAME     one kind of faults, one kind of load
  *       --poor                          and now and then no memory
+ *       --quic                          all addresses are those of QUIC
  *   sim_test --matrix --first SEED --count COUNT    every kind of faults with every load
  *       --diagonal                      only with one load each, which takes turns
  *   sim_test --points NAME,NAME --count COUNT       nodes die at each of these failpoints
@@ -44,11 +45,11 @@ static void set_replay(const struct sim_config *c)
 {
     snprintf(
         replay, sizeof(replay),
-        "build/test/sim/sim_test --nodes %d --fault-ms %u --nemesis %s --work %s%s%s%s "
+        "build/test/sim/sim_test --nodes %d --fault-ms %u --nemesis %s --work %s%s%s%s%s "
         "--seed %llu",
         c->n_nodes, c->fault_ms, sim_nemesis_names[c->nemesis],
         c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
-        c->poor ? " --poor" : "",
+        c->poor ? " --poor" : "", c->quic ? " --quic" : "",
         c->failpoint == NULL                ? ""
         : strchr(c->failpoint, ',') == NULL ? " --points "
                                             : " --together --points ",
@@ -347,6 +348,7 @@ static bool parse_flag(struct options *o, const char *flag)
     bool *to = strcmp(flag, "--verbose") == 0    ? &o->config.verbose
                : strcmp(flag, "--twice") == 0    ? &o->twice
                : strcmp(flag, "--poor") == 0     ? &o->config.poor
+               : strcmp(flag, "--quic") == 0     ? &o->config.quic
                : strcmp(flag, "--bare") == 0     ? &o->bare
                : strcmp(flag, "--matrix") == 0   ? &o->matrix
                : strcmp(flag, "--diagonal") == 0 ? &o->diagonal

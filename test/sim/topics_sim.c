@@ -255,11 +255,11 @@ static void check(void)
     }
 }
 
-static bool run(uint64_t seed, int n_nodes, uint32_t ms, bool verbose)
+static bool run(uint64_t seed, int n_nodes, uint32_t ms, bool verbose, bool quic)
 {
     uint64_t incarnations[SIM_NODES_MAX];
     const struct sim_config config = {
-        .seed = seed, .n_nodes = n_nodes, .verbose = verbose};
+        .seed = seed, .n_nodes = n_nodes, .verbose = verbose, .quic = quic};
     memset(incarnations, 0xff, sizeof(incarnations));
     memset(authors, 0, sizeof(authors));
     n_authors = n_listeners = 0;
@@ -303,11 +303,16 @@ int main(int argc, char **argv)
     int nodes = 5;
     uint32_t ms = 20000;
     bool verbose = false;
+    bool quic = false;
     unsigned long long failed = 0;
     for (int i = 1; i < argc; i++) {
         const char *value = i + 1 < argc ? argv[i + 1] : "0";
         if (strcmp(argv[i], "--verbose") == 0) {
             verbose = true;
+            continue;
+        }
+        if (strcmp(argv[i], "--quic") == 0) {
+            quic = true;
             continue;
         }
         if (strcmp(argv[i], "--first") == 0) {
@@ -325,7 +330,7 @@ int main(int argc, char **argv)
         i++;
     }
     for (unsigned long long seed = first; seed < first + count; seed++) {
-        failed += !run(seed, nodes, ms, verbose);
+        failed += !run(seed, nodes, ms, verbose, quic);
     }
     printf("%llu seeds of %d nodes: %llu published, %llu heard, %llu told to be missing; "
            "%llu crashes, %llu cuts; %llu failed\n",

@@ -148,6 +148,8 @@ static void run_event(struct sim_world *w, struct sim_event *event)
     tell_wall(w, event->node);
     if (event->link != NULL) {
         sim_net_event(w, event);
+    } else if (event->type == SIM_DATAGRAM) {
+        sim_datagram_arrives(w, event->node, event->datagram);
     } else if (event->type == SIM_LOAD) {
         sim_load(w);
     } else if (event->type == SIM_NEMESIS) {

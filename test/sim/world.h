@@ -9,6 +9,7 @@
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
  *   net.c       links: delay, cuts, stalls, partitions
+ *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers
  *   workload.c  what the requests write, and the model of it
  *   history.c   the committed log against the model and the answers
@@ -81,6 +82,7 @@ struct sim_config {
     uint64_t max_database_size; /* 0: none */
     uint64_t max_retained_log;  /* 0: by the seed */
     uint64_t disk_size;         /* of each member; 0: any */
+    bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
     bool verbose;               /* print the trace */
@@ -131,7 +133,8 @@ enum sim_event_type {
     SIM_CANCEL, /* operation `len` */
     SIM_LOAD,
     SIM_NEMESIS, /* the next fault, number `len` */
-    SIM_RELIEF   /* the end of fault `len` */
+    SIM_RELIEF,  /* the end of fault `len` */
+    SIM_DATAGRAM
 };
 
 struct sim_event {
@@ -145,6 +148,7 @@ struct sim_event {
     struct dbr_query_job *query;
     struct dbr_log_read *read;
     struct dbr_apply_job *write;
+    struct sim_datagram *datagram;
 };
 
 struct sim_chunk {
@@ -229,6 +233,7 @@ enum { SIM_RUN_DONE, SIM_RUN_ABANDONED, SIM_RUN_REFUSED /* only its key counts *
 
 struct sim_node {
     struct dbr_core *core;
+    struct dbr_quic *quic; /* of this core, if the world has QUIC */
     const char *agent; /* the program that it runs; NULL: this one */
     const char *http_url;
     struct dbr_log *log;
@@ -295,6 +300,7 @@ struct sim_world {
     struct sim_node nodes[SIM_NODES_MAX];
     int n_nodes; /* with the client */
     struct sim_link *links;
+    struct dbr_list datagrams;         /* on their way */
     uint64_t n_on_links;               /* events */
     struct sim_link *found[SIM_FOUND]; /* that were looked for last, by node and number */
     bool blocked[SIM_NODES_MAX][SIM_NODES_MAX]; /* from, to */
@@ -404,6 +410,12 @@ void sim_net_event(struct sim_world *w, struct sim_event *event);
 void sim_cut(struct sim_world *w, struct sim_link *link);
 void sim_node_links_die(struct sim_world *w, int node);
 void sim_links_finish(struct sim_world *w);
+
+/* udp.c */
+void sim_udp_dial(struct sim_world *w, int node, const struct dbr_effect *effect);
+void sim_send_to(struct sim_world *w, int node, const struct dbr_datagrams *datagrams);
+void sim_datagram_arrives(struct sim_world *w, int i, struct sim_datagram *datagram);
+void sim_datagrams_finish(struct sim_world *w);
 
 /* load.c */
 /* TEST: filled and freed by a test, which reads the answer. */

@@ -12,9 +12,13 @@
 struct dbr_multicast;
 struct tcp_conn;
 struct name_dial;
+struct udp_name;
+struct udp_socket;
 
 /* One buffer serves all reads: received bytes are handled before the next read. */
 #define DBR_READ_SIZE (64u << 10)
+/* One system call reads so many datagrams, each into a buffer of that size. */
+#define DBR_UDP_READ_BATCH 8
 
 struct dbr_loop {
     uv_loop_t uv;
@@ -41,6 +45,11 @@ struct dbr_loop {
                                 oldest first */
     size_t n_open;           /* sockets of both kinds */
     uint64_t next_accepted;
+    /* udp.c */
+    struct udp_socket *udp_sockets; /* by id */
+    struct udp_name *udp_names;     /* by id */
+    uint64_t n_udp_listeners;
+    uint8_t *udp_buffer;             /* NULL: no socket was opened yet */
     struct dbr_multicast *multicast; /* NULL: not used */
     uint8_t read_buffer[DBR_READ_SIZE];
 };
@@ -68,6 +77,10 @@ void dbr_tcp_kill_all(struct dbr_loop *loop); /* closes every socket; the owner 
                                                  told */
 void dbr_tcp_expire(struct dbr_loop *loop, dbr_time now);
 dbr_time dbr_tcp_deadline(const struct dbr_loop *loop);
+/* Turns an error of libuv into one of dbr_tcp_listen(). */
+int dbr_listen_explain(int err, const struct dbr_endpoint *endpoint,
+                       debros_detail *detail);
+void dbr_udp_kill_all(struct dbr_loop *loop);
 void dbr_name_init(struct dbr_loop *loop);
 void dbr_name_kill_all(struct dbr_loop *loop);
 void dbr_name_expire(struct dbr_loop *loop, dbr_time now);

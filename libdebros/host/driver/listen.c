@@ -20,16 +20,18 @@ static void on_connection(uv_stream_t *server, int status)
     }
 }
 
-static int explain(int err, const struct dbr_endpoint *endpoint, debros_detail *detail)
+int dbr_listen_explain(int err, const struct dbr_endpoint *endpoint,
+                       debros_detail *detail)
 {
     char ip[DBR_ADDRESS_TEXT_SIZE];
     dbr_address_ip_text(endpoint, ip);
     switch (err) {
     case UV_EADDRINUSE:
         return dbr_detail_set(detail, DEBROS_EBUSY,
-                              "port %u on %s is in use by another program (ss -ltnp "
+                              "%sport %u on %s is in use by another program (ss -l%cnp "
                               "tells which): stop it, or listen on another port",
-                              endpoint->port, ip);
+                              endpoint->is_quic ? "UDP " : "", endpoint->port, ip,
+                              endpoint->is_quic ? 'u' : 't');
     case UV_EADDRNOTAVAIL:
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "%s is not an address of this machine", ip);
@@ -77,7 +79,7 @@ int dbr_tcp_listen(struct dbr_loop *loop, struct dbr_endpoint *endpoint,
     int err = uv_tcp_init(&loop->uv, &listener->handle);
     if (err != 0) {
         dbr_free(listener);
-        return explain(err, endpoint, detail);
+        return dbr_listen_explain(err, endpoint, detail);
     }
     listener->handle.data = listener;
     dbr_list_push_back(&loop->listeners, &listener->link);
@@ -86,7 +88,7 @@ int dbr_tcp_listen(struct dbr_loop *loop, struct dbr_endpoint *endpoint,
     if (err != 0) {
         dbr_list_remove(&listener->link);
         dbr_socket_close((uv_handle_t *)&listener->handle, on_listener_closed);
-        return explain(err, endpoint, detail);
+        return dbr_listen_explain(err, endpoint, detail);
     }
     listener->endpoint = *endpoint;
     return 0;
@@ -125,6 +127,7 @@ size_t dbr_tcp_interfaces(struct dbr_endpoint *out, size_t max,
                 continue;
             }
             e.port = wildcard->port;
+            e.is_quic = wildcard->is_quic;
             out[n++] = e;
         }
     }

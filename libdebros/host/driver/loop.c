@@ -40,6 +40,7 @@ static void close_all(struct dbr_loop *loop)
         dbr_wake_shut(DBR_LIST_ENTRY(item, struct dbr_wake, link));
     }
     dbr_tcp_kill_all(loop);
+    dbr_udp_kill_all(loop);
     dbr_multicast_close(loop);
     if (!uv_is_closing((uv_handle_t *)&loop->timer)) {
         uv_close((uv_handle_t *)&loop->timer, NULL);

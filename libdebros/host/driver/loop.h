@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/window.h"
+#include "multi/datagrams.h"
 #include "multi/multiaddr.h"
 
 struct dbr_loop;
@@ -41,6 +42,11 @@ struct dbr_loop_handler {
     void (*multicast)(void *data, debros_bytes packet, bool same_host, dbr_time now);
     /* The interfaces or addresses of this machine have changed. */
     void (*network_changed)(void *data, dbr_time now);
+    /* Only for udp.h; swarm/udp.h has their meaning. */
+    void (*routed)(void *data, uint64_t conn, const struct dbr_path *path, bool has_more);
+    void (*datagrams)(void *data, const struct dbr_datagrams *datagrams);
+    void (*unreachable)(void *data, const struct dbr_datagrams *sent, int reason,
+                        const char *detail);
 };
 
 /* `handler` is borrowed until the loop is destroyed. Errors: ENOMEM. */

@@ -13,6 +13,10 @@ driver_sources = files(
   'source_port.c',
   'tcp.c',
   'thread.c',
+  'udp.c',
+  'udp_receive.c',
+  'udp_send.c',
+  'udp_socket.c',
   'wake.c',
   'worker.c',
 )

@@ -2,8 +2,11 @@
 
 #include <string.h>
 
+#include "base/detail.h"
 #include "driver/tcp.h"
+#include "driver/udp.h"
 #include "runtime/node.h"
+#include "tls/tls.h"
 
 #define MODULE "node"
 
@@ -51,16 +54,59 @@ static void log_listens(const debros_node *node, const char *text)
     dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE, "listens on %s", text);
 }
 
+/* A configuration can name one port as /quic and as /quic-v1. */
+static bool is_open(const debros_node *node, const struct dbr_endpoint *endpoint)
+{
+    for (size_t i = 0; i < node->n_listening; i++) {
+        if (node->listening[i].is_quic &&
+            dbr_endpoint_same_place(&node->listening[i], endpoint)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* QUIC comes after TCP in all lists of addresses. A node with TCP can do without it. */
+static int listen_on_quic(debros_node *node, debros_detail *detail)
+{
+    bool has_tcp = node->n_listening > 0;
+    for (size_t i = 0; i < node->config.c.n_listen; i++) {
+        struct dbr_endpoint endpoint = node->config.listen[i];
+        debros_detail why = {.text = DBR_NO_QUIC};
+        if (!endpoint.is_quic || is_open(node, &endpoint)) {
+            continue;
+        }
+        int err = dbr_tls_has_quic() ? dbr_udp_listen(node->loop, &endpoint, &why)
+                                     : DEBROS_EINVAL;
+        if (err == 0) {
+            node->listening[node->n_listening++] = endpoint;
+        } else if (has_tcp) {
+            dbr_log(&node->logger, DEBROS_LOG_WARN, MODULE, "%s is skipped: %s",
+                    node->config.c.listen[i], why.text);
+        } else {
+            return dbr_detail_set(detail, err, "%s", why.text);
+        }
+    }
+    return 0;
+}
+
 int dbr_addresses_listen(debros_node *node, debros_detail *detail)
 {
     char text[DBR_MULTIADDR_TEXT_SIZE];
     for (size_t i = 0; i < node->config.c.n_listen; i++) {
         struct dbr_endpoint endpoint = node->config.listen[i];
+        if (endpoint.is_quic) {
+            continue;
+        }
         int err = dbr_tcp_listen(node->loop, &endpoint, detail);
         if (err != 0) {
             return err;
         }
         node->listening[node->n_listening++] = endpoint;
+    }
+    int err = listen_on_quic(node, detail);
+    if (err != 0) {
+        return err;
     }
     size_t n = resolve(node, node->addrs);
     for (size_t i = 0; i < n; i++) {

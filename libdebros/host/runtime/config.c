@@ -11,6 +11,7 @@
 #include "cluster/http_url.h"
 #include "core/core.h"
 #include "transfer/message.h"
+#include "tls/tls.h"
 
 _Static_assert(DBR_CONFIG_MAX_ADVERTISE == DBR_MEMBER_ADDRS, "a member's row has all");
 _Static_assert(DBR_CONFIG_MAX_CHUNK == DBR_TRANSFER_CHUNK, "a message has one chunk");
@@ -125,19 +126,25 @@ static int check_http_url(const char *url, debros_detail *detail)
 
 static int parse_listen(struct dbr_config *out, debros_detail *detail)
 {
+    bool is_usable = out->c.n_listen == 0 || dbr_tls_has_quic();
     for (size_t i = 0; i < out->c.n_listen; i++) {
         const char *text = out->c.listen[i];
         struct dbr_multiaddr addr;
         struct dbr_peer_id peer;
-        debros_detail why = {.text = "it must have the form /ip4/ADDRESS/tcp/PORT"};
-        if (dbr_multiaddr_parse(&addr, text, &why) != 0 ||
+        debros_detail why = {.text = "it must have the form /ip4/ADDRESS/tcp/PORT or "
+                                     "/ip4/ADDRESS/udp/PORT/quic-v1"};
+        if (dbr_multiaddr_parse_given(&addr, text, &why) != 0 ||
             dbr_multiaddr_peer(&addr, &peer) ||
             !dbr_multiaddr_endpoint(&addr, &out->listen[i])) {
             return dbr_detail_set(detail, DEBROS_EINVAL, "listen address '%s': %s", text,
                                   why.text);
         }
+        is_usable = is_usable || !out->listen[i].is_quic;
     }
-    return 0;
+    return is_usable
+               ? 0
+               : dbr_detail_set(detail, DEBROS_EINVAL,
+                                "listen address '%s': " DBR_NO_QUIC, out->c.listen[0]);
 }
 
 static bool is_folder(const char *text)
@@ -153,7 +160,7 @@ static int parse_bootstrap(struct dbr_config *out, debros_detail *detail)
         struct dbr_peer_id peer;
         debros_detail why = {.text = "it must have the form /ip4/ADDRESS/tcp/PORT/p2p/ID "
                                      "or /dns4/NAME/tcp/PORT/p2p/ID"};
-        if (dbr_multiaddr_parse(&out->bootstrap[i], text, &why) != 0 ||
+        if (dbr_multiaddr_parse_given(&out->bootstrap[i], text, &why) != 0 ||
             !dbr_multiaddr_peer(&out->bootstrap[i], &peer) ||
             !dbr_multiaddr_is_dialable(&out->bootstrap[i])) {
             out->is_folder[i] = out->c.client && is_folder(text);
@@ -196,7 +203,7 @@ static int parse_advertise(struct dbr_config *out, debros_detail *detail)
         const char *text = out->c.advertise[i];
         struct dbr_multiaddr *addr = &out->advertise[i];
         debros_detail why = {.text = ""};
-        const char *fault = dbr_multiaddr_parse(addr, text, &why) != 0
+        const char *fault = dbr_multiaddr_parse_given(addr, text, &why) != 0
                                 ? why.text
                                 : advertise_fault(addr);
         if (fault != NULL) {

@@ -11,6 +11,8 @@
  * log_data. */
 #define DBR_CONFIG_FIRST_SIZE (offsetof(debros_config, log_data) + sizeof(void *))
 
+#define DBR_NO_QUIC "this build of libdebros has no QUIC"
+
 struct dbr_config {
     debros_config c;           /* its strings are in `arena` */
     const char *identity_path; /* NULL: the key is only in memory */

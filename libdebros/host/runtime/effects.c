@@ -5,6 +5,7 @@
 #include "crypto/hash.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
+#include "driver/udp.h"
 #include "runtime/addresses.h"
 #include "runtime/folder_address.h"
 #include "runtime/kv_answer.h"
@@ -59,9 +60,15 @@ static void write_output(debros_node *node, uint64_t conn)
 static void dial(debros_node *node, const struct dbr_effect *effect)
 {
     struct dbr_name name;
-    if (!effect->by_name) {
+    if (!effect->by_name && effect->endpoint.is_quic) {
+        dbr_udp_dial(node->loop, effect->conn, &effect->endpoint);
+    } else if (!effect->by_name) {
         dbr_tcp_dial_from(node->loop, effect->conn, &effect->endpoint, effect->source);
-    } else if (dbr_core_dial_name(node->core, effect->conn, &name)) {
+    } else if (!dbr_core_dial_name(node->core, effect->conn, &name)) {
+        return;
+    } else if (name.is_quic) {
+        dbr_udp_dial_name(node->loop, effect->conn, &name);
+    } else {
         dbr_tcp_dial_name(node->loop, effect->conn, &name, effect->source);
     }
 }
@@ -92,6 +99,10 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         break;
     case DBR_CORE_CLOSE:
         dbr_tcp_close(node->loop, effect->conn);
+        dbr_udp_close(node->loop, effect->conn);
+        break;
+    case DBR_CORE_SEND_TO:
+        dbr_udp_send(node->loop, effect->datagrams);
         break;
     case DBR_CORE_JOB:
         dbr_workers_add(node, effect->kind, effect->job);
@@ -202,6 +213,23 @@ void dbr_effects_received(void *data, uint64_t conn, debros_bytes bytes, dbr_tim
     dbr_core_recv(node->core, conn, bytes, dbr_node_now(node));
     node->received += bytes.len;
     if (node->received >= DBR_EFFECTS_MAX_RECEIVED) {
+        (void)dbr_effects_drain(node);
+    }
+}
+
+/* These reach the core also while the node closes: see dbr_datagrams_leave(). */
+void dbr_effects_datagrams(void *data, const struct dbr_datagrams *datagrams)
+{
+    debros_node *node = data;
+    struct dbr_datagrams copy = *datagrams;
+    if (node->core == NULL) {
+        return;
+    }
+    /* A joining node accepts no connections yet; peers will try again. */
+    copy.path.is_listener = copy.path.is_listener && node->phase != DBR_PHASE_JOINING;
+    dbr_core_datagram(node->core, &copy, dbr_node_now(node));
+    node->received += copy.bytes.len;
+    if (node->received >= DBR_EFFECTS_MAX_RECEIVED && node->phase != DBR_PHASE_CLOSING) {
         (void)dbr_effects_drain(node);
     }
 }

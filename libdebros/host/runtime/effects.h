@@ -23,6 +23,7 @@ void dbr_effects_dialed(void *data, uint64_t conn, dbr_time now);
 void dbr_effects_dial_failed(void *data, uint64_t conn, int reason, const char *detail,
                              dbr_time now);
 void dbr_effects_received(void *data, uint64_t conn, debros_bytes bytes, dbr_time now);
+void dbr_effects_datagrams(void *data, const struct dbr_datagrams *datagrams);
 void dbr_effects_written(void *data, uint64_t conn, size_t len, dbr_time now);
 void dbr_effects_closed(void *data, uint64_t conn, dbr_time now);
 void dbr_effects_multicast(void *data, debros_bytes packet, bool same_host, dbr_time now);

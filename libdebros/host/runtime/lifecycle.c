@@ -7,9 +7,11 @@
 #include "base/failpoint.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
+#include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
 #include "runtime/start.h"
+#include "tls/tls.h"
 
 #define MODULE          "node"
 /* Rounds of callbacks on the node thread before sockets are read again. */
@@ -192,6 +194,8 @@ static void finish(debros_node *node)
     dbr_workers_stop(node);
     dbr_core_destroy(node->core);
     node->core = NULL;
+    dbr_tls_quic_destroy(node->quic);
+    node->quic = NULL;
     dbr_start_close_store(node);
     dbr_keypair_wipe(&node->identity);
     dbr_keypair_wipe(&node->operator_key);
@@ -302,9 +306,9 @@ static dbr_time tick_once(debros_node *node, dbr_time now)
         begin_close(node);
     }
     if (node->phase == DBR_PHASE_CLOSING) {
-        next = DBR_TIME_NEVER;
+        next = dbr_datagrams_leave(node);
         (void)dbr_tcp_flush(node->loop);
-        if (dbr_tcp_count(node->loop) == 0) {
+        if (dbr_tcp_count(node->loop) == 0 && next == DBR_TIME_NEVER) {
             dbr_loop_end(node->loop);
         }
     }
@@ -343,6 +347,9 @@ const struct dbr_loop_handler dbr_lifecycle_handler = {
     .closed = dbr_effects_closed,
     .multicast = dbr_effects_multicast,
     .network_changed = dbr_effects_network_changed,
+    .routed = dbr_datagrams_routed,
+    .datagrams = dbr_effects_datagrams,
+    .unreachable = dbr_datagrams_unreachable,
 };
 
 void *dbr_lifecycle_main(void *data)

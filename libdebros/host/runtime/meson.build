@@ -5,6 +5,7 @@ runtime_sources = files(
   'cluster_file.c',
   'completion.c',
   'config.c',
+  'datagrams.c',
   'effects.c',
   'feed.c',
   'folder_address.c',

@@ -61,6 +61,7 @@ struct debros_node {
     struct dbr_backup_schedule backup_schedule;
     struct dbr_local_reads local_reads;
     struct dbr_aead_library *aead; /* may be NULL */
+    struct dbr_quic *quic;         /* the same; it lives as long as the cores */
 
     /* Protected by completion.lock. */
     enum dbr_node_state state;

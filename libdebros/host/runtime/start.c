@@ -9,13 +9,16 @@
 #include "base/failpoint.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
+#include "driver/udp.h"
 #include "files/denied.h"
 #include "runtime/addresses.h"
+#include "runtime/datagrams.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
 #include "runtime/node.h"
 #include "sql/read_lanes.h"
 #include "store/usage.h"
+#include "tls/tls.h"
 
 #define MODULE         "node"
 #define OPERATOR_FILE  "operator.key"
@@ -191,9 +194,16 @@ static int open_multicast(debros_node *node)
     return dbr_multicast_open(node->loop, &config);
 }
 
-static int create_core(debros_node *node, const struct dbr_core_config *config,
+static int create_core(debros_node *node, struct dbr_core_config *config,
                        debros_detail *detail)
 {
+    if (node->quic == NULL) {
+        node->quic = dbr_tls_quic_create(&node->identity);
+    }
+    if (node->quic == NULL && dbr_tls_has_quic()) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
+    }
+    config->quic = node->quic;
     int err = dbr_core_create(&node->core, config, &node->rng, dbr_loop_now(),
                               dbr_loop_wall_ms(), detail);
     if (err == 0) {
@@ -417,6 +427,8 @@ void dbr_start_as_member(debros_node *node)
     /* The new core numbers its connections from the beginning, so the old ones are
      * closed. */
     dbr_tcp_close_all(node->loop);
+    (void)dbr_datagrams_leave(node);
+    dbr_udp_close_dials(node->loop);
     dbr_core_destroy(node->core);
     node->core = NULL;
     int err = open_member(node, &detail);

@@ -26,6 +26,17 @@ static bool take_addr(struct dbr_multiaddr *out, const struct dbr_peer_id *id,
     return true;
 }
 
+static void replace_useless(struct dbr_multiaddr addrs[DBR_DHT_PEER_ADDRS_MAX],
+                            const struct dbr_multiaddr *addr)
+{
+    for (size_t i = 0; i < DBR_DHT_PEER_ADDRS_MAX; i++) {
+        if (!dbr_multiaddr_is_dialable(&addrs[i])) {
+            addrs[i] = *addr;
+            return;
+        }
+    }
+}
+
 static int take_addrs(struct dbr_dht_peer *out, struct dbr_arena *arena,
                       const DbrPb__DhtPeer *peer)
 {
@@ -38,10 +49,12 @@ static int take_addrs(struct dbr_dht_peer *out, struct dbr_arena *arena,
         if (n == DBR_DHT_PEER_ADDRS_MAX || !take_addr(&addr, &out->id, peer->addrs[i])) {
             continue;
         }
-        if (dbr_multiaddr_is_dialable(&addr)) {
+        if (dbr_multiaddr_is_dialable(&addr) && !dbr_multiaddr_is_quic(&addr)) {
             dialable[n++] = addr;
         } else if (n_others < DBR_DHT_PEER_ADDRS_MAX) {
             others[n_others++] = addr;
+        } else if (dbr_multiaddr_is_quic(&addr)) {
+            replace_useless(others, &addr);
         }
     }
     for (size_t i = 0; i < n_others && n < DBR_DHT_PEER_ADDRS_MAX; i++) {

@@ -15,7 +15,10 @@
 #define DBR_MADDR_DNS 53
 #define DBR_MADDR_DNS4 54
 #define DBR_MADDR_DNS6 55
+#define DBR_MADDR_UDP        273
 #define DBR_MADDR_P2P 421
+#define DBR_MADDR_QUIC_DRAFT 460
+#define DBR_MADDR_QUIC       461
 
 enum dbr_maddr_kind {
     DBR_MADDR_FLAG, /* no value */

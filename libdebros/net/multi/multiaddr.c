@@ -275,53 +275,85 @@ int dbr_multiaddr_set_peer(struct dbr_multiaddr *addr, const struct dbr_peer_id 
 
 /* ---- Endpoints -------------------------------------------------------------- */
 
-/* HOST/tcp/N, with or without /p2p. */
-static bool host_and_port(const struct dbr_multiaddr *addr, struct component *host,
-                          uint16_t *port)
+struct place {
+    struct component host;
+    uint16_t port;
+    bool is_quic;
+};
+
+/* HOST/tcp/N or HOST/udp/N/quic-v1, with or without /p2p. */
+static bool read_place(struct place *out, const struct dbr_multiaddr *addr)
 {
     struct dbr_reader r;
-    struct component tcp;
+    struct component port;
     struct component rest;
     dbr_reader_init(&r, dbr_bytes(addr->bytes, addr->len));
-    if (!next_component(&r, host) || !next_component(&r, &tcp) ||
-        tcp.proto->code != DBR_MADDR_TCP) {
+    if (!next_component(&r, &out->host) || !next_component(&r, &port)) {
+        return false;
+    }
+    out->is_quic = port.proto->code == DBR_MADDR_UDP && next_component(&r, &rest) &&
+                   rest.proto->code == DBR_MADDR_QUIC;
+    if (!out->is_quic && port.proto->code != DBR_MADDR_TCP) {
         return false;
     }
     if (next_component(&r, &rest) &&
         (rest.proto->code != DBR_MADDR_P2P || dbr_reader_left(&r) > 0)) {
         return false;
     }
-    *port = (uint16_t)(tcp.value.data[0] << 8 | tcp.value.data[1]);
+    out->port = (uint16_t)(port.value.data[0] << 8 | port.value.data[1]);
     return true;
+}
+
+int dbr_multiaddr_parse_given(struct dbr_multiaddr *out, const char *text,
+                              debros_detail *detail)
+{
+    struct dbr_reader r;
+    struct component c;
+    int err = dbr_multiaddr_parse(out, text, detail);
+    dbr_reader_init(&r, dbr_bytes(out->bytes, err == 0 ? out->len : 0));
+    for (size_t at = 0; next_component(&r, &c); at = out->len - dbr_reader_left(&r)) {
+        if (c.proto->code == DBR_MADDR_QUIC_DRAFT) {
+            /* The two codes differ only in the first byte of their uvarints. */
+            out->bytes[at] = 0x80 | (DBR_MADDR_QUIC & 0x7f);
+        }
+    }
+    return err;
+}
+
+bool dbr_multiaddr_is_quic(const struct dbr_multiaddr *addr)
+{
+    struct place place;
+    return read_place(&place, addr) && place.is_quic;
 }
 
 bool dbr_multiaddr_endpoint(const struct dbr_multiaddr *addr, struct dbr_endpoint *out)
 {
-    struct component ip;
-    uint16_t port;
-    if (!host_and_port(addr, &ip, &port) ||
-        (ip.proto->code != DBR_MADDR_IP4 && ip.proto->code != DBR_MADDR_IP6)) {
+    struct place place;
+    if (!read_place(&place, addr) || (place.host.proto->code != DBR_MADDR_IP4 &&
+                                      place.host.proto->code != DBR_MADDR_IP6)) {
         return false;
     }
-    *out = (struct dbr_endpoint){.is_ip6 = ip.proto->code == DBR_MADDR_IP6, .port = port};
-    memcpy(out->ip, ip.value.data, ip.value.len);
+    *out = (struct dbr_endpoint){.is_ip6 = place.host.proto->code == DBR_MADDR_IP6,
+                                 .port = place.port,
+                                 .is_quic = place.is_quic};
+    memcpy(out->ip, place.host.value.data, place.host.value.len);
     return true;
 }
 
 bool dbr_multiaddr_name(const struct dbr_multiaddr *addr, struct dbr_name *out)
 {
-    struct component name;
-    uint16_t port;
-    if (!host_and_port(addr, &name, &port) || name.value.len >= DBR_NAME_SIZE ||
-        (name.proto->code != DBR_MADDR_DNS && name.proto->code != DBR_MADDR_DNS4 &&
-         name.proto->code != DBR_MADDR_DNS6)) {
+    struct place place;
+    const struct component *name = &place.host;
+    if (!read_place(&place, addr) || name->value.len >= DBR_NAME_SIZE ||
+        (name->proto->code != DBR_MADDR_DNS && name->proto->code != DBR_MADDR_DNS4 &&
+         name->proto->code != DBR_MADDR_DNS6)) {
         return false;
     }
-    *out = (struct dbr_name){.port = port};
-    out->ip_version = name.proto->code == DBR_MADDR_DNS4   ? 4
-                      : name.proto->code == DBR_MADDR_DNS6 ? 6
-                                                           : 0;
-    memcpy(out->text, name.value.data, name.value.len);
+    *out = (struct dbr_name){.port = place.port, .is_quic = place.is_quic};
+    out->ip_version = name->proto->code == DBR_MADDR_DNS4   ? 4
+                      : name->proto->code == DBR_MADDR_DNS6 ? 6
+                                                            : 0;
+    memcpy(out->text, name->value.data, name->value.len);
     return true;
 }
 
@@ -337,11 +369,20 @@ void dbr_multiaddr_from_endpoint(struct dbr_multiaddr *out,
 {
     uint8_t port[2] = {(uint8_t)(endpoint->port >> 8), (uint8_t)endpoint->port};
     uint16_t code = endpoint->is_ip6 ? DBR_MADDR_IP6 : DBR_MADDR_IP4;
+    uint16_t transport = endpoint->is_quic ? DBR_MADDR_UDP : DBR_MADDR_TCP;
     *out = (struct dbr_multiaddr){0};
     bool fits = add_component(out, dbr_maddr_by_code(code), endpoint->ip,
                               endpoint->is_ip6 ? 16 : 4) &&
-                add_component(out, dbr_maddr_by_code(DBR_MADDR_TCP), port, sizeof(port));
+                add_component(out, dbr_maddr_by_code(transport), port, sizeof(port)) &&
+                (!endpoint->is_quic ||
+                 add_component(out, dbr_maddr_by_code(DBR_MADDR_QUIC), port, 0));
     dbr_assert(fits);
+}
+
+bool dbr_endpoint_same_place(const struct dbr_endpoint *a, const struct dbr_endpoint *b)
+{
+    return a->is_ip6 == b->is_ip6 && a->port == b->port &&
+           memcmp(a->ip, b->ip, a->is_ip6 ? 16 : 4) == 0;
 }
 
 /* The four bytes of an IPv4 address, or of one mapped into IPv6 (RFC 4291 2.5.5.2). */

@@ -11,7 +11,7 @@
 enum dbr_addr_filter {
     DBR_ADDR_FILTER_PASS,
     DBR_ADDR_FILTER_FOREIGN,  /* it ends in the id of another peer */
-    DBR_ADDR_FILTER_STRANGE,  /* not a TCP endpoint; or a DNS name, if names are not
+    DBR_ADDR_FILTER_STRANGE,  /* neither TCP nor QUIC; or a DNS name, if names are not
                                  allowed */
     DBR_ADDR_FILTER_NOWHERE,  /* wildcard, multicast or broadcast, or port 0 */
     DBR_ADDR_FILTER_LOOPBACK, /* loopback, on whatever machine it is received */

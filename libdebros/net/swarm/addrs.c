@@ -101,6 +101,7 @@ enum dbr_addrs_added dbr_addrs_add(struct dbr_addrs *addrs, size_t max,
     }
     *item =
         (struct dbr_addr){.until = until, .source = (uint8_t)source, .len = addr->len};
+    item->is_quic = dbr_multiaddr_is_quic(addr);
     memcpy(item->bytes, addr->bytes, addr->len);
     addrs->items[addrs->n++] = item;
     return DBR_ADDRS_ADDED;
@@ -138,6 +139,9 @@ void dbr_addrs_expire(struct dbr_addrs *addrs, dbr_time now)
 /* `b` was added later than `a`. */
 static bool is_better(const struct dbr_addr *a, const struct dbr_addr *b)
 {
+    if (a->is_quic != b->is_quic) {
+        return b->is_quic;
+    }
     if (a->fails != b->fails) {
         return a->fails < b->fails;
     }

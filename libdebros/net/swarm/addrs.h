@@ -25,6 +25,7 @@ struct dbr_addr {
     dbr_time until;
     uint8_t source;
     bool worked;    /* the peer was reached there, and no dial has failed since */
+    bool is_quic;
     uint16_t fails; /* failed dials in a row */
     uint16_t len;
     uint8_t bytes[];
@@ -58,8 +59,8 @@ void dbr_addrs_replace(struct dbr_addrs *addrs, enum dbr_addr_source source,
 /* Removes expired addresses. */
 void dbr_addrs_expire(struct dbr_addrs *addrs, dbr_time now);
 /* The addresses with at least the source `least` that have not expired, the best to dial
- * first: with the fewest failures, at which the peer was reached, with the best source,
- * the newest. At most `n`. Returns their number. */
+ * first: TCP, with the fewest failures, at which the peer was reached, with the best
+ * source, the newest. At most `n`. Returns their number. */
 size_t dbr_addrs_best(const struct dbr_addrs *addrs, struct dbr_multiaddr *out, size_t n,
                       enum dbr_addr_source least, dbr_time now);
 /* The best source of all addresses; HINT if there are none. */

@@ -95,6 +95,7 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn)
     struct dbr_stream *stream;
     struct dbr_stream *tmp;
     dbr_conn_set_state(swarm, conn, DBR_CONN_CLOSING);
+    dbr_quic_conn_destroy(swarm, conn);
     dbr_gate_leave(&swarm->gate, &conn->pass);
     HASH_ITER(in_conn, conn->streams, stream, tmp)
     {
@@ -127,12 +128,20 @@ void dbr_conn_touch(struct dbr_swarm *swarm, struct dbr_conn *conn)
 void dbr_conn_start(struct dbr_swarm *swarm, struct dbr_conn *conn,
                     const struct dbr_session_ops *ops)
 {
+    dbr_conn_start_with(swarm, conn, ops, NULL);
+}
+
+void dbr_conn_start_with(struct dbr_swarm *swarm, struct dbr_conn *conn,
+                         const struct dbr_session_ops *ops,
+                         const struct dbr_quic_start *quic)
+{
     struct dbr_session_config config = {
         .dialer = !conn->inbound,
         .identity = swarm->identity,
         .aead = swarm->aead,
         .expected = conn->expected,
         .limits = swarm->limits.stack,
+        .quic = quic,
     };
     dbr_assert(conn->state == DBR_CONN_DIALING && conn->session == NULL);
     conn->dial_at = DBR_TIME_NEVER;
@@ -222,6 +231,8 @@ static void settle_output(struct dbr_swarm *swarm, struct dbr_conn *conn,
     dbr_pending_event_cancel(&conn->write);
     if (conn->session != NULL && ending == DBR_CONN_POLITELY) {
         dbr_session_goaway(conn->session);
+    } else if (conn->quic != NULL && ending == DBR_CONN_BROKEN) {
+        conn->quic->has_failed = true;
     } else if (conn->session != NULL) {
         if (ending == DBR_CONN_BROKEN) {
             conn->tail = dbr_buf_take(dbr_session_out(conn->session));
@@ -457,6 +468,11 @@ void dbr_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn)
         return;
     }
     dbr_conn_check_idle(swarm, conn);
+    if (conn->quic != NULL) {
+        check_writable(swarm, conn);
+        dbr_quic_conn_flush(swarm, conn);
+        return;
+    }
     if (dbr_conn_is_circuit(conn) && conn->state == DBR_CONN_SECURED && conn->spare) {
         dbr_move_streams(swarm, conn);
     }

@@ -65,6 +65,7 @@ struct dbr_conn {
     struct dbr_peer_id expected; /* the peer that was dialed; none: any peer */
     struct dbr_peer *peer;       /* from SECURED on */
     struct dbr_session *session; /* NULL until the transport is connected */
+    struct dbr_quic_conn *quic;  /* only QUIC; NULL until the dial has a socket */
     struct dbr_buf tail;         /* the last bytes of the session */
     size_t in_flight;            /* bytes that the driver has */
     struct dbr_gate_pass pass;   /* inbound */
@@ -123,6 +124,9 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn);
  * handshake. */
 void dbr_conn_start(struct dbr_swarm *swarm, struct dbr_conn *conn,
                     const struct dbr_session_ops *ops);
+void dbr_conn_start_with(struct dbr_swarm *swarm, struct dbr_conn *conn,
+                         const struct dbr_session_ops *ops,
+                         const struct dbr_quic_start *quic);
 /* Call it after everything that can cause events, output or another deadline of the
  * session. */
 void dbr_conn_touch(struct dbr_swarm *swarm, struct dbr_conn *conn);

@@ -29,6 +29,11 @@ static bool is_better(const struct dbr_swarm *swarm, const struct dbr_conn *a,
     if (dbr_conn_is_circuit(a) != dbr_conn_is_circuit(b)) {
         return dbr_conn_is_circuit(b);
     }
+    /* TCP costs less, and its kernel reports the end of a process. */
+    if ((a->quic == NULL) != (b->quic == NULL) &&
+        newer->secured_at - older->secured_at <= DBR_CONN_SIMULTANEOUS_MS) {
+        return a->quic == NULL;
+    }
     if (a->inbound == b->inbound ||
         newer->secured_at - older->secured_at > DBR_CONN_SIMULTANEOUS_MS) {
         return a == newer;

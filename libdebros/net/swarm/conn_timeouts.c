@@ -89,6 +89,9 @@ dbr_time dbr_conn_deadline(const struct dbr_swarm *swarm, struct dbr_conn *conn)
             dbr_pending_event_is_queued(&conn->close) ? DBR_TIME_NEVER : conn->drain_at;
         break;
     }
+    if (conn->quic != NULL) {
+        conn->deadline = dbr_time_min(conn->deadline, dbr_quic_conn_deadline(conn));
+    }
     return conn->deadline;
 }
 
@@ -138,8 +141,11 @@ static void expire_dialing(struct dbr_swarm *swarm, struct dbr_conn *conn)
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
                      "the relay or the target does not answer");
     } else if (swarm->now >= conn->dial_at) {
+        dbr_time began = conn->setup_at - swarm->limits.setup_ms;
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
-                     "no TCP connection in %u ms", swarm->limits.dial_ms);
+                     "no %s connection in %u ms",
+                     dbr_multiaddr_is_quic(&conn->remote) ? "QUIC" : "TCP",
+                     (uint32_t)(conn->dial_at - began));
     } else if (swarm->now >= conn->setup_at) {
         swarm->stats.setup_expired++;
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
@@ -169,6 +175,9 @@ static void expire_open(struct dbr_swarm *swarm, struct dbr_conn *conn)
 void dbr_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
     dbr_conn_touch(swarm, conn);
+    if (conn->quic != NULL && !dbr_quic_conn_expire(swarm, conn)) {
+        return;
+    }
     switch (conn->state) {
     case DBR_CONN_DIALING:
         expire_dialing(swarm, conn);

@@ -118,8 +118,21 @@ static enum dbr_dial_source source_for(const struct dbr_swarm *swarm,
     struct dbr_endpoint to;
     bool is_local = dbr_multiaddr_endpoint(addr, &to) && dbr_endpoint_is_loopback(&to);
     bool is_avoided = peer != NULL && peer->redial.avoids_listen_port;
-    return swarm->n_listen == 0 || is_local || is_avoided ? DBR_DIAL_ANY_PORT
-                                                          : DBR_DIAL_LISTEN_PORT;
+    return swarm->n_listen == 0 || is_local || is_avoided || dbr_multiaddr_is_quic(addr)
+               ? DBR_DIAL_ANY_PORT
+               : DBR_DIAL_LISTEN_PORT;
+}
+
+/* A firewall that drops TCP does not delay QUIC for long. QUIC is last in a round. */
+static uint32_t dial_ms(const struct dbr_swarm *swarm, const struct dbr_peer *peer,
+                        const struct dbr_multiaddr *addr)
+{
+    bool has_fallback = peer != NULL && round_has_more(peer) &&
+                        dbr_multiaddr_is_quic(&peer->redial.round[peer->redial.n - 1]) &&
+                        !dbr_multiaddr_is_quic(addr);
+    return has_fallback && DBR_QUIC_TRY_MS < swarm->limits.dial_ms
+               ? DBR_QUIC_TRY_MS
+               : swarm->limits.dial_ms;
 }
 
 /* Starts a connection attempt; DIAL follows. On failure it returns NULL and a reason. */
@@ -139,7 +152,7 @@ static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *
     }
     swarm->next_conn += 2;
     conn->source = source_for(swarm, peer, addr);
-    conn->dial_at = dbr_time_add(swarm->now, swarm->limits.dial_ms);
+    conn->dial_at = dbr_time_add(swarm->now, dial_ms(swarm, peer, addr));
     if (peer != NULL) {
         conn->expected = peer->id;
         peer->attempt = conn;

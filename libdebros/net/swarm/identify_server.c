@@ -76,6 +76,10 @@ void dbr_identify_server_moved(struct dbr_swarm *swarm)
         loopback = loopback && is_loopback(&own[i]);
         has_public = has_public || is_public(swarm, &own[i]);
     }
+    swarm->peer_store.listens_on_quic = false;
+    for (size_t i = 0; i < swarm->n_listen; i++) {
+        swarm->peer_store.listens_on_quic |= dbr_multiaddr_is_quic(&swarm->listen[i]);
+    }
     /* A node on the open network does not need the private addresses of unknown peers. */
     dbr_peer_store_set_reach(&swarm->peer_store, loopback, swarm->open && has_public);
     dbr_identify_server_changed(swarm);
@@ -151,11 +155,13 @@ struct own_addrs {
     struct dbr_multiaddr *out;
     size_t n;
     size_t max;
+    bool is_quic; /* the kind that is added now */
 };
 
 static void own(struct own_addrs *list, const struct dbr_multiaddr *addr, bool loopback)
 {
     if (list->n < list->max && is_loopback(addr) == loopback &&
+        dbr_multiaddr_is_quic(addr) == list->is_quic &&
         find_addr(list->out, list->n, addr) == list->n) {
         list->out[list->n++] = *addr;
     }
@@ -175,18 +181,24 @@ static void own_all(const struct dbr_swarm *swarm, struct own_addrs *list, bool 
     }
 }
 
+/* TCP comes first: some lists have room for one address, and not all peers have QUIC. */
 size_t dbr_swarm_own_addrs(const struct dbr_swarm *swarm, struct dbr_multiaddr *out,
                            size_t n)
 {
     struct own_addrs list = {.out = out, .max = n};
-    if (swarm->n_advertised > 0) {
-        n = swarm->n_advertised < n ? swarm->n_advertised : n;
-        memcpy(out, swarm->advertised, n * sizeof(out[0]));
-        return n;
-    }
-    own_all(swarm, &list, false);
-    if (list.n == 0) {
-        own_all(swarm, &list, true);
+    for (int kind = 0; kind < 2; kind++) {
+        size_t before = list.n;
+        list.is_quic = kind == 1;
+        for (size_t i = 0; i < swarm->n_advertised; i++) {
+            own(&list, &swarm->advertised[i], is_loopback(&swarm->advertised[i]));
+        }
+        if (swarm->n_advertised > 0) {
+            continue;
+        }
+        own_all(swarm, &list, false);
+        if (list.n == before && (before == 0 || is_loopback(&out[0]))) {
+            own_all(swarm, &list, true);
+        }
     }
     return list.n;
 }

@@ -16,6 +16,7 @@
 #include "peer_store_writer.h"
 #include "peers.h"
 #include "ping.h"
+#include "quic_conn.h"
 #include "relay.h"
 #include "stream.h"
 #include "swarm.h"
@@ -35,6 +36,8 @@ struct dbr_lost {
 struct dbr_swarm {
     const struct dbr_keypair *identity;
     const struct dbr_aead_library *aead; /* or NULL */
+    struct dbr_quic *quic;               /* or NULL */
+    struct dbr_quic_conns *quic_conns;   /* NULL until QUIC is used */
     struct dbr_peer_id self;
     char agent[DBR_SWARM_AGENT_MAX + 1];
     bool open;
@@ -85,6 +88,9 @@ struct dbr_swarm {
     struct dbr_swarm_request *told; /* the last event points to its detail */
 };
 
+/* Counts a connection that the gate has refused. */
+void dbr_swarm_count_refused(struct dbr_swarm_stats *stats,
+                             enum dbr_gate_verdict verdict);
 /* The byte pipe of `conn` is connected: starts Noise and yamux on it. */
 void dbr_swarm_start_stack(struct dbr_swarm *swarm, struct dbr_conn *conn);
 

@@ -22,6 +22,8 @@ swarm_sources = files(
   'peer_store_writer.c',
   'peers.c',
   'ping.c',
+  'quic_conn.c',
+  'quic_entrance.c',
   'relay.c',
   'relay_message.c',
   'relay_search.c',

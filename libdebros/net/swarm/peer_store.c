@@ -249,8 +249,15 @@ static void gather_addrs(struct dbr_peer_store *store, struct gathered *g,
         }
         if (g->n < store->config.limits.addrs) {
             g->addrs[g->n++] = addr;
-        } else {
-            store->stats.excess++;
+            continue;
+        }
+        store->stats.excess++;
+        /* TCP takes the place of QUIC, which not every node dials. */
+        for (size_t k = g->n; k > 0 && !dbr_multiaddr_is_quic(&addr); k--) {
+            if (dbr_multiaddr_is_quic(&g->addrs[k - 1])) {
+                g->addrs[k - 1] = addr;
+                break;
+            }
         }
     }
 }
@@ -492,7 +499,18 @@ size_t dbr_peer_store_dial_addrs(const struct dbr_peer_store *store,
                                  const struct dbr_peer_id *id, struct dbr_multiaddr *out,
                                  size_t n, dbr_time now)
 {
-    return best(store, id, out, n, DBR_ADDR_HINT, now);
+    struct dbr_multiaddr all[DBR_ADDRS_MAX];
+    const struct dbr_stored_peer *peer = find_peer(store, id);
+    size_t n_all = best(store, id, all, DBR_ADDRS_MAX, DBR_ADDR_HINT, now);
+    size_t found = 0;
+    for (size_t i = 0; i < n_all && found < n; i++) {
+        const struct dbr_addr *addr = dbr_addrs_find(&peer->addrs, &all[i]);
+        if (!addr->is_quic || store->listens_on_quic || addr->worked ||
+            addr->source == DBR_ADDR_GIVEN) {
+            out[found++] = all[i];
+        }
+    }
+    return found;
 }
 
 size_t dbr_peer_store_known_addrs(const struct dbr_peer_store *store,

@@ -64,6 +64,9 @@ struct dbr_peer_store_stats {
 };
 
 struct dbr_peer_store {
+    /* False: other peers cannot make this node use UDP. It dials only the QUIC addresses
+     * that were given, or at which it has reached the peer. */
+    bool listens_on_quic;
     struct dbr_peer_store_config config;
     struct dbr_stored_peer *table;
     size_t n;

@@ -58,6 +58,14 @@ void dbr_stream_hold(struct dbr_swarm *swarm, struct dbr_stream *stream, size_t 
     }
 }
 
+void dbr_stream_hold_wire(struct dbr_swarm *swarm, size_t before, size_t bytes)
+{
+    swarm->held = swarm->held - before + bytes;
+    if (swarm->held < swarm->memory_wanted) {
+        wake_choked(swarm);
+    }
+}
+
 uint64_t *dbr_stream_met_limit(struct dbr_swarm *swarm, const struct dbr_stream *stream,
                                size_t size)
 {

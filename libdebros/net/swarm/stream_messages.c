@@ -157,7 +157,8 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
 }
 
 /* A connection keeps the order of its bytes, and so the answer to a later ping is a
- * receipt. It is needed: a socket that is closed with unread input loses its output. */
+ * receipt. It is needed: a socket that is closed with unread input loses its output.
+ * QUIC keeps no order between streams, but it closes only after its own receipts. */
 bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
     if (dbr_move_is_running(stream->move) ||

@@ -109,6 +109,7 @@ int dbr_swarm_create(struct dbr_swarm **out, const struct dbr_swarm_config *conf
     }
     swarm->identity = config->identity;
     swarm->aead = config->aead;
+    swarm->quic = config->quic;
     swarm->open = config->open;
     swarm->relays = config->relays;
     swarm->tenants = config->tenants;
@@ -196,6 +197,7 @@ void dbr_swarm_destroy(struct dbr_swarm *swarm)
     for (size_t i = 0; i < swarm->n_protocols; i++) {
         dbr_free((char *)(uintptr_t)swarm->protocols[i].id);
     }
+    dbr_free(swarm->quic_conns);
     dbr_free(swarm->told);
     dbr_free(swarm->protocols);
     dbr_free(swarm);
@@ -377,6 +379,11 @@ dbr_time dbr_swarm_deadline(const struct dbr_swarm *swarm)
         dbr_time_min(dbr_dialer_deadline(swarm), dbr_identify_server_deadline(swarm));
     deadline = dbr_time_min(deadline, dbr_peer_store_deadline(&swarm->peer_store));
     deadline = dbr_time_min(deadline, dbr_relay_search_deadline(swarm));
+    /* dbr_swarm_take_datagrams() comes after the last poll, and can leave work. */
+    if (swarm->quic_conns != NULL && (!dbr_list_is_empty(&swarm->ready) ||
+                                      !dbr_list_is_empty(&swarm->pending_events))) {
+        return swarm->now;
+    }
     struct dbr_conn *conn;
     struct dbr_conn *tmp;
     HASH_ITER(hh, swarm->conns, conn, tmp)

@@ -23,6 +23,7 @@
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
+struct dbr_quic;
 struct dbr_swarm;
 
 #define DBR_SWARM_PROTOCOLS_MAX 32
@@ -174,6 +175,7 @@ struct dbr_swarm_tenants {
 struct dbr_swarm_config {
     const struct dbr_keypair *identity; /* borrowed */
     const struct dbr_aead_library *aead; /* borrowed, may be NULL */
+    struct dbr_quic *quic;               /* borrowed; NULL: a build without QUIC */
     const char *agent;                  /* "debros/0.1.0" */
     bool open;
     bool relays; /* it is a member: it relays for members, and uses their relays */

@@ -4,8 +4,7 @@
 #include "conn/stack.h"
 #include "internal.h"
 
-/* Counts connections that the gate has refused. */
-static void count_refused(struct dbr_swarm_stats *stats, enum dbr_gate_verdict verdict)
+void dbr_swarm_count_refused(struct dbr_swarm_stats *stats, enum dbr_gate_verdict verdict)
 {
     stats->full_host += verdict == DBR_GATE_HOST;
     stats->full_net += verdict == DBR_GATE_NET;
@@ -40,7 +39,7 @@ void dbr_swarm_accepted(struct dbr_swarm *swarm, uint64_t id,
     enum dbr_gate_verdict verdict =
         dbr_gate_enter(&swarm->gate, &swarm->limits, remote, swarm->now, &conn->pass);
     if (verdict != DBR_GATE_ENTER) {
-        count_refused(&swarm->stats, verdict);
+        dbr_swarm_count_refused(&swarm->stats, verdict);
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD,
                      verdict == DBR_GATE_NO_MEMORY ? DEBROS_ENOMEM : DEBROS_ELIMIT, "%s",
                      dbr_gate_words(verdict));

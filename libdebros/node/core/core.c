@@ -24,6 +24,7 @@
 #include "pubsub/pubsub.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
+#include "swarm/udp.h"
 
 /* ---- In: time -------------------------------------------------------------------- */
 
@@ -146,6 +147,49 @@ struct dbr_buf dbr_core_take_output(struct dbr_core *core, uint64_t conn)
     return dbr_swarm_take_output(core->swarm, conn);
 }
 
+/* ---- QUIC ------------------------------------------------------------------------ */
+
+void dbr_core_routed(struct dbr_core *core, uint64_t conn, const struct dbr_path *path,
+                     bool has_more, dbr_time now)
+{
+    dbr_swarm_routed(core->swarm, conn, path, has_more, now);
+}
+
+void dbr_core_datagram(struct dbr_core *core, const struct dbr_datagrams *datagrams,
+                       dbr_time now)
+{
+    core->stats->received_bytes += datagrams->bytes.len;
+    dbr_swarm_datagram(core->swarm, datagrams, now);
+}
+
+void dbr_core_unreachable(struct dbr_core *core, const struct dbr_datagrams *sent,
+                          int reason, const char *detail, dbr_time now)
+{
+    dbr_swarm_unreachable(core->swarm, sent, reason, detail, now);
+}
+
+dbr_time dbr_core_leave(struct dbr_core *core, dbr_time now)
+{
+    return dbr_swarm_leave(core->swarm, now);
+}
+
+const struct dbr_datagrams *dbr_core_take_datagrams(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_datagrams *datagrams = dbr_swarm_take_datagrams(core->swarm, now);
+    core->stats->sent_bytes += datagrams != NULL ? datagrams->bytes.len : 0;
+    return datagrams;
+}
+
+static bool poll_datagrams(struct dbr_core *core, struct dbr_effect *effect, dbr_time now)
+{
+    const struct dbr_datagrams *datagrams = dbr_core_take_datagrams(core, now);
+    if (datagrams != NULL) {
+        *effect = (struct dbr_effect){
+            .type = DBR_CORE_SEND_TO, .datagrams = datagrams, .detail = ""};
+    }
+    return datagrams != NULL;
+}
+
 /* ---- In: the application --------------------------------------------------------- */
 
 void dbr_core_request(struct dbr_core *core, struct dbr_request *request, dbr_time now)
@@ -265,5 +309,6 @@ bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time no
         return true;
     }
     dbr_core_pump(core, now);
-    return dbr_ring_pop(&core->effects, effect) || dbr_mdns_link_poll(core, effect, now);
+    return dbr_ring_pop(&core->effects, effect) ||
+           dbr_mdns_link_poll(core, effect, now) || poll_datagrams(core, effect, now);
 }

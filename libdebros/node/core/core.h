@@ -26,10 +26,12 @@
 #include "crypto/keypair.h"
 #include "dht/job.h"
 #include "discovery/discovery.h"
+#include "multi/datagrams.h"
 #include "multi/multiaddr.h"
 #include "transfer/job.h"
 
 struct dbr_core;
+struct dbr_quic;
 
 #define DBR_CLUSTER_ID_SIZE 16
 
@@ -44,6 +46,7 @@ struct dbr_core_config {
     enum dbr_core_mode mode;
     const struct dbr_keypair *identity;     /* borrowed */
     const struct dbr_aead_library *aead;    /* borrowed, may be NULL */
+    struct dbr_quic *quic;                  /* borrowed; NULL: a build without QUIC */
     const struct dbr_keypair *operator_key; /* JOINER: the local admin key, which gets
                                                access to the cluster; may be NULL */
     uint8_t cluster_id[DBR_CLUSTER_ID_SIZE]; /* MEMBER. CLIENT: zeroes accept any
@@ -145,6 +148,18 @@ void dbr_core_recv(struct dbr_core *core, uint64_t conn, debros_bytes bytes,
 void dbr_core_closed(struct dbr_core *core, uint64_t conn, dbr_time now);
 void dbr_core_written(struct dbr_core *core, uint64_t conn, size_t len, dbr_time now);
 
+/* ---- QUIC; see swarm/udp.h for the meaning ------------------------------------- */
+
+void dbr_core_routed(struct dbr_core *core, uint64_t conn, const struct dbr_path *path,
+                     bool has_more, dbr_time now);
+void dbr_core_datagram(struct dbr_core *core, const struct dbr_datagrams *datagrams,
+                       dbr_time now);
+void dbr_core_unreachable(struct dbr_core *core, const struct dbr_datagrams *sent,
+                          int reason, const char *detail, dbr_time now);
+/* These two replace dbr_core_poll() between STOPPED and dbr_core_destroy(). */
+dbr_time dbr_core_leave(struct dbr_core *core, dbr_time now);
+const struct dbr_datagrams *dbr_core_take_datagrams(struct dbr_core *core, dbr_time now);
+
 /* ---- In: the store ------------------------------------------------------------- */
 
 /* The core owns `job` again. For log operations, the last one completes all operations
@@ -222,6 +237,7 @@ enum dbr_effect_type {
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
     DBR_CORE_STOPPED,  /* after dbr_core_stop() */
     DBR_CORE_FATAL,    /* the node cannot continue: `status`, `detail` */
+    DBR_CORE_SEND_TO,  /* send `datagrams` */
     DBR_CORE_MULTICAST /* send `packet` to the multicast DNS groups, or only to this
                           machine (`same_host`) */
 };
@@ -243,6 +259,7 @@ struct dbr_effect {
     struct dbr_request *request;
     struct dbr_event *event;
     const struct dbr_joined *joined; /* valid until the next call */
+    const struct dbr_datagrams *datagrams; /* valid until the next call */
     debros_bytes packet; /* valid until the next call */
     bool same_host;      /* MULTICAST: only for processes of this machine */
     int status;

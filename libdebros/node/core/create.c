@@ -74,6 +74,7 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
     struct dbr_swarm_config config = {
         .identity = core->config.identity,
         .aead = core->config.aead,
+        .quic = core->config.quic,
         .agent = core->config.agent,
         .open = core->config.open,
         .relays = core->config.mode == DBR_CORE_MEMBER,

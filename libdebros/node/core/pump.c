@@ -39,8 +39,13 @@ static void driver_effect(struct dbr_core *core, const struct dbr_swarm_event *e
         if (!dbr_multiaddr_is_dialable(&event->addr)) {
             dbr_swarm_dial_failed(core->swarm, event->conn, 0,
                                   "only /ip4|ip6|dns|dns4|dns6/HOST/tcp/PORT can be "
-                                  "dialed",
+                                  "dialed, and HOST/udp/PORT/quic-v1",
                                   now);
+            return;
+        }
+        if (core->config.quic == NULL && dbr_multiaddr_is_quic(&event->addr)) {
+            dbr_swarm_dial_failed(core->swarm, event->conn, 0,
+                                  "this build of libdebros has no QUIC", now);
             return;
         }
     } else {

@@ -23,7 +23,7 @@ int dbr_peer_request_target(struct dbr_peer_id *out, const char *text,
                    : dbr_detail_set(detail, DEBROS_EINVAL, "\"%.100s\" is not a peer id",
                                     text);
     }
-    int err = dbr_multiaddr_parse(&addr, text, detail);
+    int err = dbr_multiaddr_parse_given(&addr, text, detail);
     if (err == 0 && !dbr_multiaddr_peer(&addr, out)) {
         err = dbr_detail_set(detail, DEBROS_EINVAL,
                              "the address %.200s does not end in /p2p/PEER-ID", text);
@@ -36,7 +36,7 @@ void dbr_peer_request_dial(struct dbr_core *core, struct dbr_operation *op, dbr_
     struct dbr_multiaddr addr;
     struct dbr_peer_id peer;
     debros_detail detail;
-    if (dbr_multiaddr_parse(&addr, op->request->target, &detail) != 0) {
+    if (dbr_multiaddr_parse_given(&addr, op->request->target, &detail) != 0) {
         dbr_operation_done(core, op, DEBROS_EINVAL, detail.text, now);
         return;
     }
