@@ -156,8 +156,9 @@ static void js_is_understood(void **state)
     dbr_mdns_recv(&rig.mdns, test_view(answer), true, rig.now);
     assert_found(&rig, &peer, A);
     assert_found(&rig, &peer, "/ip4/127.0.0.1/tcp/4001");
+    assert_found(&rig, &peer, "/ip4/192.168.1.7/udp/4001/quic-v1");
     assert_false(dbr_mdns_poll(&rig.mdns, &event));
-    assert_int_equal(rig.mdns.stats.unfit, 1); /* its UDP address */
+    assert_int_equal(rig.mdns.stats.unfit, 0);
     listen_at(&rig, A, NULL);
     rig.mdns.answer_at = DBR_TIME_NEVER;
     dbr_mdns_recv(&rig.mdns, test_view(query), false, rig.now);
@@ -333,7 +334,7 @@ static void floods_are_bounded(void **state)
         dbr_mdns_recv(&rig.mdns, test_view(answer), true, rig.now);
     }
     assert_int_equal(rig.mdns.stats.found, 256);
-    assert_int_equal(rig.mdns.stats.dropped, 144);
+    assert_int_equal(rig.mdns.stats.dropped, 344);
     size_t n = 0;
     while (dbr_mdns_poll(&rig.mdns, &event)) {
         n++;

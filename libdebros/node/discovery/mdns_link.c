@@ -98,9 +98,23 @@ void dbr_core_multicast(struct dbr_core *core, debros_bytes packet, bool same_ho
     }
 }
 
+static bool has_quic(const struct dbr_contact *contact)
+{
+    bool found = false;
+    for (size_t i = 0; contact != NULL && i < contact->n_addrs; i++) {
+        found = found || dbr_multiaddr_is_quic(&contact->addrs[i]);
+    }
+    return found;
+}
+
+/* Anybody can send a packet of mDNS, so it does not make a client begin to use UDP. */
 static void hint_contact(struct dbr_core *core, const struct dbr_peer_id *peer,
                          const struct dbr_multiaddr *addr, dbr_time now)
 {
+    if (dbr_multiaddr_is_quic(addr) &&
+        !has_quic(dbr_contacts_find(&core->client->contacts, peer))) {
+        return;
+    }
     dbr_contacts_hint(&core->client->contacts, peer, addr, now);
     if (dbr_contact_should_leave(dbr_contacts_find(&core->client->contacts, peer), now)) {
         dbr_swarm_disconnect(core->swarm, peer, now);
