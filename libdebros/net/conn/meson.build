@@ -1,5 +1,6 @@
 conn_sources = files(
   'multistream.c',
+  'negotiator.c',
   'noise.c',
   'noise_state.c',
   'stack.c',

@@ -86,11 +86,10 @@ static int dial(struct dbr_stack *stack, const char *protocol, bool sealed)
  * the muxer. */
 static int enter_muxer(struct dbr_stack *stack)
 {
-    struct dbr_session_event event = {.type = DBR_SESSION_SECURED,
-                                      .peer = stack->noise.peer};
     int err = dbr_yamux_create(&stack->yamux, stack->config.dialer, &stack->config.limits,
                                stack->now);
-    if (err != 0 || !dbr_ring_push(&stack->events, &event)) {
+    if (err != 0 || dbr_negotiator_start(&stack->negotiator, &dbr_stack_muxer_ops,
+                                         stack->yamux, &stack->noise.peer) != 0) {
         return dbr_stack_fail(stack, DEBROS_ENOMEM, "out of memory");
     }
     uint64_t rtt = stack->now - stack->asked_at;
@@ -313,8 +312,8 @@ struct dbr_buf *dbr_stack_out(struct dbr_stack *stack)
 
 dbr_time dbr_stack_deadline(const struct dbr_stack *stack)
 {
-    dbr_time deadline =
-        dbr_time_min(stack->handshake_deadline, dbr_stack_streams_deadline(stack));
+    dbr_time deadline = dbr_time_min(stack->handshake_deadline,
+                                     dbr_negotiator_deadline(&stack->negotiator));
     if (stack->yamux != NULL) {
         deadline = dbr_time_min(deadline, dbr_yamux_deadline(stack->yamux));
     }
@@ -330,7 +329,9 @@ int dbr_stack_expire(struct dbr_stack *stack, dbr_time now)
     if (stack->handshake_deadline <= now) {
         return dbr_stack_fail(stack, DEBROS_ETIMEDOUT, "the handshake took too long");
     }
-    dbr_stack_streams_expire(stack);
+    if (dbr_negotiator_expire(&stack->negotiator, now) != 0) {
+        dbr_stack_fail(stack, DEBROS_ENOMEM, "out of memory");
+    }
     int err = stack->yamux == NULL ? 0 : dbr_yamux_expire(stack->yamux, now);
     if (err != 0) {
         dbr_stack_fail(stack, err, dbr_yamux_reason(stack->yamux));
@@ -350,10 +351,7 @@ int dbr_stack_create(struct dbr_stack **out, const struct dbr_stack_config *conf
     stack->now = now;
     stack->handshake_deadline = dbr_time_add(now, config->limits.handshake_ms);
     dbr_list_init(&stack->retired);
-    dbr_list_init(&stack->negotiating);
-    /* SECURED occurs once, and each of our streams ends at most once. */
-    dbr_ring_init(&stack->events, sizeof(struct dbr_session_event),
-                  1 + (size_t)config->limits.streams_out);
+    dbr_negotiator_init(&stack->negotiator, &config->limits);
     dbr_multistream_listen(&stack->ms);
     if (config->dialer && dial(stack, SECURITY, false) != 0) {
         dbr_stack_destroy(stack);
@@ -368,10 +366,9 @@ void dbr_stack_destroy(struct dbr_stack *stack)
     if (stack == NULL) {
         return;
     }
-    dbr_stack_streams_finish(stack);
+    dbr_negotiator_finish(&stack->negotiator);
     dbr_yamux_destroy(stack->yamux);
     dbr_noise_finish(&stack->noise);
-    dbr_ring_finish(&stack->events);
     dbr_stack_release_input(stack);
     dbr_buf_finish(&stack->in);
     dbr_buf_finish(&stack->out);

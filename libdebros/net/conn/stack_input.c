@@ -18,7 +18,7 @@ int dbr_stack_fail(struct dbr_stack *stack, int err, const char *reason)
 
 static bool is_drained(const struct dbr_stack *stack)
 {
-    return stack->current.data.len == 0 &&
+    return stack->negotiator.current.data.len == 0 &&
            (stack->yamux == NULL || dbr_yamux_is_drained(stack->yamux));
 }
 

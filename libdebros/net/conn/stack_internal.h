@@ -1,12 +1,12 @@
 /* What the files of the stack machine share: stack.c (the connection, its phases, time),
- * stack_streams.c (streams and their negotiation), stack_input.c. */
+ * stack_streams.c (streams), stack_input.c. */
 #ifndef DBR_CONN_STACK_INTERNAL_H
 #define DBR_CONN_STACK_INTERNAL_H
 
 #include "base/buf.h"
 #include "base/list.h"
-#include "base/ring.h"
 #include "multistream.h"
+#include "negotiator.h"
 #include "noise.h"
 #include "stack.h"
 #include "yamux.h"
@@ -18,16 +18,6 @@ enum dbr_stack_phase {
     DBR_STACK_PHASE_NOISE,
     DBR_STACK_PHASE_MUXER, /* multistream for yamux, inside Noise */
     DBR_STACK_PHASE_OPEN
-};
-
-/* A stream whose protocol is not agreed yet; the `user` of its yamux stream. */
-struct dbr_stack_negotiation {
-    struct dbr_list item; /* in stack->negotiating, ordered by deadline */
-    dbr_time deadline;
-    struct dbr_yamux_stream *stream;
-    bool ours;  /* this side has opened it */
-    bool asked; /* INCOMING was reported, and is not answered yet */
-    struct dbr_multistream ms;
 };
 
 /* Input with events that the owner has not polled yet. */
@@ -57,10 +47,7 @@ struct dbr_stack {
     struct dbr_noise noise;
     struct dbr_yamux *yamux;
 
-    struct dbr_list negotiating;
-    struct dbr_stack_negotiation *asked;
-    struct dbr_yamux_event current; /* DATA that is returned in parts */
-    struct dbr_ring events;         /* returned before those of yamux */
+    struct dbr_negotiator negotiator;
 };
 
 /* stack_input.c */
@@ -72,8 +59,6 @@ int dbr_stack_add_input(struct dbr_stack *stack, debros_bytes bytes);
 void dbr_stack_release_input(struct dbr_stack *stack);
 
 /* stack_streams.c */
-void dbr_stack_streams_finish(struct dbr_stack *stack);
-dbr_time dbr_stack_streams_deadline(const struct dbr_stack *stack);
-void dbr_stack_streams_expire(struct dbr_stack *stack);
+extern const struct dbr_muxer_ops dbr_stack_muxer_ops;
 
 #endif

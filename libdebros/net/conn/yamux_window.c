@@ -1,8 +1,6 @@
 #include "base/check.h"
+#include "window.h"
 #include "yamux_internal.h"
-
-#define LARGE_WINDOW (1u << 20)
-#define FAR_MS       4u /* below this round trip, LARGE_WINDOW carries a gigabit */
 
 /* The first window must not be smaller than the protocol's initial window, or correct
  * peers would cause errors. */
@@ -22,24 +20,14 @@ void dbr_yamux_grant(struct dbr_yamux *y, struct dbr_yamux_stream *s)
     }
 }
 
-/* The same rule as in go-, rust- and js-libp2p: a window that was used up within four
- * round trips limits the stream, so it is doubled. That allows a queue of several round
- * trips, in which heartbeats would wait. So a large window doubles only if its half has
- * lasted less than one round trip, and the clock can measure that. */
 static void tune(struct dbr_yamux *y, struct dbr_yamux_stream *s)
 {
-    bool is_large = s->window >= LARGE_WINDOW;
-    uint64_t fast = (is_large ? 1 : 4) * (uint64_t)y->rtt_ms;
-    uint32_t room =
-        s->window < y->limits.window_max ? y->limits.window_max - s->window : 0;
-    uint32_t grow = s->window < room ? s->window : room;
-
-    if (y->now - s->granted_at > fast || (is_large && y->rtt_ms < FAR_MS) ||
-        grow > DBR_YAMUX_WINDOW_BUDGET - y->grown) {
-        return;
+    uint32_t grow = dbr_window_growth(s->window, y->limits.window_max,
+                                      y->now - s->granted_at, y->rtt_ms);
+    if (grow <= DBR_YAMUX_WINDOW_BUDGET - y->grown) {
+        s->window += grow;
+        y->grown += grow;
     }
-    s->window += grow;
-    y->grown += grow;
 }
 
 void dbr_yamux_window_init(struct dbr_yamux *y, struct dbr_yamux_stream *s)
