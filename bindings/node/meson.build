@@ -6,9 +6,9 @@ node_wrap = custom_target('debros_node_wrap', input: 'native/debros.i', output: 
   command: [find_program('native/swig'), '-c++', '-javascript', '-napi', '-MMD', '-MF', '@DEPFILE@',
             '-I' + meson.project_source_root() / 'cpp/include', '-I' + meson.project_source_root() / 'libdebros/include',
             '-o', '@OUTPUT@', '@INPUT@'])
-node_layers = [lib_crypto_plain]
+node_layers = [lib_crypto_plain, lib_tls_absent]
 foreach layer : layers
-  node_layers += layer == lib_crypto ? [] : layer
+  node_layers += layer in [lib_crypto, lib_tls_absent] + quic_layers ? [] : layer
 endforeach
 node_addon = shared_module('debros', node_wrap, name_prefix: '', name_suffix: 'node',
   build_by_default: false, link_whole: node_layers, override_options: 'optimization=1',

@@ -17,9 +17,9 @@ static void bytes_of_an_event_stay_until_they_are_released(void **state)
     struct dbr_stack stack = {0};
     dbr_list_init(&stack.retired);
     assert_int_equal(dbr_stack_add_input(&stack, dbr_bytes_str("abc")), 0);
-    stack.current.data = dbr_bytes(stack.in.data, 3);
+    stack.negotiator.current.data = dbr_bytes(stack.in.data, 3);
     assert_int_equal(dbr_stack_add_input(&stack, dbr_bytes(more, sizeof(more))), 0);
-    assert_memory_equal(stack.current.data.data, "abc", 3);
+    assert_memory_equal(stack.negotiator.current.data.data, "abc", 3);
     assert_memory_equal(stack.in.data, "abc", 3);
     assert_int_equal(stack.in.len, 3 + sizeof(more));
 
@@ -35,7 +35,7 @@ static void events_that_nobody_reads_have_a_limit(void **state)
     struct dbr_stack stack = {0};
     int err = 0;
     dbr_list_init(&stack.retired);
-    stack.current.data = dbr_bytes(more, 1);
+    stack.negotiator.current.data = dbr_bytes(more, 1);
     for (int i = 0; i < 8 && err == 0; i++) {
         err = dbr_stack_add_input(&stack, dbr_bytes(more, sizeof(more)));
     }

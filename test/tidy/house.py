@@ -8,7 +8,7 @@ exception stands here with its reason or it does not exist.
 
 TIERS = {
     'common': ['base', 'crypto'],
-    'net': ['multi', 'conn', 'swarm', 'dht', 'gossip'],
+    'net': ['multi', 'conn', 'quic', 'swarm', 'dht', 'gossip'],
     'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'sql', 'cluster', 'pubsub'],
     'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
@@ -29,6 +29,7 @@ MAY_INCLUDE = {
     'crypto': ['base'],
     'multi': ['base'],
     'conn': ['base', 'crypto', 'multi'],
+    'quic': BELOW_SWARM,
     'seal': ['base', 'crypto', 'multi'],
     'access': ['base', 'crypto', 'multi'],
     'command': ['base', 'crypto', 'multi', 'access'],
@@ -59,7 +60,7 @@ MAY_INCLUDE = {
     'peer_cache': ['base', 'files', 'vfs'],
     'store': ['base', 'crypto', 'access', 'command', 'files', 'log', 'vfs', 'pages', 'db',
               'snapshot'],
-    'tls': BELOW_SWARM,
+    'tls': BELOW_SWARM + ['quic'],
     'driver': BELOW_SWARM + ['core'],
     'runtime': BELOW_NODE + NODE + ['seal', 'files', 'log', 'db', 'peer_cache', 'store', 'tls',
                                     'driver'],
@@ -84,9 +85,13 @@ MAY_ALSO_INCLUDE = {
 ENTRANCES = {
     'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h'],
     'conn': ['session.h', 'limits.h', 'quic.h'],
+    'quic': ['transport.h'],
+    'tls': ['tls.h'],
 }
 # (file, header) -> why this one file may include another header of such a folder.
 ENTRANCES_ALSO = {
+    ('quic/internal.h', 'conn/negotiator.h'): 'QUIC is the other muxer',
+    ('quic/streams.c', 'conn/window.h'): 'its windows grow like those of yamux',
     ('swarm/transport.c', 'conn/stack.h'): 'it chooses the session of a TCP connection',
 }
 
@@ -119,6 +124,7 @@ CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'sqltext/quoted.hpp', 'sqlte
 NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'],
               ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
               ['vfs'], ['pages'], ['snapshot'], ['peer_cache'], ['store'],
+              ['quic'], ['tls'],
               ['seal'], ['access'], ['command'], ['driver'], ['runtime'], ['api']]
 
 # ---- Fences: foreign headers and symbols, and where alone they may appear ------------
@@ -133,6 +139,12 @@ HEADER_FENCES = {
     'openssl/crypto.h': ['crypto'],
     'openssl/evp.h': ['crypto'],
     'raft.h': ['consensus'],
+    'ngtcp2/ngtcp2.h': ['quic'],
+    'ngtcp2/ngtcp2_crypto.h': ['tls'],
+    'ngtcp2/ngtcp2_crypto_gnutls.h': ['tls'],
+    'gnutls/abstract.h': ['tls', 'gateway'],
+    'gnutls/gnutls.h': ['tls', 'gateway'],
+    'gnutls/x509.h': ['tls', 'gateway'],
     'pthread.h': ['driver', 'log', 'vfs', 'db', 'snapshot', 'store', 'runtime', 'api'],
     'threads.h': [],  # pthread.h is the one in use
     'uthash.h': ['base'],
@@ -146,6 +158,8 @@ SYMBOL_FENCES = {
     r'(crypto|sodium|randombytes|EVP|OPENSSL|OSSL)_': ['crypto'],
     r'pcre2_': ['db'],
     r'raft_': ['consensus'],
+    r'(gnutls|ngtcp2_crypto)_': ['tls'],
+    r'ngtcp2_(?!crypto_)': ['quic', 'tls'],
     r'(pthread|thrd|mtx|cnd)_': ['driver', 'log', 'vfs', 'db', 'snapshot', 'store', 'runtime', 'api'],
     r'(malloc|calloc|realloc|reallocarray|free|strdup|strndup|asprintf|vasprintf)$': ['base'],
 }
@@ -155,6 +169,7 @@ PURE_HEADERS = ['inttypes.h', 'limits.h', 'stdalign.h', 'stdarg.h', 'stdbool.h',
                 'stdint.h', 'stdio.h', 'stdlib.h', 'string.h']
 PURE_HEADERS_ALSO = {
     ('multi', 'arpa/inet.h'): 'text forms of IP addresses',
+    ('quic', 'ngtcp2/ngtcp2.h'): 'QUIC without I/O, clock or TLS',
     ('crypto', 'openssl/crypto.h'): 'a library context of our own',
     ('crypto', 'openssl/evp.h'): 'the cipher of large messages',
     ('crypto', 'wmmintrin.h'): 'CRC-32C in an x86-64 processor',
@@ -184,6 +199,7 @@ PURE_SYMBOLS_ALSO = {
     ('crypto', r'(EVP|OPENSSL|OSSL)_\w+'): 'libcrypto',
     ('crypto', r'__cpu_\w+|getauxval'): 'crc32c.c asks for the processor\'s instruction',
     ('consensus', r'raft_\w+'): 'libraft',
+    ('quic', r'ngtcp2_\w+'): 'ngtcp2',
     ('multi', r'inet_(pton|ntop)'): 'text forms of IP addresses',
 }
 

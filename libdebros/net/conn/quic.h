@@ -103,8 +103,9 @@ struct dbr_quic {
     struct dbr_endpoint (*remote)(struct dbr_session *session);
     /* When the last packet arrived that the peer has really sent; 0: none yet. */
     dbr_time (*received_at)(struct dbr_session *session);
-    /* Bytes that the session keeps for the wire: sent ones that are not acknowledged, and
-     * received ones that are out of order. queued() does not count them. */
+    /* Bytes that the session keeps for the wire: sent ones that are not acknowledged,
+     * received ones that are out of order, and the tables of ngtcp2. queued() does not
+     * count them. */
     size_t (*memory)(struct dbr_session *session);
 };
 

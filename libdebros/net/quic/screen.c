@@ -1,0 +1,229 @@
+/* Keeps input from ngtcp2 that would fail one of its assertions, and so end the process.
+ *
+ * These are the known ones in 0.12.1 and 1.11.0, and their guards:
+ * - A connection id is retired twice. Here: only ids with rising numbers pass.
+ * - A dialer gets HANDSHAKE_DONE, or has to retire its first id, before it has sent the
+ *   end of its handshake. Here: such a packet is dropped. So is a Retry whose token would
+ *   leave no room for that end.
+ * - Packet numbers come near 2^62. Here: the connection ends before.
+ * - A peer changes its address, or returns to the old one. conn.c: ngtcp2 sees one path.
+ * - TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
+ * - There is no memory for a packet that is already written. heap.c.
+ * - The time goes back. state.c.
+ * - A frame without bytes is sent again, or an application closes early. send.c does
+ *   neither. */
+#include <string.h>
+
+#include "base/reader.h"
+#include "quic/internal.h"
+
+#define LONG_FORM         0x80u
+#define RETRY_MAX         600u
+#define PACKET_NUMBER_MAX (INT64_C(1) << 60)
+
+/* RFC 9000, 19. */
+enum frame {
+    PADDING = 0x00,
+    PING = 0x01,
+    ACK = 0x02,
+    ACK_ECN = 0x03,
+    RESET_STREAM = 0x04,
+    STOP_SENDING = 0x05,
+    CRYPTO = 0x06,
+    NEW_TOKEN = 0x07,
+    STREAM = 0x08,
+    STREAM_HAS_LENGTH = 0x02,
+    STREAM_HAS_OFFSET = 0x04,
+    STREAM_FLAGS = 0x07,
+    MAX_DATA = 0x10,
+    MAX_STREAM_DATA = 0x11,
+    MAX_STREAMS_BIDI = 0x12,
+    MAX_STREAMS_UNI = 0x13,
+    DATA_BLOCKED = 0x14,
+    STREAM_DATA_BLOCKED = 0x15,
+    STREAMS_BLOCKED_BIDI = 0x16,
+    STREAMS_BLOCKED_UNI = 0x17,
+    NEW_CONNECTION_ID = 0x18,
+    RETIRE_CONNECTION_ID = 0x19,
+    PATH_CHALLENGE = 0x1a,
+    PATH_RESPONSE = 0x1b,
+    CONNECTION_CLOSE = 0x1c,
+    APPLICATION_CLOSE = 0x1d,
+    HANDSHAKE_DONE = 0x1e
+};
+
+/* Frames that consist of numbers, and then of a length with its bytes, or of 8 bytes. */
+static const struct {
+    uint8_t n_numbers;
+    bool has_text;
+    uint8_t n_bytes;
+} layouts[HANDSHAKE_DONE + 1] = {
+    [RESET_STREAM] = {3},
+    [STOP_SENDING] = {2},
+    [CRYPTO] = {1, true},
+    [NEW_TOKEN] = {0, true},
+    [MAX_DATA] = {1},
+    [MAX_STREAM_DATA] = {2},
+    [MAX_STREAMS_BIDI] = {1},
+    [MAX_STREAMS_UNI] = {1},
+    [DATA_BLOCKED] = {1},
+    [STREAM_DATA_BLOCKED] = {2},
+    [STREAMS_BLOCKED_BIDI] = {1},
+    [STREAMS_BLOCKED_UNI] = {1},
+    [RETIRE_CONNECTION_ID] = {1},
+    [PATH_CHALLENGE] = {0, false, 8},
+    [PATH_RESPONSE] = {0, false, 8},
+    [CONNECTION_CLOSE] = {2, true},
+    [APPLICATION_CLOSE] = {1, true},
+};
+
+bool dbr_quic_screen_datagram(debros_bytes datagram)
+{
+    struct dbr_reader r;
+    dbr_reader_init(&r, datagram);
+    while (dbr_reader_left(&r) > 0 && (*r.pos & LONG_FORM) != 0) {
+        ngtcp2_pkt_hd header;
+        size_t left = dbr_reader_left(&r);
+        ngtcp2_ssize len = ngtcp2_pkt_decode_hd_long(&header, r.pos, left);
+        if (len < 0 || header.version == 0 || header.len > left) {
+            break; /* ngtcp2 reads no further packet either */
+        }
+        if (header.version != NGTCP2_PROTO_VER_V1) {
+            return false;
+        }
+        if (header.type == NGTCP2_PKT_RETRY) {
+            return left <= RETRY_MAX;
+        }
+        (void)dbr_reader_bytes(&r, (size_t)len + header.len);
+    }
+    return datagram.len > 0 && datagram.len <= DBR_QUIC_DATAGRAM_MAX;
+}
+
+/* RFC 9000, 16. */
+static uint64_t read_number(struct dbr_reader *r)
+{
+    uint8_t first = dbr_reader_u8(r);
+    uint64_t number = first & 0x3fu;
+    for (unsigned i = 1; i < 1u << (first >> 6); i++) {
+        number = number << 8 | dbr_reader_u8(r);
+    }
+    return number;
+}
+
+static void skip_numbers(struct dbr_reader *r, uint64_t n)
+{
+    for (uint64_t i = 0; i < n && !r->bad; i++) {
+        (void)read_number(r);
+    }
+}
+
+static void skip_frame(struct dbr_reader *r, unsigned type)
+{
+    if ((type & ~(unsigned)STREAM_FLAGS) == STREAM) {
+        skip_numbers(r, (type & STREAM_HAS_OFFSET) != 0 ? 2 : 1);
+        (void)dbr_reader_bytes(r, (type & STREAM_HAS_LENGTH) != 0 ? read_number(r)
+                                                                  : dbr_reader_left(r));
+    } else if (type == ACK || type == ACK_ECN) {
+        skip_numbers(r, 2);
+        skip_numbers(r, 2 * read_number(r) + (type == ACK ? 1 : 4));
+    } else if (type < DBR_COUNT(layouts)) {
+        skip_numbers(r, layouts[type].n_numbers);
+        (void)dbr_reader_bytes(r, layouts[type].has_text ? read_number(r)
+                                                         : layouts[type].n_bytes);
+    } else {
+        dbr_reader_fail(r);
+    }
+}
+
+/* `frame` is where it begins. An old id becomes a PING, so that it is acknowledged. This
+ * node uses only one id of the peer at a time, and does not miss it. */
+static bool screen_new_id(struct dbr_quic_conn *q, struct dbr_reader *r, uint8_t *frame)
+{
+    const ngtcp2_transport_params *params =
+        ngtcp2_conn_get_remote_transport_params(q->handshake.conn);
+    uint64_t number = read_number(r);
+    uint64_t retire_prior_to = read_number(r);
+    (void)dbr_reader_bytes(r, dbr_reader_u8(r) + (size_t)NGTCP2_STATELESS_RESET_TOKENLEN);
+    if (r->bad || params == NULL || (q->is_early && retire_prior_to > 0)) {
+        return false;
+    }
+    /* The id of a preferred address has the number 1. */
+    if (number <= q->newest_id || (number == 1 && params->preferred_addr_present)) {
+        memset(frame, PADDING, (size_t)(r->pos - frame));
+        frame[0] = PING;
+    } else {
+        q->newest_id = number;
+    }
+    return true;
+}
+
+static bool screen_frames(struct dbr_quic_conn *q, uint8_t *frames, size_t len)
+{
+    struct dbr_reader r;
+    uint64_t newest_id = q->newest_id;
+    bool passes = true;
+    dbr_reader_init(&r, dbr_bytes(frames, len));
+    while (passes && dbr_reader_left(&r) > 0) {
+        uint8_t *frame = frames + (r.pos - frames);
+        unsigned type = dbr_reader_u8(&r);
+        if (type == NEW_CONNECTION_ID) {
+            passes = screen_new_id(q, &r, frame);
+        } else if (type == HANDSHAKE_DONE) {
+            passes = !q->is_early;
+        } else if (type != PADDING) {
+            skip_frame(&r, type);
+        }
+    }
+    if (r.bad) {
+        dbr_quic_fail(q, DEBROS_EPROTO, NGTCP2_FRAME_ENCODING_ERROR,
+                      "the peer sent a malformed or unknown QUIC frame");
+    }
+    if (!passes) {
+        q->newest_id = newest_id; /* the peer sends these frames again */
+    }
+    return passes && !r.bad;
+}
+
+/* The header has only the last bytes of the number: RFC 9000, A.3. */
+static int64_t packet_number(debros_bytes header, int64_t newest)
+{
+    size_t size = (header.data[0] & 3u) + 1;
+    int64_t span = INT64_C(1) << (8 * size);
+    int64_t expected = newest + 1;
+    int64_t number = 0;
+    for (size_t i = header.len - size; i < header.len; i++) {
+        number = number * 256 + header.data[i];
+    }
+    number += expected - expected % span;
+    if (number <= expected - span / 2) {
+        return number + span;
+    }
+    return number > expected + span / 2 && number >= span ? number - span : number;
+}
+
+bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes header,
+                            uint8_t *frames, size_t len)
+{
+    struct dbr_quic_conn *q = dbr_quic_conn_of(handshake);
+    if (q->err != 0) {
+        return false;
+    }
+    if ((header.data[0] & LONG_FORM) != 0) {
+        q->is_newest = q->is_newest || !q->is_secured;
+        return true; /* ngtcp2 allows none of these frames in it */
+    }
+    int64_t number = packet_number(header, q->newest_packet);
+    if (number > PACKET_NUMBER_MAX) {
+        dbr_quic_fail(q, DEBROS_ELIMIT, NGTCP2_PROTOCOL_VIOLATION,
+                      "the peer has used up its packet numbers");
+        return false;
+    }
+    if (!screen_frames(q, frames, len)) {
+        return false;
+    }
+    if (number > q->newest_packet) {
+        q->newest_packet = number;
+        q->is_newest = true;
+    }
+    return true;
+}
