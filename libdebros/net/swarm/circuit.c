@@ -48,11 +48,12 @@ struct dbr_conn *dbr_circuit_dial(struct dbr_swarm *swarm, struct dbr_conn *carr
 }
 
 bool dbr_circuit_answered(struct dbr_swarm *swarm, struct dbr_stream *hop,
-                          uint32_t status)
+                          uint32_t status, const struct dbr_multiaddr *seen_at)
 {
     struct dbr_conn *conn = hop->relay.circuit;
     if (status == DBR_RELAY_OK && conn->state == DBR_CONN_DIALING) {
         hop->relay.phase = DBR_RELAY_OPEN;
+        dbr_punch_prepare(swarm, conn, seen_at);
         dbr_swarm_start_stack(swarm, conn);
         return true;
     }
@@ -66,7 +67,8 @@ bool dbr_circuit_answered(struct dbr_swarm *swarm, struct dbr_stream *hop,
 }
 
 bool dbr_circuit_accept(struct dbr_swarm *swarm, struct dbr_stream *stop,
-                        const struct dbr_peer_id *source)
+                        const struct dbr_peer_id *source,
+                        const struct dbr_multiaddr *seen_at)
 {
     const struct dbr_peer *peer = dbr_peers_find(&swarm->peers, source);
     if (peer == NULL || peer->cls != DBR_PEER_MEMBER || peer == stop->conn->peer) {
@@ -76,6 +78,7 @@ bool dbr_circuit_accept(struct dbr_swarm *swarm, struct dbr_stream *stop,
     if (conn == NULL) {
         return dbr_relay_stream_answer(swarm, stop, DBR_RELAY_CONNECTION_FAILED);
     }
+    dbr_punch_prepare(swarm, conn, seen_at);
     dbr_swarm_start_stack(swarm, conn);
     return dbr_relay_stream_answer(swarm, stop, DBR_RELAY_OK);
 }

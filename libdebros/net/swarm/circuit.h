@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
 struct dbr_conn;
@@ -26,9 +27,10 @@ struct dbr_conn *dbr_circuit_dial(struct dbr_swarm *swarm, struct dbr_conn *carr
                                   const struct dbr_peer_id *target);
 /* These two functions return false if the stream is gone. */
 bool dbr_circuit_answered(struct dbr_swarm *swarm, struct dbr_stream *hop,
-                          uint32_t status);
+                          uint32_t status, const struct dbr_multiaddr *seen_at);
 bool dbr_circuit_accept(struct dbr_swarm *swarm, struct dbr_stream *stop,
-                        const struct dbr_peer_id *source);
+                        const struct dbr_peer_id *source,
+                        const struct dbr_multiaddr *seen_at);
 /* `conn` is a new connection of any kind. If it or an older one is a circuit, the older
  * one must show that it still works. */
 void dbr_circuit_check_older(struct dbr_swarm *swarm, struct dbr_conn *conn);

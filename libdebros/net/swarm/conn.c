@@ -110,6 +110,7 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn)
     dbr_pending_event_cancel(&conn->write);
     dbr_pending_event_cancel(&conn->close);
     dbr_session_destroy(conn->session);
+    dbr_free(conn->punch);
     dbr_buf_finish(&conn->tail);
     dbr_identify_info_finish(&conn->asked.info);
     dbr_identify_info_finish(&conn->pushed.info);
@@ -167,6 +168,7 @@ static void log_end(struct dbr_swarm *swarm, const struct dbr_conn *conn, int st
     bool was_connected = conn->peer != NULL;
     const struct dbr_peer_id *peer =
         conn->peer != NULL ? &conn->peer->id : &conn->expected;
+    bad = bad && (was_connected || conn->punch_role == DBR_PUNCH_NONE);
     dbr_multiaddr_text(&conn->remote, addr);
     id[0] = '\0';
     if (!dbr_peer_id_is_none(peer)) {
@@ -265,6 +267,8 @@ void dbr_conn_end(struct dbr_swarm *swarm, struct dbr_conn *conn,
     dbr_conn_set_state(swarm, conn, DBR_CONN_CLOSING);
     if (state == DBR_CONN_SECURED) {
         leave_peer(swarm, conn);
+    } else if (conn->punch_role != DBR_PUNCH_NONE) {
+        swarm->stats.dials_failed++; /* no request waits for it */
     } else if (!conn->inbound && dbr_conn_is_circuit(conn)) {
         dbr_relay_search_failed(swarm, conn, status);
     } else if (!conn->inbound) {

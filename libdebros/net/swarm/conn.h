@@ -16,6 +16,7 @@
 #include "peers.h"
 #include "pending_event.h"
 #include "ping.h"
+#include "punch.h"
 #include "stream.h"
 
 /* Bytes that the driver has and has not written yet. */
@@ -60,6 +61,8 @@ struct dbr_conn {
     bool is_mute;   /* it carries circuits, and has not answered a ping in time */
     bool dial_told;
     enum dbr_dial_source source;
+    enum dbr_punch_role punch_role;
+    struct dbr_punch *punch;     /* of a circuit, or NULL */
     bool stale;                  /* `deadline` must be computed again */
     struct dbr_multiaddr remote; /* without /p2p */
     struct dbr_peer_id expected; /* the peer that was dialed; none: any peer */

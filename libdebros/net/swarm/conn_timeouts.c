@@ -53,6 +53,7 @@ static dbr_time secured_deadline(const struct dbr_swarm *swarm, struct dbr_conn 
     deadline = dbr_time_min(deadline, stall_deadline(swarm, conn));
     deadline = dbr_time_min(deadline, guest_deadline(conn));
     deadline = dbr_time_min(deadline, dbr_circuit_deadline(conn));
+    deadline = dbr_time_min(deadline, dbr_punch_deadline(conn));
     if (has_unread(swarm, conn)) {
         deadline = dbr_time_min(deadline, conn->unread_at);
     }
@@ -128,6 +129,7 @@ static void expire_secured(struct dbr_swarm *swarm, struct dbr_conn *conn)
     expire_unread(swarm, conn);
     dbr_identify_client_expire(swarm, conn);
     if (conn->state == DBR_CONN_SECURED) {
+        dbr_punch_expire(swarm, conn);
         dbr_circuit_expire(swarm, conn);
     }
     if (conn->state == DBR_CONN_SECURED && swarm->now >= guest_deadline(conn)) {
@@ -137,7 +139,9 @@ static void expire_secured(struct dbr_swarm *swarm, struct dbr_conn *conn)
 
 static void expire_dialing(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
-    if (swarm->now >= conn->dial_at && dbr_conn_is_circuit(conn)) {
+    if (swarm->now >= conn->dial_at && conn->punch_role != DBR_PUNCH_NONE) {
+        dbr_punch_expire_dial(swarm, conn);
+    } else if (swarm->now >= conn->dial_at && dbr_conn_is_circuit(conn)) {
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
                      "the relay or the target does not answer");
     } else if (swarm->now >= conn->dial_at) {

@@ -124,7 +124,8 @@ static void believe(struct dbr_swarm *swarm, struct dbr_conn *conn,
         exchange->info.observed =
             (struct dbr_multiaddr){0}; /* the peer sees no address */
     }
-    if (conn->inbound && (peer->cls >= DBR_PEER_CLIENT || swarm->open) &&
+    if (conn->inbound && conn->punch_role == DBR_PUNCH_NONE &&
+        (peer->cls >= DBR_PEER_CLIENT || swarm->open) &&
         exchange->info.observed.len > 0 &&
         dbr_observed_add(&swarm->observed, &exchange->info.observed, &conn->remote,
                          swarm->now)) {

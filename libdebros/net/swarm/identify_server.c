@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/logger.h"
+#include "dcutr.h"
 #include "internal.h"
 #include "peer_record.h"
 
@@ -248,6 +249,7 @@ static int encode(struct dbr_swarm *swarm, const struct dbr_conn *conn,
     if (swarm->relays && conn->peer->cls == DBR_PEER_MEMBER) {
         protocols[answer.n_protocols++] = DBR_RELAY_HOP_ID;
         protocols[answer.n_protocols++] = DBR_RELAY_STOP_ID;
+        protocols[answer.n_protocols++] = DBR_DCUTR_ID;
     }
     answer.record = record_of(swarm, addrs, answer.n_addrs);
     return dbr_identify_encode(out, &answer);

@@ -24,6 +24,7 @@ swarm_sources = files(
   'ping.c',
   'quic_conn.c',
   'quic_entrance.c',
+  'punch.c',
   'relay.c',
   'relay_message.c',
   'relay_search.c',

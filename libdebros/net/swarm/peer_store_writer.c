@@ -32,7 +32,8 @@ void dbr_peer_store_write_connected(struct dbr_swarm *swarm, const struct dbr_co
 {
     const struct dbr_peer *peer = conn->peer;
     if (has_entry(swarm, peer)) {
-        bool is_dialed = !conn->inbound && !dbr_conn_is_circuit(conn);
+        bool is_dialed = !conn->inbound && !dbr_conn_is_circuit(conn) &&
+                         conn->punch_role == DBR_PUNCH_NONE;
         complain(swarm, &peer->id,
                  dbr_peer_store_connected(&swarm->peer_store, &peer->id,
                                           is_dialed ? &conn->remote : NULL, swarm->now,

@@ -35,6 +35,7 @@ struct dbr_peer {
     uint32_t rtt_us;
     uint64_t exact_rtt_us;
     struct dbr_token_bucket pushes;
+    struct dbr_token_bucket punches;
     struct dbr_pending_event connected;
     struct dbr_pending_event disconnected;
     struct dbr_pending_event identified;

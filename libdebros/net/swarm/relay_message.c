@@ -12,11 +12,15 @@ void dbr_relay_message_encode(struct dbr_buf *out, enum dbr_relay_protocol proto
     DbrPb__RelayPeer peer = DBR_PB__RELAY_PEER__INIT;
     peer.has_id = true;
     peer.id = dbr_proto_bytes(dbr_bytes(message->peer.bytes, message->peer.len));
+    ProtobufCBinaryData seen_at =
+        dbr_proto_bytes(dbr_bytes(message->seen_at.bytes, message->seen_at.len));
+    peer.addrs = &seen_at;
+    peer.n_addrs = seen_at.len > 0 ? 1 : 0;
     if (protocol == DBR_RELAY_HOP) {
         DbrPb__RelayHop hop = DBR_PB__RELAY_HOP__INIT;
         hop.has_type = true;
         hop.type = message->type;
-        hop.peer = message->type == DBR_RELAY_CONNECT ? &peer : NULL;
+        hop.peer = message->type == DBR_RELAY_CONNECT || seen_at.len > 0 ? &peer : NULL;
         hop.has_status = message->type == DBR_RELAY_STATUS;
         hop.status = message->status;
         dbr_proto_pack(&hop.base, out);
@@ -44,6 +48,10 @@ static int take(struct dbr_relay_message *out, uint64_t type,
         (peer == NULL ||
          dbr_peer_id_from_bytes(&out->peer, dbr_proto_view(peer->id)) != 0)) {
         return DEBROS_EPROTO;
+    }
+    if (peer != NULL && peer->n_addrs > 0 &&
+        dbr_multiaddr_from_bytes(&out->seen_at, dbr_proto_view(peer->addrs[0])) != 0) {
+        out->seen_at = (struct dbr_multiaddr){0};
     }
     return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
 #define DBR_RELAY_HOP_ID      "/libp2p/circuit/relay/0.2.0/hop"
@@ -32,6 +33,9 @@ struct dbr_relay_message {
     enum dbr_relay_type type; /* STOP has no RESERVE */
     struct dbr_peer_id peer;  /* CONNECT: the target in HOP, the source in STOP */
     uint32_t status;          /* STATUS */
+    /* The relay tells each end where it sees the other one, which is then `peer`: in the
+     * CONNECT of STOP, and in the STATUS of HOP. None: it was not told. */
+    struct dbr_multiaddr seen_at;
 };
 
 /* Appends the message, without its length. */

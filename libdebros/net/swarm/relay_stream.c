@@ -56,12 +56,15 @@ struct dbr_stream *dbr_relay_stream_open(struct dbr_swarm *swarm, struct dbr_con
                                          enum dbr_relay_protocol protocol,
                                          const struct dbr_peer_id *peer)
 {
-    const struct dbr_relay_message connect = {.type = DBR_RELAY_CONNECT, .peer = *peer};
+    struct dbr_relay_message connect = {.type = DBR_RELAY_CONNECT, .peer = *peer};
     const char *id = protocol == DBR_RELAY_HOP ? DBR_RELAY_HOP_ID : DBR_RELAY_STOP_ID;
     uint32_t raw;
     if (conn->n_relay_streams[true] >= DBR_RELAY_STREAMS_MAX ||
         dbr_session_open(conn->session, &raw, dbr_bytes_str(id), swarm->now) != 0) {
         return NULL;
+    }
+    if (protocol == DBR_RELAY_STOP) {
+        connect.seen_at = dbr_conn_of(dbr_peers_find(&swarm->peers, peer))->remote;
     }
     struct dbr_stream *stream = create(swarm, conn, raw, protocol, true);
     return stream != NULL && send(swarm, stream, &connect) ? stream : NULL;
@@ -85,7 +88,11 @@ bool dbr_relay_stream_incoming(struct dbr_swarm *swarm, struct dbr_conn *conn,
 bool dbr_relay_stream_answer(struct dbr_swarm *swarm, struct dbr_stream *stream,
                              uint32_t status)
 {
-    const struct dbr_relay_message answer = {.type = DBR_RELAY_STATUS, .status = status};
+    struct dbr_relay_message answer = {.type = DBR_RELAY_STATUS, .status = status};
+    if (status == DBR_RELAY_OK && !is_at_end(stream)) {
+        answer.peer = stream->other->peer;
+        answer.seen_at = stream->other->conn->remote;
+    }
     if (!send(swarm, stream, &answer)) {
         return false;
     }
@@ -109,8 +116,9 @@ static bool take_message(struct dbr_swarm *swarm, struct dbr_stream *stream,
         uint32_t status = err == 0 && message.type == DBR_RELAY_STATUS
                               ? message.status
                               : DBR_RELAY_MALFORMED_MESSAGE;
-        return is_at_end(stream) ? dbr_circuit_answered(swarm, stream, status)
-                                 : dbr_relay_answered(swarm, stream, status);
+        return is_at_end(stream)
+                   ? dbr_circuit_answered(swarm, stream, status, &message.seen_at)
+                   : dbr_relay_answered(swarm, stream, status);
     }
     if (err != 0 || message.type != DBR_RELAY_CONNECT) {
         return dbr_relay_stream_answer(swarm, stream,
@@ -119,8 +127,9 @@ static bool take_message(struct dbr_swarm *swarm, struct dbr_stream *stream,
                                            ? DBR_RELAY_RESERVATION_REFUSED
                                            : DBR_RELAY_UNEXPECTED_MESSAGE);
     }
-    return is_at_end(stream) ? dbr_circuit_accept(swarm, stream, &message.peer)
-                             : dbr_relay_connect(swarm, stream, &message.peer);
+    return is_at_end(stream)
+               ? dbr_circuit_accept(swarm, stream, &message.peer, &message.seen_at)
+               : dbr_relay_connect(swarm, stream, &message.peer);
 }
 
 /* Removes the bytes of the message from `data`. False: the stream is gone. */

@@ -119,6 +119,8 @@ static void unlink_stream(struct dbr_swarm *swarm, struct dbr_stream *stream)
     }
     if (stream->kind == DBR_STREAM_RELAY) {
         dbr_relay_stream_unlink(swarm, stream);
+    } else if (stream->kind == DBR_STREAM_PUNCH) {
+        dbr_punch_unlink(swarm, stream);
     } else if (stream->kind == DBR_STREAM_MOVE || stream->other != NULL) {
         dbr_move_unlink(swarm, stream);
     }
@@ -188,6 +190,7 @@ static void take_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
         break; /* the peer sends nothing on this stream */
     case DBR_STREAM_RELAY:
     case DBR_STREAM_MOVE:
+    case DBR_STREAM_PUNCH:
         dbr_unreachable();
     }
     if (conn->state == DBR_CONN_SECURED) {
@@ -217,6 +220,7 @@ static void end_input(struct dbr_swarm *swarm, struct dbr_stream *stream)
         break; /* the peer may end its side at once */
     case DBR_STREAM_RELAY:
     case DBR_STREAM_MOVE:
+    case DBR_STREAM_PUNCH:
         dbr_unreachable();
     }
 }
@@ -242,6 +246,10 @@ void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
     struct dbr_session_event rest;
     if (stream->kind == DBR_STREAM_RELAY) {
         dbr_relay_stream_event(swarm, stream, event);
+        return;
+    }
+    if (stream->kind == DBR_STREAM_PUNCH) {
+        dbr_punch_event(swarm, stream, event);
         return;
     }
     if (stream->kind == DBR_STREAM_MOVE || dbr_move_is_running(stream->move)) {

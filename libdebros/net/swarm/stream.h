@@ -34,6 +34,7 @@ enum dbr_stream_kind {
     DBR_STREAM_IDENTIFY_PUSHED,
     DBR_STREAM_RELAY,    /* relay_stream.h */
     DBR_STREAM_MOVE,     /* stream_move.h */
+    DBR_STREAM_PUNCH,    /* punch.h */
     DBR_STREAM_PING_ASK, /* ours */
     DBR_STREAM_PING_ECHO
 };

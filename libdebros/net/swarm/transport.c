@@ -52,7 +52,8 @@ void dbr_swarm_dialed(struct dbr_swarm *swarm, uint64_t id, dbr_time now)
 {
     struct dbr_conn *conn = dbr_conn_find(swarm, id);
     dbr_swarm_set_now(swarm, now);
-    if (conn != NULL && conn->state == DBR_CONN_DIALING) {
+    if (conn != NULL && conn->state == DBR_CONN_DIALING &&
+        !dbr_punch_dialed(swarm, conn)) {
         dbr_conn_start(swarm, conn, &dbr_stack_session_ops);
     }
 }
@@ -76,6 +77,7 @@ void dbr_swarm_recv(struct dbr_swarm *swarm, uint64_t id, debros_bytes bytes,
     struct dbr_conn *conn = dbr_conn_find(swarm, id);
     dbr_swarm_set_now(swarm, now);
     if (conn != NULL && !conn->gone) {
+        dbr_punch_heard(swarm, conn);
         dbr_conn_recv(swarm, conn, bytes);
     }
 }
