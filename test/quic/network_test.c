@@ -6,9 +6,9 @@
 #include "steps.h"
 #include "tls/tls.h"
 
-static struct dbr_quic_conn *inside(struct link *l, int side)
+static struct dbr_quic_session *inside(struct link *l, int side)
 {
-    return DBR_CONTAINER_OF(l->side[side].session, struct dbr_quic_conn, session);
+    return DBR_CONTAINER_OF(l->side[side].session, struct dbr_quic_session, session);
 }
 
 static struct link *bad_link(uint64_t seed)

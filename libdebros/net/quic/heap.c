@@ -27,7 +27,7 @@ static struct block *take_from_reserve(struct dbr_quic_reserve *reserve, size_t 
 
 static void *on_malloc(size_t size, void *user_data)
 {
-    struct dbr_quic_conn *q = user_data;
+    struct dbr_quic_session *q = user_data;
     struct block *block = size > SIZE_MAX / 2 ? NULL : dbr_malloc(sizeof(*block) + size);
     bool is_of_reserve = block == NULL;
     if (is_of_reserve) {
@@ -44,7 +44,7 @@ static void *on_malloc(size_t size, void *user_data)
 
 static void on_free(void *memory, void *user_data)
 {
-    struct dbr_quic_conn *q = user_data;
+    struct dbr_quic_session *q = user_data;
     struct dbr_quic_reserve *reserve = &q->transport->reserve;
     if (memory == NULL) {
         return;
@@ -78,7 +78,7 @@ static void *on_realloc(void *old, size_t size, void *user_data)
     return memory;
 }
 
-void dbr_quic_heap_init(struct dbr_quic_conn *q)
+void dbr_quic_heap_init(struct dbr_quic_session *q)
 {
     q->mem = (ngtcp2_mem){q, on_malloc, on_free, on_calloc, on_realloc};
 }

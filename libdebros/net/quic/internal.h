@@ -62,7 +62,7 @@ struct dbr_quic_stream {
     UT_hash_handle hh;
 };
 
-struct dbr_quic_conn {
+struct dbr_quic_session {
     struct dbr_session session;
     struct dbr_quic_handshake handshake;
     struct dbr_quic_transport *transport;
@@ -124,26 +124,26 @@ struct dbr_quic_conn {
     dbr_time small_until; /* large datagrams seem to get lost */
 };
 
-static inline struct dbr_quic_conn *dbr_quic_conn_of(void *user_data)
+static inline struct dbr_quic_session *dbr_quic_session_of(void *user_data)
 {
-    return DBR_CONTAINER_OF(user_data, struct dbr_quic_conn, handshake);
+    return DBR_CONTAINER_OF(user_data, struct dbr_quic_session, handshake);
 }
 
 /* state.c */
 /* Stores the first error and returns it. The peer gets `close_code`. */
-__attribute__((format(printf, 4, 5))) int dbr_quic_fail(struct dbr_quic_conn *q, int err,
-                                                        uint64_t close_code,
+__attribute__((format(printf, 4, 5))) int dbr_quic_fail(struct dbr_quic_session *q,
+                                                        int err, uint64_t close_code,
                                                         const char *format, ...);
-int dbr_quic_fail_memory(struct dbr_quic_conn *q);
+int dbr_quic_fail_memory(struct dbr_quic_session *q);
 /* The same for a result of ngtcp2, which may be 0. */
-int dbr_quic_check(struct dbr_quic_conn *q, int result);
+int dbr_quic_check(struct dbr_quic_session *q, int result);
 /* Sets q->now and q->ts. */
-void dbr_quic_set_now(struct dbr_quic_conn *q, dbr_time now);
+void dbr_quic_set_now(struct dbr_quic_session *q, dbr_time now);
 /* The first millisecond in which `ts` has passed. */
-dbr_time dbr_quic_time_of(const struct dbr_quic_conn *q, ngtcp2_tstamp ts);
+dbr_time dbr_quic_time_of(const struct dbr_quic_session *q, ngtcp2_tstamp ts);
 
 /* heap.c */
-void dbr_quic_heap_init(struct dbr_quic_conn *q);
+void dbr_quic_heap_init(struct dbr_quic_session *q);
 
 /* ids.c */
 struct dbr_quic_first {
@@ -172,42 +172,43 @@ bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes h
 
 /* streams.c */
 extern const struct dbr_muxer_ops dbr_quic_muxer_ops;
-void dbr_quic_streams_init(struct dbr_quic_conn *q);
-void dbr_quic_streams_finish(struct dbr_quic_conn *q);
+void dbr_quic_streams_init(struct dbr_quic_session *q);
+void dbr_quic_streams_finish(struct dbr_quic_session *q);
 void dbr_quic_streams_add_callbacks(ngtcp2_callbacks *callbacks);
-dbr_time dbr_quic_streams_deadline(const struct dbr_quic_conn *q);
-void dbr_quic_streams_expire(struct dbr_quic_conn *q);
+dbr_time dbr_quic_streams_deadline(const struct dbr_quic_session *q);
+void dbr_quic_streams_expire(struct dbr_quic_session *q);
 
 /* stream_output.c */
 /* Lists `s` among the streams that poll() looks at. */
-void dbr_quic_stream_notify(struct dbr_quic_conn *q, struct dbr_quic_stream *s);
+void dbr_quic_stream_notify(struct dbr_quic_session *q, struct dbr_quic_stream *s);
 /* Lists `s` among the streams with something to send, if it is one. */
-void dbr_quic_stream_schedule(struct dbr_quic_conn *q, struct dbr_quic_stream *s);
+void dbr_quic_stream_schedule(struct dbr_quic_session *q, struct dbr_quic_stream *s);
 /* Starts or renews the timeout for the FIN of the peer. */
-void dbr_quic_stream_linger(struct dbr_quic_conn *q, struct dbr_quic_stream *s);
-int dbr_quic_stream_send(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
+void dbr_quic_stream_linger(struct dbr_quic_session *q, struct dbr_quic_stream *s);
+int dbr_quic_stream_send(struct dbr_quic_session *q, struct dbr_quic_stream *s,
                          debros_bytes head, debros_bytes rest);
-int dbr_quic_stream_send_extra(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
+int dbr_quic_stream_send_extra(struct dbr_quic_session *q, struct dbr_quic_stream *s,
                                debros_bytes data);
-void dbr_quic_stream_finish(struct dbr_quic_conn *q, struct dbr_quic_stream *s);
+void dbr_quic_stream_finish(struct dbr_quic_session *q, struct dbr_quic_stream *s);
 /* ngtcp2 has taken `len` bytes, and with `has_fin` the end. */
-void dbr_quic_stream_sent(struct dbr_quic_conn *q, struct dbr_quic_stream *s, size_t len,
-                          bool has_fin);
+void dbr_quic_stream_sent(struct dbr_quic_session *q, struct dbr_quic_stream *s,
+                          size_t len, bool has_fin);
 /* Drops what is not sent yet, and all that the owner sends later. */
-void dbr_quic_stream_stop(struct dbr_quic_conn *q, struct dbr_quic_stream *s);
+void dbr_quic_stream_stop(struct dbr_quic_session *q, struct dbr_quic_stream *s);
 
 /* send.c */
-bool dbr_quic_write(struct dbr_quic_conn *q, struct dbr_quic_batch *batch, uint8_t *out);
-dbr_time dbr_quic_write_deadline(const struct dbr_quic_conn *q);
+bool dbr_quic_write(struct dbr_quic_session *q, struct dbr_quic_batch *batch,
+                    uint8_t *out);
+dbr_time dbr_quic_write_deadline(const struct dbr_quic_session *q);
 
-/* conn.c */
-int dbr_quic_conn_create(struct dbr_quic_conn **out,
-                         const struct dbr_session_config *config, struct dbr_rng *rng,
-                         dbr_time now);
-void dbr_quic_conn_destroy(struct dbr_quic_conn *q);
-int dbr_quic_conn_recv(struct dbr_quic_conn *q, debros_bytes datagram,
-                       const struct dbr_endpoint *from);
-dbr_time dbr_quic_conn_deadline(const struct dbr_quic_conn *q);
-int dbr_quic_conn_expire(struct dbr_quic_conn *q);
+/* session.c */
+int dbr_quic_session_create(struct dbr_quic_session **out,
+                            const struct dbr_session_config *config, struct dbr_rng *rng,
+                            dbr_time now);
+void dbr_quic_session_destroy(struct dbr_quic_session *q);
+int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
+                          const struct dbr_endpoint *from);
+dbr_time dbr_quic_session_deadline(const struct dbr_quic_session *q);
+int dbr_quic_session_expire(struct dbr_quic_session *q);
 
 #endif

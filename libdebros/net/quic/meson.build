@@ -2,12 +2,12 @@
 quic_layers = []
 if with_quic
   quic_sources = files(
-    'conn.c',
     'heap.c',
     'ids.c',
     'queue.c',
     'screen.c',
     'send.c',
+    'session.c',
     'state.c',
     'stream_output.c',
     'streams.c',

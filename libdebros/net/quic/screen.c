@@ -6,7 +6,7 @@
  *   end of its handshake. Here: such a packet is dropped. So is a Retry whose token would
  *   leave no room for that end.
  * - Packet numbers come near 2^62. Here: the connection ends before.
- * - A peer changes its address, or returns to the old one. conn.c: ngtcp2 sees one path.
+ * - A peer changes its address, or returns to the old one. session.c: ngtcp2 sees one path.
  * - TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
  * - There is no memory for a packet that is already written. heap.c.
  * - The time goes back. state.c.
@@ -137,7 +137,8 @@ static void skip_frame(struct dbr_reader *r, unsigned type)
 
 /* `frame` is where it begins. An old id becomes a PING, so that it is acknowledged. This
  * node uses only one id of the peer at a time, and does not miss it. */
-static bool screen_new_id(struct dbr_quic_conn *q, struct dbr_reader *r, uint8_t *frame)
+static bool screen_new_id(struct dbr_quic_session *q, struct dbr_reader *r,
+                          uint8_t *frame)
 {
     const ngtcp2_transport_params *params =
         ngtcp2_conn_get_remote_transport_params(q->handshake.conn);
@@ -157,7 +158,7 @@ static bool screen_new_id(struct dbr_quic_conn *q, struct dbr_reader *r, uint8_t
     return true;
 }
 
-static bool screen_frames(struct dbr_quic_conn *q, uint8_t *frames, size_t len)
+static bool screen_frames(struct dbr_quic_session *q, uint8_t *frames, size_t len)
 {
     struct dbr_reader r;
     uint64_t newest_id = q->newest_id;
@@ -204,7 +205,7 @@ static int64_t packet_number(debros_bytes header, int64_t newest)
 bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes header,
                             uint8_t *frames, size_t len)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(handshake);
+    struct dbr_quic_session *q = dbr_quic_session_of(handshake);
     if (q->err != 0) {
         return false;
     }

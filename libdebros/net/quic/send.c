@@ -13,7 +13,7 @@
 #define SMALL_MS      60000u     /* for this time */
 
 /* Streams get their ids in the order in which they were opened. */
-static void open_waiting(struct dbr_quic_conn *q)
+static void open_waiting(struct dbr_quic_session *q)
 {
     ngtcp2_conn *conn = q->handshake.conn;
     while (!dbr_list_is_empty(&q->waiting) && q->err == 0 &&
@@ -27,7 +27,7 @@ static void open_waiting(struct dbr_quic_conn *q)
     }
 }
 
-static void pace(struct dbr_quic_conn *q)
+static void pace(struct dbr_quic_session *q)
 {
     ngtcp2_conn_info info;
     if (dbr_list_is_empty(&q->ready)) {
@@ -45,7 +45,7 @@ static void pace(struct dbr_quic_conn *q)
 }
 
 /* The stream for the next frame, or NULL. */
-static struct dbr_quic_stream *pick(const struct dbr_quic_conn *q)
+static struct dbr_quic_stream *pick(const struct dbr_quic_session *q)
 {
     if (dbr_list_is_empty(&q->ready)) {
         return NULL;
@@ -59,7 +59,7 @@ static struct dbr_quic_stream *pick(const struct dbr_quic_conn *q)
 
 /* Adds a frame of `s` to the packet in `out`. Returns the size of the complete datagram;
  * 0; NGTCP2_ERR_WRITE_MORE if there is room left; or an error of ngtcp2. */
-static ngtcp2_ssize write_stream(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
+static ngtcp2_ssize write_stream(struct dbr_quic_session *q, struct dbr_quic_stream *s,
                                  uint8_t *out, size_t size)
 {
     ngtcp2_vec parts[PARTS_MAX];
@@ -87,7 +87,7 @@ static ngtcp2_ssize write_stream(struct dbr_quic_conn *q, struct dbr_quic_stream
 }
 
 /* Until the packet is complete, ngtcp2 allows no other call. */
-static size_t write_datagram(struct dbr_quic_conn *q, uint8_t *out, size_t size)
+static size_t write_datagram(struct dbr_quic_session *q, uint8_t *out, size_t size)
 {
     ngtcp2_ssize result = NGTCP2_ERR_WRITE_MORE;
     while (result == NGTCP2_ERR_WRITE_MORE) {
@@ -106,7 +106,7 @@ static size_t write_datagram(struct dbr_quic_conn *q, uint8_t *out, size_t size)
 }
 
 /* ngtcp2 finds out how large a datagram can be, but not that the path has changed. */
-static size_t datagram_room(struct dbr_quic_conn *q)
+static size_t datagram_room(struct dbr_quic_session *q)
 {
     if (q->unacked == 0) {
         q->progress_at = q->now;
@@ -117,7 +117,7 @@ static size_t datagram_room(struct dbr_quic_conn *q)
                                                      : DBR_QUIC_DATAGRAM_MIN;
 }
 
-static void write_batch(struct dbr_quic_conn *q, struct dbr_quic_batch *batch,
+static void write_batch(struct dbr_quic_session *q, struct dbr_quic_batch *batch,
                         uint8_t *out)
 {
     size_t len = write_datagram(q, out, datagram_room(q));
@@ -137,13 +137,13 @@ static void write_batch(struct dbr_quic_conn *q, struct dbr_quic_batch *batch,
 _Static_assert(DBR_QUIC_BATCH_MAX / DBR_QUIC_DATAGRAM_MIN <= DBR_QUIC_SEGMENTS_MAX,
                "a batch of the smallest full datagrams has too many");
 
-static bool has_to_close(const struct dbr_quic_conn *q)
+static bool has_to_close(const struct dbr_quic_session *q)
 {
     bool is_idle = q->unsent == 0 && q->unacked == 0 && dbr_list_is_empty(&q->ready);
     return q->err != 0 || q->now >= q->goaway_until || (q->is_leaving && is_idle);
 }
 
-static void write_close(struct dbr_quic_conn *q, struct dbr_quic_batch *batch,
+static void write_close(struct dbr_quic_session *q, struct dbr_quic_batch *batch,
                         uint8_t *out)
 {
     ngtcp2_ccerr error = {.type = NGTCP2_CCERR_TYPE_TRANSPORT,
@@ -154,7 +154,8 @@ static void write_close(struct dbr_quic_conn *q, struct dbr_quic_batch *batch,
     q->is_closed = true;
 }
 
-bool dbr_quic_write(struct dbr_quic_conn *q, struct dbr_quic_batch *batch, uint8_t *out)
+bool dbr_quic_write(struct dbr_quic_session *q, struct dbr_quic_batch *batch,
+                    uint8_t *out)
 {
     *batch = (struct dbr_quic_batch){.to = q->remote};
     if (q->is_leaving) {
@@ -174,7 +175,7 @@ bool dbr_quic_write(struct dbr_quic_conn *q, struct dbr_quic_batch *batch, uint8
     return batch->len > 0;
 }
 
-dbr_time dbr_quic_write_deadline(const struct dbr_quic_conn *q)
+dbr_time dbr_quic_write_deadline(const struct dbr_quic_session *q)
 {
     bool is_paced = q->allowance <= 0 && !dbr_list_is_empty(&q->ready);
     return dbr_time_min(q->goaway_until, is_paced ? q->paced_at + 1 : DBR_TIME_NEVER);

@@ -7,7 +7,7 @@
 
 #define TLS_ALERTS 256u
 
-int dbr_quic_fail(struct dbr_quic_conn *q, int err, uint64_t close_code,
+int dbr_quic_fail(struct dbr_quic_session *q, int err, uint64_t close_code,
                   const char *format, ...)
 {
     if (q->err == 0) {
@@ -21,12 +21,12 @@ int dbr_quic_fail(struct dbr_quic_conn *q, int err, uint64_t close_code,
     return q->err;
 }
 
-int dbr_quic_fail_memory(struct dbr_quic_conn *q)
+int dbr_quic_fail_memory(struct dbr_quic_session *q)
 {
     return dbr_quic_fail(q, DEBROS_ENOMEM, NGTCP2_INTERNAL_ERROR, "out of memory");
 }
 
-static int closed_by_peer(struct dbr_quic_conn *q)
+static int closed_by_peer(struct dbr_quic_session *q)
 {
     ngtcp2_ccerr error = dbr_ngtcp2_peer_close(q->handshake.conn);
     uint64_t code = error.error_code;
@@ -48,7 +48,7 @@ static int closed_by_peer(struct dbr_quic_conn *q)
     return dbr_quic_fail(q, DEBROS_EUNREACHABLE, 0, "the peer closed the connection");
 }
 
-static int tls_failed(struct dbr_quic_conn *q)
+static int tls_failed(struct dbr_quic_session *q)
 {
     unsigned alert = ngtcp2_conn_get_tls_alert(q->handshake.conn);
     if (q->handshake.err != 0) {
@@ -59,7 +59,7 @@ static int tls_failed(struct dbr_quic_conn *q)
                          "the TLS handshake failed with the alert %u", alert);
 }
 
-int dbr_quic_check(struct dbr_quic_conn *q, int result)
+int dbr_quic_check(struct dbr_quic_session *q, int result)
 {
     switch (result) {
     case 0:
@@ -89,14 +89,14 @@ int dbr_quic_check(struct dbr_quic_conn *q, int result)
 }
 
 /* The time of ngtcp2 must never go back. It starts above 0, which means "none" there. */
-void dbr_quic_set_now(struct dbr_quic_conn *q, dbr_time now)
+void dbr_quic_set_now(struct dbr_quic_session *q, dbr_time now)
 {
     q->now = now > q->now ? now : q->now;
     ngtcp2_tstamp ts = NGTCP2_SECONDS + (q->now - q->created_at) * NGTCP2_MILLISECONDS;
     q->ts = ts > q->ts ? ts : q->ts;
 }
 
-dbr_time dbr_quic_time_of(const struct dbr_quic_conn *q, ngtcp2_tstamp ts)
+dbr_time dbr_quic_time_of(const struct dbr_quic_session *q, ngtcp2_tstamp ts)
 {
     if (ts == UINT64_MAX) {
         return DBR_TIME_NEVER;

@@ -1,7 +1,7 @@
 /* The sending side of a stream, and the lists that a stream can be in. */
 #include "quic/internal.h"
 
-void dbr_quic_stream_notify(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+void dbr_quic_stream_notify(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (!s->is_forgotten && dbr_list_is_empty(&s->in_eventful)) {
         dbr_list_push_back(&q->eventful, &s->in_eventful);
@@ -14,7 +14,7 @@ static bool has_output(const struct dbr_quic_stream *s)
            (s->queue.unsent > 0 || (s->wants_fin && !s->has_sent_fin));
 }
 
-void dbr_quic_stream_schedule(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+void dbr_quic_stream_schedule(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (has_output(s) && dbr_list_is_empty(&s->in_ready)) {
         /* Inserting behind the head of the list puts the stream first. */
@@ -22,7 +22,7 @@ void dbr_quic_stream_schedule(struct dbr_quic_conn *q, struct dbr_quic_stream *s
     }
 }
 
-void dbr_quic_stream_linger(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+void dbr_quic_stream_linger(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (s->wants_fin && !s->is_reset && !s->is_forgotten) {
         dbr_list_remove(&s->in_lingering);
@@ -31,7 +31,7 @@ void dbr_quic_stream_linger(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
     }
 }
 
-static bool fits(const struct dbr_quic_conn *q, const struct dbr_quic_stream *s,
+static bool fits(const struct dbr_quic_session *q, const struct dbr_quic_stream *s,
                  size_t len)
 {
     size_t queued = s->queue.unsent - s->extra;
@@ -39,7 +39,7 @@ static bool fits(const struct dbr_quic_conn *q, const struct dbr_quic_stream *s,
            (queued <= q->limits.send_buffer && len <= q->limits.send_buffer - queued);
 }
 
-static void check_writable(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+static void check_writable(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (s->wanted > 0 && fits(q, s, s->wanted)) {
         s->wanted = 0;
@@ -48,7 +48,7 @@ static void check_writable(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
     }
 }
 
-static int add(struct dbr_quic_conn *q, struct dbr_quic_stream *s, debros_bytes head,
+static int add(struct dbr_quic_session *q, struct dbr_quic_stream *s, debros_bytes head,
                debros_bytes rest)
 {
     if (!dbr_quic_queue_add(&s->queue, head, rest)) {
@@ -59,7 +59,7 @@ static int add(struct dbr_quic_conn *q, struct dbr_quic_stream *s, debros_bytes 
     return 0;
 }
 
-int dbr_quic_stream_send(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
+int dbr_quic_stream_send(struct dbr_quic_session *q, struct dbr_quic_stream *s,
                          debros_bytes head, debros_bytes rest)
 {
     size_t len = head.len + rest.len;
@@ -81,7 +81,7 @@ int dbr_quic_stream_send(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
     return add(q, s, head, rest);
 }
 
-int dbr_quic_stream_send_extra(struct dbr_quic_conn *q, struct dbr_quic_stream *s,
+int dbr_quic_stream_send_extra(struct dbr_quic_session *q, struct dbr_quic_stream *s,
                                debros_bytes data)
 {
     dbr_assert(s->queue.unsent == s->extra); /* the negotiation comes first */
@@ -93,7 +93,7 @@ int dbr_quic_stream_send_extra(struct dbr_quic_conn *q, struct dbr_quic_stream *
     return err;
 }
 
-void dbr_quic_stream_finish(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+void dbr_quic_stream_finish(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (!s->wants_fin) {
         s->wants_fin = true;
@@ -104,8 +104,8 @@ void dbr_quic_stream_finish(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
     }
 }
 
-void dbr_quic_stream_sent(struct dbr_quic_conn *q, struct dbr_quic_stream *s, size_t len,
-                          bool has_fin)
+void dbr_quic_stream_sent(struct dbr_quic_session *q, struct dbr_quic_stream *s,
+                          size_t len, bool has_fin)
 {
     dbr_quic_queue_sent(&s->queue, len);
     s->extra -= len < s->extra ? len : s->extra;
@@ -124,7 +124,7 @@ void dbr_quic_stream_sent(struct dbr_quic_conn *q, struct dbr_quic_stream *s, si
     }
 }
 
-void dbr_quic_stream_stop(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+void dbr_quic_stream_stop(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     s->is_stopped = true;
     s->has_dropped = s->has_dropped || s->queue.unsent > s->extra;

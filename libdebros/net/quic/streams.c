@@ -11,7 +11,7 @@
 
 #define FORGOTTEN_MAX 4096u /* streams whose end the peer has not confirmed */
 
-static struct dbr_quic_stream *add(struct dbr_quic_conn *q, bool is_ours)
+static struct dbr_quic_stream *add(struct dbr_quic_session *q, bool is_ours)
 {
     struct dbr_quic_stream *s = dbr_calloc(1, sizeof(*s));
     struct dbr_quic_stream *other;
@@ -47,7 +47,7 @@ static void destroy(struct dbr_quic_stream *s)
     dbr_free(s);
 }
 
-static void release_if_done(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+static void release_if_done(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (s->is_forgotten && !s->is_on_wire) {
         if (!s->is_ours) {
@@ -60,7 +60,7 @@ static void release_if_done(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
 
 /* ngtcp2 as a peer does not answer RESET_STREAM for a stream that it has never seen, and
  * then the stream would stay here forever. So only STOP_SENDING is sent until then. */
-static void send_reset(struct dbr_quic_conn *q, const struct dbr_quic_stream *s)
+static void send_reset(struct dbr_quic_session *q, const struct dbr_quic_stream *s)
 {
     if (s->is_on_wire && s->is_known && q->err == 0) {
         dbr_quic_check(
@@ -68,7 +68,7 @@ static void send_reset(struct dbr_quic_conn *q, const struct dbr_quic_stream *s)
     }
 }
 
-static void note_known(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+static void note_known(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (!s->is_known) {
         s->is_known = true;
@@ -78,7 +78,7 @@ static void note_known(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
     }
 }
 
-static void mark_reset(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+static void mark_reset(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     s->is_reset = true;
     dbr_list_remove(&s->in_lingering);
@@ -89,7 +89,7 @@ static void mark_reset(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
 
 static int on_wire_open(ngtcp2_conn *conn, int64_t wire_id, void *user_data)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     struct dbr_quic_stream *s = add(q, false);
     if (s == NULL) {
         dbr_quic_fail_memory(q);
@@ -105,7 +105,7 @@ static int on_wire_data(ngtcp2_conn *conn, uint32_t flags, int64_t wire_id,
                         uint64_t offset, const uint8_t *data, size_t len, void *user_data,
                         void *stream)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     struct dbr_quic_stream *s = stream;
     (void)wire_id;
     (void)offset;
@@ -128,7 +128,7 @@ static int on_wire_data(ngtcp2_conn *conn, uint32_t flags, int64_t wire_id,
 static int on_wire_acked(ngtcp2_conn *conn, int64_t wire_id, uint64_t offset,
                          uint64_t len, void *user_data, void *stream)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     struct dbr_quic_stream *s = stream;
     (void)conn;
     (void)wire_id;
@@ -146,14 +146,14 @@ static int on_wire_window(ngtcp2_conn *conn, int64_t wire_id, uint64_t max_data,
     (void)conn;
     (void)wire_id;
     (void)max_data;
-    dbr_quic_stream_schedule(dbr_quic_conn_of(user_data), stream);
+    dbr_quic_stream_schedule(dbr_quic_session_of(user_data), stream);
     return 0;
 }
 
 static int on_wire_reset(ngtcp2_conn *conn, int64_t wire_id, uint64_t final_size,
                          uint64_t code, void *user_data, void *stream)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     struct dbr_quic_stream *s = stream;
     (void)conn;
     (void)wire_id;
@@ -171,7 +171,7 @@ static int on_wire_reset(ngtcp2_conn *conn, int64_t wire_id, uint64_t final_size
 static int on_wire_close(ngtcp2_conn *conn, uint32_t flags, int64_t wire_id,
                          uint64_t code, void *user_data, void *stream)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     struct dbr_quic_stream *s = stream;
     (void)conn;
     (void)flags;
@@ -225,7 +225,7 @@ static bool next_event(struct dbr_quic_stream *s, enum dbr_session_event_type *t
 
 static bool on_poll(void *muxer, struct dbr_muxer_event *event)
 {
-    struct dbr_quic_conn *q = muxer;
+    struct dbr_quic_session *q = muxer;
     dbr_buf_finish(&q->polled);
     while (!dbr_list_is_empty(&q->eventful)) {
         struct dbr_quic_stream *s =
@@ -256,7 +256,7 @@ static void **on_user(void *stream)
  * the end of a stream. */
 static int on_open(void *muxer, void **stream, uint32_t *id, dbr_time now)
 {
-    struct dbr_quic_conn *q = muxer;
+    struct dbr_quic_session *q = muxer;
     (void)now;
     if (q->is_leaving || q->n_ours >= q->limits.streams_out) {
         return DEBROS_ELIMIT;
@@ -277,7 +277,7 @@ static int on_send_extra(void *muxer, void *stream, debros_bytes data)
 }
 
 /* Returns the bytes by which the window of `s` grows. */
-static uint32_t tune(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
+static uint32_t tune(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     ngtcp2_conn_info info;
     ngtcp2_conn_get_conn_info(q->handshake.conn, &info);
@@ -300,7 +300,7 @@ static uint32_t tune(struct dbr_quic_conn *q, struct dbr_quic_stream *s)
 
 static void on_consume(void *muxer, void *stream, size_t len)
 {
-    struct dbr_quic_conn *q = muxer;
+    struct dbr_quic_session *q = muxer;
     struct dbr_quic_stream *s = stream;
     dbr_assert(len <= s->held);
     s->held -= len;
@@ -314,7 +314,7 @@ static void on_consume(void *muxer, void *stream, size_t len)
 
 static void on_forget(void *muxer, void *stream)
 {
-    struct dbr_quic_conn *q = muxer;
+    struct dbr_quic_session *q = muxer;
     struct dbr_quic_stream *s = stream;
     if (s->is_reset && s->is_on_wire && q->err == 0) {
         dbr_quic_check(
@@ -355,12 +355,12 @@ const struct dbr_muxer_ops dbr_quic_muxer_ops = {
 
 /* ---- Time and life ------------------------------------------------------------- */
 
-static struct dbr_quic_stream *longest_lingering(const struct dbr_quic_conn *q)
+static struct dbr_quic_stream *longest_lingering(const struct dbr_quic_session *q)
 {
     return DBR_LIST_ENTRY(q->lingering.next, struct dbr_quic_stream, in_lingering);
 }
 
-dbr_time dbr_quic_streams_deadline(const struct dbr_quic_conn *q)
+dbr_time dbr_quic_streams_deadline(const struct dbr_quic_session *q)
 {
     return dbr_time_min(dbr_negotiator_deadline(&q->negotiator),
                         dbr_list_is_empty(&q->lingering)
@@ -368,7 +368,7 @@ dbr_time dbr_quic_streams_deadline(const struct dbr_quic_conn *q)
                             : longest_lingering(q)->linger_until);
 }
 
-void dbr_quic_streams_expire(struct dbr_quic_conn *q)
+void dbr_quic_streams_expire(struct dbr_quic_session *q)
 {
     if (dbr_negotiator_expire(&q->negotiator, q->now) != 0) {
         dbr_quic_fail_memory(q);
@@ -379,7 +379,7 @@ void dbr_quic_streams_expire(struct dbr_quic_conn *q)
     }
 }
 
-void dbr_quic_streams_init(struct dbr_quic_conn *q)
+void dbr_quic_streams_init(struct dbr_quic_session *q)
 {
     dbr_negotiator_init(&q->negotiator, &q->limits);
     dbr_list_init(&q->all);
@@ -389,7 +389,7 @@ void dbr_quic_streams_init(struct dbr_quic_conn *q)
     dbr_list_init(&q->lingering);
 }
 
-void dbr_quic_streams_finish(struct dbr_quic_conn *q)
+void dbr_quic_streams_finish(struct dbr_quic_session *q)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;

@@ -5,12 +5,12 @@
 #include "crypto/hash.h"
 #include "quic/internal.h"
 
-static struct dbr_quic_conn *conn_of(struct dbr_session *session)
+static struct dbr_quic_session *conn_of(struct dbr_session *session)
 {
-    return DBR_CONTAINER_OF(session, struct dbr_quic_conn, session);
+    return DBR_CONTAINER_OF(session, struct dbr_quic_session, session);
 }
 
-static struct dbr_quic_conn *conn_at(struct dbr_session *session, dbr_time now)
+static struct dbr_quic_session *conn_at(struct dbr_session *session, dbr_time now)
 {
     dbr_quic_set_now(conn_of(session), now);
     return conn_of(session);
@@ -28,8 +28,8 @@ static struct dbr_quic_stream *find(struct dbr_session *session, uint32_t id)
 static int on_create(struct dbr_session **out, const struct dbr_session_config *config,
                      struct dbr_rng *rng, dbr_time now)
 {
-    struct dbr_quic_conn *q;
-    int err = dbr_quic_conn_create(&q, config, rng, now);
+    struct dbr_quic_session *q;
+    int err = dbr_quic_session_create(&q, config, rng, now);
     if (err == 0) {
         q->session.ops = config->quic->quic->session_ops;
         *out = &q->session;
@@ -39,13 +39,13 @@ static int on_create(struct dbr_session **out, const struct dbr_session_config *
 
 static void on_destroy(struct dbr_session *session)
 {
-    dbr_quic_conn_destroy(conn_of(session));
+    dbr_quic_session_destroy(conn_of(session));
 }
 
 static int on_recv_from(struct dbr_session *session, debros_bytes datagram,
                         const struct dbr_endpoint *from, dbr_time now)
 {
-    return dbr_quic_conn_recv(conn_at(session, now), datagram, from);
+    return dbr_quic_session_recv(conn_at(session, now), datagram, from);
 }
 
 static int on_recv(struct dbr_session *session, debros_bytes datagram, dbr_time now)
@@ -60,18 +60,18 @@ static struct dbr_buf *on_out(struct dbr_session *session)
 
 static bool on_poll(struct dbr_session *session, struct dbr_session_event *event)
 {
-    struct dbr_quic_conn *q = conn_of(session);
+    struct dbr_quic_session *q = conn_of(session);
     return dbr_negotiator_poll(&q->negotiator, event, q->now);
 }
 
 static dbr_time on_deadline(struct dbr_session *session)
 {
-    return dbr_quic_conn_deadline(conn_of(session));
+    return dbr_quic_session_deadline(conn_of(session));
 }
 
 static int on_expire(struct dbr_session *session, dbr_time now)
 {
-    return dbr_quic_conn_expire(conn_at(session, now));
+    return dbr_quic_session_expire(conn_at(session, now));
 }
 
 static const char *on_reason(struct dbr_session *session)
@@ -89,12 +89,12 @@ static void on_goaway(struct dbr_session *session)
 static int on_open(struct dbr_session *session, uint32_t *stream, debros_bytes protocol,
                    dbr_time now)
 {
-    struct dbr_quic_conn *q = conn_at(session, now);
+    struct dbr_quic_session *q = conn_at(session, now);
     return q->err != 0 ? DEBROS_ESTATE
                        : dbr_negotiator_open(&q->negotiator, stream, protocol, q->now);
 }
 
-static void answer(struct dbr_quic_conn *q, uint32_t stream, bool accepts)
+static void answer(struct dbr_quic_session *q, uint32_t stream, bool accepts)
 {
     if (dbr_negotiator_answer(&q->negotiator, stream, accepts) != 0) {
         dbr_quic_fail_memory(q);

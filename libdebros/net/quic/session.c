@@ -19,14 +19,14 @@ static void on_random(uint8_t *out, size_t len, const ngtcp2_rand_ctx *context)
 static int on_challenge(ngtcp2_conn *conn, uint8_t *out, void *user_data)
 {
     (void)conn;
-    dbr_rng_fill(dbr_quic_conn_of(user_data)->rng, out, NGTCP2_PATH_CHALLENGE_DATALEN);
+    dbr_rng_fill(dbr_quic_session_of(user_data)->rng, out, NGTCP2_PATH_CHALLENGE_DATALEN);
     return 0;
 }
 
 static int on_new_id(ngtcp2_conn *conn, ngtcp2_cid *id, uint8_t *token, size_t len,
                      void *user_data)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     (void)conn;
     dbr_assert(len == DBR_QUIC_ID_SIZE);
     dbr_quic_id_make(id, q->transport, q->key, q->rng);
@@ -49,7 +49,7 @@ static void keep_alive(ngtcp2_conn *conn)
 /* Now the peer has accepted our certificate, too. */
 static int on_confirmed(ngtcp2_conn *conn, void *user_data)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     if (q->is_secured) {
         return 0;
     }
@@ -64,7 +64,7 @@ static int on_confirmed(ngtcp2_conn *conn, void *user_data)
 
 static int on_complete(ngtcp2_conn *conn, void *user_data)
 {
-    struct dbr_quic_conn *q = dbr_quic_conn_of(user_data);
+    struct dbr_quic_session *q = dbr_quic_session_of(user_data);
     if (dbr_peer_id_is_none(&q->handshake.peer)) {
         dbr_quic_fail(q, DEBROS_EAUTH, NGTCP2_PROTOCOL_VIOLATION,
                       "the peer sent no certificate");
@@ -79,20 +79,20 @@ static int on_stateless_reset(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_rese
 {
     (void)conn;
     (void)reset;
-    dbr_quic_fail(dbr_quic_conn_of(user_data), DEBROS_EUNREACHABLE, 0,
+    dbr_quic_fail(dbr_quic_session_of(user_data), DEBROS_EUNREACHABLE, 0,
                   "the peer does not know the connection any more");
     return 0;
 }
 
 /* ---- Life ---------------------------------------------------------------------- */
 
-static ngtcp2_path path_of(struct dbr_quic_conn *q)
+static ngtcp2_path path_of(struct dbr_quic_session *q)
 {
     ngtcp2_addr address = {(void *)&q->address, sizeof(q->address)};
     return (ngtcp2_path){address, address, NULL};
 }
 
-static ngtcp2_callbacks callbacks_of(const struct dbr_quic_conn *q)
+static ngtcp2_callbacks callbacks_of(const struct dbr_quic_session *q)
 {
     ngtcp2_callbacks callbacks = q->transport->tls.callbacks;
     callbacks.rand = on_random;
@@ -106,7 +106,7 @@ static ngtcp2_callbacks callbacks_of(const struct dbr_quic_conn *q)
 }
 
 static void configure(ngtcp2_settings *settings, ngtcp2_transport_params *params,
-                      const struct dbr_quic_conn *q)
+                      const struct dbr_quic_session *q)
 {
     ngtcp2_settings_default(settings);
     settings->initial_ts = q->ts;
@@ -129,7 +129,7 @@ static void configure(ngtcp2_settings *settings, ngtcp2_transport_params *params
     params->disable_active_migration = 1;
 }
 
-static int start(struct dbr_quic_conn *q, debros_bytes datagram)
+static int start(struct dbr_quic_session *q, debros_bytes datagram)
 {
     const ngtcp2_callbacks callbacks = callbacks_of(q);
     const ngtcp2_path path = path_of(q);
@@ -173,11 +173,11 @@ static int start(struct dbr_quic_conn *q, debros_bytes datagram)
     return q->transport->tls.start(q->transport, &q->handshake);
 }
 
-int dbr_quic_conn_create(struct dbr_quic_conn **out,
-                         const struct dbr_session_config *config, struct dbr_rng *rng,
-                         dbr_time now)
+int dbr_quic_session_create(struct dbr_quic_session **out,
+                            const struct dbr_session_config *config, struct dbr_rng *rng,
+                            dbr_time now)
 {
-    struct dbr_quic_conn *q = dbr_calloc(1, sizeof(*q));
+    struct dbr_quic_session *q = dbr_calloc(1, sizeof(*q));
     if (q == NULL) {
         return DEBROS_ENOMEM;
     }
@@ -201,14 +201,14 @@ int dbr_quic_conn_create(struct dbr_quic_conn **out,
     dbr_quic_streams_init(q);
     int err = start(q, config->quic->first);
     if (err != 0) {
-        dbr_quic_conn_destroy(q);
+        dbr_quic_session_destroy(q);
         return err;
     }
     *out = q;
     return 0;
 }
 
-void dbr_quic_conn_destroy(struct dbr_quic_conn *q)
+void dbr_quic_session_destroy(struct dbr_quic_session *q)
 {
     ngtcp2_conn_del(q->handshake.conn);
     q->transport->tls.stop(&q->handshake);
@@ -221,7 +221,7 @@ void dbr_quic_conn_destroy(struct dbr_quic_conn *q)
 
 /* The handshake has proven the IP address of the peer. A router may give a dialer another
  * port there. Another IP address could be that of a victim, so the connection is lost. */
-static bool may_send(const struct dbr_quic_conn *q, const struct dbr_endpoint *from)
+static bool may_send(const struct dbr_quic_session *q, const struct dbr_endpoint *from)
 {
     return from->is_ip6 == q->remote.is_ip6 &&
            memcmp(from->ip, q->remote.ip, from->is_ip6 ? 16 : 4) == 0 &&
@@ -230,7 +230,7 @@ static bool may_send(const struct dbr_quic_conn *q, const struct dbr_endpoint *f
 
 /* The windows limit data that is out of order, and DBR_QUIC_UNACKED_MAX limits packets.
  * This is the limit for all else that a peer can make ngtcp2 remember. */
-static void check_heap(struct dbr_quic_conn *q)
+static void check_heap(struct dbr_quic_session *q)
 {
     size_t window = q->is_secured ? (size_t)DBR_QUIC_WINDOW + q->grown_peak : 0;
     if (q->heap > HEAP_BASE + 2 * window + q->unacked_peak) {
@@ -239,13 +239,13 @@ static void check_heap(struct dbr_quic_conn *q)
     }
 }
 
-static int error_of(const struct dbr_quic_conn *q)
+static int error_of(const struct dbr_quic_session *q)
 {
     return q->err == 0 && q->is_closed ? DEBROS_EUNREACHABLE : q->err;
 }
 
-int dbr_quic_conn_recv(struct dbr_quic_conn *q, debros_bytes datagram,
-                       const struct dbr_endpoint *from)
+int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
+                          const struct dbr_endpoint *from)
 {
     const ngtcp2_path path = path_of(q);
     if (error_of(q) != 0 || !may_send(q, from) || !dbr_quic_screen_datagram(datagram)) {
@@ -273,13 +273,13 @@ int dbr_quic_conn_recv(struct dbr_quic_conn *q, debros_bytes datagram,
 
 /* ---- Time ---------------------------------------------------------------------- */
 
-static dbr_time handshake_deadline(const struct dbr_quic_conn *q)
+static dbr_time handshake_deadline(const struct dbr_quic_session *q)
 {
     return q->is_secured ? DBR_TIME_NEVER
                          : dbr_time_add(q->created_at, q->limits.handshake_ms);
 }
 
-dbr_time dbr_quic_conn_deadline(const struct dbr_quic_conn *q)
+dbr_time dbr_quic_session_deadline(const struct dbr_quic_session *q)
 {
     if (q->is_closed) {
         return q->err != 0 ? q->now : DBR_TIME_NEVER;
@@ -296,7 +296,7 @@ dbr_time dbr_quic_conn_deadline(const struct dbr_quic_conn *q)
         wire, dbr_time_min(handshake_deadline(q), dbr_quic_streams_deadline(q)));
 }
 
-int dbr_quic_conn_expire(struct dbr_quic_conn *q)
+int dbr_quic_session_expire(struct dbr_quic_session *q)
 {
     if (q->err != 0 || q->is_closed) {
         return q->err;
