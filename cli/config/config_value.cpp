@@ -51,7 +51,12 @@ std::string without_unit(const std::string &text)
 std::string number_error(const Setting &setting, const std::string &text)
 {
     std::uint64_t number = 0;
-    if (read_number(text, number) && number >= setting.min && number <= setting.max) {
+    bool fits =
+        read_number(text, number) && number >= setting.min && number <= setting.max;
+    if (&setting == &cli::setting(Key::voters)) {
+        return fits && number % 2 == 1 ? "" : in_quotes(text) + " is not 3, 5 or 7";
+    }
+    if (fits) {
         return "";
     }
     return in_quotes(text) + " is not an integer from " + std::to_string(setting.min) +

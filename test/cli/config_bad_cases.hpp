@@ -120,6 +120,7 @@
     {"security:\n  open: []\n", "f:2: security.open: takes one value, not a list"},
     {"logging:\n  level: {}\n",
      "f:2: logging.level: takes one value, not a group of keys"},
+    {"database:\n  voters: 4\n", "f:2: database.voters: '4' is not 3, 5 or 7"},
     {"node:\n  max_connections: ten\n",
      "f:2: node.max_connections: 'ten' is not an integer from 1 to 65536"},
     {"node:\n  max_connections: 0\n",

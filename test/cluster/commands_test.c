@@ -51,7 +51,8 @@ static void announce_writes_one_address_a_line(void **state)
     (void)state;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_announce(&commands, &node, addrs, 2, "https://a.example");
+    dbr_commands_announce(&commands, &node, addrs, 2, "https://a.example",
+                          (struct dbr_member_marks){5, DBR_REACH_HIDDEN});
     debros_value cells[] = {
         {.type = DEBROS_INTEGER},
         {.type = DEBROS_TEXT, .as.bytes = dbr_bytes_str(dbr_peer_id_text(&node, id))},
@@ -60,6 +61,8 @@ static void announce_writes_one_address_a_line(void **state)
     assert_int_equal(dbr_members_take(&members, &rows),
                      0); /* the reader understands it */
     assert_int_equal(members.items[0].n_addrs, 2);
+    assert_int_equal(members.items[0].marks.voters, 5);
+    assert_int_equal(members.items[0].marks.reach, DBR_REACH_HIDDEN);
     assert_string_equal(members.items[0].http_url, "https://a.example");
     assert_true(dbr_multiaddr_equal(&members.items[0].addrs[1], &addrs[1]));
     dbr_members_finish(&members);

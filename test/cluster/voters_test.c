@@ -1,13 +1,17 @@
 #include "fixture.h"
 
+#include "base/rng.h"
 #include "cluster/voters.h"
 
 /* Places and presence of members as letters: v s p - (voter, standby, spare, none),
- * capital: online and current. Behind it ! says that it is lost, x that it is removed. */
+ * capital: online and current. Behind it ! says that it is lost, x that it is removed,
+ * ~ that it partly needs a relay, # that it is hidden, ? that it is new, < that it is
+ * behind. The first member leads. A digit before all of them is the setting. */
 static enum dbr_voter_change next(const char *text, size_t *which)
 {
     struct dbr_group_member all[16] = {0};
     size_t n = 0;
+    size_t wanted = *text == '5' || *text == '7' ? (size_t)(*text++ - '0') : 3;
     for (; *text != '\0'; text++) {
         static const char low[] = "-psv";
         static const char high[] = "+PSV";
@@ -17,11 +21,21 @@ static enum dbr_voter_change next(const char *text, size_t *which)
             all[n - 1].is_removed = *text == 'x';
             continue;
         }
-        all[n].is_online = all[n].is_current = at == NULL;
+        if (strchr("~#?<", *text) != NULL) {
+            all[n - 1].reach = *text == '~'   ? DBR_REACH_PARTLY
+                               : *text == '#' ? DBR_REACH_HIDDEN
+                                              : all[n - 1].reach;
+            all[n - 1].is_settled &= *text != '?';
+            all[n - 1].is_current &= *text != '<';
+            continue;
+        }
+        all[n].is_leader = n == 0;
+        all[n].is_silent = at != NULL;
+        all[n].is_online = all[n].is_current = all[n].is_settled = at == NULL;
         all[n++].suffrage =
             (enum dbr_suffrage)(at != NULL ? at - low : strchr(high, *text) - high);
     }
-    return dbr_voters_next(all, n, which);
+    return dbr_voters_next(all, n, wanted, which);
 }
 
 static void assert_next(const char *text, enum dbr_voter_change change, size_t expected)
@@ -87,6 +101,126 @@ static void who_is_removed_leaves(void **state)
     assert_next("Vx", DBR_CHANGE_NOTHING, 0); /* the last one */
 }
 
+static void voters_grow_from_odd_to_odd(void **state)
+{
+    (void)state;
+    assert_next("5VVVS", DBR_CHANGE_NOTHING, 0);
+    assert_next("5VVVSS<", DBR_CHANGE_NOTHING, 0);
+    assert_next("5VVVSS", DBR_CHANGE_VOTER, 3);
+    assert_next("5VVVVS", DBR_CHANGE_VOTER, 4);
+    assert_next("5VVVV+", DBR_CHANGE_ADD, 4);
+    assert_next("5VVVV", DBR_CHANGE_RETIRE, 1);
+    assert_next("5VVVv!", DBR_CHANGE_DEMOTE, 3);
+    assert_next("5VVVVVS+", DBR_CHANGE_ADD, 6);
+    assert_next("5VVVVVSS+", DBR_CHANGE_NOTHING, 0);
+    assert_next("5VVVv!v!", DBR_CHANGE_NOTHING, 0);
+    assert_next("7VVVVVSS", DBR_CHANGE_VOTER, 5);
+}
+
+static void surplus_places_end_with_the_silent_ones(void **state)
+{
+    (void)state;
+    assert_next("VVVVV", DBR_CHANGE_RETIRE, 1);
+    assert_next("VVVvv", DBR_CHANGE_RETIRE, 3);
+    assert_next("VV#Vv", DBR_CHANGE_RETIRE, 3);
+    assert_next("VVVSSs", DBR_CHANGE_REMOVE, 5);
+    assert_next("VVVSSS<", DBR_CHANGE_NOTHING, 0);
+}
+
+static void who_needs_no_relay_is_preferred(void **state)
+{
+    (void)state;
+    assert_next("VV#V#S#S", DBR_CHANGE_VOTER, 4);
+    assert_next("V#VV#V", DBR_CHANGE_RETIRE, 2);
+    assert_next("V#VVV", DBR_CHANGE_RETIRE, 0);
+    assert_next("VV#V#S#S#+#+", DBR_CHANGE_ADD, 6);
+    assert_next("VV#V#S#S#S<", DBR_CHANGE_NOTHING, 0);
+    assert_next("VVVS#SS", DBR_CHANGE_REMOVE, 3);
+    assert_next("VVV+#+", DBR_CHANGE_ADD, 4);
+    assert_next("VVS#S", DBR_CHANGE_VOTER, 3);
+    assert_next("VVS#S<", DBR_CHANGE_VOTER, 2); /* the majority comes first */
+}
+
+static void no_vote_moves_without_need(void **state)
+{
+    (void)state;
+    assert_next("VV#V#S#", DBR_CHANGE_NOTHING, 0);
+    assert_next("VV#V#S?", DBR_CHANGE_NOTHING, 0);
+    assert_next("VV#V#S<", DBR_CHANGE_NOTHING, 0);
+    assert_next("VV#vS", DBR_CHANGE_NOTHING, 0);
+    assert_next("VV~VS~S+", DBR_CHANGE_NOTHING, 0); /* it is cut off from a standby */
+    assert_next("VV~V~S", DBR_CHANGE_VOTER, 3);
+    assert_next("VV#V#S~", DBR_CHANGE_VOTER, 3);
+}
+
+static void apply(struct dbr_group_member *all, size_t n, enum dbr_voter_change change,
+                  size_t which)
+{
+    static const enum dbr_suffrage next_of[] = {
+        [DBR_CHANGE_ADD] = DBR_SUFFRAGE_STANDBY,
+        [DBR_CHANGE_STANDBY] = DBR_SUFFRAGE_STANDBY,
+        [DBR_CHANGE_VOTER] = DBR_SUFFRAGE_VOTER,
+        [DBR_CHANGE_RETIRE] = DBR_SUFFRAGE_STANDBY,
+        [DBR_CHANGE_DEMOTE] = DBR_SUFFRAGE_SPARE,
+        [DBR_CHANGE_REMOVE] = DBR_SUFFRAGE_NONE};
+    all[which].suffrage = next_of[change];
+    all[which].is_leader = false;
+    int lead = 0; /* of the voters that answer, over the silent ones */
+    for (size_t i = 0; i < n; i++) {
+        lead += all[i].suffrage != DBR_SUFFRAGE_VOTER ? 0 : all[i].is_silent ? -1 : 1;
+    }
+    assert_true(lead > 0);
+}
+
+/* Returns the lead of the voters that answer. */
+static int make_group(struct dbr_group_member *all, size_t n, struct dbr_rng *rng)
+{
+    int lead = 0;
+    for (size_t i = 0; i < n; i++) {
+        bool is_up = i == 0 || dbr_rng_below(rng, 4) != 0;
+        all[i] = (struct dbr_group_member){
+            .suffrage =
+                i == 0 ? DBR_SUFFRAGE_VOTER : (enum dbr_suffrage)dbr_rng_below(rng, 4),
+            .reach = (enum dbr_reach)dbr_rng_below(rng, 3),
+            .is_leader = i == 0,
+            .is_online = is_up,
+            .is_settled = is_up,
+            .is_current = is_up,
+            .is_silent = !is_up,
+            .is_lost = !is_up && dbr_rng_below(rng, 2) == 0};
+        lead += all[i].suffrage != DBR_SUFFRAGE_VOTER ? 0 : is_up ? 1 : -1;
+    }
+    return lead;
+}
+
+static void any_group_keeps_its_majority_and_comes_to_rest(void **state)
+{
+    struct dbr_rng rng;
+    (void)state;
+    dbr_rng_seed(&rng, 1);
+    for (size_t round = 0; round < 20000; round++) {
+        struct dbr_group_member all[12];
+        size_t n = 1 + round % DBR_COUNT(all);
+        size_t wanted = 3 + 2 * dbr_rng_below(&rng, 3);
+        size_t which = 0;
+        size_t voters = 0;
+        enum dbr_voter_change change;
+        if (make_group(all, n, &rng) <= 0) {
+            continue;
+        }
+        for (int steps = 0;
+             (change = dbr_voters_next(all, n, wanted, &which)) != DBR_CHANGE_NOTHING;
+             steps++) {
+            assert_true(steps < 40);
+            apply(all, n, change, which);
+        }
+        for (size_t i = 0; i < n; i++) {
+            voters += all[i].suffrage == DBR_SUFFRAGE_VOTER;
+        }
+        assert_false(dbr_voters_are_passing(voters, wanted));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -96,6 +230,11 @@ int main(void)
         cmocka_unit_test(an_absent_voter_stays_for_a_while),
         cmocka_unit_test(who_is_lost_is_replaced),
         cmocka_unit_test(who_is_removed_leaves),
+        cmocka_unit_test(voters_grow_from_odd_to_odd),
+        cmocka_unit_test(surplus_places_end_with_the_silent_ones),
+        cmocka_unit_test(who_needs_no_relay_is_preferred),
+        cmocka_unit_test(no_vote_moves_without_need),
+        cmocka_unit_test(any_group_keeps_its_majority_and_comes_to_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

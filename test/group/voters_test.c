@@ -120,12 +120,89 @@ static void who_returns_is_told(void **state)
     fixture_down(&f);
 }
 
+static void up_with(int members, int voters)
+{
+    struct sim_config config = {.seed = 42, .n_nodes = members, .voters = voters};
+    f.result = (struct sim_result){0};
+    sim_init(&f.world, &config, &f.result);
+    sim_bring_up(&f.world);
+    f.client = members;
+    assert_string_equal(f.result.why, "");
+}
+
+static void half_of_the_other_voters_may_fail_at_once(void **state)
+{
+    (void)state;
+    for (int voters = 5; voters <= 7; voters += 2) {
+        up_with(voters, voters);
+        assert_int_equal(count(DBR_SERVER_VOTER), voters);
+        int first = fixture_leader(&f);
+        for (int i = 0; i < voters / 2; i++) {
+            sim_crash_node(&f.world, (first + i) % voters, false);
+        }
+        write_one(1);
+        lose((first + voters / 2) % voters);
+        assert_int_not_equal(
+            fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(2)"),
+            0);
+        fixture_down(&f);
+    }
+}
+
+static bool tells_of_settings(int node)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", 1000);
+    bool tells = false;
+    for (size_t i = 0; i < op->request.health->n_checks; i++) {
+        tells |= strstr(op->request.health->checks[i].reason, "database.voters") != NULL;
+    }
+    assert_int_equal(op->request.health->state, DEBROS_HEALTHY);
+    sim_op_free(op);
+    return tells;
+}
+
+static void restart_with(int voters)
+{
+    for (int i = 0; i < f.client; i++) {
+        f.world.nodes[i].voters = voters;
+        sim_crash_node(&f.world, i, false);
+        sim_start_node(&f.world, i);
+        write_one(10 * voters + i);
+        run(i == 0 ? 8000 : 1000);
+        assert_true(i > 0 || tells_of_settings(1));
+    }
+    run(8000);
+    for (int i = 0; i < f.client; i++) {
+        assert_false(tells_of_settings(i));
+    }
+}
+
+static void the_setting_changes_member_by_member(void **state)
+{
+    (void)state;
+    up_with(6, 3);
+    restart_with(5);
+    assert_int_equal(count(DBR_SERVER_VOTER), 5);
+    assert_int_equal(count(DBR_SERVER_STANDBY), 1);
+    restart_with(3);
+    assert_int_equal(count(DBR_SERVER_VOTER), 3);
+    assert_int_equal(count(DBR_SERVER_STANDBY), 2);
+    for (int i = 0; i < f.client; i++) {
+        assert_int_equal(fixture_number(&f, i, "SELECT count(*) FROM t"), 12);
+        assert_int_equal(dbr_group_is_in_group(f.world.nodes[i].core->group),
+                         has_place(i));
+    }
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(standbys_take_the_votes_of_the_lost),
         cmocka_unit_test(a_short_absence_costs_no_place),
         cmocka_unit_test(who_returns_is_told),
+        cmocka_unit_test(half_of_the_other_voters_may_fail_at_once),
+        cmocka_unit_test(the_setting_changes_member_by_member),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

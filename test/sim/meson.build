@@ -6,6 +6,9 @@ foreach part : [['three', '3', '20', []], ['five', '5', '4', []], ['seven', '7',
   test('sim-' + part[0], sim_test, suite: ['sim', part[3]], timeout: 300, priority: 1,
     args: ['--nodes', part[1], '--first', '1', '--count', part[2]])
 endforeach
+# Five voters and a standby. scripts/soak runs more, and seven voters.
+test('sim-voters', sim_test, suite: ['sim', 'large'], timeout: 300,
+  args: ['--voters', '5', '--nodes', '6', '--first', '1', '--count', '1'])
 # A batch of 140 seeds must have met every rare event (seen.h).
 test('sim-rare-events', sim_test, suite: ['sim', 'soak'], timeout: 300, priority: 1,
   args: ['--nodes', '3', '--first', '1', '--count', '140'])

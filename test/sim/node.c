@@ -151,6 +151,7 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     config->identity = &node->key;
     config->agent = node->agent;
     config->http_url = node->http_url;
+    config->voters = (uint32_t)(node->voters != 0 ? node->voters : w->config.voters);
     config->election_ms = 500;
     config->snapshot_threshold = 40;
     config->snapshot_trailing = 10;

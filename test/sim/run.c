@@ -141,7 +141,8 @@ static int count_roles(struct sim_world *w, enum debros_role a, enum debros_role
 /* All of the first `n` are members, and the group's places are taken. */
 static bool is_up(struct sim_world *w, int n)
 {
-    int voters = n < 3 ? n : 3;
+    int wanted = w->config.voters != 0 ? w->config.voters : 3;
+    int voters = n >= wanted ? wanted : n - (n > 3 && n % 2 == 0);
     int standbys = n - voters < 2 ? n - voters : 2;
     for (int i = 0; i < n; i++) {
         sim_submit(w, i, SIM_OP_STATUS, 1000);

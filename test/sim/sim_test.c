@@ -43,17 +43,17 @@ static char replay[8192]; /* of the run under way */
 
 static void set_replay(const struct sim_config *c)
 {
-    snprintf(
-        replay, sizeof(replay),
-        "build/test/sim/sim_test --nodes %d --fault-ms %u --nemesis %s --work %s%s%s%s%s "
-        "--seed %llu",
-        c->n_nodes, c->fault_ms, sim_nemesis_names[c->nemesis],
-        c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
-        c->poor ? " --poor" : "", c->quic ? " --quic" : "",
-        c->failpoint == NULL                ? ""
-        : strchr(c->failpoint, ',') == NULL ? " --points "
-                                            : " --together --points ",
-        c->failpoint != NULL ? c->failpoint : "", (unsigned long long)c->seed);
+    snprintf(replay, sizeof(replay),
+             "build/test/sim/sim_test --nodes %d --voters %d --fault-ms %u --nemesis %s "
+             "--work %s%s%s%s%s --seed %llu",
+             c->n_nodes, c->voters != 0 ? c->voters : 3, c->fault_ms,
+             sim_nemesis_names[c->nemesis],
+             c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
+             c->poor ? " --poor" : "", c->quic ? " --quic" : "",
+             c->failpoint == NULL                ? ""
+             : strchr(c->failpoint, ',') == NULL ? " --points "
+                                                 : " --together --points ",
+             c->failpoint != NULL ? c->failpoint : "", (unsigned long long)c->seed);
 }
 
 #ifndef __SANITIZE_ADDRESS__ /* which says where by itself */
@@ -367,6 +367,9 @@ static bool parse_value(struct options *o, const char *flag, const char *value)
     uint64_t number = strtoull(value, NULL, 10);
     if (strcmp(flag, "--nodes") == 0) {
         o->config.n_nodes = (int)number;
+    } else if (strcmp(flag, "--voters") == 0) {
+        o->config.voters = (int)number;
+        return number == 3 || number == 5 || number == 7;
     } else if (strcmp(flag, "--first") == 0) {
         o->first = number;
     } else if (strcmp(flag, "--count") == 0) {

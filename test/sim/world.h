@@ -75,6 +75,7 @@ struct sim_config {
     uint32_t fault_ms; /* how long the nemesis works */
     enum sim_workload workload;
     enum sim_nemesis nemesis;
+    int voters;    /* the setting of the members; 0: default */
     int n_late;    /* so many of the last members join while the nemesis works */
     bool is_old;   /* begins as a cluster of 0.4, whose log has statements */
     bool bare;     /* libraft without the repairs */
@@ -236,6 +237,7 @@ struct sim_node {
     struct dbr_quic *quic; /* of this core, if the world has QUIC */
     const char *agent; /* the program that it runs; NULL: this one */
     const char *http_url;
+    int voters; /* its setting; 0: that of the world */
     struct dbr_log *log;
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;

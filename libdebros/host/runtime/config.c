@@ -112,6 +112,15 @@ static int check_protocol(const char *id, debros_detail *detail)
     return 0;
 }
 
+static int check_voters(uint32_t voters, debros_detail *detail)
+{
+    return voters % 2 == 1 ? 0
+                           : dbr_detail_set(detail, DEBROS_EINVAL,
+                                            "voters %u is not 3, 5 or 7: an even number "
+                                            "survives no more losses than the one below",
+                                            voters);
+}
+
 /* The error does not repeat it, because it can have a password. */
 static int check_http_url(const char *url, debros_detail *detail)
 {
@@ -270,6 +279,9 @@ int dbr_config_init(struct dbr_config *out, const debros_config *from,
     }
     if (err == 0) {
         err = check_kind(c, detail);
+    }
+    if (err == 0) {
+        err = check_voters(c->voters, detail);
     }
     if (err == 0) {
         err = check_protocol(c->kad_protocol, detail);

@@ -168,6 +168,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .snapshot_chunk = c->snapshot_chunk,
         .election_ms = c->election_timeout,
         .replace_ms = c->replace_after,
+        .voters = c->voters,
         .no_leader_ms = c->request_timeout,
         .slow_ms = c->slow_request,
         .connect_ms = c->connect_timeout,

@@ -79,6 +79,7 @@ struct dbr_core_config {
     uint32_t election_ms;    /* 0: 1,000 */
     uint32_t replace_ms; /* after this time of silence, another member replaces a voter or
                             standby; 20,000 */
+    uint32_t voters;     /* 3, 5 or 7; 0: 3 */
     uint32_t snapshot_threshold; /* 0: default (entries) */
     uint32_t snapshot_trailing;  /* 0: default */
     size_t snapshot_bytes;       /* 0: default; half of it is kept after a snapshot */

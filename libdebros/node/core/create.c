@@ -215,6 +215,7 @@ static void defaults(struct dbr_core_config *config)
     config->attempts = config->attempts != 0 ? config->attempts : 4;
     config->retry_delay_ms = config->retry_delay_ms != 0 ? config->retry_delay_ms : 5000;
     config->replace_ms = config->replace_ms != 0 ? config->replace_ms : 20000;
+    config->voters = config->voters != 0 ? config->voters : DBR_VOTERS_DEFAULT;
     config->pool = config->pool != 0 ? config->pool : 3;
     config->election_ms = config->election_ms != 0 ? config->election_ms : 1000;
 }

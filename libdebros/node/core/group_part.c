@@ -85,6 +85,7 @@ int dbr_group_part_create(struct dbr_core *core, dbr_time now)
         .sql_limits.slow_ms = core->config.slow_ms,
         .election_ms = core->config.election_ms,
         .replace_ms = core->config.replace_ms,
+        .voters = core->config.voters,
         .max_retained_log = core->config.max_retained_log};
     if (core->config.mode == DBR_CORE_MEMBER) {
         set_replica(&replica, &core->config);

@@ -45,6 +45,7 @@ struct dbr_group_config {
     struct dbr_sql_limits sql_limits;
     uint32_t election_ms;
     uint32_t replace_ms;       /* a voter that is silent so long is replaced */
+    uint32_t voters;           /* that this node wants as the leader */
     uint64_t max_retained_log; /* bytes; 0: by the size of the databases */
 };
 

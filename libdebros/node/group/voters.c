@@ -10,6 +10,7 @@
 #include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"
+#include "group/quorum.h"
 #include "group/raft_link.h"
 #include "group/sqlite_builds.h"
 #include "group/status.h"
@@ -19,6 +20,8 @@
 #define STANDSTILL_MS  2000 /* between two checks */
 /* The number of entries that a standby may lack and still become a voter at once. */
 #define LAG_MAX 1000
+/* By then a new member that needs a relay has said so: see membership/reach.h. */
+#define SETTLE_MS 20000
 
 static enum dbr_suffrage place_of(const struct dbr_server *server)
 {
@@ -41,6 +44,14 @@ static bool is_lost(const struct dbr_group *group, uint64_t server, dbr_time now
            dbr_time_add(since, group->config.replace_ms) <= now;
 }
 
+static bool is_settled(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                       dbr_time now)
+{
+    struct dbr_peer_info info;
+    return dbr_swarm_peer_info(group->config.swarm, peer, &info) && info.connected &&
+           dbr_time_add(info.since, SETTLE_MS) <= now;
+}
+
 static size_t candidates(struct dbr_group *group, const struct dbr_members *members,
                          const struct dbr_consensus_status *status,
                          struct dbr_group_member *out, dbr_time now)
@@ -53,8 +64,13 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
             continue;
         }
         uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
+        const struct dbr_member *member = dbr_members_find(members, &c->peer);
         c->suffrage = place_of(server);
-        c->is_removed = dbr_members_find(members, &c->peer) == NULL;
+        c->reach = member != NULL ? member->marks.reach : DBR_REACH_DIRECT;
+        c->is_leader = server->id == group->server;
+        c->is_removed = member == NULL;
+        c->is_settled = is_settled(group, &c->peer, now);
+        c->is_silent = !dbr_quorum_reaches(group, status, server, now);
         c->is_lost = is_lost(group, server->id, now);
         c->is_online =
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
@@ -67,6 +83,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
             dbr_group_find(status, dbr_server_id(&member->peer)) == NULL) {
             out[n++] = (struct dbr_group_member){
                 .peer = member->peer,
+                .reach = member->marks.reach,
+                .is_settled = is_settled(group, &member->peer, now),
                 .is_online = dbr_feature_level_is_supported(group, &member->peer, now)};
         }
     }
@@ -88,6 +106,7 @@ static int change_place(struct dbr_group *group, enum dbr_voter_change change,
         return dbr_consensus_add(group->consensus, id, dbr_peer_id_text(peer, address),
                                  now);
     case DBR_CHANGE_STANDBY:
+    case DBR_CHANGE_RETIRE:
         return dbr_consensus_assign(group->consensus, id, DBR_SERVER_STANDBY, now);
     case DBR_CHANGE_VOTER:
         return dbr_consensus_assign(group->consensus, id, DBR_SERVER_VOTER, now);
@@ -101,23 +120,57 @@ static int change_place(struct dbr_group *group, enum dbr_voter_change change,
     }
 }
 
+static const char *reason_of(enum dbr_voter_change change,
+                             const struct dbr_group_member *who)
+{
+    if (who->is_removed) {
+        return ", because it was removed from the cluster";
+    }
+    if (who->is_lost) {
+        return ", because it was silent for too long";
+    }
+    if (change != DBR_CHANGE_RETIRE && change != DBR_CHANGE_REMOVE) {
+        return "";
+    }
+    return who->reach != DBR_REACH_DIRECT
+               ? ", because it needs a relay"
+               : ", because there are enough others (database.voters)";
+}
+
 static void tell_change(const struct dbr_group *group, enum dbr_voter_change change,
                         const struct dbr_group_member *who, int err)
 {
     static const char *const words[] = {[DBR_CHANGE_ADD] = "becomes a standby",
                                         [DBR_CHANGE_STANDBY] = "becomes a standby",
                                         [DBR_CHANGE_VOTER] = "becomes a voter",
+                                        [DBR_CHANGE_RETIRE] = "loses its vote",
                                         [DBR_CHANGE_DEMOTE] = "loses its vote",
                                         [DBR_CHANGE_REMOVE] = "leaves the raft group"};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     const char *word = change < DBR_COUNT(words) ? words[change] : "";
     dbr_peer_id_text(&who->peer, peer);
     dbr_log_peer(group->config.logger, err == 0 ? DEBROS_LOG_INFO : DEBROS_LOG_WARN,
-                 "cluster", peer, "%s %s%s: %s", peer, word,
-                 who->is_removed ? ", because it was removed from the cluster"
-                 : who->is_lost  ? ", because it was silent for too long"
-                                 : "",
+                 "cluster", peer, "%s %s%s: %s", peer, word, reason_of(change, who),
                  err == 0 ? "under way" : debros_strerror(err));
+}
+
+static void warn_of_settings(struct dbr_group *group, const struct dbr_members *members,
+                             uint64_t term)
+{
+    for (size_t i = 0; i < members->n && group->voters.warned_term != term; i++) {
+        const struct dbr_member *member = &members->items[i];
+        char peer[DBR_PEER_ID_TEXT_SIZE];
+        if (dbr_member_wants_other_voters(member, group->config.voters) &&
+            !dbr_peer_id_equal(&member->peer, &group->config.self)) {
+            group->voters.warned_term = term;
+            dbr_log(group->config.logger, DEBROS_LOG_WARN, "cluster",
+                    "the setting database.voters is %u at this leader, and %u at %s: the "
+                    "number of voters changes with the leader; give all members the same "
+                    "value",
+                    group->config.voters, member->marks.voters,
+                    dbr_peer_id_text(&member->peer, peer));
+        }
+    }
 }
 
 /* A node that starts may hold an old table, in which newer members are missing. */
@@ -145,12 +198,21 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     if (status.term != group->voters.led_term || !may_change(group, &status)) {
         return;
     }
+    warn_of_settings(group, members, status.term);
     size_t n = candidates(group, members, &status, all, now);
-    enum dbr_voter_change change = dbr_voters_next(all, n, &which);
+    enum dbr_voter_change change = dbr_voters_next(all, n, group->config.voters, &which);
     if (change != DBR_CHANGE_NOTHING) {
         int err = change_place(group, change, &all[which].peer, now);
         tell_change(group, change, &all[which], err);
     }
+}
+
+static bool has_passing_voters(const struct dbr_group *group, dbr_time now)
+{
+    uint32_t reachable;
+    uint32_t voters;
+    dbr_quorum_count(group, &reachable, &voters, now);
+    return dbr_voters_are_passing(voters, group->config.voters);
 }
 
 static void look(struct dbr_group *group, dbr_time now)
@@ -175,7 +237,10 @@ static void look(struct dbr_group *group, dbr_time now)
     }
     dbr_feature_level_raise(group, &status, now);
     dbr_sqlite_builds_look(group);
-    dbr_sqlite_builds_hand_over(group, &status, now);
+    /* The last leader may have handed over so that it can lose its vote. */
+    if (!has_passing_voters(group, now)) {
+        dbr_sqlite_builds_hand_over(group, &status, now);
+    }
     group->news.needs_members = may_change(group, &status);
 }
 

@@ -16,6 +16,7 @@ struct dbr_voters {
     dbr_time led_at;   /* since when this node is the leader and can receive messages */
     dbr_time
         hand_over_at;     /* no leadership transfer to an older SQLite before this time */
+    uint64_t warned_term; /* the last one with a warning about the settings */
     uint64_t ready_term;  /* the last term in which this leader was ready, */
     uint64_t ready_index; /* and the newest command of earlier terms */
 };

@@ -76,7 +76,10 @@ static void announce(struct dbr_core *core, dbr_time now)
     /* A node without an address keeps the last ones. */
     const struct dbr_multiaddr *wanted = n > 0 ? addrs : me->addrs;
     n = n > 0 ? n : me->n_addrs;
-    if (is_announced(me, wanted, n) && has_url(me, core->config.http_url)) {
+    const struct dbr_member_marks marks = {core->config.voters,
+                                           core->advertised->reach.told};
+    if (is_announced(me, wanted, n) && has_url(me, core->config.http_url) &&
+        me->marks.voters == marks.voters && me->marks.reach == marks.reach) {
         return;
     }
     struct dbr_operation *op =
@@ -85,7 +88,8 @@ static void announce(struct dbr_core *core, dbr_time now)
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_announce(&commands, &core->self, wanted, n, core->config.http_url);
+    dbr_commands_announce(&commands, &core->self, wanted, n, core->config.http_url,
+                          marks);
     int err = dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
     core->advertised->is_announcing = err == 0;
@@ -106,14 +110,25 @@ void dbr_advertised_announced(struct dbr_core *core, int status, dbr_time now)
 
 dbr_time dbr_advertised_deadline(const struct dbr_core *core)
 {
-    return core->advertised->is_announcing || !core->membership->is_known
-               ? DBR_TIME_NEVER
-               : core->advertised->announce_at;
+    const struct dbr_advertised_addrs *own = core->advertised;
+    if (!core->membership->is_known) {
+        return DBR_TIME_NEVER;
+    }
+    return dbr_time_min(own->is_announcing ? DBR_TIME_NEVER : own->announce_at,
+                        dbr_reach_deadline(&own->reach, core));
 }
 
 void dbr_advertised_expire(struct dbr_core *core, dbr_time now)
 {
-    if (dbr_advertised_deadline(core) <= now) {
+    struct dbr_advertised_addrs *own = core->advertised;
+    if (!core->membership->is_known) {
+        return;
+    }
+    if (dbr_reach_deadline(&own->reach, core) <= now &&
+        dbr_reach_look(&own->reach, core, now)) {
+        own->announce_at = now;
+    }
+    if (!own->is_announcing && own->announce_at <= now) {
         announce(core, now);
     }
 }

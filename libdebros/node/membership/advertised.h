@@ -1,5 +1,5 @@
 /* The advertised addresses of this node: what it tells others, and writes to the table of
- * members. */
+ * members, with its marks. */
 #ifndef DBR_MEMBERSHIP_ADVERTISED_H
 #define DBR_MEMBERSHIP_ADVERTISED_H
 
@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cluster/duplicate_identity.h"
+#include "membership/reach.h"
 
 struct dbr_core;
 
@@ -15,6 +16,7 @@ struct dbr_advertised_addrs {
     dbr_time announce_at; /* when to compare them with the table; NEVER: not needed */
     bool is_announcing;
     struct dbr_duplicate_listed duplicate;
+    struct dbr_own_reach reach;
 };
 
 /* The addresses that others can dial, with /p2p. Returns their number. */

@@ -24,12 +24,13 @@
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "membership/pool_health.h"
+#include "membership/relay_health.h"
 #include "messaging/pubsub_link.h"
 #include "sql/running.h"
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
-#define CHECKS       24u
+#define CHECKS       26u
 #define REASON_SIZE  320
 #define NAMES_MAX    4 /* peers named in a reason; the others are only counted */
 #define SMALL_WRITE  65536 /* bytes of the disk */
@@ -350,6 +351,55 @@ static void check_peers(struct view *v)
     }
 }
 
+static void check_relays(struct view *v)
+{
+    const struct dbr_relay_health found = dbr_relay_health(v->core);
+    struct names relay = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    bool is_at_risk = found.n_relayed_voters > 1 && found.n_direct <= 1;
+    if (found.n_relayed == 0) {
+        return;
+    }
+    add(v, "relays", "members", is_at_risk ? found.n_direct : 0, 0);
+    if (is_at_risk && found.n_direct == 1) {
+        name(&relay, dbr_peer_id_text(&found.direct, id));
+        judge(v, DEBROS_DEGRADED,
+              "%zu voters need a relay, and %s is the only one: its loss can take the "
+              "majority; add a second member that all can dial, or forward a port to one "
+              "and use --advertise",
+              found.n_relayed_voters, relay.text);
+    } else if (is_at_risk) {
+        judge(v, DEBROS_DEGRADED,
+              "%zu voters need a relay, and no connected member reaches all others "
+              "directly: a lost connection can take the majority; start or add a member "
+              "that all can dial",
+              found.n_relayed_voters);
+    }
+}
+
+/* The node stays healthy: the settings differ while members restart with a new one, and
+ * an operator waits for `healthy` before the next restart. */
+static void check_voters(struct view *v)
+{
+    const struct dbr_members *members = &v->core->membership->members;
+    struct names others = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    for (size_t i = 0; i < members->n; i++) {
+        const struct dbr_member *member = &members->items[i];
+        if (dbr_member_wants_other_voters(member, v->core->config.voters) &&
+            !dbr_peer_id_equal(&member->peer, &v->core->self)) {
+            name(&others, dbr_peer_id_text(&member->peer, id));
+        }
+    }
+    if (others.n > 0) {
+        add(v, "voters", "members", others.n, others.n);
+        judge(v, DEBROS_HEALTHY,
+              "the setting database.voters is %" PRIu32 " here, and differs at %s: the "
+              "number of voters changes with the leader; give all members the same value",
+              v->core->config.voters, names_end(&others));
+    }
+}
+
 static void check_apply(struct view *v)
 {
     bool waits = v->replica.applied < v->replica.handed_over;
@@ -604,6 +654,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_quorum(&v);
     check_leader(&v);
     check_peers(&v);
+    check_relays(&v);
     check_apply(&v);
     check_queue(&v);
     check_statements(&v, caller);
@@ -617,6 +668,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_backup(&v);
     check_bootstrap(&v);
     check_replica(&v);
+    check_voters(&v);
     check_hubs(&v);
     debros_health *health = dbr_arena_calloc(v.arena, 1, sizeof(*health));
     debros_check *checks = dbr_arena_calloc(v.arena, v.n, sizeof(*checks));

@@ -10,6 +10,8 @@ membership_sources = files(
   'membership.c',
   'other_clusters.c',
   'pool_health.c',
+  'reach.c',
+  'relay_health.c',
   'tenants.c',
 )
 lib_membership = static_library('dbr_membership', membership_sources, include_directories: inc,

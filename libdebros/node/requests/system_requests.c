@@ -77,7 +77,22 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
 
 /* ---- Answers --------------------------------------------------------------------- */
 
-/* The addresses of this node, then those of other members. */
+static void add_others(const struct dbr_core *core, struct dbr_invite *invite,
+                       bool are_hidden)
+{
+    for (size_t i = 0;
+         i < core->membership->members.n && invite->n_members < DBR_INVITE_MAX_MEMBERS;
+         i++) {
+        const struct dbr_member *member = &core->membership->members.items[i];
+        if (!member->is_client && member->n_addrs > 0 &&
+            (member->marks.reach == DBR_REACH_HIDDEN) == are_hidden &&
+            !dbr_peer_id_equal(&member->peer, &core->self)) {
+            invite->members[invite->n_members++] = member->addrs[0];
+        }
+    }
+}
+
+/* The addresses of this node, then those of other members; hidden ones if room is left. */
 static void fill_invite(const struct dbr_core *core, const struct dbr_operation *op,
                         struct dbr_invite *invite)
 {
@@ -89,15 +104,8 @@ static void fill_invite(const struct dbr_core *core, const struct dbr_operation 
     memcpy(invite->seed, op->seed, sizeof(invite->seed));
     invite->n_members =
         dbr_advertised_addrs(core, invite->members, DBR_INVITE_MAX_MEMBERS / 2);
-    for (size_t i = 0;
-         i < core->membership->members.n && invite->n_members < DBR_INVITE_MAX_MEMBERS;
-         i++) {
-        const struct dbr_member *member = &core->membership->members.items[i];
-        if (!member->is_client && member->n_addrs > 0 &&
-            !dbr_peer_id_equal(&member->peer, &core->self)) {
-            invite->members[invite->n_members++] = member->addrs[0];
-        }
-    }
+    add_others(core, invite, false);
+    add_others(core, invite, true);
 }
 
 static void invite_done(struct dbr_core *core, struct dbr_operation *op, dbr_time now)

@@ -197,7 +197,7 @@ void dbr_commands_remove(struct dbr_commands *c, const struct dbr_peer_id *node,
 
 void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *node,
                            const struct dbr_multiaddr *addrs, size_t n_addrs,
-                           const char *http_url)
+                           const char *http_url, struct dbr_member_marks marks)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_buf lines = {0};
@@ -210,6 +210,7 @@ void dbr_commands_announce(struct dbr_commands *c, const struct dbr_peer_id *nod
         dbr_buf_str(&lines, http_url);
         dbr_buf_u8(&lines, '\n');
     }
+    dbr_member_marks_write(&lines, marks);
     debros_value params[] = {
         {.type = DEBROS_TEXT, .as.bytes = dbr_bytes(lines.data, lines.len)},
         dbr_sql_text(dbr_peer_id_text(node, id))};

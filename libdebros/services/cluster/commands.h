@@ -4,6 +4,7 @@
 #ifndef DBR_CLUSTER_COMMANDS_H
 #define DBR_CLUSTER_COMMANDS_H
 
+#include "cluster/members.h"
 #include "command/types.h"
 #include "multi/multiaddr.h"
 
@@ -59,10 +60,10 @@ void dbr_commands_join(struct dbr_commands *commands, const uint8_t key[32],
  * table, or it is the last one. It is refused if no admin key would be left. */
 void dbr_commands_remove(struct dbr_commands *commands, const struct dbr_peer_id *node,
                          const struct dbr_peer_id *caller);
-/* Stores the current addresses of `node`, and its URL; "": it has none. */
+/* Stores the current addresses of `node`, its URL ("": it has none) and its marks. */
 void dbr_commands_announce(struct dbr_commands *commands, const struct dbr_peer_id *node,
                            const struct dbr_multiaddr *addrs, size_t n_addrs,
-                           const char *http_url);
+                           const char *http_url, struct dbr_member_marks marks);
 /* Raises the cluster's feature level to `feature_level`. It never goes down. */
 void dbr_commands_feature_level(struct dbr_commands *commands, uint32_t feature_level);
 /* ECONFLICT: the namespace exists. */

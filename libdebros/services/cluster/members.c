@@ -2,6 +2,7 @@
 #include "members.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "http_url.h"
 
 enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
@@ -17,7 +18,46 @@ const char dbr_members_find_query[] =
     " OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'may:*' AND substr(key, -length(?1) "
     "- 1) = ':' || ?1)";
 
-/* Each line has a multiaddr or the URL. It skips others. Returns 0 or ENOMEM. */
+static const char *const reach_lines[] = {[DBR_REACH_PARTLY] = "relay partly",
+                                          [DBR_REACH_HIDDEN] = "relay hidden"};
+static const char *const voters_lines[] = {[5] = "voters 5",
+                                           [DBR_VOTERS_MAX] = "voters 7"};
+
+static void write_line(struct dbr_buf *out, const char *line)
+{
+    if (line != NULL) {
+        dbr_buf_str(out, line);
+        dbr_buf_u8(out, '\n');
+    }
+}
+
+void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks)
+{
+    dbr_assert(marks.voters <= DBR_VOTERS_MAX);
+    write_line(out, voters_lines[marks.voters]);
+    write_line(out, reach_lines[marks.reach]);
+}
+
+/* The place of `line` among `lines`, or else `otherwise`. */
+static uint32_t find_line(const char *const *lines, size_t n, debros_bytes line,
+                          uint32_t otherwise)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        if (lines[i] != NULL && dbr_bytes_equal(line, dbr_bytes_str(lines[i]))) {
+            return i;
+        }
+    }
+    return otherwise;
+}
+
+static void take_mark(struct dbr_member_marks *marks, debros_bytes line)
+{
+    marks->voters = find_line(voters_lines, DBR_COUNT(voters_lines), line, marks->voters);
+    marks->reach = (enum dbr_reach)find_line(reach_lines, DBR_COUNT(reach_lines), line,
+                                             marks->reach);
+}
+
+/* Each line has a multiaddr, the URL or a mark. It skips others. Returns 0 or ENOMEM. */
 static int take_addrs(struct dbr_member *member, debros_bytes lines)
 {
     struct dbr_multiaddr addrs[DBR_MEMBER_ADDRS];
@@ -27,6 +67,7 @@ static int take_addrs(struct dbr_member *member, debros_bytes lines)
         const char *stop = memchr(at, '\n', (size_t)(end - at));
         size_t len = (size_t)((stop != NULL ? stop : end) - at);
         char text[DBR_MULTIADDR_TEXT_SIZE];
+        take_mark(&member->marks, dbr_bytes(at, len));
         if (member->http_url == NULL && dbr_http_url_fault(dbr_bytes(at, len)) == NULL) {
             member->http_url = dbr_calloc(len + 1, 1);
             if (member->http_url == NULL) {
@@ -55,7 +96,7 @@ static int take_addrs(struct dbr_member *member, debros_bytes lines)
 
 static int take_row(struct dbr_member *member, const debros_value *row)
 {
-    *member = (struct dbr_member){0};
+    *member = (struct dbr_member){.marks.voters = DBR_VOTERS_DEFAULT};
     if (row[COLUMN_IS_CLIENT].type != DEBROS_INTEGER ||
         row[COLUMN_PEER].type != DEBROS_TEXT || row[COLUMN_ADDRS].type != DEBROS_TEXT) {
         return DEBROS_EPROTO;
@@ -119,4 +160,10 @@ const struct dbr_member *dbr_members_find(const struct dbr_members *members,
         }
     }
     return NULL;
+}
+
+/* A node that has only joined has no address yet, and has told nothing. */
+bool dbr_member_wants_other_voters(const struct dbr_member *member, uint32_t voters)
+{
+    return member->n_addrs > 0 && member->marks.voters != voters;
 }

@@ -2,10 +2,27 @@
 #ifndef DBR_CLUSTER_MEMBERS_H
 #define DBR_CLUSTER_MEMBERS_H
 
+#include "base/buf.h"
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
-#define DBR_MEMBER_ADDRS 8
+#define DBR_MEMBER_ADDRS   8
+#define DBR_VOTERS_DEFAULT 3
+#define DBR_VOTERS_MAX     7
+
+/* How a member reaches the others, from good to bad. */
+enum dbr_reach {
+    DBR_REACH_DIRECT,
+    DBR_REACH_PARTLY, /* it needs a relay for some, but a member has dialed it */
+    DBR_REACH_HIDDEN  /* it needs a relay, and no member dials it */
+};
+
+/* What a member says of itself. A mark that is not the default is a line beside its
+ * addresses, which versions before 0.8 skip. */
+struct dbr_member_marks {
+    uint32_t voters; /* its setting */
+    enum dbr_reach reach;
+};
 
 struct dbr_member {
     struct dbr_peer_id peer;
@@ -14,6 +31,7 @@ struct dbr_member {
                                     have none */
     size_t n_addrs;              /* at most DBR_MEMBER_ADDRS */
     char *http_url;              /* on the heap; NULL: none. See http_url.h */
+    struct dbr_member_marks marks;
 };
 
 struct dbr_members {
@@ -34,5 +52,9 @@ int dbr_members_take(struct dbr_members *members, const debros_result *rows);
 void dbr_members_finish(struct dbr_members *members);
 const struct dbr_member *dbr_members_find(const struct dbr_members *members,
                                           const struct dbr_peer_id *peer);
+/* Whether `member` is a node that has told another setting than `voters`. */
+bool dbr_member_wants_other_voters(const struct dbr_member *member, uint32_t voters);
+/* Adds the lines for the table. */
+void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks);
 
 #endif

@@ -1,102 +1,257 @@
 #include "voters.h"
 
-static size_t count(const struct dbr_group_member *members, size_t n,
-                    enum dbr_suffrage suffrage)
+#define FEW_VOTERS 3 /* up to so many, every member votes */
+
+/* The members, and the one that the next change concerns. */
+struct view {
+    const struct dbr_group_member *members;
+    size_t n;
+    size_t wanted;
+    size_t voters;
+    size_t places; /* voters and standbys */
+    size_t max_places;
+    const struct dbr_group_member *chosen;
+};
+
+typedef bool (*member_test)(const struct dbr_group_member *member);
+typedef unsigned (*member_score)(const struct dbr_group_member *member);
+
+/* ---- Tests and scores ------------------------------------------------------------ */
+
+static bool any(const struct dbr_group_member *member)
+{
+    (void)member;
+    return true;
+}
+
+static bool is_removed(const struct dbr_group_member *member)
+{
+    return member->is_removed;
+}
+
+static bool is_lost(const struct dbr_group_member *member)
+{
+    return member->is_lost;
+}
+
+static bool is_silent(const struct dbr_group_member *member)
+{
+    return member->is_silent;
+}
+
+static bool is_behind(const struct dbr_group_member *member)
+{
+    return !member->is_current;
+}
+
+static bool needs_relay(const struct dbr_group_member *member)
+{
+    return member->reach != DBR_REACH_DIRECT;
+}
+
+static bool is_online(const struct dbr_group_member *member)
+{
+    return member->is_online && !member->is_lost;
+}
+
+static bool is_settled(const struct dbr_group_member *member)
+{
+    return is_online(member) && member->is_settled;
+}
+
+static bool answers(const struct dbr_group_member *member)
+{
+    return is_online(member) && !member->is_silent;
+}
+
+/* It can vote at once, so that a passing state lasts only a moment. */
+static bool is_successor(const struct dbr_group_member *member)
+{
+    return answers(member) && member->is_current;
+}
+
+static bool is_settled_successor(const struct dbr_group_member *member)
+{
+    return is_successor(member) && member->is_settled;
+}
+
+static unsigned oldest_first(const struct dbr_group_member *member)
+{
+    (void)member;
+    return 0;
+}
+
+static unsigned worth(const struct dbr_group_member *member)
+{
+    return 4U * member->is_current + DBR_REACH_HIDDEN - member->reach;
+}
+
+/* Silent voters go first. So those that answer stay a majority. */
+static unsigned burden_as_voter(const struct dbr_group_member *member)
+{
+    return 16U * member->is_lost + 8U * member->is_silent + 2U * member->reach +
+           !member->is_leader;
+}
+
+static unsigned burden_as_standby(const struct dbr_group_member *member)
+{
+    return 2U * member->reach + member->is_silent;
+}
+
+/* ---- Searches -------------------------------------------------------------------- */
+
+static size_t count(const struct view *v, enum dbr_suffrage suffrage, member_test test)
 {
     size_t found = 0;
-    for (size_t i = 0; i < n; i++) {
-        found += members[i].suffrage == suffrage;
+    for (size_t i = 0; i < v->n; i++) {
+        found += v->members[i].suffrage == suffrage && test(&v->members[i]);
     }
     return found;
 }
 
-static bool find_removed(const struct dbr_group_member *members, size_t n, bool votes,
-                         size_t *which)
+/* Chooses the first member with the highest score. False: none passes the test. */
+static bool choose(struct view *v, enum dbr_suffrage suffrage, member_test test,
+                   member_score score)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (members[i].is_removed &&
-            (members[i].suffrage == DBR_SUFFRAGE_VOTER) == votes) {
-            *which = i;
-            return true;
+    v->chosen = NULL;
+    for (size_t i = 0; i < v->n; i++) {
+        const struct dbr_group_member *member = &v->members[i];
+        if (member->suffrage == suffrage && test(member) &&
+            (v->chosen == NULL || score(member) > score(v->chosen))) {
+            v->chosen = member;
         }
     }
-    return false;
+    return v->chosen != NULL;
 }
 
-static bool find_online(const struct dbr_group_member *members, size_t n,
-                        enum dbr_suffrage suffrage, size_t *which)
+/* Chooses a member that is better than `holder`. A member that others can dial is in the
+ * way only if two voters need a relay: they may need it for each other. */
+static bool choose_better(struct view *v, const struct dbr_group_member *holder,
+                          enum dbr_suffrage suffrage, member_test test)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (members[i].suffrage == suffrage && members[i].is_online &&
-            !members[i].is_lost) {
-            *which = i;
-            return true;
-        }
-    }
-    return false;
+    return (holder->reach == DBR_REACH_HIDDEN ||
+            count(v, DBR_SUFFRAGE_VOTER, needs_relay) > 1) &&
+           choose(v, suffrage, test, worth) && v->chosen->reach < holder->reach;
 }
 
-static bool find_lost(const struct dbr_group_member *members, size_t n,
-                      enum dbr_suffrage suffrage, size_t *which)
+/* ---- Steps, in the order of their urgency ---------------------------------------- */
+
+static enum dbr_voter_change drop_removed(struct view *v)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (members[i].suffrage == suffrage && members[i].is_lost) {
-            *which = i;
-            return true;
-        }
+    if (choose(v, DBR_SUFFRAGE_SPARE, is_removed, oldest_first) ||
+        choose(v, DBR_SUFFRAGE_STANDBY, is_removed, oldest_first)) {
+        return DBR_CHANGE_REMOVE;
     }
-    return false;
+    return v->voters > 1 && choose(v, DBR_SUFFRAGE_VOTER, is_removed, oldest_first)
+               ? DBR_CHANGE_DEMOTE
+               : DBR_CHANGE_NOTHING;
 }
 
-/* A standby that can become a voter at once, so that a voter is missing only for a
- * moment. */
-static bool has_successor(const struct dbr_group_member *members, size_t n)
+/* Four voters survive no more than three, and each write waits for one more. So the way
+ * to the next odd number begins only if it can end. */
+static enum dbr_voter_change add_voter(struct view *v)
 {
-    for (size_t i = 0; i < n; i++) {
-        const struct dbr_group_member *c = &members[i];
-        if (c->suffrage == DBR_SUFFRAGE_STANDBY && c->is_online && !c->is_lost &&
-            c->is_current) {
-            return true;
-        }
+    bool may_grow = v->voters < FEW_VOTERS || v->voters % 2 == 0 ||
+                    count(v, DBR_SUFFRAGE_STANDBY, is_successor) > 1;
+    return v->voters < v->wanted && may_grow &&
+                   choose(v, DBR_SUFFRAGE_STANDBY, answers, worth)
+               ? DBR_CHANGE_VOTER
+               : DBR_CHANGE_NOTHING;
+}
+
+static enum dbr_voter_change drop_voter(struct view *v)
+{
+    if (!choose(v, DBR_SUFFRAGE_VOTER, any, burden_as_voter)) {
+        return DBR_CHANGE_NOTHING;
     }
-    return false;
+    return v->chosen->is_lost ? DBR_CHANGE_DEMOTE : DBR_CHANGE_RETIRE;
+}
+
+static enum dbr_voter_change drop_lost_or_surplus(struct view *v)
+{
+    bool can_replace = count(v, DBR_SUFFRAGE_STANDBY, is_successor) > 0 &&
+                       count(v, DBR_SUFFRAGE_VOTER, is_lost) > 0;
+    if (can_replace || v->voters > v->wanted) {
+        return drop_voter(v);
+    }
+    return choose(v, DBR_SUFFRAGE_SPARE, is_lost, oldest_first) ||
+                   choose(v, DBR_SUFFRAGE_STANDBY, is_lost, oldest_first)
+               ? DBR_CHANGE_REMOVE
+               : DBR_CHANGE_NOTHING;
+}
+
+static enum dbr_voter_change add_standby(struct view *v)
+{
+    if (v->places >= v->max_places) {
+        return DBR_CHANGE_NOTHING;
+    }
+    if (choose(v, DBR_SUFFRAGE_SPARE, is_online, worth)) {
+        return DBR_CHANGE_STANDBY;
+    }
+    return choose(v, DBR_SUFFRAGE_NONE, is_online, worth) ? DBR_CHANGE_ADD
+                                                          : DBR_CHANGE_NOTHING;
+}
+
+static enum dbr_voter_change make_odd(struct view *v)
+{
+    return v->voters > FEW_VOTERS && v->voters % 2 == 0 &&
+                   count(v, DBR_SUFFRAGE_STANDBY, is_online) == 0
+               ? drop_voter(v)
+               : DBR_CHANGE_NOTHING;
+}
+
+/* The better member votes first, and then the surplus voter goes. With a silent voter
+ * that would be the wrong one. */
+static enum dbr_voter_change improve_voters(struct view *v)
+{
+    return count(v, DBR_SUFFRAGE_VOTER, is_silent) == 0 &&
+                   choose(v, DBR_SUFFRAGE_VOTER, any, burden_as_voter) &&
+                   choose_better(v, v->chosen, DBR_SUFFRAGE_STANDBY, is_settled_successor)
+               ? DBR_CHANGE_VOTER
+               : DBR_CHANGE_NOTHING;
+}
+
+/* The same for standbys. The surplus one goes when the others have the log. */
+static enum dbr_voter_change improve_standbys(struct view *v)
+{
+    if (!choose(v, DBR_SUFFRAGE_STANDBY, any, burden_as_standby)) {
+        return DBR_CHANGE_NOTHING;
+    }
+    const struct dbr_group_member *worst = v->chosen;
+    if (v->places > v->max_places) {
+        return count(v, DBR_SUFFRAGE_STANDBY, is_behind) == (size_t)is_behind(worst)
+                   ? DBR_CHANGE_REMOVE
+                   : DBR_CHANGE_NOTHING;
+    }
+    if (choose_better(v, worst, DBR_SUFFRAGE_SPARE, is_settled)) {
+        return DBR_CHANGE_STANDBY;
+    }
+    return choose_better(v, worst, DBR_SUFFRAGE_NONE, is_settled) ? DBR_CHANGE_ADD
+                                                                  : DBR_CHANGE_NOTHING;
+}
+
+bool dbr_voters_are_passing(size_t voters, size_t wanted)
+{
+    return voters > wanted || (voters > FEW_VOTERS && voters % 2 == 0);
 }
 
 enum dbr_voter_change dbr_voters_next(const struct dbr_group_member *members, size_t n,
-                                      size_t *which)
+                                      size_t wanted, size_t *which)
 {
-    size_t voters = count(members, n, DBR_SUFFRAGE_VOTER);
-    size_t standbys = count(members, n, DBR_SUFFRAGE_STANDBY);
-    if (find_removed(members, n, false, which)) {
-        return DBR_CHANGE_REMOVE;
-    }
-    if (voters > 1 && find_removed(members, n, true, which)) {
-        return DBR_CHANGE_DEMOTE;
-    }
-    if (voters < DBR_VOTERS_WANTED &&
-        find_online(members, n, DBR_SUFFRAGE_STANDBY, which)) {
-        return DBR_CHANGE_VOTER;
-    }
-    if (has_successor(members, n) && find_lost(members, n, DBR_SUFFRAGE_VOTER, which)) {
-        return DBR_CHANGE_DEMOTE;
-    }
-    if (find_lost(members, n, DBR_SUFFRAGE_SPARE, which) ||
-        find_lost(members, n, DBR_SUFFRAGE_STANDBY, which)) {
-        return DBR_CHANGE_REMOVE;
-    }
+    enum dbr_voter_change (*const steps[])(struct view *) = {
+        drop_removed, add_voter,      drop_lost_or_surplus, add_standby,
+        make_odd,     improve_voters, improve_standbys};
+    struct view v = {.members = members, .n = n, .wanted = wanted};
+    v.voters = count(&v, DBR_SUFFRAGE_VOTER, any);
+    v.places = v.voters + count(&v, DBR_SUFFRAGE_STANDBY, any);
     /* The place of a lost voter is free for any member, and is filled later. */
-    size_t lost = 0;
-    for (size_t i = 0; i < n; i++) {
-        lost += members[i].suffrage == DBR_SUFFRAGE_VOTER && members[i].is_lost;
-    }
-    if (voters + standbys >= DBR_VOTERS_WANTED + DBR_STANDBYS_WANTED + lost) {
-        return DBR_CHANGE_NOTHING;
-    }
-    if (find_online(members, n, DBR_SUFFRAGE_SPARE, which)) {
-        return DBR_CHANGE_STANDBY;
-    }
-    if (find_online(members, n, DBR_SUFFRAGE_NONE, which)) {
-        return DBR_CHANGE_ADD;
+    v.max_places = wanted + DBR_STANDBYS_WANTED + count(&v, DBR_SUFFRAGE_VOTER, is_lost);
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        enum dbr_voter_change change = steps[i](&v);
+        if (change != DBR_CHANGE_NOTHING) {
+            *which = (size_t)(v.chosen - members);
+            return change;
+        }
     }
     return DBR_CHANGE_NOTHING;
 }

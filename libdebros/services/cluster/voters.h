@@ -2,13 +2,12 @@
  * change at a time; the decision itself has no side effects. A few members are voters.
  * Standbys receive the log and can replace a voter. All other members (spares) only
  * learn. A member that was silent for long loses its role; a voter loses it only when a
- * standby can take its place. */
+ * standby can take its place. Members that need no relay are preferred in each role. */
 #ifndef DBR_CLUSTER_VOTERS_H
 #define DBR_CLUSTER_VOTERS_H
 
 #include "cluster/members.h"
 
-#define DBR_VOTERS_WANTED   3
 #define DBR_STANDBYS_WANTED 2
 
 enum dbr_suffrage {
@@ -21,7 +20,11 @@ enum dbr_suffrage {
 struct dbr_group_member {
     struct dbr_peer_id peer;
     enum dbr_suffrage suffrage;
+    enum dbr_reach reach;
+    bool is_leader;
     bool is_online;
+    bool is_settled; /* connected for so long that it would have told of a relay */
+    bool is_silent;  /* in the group, but it does not answer now */
     bool is_lost; /* in the group, but silent for longer than the leader waits */
     bool is_current; /* has nearly all of the log */
     bool is_removed; /* still in the group, but no longer a member of the cluster */
@@ -32,12 +35,16 @@ enum dbr_voter_change {
     DBR_CHANGE_ADD,     /* add to the group as a standby */
     DBR_CHANGE_STANDBY, /* make a spare a standby */
     DBR_CHANGE_VOTER,   /* make a standby a voter */
+    DBR_CHANGE_RETIRE,  /* make a voter a standby */
     DBR_CHANGE_DEMOTE,  /* make a voter a spare */
     DBR_CHANGE_REMOVE   /* remove from the group */
 };
 
-/* Returns the next change; *which is the member that it concerns. */
+/* Returns the next change towards `wanted` voters, an odd number; *which is the member
+ * that it concerns. */
 enum dbr_voter_change dbr_voters_next(const struct dbr_group_member *members, size_t n,
-                                      size_t *which);
+                                      size_t wanted, size_t *which);
+/* Whether so many voters are only a step on the way to another number. */
+bool dbr_voters_are_passing(size_t voters, size_t wanted);
 
 #endif
