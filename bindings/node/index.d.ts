@@ -491,6 +491,8 @@ export interface Peer {
   member: boolean;
   client: boolean;
   since: Date | null;
+  /** How the node reaches it: 'tcp', 'quic', or 'relay ' and a peer id; '': unknown. */
+  route: string;
 }
 
 export interface Member {
@@ -506,6 +508,10 @@ export interface Member {
   httpUrl: string;
   /** Milliseconds of the leader's last ping; 0: unknown. */
   rtt: number;
+  /** How the leader reaches it: see Peer. */
+  route: string;
+  /** It reaches some member only through a relay. */
+  needsRelay: boolean;
 }
 
 export interface DhtRecord {

@@ -40,12 +40,19 @@ int members(const Args &args)
     Session session(args);
     Sheet sheet{{"id", "role", "connected", "lag", "silent_s", "addrs"}, {}};
     std::vector<debros::Member> all = session.node().members().get();
-    // Programs always get the column, and people only if it has something.
+    // Programs always get these columns, and people only if they tell something.
     bool shows_url = format != Format::table ||
                      std::any_of(all.begin(), all.end(),
                                  [](const auto &m) { return !m.http_url.empty(); });
     if (shows_url) {
         sheet.columns.emplace_back("http_url");
+    }
+    bool shows_route =
+        format != Format::table || std::any_of(all.begin(), all.end(), [](const auto &m) {
+            return m.needs_relay || (!m.route.empty() && m.route != "tcp");
+        });
+    if (shows_route) {
+        sheet.columns.insert(sheet.columns.end(), {"route", "needs_relay"});
     }
     for (const auto &m : all) {
         bool has_log = m.role != DEBROS_ROLE_LEARNER;
@@ -56,6 +63,10 @@ int members(const Args &args)
              seconds(m.silent), m.addrs});
         if (shows_url) {
             sheet.cells.emplace_back(debros::Value(m.http_url));
+        }
+        if (shows_route) {
+            sheet.cells.insert(sheet.cells.end(),
+                               {debros::Value(m.route), m.needs_relay});
         }
     }
     write_stdout(render(format, sheet));

@@ -161,7 +161,7 @@ int peers(const Args &args)
     Format format = parse_format(args.format);
     Session session = Session::with_this_node(args);
     Sheet sheet{{"id", "connected", "direction", "since", "member", "rtt_ms", "agent",
-                 "services", "addrs"},
+                 "services", "addrs", "route"},
                 {}};
     for (const auto &p : session.node().peers(args.service).get()) {
         if (p.client) {
@@ -170,7 +170,8 @@ int peers(const Args &args)
         sheet.cells.insert(sheet.cells.end(),
                            {debros::Value(p.id), p.connected, direction(p),
                             time_value(p.since), p.member, rtt_ms(p.rtt),
-                            debros::Value(p.agent), p.services, p.addrs});
+                            debros::Value(p.agent), p.services, p.addrs,
+                            debros::Value(p.route)});
     }
     write_stdout(render(format, sheet));
     return exit_done;

@@ -70,6 +70,8 @@ void put_member(JsonWriter &json, const debros_member &member)
     }
     put_text(json, "http_url", member.http_url);
     json.key("rtt_us").natural(member.rtt_us);
+    put_text(json, "route", member.route);
+    json.key("needs_relay").boolean(member.needs_relay);
 }
 
 void put_grant(JsonWriter &json, const debros_grant &grant)

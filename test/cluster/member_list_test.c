@@ -11,11 +11,14 @@ static void a_list_travels(void **state)
                                       .n_addrs = 2,
                                       .role = DEBROS_ROLE_LEADER,
                                       .http_url = "http://[::1]:80/db",
-                                      .rtt_us = 90},
+                                      .rtt_us = 90,
+                                      .route = "relay second",
+                                      .needs_relay = true},
                                      {.id = "second",
                                       .role = DEBROS_ROLE_LEARNER,
                                       .connected = true,
                                       .lag = 7,
+                                      .route = "tcp\033[2J",
                                       .http_url = "http://a\r\nSet-Cookie: b",
                                       .silent_ms = DEBROS_NEVER_HEARD}};
     struct dbr_buf bytes = {0};
@@ -35,6 +38,9 @@ static void a_list_travels(void **state)
     assert_string_equal(got[0].http_url, members[0].http_url);
     assert_int_equal(got[0].rtt_us, 90);
     assert_string_equal(got[1].http_url, "");
+    assert_string_equal(got[0].route, "relay second");
+    assert_string_equal(got[1].route, "");
+    assert_true(got[0].needs_relay && !got[1].needs_relay);
     assert_true(got[1].connected);
     assert_int_equal(got[1].lag, 7);
     assert_true(got[1].silent_ms == DEBROS_NEVER_HEARD);

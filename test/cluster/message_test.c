@@ -108,7 +108,7 @@ static void call_and_its_reply(void **state)
                           .role = DEBROS_ROLE_LEADER,
                           .term = 5,
                           .commit_index = 9};
-    debros_peer peer = {.id = "p",
+    debros_peer peer = {.id = "p\0tcp",
                         .addrs = texts,
                         .n_addrs = 2,
                         .agent = "x",
@@ -243,7 +243,7 @@ static void peers_and_status_tell_of_the_network(void **state)
     static const uint32_t sizes[] = {3, 0, 1};
     static const char *const services[] = {"database", "dht"};
     static uint32_t many[DBR_CLUSTER_MAX_BUCKETS + 1];
-    debros_peer peer = {.id = "p",
+    debros_peer peer = {.id = "p\0tcp",
                         .client = true,
                         .since = 1790000000000,
                         .services = services,

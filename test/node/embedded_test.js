@@ -32,6 +32,9 @@ test('two nodes in one program are a cluster', async () => {
   assert.deepEqual((await one.members()).map((member) => member.id).sort(),
     [one.peerId, two.peerId].sort());
   assert.deepEqual((await one.members()).map((member) => member.httpUrl), ['http://one', '']);
+  assert.deepEqual((await one.members()).map((member) => member.needsRelay), [false, false]);
+  assert.deepEqual((await one.members()).map((member) => member.route), ['', 'tcp']);
+  assert((await one.peers()).some((peer) => peer.route === 'tcp'));
   assert((await two.ping(one.addresses[0])) > 0);
   assert.equal((await two.findPeer(one.peerId)).id, one.peerId);
   const { key } = await one.dht.put('colour', 'red');

@@ -24,6 +24,7 @@ HAVE = {
     'status_get': 'Connection.status', 'health_get': 'Connection.health',
     'metrics_get': 'Connection.metrics',
     'peers': 'Connection.peers', 'find_peer': 'Connection.find_peer',
+    'peer_route': 'Connection.peers',
     'connect': 'Connection.dial', 'disconnect': 'Connection.disconnect',
     'ping': 'Connection.ping', 'identify': 'Connection.identify',
     'ns_create': 'Connection.create_namespace', 'ns_list': 'Connection.namespaces',

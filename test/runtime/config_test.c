@@ -377,6 +377,17 @@ static void texts_are_copied(void **state)
     dbr_config_finish(&out);
 }
 
+static void three_five_or_seven_members_vote(void **state)
+{
+    (void)state;
+    debros_config config = node_config();
+    for (config.voters = 0; config.voters < 10; config.voters++) {
+        bool is_valid = config.voters == 3 || config.voters == 5 || config.voters == 7;
+        assert_int_equal(debros_config_check(&config, NULL),
+                         is_valid ? 0 : DEBROS_EINVAL);
+    }
+}
+
 static void the_http_url_is_a_plain_url(void **state)
 {
     (void)state;
@@ -409,6 +420,7 @@ int main(void)
         cmocka_unit_test(the_kademlia_protocol_has_an_id),
         cmocka_unit_test(the_http_url_is_a_plain_url),
         cmocka_unit_test(bytes_have_bounds),
+        cmocka_unit_test(three_five_or_seven_members_vote),
         cmocka_unit_test(a_quarter_of_the_memory_may_wait_for_peers),
         cmocka_unit_test(a_node_needs_a_folder_and_a_client_none),
         cmocka_unit_test(addresses_are_checked_and_named),

@@ -460,7 +460,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Peer &peer)
     object("protocols", peer.protocols)("services", peer.services);
     object("observed", peer.observed)("rtt", peer.rtt);
     object("connected", peer.connected)("inbound", peer.inbound);
-    object("member", peer.member)("client", peer.client);
+    object("member", peer.member)("client", peer.client)("route", peer.route);
     return object("since", peer.connected ? to_js(env, peer.since) : env.Null());
 }
 
@@ -470,6 +470,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     object("id", member.id)("addresses", member.addrs);
     object("role", debros_role_name(member.role))("connected", member.connected);
     object("httpUrl", member.http_url)("rtt", member.rtt);
+    object("route", member.route)("needsRelay", member.needs_relay);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
 }

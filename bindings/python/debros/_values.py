@@ -273,9 +273,7 @@ class Metrics(NamedTuple):
     """The same in the text format of Prometheus."""
 
 
-class Peer(NamedTuple):
-    """A node or client of the network."""
-
+class _Peer(NamedTuple):
     id: str
     addrs: list[str]
     agent: str
@@ -293,6 +291,16 @@ class Peer(NamedTuple):
     services: list[str]
 
 
+class Peer(_Peer):
+    """A node or client of the network.
+
+    `route` is no item of the tuple, because programs unpack twelve items.
+    """
+
+    route: str = ""
+    """How the node reaches it: "tcp", "quic", or "relay " and a peer id; "": unknown."""
+
+
 class _Member(NamedTuple):
     id: str
     addrs: list[str]
@@ -307,13 +315,17 @@ class _Member(NamedTuple):
 class Member(_Member):
     """A node of the cluster, as the leader sees it.
 
-    `http_url` and `rtt` are no items of the tuple, because programs unpack six items.
+    The fields below are no items of the tuple, because programs unpack six items.
     """
 
     http_url: str = ""
     """Where it serves HTTP, or ""."""
     rtt: float = 0.0
     """Of the leader's last ping; 0.0: unknown."""
+    route: str = ""
+    """How the leader reaches it: see `Peer.route`."""
+    needs_relay: bool = False
+    """It reaches some member only through a relay."""
 
     def __repr__(self) -> str:
         items = super().__repr__()

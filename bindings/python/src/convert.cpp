@@ -448,9 +448,12 @@ py::object to_python(const debros::Metrics &all)
 py::object to_python(const debros::Peer &p)
 {
     static const py::handle type = type_named("Peer");
-    return record(type, p.id, to_python(p.addrs), p.agent, to_python(p.protocols),
-                  p.observed, p.rtt, p.connected, p.inbound, p.member, p.client, p.since,
-                  to_python(p.services));
+    py::object peer =
+        record(type, p.id, to_python(p.addrs), p.agent, to_python(p.protocols),
+               p.observed, p.rtt, p.connected, p.inbound, p.member, p.client, p.since,
+               to_python(p.services));
+    peer.attr("route") = to_python(p.route);
+    return peer;
 }
 
 py::object to_python(const std::vector<debros::Peer> &peers)
@@ -467,6 +470,8 @@ py::object to_python(const std::vector<debros::Member> &members)
                    m.lag, m.silent ? item(*m.silent) : py::object(py::none()));
         member.attr("http_url") = to_python(m.http_url);
         member.attr("rtt") = item(m.rtt);
+        member.attr("route") = to_python(m.route);
+        member.attr("needs_relay") = py::bool_(m.needs_relay);
         return member;
     });
 }

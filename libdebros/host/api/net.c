@@ -1,6 +1,7 @@
 /* Calls about peers, namespaces and the cluster: each checks its arguments and submits a
  * call. */
 #include "base/check.h"
+#include "cluster/route_text.h"
 #include "runtime/handle.h"
 
 #define DEFAULT_TTL_S 3600u
@@ -83,6 +84,11 @@ int debros_health_get(debros_node *node, debros_net *req, debros_net_cb cb)
 int debros_peers(debros_node *node, debros_net *req, debros_net_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_PEERS);
+}
+
+const char *debros_peer_route(const debros_peer *peer)
+{
+    return peer != NULL && peer->id != NULL ? dbr_route_text_of(peer) : "";
 }
 
 int debros_connect(debros_node *node, debros_net *req, debros_net_cb cb)

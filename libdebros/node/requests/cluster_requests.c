@@ -17,6 +17,7 @@
 #include "membership/membership.h"
 #include "requests/ask_leader.h"
 #include "requests/peer_requests.h"
+#include "requests/views.h"
 #include "swarm/swarm.h"
 
 /* ---- The list -------------------------------------------------------------------- */
@@ -64,10 +65,16 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
         .role = role_of(status, server),
         .connected = is_self || dbr_swarm_is_connected(core->swarm, &member->peer),
         .http_url = url_of(core, member, &request->arena),
+        .needs_relay = member->marks.reach != DBR_REACH_DIRECT,
+        .route = "",
     };
     struct dbr_peer_info info;
     if (!is_self && out->connected &&
         dbr_swarm_peer_info(core->swarm, &member->peer, &info)) {
+        char route[DBR_ROUTE_TEXT_SIZE];
+        const char *copy =
+            dbr_route_text_copy(&request->arena, dbr_view_route(route, &info));
+        out->route = copy != NULL ? copy : "";
         out->rtt_us = info.exact_rtt_us;
     }
     if (server != NULL && !is_self) {

@@ -1,6 +1,8 @@
 /* The list of peers, for people and programs. */
 #include "requests/views.h"
 
+#include <stdio.h>
+
 #include "cluster/members.h"
 #include "core/frame.h"
 #include "core/parts.h"
@@ -9,10 +11,28 @@
 #include "membership/advertised.h"
 #include "swarm/swarm.h"
 
-static const char *peer_text(struct dbr_arena *arena, const struct dbr_peer_id *peer)
+debros_bytes dbr_view_route(char out[DBR_ROUTE_TEXT_SIZE],
+                            const struct dbr_peer_info *info)
 {
-    char text[DBR_PEER_ID_TEXT_SIZE];
-    return dbr_arena_strdup(arena, dbr_peer_id_text(peer, text));
+    char relay[DBR_PEER_ID_TEXT_SIZE];
+    if (!info->connected) {
+        return dbr_bytes_str("");
+    }
+    if (info->route.kind != DBR_CONN_CIRCUIT) {
+        return dbr_bytes_str(info->route.kind == DBR_CONN_QUIC ? "quic" : "tcp");
+    }
+    snprintf(out, DBR_ROUTE_TEXT_SIZE, "relay %s",
+             dbr_peer_id_text(&info->route.relay, relay));
+    return dbr_bytes_str(out);
+}
+
+static const char *id_with_route(struct dbr_arena *arena,
+                                 const struct dbr_peer_info *info)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    char route[DBR_ROUTE_TEXT_SIZE];
+    return dbr_route_text_attach(arena, dbr_peer_id_text(&info->id, id),
+                                 dbr_view_route(route, info));
 }
 
 static const char **copy_texts(struct dbr_arena *arena, const char *const *from, size_t n)
@@ -64,7 +84,7 @@ static int fill_peer(const struct dbr_core *core, struct dbr_arena *arena,
 {
     out->addrs = addr_texts(arena, addrs, n_addrs);
     out->n_addrs = n_addrs;
-    out->id = peer_text(arena, &info->id);
+    out->id = id_with_route(arena, info);
     out->agent = dbr_arena_strdup(arena, info->agent != NULL ? info->agent : "");
     out->protocols = copy_texts(arena, info->protocols, info->n_protocols);
     out->n_protocols = info->n_protocols;

@@ -4,10 +4,16 @@
 
 #include <stddef.h>
 
+#include "cluster/route_text.h"
 #include "core/request.h"
 #include "multi/multiaddr.h"
 
 struct dbr_core;
+struct dbr_peer_info;
+
+/* The text of debros_peer_route(). It may lie in `out`. */
+debros_bytes dbr_view_route(char out[DBR_ROUTE_TEXT_SIZE],
+                            const struct dbr_peer_info *info);
 
 /* Known nodes, and connected clients. */
 int dbr_view_peers(const struct dbr_core *core, struct dbr_request *request);

@@ -1,6 +1,7 @@
 /* Encodes messages; message.c decodes them. */
 #include "base/proto.h"
 #include "cluster.pb-c.h"
+#include "cluster/route_text.h"
 #include "message.h"
 #include "swarm/swarm.h"
 
@@ -125,6 +126,7 @@ static DbrPb__PeerInfo *peer(struct dbr_arena *arena, const debros_peer *from)
     pb->member = from->member;
     pb->client = from->client;
     pb->since = from->since;
+    pb->route = dbr_proto_text(dbr_route_text_of(from));
     pb->services = dbr_proto_texts(arena, from->services, from->n_services);
     pb->n_services = pb->services != NULL ? from->n_services : 0;
     return pb;

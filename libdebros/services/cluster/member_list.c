@@ -3,6 +3,7 @@
 #include "base/proto.h"
 #include "cluster.pb-c.h"
 #include "http_url.h"
+#include "route_text.h"
 
 #define ARENA_MAX (64u << 20)
 
@@ -22,6 +23,8 @@ static DbrPb__MemberRow *row(struct dbr_arena *arena, const debros_member *from)
     pb->silent_ms = from->silent_ms;
     pb->http_url = dbr_proto_text(from->http_url != NULL ? from->http_url : "");
     pb->rtt_us = from->rtt_us;
+    pb->route = dbr_proto_text(from->route != NULL ? from->route : "");
+    pb->needs_relay = from->needs_relay;
     return pb;
 }
 
@@ -68,8 +71,11 @@ static bool take_row(debros_member *out, struct dbr_arena *arena,
         .http_url = dbr_http_url_fault(url) == NULL
                         ? dbr_arena_strndup(arena, (const char *)url.data, url.len)
                         : "",
-        .rtt_us = pb->rtt_us};
-    return out->id != NULL && out->http_url != NULL && addrs != NULL;
+        .rtt_us = pb->rtt_us,
+        .route = dbr_route_text_copy(arena, dbr_proto_view(pb->route)),
+        .needs_relay = pb->needs_relay};
+    return out->id != NULL && out->route != NULL && out->http_url != NULL &&
+           addrs != NULL;
 }
 
 int dbr_member_list_decode(debros_member **out, size_t *n, struct dbr_arena *arena,

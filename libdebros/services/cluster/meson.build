@@ -10,6 +10,7 @@ cluster_sources = files(
   'members.c',
   'message.c',
   'revocation.c',
+  'route_text.c',
   'server_id.c',
   'tenancy.c',
   'voters.c',

@@ -3,6 +3,7 @@
 
 #include "base/proto.h"
 #include "cluster.pb-c.h"
+#include "cluster/route_text.h"
 
 #define CLUSTER_ID_SIZE 16
 #define KEY_SIZE        32
@@ -257,7 +258,9 @@ static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,
 
 static int take_peer(debros_peer *out, struct dbr_arena *arena, const DbrPb__PeerInfo *pb)
 {
-    out->id = text(arena, pb->id);
+    const char *id = text(arena, pb->id);
+    out->id =
+        id != NULL ? dbr_route_text_attach(arena, id, dbr_proto_view(pb->route)) : NULL;
     out->addrs = texts(arena, pb->addrs, pb->n_addrs);
     out->n_addrs = pb->n_addrs;
     out->agent = text(arena, pb->agent);
