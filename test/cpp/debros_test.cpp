@@ -326,6 +326,7 @@ static void the_network_is_told_as_values(void **)
     debros::Peer got = node.peers("database").get().at(0);
     assert_string_equal(fake.calls.back().c_str(), "peers - database");
     assert_true(got.client);
+    assert_string_equal(got.route.c_str(), "quic");
     assert_int_equal(got.since.time_since_epoch().count(), 1500);
     assert_string_equal(got.services.at(1).c_str(), "dht");
     assert_string_equal(node.find_peer("p").get().id.c_str(), "p");

@@ -357,6 +357,11 @@ NET(debros_invite, "invite")
 NET(debros_find_peer, "find_peer")
 NET(debros_disconnect, "disconnect")
 
+const char *debros_peer_route(const debros_peer *)
+{
+    return "quic";
+}
+
 #define DHT(verb)                                                                        \
     int debros_dht_##verb(debros_node *node, debros_dht *req, debros_dht_cb cb)          \
     {                                                                                    \

@@ -17,6 +17,8 @@ struct Member {
         silent; // time since the leader last heard it; none: never
     std::string http_url{};           // "": it has none
     std::chrono::microseconds rtt{0}; // of the leader's last ping; 0: unknown
+    std::string route{};              // from the leader to it: see Peer
+    bool needs_relay = false;         // for some other member
 };
 
 namespace detail
@@ -39,6 +41,8 @@ inline Member from_c(const debros_member &m)
     }
     out.http_url = text(m.http_url); // NULL from a library before 0.8
     out.rtt = std::chrono::microseconds(m.rtt_us);
+    out.route = text(m.route);
+    out.needs_relay = m.needs_relay;
     return out;
 }
 

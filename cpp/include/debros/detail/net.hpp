@@ -85,6 +85,7 @@ struct Peer {
     bool client = false; // a client that the cluster lists
     UnixTime since{}; // start of the connection; 0: not connected
     std::vector<std::string> services; // "database", "dht"
+    std::string route{}; // "tcp", "quic", or "relay " and a peer id; "": unknown
 };
 
 namespace detail
@@ -137,6 +138,7 @@ inline Peer from_c(const debros_peer &peer)
     out.client = peer.client;
     out.since = UnixTime(std::chrono::milliseconds(peer.since));
     out.services = strings(peer.services, peer.n_services);
+    out.route = text(debros_peer_route(&peer));
     return out;
 }
 
