@@ -336,6 +336,12 @@ const struct dbr_datagrams *dbr_swarm_take_datagrams(struct dbr_swarm *swarm,
     return taken;
 }
 
+bool dbr_swarm_must_poll(const struct dbr_swarm *swarm)
+{
+    return swarm->quic_conns != NULL && (!dbr_list_is_empty(&swarm->ready) ||
+                                         !dbr_list_is_empty(&swarm->pending_events));
+}
+
 /* ---- Time -------------------------------------------------------------------------- */
 
 dbr_time dbr_quic_conn_deadline(const struct dbr_conn *conn)
@@ -378,13 +384,10 @@ bool dbr_quic_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)
 /* Returns when it must be called again; NEVER: the connection is closed. */
 static dbr_time leave(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
-    struct dbr_session_event event;
     dbr_conn_end(swarm, conn, DBR_CONN_POLITELY, DEBROS_ECANCELED, "the node stops");
     if (conn->session == NULL || conn->quic->lost != NULL ||
         swarm->now >= conn->drain_at) {
         return DBR_TIME_NEVER;
-    }
-    while (is_running(conn) && dbr_session_poll(conn->session, &event)) {
     }
     (void)dbr_quic_conn_expire(swarm, conn);
     give_turn(swarm, conn->quic);

@@ -4,6 +4,7 @@
 
 #include "base/logger.h"
 #include "internal.h"
+#include "udp.h"
 
 void dbr_swarm_limits_default(struct dbr_swarm_limits *limits)
 {
@@ -379,9 +380,7 @@ dbr_time dbr_swarm_deadline(const struct dbr_swarm *swarm)
         dbr_time_min(dbr_dialer_deadline(swarm), dbr_identify_server_deadline(swarm));
     deadline = dbr_time_min(deadline, dbr_peer_store_deadline(&swarm->peer_store));
     deadline = dbr_time_min(deadline, dbr_relay_search_deadline(swarm));
-    /* dbr_swarm_take_datagrams() comes after the last poll, and can leave work. */
-    if (swarm->quic_conns != NULL && (!dbr_list_is_empty(&swarm->ready) ||
-                                      !dbr_list_is_empty(&swarm->pending_events))) {
+    if (dbr_swarm_must_poll(swarm)) {
         return swarm->now;
     }
     struct dbr_conn *conn;

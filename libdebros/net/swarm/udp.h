@@ -24,6 +24,9 @@ void dbr_swarm_unreachable(struct dbr_swarm *swarm, const struct dbr_datagrams *
  * dbr_swarm_poll() has returned false, so that a packet carries as much as possible. */
 const struct dbr_datagrams *dbr_swarm_take_datagrams(struct dbr_swarm *swarm,
                                                      dbr_time now);
+/* Whether dbr_swarm_take_datagrams() has left work for dbr_swarm_poll(). Then the
+ * deadline is now. */
+bool dbr_swarm_must_poll(const struct dbr_swarm *swarm);
 /* For the end of a node, because no kernel tells the peers of QUIC about it. Ends all
  * these connections. Take the datagrams, and call it again after each input and at the
  * time that it returns. NEVER: all are closed. Events need not be polled any more. */

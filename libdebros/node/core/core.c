@@ -308,7 +308,12 @@ bool dbr_core_poll(struct dbr_core *core, struct dbr_effect *effect, dbr_time no
     if (dbr_ring_pop(&core->effects, effect)) {
         return true;
     }
-    dbr_core_pump(core, now);
-    return dbr_ring_pop(&core->effects, effect) ||
-           dbr_mdns_link_poll(core, effect, now) || poll_datagrams(core, effect, now);
+    do {
+        dbr_core_pump(core, now);
+        if (dbr_ring_pop(&core->effects, effect) ||
+            dbr_mdns_link_poll(core, effect, now) || poll_datagrams(core, effect, now)) {
+            return true;
+        }
+    } while (dbr_swarm_must_poll(core->swarm));
+    return false;
 }
