@@ -1,5 +1,6 @@
 /* Nodes in processes of their own on loopback, and a light client of them: what an
- * application sees. With the limits of that: a flush, a round trip. */
+ * application sees. With the limits of that: a flush, a round trip. With
+ * TRANSPORT=quic in the environment, the nodes have only QUIC addresses. */
 #ifndef DBR_BENCH_CLUSTER_H
 #define DBR_BENCH_CLUSTER_H
 
@@ -105,6 +106,10 @@ static inline void node_main(int number, const char *invite, int out)
     sigemptyset(&term);
     sigaddset(&term, SIGTERM);
     pthread_sigmask(SIG_BLOCK, &term, NULL);
+    const char *transport = getenv("TRANSPORT");
+    if (transport != NULL && strcmp(transport, "quic") == 0) {
+        snprintf(place, sizeof(place), "/ip4/127.0.0.1/udp/0/quic-v1");
+    }
     if (!is_new) {
         snprintf(place, sizeof(place), "%s", nodes[number].addr);
         *strstr(place, "/p2p/") = '\0';

@@ -27,6 +27,11 @@ benchmark('roles', executable('roles_bench', 'roles_bench.c', dependencies: dep_
 failover_bench = executable('failover_bench', 'failover_bench.c', dependencies: dep_inside)
 benchmark('failover-kill', failover_bench, timeout: 300)
 benchmark('failover-stop', failover_bench, args: ['--stop', '--flight', '64'], timeout: 300)
+if with_quic
+  benchmark('quic', executable('quic_bench', 'quic_bench.c', dependencies: dep_inside), timeout: 120)
+  benchmark('client-3-quic', client_bench, args: ['--nodes', '3'], env: 'TRANSPORT=quic', timeout: 120)
+  benchmark('failover-kill-quic', failover_bench, env: 'TRANSPORT=quic', timeout: 300)
+endif
 benchmark('pubsub', executable('pubsub_bench', 'pubsub_bench.c', dependencies: dep_inside), timeout: 120)
 benchmark('topics', executable('topics_bench', 'topics_bench.c', dependencies: dep_inside,
   c_args: '-D_DEFAULT_SOURCE'), timeout: 120)
