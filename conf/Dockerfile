@@ -18,6 +18,7 @@ RUN apt-get update \
 USER 10001:10001
 ENV DEBROS_NODE=/var/lib/debros DEBROS_NODE_DATA_DIR=/var/lib/debros DEBROS_CONFIG=/etc/debros/node.yaml
 VOLUME /var/lib/debros
-EXPOSE 4001
+# UDP is for QUIC, if the configuration asks for it.
+EXPOSE 4001 4001/udp
 ENTRYPOINT ["debros"]
 CMD ["node"]
