@@ -61,6 +61,11 @@ fuzz_targets = [
   'yamux_frame',
   'yamux_session',
 ]
+if with_quic
+  fuzz_targets += [
+  'datagram',
+  ]
+endif
 corpus = meson.current_source_dir() / 'corpus'
 fuzz_parts = {'dependencies': [dep_inside, dep_test, dep_sqlite, dep_threads]}
 fuzz_sources = []

@@ -35,6 +35,10 @@ foreach name : ['history', 'partition', 'kill', 'power_loss', 'disk_full', 'mdns
   test('process_' + name, python, args: files(name + '_test.py'), depends: process_depends,
     env: process_env, suite: 'process', timeout: 600)
 endforeach
+if with_quic
+  test('process_quic', python, args: files('quic_test.py'), depends: debros,
+    env: process_env, suite: 'process', timeout: 600)
+endif
 test('process_client', python, args: files('client_test.py'), depends: [debros, load],
   env: process_env, suite: 'process', timeout: 600)
 test('process_network', python, args: files('network_test.py'), depends: [debros, dht],

@@ -35,6 +35,15 @@ endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])
+if with_quic
+  # All addresses are those of QUIC, and datagrams are lost, repeated and reordered.
+  test('sim-quic', sim_test, suite: 'sim', timeout: 300, args: ['--quic', '--nodes', '3', '--count', '3'])
+  test('sim-quic-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--quic', '--nodes', '3', '--ms', '5000'])
+  test('sim-quic-many', sim_test, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--quic', '--nodes', '5', '--count', '100'])
+  test('sim-quic-poor', sim_test, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
+    args: ['--quic', '--nodes', '3', '--count', '50', '--poor'])
+endif
 # The same among fifty, of which a tenth is replaced each minute, and among twenty who stay.
 churn_sim = executable('churn_sim', 'churn_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-churn', churn_sim, suite: ['sim', 'soak'], timeout: 120)

@@ -1,0 +1,230 @@
+/* QUIC in the swarm: its entrance, its dials, and how it learns of the end of a peer. */
+#include "test.h"
+
+#include "swarm/quic_conn.h"
+#include "udp_net.h"
+
+static struct udp_net *net;
+
+static int begin(void **state)
+{
+    (void)state;
+    net = udp_net_create();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    udp_net_destroy(net);
+    return 0;
+}
+
+static struct dbr_multiaddr addr_of(const char *text)
+{
+    struct dbr_multiaddr addr;
+    assert_int_equal(dbr_multiaddr_parse_given(&addr, text, NULL), 0);
+    return addr;
+}
+
+static bool is_connected(void)
+{
+    return dbr_swarm_is_connected(net->a.swarm, &net->b.id);
+}
+
+static struct dbr_swarm_stats stats_of_b(void)
+{
+    struct dbr_swarm_stats stats;
+    dbr_swarm_get_stats(net->b.swarm, &stats);
+    return stats;
+}
+
+static void connect_to_member(void)
+{
+    struct dbr_route route;
+    dbr_swarm_set_class(net->a.swarm, &net->b.id, DBR_PEER_MEMBER, net->now);
+    dbr_swarm_connect(net->a.swarm, &net->b.addr, 1, net->now);
+    udp_sleep(net, 100);
+    assert_true(dbr_swarm_route(net->a.swarm, &net->b.id, &route));
+    assert_int_equal(route.kind, DBR_CONN_QUIC);
+    assert_true(dbr_swarm_is_connected(net->b.swarm, &net->a.id));
+}
+
+/* The first datagram of a dial that goes no further. */
+static struct udp_packet first_datagram(void)
+{
+    struct udp_packet packet;
+    dbr_swarm_connect(net->a.swarm, &net->b.addr, 1, net->now);
+    udp_drain(net, &net->a);
+    packet = net->a.last;
+    dbr_swarm_disconnect(net->a.swarm, &net->b.id, net->now);
+    udp_drain(net, &net->a);
+    net->n_packets = 0;
+    return packet;
+}
+
+static void false_senders_get_no_state_and_lock_nobody_out(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 40; i++) { /* each has the address of `a` */
+        struct udp_packet packet = first_datagram();
+        size_t answered = 0;
+        udp_deliver(net, &packet);
+        for (size_t k = 0; k < net->n_packets; k++) {
+            answered += net->packets[k].len;
+        }
+        assert_in_range(answered, 1, (i < DBR_QUIC_UNPROVEN_MAX ? 3 : 1) * packet.len);
+    }
+    assert_int_equal(stats_of_b().accepted, DBR_QUIC_UNPROVEN_MAX);
+    net->n_packets = 0;
+    connect_to_member();
+}
+
+static void the_gate_refuses_a_proven_address_at_once(void **state)
+{
+    (void)state;
+    net->limits.accept_burst = 1;
+    udp_boot(net, &net->b);
+    connect_to_member();
+    dbr_swarm_disconnect(net->a.swarm, &net->b.id, net->now);
+    udp_sleep(net, 100);
+    assert_false(dbr_swarm_is_connected(net->b.swarm, &net->a.id));
+    dbr_swarm_connect(net->a.swarm, &net->b.addr, 2, net->now);
+    udp_sleep(net, 100);
+    assert_int_equal(net->a.done.token, 2);
+    assert_int_equal(net->a.done.status, DEBROS_EUNREACHABLE);
+    assert_int_equal(stats_of_b().too_often, 1);
+    assert_int_equal(stats_of_b().accepted, 1);
+}
+
+static void a_closed_port_ends_a_dial_at_once(void **state)
+{
+    (void)state;
+    udp_kill(&net->b);
+    dbr_swarm_connect(net->a.swarm, &net->b.addr, 1, net->now);
+    udp_sleep(net, 1);
+    assert_int_equal(net->a.done.status, DEBROS_EUNREACHABLE);
+    assert_int_equal(net->a.done.reason, DEBROS_REASON_CONNECTION_REFUSED);
+}
+
+static void a_dial_tries_each_address_of_a_name(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr name = addr_of("/dns4/two.test/udp/4001/quic");
+    for (size_t round = 1; round <= 2; round++) {
+        net->drops_icmp = round == 2;
+        dbr_swarm_connect(net->a.swarm, &name, round, net->now);
+        udp_sleep(net, net->drops_icmp ? DBR_QUIC_TRY_MS + 100 : 100);
+        assert_true(is_connected());
+        assert_int_equal(net->a.n_quic_dials, 2 * round);
+        dbr_swarm_disconnect(net->a.swarm, &net->b.id, net->now);
+        udp_sleep(net, 100);
+    }
+}
+
+static void a_knock_finds_a_killed_peer(void **state)
+{
+    (void)state;
+    connect_to_member();
+    udp_kill(&net->b);
+    udp_sleep(net, DBR_QUIC_KNOCK_MS);
+    assert_false(is_connected());
+}
+
+static void a_knock_finds_a_peer_that_has_started_again(void **state)
+{
+    (void)state;
+    connect_to_member();
+    udp_sleep(net, 5000);
+    udp_boot(net, &net->b);
+    udp_sleep(net, DBR_QUIC_KNOCK_MAX_MS);
+    assert_false(is_connected());
+}
+
+static void a_living_peer_answers_no_knock(void **state)
+{
+    (void)state;
+    connect_to_member();
+    udp_sleep(net, 3000);
+    net->a.n_sent = net->b.n_sent = 0;
+    udp_sleep(net, 5 * DBR_QUIC_KNOCK_MAX_MS);
+    assert_int_equal(net->a.n_sent, 5);
+    assert_int_equal(net->b.n_sent, 0);
+    assert_true(is_connected());
+}
+
+static void icmp_must_quote_what_was_sent(void **state)
+{
+    (void)state;
+    connect_to_member();
+    struct udp_packet guessed = net->a.last;
+    guessed.bytes[12] ^= 1;
+    udp_bounce(net, &guessed);
+    udp_drain(net, &net->a);
+    assert_true(is_connected());
+    guessed.bytes[12] ^= 1;
+    udp_bounce(net, &guessed);
+    udp_drain(net, &net->a);
+    assert_false(is_connected());
+}
+
+static void a_node_that_leaves_tells_its_peers(void **state)
+{
+    (void)state;
+    connect_to_member();
+    assert_int_not_equal(dbr_swarm_leave(net->b.swarm, net->now), DBR_TIME_NEVER);
+    udp_sleep(net, 50);
+    assert_int_equal(dbr_swarm_leave(net->b.swarm, net->now), DBR_TIME_NEVER);
+    assert_false(is_connected());
+}
+
+static void tcp_comes_first_and_quic_follows(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr addrs[] = {net->b.addr, addr_of("/ip4/10.0.0.2/tcp/4001")};
+    dbr_swarm_give_addrs(net->a.swarm, &net->b.id, addrs, 2, net->now);
+    dbr_swarm_keep(net->a.swarm, &net->b.id, true, net->now);
+    udp_sleep(net, DBR_QUIC_TRY_MS - 100);
+    assert_int_equal(net->a.n_tcp_dials, 1);
+    assert_int_equal(net->a.n_quic_dials, 0);
+    udp_sleep(net, 200);
+    assert_true(is_connected());
+    assert_int_equal(dbr_swarm_dial_addrs(net->a.swarm, &net->b.id, addrs, 2), 2);
+    assert_false(dbr_multiaddr_is_quic(&addrs[0]));
+
+    dbr_swarm_listening(net->b.swarm, &addrs[0]);
+    assert_int_equal(dbr_swarm_own_addrs(net->b.swarm, addrs, 2), 2);
+    assert_true(!dbr_multiaddr_is_quic(&addrs[0]) && dbr_multiaddr_is_quic(&addrs[1]));
+}
+
+static void a_node_without_quic_dials_only_given_addresses(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr addr;
+    dbr_swarm_hint(net->a.swarm, &net->b.id, &net->b.addr, 1, net->now);
+    assert_int_equal(dbr_swarm_dial_addrs(net->a.swarm, &net->b.id, &addr, 1), 1);
+    dbr_swarm_not_listening(net->a.swarm, &net->a.addr);
+    assert_int_equal(dbr_swarm_dial_addrs(net->a.swarm, &net->b.id, &addr, 1), 0);
+    dbr_swarm_give_addrs(net->a.swarm, &net->b.id, &net->b.addr, 1, net->now);
+    assert_int_equal(dbr_swarm_dial_addrs(net->a.swarm, &net->b.id, &addr, 1), 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(false_senders_get_no_state_and_lock_nobody_out),
+        TEST(the_gate_refuses_a_proven_address_at_once),
+        TEST(a_closed_port_ends_a_dial_at_once),
+        TEST(a_dial_tries_each_address_of_a_name),
+        TEST(a_knock_finds_a_killed_peer),
+        TEST(a_knock_finds_a_peer_that_has_started_again),
+        TEST(a_living_peer_answers_no_knock),
+        TEST(icmp_must_quote_what_was_sent),
+        TEST(a_node_that_leaves_tells_its_peers),
+        TEST(tcp_comes_first_and_quic_follows),
+        TEST(a_node_without_quic_dials_only_given_addresses),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
