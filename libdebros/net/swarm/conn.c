@@ -286,6 +286,11 @@ static void enter_peer(struct dbr_swarm *swarm, struct dbr_conn *conn,
                        struct dbr_peer *peer)
 {
     bool first = !dbr_peer_is_connected(peer);
+    const struct dbr_conn *last = dbr_conn_of(peer);
+    conn->route.may_be_punched =
+        last != NULL && (dbr_conn_is_circuit(last) || last->route.may_be_punched) &&
+        !dbr_conn_is_circuit(conn) &&
+        (conn->inbound || conn->punch_role != DBR_PUNCH_NONE);
     conn->peer = peer;
     conn->secured_at = swarm->now;
     conn->stranger_at = dbr_time_add(swarm->now, swarm->limits.stranger_ms);

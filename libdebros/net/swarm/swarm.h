@@ -45,6 +45,8 @@ enum dbr_conn_kind { DBR_CONN_TCP, DBR_CONN_QUIC, DBR_CONN_CIRCUIT };
 struct dbr_route {
     enum dbr_conn_kind kind;
     struct dbr_peer_id relay; /* CIRCUIT; else none */
+    bool
+        may_be_punched; /* it has replaced a circuit, and is no plain dial of this node */
 };
 
 /* What the relays have said about a member without a connection. */

@@ -108,6 +108,12 @@ bool dbr_group_has_rows(const struct dbr_group *group)
     return group->applier.applied > 0 || group->had_rows;
 }
 
+bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                          uint32_t feature_level)
+{
+    return dbr_feature_level_peer_knows(group, peer, feature_level);
+}
+
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server)
 {
     const struct dbr_raft_link *link = NULL;

@@ -68,6 +68,10 @@ bool dbr_group_has_rows(const struct dbr_group *group);
 /* This node is in the group, and its databases have rows. False on a client. */
 bool dbr_group_has_replica(const struct dbr_group *group);
 
+/* Whether `peer` is this node or connected, and has told a version with this level. */
+bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                          uint32_t feature_level);
+
 /* When the last message of a server came; 0: none has. */
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server);
 /* The same for any leader. A leader counts the messages of all servers. */

@@ -1,5 +1,7 @@
 #include "membership/reach.h"
 
+#include <string.h>
+
 #include "core/frame.h"
 #include "membership/membership.h"
 #include "swarm/swarm.h"
@@ -14,6 +16,37 @@ struct links {
     bool misses_end;  /* a member that needs a relay is away */
 };
 
+/* Whether `member` tells others the host of `addr`. A name may stand for any host. */
+static bool announces(const struct dbr_member *member, const struct dbr_multiaddr *addr)
+{
+    struct dbr_endpoint seen;
+    struct dbr_endpoint told;
+    if (member == NULL || !dbr_multiaddr_endpoint(addr, &seen)) {
+        return false;
+    }
+    for (size_t i = 0; i < member->n_addrs; i++) {
+        if (!dbr_multiaddr_endpoint(&member->addrs[i], &told) ||
+            (told.is_ip6 == seen.is_ip6 &&
+             memcmp(told.ip, seen.ip, seen.is_ip6 ? 16 : 4) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Two homes need a relay to meet again, also if they have punched a hole. Public members
+ * punch too when a cut ends, but the next time a plain dial finds one of them. */
+static bool needs_relay(const struct dbr_core *core, const struct dbr_member *member,
+                        const struct dbr_peer_info *info)
+{
+    if (!info->route.may_be_punched) {
+        return info->route.kind == DBR_CONN_CIRCUIT;
+    }
+    return !announces(member, &info->remote) &&
+           !announces(dbr_members_find(&core->membership->members, &core->self),
+                      &info->observed);
+}
+
 static void add_link(struct links *links, const struct dbr_core *core,
                      const struct dbr_member *member)
 {
@@ -23,7 +56,7 @@ static void add_link(struct links *links, const struct dbr_core *core,
     }
     if (!info.connected) {
         links->misses_end |= info.kept && member->marks.reach != DBR_REACH_DIRECT;
-    } else if (info.route.kind == DBR_CONN_CIRCUIT) {
+    } else if (needs_relay(core, member, &info)) {
         links->has_relayed = true;
     } else {
         links->is_dialed |= info.inbound;

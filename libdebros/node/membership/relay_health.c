@@ -3,7 +3,6 @@
 #include "cluster/server_id.h"
 #include "command/types.h"
 #include "core/frame.h"
-#include "group/feature_level.h"
 #include "group/status.h"
 #include "membership/group_view.h"
 #include "membership/membership.h"
@@ -24,7 +23,7 @@ static bool votes(const struct dbr_core *core, const struct dbr_consensus_status
 static bool helps(const struct dbr_core *core, const struct dbr_consensus_status *status,
                   const struct dbr_peer_id *peer)
 {
-    return dbr_feature_level_peer_knows(core->group, peer, RELAYS_FROM) ||
+    return dbr_group_peer_knows(core->group, peer, RELAYS_FROM) ||
            (dbr_swarm_is_connected(core->swarm, peer) && votes(core, status, peer));
 }
 

@@ -92,7 +92,7 @@ static void add_others(const struct dbr_core *core, struct dbr_invite *invite,
     }
 }
 
-/* The addresses of this node, then those of other members; hidden ones if room is left. */
+/* The addresses of this node, then those of other members; hidden ones last. */
 static void fill_invite(const struct dbr_core *core, const struct dbr_operation *op,
                         struct dbr_invite *invite)
 {
