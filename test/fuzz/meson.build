@@ -41,6 +41,7 @@ fuzz_targets = [
   'reader',
   'record',
   'regexp',
+  'relay',
   'rewrite',
   'seal',
   'secret',

@@ -44,6 +44,14 @@ if with_quic
   test('sim-quic-poor', sim_test, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
     args: ['--quic', '--nodes', '3', '--count', '50', '--poor'])
 endif
+# Members behind routers. `homes_sim SEED` replays one run.
+homes_sim = executable('homes_sim', 'homes_sim.c', 'questions.c', dependencies: dep_sim)
+test('sim-homes', homes_sim, suite: 'sim', timeout: 120)
+test('sim-homes-faults', sim_test, suite: 'sim', timeout: 120,
+  args: ['--nodes', '3', '--public', '1', '--first', '2', '--count', few])
+test('sim-homes-topics', topics_sim, suite: ['sim', 'large'], timeout: 120,
+  args: ['--nodes', '4', '--public', '2', '--ms', '8000'])
+test('sim-homes-many', homes_sim, suite: ['sim', 'soak'], timeout: 900, args: ['1', '100', '10'])
 # The same among fifty, of which a tenth is replaced each minute, and among twenty who stay.
 churn_sim = executable('churn_sim', 'churn_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-churn', churn_sim, suite: ['sim', 'soak'], timeout: 120)

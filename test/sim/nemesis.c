@@ -229,6 +229,12 @@ static void cut(struct sim_world *w, size_t number)
 {
     struct sim_link *link = w->links;
     (void)number;
+    int home = w->config.n_public > 0 && pick(w, 2) == 0 ? pick_node(w) : 0;
+    if (w->nodes[home].is_at_home) {
+        tell(w, "the router of node %d forgets its mappings", home);
+        sim_forget_mappings(w, home);
+        return;
+    }
     for (uint64_t n = pick(w, 8); link != NULL && n > 0; n--) {
         link = link->next;
     }

@@ -179,6 +179,13 @@ void sim_cut(struct sim_world *w, struct sim_link *link)
     }
 }
 
+void sim_forget_mappings(struct sim_world *w, int node)
+{
+    for (struct sim_link *link = w->links; link != NULL; link = link->next) {
+        link->is_forgotten = link->is_forgotten || link->node[0] == node;
+    }
+}
+
 void sim_node_links_die(struct sim_world *w, int node)
 {
     for (struct sim_link *link = w->links; link != NULL; link = link->next) {
@@ -197,7 +204,11 @@ static void accept_dial(struct sim_world *w, struct sim_link *link)
     bool is_silent = is_parted(w, link, 0) || is_parted(w, link, 1);
     bool can = link->node[0] != link->node[1] && node->phase == SIM_MEMBER && !is_silent;
     dbr_time answer_at = arrival(w, link, 0) + (is_silent ? 1000 : 0);
-    if (can) {
+    if (node->is_at_home && link->node[0] != link->node[1] &&
+        (w->config.seed + (uint64_t)link->node[1]) % 3 != 0) {
+        return; /* most routers drop the dial; the others refuse it */
+    }
+    if (can && !node->is_at_home) {
         struct dbr_multiaddr from = w->nodes[link->node[0]].addr;
         dbr_multiaddr_cut_peer(&from);
         link->conn[1] = node->next_conn;
@@ -317,6 +328,10 @@ void sim_net_event(struct sim_world *w, struct sim_event *event)
                      ? is_parted(w, link, event->side)
                      : event->type == SIM_HANGUP && (link->queue[event->side] != NULL ||
                                                      is_parted(w, link, event->side));
+    if (link->is_forgotten && (event->type == SIM_BYTES || event->type == SIM_HANGUP)) {
+        link->n_events--;
+        return;
+    }
     if (waits && link->open[event->side]) {
         event->at = w->now + 10; /* in a partition; the end waits for the bytes, too */
         sim_push(w, *event);

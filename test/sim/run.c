@@ -46,6 +46,7 @@ static void init_node(struct sim_world *w, int i)
     node->bulk_tail = &node->bulk_head;
     node->bulk_tail = &node->bulk_head;
     node->next_conn = 1;
+    node->is_at_home = w->config.n_public > 0 && i >= w->config.n_public;
     dbr_keypair_generate(&node->key, &node->rng);
     if (i == w->n_nodes - 1) {
         node->key = w->operator_key;

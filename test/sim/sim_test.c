@@ -3,6 +3,7 @@
  *   sim_test --nodes N --first SEED --count COUNT [--fault-ms MS] [--twice]
  *   sim_test --nodes N --seed SEED [--verbose] [--only 3,7]    replays one
  *       --nemesis NAME  --work NAME     one kind of faults, one kind of load
+ *       --public N                      only the first N members can be dialed
  *       --poor                          and now and then no memory
  *       --quic                          all addresses are those of QUIC
  *   sim_test --matrix --first SEED --count COUNT    every kind of faults with every load
@@ -54,6 +55,10 @@ static void set_replay(const struct sim_config *c)
              : strchr(c->failpoint, ',') == NULL ? " --points "
                                                  : " --together --points ",
              c->failpoint != NULL ? c->failpoint : "", (unsigned long long)c->seed);
+    if (c->n_public > 0) {
+        size_t len = strlen(replay);
+        snprintf(replay + len, sizeof(replay) - len, " --public %d", c->n_public);
+    }
 }
 
 #ifndef __SANITIZE_ADDRESS__ /* which says where by itself */
@@ -370,6 +375,8 @@ static bool parse_value(struct options *o, const char *flag, const char *value)
     } else if (strcmp(flag, "--voters") == 0) {
         o->config.voters = (int)number;
         return number == 3 || number == 5 || number == 7;
+    } else if (strcmp(flag, "--public") == 0) {
+        o->config.n_public = (int)number;
     } else if (strcmp(flag, "--first") == 0) {
         o->first = number;
     } else if (strcmp(flag, "--count") == 0) {

@@ -2,7 +2,8 @@
  * client. Whoever listens gets each author's messages in their order and none twice, and
  * is told of each one that is missing: at the end no count is open.
  *
- *   topics_sim [--nodes N] [--first SEED] [--count N] [--ms TIME] [--verbose] */
+ *   topics_sim [--nodes N] [--first SEED] [--count N] [--ms TIME] [--verbose]
+ *       --public N    only the first N members can be dialed */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -44,6 +45,7 @@ static struct dbr_rng rng;
 static struct author authors[AUTHORS_MAX];
 static int author_of[SIM_NODES_MAX]; /* its life now */
 static int n_authors;
+static int n_public;
 static struct listener listeners[LISTENERS_MAX];
 static int n_listeners;
 static struct dbr_list asked; /* requests that are not answered yet */
@@ -187,7 +189,9 @@ static void torment(void)
         set_blocked(a, b, a != b);
         break;
     case 2:
-        if (is_up(a) && a != b) {
+        if (w.nodes[a].is_at_home && b % 2 == 0) {
+            sim_forget_mappings(&w, a);
+        } else if (is_up(a) && a != b) {
             dbr_swarm_disconnect(w.nodes[a].core->swarm, &w.nodes[b].id, w.now);
             sim_drain(&w, a);
         }
@@ -258,7 +262,7 @@ static void check(void)
 static bool run(uint64_t seed, int n_nodes, uint32_t ms, bool verbose, bool quic)
 {
     uint64_t incarnations[SIM_NODES_MAX];
-    const struct sim_config config = {
+    struct sim_config config = {
         .seed = seed, .n_nodes = n_nodes, .verbose = verbose, .quic = quic};
     memset(incarnations, 0xff, sizeof(incarnations));
     memset(authors, 0, sizeof(authors));
@@ -266,6 +270,7 @@ static bool run(uint64_t seed, int n_nodes, uint32_t ms, bool verbose, bool quic
     result = (struct sim_result){0};
     dbr_rng_seed(&rng, seed);
     dbr_list_init(&asked);
+    config.n_public = n_public;
     sim_init(&w, &config, &result);
     sim_bring_up(&w);
     w.event = on_event;
@@ -321,6 +326,8 @@ int main(int argc, char **argv)
             count = strtoull(value, NULL, 10);
         } else if (strcmp(argv[i], "--nodes") == 0) {
             nodes = atoi(value);
+        } else if (strcmp(argv[i], "--public") == 0) {
+            n_public = atoi(value);
         } else if (strcmp(argv[i], "--ms") == 0) {
             ms = (uint32_t)atoi(value);
         } else {

@@ -8,7 +8,7 @@
  *   wakeups.c   no part of a node was forgotten in a turn
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
- *   net.c       links: delay, cuts, stalls, partitions
+ *   net.c       links: delay, cuts, stalls, partitions, routers
  *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers
  *   workload.c  what the requests write, and the model of it
@@ -27,7 +27,7 @@
 #include "runtime/storage.h"
 #include "timeline.h"
 
-#define SIM_NODES_MAX  64
+#define SIM_NODES_MAX  104
 #define SIM_TERMS_MAX  100000
 #define SIM_WALL_MS    1790000000000
 #define SIM_TRACE_KEPT 200 /* lines that a failure tells */
@@ -79,6 +79,7 @@ struct sim_config {
     int n_late;    /* so many of the last members join while the nemesis works */
     bool is_old;   /* begins as a cluster of 0.4, whose log has statements */
     bool bare;     /* libraft without the repairs */
+    int n_public;  /* the other members are behind routers; 0: nobody is */
     uint32_t mesh; /* dbr_discovery_limits.mesh; 0: default */
     uint64_t max_database_size; /* 0: none */
     uint64_t max_retained_log;  /* 0: by the seed */
@@ -167,6 +168,7 @@ struct sim_link {
     struct sim_chunk *queue[2]; /* towards that side, oldest first */
     dbr_time last[2];           /* arrival of the newest of them */
     uint32_t delay_ms;
+    bool is_forgotten; /* by a router: nothing passes, not even the end */
     int n_events; /* in flight, they hold the link's memory */
 };
 
@@ -250,6 +252,7 @@ struct sim_node {
     uint64_t incarnation;
     uint64_t next_conn;
     bool has_cluster;
+    bool is_at_home; /* behind a router: nobody can dial it */
     bool is_apart; /* in a cluster of its own, by a test */
     bool is_stopping;
     bool stopped_as_leader;
@@ -410,6 +413,8 @@ void sim_write(struct sim_world *w, int node, uint64_t conn);
 void sim_close(struct sim_world *w, int node, uint64_t conn);
 void sim_net_event(struct sim_world *w, struct sim_event *event);
 void sim_cut(struct sim_world *w, struct sim_link *link);
+/* The router of `node` forgets all its connections, and tells nobody. */
+void sim_forget_mappings(struct sim_world *w, int node);
 void sim_node_links_die(struct sim_world *w, int node);
 void sim_links_finish(struct sim_world *w);
 

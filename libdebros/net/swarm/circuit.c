@@ -83,6 +83,15 @@ bool dbr_circuit_accept(struct dbr_swarm *swarm, struct dbr_stream *stop,
     return dbr_relay_stream_answer(swarm, stop, DBR_RELAY_OK);
 }
 
+/* A second circuit means that one of the ends has given up a quiet first one. */
+static bool is_lost(const struct dbr_swarm *swarm, const struct dbr_conn *older,
+                    const struct dbr_conn *newer)
+{
+    bool is_quiet = swarm->now - older->received_at >= DBR_CIRCUIT_SILENT_MS;
+    return dbr_conn_is_circuit(older) &&
+           (dbr_circuit_is_silent(older) || (is_quiet && dbr_conn_is_circuit(newer)));
+}
+
 /* The peer asks for a circuit when it has lost its connections. This node may not have
  * noticed that, and would prefer a dead direct connection. */
 void dbr_circuit_check_older(struct dbr_swarm *swarm, struct dbr_conn *conn)
@@ -94,8 +103,9 @@ void dbr_circuit_check_older(struct dbr_swarm *swarm, struct dbr_conn *conn)
         if (older == conn || !(dbr_conn_is_circuit(conn) || dbr_conn_is_circuit(older))) {
             continue;
         }
-        bool is_lost = dbr_conn_is_circuit(older) && dbr_circuit_is_silent(older);
-        older->answer_by = is_lost ? swarm->now : dbr_time_min(older->answer_by, until);
+        older->answer_by = is_lost(swarm, older, conn)
+                               ? swarm->now
+                               : dbr_time_min(older->answer_by, until);
         (void)dbr_ping_await(swarm, older, older->pinger.n_started + 1);
         dbr_conn_touch(swarm, older);
         conn->retire_at = dbr_time_add(until, DBR_CONN_RETIRE_MS);

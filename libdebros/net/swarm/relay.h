@@ -18,6 +18,11 @@
 struct dbr_stream;
 struct dbr_swarm;
 
+/* The defaults of limits.circuits and relay_memory. One relay must be enough for all
+ * pairs of the 64 hubs of pub/sub, which are 2,016, and for the other members. */
+#define DBR_RELAY_CIRCUITS 4096u
+#define DBR_RELAY_MEMORY   (64u << 20)
+
 struct dbr_relay {
     struct dbr_list circuits; /* their HOP streams; `other` is the STOP stream */
     size_t held;              /* at least the bytes that wait in all of them */

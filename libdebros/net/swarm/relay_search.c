@@ -129,16 +129,23 @@ static void stop(struct dbr_swarm *swarm, struct dbr_relay_search *search)
     search->no_route = DBR_NO_ROUTE_UNKNOWN;
 }
 
+/* All members were asked. */
+static void end_cycle(struct dbr_relay_search *search)
+{
+    search->no_route = search->is_refused ? DBR_NO_ROUTE_REFUSED : DBR_NO_ROUTE_UNKNOWN;
+    search->is_refused = false;
+}
+
 static void end_round(struct dbr_swarm *swarm, struct dbr_relay_search *search)
 {
-    if (search->is_refused) {
+    if (search->last_rank == 0) {
+        end_cycle(search);
+    } else if (search->is_refused) {
         search->no_route = DBR_NO_ROUTE_REFUSED;
-    } else if (search->n_asked == 0 && has_only_old_members(swarm)) {
-        search->no_route = DBR_NO_ROUTE_NO_RELAY;
-    } else if (search->last_rank == 0) {
-        search->no_route = DBR_NO_ROUTE_UNKNOWN;
     }
-    search->is_refused = search->is_refused && search->last_rank != 0;
+    if (search->n_asked == 0 && has_only_old_members(swarm)) {
+        search->no_route = DBR_NO_ROUTE_NO_RELAY;
+    }
     search->n_asked = 0;
     fail_requests(swarm, search);
     dbr_redial_back_off(&search->pause, swarm->limits.redial_min_ms,
@@ -152,7 +159,7 @@ static void ask_next(struct dbr_swarm *swarm, struct dbr_peer *peer)
         bool may_wrap = search->n_asked == 0 && search->last_rank != 0;
         struct dbr_conn *carrier = next_relay(swarm, peer);
         if (carrier == NULL && may_wrap) {
-            search->is_refused = false;
+            end_cycle(search);
             continue;
         }
         if (carrier == NULL) {

@@ -35,8 +35,8 @@ void dbr_swarm_limits_default(struct dbr_swarm_limits *limits)
         .unread = 4u << 20,
         .peer_memory = 16u << 20,
         .memory = 256u << 20,
-        .circuits = 4096,
-        .relay_memory = 64u << 20,
+        .circuits = DBR_RELAY_CIRCUITS,
+        .relay_memory = DBR_RELAY_MEMORY,
     };
     dbr_stack_limits_default(&limits->stack);
 }

@@ -315,10 +315,25 @@ static bool is_needed(const struct view *v, const struct dbr_peer_id *peer)
                         : dbr_group_knows_voter(v->core, peer);
 }
 
+static const char *no_route_words(enum dbr_no_route no_route)
+{
+    switch (no_route) {
+    case DBR_NO_ROUTE_REFUSED:
+        return "; members cannot reach each other, so their pub/sub messages do not "
+               "arrive: a relay is full, or a member needs version 0.8";
+    case DBR_NO_ROUTE_NO_RELAY:
+        return "; the others are down, or members cannot reach each other: a relay needs "
+               "version 0.8";
+    default:
+        return "";
+    }
+}
+
 static void check_peers(struct view *v)
 {
     const struct dbr_core *core = v->core;
     struct names lost = {.text = ""};
+    enum dbr_no_route no_route = DBR_NO_ROUTE_UNKNOWN;
     uint64_t known = 0;
     for (size_t i = 0; i < core->membership->members.n; i++) {
         const struct dbr_member *member = &core->membership->members.items[i];
@@ -326,9 +341,11 @@ static void check_peers(struct view *v)
         struct dbr_peer_info info = {0};
         dbr_swarm_peer_info(core->swarm, &member->peer, &info);
         if (member->is_client || !info.kept ||
-            (!info.connected && !is_needed(v, &member->peer))) {
+            (!info.connected && !is_needed(v, &member->peer) &&
+             info.no_route == DBR_NO_ROUTE_UNKNOWN)) {
             continue;
         }
+        no_route = info.no_route != DBR_NO_ROUTE_UNKNOWN ? info.no_route : no_route;
         known++;
         if (!info.connected) {
             name(&lost, dbr_peer_id_text(&member->peer, id));
@@ -346,8 +363,8 @@ static void check_peers(struct view *v)
               names_end(&lost));
     } else if (lost.n > 0) {
         judge(v, DEBROS_DEGRADED,
-              "%" PRIu64 " of %" PRIu64 " other members are connected; missing: %s",
-              connected, known, names_end(&lost));
+              "%" PRIu64 " of %" PRIu64 " other members are connected%s; missing: %s",
+              connected, known, no_route_words(no_route), names_end(&lost));
     }
 }
 
