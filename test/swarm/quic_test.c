@@ -131,6 +131,39 @@ static void a_knock_finds_a_killed_peer(void **state)
     assert_false(is_connected());
 }
 
+static void a_busy_connection_knocks_sooner(void **state)
+{
+    (void)state;
+    connect_to_member();
+    for (int i = 0; i < 30; i++) {
+        dbr_swarm_ping(net->a.swarm, &net->b.id, 1, net->now);
+        udp_sleep(net, 2);
+    }
+    net->drops_icmp = true; /* for the last acknowledgement */
+    udp_kill(&net->b);
+    udp_sleep(net, 5);
+    net->drops_icmp = false;
+    udp_sleep(net, DBR_QUIC_KNOCK_MIN_MS);
+    assert_false(is_connected());
+}
+
+static void the_end_of_one_connection_tests_the_others(void **state)
+{
+    (void)state;
+    struct dbr_peer_info info;
+    struct dbr_multiaddr plain = net->b.addr;
+    dbr_multiaddr_cut_peer(&plain);
+    dbr_swarm_connect(net->a.swarm, &plain, 1, net->now);
+    connect_to_member();
+    udp_sleep(net, 600); /* the next knocks come after a second */
+    assert_true(dbr_swarm_peer_info(net->a.swarm, &net->b.id, &info));
+    assert_int_equal(info.n_conns, 2);
+    udp_kill(&net->b);
+    dbr_swarm_ping(net->a.swarm, &net->b.id, 1, net->now);
+    udp_sleep(net, 2);
+    assert_false(is_connected());
+}
+
 static void a_knock_finds_a_peer_that_has_started_again(void **state)
 {
     (void)state;
@@ -220,6 +253,8 @@ int main(void)
         TEST(a_dial_tries_each_address_of_a_name),
         TEST(a_knock_finds_a_killed_peer),
         TEST(a_knock_finds_a_peer_that_has_started_again),
+        TEST(a_busy_connection_knocks_sooner),
+        TEST(the_end_of_one_connection_tests_the_others),
         TEST(a_living_peer_answers_no_knock),
         TEST(icmp_must_quote_what_was_sent),
         TEST(a_node_that_leaves_tells_its_peers),

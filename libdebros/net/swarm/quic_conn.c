@@ -67,7 +67,8 @@ void dbr_quic_conn_start(struct dbr_swarm *swarm, struct dbr_conn *conn,
                                        .key = key,
                                        .path = *path,
                                        .try_by = DBR_TIME_NEVER,
-                                       .knock_at = DBR_TIME_NEVER};
+                                       .knock_at = DBR_TIME_NEVER,
+                                       .gap_ms = DBR_QUIC_KNOCK_MS};
         dbr_list_init(&quic->in_sending);
         dbr_list_init(&quic->in_bucket);
         HASH_ADD(hh, conns->by_key, key, sizeof(quic->key), quic);
@@ -153,13 +154,26 @@ static bool is_running(const struct dbr_conn *conn)
     return conn->session != NULL && !conn->quic->has_failed && conn->quic->lost == NULL;
 }
 
+static uint32_t at_most(uint64_t ms, uint32_t max)
+{
+    return ms < max ? (uint32_t)ms : max;
+}
+
 static void heard(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
+    struct dbr_quic_conn *quic = conn->quic;
+    uint32_t gap_ms = at_most(swarm->now - conn->received_at, DBR_QUIC_KNOCK_MAX_MS);
+    if (gap_ms > 0) {
+        quic->gap_ms = ((3 * quic->gap_ms) + gap_ms) / 4;
+    }
     conn->received_at = swarm->now;
     conn->is_silent = conn->is_mute = false;
     conn->answer_by = DBR_TIME_NEVER;
-    conn->quic->knock_ms = DBR_QUIC_KNOCK_MS;
-    conn->quic->knock_at = dbr_time_add(swarm->now, DBR_QUIC_KNOCK_MS);
+    quic->knock_ms = at_most(3 * (uint64_t)quic->gap_ms, DBR_QUIC_KNOCK_MS);
+    if (quic->knock_ms < DBR_QUIC_KNOCK_MIN_MS) {
+        quic->knock_ms = DBR_QUIC_KNOCK_MIN_MS;
+    }
+    quic->knock_at = dbr_time_add(swarm->now, quic->knock_ms);
 }
 
 void dbr_quic_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn,
@@ -232,10 +246,26 @@ static void give_turn(struct dbr_swarm *swarm, struct dbr_quic_conn *quic)
     }
 }
 
+/* A member counts as gone only when its last connection has ended. */
+static void knock_on_all(struct dbr_swarm *swarm, const struct dbr_peer *peer)
+{
+    for (struct dbr_list *item = peer->conns.next; item != &peer->conns;
+         item = item->next) {
+        struct dbr_conn *conn = DBR_LIST_ENTRY(item, struct dbr_conn, in_peer);
+        if (conn->quic != NULL) {
+            conn->quic->knock_at = swarm->now;
+            conn->stale = true;
+        }
+    }
+}
+
 void dbr_quic_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
     struct dbr_quic_conn *quic = conn->quic;
     quic->is_unproven = quic->is_unproven && conn->secured_at == 0;
+    if (quic->lost != NULL && dbr_peer_rank(conn->peer) == DBR_PEER_MEMBER) {
+        knock_on_all(swarm, conn->peer);
+    }
     if (quic->lost != NULL && conn->session != NULL) {
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_EUNREACHABLE, "%s",
                      quic->lost[0] != '\0' ? quic->lost
@@ -376,7 +406,7 @@ bool dbr_quic_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)
     } else {
         quic->must_knock = true;
         quic->knock_at = dbr_time_add(swarm->now, quic->knock_ms);
-        quic->knock_ms *= quic->knock_ms < DBR_QUIC_KNOCK_MAX_MS ? 2 : 1;
+        quic->knock_ms = at_most(2 * (uint64_t)quic->knock_ms, DBR_QUIC_KNOCK_MAX_MS);
     }
     return true;
 }

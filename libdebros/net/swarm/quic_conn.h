@@ -15,7 +15,9 @@
 #include "multi/datagrams.h"
 #include "token_bucket.h"
 
-/* The first knock comes when a heartbeat of Raft is missing. Then the pauses double. */
+/* The first knock comes after three times the usual gap between the packets of the peer,
+ * and at the latest when a heartbeat of Raft is missing. Then the pauses double. */
+#define DBR_QUIC_KNOCK_MIN_MS 20u
 #define DBR_QUIC_KNOCK_MS     125u
 #define DBR_QUIC_KNOCK_MAX_MS 1000u
 /* After so long without an answer, a dial tries the next address of its name, and a dial
@@ -41,6 +43,7 @@ struct dbr_quic_conn {
     dbr_time try_by;  /* a dial takes the next address then; NEVER: there is none */
     dbr_time knock_at;
     uint32_t knock_ms;
+    uint32_t gap_ms; /* a moving average */
     bool must_knock;
     uint8_t head[DBR_QUIC_HEAD_SIZE]; /* of our last packet after the handshake */
     bool has_head;
