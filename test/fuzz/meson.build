@@ -62,19 +62,21 @@ fuzz_targets = [
   'yamux_frame',
   'yamux_session',
 ]
-if with_quic
-  fuzz_targets += [
+quic_targets = [
+  'certificate',
   'datagram',
-  ]
-endif
+  'quic_first',
+  'quic_session',
+]
+fuzz_targets += with_quic ? quic_targets : []
 corpus = meson.current_source_dir() / 'corpus'
-fuzz_parts = {'dependencies': [dep_inside, dep_test, dep_sqlite, dep_threads]}
+fuzz_parts = {'dependencies': [dep_inside, dep_test, dep_sqlite, dep_threads, dep_quic]}
 fuzz_sources = []
 foreach name : fuzz_targets
   fuzz_sources += name + '_fuzz.c'
 endforeach
 # database and pages: on a simulated disk.
-replay = executable('fuzz_replay', fuzz_sources, 'replay.c', '../lib/sim_disk.c',
+replay = executable('fuzz_replay', fuzz_sources, 'replay.c', '../lib/sim_disk.c', quic_link,
   c_args: '-DDBR_FUZZ_REPLAY', link_args: quick_link, override_options: unoptimized, kwargs: fuzz_parts)
 foreach name : fuzz_targets
   test('fuzz-' + name, replay, args: [name, corpus], suite: 'fuzz', timeout: 60)
@@ -103,7 +105,8 @@ if get_option('fuzz')
   fuzzers = []
   foreach name : fuzz_targets
     fuzzers += executable(name + '_fuzz', name + '_fuzz.c',
-      name in ['database', 'pages'] ? files('../lib/sim_disk.c') : [], link_args: '-fsanitize=fuzzer',
+      name in ['database', 'pages'] ? files('../lib/sim_disk.c') : [],
+      name in quic_targets ? quic_link : [], link_args: '-fsanitize=fuzzer',
       kwargs: fuzz_parts)
   endforeach
   if with_cli

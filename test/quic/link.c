@@ -334,12 +334,13 @@ static int on_decrypt(uint8_t *out, const ngtcp2_crypto_aead *aead,
                       size_t len, const uint8_t *nonce, size_t nonce_len,
                       const uint8_t *header, size_t header_len)
 {
-    (void)aead, (void)key, (void)nonce, (void)nonce_len;
+    (void)aead, (void)nonce, (void)nonce_len;
     if (len < TAG_SIZE) {
         return NGTCP2_ERR_DECRYPT;
     }
     memmove(out, cipher, len - TAG_SIZE);
-    return entered->screen(entered, dbr_bytes(header, header_len), out, len - TAG_SIZE)
+    return entered->screen(entered, key, dbr_bytes(header, header_len), out,
+                           len - TAG_SIZE)
                ? 0
                : NGTCP2_ERR_DECRYPT;
 }

@@ -296,6 +296,25 @@ static void unacknowledged_bytes_count_as_memory(void **state)
     link_destroy(l);
 }
 
+/* go-libp2p does it after 100 packets, and ngtcp2 after some millions. */
+static void both_sides_can_update_their_keys(void **state)
+{
+    (void)state;
+    struct link *l = connected(LINK_QUIC);
+    l->jitter_us = 3000;
+    for (int i = 0; i < 6; i++) {
+        struct dbr_quic_session *q = inside(l, i / 3);
+        (void)transfer(l, 100000);
+        link_run(l, 1000);
+        (void)open_stream(l, i / 3);
+        link_run(l, 0);
+        assert_int_equal(ngtcp2_conn_initiate_key_update(q->handshake.conn, q->ts), 0);
+        link_run(l, 100);
+    }
+    (void)transfer(l, 100000);
+    link_destroy(l);
+}
+
 static void the_ids_of_streams_start_again(void **state)
 {
     (void)state;
@@ -356,6 +375,7 @@ int main(void)
         cmocka_unit_test(goaway_waits_a_second_at_most),
         cmocka_unit_test(a_restarted_listener_ends_the_old_connection_at_once),
         cmocka_unit_test(unacknowledged_bytes_count_as_memory),
+        cmocka_unit_test(both_sides_can_update_their_keys),
         cmocka_unit_test(the_ids_of_streams_start_again),
         cmocka_unit_test(a_heap_that_fails_ends_only_the_session),
     };

@@ -83,6 +83,33 @@ static void the_first_id_is_not_retired_before_our_finished(void **state)
     link_destroy(l);
 }
 
+static void a_late_packet_cannot_confirm_the_ack_of_the_newest(void **state)
+{
+    (void)state;
+    for (enum link_packet type = LINK_INITIAL; type <= LINK_SHORT; type++) {
+        struct link *l = type == LINK_SHORT ? taken_over(1) : forgeable();
+        struct dbr_buf datagram = {0};
+        if (type != LINK_SHORT) { /* the listener has only the first datagram */
+            link_start(l);
+            link_run(l, 6);
+            l->side[0].is_mute = true;
+        }
+        while (link_intercept(l, &datagram) >= 0) {
+        }
+        forge(l, 1, type, "01");
+        link_flush(l, 1);
+        assert_int_equal(link_intercept(l, &datagram), 0);
+        uint8_t ours = type == LINK_SHORT ? datagram.data[17] : 1; /* its number */
+        const uint8_t ack[] = {2, ours, 0, 0, ours, 1};
+        l->side[1].forged -= 2;
+        link_forge(l, 1, type, dbr_bytes(ack, sizeof(ack)));
+        link_run(l, 100);
+        assert_int_equal(l->side[1].err, 0);
+        dbr_buf_finish(&datagram);
+        link_destroy(l);
+    }
+}
+
 static void a_key_update_of_tls_is_ignored(void **state)
 {
     (void)state;
@@ -192,6 +219,7 @@ int main(void)
         cmocka_unit_test(an_id_that_is_retired_and_comes_again_is_ignored),
         cmocka_unit_test(handshake_done_before_our_finished_confirms_nothing),
         cmocka_unit_test(the_first_id_is_not_retired_before_our_finished),
+        cmocka_unit_test(a_late_packet_cannot_confirm_the_ack_of_the_newest),
         cmocka_unit_test(a_key_update_of_tls_is_ignored),
         cmocka_unit_test(an_unknown_frame_ends_the_connection),
         cmocka_unit_test(a_peer_cannot_exceed_its_limits),

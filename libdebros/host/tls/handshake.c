@@ -138,7 +138,7 @@ static int on_decrypt(uint8_t *out, const ngtcp2_crypto_aead *aead,
     bool passes = entered != NULL &&
                   ngtcp2_crypto_decrypt(out, aead, key, cipher, len, nonce, nonce_len,
                                         header, header_len) == 0 &&
-                  entered->screen(entered, dbr_bytes(header, header_len), out,
+                  entered->screen(entered, key, dbr_bytes(header, header_len), out,
                                   len - aead->max_overhead);
     return passes ? 0 : NGTCP2_ERR_DECRYPT;
 }

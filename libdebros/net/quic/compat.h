@@ -54,6 +54,15 @@ static inline void dbr_ngtcp2_set_original_dcid(ngtcp2_transport_params *params,
 #endif
 }
 
+static inline size_t dbr_ngtcp2_count_ids(ngtcp2_conn *conn)
+{
+#if DBR_NGTCP2_IS_OLD
+    return ngtcp2_conn_get_num_scid(conn);
+#else
+    return ngtcp2_conn_get_scid(conn, NULL);
+#endif
+}
+
 /* The CONNECTION_CLOSE of the peer. */
 static inline ngtcp2_ccerr dbr_ngtcp2_peer_close(ngtcp2_conn *conn)
 {

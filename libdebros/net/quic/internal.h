@@ -62,6 +62,12 @@ struct dbr_quic_stream {
     UT_hash_handle hh;
 };
 
+/* The long packets of one type that have arrived. */
+struct dbr_quic_seen {
+    bool has_ack;
+    uint8_t numbers[32]; /* a bit for the last byte of each number */
+};
+
 struct dbr_quic_session {
     struct dbr_session session;
     struct dbr_quic_handshake handshake;
@@ -95,9 +101,14 @@ struct dbr_quic_session {
     size_t heap;
 
     /* screen.c */
-    int64_t newest_packet; /* its number */
-    bool is_newest;        /* the current datagram has a new packet of the peer */
-    uint64_t newest_id;    /* the sequence number of NEW_CONNECTION_ID */
+    int64_t newest_packet;  /* the number of the newest short one */
+    const void *newest_key; /* what it was decrypted with; NULL: none has arrived */
+    bool newest_phase;
+    uint8_t newest_dcid[DBR_QUIC_ID_SIZE];
+    bool is_newest;     /* the current datagram has a new packet of the peer */
+    uint64_t newest_id; /* the sequence number of NEW_CONNECTION_ID */
+    struct dbr_quic_seen initials;
+    struct dbr_quic_seen handshakes;
 
     /* streams.c */
     struct dbr_negotiator negotiator;
@@ -167,7 +178,8 @@ size_t dbr_quic_answer(struct dbr_quic *quic, uint8_t out[DBR_QUIC_ANSWER_MAX],
 /* screen.c */
 /* False: ngtcp2 must not see this datagram. */
 bool dbr_quic_screen_datagram(debros_bytes datagram);
-bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes header,
+bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake,
+                            const ngtcp2_crypto_aead_ctx *key, debros_bytes header,
                             uint8_t *frames, size_t len);
 
 /* streams.c */

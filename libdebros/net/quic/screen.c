@@ -5,6 +5,8 @@
  * - A dialer gets HANDSHAKE_DONE, or has to retire its first id, before it has sent the
  *   end of its handshake. Here: such a packet is dropped. So is a Retry whose token would
  *   leave no room for that end.
+ * - 0.12: a late packet confirms our ACK of the newest one, and the one before the newest
+ *   arrives. Here: a late short packet loses its ACK, and such a long one is dropped.
  * - Packet numbers come near 2^62. Here: the connection ends before.
  * - A peer changes its address, or returns to the old one. session.c: ngtcp2 sees one path.
  * - TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
@@ -18,6 +20,9 @@
 #include "quic/internal.h"
 
 #define LONG_FORM         0x80u
+#define LONG_TYPE         0x30u
+#define KEY_PHASE         0x04u
+#define IDS_MAX           16 /* ngtcp2 gives out 8 */
 #define RETRY_MAX         600u
 #define PACKET_NUMBER_MAX (INT64_C(1) << 60)
 
@@ -158,7 +163,8 @@ static bool screen_new_id(struct dbr_quic_session *q, struct dbr_reader *r,
     return true;
 }
 
-static bool screen_frames(struct dbr_quic_session *q, uint8_t *frames, size_t len)
+static bool screen_frames(struct dbr_quic_session *q, uint8_t *frames, size_t len,
+                          bool is_late)
 {
     struct dbr_reader r;
     uint64_t newest_id = q->newest_id;
@@ -173,6 +179,9 @@ static bool screen_frames(struct dbr_quic_session *q, uint8_t *frames, size_t le
             passes = !q->is_early;
         } else if (type != PADDING) {
             skip_frame(&r, type);
+        }
+        if (DBR_NGTCP2_IS_OLD && is_late && (type == ACK || type == ACK_ECN)) {
+            memset(frame, PADDING, (size_t)(r.pos - frame));
         }
     }
     if (r.bad) {
@@ -202,7 +211,59 @@ static int64_t packet_number(debros_bytes header, int64_t newest)
     return number > expected + span / 2 && number >= span ? number - span : number;
 }
 
-bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes header,
+/* ngtcp2 can drop a long packet halfway, so its newest number is not known here. But the
+ * last byte of each number is certain. It refuses the frames that only short ones have. */
+static bool screen_long(struct dbr_quic_session *q, debros_bytes header,
+                        debros_bytes frames)
+{
+    struct dbr_quic_seen *seen =
+        (header.data[0] & LONG_TYPE) == 0 ? &q->initials : &q->handshakes;
+    unsigned number = header.data[header.len - 1];
+    unsigned next = (number + 1) % 256;
+    struct dbr_reader r;
+    dbr_reader_init(&r, frames);
+    while (dbr_reader_left(&r) > 0) {
+        unsigned type = dbr_reader_u8(&r);
+        seen->has_ack = seen->has_ack || type == ACK || type == ACK_ECN;
+        if (type != PADDING) {
+            skip_frame(&r, type);
+        }
+    }
+    if (r.bad || (DBR_NGTCP2_IS_OLD && seen->has_ack &&
+                  (seen->numbers[next / 8] >> next % 8 & 1) != 0)) {
+        return false;
+    }
+    seen->numbers[number / 8] |= (uint8_t)(1u << number % 8);
+    q->is_newest = q->is_newest || !q->is_secured;
+    return true;
+}
+
+static bool is_id_in_use(ngtcp2_conn *conn, const uint8_t *id)
+{
+    ngtcp2_cid ids[IDS_MAX];
+    size_t n = dbr_ngtcp2_count_ids(conn) > IDS_MAX ? 0 : ngtcp2_conn_get_scid(conn, ids);
+    for (size_t i = 0; i < n; i++) {
+        if (memcmp(ids[i].data, id, DBR_QUIC_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ngtcp2 decrypts and then ignores a packet with a wrong key phase or an unknown id. Such
+ * a packet must not become the newest one here either. */
+static bool will_count(struct dbr_quic_session *q, const void *key, debros_bytes header)
+{
+    bool is_other_phase = ((header.data[0] & KEY_PHASE) != 0) != q->newest_phase;
+    bool is_other_key = q->newest_key != NULL && key != q->newest_key;
+    bool is_same_id = q->newest_key != NULL &&
+                      memcmp(header.data + 1, q->newest_dcid, DBR_QUIC_ID_SIZE) == 0;
+    return is_other_phase == is_other_key &&
+           (is_same_id || is_id_in_use(q->handshake.conn, header.data + 1));
+}
+
+bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake,
+                            const ngtcp2_crypto_aead_ctx *key, debros_bytes header,
                             uint8_t *frames, size_t len)
 {
     struct dbr_quic_session *q = dbr_quic_session_of(handshake);
@@ -210,20 +271,24 @@ bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake, debros_bytes h
         return false;
     }
     if ((header.data[0] & LONG_FORM) != 0) {
-        q->is_newest = q->is_newest || !q->is_secured;
-        return true; /* ngtcp2 allows none of these frames in it */
+        return screen_long(q, header, dbr_bytes(frames, len));
     }
     int64_t number = packet_number(header, q->newest_packet);
+    bool is_late = number <= q->newest_packet;
     if (number > PACKET_NUMBER_MAX) {
         dbr_quic_fail(q, DEBROS_ELIMIT, NGTCP2_PROTOCOL_VIOLATION,
                       "the peer has used up its packet numbers");
         return false;
     }
-    if (!screen_frames(q, frames, len)) {
+    if ((!is_late && !will_count(q, key->native_handle, header)) ||
+        !screen_frames(q, frames, len, is_late)) {
         return false;
     }
-    if (number > q->newest_packet) {
+    if (!is_late) {
         q->newest_packet = number;
+        q->newest_key = key->native_handle;
+        q->newest_phase = (header.data[0] & KEY_PHASE) != 0;
+        memcpy(q->newest_dcid, header.data + 1, DBR_QUIC_ID_SIZE);
         q->is_newest = true;
     }
     return true;

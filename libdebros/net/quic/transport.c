@@ -20,7 +20,7 @@ static struct dbr_quic_stream *find(struct dbr_session *session, uint32_t id)
 {
     struct dbr_quic_stream *s;
     HASH_FIND(hh, conn_of(session)->streams, &id, sizeof(id), s);
-    return s;
+    return s == NULL || s->is_new ? NULL : s; /* the owner cannot know a new one */
 }
 
 /* ---- The whole session --------------------------------------------------------- */

@@ -18,7 +18,8 @@ struct dbr_quic_handshake {
     struct dbr_peer_id expected; /* none: any peer */
     /* Sees each decrypted packet before ngtcp2 does, and may change its frames. False:
      * the packet counts as one that could not be decrypted. */
-    bool (*screen)(struct dbr_quic_handshake *handshake, debros_bytes header,
+    bool (*screen)(struct dbr_quic_handshake *handshake,
+                   const ngtcp2_crypto_aead_ctx *key, debros_bytes header,
                    uint8_t *frames, size_t len);
 
     /* TLS writes these. */
