@@ -122,11 +122,12 @@ static void expect_all_heard(void)
     }
 }
 
-static void begin(uint64_t seed, int n_nodes, int n_public)
+static void begin(uint64_t seed, int n_nodes, int n_public, int n_late)
 {
     const struct sim_config config = {.seed = seed,
                                       .n_nodes = n_nodes,
                                       .n_public = n_public,
+                                      .n_late = n_late,
                                       .max_retained_log = 1,
                                       .verbose = getenv("SIM_VERBOSE") != NULL};
     result = (struct sim_result){0};
@@ -138,7 +139,7 @@ static void begin(uint64_t seed, int n_nodes, int n_public)
     w.event = on_event;
     run(15000);
     EXPECT(ask(0, DBR_REQUEST_EXEC, "CREATE TABLE homes (n)") == 0);
-    for (int i = 0; i < n_nodes && result.why[0] == '\0'; i++) {
+    for (int i = 0; i < n_nodes - n_late && result.why[0] == '\0'; i++) {
         struct sim_question *question = sim_ask(&w, &asked, i, DBR_REQUEST_SUBSCRIBE);
         question->op->request.feed = 1;
         question->op->request.target = "news";
@@ -185,6 +186,19 @@ static void a_snapshot_comes_by_relay(void)
     run(8000);
     EXPECT(sim_leader(&w) == 1 && stats_of(2).circuits == 1);
     EXPECT(result.seen[SIM_SEEN_RESTORE] > restored);
+}
+
+/* Node 2 returns with a log and a table that do not have the leader. */
+static void a_member_returns_to_an_unknown_leader(void)
+{
+    sim_crash_node(&w, 2, false);
+    sim_submit(&w, 0, SIM_OP_INVITE, 5000);
+    run(30000);
+    lead(3);
+    sim_start_node(&w, 2);
+    run(15000);
+    EXPECT(sim_leader(&w) == 3 && !complains(2, "") && !complains(3, ""));
+    EXPECT(write_at(2) == 0);
 }
 
 static void a_direct_way_opens(void)
@@ -265,7 +279,7 @@ static void count_costs(void)
     int last = w.config.n_nodes - 1;
     int dead = last < 60 ? last : 60; /* a hub */
     sim_crash_node(&w, dead, false);
-    run(20000);
+    run(10000);
     for (int round = 0; round < 2; round++) { /* the difference within ten seconds */
         bytes = 0 - bytes;
         connects = 0 - connects;
@@ -289,13 +303,14 @@ int main(int argc, char **argv)
 {
     static const struct {
         const char *name;
-        int n_nodes, n_public;
+        int n_nodes, n_public, n_late;
         void (*play[2])(void);
     } scenes[] = {
-        {"leaders and a snapshot", 3, 1, {each_leads, a_snapshot_comes_by_relay}},
-        {"a direct way", 3, 1, {a_direct_way_opens}},
-        {"silence", 4, 2, {a_relay_falls_silent, a_router_forgets}},
-        {"a full relay", 7, 1, {a_full_relay_is_reported}},
+        {"leaders and a snapshot", 3, 1, 0, {each_leads, a_snapshot_comes_by_relay}},
+        {"a return", 4, 1, 1, {a_member_returns_to_an_unknown_leader}},
+        {"a direct way", 3, 1, 0, {a_direct_way_opens}},
+        {"silence", 4, 2, 0, {a_relay_falls_silent, a_router_forgets}},
+        {"a full relay", 7, 1, 0, {a_full_relay_is_reported}},
     };
     uint64_t seed = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
     bool ok = true;
@@ -304,14 +319,14 @@ int main(int argc, char **argv)
         if (n < 3 || n >= SIM_NODES_MAX) {
             return 2;
         }
-        begin(seed, (int)n, (int)strtol(argv[3], NULL, 10));
+        begin(seed, (int)n, (int)strtol(argv[3], NULL, 10), 0);
         if (result.why[0] == '\0') {
             count_costs();
         }
         return !end("many members");
     }
     for (size_t i = 0; i < DBR_COUNT(scenes); i++) {
-        begin(seed, scenes[i].n_nodes, scenes[i].n_public);
+        begin(seed, scenes[i].n_nodes, scenes[i].n_public, scenes[i].n_late);
         for (size_t k = 0; k < 2 && scenes[i].play[k] != NULL && result.why[0] == '\0';
              k++) {
             scenes[i].play[k]();

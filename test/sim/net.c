@@ -346,7 +346,7 @@ void sim_net_event(struct sim_world *w, struct sim_event *event)
                event->type == SIM_HANGUP) {
         on_side(w, event);
     }
-    if (++w->n_on_links % LINKS_KEPT == 0) {
+    if (++w->n_on_links % (w->n_nodes < 64 ? LINKS_KEPT : 64 * LINKS_KEPT) == 0) {
         free_dead_links(w);
     }
 }

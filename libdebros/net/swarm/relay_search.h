@@ -20,11 +20,11 @@
 #define DBR_RELAY_ANSWER_MS  2000u /* for one relay; it grows with the back-off */
 
 struct dbr_relay_search {
-    struct dbr_redial pause;  /* `at`: the next CONNECT */
-    struct dbr_conn *attempt; /* or NULL */
-    uint64_t last_rank;       /* of the member that was asked last; 0: none */
-    uint32_t n_asked;         /* in this round */
-    bool is_refused;          /* a relay has the peer, but has given no circuit */
+    struct dbr_redial pause;    /* `at`: the next CONNECT */
+    struct dbr_conn *attempt;   /* or NULL */
+    uint64_t last_rank;         /* of the member that was asked last; 0: none */
+    uint32_t n_asked;           /* in this round */
+    bool is_refused;            /* a relay has the peer, but has given no circuit */
     enum dbr_no_route no_route; /* the result of the last round */
     struct dbr_list requests;   /* connects whose direct dials have failed */
     struct dbr_list in_swarm;   /* linked to itself: there is no search */
