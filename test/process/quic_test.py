@@ -70,7 +70,7 @@ class Quic(FolderCase):
     def test_a_cluster_without_tcp_writes_and_fails_over(self) -> None:
         nodes = [self.start(1, QUIC), self.start(2, QUIC), self.start(3, QUIC)]
         self.await_voters()
-        self.assertEqual(udp_sockets(nodes[2]), 1)  # it dials from its port
+        eventually(lambda: udp_sockets(nodes[2]) == 1)  # it dials from its port
         self.write(2, "CREATE TABLE t AS SELECT randomblob(1000000) AS b")
         leader = self.members.leader()
         nodes[leader - 1].kill()
