@@ -107,7 +107,8 @@ static void whatever_the_owners_do_nothing_is_left(void **state)
         link_run(l, 20000);
         for (int side = 0; side < 2; side++) {
             assert_int_equal(l->side[side].err, 0);
-            assert_true(dbr_list_is_empty(&inside(l, side)->all));
+            assert_null(inside(l, side)->streams);
+            assert_in_range(inside(l, side)->n_forgotten, 0, DBR_NGTCP2_IS_OLD ? 0 : 3);
             assert_int_equal(inside(l, side)->unacked + inside(l, side)->unsent, 0);
             assert_int_equal(
                 ngtcp2_conn_get_streams_bidi_left(inside(l, side)->handshake.conn), 128);

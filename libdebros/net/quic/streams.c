@@ -50,21 +50,27 @@ static void destroy(struct dbr_quic_stream *s)
 static void release_if_done(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (s->is_forgotten && !s->is_on_wire) {
-        if (!s->is_ours) {
-            ngtcp2_conn_extend_max_streams_bidi(q->handshake.conn, 1);
-        }
         q->n_forgotten--;
         destroy(s);
     }
 }
 
-/* ngtcp2 as a peer does not answer RESET_STREAM for a stream that it has never seen, and
- * then the stream would stay here forever. So only STOP_SENDING is sent until then. */
-static void send_reset(struct dbr_quic_session *q, const struct dbr_quic_stream *s)
+static void drop_unacked(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
-    if (s->is_on_wire && s->is_known && q->err == 0) {
-        dbr_quic_check(
-            q, ngtcp2_conn_shutdown_stream_write(q->handshake.conn, 0, s->wire_id, 0));
+    q->unacked -= s->queue.unacked;
+    dbr_quic_queue_finish(&s->queue);
+}
+
+/* ngtcp2 0.12 as a peer does not answer RESET_STREAM for a stream that it has never seen,
+ * and then the stream would stay here forever. So only STOP_SENDING is sent until then. */
+static void send_reset(struct dbr_quic_session *q, struct dbr_quic_stream *s)
+{
+    if (!s->is_on_wire || !s->is_known || q->err != 0) {
+        return;
+    }
+    int result = ngtcp2_conn_shutdown_stream_write(q->handshake.conn, 0, s->wire_id, 0);
+    if (dbr_quic_check(q, result) == 0 && !DBR_NGTCP2_IS_OLD) {
+        drop_unacked(q, s); /* 0.12 sends lost bytes again, also now */
     }
 }
 
@@ -133,8 +139,10 @@ static int on_wire_acked(ngtcp2_conn *conn, int64_t wire_id, uint64_t offset,
     (void)conn;
     (void)wire_id;
     (void)offset;
-    dbr_quic_queue_acked(&s->queue, (size_t)len);
-    q->unacked -= (size_t)len;
+    if (s->queue.unacked > 0) { /* else they were dropped */
+        dbr_quic_queue_acked(&s->queue, (size_t)len);
+        q->unacked -= (size_t)len;
+    }
     q->progress_at = q->now;
     note_known(q, s);
     return 0;
@@ -179,8 +187,7 @@ static int on_wire_close(ngtcp2_conn *conn, uint32_t flags, int64_t wire_id,
     (void)code;
     s->is_on_wire = false;
     dbr_quic_stream_stop(q, s);
-    q->unacked -= s->queue.unacked;
-    dbr_quic_queue_finish(&s->queue);
+    drop_unacked(q, s);
     release_if_done(q, s);
     return 0;
 }
@@ -316,13 +323,16 @@ static void on_forget(void *muxer, void *stream)
 {
     struct dbr_quic_session *q = muxer;
     struct dbr_quic_stream *s = stream;
+    s->is_forgotten = true;
+    dbr_quic_stream_stop(q, s);
     if (s->is_reset && s->is_on_wire && q->err == 0) {
         dbr_quic_check(
             q, ngtcp2_conn_shutdown_stream_read(q->handshake.conn, 0, s->wire_id, 0));
         send_reset(q, s);
     }
-    s->is_forgotten = true;
-    dbr_quic_stream_stop(q, s);
+    /* Not only when ngtcp2 closes the stream: 1.11 never does, if data that was out of
+     * order at a reset was the last of the peer. */
+    ngtcp2_conn_extend_max_streams_bidi(q->handshake.conn, s->is_ours ? 0 : 1);
     ngtcp2_conn_extend_max_offset(q->handshake.conn, s->in.len);
     dbr_buf_finish(&s->in);
     dbr_list_remove(&s->in_eventful);
