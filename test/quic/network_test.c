@@ -284,6 +284,7 @@ static void unacknowledged_bytes_count_as_memory(void **state)
     (void)state;
     struct link *l = connected(LINK_QUIC);
     struct link_side *s = &l->side[0];
+    assert_int_equal(s->quic->memory(s->session), 0);
     (void)transfer(l, 1000000);
     link_run(l, 100);
     size_t idle = s->quic->memory(s->session);
@@ -293,7 +294,7 @@ static void unacknowledged_bytes_count_as_memory(void **state)
     assert_int_equal(dbr_session_queued(s->session, stream), 0);
     assert_in_range(s->quic->memory(s->session), idle + 100000, idle + 200000);
     link_run(l, 100);
-    assert_in_range(s->quic->memory(s->session), 1, idle + 50000);
+    assert_in_range(s->quic->memory(s->session), 0, idle + 50000);
     link_destroy(l);
 }
 

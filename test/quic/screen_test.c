@@ -73,6 +73,60 @@ static void handshake_done_before_our_finished_confirms_nothing(void **state)
     link_destroy(l);
 }
 
+/* Its answers to PINGs fill the congestion window, so it cannot send its Finished. */
+static void handshake_done_for_a_blocked_dialer_does_no_harm(void **state)
+{
+    (void)state;
+    struct link *l = forgeable();
+    struct dbr_buf flight = {0};
+    ngtcp2_pkt_hd header;
+    link_start(l);
+    link_run(l, 6);
+    l->side[0].is_mute = l->side[1].is_mute = true;
+    assert_int_equal(link_intercept(l, &flight), 0);
+    size_t at = (size_t)ngtcp2_pkt_decode_hd_long(&header, flight.data, flight.len) + 1;
+    assert_int_equal(flight.data[at], 2);
+    memset(flight.data + at, 0, 5); /* no ACK */
+    l->side[0].forged = 10;
+    for (int i = 0; i < 20; i++) {
+        forge(l, 0, LINK_INITIAL, "01");
+        link_flush(l, 0);
+    }
+    link_deliver(l, 0, dbr_bytes(flight.data, flight.len), &l->side[1].endpoint);
+    link_flush(l, 0);
+    forge(l, 0, LINK_SHORT, "1e");
+    link_run(l, 3000);
+    assert_int_equal(l->side[0].err, 0);
+    dbr_buf_finish(&flight);
+    link_destroy(l);
+}
+
+/* No Initial packet has room for both the token and the ClientHello. */
+static void a_retry_with_a_huge_token_ends_only_the_dial(void **state)
+{
+    (void)state;
+    static const uint8_t token[1400];
+    for (size_t len = 1080; len < 1180; len += 3) {
+        struct link *l = link_create(LINK_QUIC, 1);
+        struct dbr_buf first = {0};
+        uint8_t retry[1500];
+        ngtcp2_pkt_hd header;
+        link_start(l);
+        link_flush(l, 0);
+        l->side[0].is_mute = true;
+        assert_int_equal(link_intercept(l, &first), 1);
+        assert_true(ngtcp2_pkt_decode_hd_long(&header, first.data, first.len) > 0);
+        ngtcp2_ssize size =
+            link_transport(l, 1)->tls.write_retry(retry, sizeof(retry), 1, &header.scid,
+                                                  &header.scid, &header.dcid, token, len);
+        link_deliver(l, 0, dbr_bytes(retry, (size_t)size), &l->side[1].endpoint);
+        link_run(l, 11000);
+        assert_int_not_equal(l->side[0].err, 0);
+        dbr_buf_finish(&first);
+        link_destroy(l);
+    }
+}
+
 static void the_first_id_is_not_retired_before_our_finished(void **state)
 {
     (void)state;
@@ -195,8 +249,8 @@ static void the_parts_of_a_client_hello_can_come_in_any_order(void **state)
     size_t at = (size_t)ngtcp2_pkt_decode_hd_long(&header, whole.data, whole.len);
     at += (whole.data[0] & 3u) + 1;
     memcpy(part, whole.data, at);
-    part[at - 1]++; /* the packet number */
-    memcpy(part + at, "\6\x10\x10", 3);
+    part[at - 1]++;                                   /* the packet number */
+    memcpy(part + at, (uint8_t[]){6, 0x10, 0x10}, 3); /* CRYPTO, offset, length */
     memcpy(part + at + 3, whole.data + at + 4 + 0x10, 0x10);
     link_deliver(l, 1, dbr_bytes(part, sizeof(part)), &l->side[0].endpoint);
     link_flush(l, 1);
@@ -218,6 +272,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_id_that_is_retired_and_comes_again_is_ignored),
         cmocka_unit_test(handshake_done_before_our_finished_confirms_nothing),
+        cmocka_unit_test(handshake_done_for_a_blocked_dialer_does_no_harm),
+        cmocka_unit_test(a_retry_with_a_huge_token_ends_only_the_dial),
         cmocka_unit_test(the_first_id_is_not_retired_before_our_finished),
         cmocka_unit_test(a_late_packet_cannot_confirm_the_ack_of_the_newest),
         cmocka_unit_test(a_key_update_of_tls_is_ignored),

@@ -275,7 +275,7 @@ static void a_dialer_accepts_only_the_expected_peer(void **state)
     assert_refused(l, 1, DEBROS_EAUTH, "answered, expected");
 }
 
-static unsigned sessions_until_wrong; /* 0: none is wrong */
+static int sessions_until_wrong; /* below 1: none is wrong */
 static unsigned n_protocols;
 
 /* Replaces the function of GnuTLS. */
@@ -285,7 +285,7 @@ int gnutls_alpn_set_protocols(gnutls_session_t session, const gnutls_datum_t *pr
     const gnutls_datum_t other = {(uint8_t *)"h3", 2};
     int (*set)(gnutls_session_t, const gnutls_datum_t *, unsigned, unsigned);
     *(void **)&set = dlsym(RTLD_NEXT, __func__);
-    if (sessions_until_wrong > 0 && --sessions_until_wrong == 0) {
+    if (sessions_until_wrong-- == 1) {
         return n_protocols == 0 ? 0 : set(session, &other, 1, 0);
     }
     return set(session, protocols, protocols_size, flags);
@@ -296,7 +296,7 @@ static void a_peer_must_speak_libp2p(void **state)
     (void)state;
     for (unsigned i = 0; i < 4; i++) {
         struct link *l = link_create(LINK_QUIC, 1);
-        sessions_until_wrong = 1 + i % 2;
+        sessions_until_wrong = i % 2 == 0 ? 1 : 2;
         n_protocols = i / 2;
         assert_false(link_connect(l));
         assert_events(l, 0, SECURED, 0);

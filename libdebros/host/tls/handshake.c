@@ -132,14 +132,14 @@ static int on_crypto_data(ngtcp2_conn *conn, ngtcp2_encryption_level level,
 
 static int on_decrypt(uint8_t *out, const ngtcp2_crypto_aead *aead,
                       const ngtcp2_crypto_aead_ctx *key, const uint8_t *cipher,
-                      size_t len, const uint8_t *nonce, size_t nonce_len,
-                      const uint8_t *header, size_t header_len)
+                      size_t ciphertextlen, const uint8_t *nonce, size_t noncelen,
+                      const uint8_t *header, size_t aadlen)
 {
     bool passes = entered != NULL &&
-                  ngtcp2_crypto_decrypt(out, aead, key, cipher, len, nonce, nonce_len,
-                                        header, header_len) == 0 &&
-                  entered->screen(entered, key, dbr_bytes(header, header_len), out,
-                                  len - aead->max_overhead);
+                  ngtcp2_crypto_decrypt(out, aead, key, cipher, ciphertextlen, nonce,
+                                        noncelen, header, aadlen) == 0 &&
+                  entered->screen(entered, key, dbr_bytes(header, aadlen), out,
+                                  ciphertextlen - aead->max_overhead);
     return passes ? 0 : NGTCP2_ERR_DECRYPT;
 }
 

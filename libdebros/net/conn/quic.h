@@ -104,8 +104,8 @@ struct dbr_quic {
     /* When the last packet arrived that the peer has really sent; 0: none yet. */
     dbr_time (*received_at)(struct dbr_session *session);
     /* Bytes that the session keeps for the wire: sent ones that are not acknowledged,
-     * received ones that are out of order, and the tables of ngtcp2. queued() does not
-     * count them. */
+     * received ones that are out of order, and tables that have grown for them.
+     * queued() does not count them. */
     size_t (*memory)(struct dbr_session *session);
 };
 

@@ -18,6 +18,10 @@
 #define DBR_QUIC_WINDOW        (4u << 20)  /* of a connection, before it grows */
 #define DBR_QUIC_WINDOW_BUDGET (16u << 20) /* growth of all windows of a connection */
 #define DBR_QUIC_UNACKED_MAX   (16u << 20) /* sent bytes that a connection keeps */
+#define DBR_QUIC_FORGOTTEN_MAX 4096u /* streams whose end the peer has not confirmed */
+/* Of a stream. ngtcp2 0.12 ends a connection if its input has 1,000 gaps, and random
+ * losses leave fewer in this size. */
+#define DBR_QUIC_WINDOW_MAX    (4u << 20)
 #define DBR_QUIC_IDLE_MS       30000u
 #define DBR_QUIC_KEEP_ALIVE_MS 10000u
 #define DBR_QUIC_GOAWAY_MS     1000u
@@ -83,7 +87,7 @@ struct dbr_quic_session {
     char reason[DBR_QUIC_REASON_SIZE];
     uint64_t close_code;
     bool is_complete; /* TLS is done */
-    bool is_early;    /* a dialer that has not written since then */
+    bool is_early;    /* a dialer that has sent no Handshake packet since then */
     bool is_secured;
     bool is_leaving; /* after goaway() */
     bool is_closed;
@@ -176,8 +180,8 @@ size_t dbr_quic_answer(struct dbr_quic *quic, uint8_t out[DBR_QUIC_ANSWER_MAX],
                        dbr_time now);
 
 /* screen.c */
-/* False: ngtcp2 must not see this datagram. */
-bool dbr_quic_screen_datagram(debros_bytes datagram);
+/* Of a datagram that this side has written. */
+bool dbr_quic_has_handshake_packet(debros_bytes datagram);
 bool dbr_quic_screen_packet(struct dbr_quic_handshake *handshake,
                             const ngtcp2_crypto_aead_ctx *key, debros_bytes header,
                             uint8_t *frames, size_t len);

@@ -2,14 +2,13 @@
  *
  * These are the known ones in 0.12.1 and 1.11.0, and their guards:
  * - A connection id is retired twice. Here: only ids with rising numbers pass.
- * - A dialer gets HANDSHAKE_DONE, or has to retire its first id, before it has sent the
- *   end of its handshake. Here: such a packet is dropped. So is a Retry whose token would
- *   leave no room for that end.
+ * - A dialer gets HANDSHAKE_DONE, or has to retire its first id, before it has answered
+ *   the handshake of the listener. Here: such a packet is dropped.
  * - 0.12: a late packet confirms our ACK of the newest one, and the one before the newest
  *   arrives. Here: a late short packet loses its ACK, and such a long one is dropped.
  * - Packet numbers come near 2^62. Here: the connection ends before.
- * - A peer changes its address, or returns to the old one. session.c: ngtcp2 sees one path.
- * - TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
+ * - A peer changes its address, or returns to the old one. session.c: ngtcp2 sees one
+ *   path. TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
  * - There is no memory for a packet that is already written. heap.c.
  * - The time goes back. state.c.
  * - A frame without bytes is sent again, or an application closes early. send.c does
@@ -23,7 +22,6 @@
 #define LONG_TYPE         0x30u
 #define KEY_PHASE         0x04u
 #define IDS_MAX           16 /* ngtcp2 gives out 8 */
-#define RETRY_MAX         600u
 #define PACKET_NUMBER_MAX (INT64_C(1) << 60)
 
 /* RFC 9000, 19. */
@@ -82,26 +80,19 @@ static const struct {
     [APPLICATION_CLOSE] = {1, true},
 };
 
-bool dbr_quic_screen_datagram(debros_bytes datagram)
+bool dbr_quic_has_handshake_packet(debros_bytes datagram)
 {
     struct dbr_reader r;
+    ngtcp2_pkt_hd header;
+    ngtcp2_ssize len;
     dbr_reader_init(&r, datagram);
-    while (dbr_reader_left(&r) > 0 && (*r.pos & LONG_FORM) != 0) {
-        ngtcp2_pkt_hd header;
-        size_t left = dbr_reader_left(&r);
-        ngtcp2_ssize len = ngtcp2_pkt_decode_hd_long(&header, r.pos, left);
-        if (len < 0 || header.version == 0 || header.len > left) {
-            break; /* ngtcp2 reads no further packet either */
-        }
-        if (header.version != NGTCP2_PROTO_VER_V1) {
-            return false;
-        }
-        if (header.type == NGTCP2_PKT_RETRY) {
-            return left <= RETRY_MAX;
+    while ((len = ngtcp2_pkt_decode_hd_long(&header, r.pos, dbr_reader_left(&r))) > 0) {
+        if (header.type == NGTCP2_PKT_HANDSHAKE) {
+            return true;
         }
         (void)dbr_reader_bytes(&r, (size_t)len + header.len);
     }
-    return datagram.len > 0 && datagram.len <= DBR_QUIC_DATAGRAM_MAX;
+    return false;
 }
 
 /* RFC 9000, 16. */
@@ -212,7 +203,8 @@ static int64_t packet_number(debros_bytes header, int64_t newest)
 }
 
 /* ngtcp2 can drop a long packet halfway, so its newest number is not known here. But the
- * last byte of each number is certain. It refuses the frames that only short ones have. */
+ * last byte of each number is certain. It refuses the frames that only short ones
+ * have. */
 static bool screen_long(struct dbr_quic_session *q, debros_bytes header,
                         debros_bytes frames)
 {

@@ -2,7 +2,8 @@
  *
  * ngtcp2 would pace each packet to the nanosecond, but our timers have milliseconds. So
  * its pacing is not used. Each millisecond allows some bytes instead, at twice the rate
- * of the congestion window; with a round trip below that, the window is the only limit. */
+ * of the congestion window; with a round trip below that, the window is the only
+ * limit. */
 #include "quic/internal.h"
 
 #define PARTS_MAX     8
@@ -101,6 +102,9 @@ static size_t write_datagram(struct dbr_quic_session *q, uint8_t *out, size_t si
         q->is_closed = true; /* a part of a packet may be left in ngtcp2 */
         return 0;
     }
+    if (q->is_early && q->is_complete) {
+        q->is_early = !dbr_quic_has_handshake_packet(dbr_bytes(out, (size_t)result));
+    }
     q->allowance -= result;
     return (size_t)result;
 }
@@ -166,7 +170,6 @@ bool dbr_quic_write(struct dbr_quic_session *q, struct dbr_quic_batch *batch,
         open_waiting(q);
         pace(q);
         write_batch(q, batch, out);
-        q->is_early = q->is_early && !q->is_complete;
     }
     if (batch->len == 0 && !q->is_closed && has_to_close(q)) {
         write_close(q, batch, out);

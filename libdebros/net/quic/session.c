@@ -190,6 +190,9 @@ int dbr_quic_session_create(struct dbr_quic_session **out,
     if (q->limits.window < DBR_QUIC_WINDOW_MIN) {
         q->limits.window = DBR_QUIC_WINDOW_MIN;
     }
+    if (q->limits.window_max > DBR_QUIC_WINDOW_MAX) {
+        q->limits.window_max = DBR_QUIC_WINDOW_MAX;
+    }
     q->key = config->quic->key;
     q->remote = config->quic->remote;
     q->address.sin_family = AF_INET;
@@ -248,7 +251,8 @@ int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
                           const struct dbr_endpoint *from)
 {
     const ngtcp2_path path = path_of(q);
-    if (error_of(q) != 0 || !may_send(q, from) || !dbr_quic_screen_datagram(datagram)) {
+    if (error_of(q) != 0 || !may_send(q, from) || datagram.len == 0 ||
+        datagram.len > DBR_QUIC_DATAGRAM_MAX) {
         return error_of(q);
     }
     /* An answer within the same millisecond must not have a round trip of 0: ngtcp2 0.12

@@ -9,8 +9,6 @@
 #include "conn/window.h"
 #include "quic/internal.h"
 
-#define FORGOTTEN_MAX 4096u /* streams whose end the peer has not confirmed */
-
 static struct dbr_quic_stream *add(struct dbr_quic_session *q, bool is_ours)
 {
     struct dbr_quic_stream *s = dbr_calloc(1, sizeof(*s));
@@ -62,7 +60,8 @@ static void drop_unacked(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 }
 
 /* ngtcp2 0.12 as a peer does not answer RESET_STREAM for a stream that it has never seen,
- * and then the stream would stay here forever. So only STOP_SENDING is sent until then. */
+ * and then the stream would stay here forever. So only STOP_SENDING is sent until
+ * then. */
 static void send_reset(struct dbr_quic_session *q, struct dbr_quic_stream *s)
 {
     if (!s->is_on_wire || !s->is_known || q->err != 0) {
@@ -340,7 +339,7 @@ static void on_forget(void *muxer, void *stream)
     HASH_DELETE(hh, q->streams, s);
     q->grown -= s->window - q->limits.window;
     q->n_ours -= s->is_ours;
-    if (++q->n_forgotten > FORGOTTEN_MAX + (uint64_t)q->limits.streams_in) {
+    if (++q->n_forgotten > DBR_QUIC_FORGOTTEN_MAX) {
         dbr_quic_fail(q, DEBROS_ELIMIT, NGTCP2_INTERNAL_ERROR,
                       "the peer has not confirmed the end of %u streams", q->n_forgotten);
     }

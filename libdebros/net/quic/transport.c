@@ -5,6 +5,9 @@
 #include "crypto/hash.h"
 #include "quic/internal.h"
 
+#define HEAP_IDLE                                                                        \
+    131072u /* each connection needs this, so it does not count as memory() */
+
 static struct dbr_quic_session *conn_of(struct dbr_session *session)
 {
     return DBR_CONTAINER_OF(session, struct dbr_quic_session, session);
@@ -238,7 +241,8 @@ static dbr_time on_received_at(struct dbr_session *session)
 
 static size_t on_memory(struct dbr_session *session)
 {
-    return conn_of(session)->unacked + conn_of(session)->heap;
+    const struct dbr_quic_session *q = conn_of(session);
+    return q->unacked + (q->heap > HEAP_IDLE ? q->heap - HEAP_IDLE : 0);
 }
 
 void dbr_quic_transport_init(struct dbr_quic_transport *transport,
