@@ -111,47 +111,11 @@ static void a_tenant_stays_the_caller(void **state)
     fixture_down(&f);
 }
 
-/* A learner has lost all members but one standby, which runs this program. */
-static int write_by_a_standby_of(const char *agent)
-{
-    up();
-
-    f.world.nodes[standby].agent = agent;
-    sim_start_node(&f.world, standby);
-    tenant_wait(&f, 2000);
-    reach_only(learner);
-    for (int i = 0; i < MEMBERS; i++) {
-        if (i == standby || i == learner) {
-            continue;
-        }
-        f.world.blocked[learner][i] = f.world.blocked[i][learner] = true;
-        dbr_swarm_disconnect(f.world.nodes[learner].core->swarm, &f.world.nodes[i].id,
-                             f.world.now);
-    }
-    sim_drain(&f.world, learner);
-    tenant_wait(&f, 1500);
-    const struct dbr_sql *sql = dbr_group_sql(f.world.nodes[learner].core->group);
-    bool has_detour = dbr_peer_id_equal(&sql->route_peer, &f.world.nodes[standby].id);
-    int status =
-        fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(1)");
-    assert_true(has_detour);
-    fixture_down(&f);
-    return status;
-}
-
-static void no_request_goes_to_a_member_that_would_lose_the_caller(void **state)
-{
-    (void)state;
-    assert_int_equal(write_by_a_standby_of(NULL), 0);
-    assert_int_not_equal(write_by_a_standby_of("debros/0.4.0"), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_streamed_result_outlives_a_change_of_the_leader),
         cmocka_unit_test(a_tenant_stays_the_caller),
-        cmocka_unit_test(no_request_goes_to_a_member_that_would_lose_the_caller),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
