@@ -8,7 +8,8 @@
  *   arrives. Here: a late short packet loses its ACK, and such a long one is dropped.
  * - Packet numbers come near 2^62. Here: the connection ends before.
  * - A peer changes its address, or returns to the old one. session.c: ngtcp2 sees one
- *   path. TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
+ *   path.
+ * - TLS gives a key twice, or the peer sends no transport parameters. tls/handshake.c.
  * - There is no memory for a packet that is already written. heap.c.
  * - The time goes back. state.c.
  * - A frame without bytes is sent again, or an application closes early. send.c does
