@@ -184,7 +184,8 @@ static void on_connect(uv_connect_t *request, int status)
 }
 
 static int start_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
-                      bool from_listen_port, struct name_dial *name, dbr_conn_end *tell)
+                      enum dbr_dial_source source, struct name_dial *name,
+                      dbr_conn_end *tell)
 {
     dbr_assert(dbr_tcp_find(loop, id) == NULL);
     struct tcp_conn *conn = conn_create(loop, id);
@@ -195,6 +196,8 @@ static int start_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr 
     conn->name = name;
     conn->tell = tell;
     conn->connect.data = conn;
+    conn->is_punched = source == DBR_DIAL_ONLY_LISTEN_PORT;
+    bool from_listen_port = source != DBR_DIAL_ANY_PORT;
     int err = from_listen_port ? dbr_source_port_bind(loop, &conn->handle, address) : 0;
     if (err == 0) {
         err = uv_tcp_connect(&conn->connect, &conn->handle, address, on_connect);
@@ -215,9 +218,9 @@ static int start_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr 
 int dbr_conn_dial(struct dbr_loop *loop, uint64_t id, const struct sockaddr *address,
                   enum dbr_dial_source source, struct name_dial *name, dbr_conn_end *tell)
 {
-    int err = start_dial(loop, id, address, source != DBR_DIAL_ANY_PORT, name, tell);
+    int err = start_dial(loop, id, address, source, name, tell);
     if (err != 0 && source == DBR_DIAL_LISTEN_PORT) {
-        err = start_dial(loop, id, address, false, name, tell);
+        err = start_dial(loop, id, address, DBR_DIAL_ANY_PORT, name, tell);
     }
     return err;
 }

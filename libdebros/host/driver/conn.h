@@ -32,6 +32,7 @@ struct tcp_conn {
     uv_write_t write;
     uv_shutdown_t shutdown;
     bool shutting;
+    bool is_punched;    /* the next dial of its peer needs the same two ports */
     uint64_t read_turn; /* the loop's turn in which it last read, */
     size_t read_len;    /* and how many bytes it read then */
     struct dbr_buf pending; /* bytes for the next flush */

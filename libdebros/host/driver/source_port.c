@@ -91,3 +91,12 @@ bool dbr_source_port_is_remote(const uv_tcp_t *handle, const struct sockaddr *re
            dbr_address_to_endpoint(&to, remote) && from.port == to.port &&
            memcmp(from.ip, to.ip, sizeof(to.ip)) == 0;
 }
+
+void dbr_source_port_give_up(const uv_tcp_t *handle)
+{
+    const struct linger never = {.l_onoff = 1, .l_linger = 0};
+    uv_os_fd_t fd;
+    if (uv_fileno((const uv_handle_t *)handle, &fd) == 0) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &never, sizeof(never));
+    }
+}

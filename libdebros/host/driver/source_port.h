@@ -13,5 +13,8 @@ int dbr_source_port_bind(struct dbr_loop *loop, uv_tcp_t *handle,
                          const struct sockaddr *remote);
 /* After the connect has begun: whether the socket dials itself. TCP allows that. */
 bool dbr_source_port_is_remote(const uv_tcp_t *handle, const struct sockaddr *remote);
+/* Call it before the close of a socket whose peer does not answer. The close then frees
+ * its ports at once. Else the kernel would repeat its last bytes for minutes. */
+void dbr_source_port_give_up(const uv_tcp_t *handle);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "driver/address.h"
 #include "driver/conn.h"
+#include "driver/source_port.h"
 
 void dbr_tcp_init(struct dbr_loop *loop)
 {
@@ -84,7 +85,12 @@ dbr_time dbr_tcp_deadline(const struct dbr_loop *loop)
 void dbr_tcp_expire(struct dbr_loop *loop, dbr_time now)
 {
     while (!dbr_list_is_empty(&loop->leaving) && leaving_deadline(loop) <= now) {
-        dbr_conn_drop(DBR_LIST_ENTRY(loop->leaving.next, struct tcp_conn, leaving));
+        struct tcp_conn *conn =
+            DBR_LIST_ENTRY(loop->leaving.next, struct tcp_conn, leaving);
+        if (conn->is_punched) {
+            dbr_source_port_give_up(&conn->handle);
+        }
+        dbr_conn_drop(conn);
     }
     dbr_name_expire(loop, now);
 }
