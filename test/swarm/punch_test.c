@@ -128,17 +128,34 @@ static void three_tries_are_followed_by_longer_and_longer_pauses(void **state)
 {
     (void)state;
     struct routers *world = homes(keeps, random_ports, 20);
-    routers_sleep(world, 60000);
+    routers_sleep(world, DBR_DCUTR_PAUSE_MIN_MS);
     assert_int_equal(n_punches(world, 3), 3);
-    routers_sleep(world, 60000);
+    routers_sleep(world, DBR_DCUTR_PAUSE_MIN_MS);
     assert_int_equal(n_punches(world, 3), 6);
-    routers_sleep(world, 60000);
+    routers_sleep(world, DBR_DCUTR_PAUSE_MIN_MS);
     assert_int_equal(n_punches(world, 3), 6);
     assert_route(world, DBR_CONN_CIRCUIT);
     routers_host(world, 3)->router = keeps;
-    routers_sleep(world, 60000);
+    routers_sleep(world, DBR_DCUTR_PAUSE_MIN_MS);
     assert_route(world, DBR_CONN_TCP);
     routers_destroy(world);
+}
+
+static void each_pause_changes_who_dials_first(void **state)
+{
+    (void)state;
+    static const uint64_t waits_ms[] = {10, 70, 0, 70, 0, 10, 0, 10, 70};
+    struct dbr_dcutr dcutr;
+    dbr_dcutr_init(&dcutr, true, 1000);
+    for (size_t i = 0; i < DBR_COUNT(waits_ms); i++) {
+        dbr_time now = dbr_dcutr_deadline(&dcutr);
+        assert_int_equal(dbr_dcutr_expire(&dcutr, now), DBR_DCUTR_ASK);
+        now += 20;
+        assert_int_equal(dbr_dcutr_recv(&dcutr, DBR_DCUTR_CONNECT, now),
+                         DBR_DCUTR_SEND_SYNC);
+        assert_int_equal(dbr_dcutr_deadline(&dcutr), now + waits_ms[i]);
+        assert_int_equal(dbr_dcutr_expire(&dcutr, now + waits_ms[i]), DBR_DCUTR_DIAL);
+    }
 }
 
 static void a_member_cannot_name_another_host(void **state)
@@ -215,6 +232,7 @@ int main(void)
         cmocka_unit_test(a_stream_outlives_the_circuit_and_the_relay),
         cmocka_unit_test(the_listen_port_is_a_guess_if_the_relay_sees_another),
         cmocka_unit_test(three_tries_are_followed_by_longer_and_longer_pauses),
+        cmocka_unit_test(each_pause_changes_who_dials_first),
         cmocka_unit_test(a_member_cannot_name_another_host),
         cmocka_unit_test(new_circuits_do_not_give_more_tries),
         cmocka_unit_test(public_members_whose_dials_cross_connect_at_once),

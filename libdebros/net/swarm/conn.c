@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "addr_filter.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "internal.h"
@@ -158,6 +159,29 @@ void dbr_conn_start_with(struct dbr_swarm *swarm, struct dbr_conn *conn,
 
 /* ---- The end --------------------------------------------------------------- */
 
+/* Homes have the same private addresses. So the address of a member in another home can
+ * lead to a stranger, or to this node itself. Hole punching dials guesses. */
+static bool is_usual_at_home(const struct dbr_swarm *swarm, const struct dbr_conn *conn,
+                             int status)
+{
+    struct dbr_multiaddr remote = conn->remote;
+    if (conn->punch_role != DBR_PUNCH_NONE) {
+        return true;
+    }
+    if (conn->inbound || status == DEBROS_ENOMEM ||
+        dbr_addr_filter_check(&remote, &conn->expected,
+                              (struct dbr_addr_filter_rules){0}) !=
+            DBR_ADDR_FILTER_PRIVATE) {
+        return false;
+    }
+    for (size_t i = 0; i < swarm->n_listen; i++) {
+        if (dbr_multiaddr_equal(&swarm->listen[i], &remote)) {
+            return true;
+        }
+    }
+    return dbr_swarm_is_connected(swarm, &conn->expected);
+}
+
 static void log_end(struct dbr_swarm *swarm, const struct dbr_conn *conn, int status,
                     const char *why)
 {
@@ -168,7 +192,7 @@ static void log_end(struct dbr_swarm *swarm, const struct dbr_conn *conn, int st
     bool was_connected = conn->peer != NULL;
     const struct dbr_peer_id *peer =
         conn->peer != NULL ? &conn->peer->id : &conn->expected;
-    bad = bad && (was_connected || conn->punch_role == DBR_PUNCH_NONE);
+    bad = bad && (was_connected || !is_usual_at_home(swarm, conn, status));
     dbr_multiaddr_text(&conn->remote, addr);
     id[0] = '\0';
     if (!dbr_peer_id_is_none(peer)) {

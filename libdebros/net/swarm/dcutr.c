@@ -73,18 +73,18 @@ static void end_try(struct dbr_dcutr *dcutr, dbr_time now)
         dcutr->pause_ms =
             pause_ms < DBR_DCUTR_PAUSE_MAX_MS ? pause_ms : DBR_DCUTR_PAUSE_MAX_MS;
         dcutr->tries = 0;
+        dcutr->n_pauses++;
         enter(dcutr, DBR_DCUTR_IDLE, now, dcutr->pause_ms);
     }
 }
 
-/* A router that answers with a reset ends a dial that comes too early. So its own side
- * must dial first: the responder in the second try, and the initiator in the third. */
+/* A router that answers with a reset ends a dial that comes too early, so its own side
+ * must dial first. The tries take turns: both at once, the responder first, the initiator
+ * first. A failed try can spoil the next ones, so each pause changes the first turn. */
 static uint64_t wait_ms(const struct dbr_dcutr *dcutr, uint64_t rtt_ms)
 {
-    if (dcutr->tries == 1) {
-        return rtt_ms / 2;
-    }
-    return dcutr->tries == 2 ? rtt_ms + DBR_DCUTR_SKEW_MS : 0;
+    const uint64_t turns[] = {rtt_ms / 2, rtt_ms + DBR_DCUTR_SKEW_MS, 0};
+    return turns[(dcutr->n_pauses + dcutr->tries - 1) % DBR_COUNT(turns)];
 }
 
 void dbr_dcutr_init(struct dbr_dcutr *dcutr, bool is_initiator, dbr_time now)

@@ -22,12 +22,13 @@
 #define DBR_DCUTR_MESSAGE_MAX 4096
 #define DBR_DCUTR_ADDRS_MAX   8 /* of one message; the others are skipped */
 
-#define DBR_DCUTR_FIRST_MS     250  /* after the circuit opens: identify runs first */
-#define DBR_DCUTR_ANSWER_MS    5000 /* timeout for the next message */
-#define DBR_DCUTR_TRY_MS       3000 /* from a dial to the next try */
-#define DBR_DCUTR_SKEW_MS      50   /* see wait_ms() */
-#define DBR_DCUTR_TRIES        3    /* then a pause follows, which doubles each time */
-#define DBR_DCUTR_PAUSE_MIN_MS 60000
+#define DBR_DCUTR_FIRST_MS  250  /* after the circuit opens: identify runs first */
+#define DBR_DCUTR_ANSWER_MS 5000 /* timeout for the next message */
+#define DBR_DCUTR_TRY_MS    3000 /* from a dial to the next try */
+#define DBR_DCUTR_SKEW_MS   50   /* see wait_ms() */
+#define DBR_DCUTR_TRIES     3    /* then a pause follows, which doubles each time */
+/* A try can leave a wrong mapping in a router, and Linux keeps it for two minutes. */
+#define DBR_DCUTR_PAUSE_MIN_MS 130000
 #define DBR_DCUTR_PAUSE_MAX_MS 1800000
 
 enum dbr_dcutr_type { DBR_DCUTR_CONNECT = 100, DBR_DCUTR_SYNC = 300 };
@@ -64,7 +65,8 @@ enum dbr_dcutr_action {
 struct dbr_dcutr {
     bool is_initiator;
     enum dbr_dcutr_state state;
-    uint32_t tries;    /* since the last pause */
+    uint32_t tries; /* since the last pause */
+    uint32_t n_pauses;
     uint32_t pause_ms; /* the last one; 0: none yet */
     dbr_time asked_at;
     dbr_time deadline;
