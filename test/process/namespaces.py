@@ -56,6 +56,22 @@ def hardware(n):
     return f"02:00:00:00:00:{n:02x}"
 
 
+def hold() -> subprocess.Popen[bytes]:
+    """A process in a new namespace. It ends when its stdin is closed."""
+    holder = subprocess.Popen(["unshare", "-n", "cat"], stdin=subprocess.PIPE)
+    end = time.monotonic() + 60
+    ours = os.readlink("/proc/self/ns/net")
+    while os.readlink(f"/proc/{holder.pid}/ns/net") == ours:
+        if holder.poll() is not None or time.monotonic() > end:
+            raise AssertionError("unshare made no namespace")
+        time.sleep(0.005)
+    return holder
+
+
+def inside_of(holder: subprocess.Popen[bytes]) -> tuple[str, ...]:
+    return ("nsenter", f"--net=/proc/{holder.pid}/ns/net")
+
+
 class Network:
     """Namespaces 1 to n; number 254 is where the test itself and its clients are."""
     hub = 254
@@ -71,14 +87,7 @@ class Network:
         self.heal()
 
     def _add(self, n):
-        holder = subprocess.Popen(["unshare", "-n", "cat"], stdin=subprocess.PIPE)
-        self.holders[n] = holder
-        end = time.monotonic() + 60
-        ours = os.readlink("/proc/self/ns/net")
-        while os.readlink(f"/proc/{holder.pid}/ns/net") == ours:
-            if holder.poll() is not None or time.monotonic() > end:
-                raise AssertionError("unshare made no namespace")
-            time.sleep(0.005)
+        holder = self.holders[n] = hold()
         ip("link", "add", f"node{n}", "master", "bridge0", "type", "veth", "peer", "name",
            "eth0", "address", hardware(n), "netns", holder.pid)
         ip("link", "set", f"node{n}", "up")
@@ -91,7 +100,7 @@ class Network:
         """The words before a command that runs in namespace n."""
         if n == self.hub:
             return ()
-        return ("nsenter", f"--net=/proc/{self.holders[n].pid}/ns/net")
+        return inside_of(self.holders[n])
 
     def _link(self, n, others, works):
         device = "bridge0" if n == self.hub else "eth0"
