@@ -46,11 +46,11 @@ static inline double round_trip_us(void)
     socklen_t len = sizeof(addr);
     int on = 1;
     int listener = socket(AF_INET, SOCK_STREAM, 0);
-    dbr_assert(bind(listener, (struct sockaddr *)&addr, len) == 0);
+    dbr_assert(listener >= 0 && bind(listener, (struct sockaddr *)&addr, len) == 0);
     dbr_assert(listen(listener, 1) == 0);
     dbr_assert(getsockname(listener, (struct sockaddr *)&addr, &len) == 0);
     int a = socket(AF_INET, SOCK_STREAM, 0);
-    dbr_assert(connect(a, (struct sockaddr *)&addr, len) == 0);
+    dbr_assert(a >= 0 && connect(a, (struct sockaddr *)&addr, len) == 0);
     int b = accept(listener, NULL, NULL);
     setsockopt(a, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     setsockopt(b, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -78,6 +78,7 @@ static struct {
     char addr[TEXT_MAX]; /* with its peer id; of one that was there before, too */
 } nodes[MAX_NODES];
 static int n_nodes = 1;
+static void (*configure_node)(debros_config *config, int number); /* may be NULL */
 
 static inline void must(int err, debros_node *node, debros_req *req, const char *what)
 {
@@ -120,6 +121,9 @@ static inline void node_main(int number, const char *invite, int out)
     config.listen = listen;
     config.n_listen = 1;
     config.invite = invite;
+    if (configure_node != NULL) {
+        configure_node(&config, number);
+    }
     dbr_assert(invite != NULL || !is_new || debros_init(&config, NULL) == 0);
     dbr_assert(debros_node_create(&node, &config, NULL) == 0);
     must(debros_start(node, &req, NULL), node, &req, "start");

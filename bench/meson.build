@@ -24,6 +24,7 @@ foreach nodes : ['1', '3']
 endforeach
 benchmark('tx', executable('tx_bench', 'tx_bench.c', dependencies: dep_inside), args: ['--nodes', '3'], timeout: 120)
 benchmark('roles', executable('roles_bench', 'roles_bench.c', dependencies: dep_inside), timeout: 120)
+benchmark('relay', executable('relay_bench', 'relay_bench.c', dependencies: dep_inside), timeout: 300)
 failover_bench = executable('failover_bench', 'failover_bench.c', dependencies: dep_inside)
 benchmark('failover-kill', failover_bench, timeout: 300)
 benchmark('failover-stop', failover_bench, args: ['--stop', '--flight', '64'], timeout: 300)
