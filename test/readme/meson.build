@@ -15,7 +15,7 @@ if with_cli and get_option('b_sanitize') == 'none'
     args: meson.project_source_root(), depends: debros,
     env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
           'PYTHONPATH': meson.project_source_root() / 'test/process'})
-  foreach name : ['console', 'start', 'operate']
+  foreach name : ['console', 'start', 'operate', 'homes']
     test(name + '_test', find_program(name + '_test.py'), suite: 'process', timeout: 600,
       args: meson.project_source_root(), depends: [debros, libdebros],
       env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
