@@ -14,8 +14,9 @@ node:
   # (default: none)
   data_dir: data/bootstrap
 
-  # Listen addresses, such as /ip4/0.0.0.0/tcp/4001. With port 0 the kernel chooses a
-  # port. At most 16 multiaddrs. (default: /ip4/127.0.0.1/tcp/0)
+  # Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or /ip4/0.0.0.0/udp/4001/quic-v1. With
+  # port 0 the kernel chooses a port. At most 16 multiaddrs. (default:
+  # /ip4/127.0.0.1/tcp/0)
   listen_addresses:
     - /ip4/0.0.0.0/tcp/4001
 

@@ -34,8 +34,9 @@ const Setting working[] = {
      "the folder of the node",
      nullptr, {}},
     {"node.listen_addresses", Kind::listen, "/ip4/127.0.0.1/tcp/0",
-     "Listen addresses, such as /ip4/0.0.0.0/tcp/4001. With port 0 the kernel "
-     "chooses a port. At most 16 multiaddrs.",
+     "Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or "
+     "/ip4/0.0.0.0/udp/4001/quic-v1. With port 0 the kernel chooses a port. At most "
+     "16 multiaddrs.",
      Use::works, 0, 16, "listen", true, false, false,
      "--listen", "MULTIADDR",
      "listen address (default: 127.0.0.1, with the port of the last run or any free "

@@ -252,8 +252,9 @@ typedef struct debros_config {
     /* If true, unauthenticated peers can use the standard protocols of libp2p, and
      * nothing else. */
     bool open;
-    /* Listen addresses, such as /ip4/0.0.0.0/tcp/4001. With port 0 the kernel chooses a
-     * port. At most 16 multiaddrs. If not set: the node does not listen. */
+    /* Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or /ip4/0.0.0.0/udp/4001/quic-v1.
+     * With port 0 the kernel chooses a port. At most 16 multiaddrs. If not set: the node
+     * does not listen. */
     const char *const *listen;
     size_t n_listen;
     /* Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64
@@ -962,6 +963,7 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   leader_contact  ms since the last message from a leader; 0: this node is the leader
  *   peers           connected members, out of those that should always be connected: the
  *                   Raft group, and bootstrap peers that were reached before
+ *   voters          only if members differ in the setting `voters`; it stays healthy
  *   relays          only if members need a relay: relays whose loss alone would take the
  *                   majority
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
@@ -1110,7 +1112,8 @@ struct debros_ns {
  * DEBROS_REASON_LAST_ADMIN: no admin of "*" that does not expire would be left. */
 
 /* Gives `roles` to `peer`. They replace its earlier roles in this namespace, and in "*"
- * the rights of an operator.key. */
+ * the rights of an operator.key. An HTTP token can stand for `peer`, here and in
+ * debros_ns_grants(). */
 DEBROS_API int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* The same for ttl_s seconds, from 1 to 100 years. Then the roles end as if they were
  * revoked. ESTATE while a member with a replica runs a version before 0.8. */

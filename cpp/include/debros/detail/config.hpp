@@ -41,8 +41,9 @@ struct Config {
     // If true, unauthenticated peers can use the standard protocols of libp2p, and
     // nothing else.
     bool open = false;
-    // Listen addresses, such as /ip4/0.0.0.0/tcp/4001. With port 0 the kernel chooses a
-    // port. At most 16 multiaddrs. If not set: the node does not listen.
+    // Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or /ip4/0.0.0.0/udp/4001/quic-v1.
+    // With port 0 the kernel chooses a port. At most 16 multiaddrs. If not set: the node
+    // does not listen.
     std::vector<std::string> listen;
     // Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64
     // multiaddrs.
