@@ -246,6 +246,9 @@ static void goaway_sends_what_is_queued_and_closes(void **state)
     l->side[1].is_asleep = false;
     link_poll(l, 1);
     assert_int_equal(l->side[1].received, 100000);
+    assert_int_equal(
+        dbr_session_open(l->side[1].session, &stream, dbr_bytes_str(ECHO), link_now(l)),
+        DEBROS_EUNREACHABLE);
     link_destroy(l);
 }
 

@@ -174,6 +174,48 @@ static void a_knock_finds_a_peer_that_has_started_again(void **state)
     assert_false(is_connected());
 }
 
+/* The first id of a dialer has no token for a reset. */
+static void a_knock_finds_a_dialer_that_has_started_again(void **state)
+{
+    (void)state;
+    dbr_swarm_set_class(net->b.swarm, &net->a.id, DBR_PEER_MEMBER, net->now);
+    connect_to_member();
+    udp_sleep(net, 5000);
+    assert_true(dbr_swarm_is_connected(net->b.swarm, &net->a.id));
+    udp_boot(net, &net->a);
+    udp_sleep(net, DBR_QUIC_KNOCK_MAX_MS);
+    assert_false(dbr_swarm_is_connected(net->b.swarm, &net->a.id));
+}
+
+static size_t wire_memory;
+
+static size_t on_memory(struct dbr_session *session)
+{
+    (void)session;
+    return wire_memory;
+}
+
+static bool stays_with(size_t bytes)
+{
+    wire_memory = bytes;
+    dbr_swarm_ping(net->a.swarm, &net->b.id, 1, net->now);
+    udp_sleep(net, 100);
+    return dbr_swarm_is_connected(net->b.swarm, &net->a.id);
+}
+
+static void strangers_leave_half_of_the_memory_to_clients(void **state)
+{
+    (void)state;
+    connect_to_member();
+    net->b.quic->memory = on_memory;
+    assert_true(stays_with(net->limits.memory / 2));
+    dbr_swarm_set_class(net->b.swarm, &net->a.id, DBR_PEER_CLIENT, net->now);
+    assert_true(stays_with(net->limits.memory));
+    dbr_swarm_set_class(net->b.swarm, &net->a.id, DBR_PEER_STRANGER, net->now);
+    assert_false(stays_with((net->limits.memory / 2) + 1));
+    assert_int_equal(stats_of_b().memory, 1);
+}
+
 static void a_living_peer_answers_no_knock(void **state)
 {
     (void)state;
@@ -253,6 +295,8 @@ int main(void)
         TEST(a_dial_tries_each_address_of_a_name),
         TEST(a_knock_finds_a_killed_peer),
         TEST(a_knock_finds_a_peer_that_has_started_again),
+        TEST(a_knock_finds_a_dialer_that_has_started_again),
+        TEST(strangers_leave_half_of_the_memory_to_clients),
         TEST(a_busy_connection_knocks_sooner),
         TEST(the_end_of_one_connection_tests_the_others),
         TEST(a_living_peer_answers_no_knock),

@@ -72,7 +72,8 @@ struct dbr_quic_batch {
 struct dbr_quic {
     /* Its create() also fails with EPROTO (`first` is not FIRST) and EINTERNAL (TLS). Its
      * out() is always empty: use write(). Its recv() takes one datagram from remote().
-     * After goaway(), write() sends the queued data and then CONNECTION_CLOSE. */
+     * After goaway(), write() sends the queued data and then CONNECTION_CLOSE. After an
+     * error, its open() fails with EUNREACHABLE. */
     const struct dbr_session_ops *session_ops;
 
     /* ---- Without a session ---- */
@@ -103,6 +104,9 @@ struct dbr_quic {
     struct dbr_endpoint (*remote)(struct dbr_session *session);
     /* When the last packet arrived that the peer has really sent; 0: none yet. */
     dbr_time (*received_at)(struct dbr_session *session);
+    /* Another connection id of the peer, for which the session knows the stateless reset;
+     * empty: the id in its packets is such a one. The first id of a dialer is not. */
+    debros_bytes (*spare_id)(struct dbr_session *session);
     /* Bytes that the session keeps for the wire: sent ones that are not acknowledged,
      * received ones that are out of order, and tables that have grown for them.
      * queued() does not count them. */

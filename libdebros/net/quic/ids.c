@@ -99,6 +99,14 @@ void dbr_quic_reset_token(uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN],
 
 /* ---- Reading ------------------------------------------------------------------- */
 
+bool dbr_quic_is_reset(debros_bytes datagram,
+                       const uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN])
+{
+    const size_t len = NGTCP2_STATELESS_RESET_TOKENLEN;
+    return datagram.len >= RESET_MIN &&
+           is_same_mac(datagram.data + datagram.len - len, token, len);
+}
+
 static bool read_token(struct dbr_quic_first *first,
                        const struct dbr_quic_transport *transport,
                        const struct dbr_endpoint *from, dbr_time now)

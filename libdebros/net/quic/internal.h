@@ -111,6 +111,8 @@ struct dbr_quic_session {
     uint8_t newest_dcid[DBR_QUIC_ID_SIZE];
     bool is_newest;     /* the current datagram has a new packet of the peer */
     uint64_t newest_id; /* the sequence number of NEW_CONNECTION_ID */
+    ngtcp2_cid spare_id; /* that id. ngtcp2 knows only the resets of ids that it uses */
+    uint8_t spare_token[NGTCP2_STATELESS_RESET_TOKENLEN];
     struct dbr_quic_seen initials;
     struct dbr_quic_seen handshakes;
 
@@ -169,6 +171,8 @@ void dbr_quic_id_make(ngtcp2_cid *id, const struct dbr_quic_transport *transport
                       uint64_t key, struct dbr_rng *rng);
 void dbr_quic_reset_token(uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN],
                           const struct dbr_quic_transport *transport, const uint8_t *id);
+bool dbr_quic_is_reset(debros_bytes datagram,
+                       const uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN]);
 /* dbr_quic.inspect; `first` is valid for the kinds FIRST and BAD_TOKEN. */
 struct dbr_quic_header dbr_quic_inspect(struct dbr_quic_first *first,
                                         const struct dbr_quic_transport *transport,

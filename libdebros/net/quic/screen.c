@@ -141,7 +141,8 @@ static bool screen_new_id(struct dbr_quic_session *q, struct dbr_reader *r,
         ngtcp2_conn_get_remote_transport_params(q->handshake.conn);
     uint64_t number = read_number(r);
     uint64_t retire_prior_to = read_number(r);
-    (void)dbr_reader_bytes(r, dbr_reader_u8(r) + (size_t)NGTCP2_STATELESS_RESET_TOKENLEN);
+    debros_bytes id = dbr_reader_bytes(r, dbr_reader_u8(r));
+    debros_bytes token = dbr_reader_bytes(r, sizeof(q->spare_token));
     if (r->bad || params == NULL || (q->is_early && retire_prior_to > 0)) {
         return false;
     }
@@ -149,8 +150,12 @@ static bool screen_new_id(struct dbr_quic_session *q, struct dbr_reader *r,
     if (number <= q->newest_id || (number == 1 && params->preferred_addr_present)) {
         memset(frame, PADDING, (size_t)(r->pos - frame));
         frame[0] = PING;
-    } else {
-        q->newest_id = number;
+        return true;
+    }
+    q->newest_id = number;
+    if (!q->handshake.is_dialer && id.len <= NGTCP2_MAX_CIDLEN) {
+        ngtcp2_cid_init(&q->spare_id, id.data, id.len);
+        memcpy(q->spare_token, token.data, token.len);
     }
     return true;
 }

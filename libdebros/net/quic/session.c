@@ -74,13 +74,19 @@ static int on_complete(ngtcp2_conn *conn, void *user_data)
     return q->handshake.is_dialer ? 0 : on_confirmed(conn, user_data);
 }
 
+static int was_reset(struct dbr_quic_session *q)
+{
+    q->is_closed = true;
+    return dbr_quic_fail(q, DEBROS_EUNREACHABLE, 0,
+                         "the peer does not know the connection any more");
+}
+
 static int on_stateless_reset(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_reset *reset,
                               void *user_data)
 {
     (void)conn;
     (void)reset;
-    dbr_quic_fail(dbr_quic_session_of(user_data), DEBROS_EUNREACHABLE, 0,
-                  "the peer does not know the connection any more");
+    was_reset(dbr_quic_session_of(user_data));
     return 0;
 }
 
@@ -254,6 +260,9 @@ int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
     if (error_of(q) != 0 || !may_send(q, from) || datagram.len == 0 ||
         datagram.len > DBR_QUIC_DATAGRAM_MAX) {
         return error_of(q);
+    }
+    if (q->spare_id.datalen > 0 && dbr_quic_is_reset(datagram, q->spare_token)) {
+        return was_reset(q);
     }
     /* An answer within the same millisecond must not have a round trip of 0: ngtcp2 0.12
      * would then keep the congestion window small for good. */

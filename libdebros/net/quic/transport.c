@@ -93,7 +93,7 @@ static int on_open(struct dbr_session *session, uint32_t *stream, debros_bytes p
                    dbr_time now)
 {
     struct dbr_quic_session *q = conn_at(session, now);
-    return q->err != 0 ? DEBROS_ESTATE
+    return q->err != 0 ? DEBROS_EUNREACHABLE
                        : dbr_negotiator_open(&q->negotiator, stream, protocol, q->now);
 }
 
@@ -239,6 +239,12 @@ static dbr_time on_received_at(struct dbr_session *session)
     return conn_of(session)->received_at;
 }
 
+static debros_bytes on_spare_id(struct dbr_session *session)
+{
+    const ngtcp2_cid *id = &conn_of(session)->spare_id;
+    return dbr_bytes(id->data, id->datalen);
+}
+
 static size_t on_memory(struct dbr_session *session)
 {
     const struct dbr_quic_session *q = conn_of(session);
@@ -257,6 +263,7 @@ void dbr_quic_transport_init(struct dbr_quic_transport *transport,
                                         .is_closed = on_is_closed,
                                         .remote = on_remote,
                                         .received_at = on_received_at,
+                                        .spare_id = on_spare_id,
                                         .memory = on_memory};
     transport->tls = *tls;
     transport->reserve.used = transport->reserve.n_blocks = 0;

@@ -301,8 +301,10 @@ static const struct dbr_datagrams *knock(struct dbr_swarm *swarm,
     struct dbr_quic_conns *conns = swarm->quic_conns;
     struct dbr_quic_batch batch = {
         .to = quic->path.remote, .len = KNOCK_SIZE, .segment = KNOCK_SIZE};
+    debros_bytes id = swarm->quic->spare_id(quic->conn->session);
     dbr_rng_fill(swarm->rng, conns->out, KNOCK_SIZE);
     memcpy(conns->out, quic->head, sizeof(quic->head));
+    memcpy(conns->out + 1, id.data, id.len);
     return sent_by(conns, quic, &batch);
 }
 
@@ -317,6 +319,12 @@ static void rest(struct dbr_swarm *swarm, struct dbr_conn *conn)
         (conn->quic->has_failed || swarm->quic->is_closed(conn->session))) {
         conn->quic->lost = "";
         dbr_conn_close(swarm, conn);
+    } else if (conn->state != DBR_CONN_CLOSING &&
+               dbr_stream_met_limit_wire(swarm, conn, conn->quic->held)) {
+        swarm->stats.memory++;
+        dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ELIMIT,
+                     "an unauthenticated peer needs %zu bytes, and memory is short",
+                     conn->quic->held);
     } else if (dbr_conn_step(swarm, conn)) {
         dbr_conn_touch(swarm, conn);
     }

@@ -129,6 +129,9 @@ void dbr_stream_hold(struct dbr_swarm *swarm, struct dbr_stream *stream, size_t 
                      size_t partial);
 /* What a session keeps for the wire has changed from `before` to `bytes`. */
 void dbr_stream_hold_wire(struct dbr_swarm *swarm, size_t before, size_t bytes);
+/* Whether `conn` must end, because its session keeps `bytes` for the wire. */
+bool dbr_stream_met_limit_wire(const struct dbr_swarm *swarm, const struct dbr_conn *conn,
+                               size_t bytes);
 /* The counter of the limit that forbids one more message of `size` bytes, or NULL. If
  * limits.memory forbids it, the stream tries again when there is room. */
 uint64_t *dbr_stream_met_limit(struct dbr_swarm *swarm, const struct dbr_stream *stream,

@@ -13,9 +13,8 @@ static bool is_counted(const struct dbr_swarm *swarm, const struct dbr_stream *s
 
 /* The part of limits.memory that this peer may use. Peers outside the cluster leave half
  * of it to members and clients. */
-static size_t memory_for(const struct dbr_swarm *swarm, const struct dbr_stream *stream)
+static size_t memory_for(const struct dbr_swarm *swarm, const struct dbr_peer *peer)
 {
-    const struct dbr_peer *peer = stream->conn->peer;
     size_t all = swarm->limits.memory;
     return dbr_peer_is_known(peer) ? all : all - all / 2;
 }
@@ -66,6 +65,16 @@ void dbr_stream_hold_wire(struct dbr_swarm *swarm, size_t before, size_t bytes)
     }
 }
 
+/* No stream sees data that is out of order, so no stream can refuse it. The connections
+ * that stay have together at most another quarter of limits.memory. */
+bool dbr_stream_met_limit_wire(const struct dbr_swarm *swarm, const struct dbr_conn *conn,
+                               size_t bytes)
+{
+    return !dbr_peer_is_known(conn->peer) &&
+           swarm->held > memory_for(swarm, conn->peer) &&
+           bytes > swarm->limits.memory / 4 / swarm->limits.connections;
+}
+
 uint64_t *dbr_stream_met_limit(struct dbr_swarm *swarm, const struct dbr_stream *stream,
                                size_t size)
 {
@@ -75,7 +84,7 @@ uint64_t *dbr_stream_met_limit(struct dbr_swarm *swarm, const struct dbr_stream 
     if (stream->conn->queued >= swarm->limits.peer_memory) {
         return &swarm->stats.peer_memory;
     }
-    size_t most = memory_for(swarm, stream);
+    size_t most = memory_for(swarm, stream->conn->peer);
     if (swarm->held < most || is_small(swarm, stream->conn, size)) {
         return NULL;
     }
@@ -94,7 +103,8 @@ uint64_t *dbr_stream_met_limit_in(struct dbr_swarm *swarm,
     if (stream->conn->partial > swarm->limits.peer_memory) {
         return &swarm->stats.peer_memory;
     }
-    return swarm->held > memory_for(swarm, stream) && !is_small(swarm, stream->conn, 0)
+    return swarm->held > memory_for(swarm, stream->conn->peer) &&
+                   !is_small(swarm, stream->conn, 0)
                ? &swarm->stats.memory
                : NULL;
 }
