@@ -8,6 +8,9 @@
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/request.h"
+#include "core/wake.h"
+#include "group/group.h"
+#include "sql/sql.h"
 #include "swarm/swarm.h"
 
 static struct fixture f;
@@ -181,6 +184,33 @@ static void after_a_redirect_to_a_hidden_leader_a_voter_serves(void **state)
     fixture_down(&f);
 }
 
+/* The only other member has redirected, so the client stays with the slow one. */
+static void a_client_without_a_better_member_waits_quietly(void **state)
+{
+    (void)state;
+    const struct dbr_sql_read read = {
+        .ns = "default", .statement = {.sql = "SELECT 1"}, .min_index = 1000000};
+    fixture_up(&f, 4);
+    int leader = fixture_leader(&f);
+    for (int i = 0; i < 3; i++) {
+        f.world.blocked[f.client][i] = i != leader;
+    }
+    struct dbr_core *client = restart_client((int[]){3}, 1);
+    sim_step_until(&f.world, f.world.now + 3000);
+    assert_true(is_route(client, leader));
+    dbr_contacts_find(&client->client->contacts, &f.world.nodes[3].id)->redirects = true;
+    struct dbr_sql *sql = dbr_group_sql(client->group);
+    dbr_wake_all(client);
+    assert_int_equal(dbr_sql_query(sql, 0, &read, true, f.world.now + 20000, f.world.now),
+                     0);
+    sim_drain(&f.world, f.client);
+    sim_step_until(&f.world, f.world.now + client->config.retry_delay_ms + 100);
+    assert_true(is_route(client, leader));
+    assert_true(dbr_sql_waits_since(sql) + client->config.retry_delay_ms < f.world.now);
+    assert_true(dbr_client_deadline(client) >= f.world.now);
+    fixture_down(&f);
+}
+
 /* The paused members take connections, and say nothing. */
 static void silent_addresses_do_not_keep_a_client_waiting(void **state)
 {
@@ -235,6 +265,7 @@ int main(void)
         cmocka_unit_test(a_client_that_reaches_one_member_is_served_by_it),
         cmocka_unit_test(a_leader_out_of_reach_costs_no_reserve),
         cmocka_unit_test(after_a_redirect_to_a_hidden_leader_a_voter_serves),
+        cmocka_unit_test(a_client_without_a_better_member_waits_quietly),
         cmocka_unit_test(silent_addresses_do_not_keep_a_client_waiting),
         cmocka_unit_test(only_a_new_client_asks_a_full_member_often),
     };

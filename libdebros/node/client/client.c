@@ -186,11 +186,13 @@ bool dbr_client_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
 /* From this time on, another member could do what the present one is too slow for. */
 static dbr_time has_choice_at(const struct dbr_core *core)
 {
+    const struct dbr_contact *present =
+        dbr_contacts_find(&core->client->contacts, &core->client->route);
     dbr_time at = DBR_TIME_NEVER;
-    for (size_t i = 0; i < core->client->contacts.n; i++) {
+    for (size_t i = 0; present != NULL && i < core->client->contacts.n; i++) {
         const struct dbr_contact *contact = &core->client->contacts.items[i];
-        if (contact->state == DBR_CONTACT_READY &&
-            !dbr_peer_id_equal(&contact->peer, &core->client->route)) {
+        if (contact->state == DBR_CONTACT_READY && contact != present &&
+            dbr_contact_rank(contact) >= dbr_contact_rank(present)) {
             at = dbr_time_min(at, contact->suspect_until);
         }
     }
@@ -377,12 +379,13 @@ static void act(struct dbr_core *core, dbr_time now)
     if (stall_at(core) <= now) {
         turn_from_the_slow(core, now);
     }
-    if (core->client->grow_at <= now && is_crowded(core)) {
-        drop_reserve(core, now);
-    }
     struct dbr_contact *next = lost_leader(core);
     if (next != NULL && later(next->until, core->client->grow_at) <= now) {
         dial(core, next, now);
+    }
+    /* After the leader, because it moves `grow_at` on if it finds no reserve. */
+    if (core->client->grow_at <= now && is_crowded(core)) {
+        drop_reserve(core, now);
     }
     while (grows_at(core) <= now &&
            (next = dbr_contacts_next(&core->client->contacts, &core->client->leader,

@@ -214,6 +214,11 @@ static bool serves(const struct dbr_contact *contact)
     return contact->state == DBR_CONTACT_READY && (!contact->redirects || contact->votes);
 }
 
+int dbr_contact_rank(const struct dbr_contact *contact)
+{
+    return 2 * !contact->no_database + serves(contact);
+}
+
 static size_t count_dials_until(const struct dbr_contacts *contacts, dbr_time until)
 {
     size_t n = 0;
@@ -288,8 +293,7 @@ struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
         if (contact->state != DBR_CONTACT_READY) {
             continue;
         }
-        int value = 32 * !contact->no_database + 16 * serves(contact) +
-                    8 * (contact->suspect_until <= now) +
+        int value = 16 * dbr_contact_rank(contact) + 8 * (contact->suspect_until <= now) +
                     4 * dbr_peer_id_equal(&contact->peer, leader) +
                     2 * dbr_peer_id_equal(&contact->peer, current) + contact->votes;
         if (value > best_worth) {

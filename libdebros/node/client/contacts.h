@@ -87,6 +87,9 @@ dbr_time dbr_contacts_deadline(const struct dbr_contacts *contacts);
 struct dbr_contact *dbr_contacts_best(const struct dbr_contacts *contacts,
                                       const struct dbr_peer_id *leader,
                                       const struct dbr_peer_id *current, dbr_time now);
+/* dbr_contacts_best() never takes a ready contact with a lower rank than another, also if
+ * that one is a suspect. */
+int dbr_contact_rank(const struct dbr_contact *contact);
 /* The near member (sql/near.h): the first contact from the configuration that is ready
  * and can have a database. NULL: none. */
 struct dbr_contact *dbr_contacts_near(const struct dbr_contacts *contacts);
