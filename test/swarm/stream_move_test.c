@@ -110,11 +110,76 @@ static void a_side_can_end_at_any_moment(void **state)
     }
 }
 
+/* What has arrived is the beginning of what was sent. Only an error may hide the rest. */
+static void check_after_failure(const struct flow *flow)
+{
+    size_t n_got = pipe_count(flow->to, DBR_SWARM_STREAM_MESSAGE);
+    const struct pipe_event *closed = pipe_event(flow->to, DBR_SWARM_STREAM_CLOSED, 0);
+    for (size_t n = 0; n < n_got; n++) {
+        const struct dbr_buf *got =
+            &pipe_event(flow->to, DBR_SWARM_STREAM_MESSAGE, n)->message;
+        assert_int_equal(got->len, 1);
+        assert_int_equal(got->data[0], n);
+    }
+    if (pipe_count(flow->to, DBR_SWARM_STREAM_FINISHED) > 0) {
+        assert_true(flow->is_finished);
+        assert_int_equal(n_got, flow->n_sent);
+    }
+    assert_true(n_got == flow->n_sent || (closed != NULL && closed->event.status != 0));
+}
+
+/* The connection between the homes, or that of node 2 with the relay, fails at the turn
+ * `fail_at`. Only one of its ends notices that at once. Then the opener finishes. */
+static void fail_in_a_move(uint64_t fail_at, bool is_direct, int end)
+{
+    struct pipe_world *world = homes_join(pipe_prepare());
+    struct pipe_node *a = pipe_node(world, 2);
+    struct pipe_node *b = pipe_node(world, 3);
+    struct flow flows[] = {{a, b, homes_open(world, 2, 3), 0, false},
+                           {b, a, 0, 0, false}};
+    pipe_run(world);
+    flows[1].stream = pipe_event(b, DBR_SWARM_STREAM_OPENED, 0)->event.stream;
+    b->down = false;
+    world->now += 3000; /* the next direct dial is due */
+    dbr_swarm_expire(a->swarm, world->now);
+    for (uint64_t turn = 0; turn < 36; turn++) {
+        for (size_t i = 0; i < 2; i++) {
+            uint8_t byte = (uint8_t)flows[i].n_sent;
+            flows[i].n_sent += dbr_swarm_send(flows[i].from->swarm, flows[i].stream,
+                                              dbr_bytes(&byte, 1), world->now) == 0;
+        }
+        run_one(world, 1 + (turn + 1) % 3);
+        if (turn == fail_at) {
+            struct pipe_link *link = &world->links[is_direct ? world->n_links - 1 : 0];
+            link->cut = b->down = true;
+            link->open[end] = false;
+            dbr_swarm_closed(link->node[end]->swarm, link->conn[end], world->now);
+            dbr_swarm_finish(a->swarm, flows[0].stream, world->now);
+            flows[0].is_finished = true;
+        }
+    }
+    pipe_sleep(world, 30000);
+    check_after_failure(&flows[0]);
+    check_after_failure(&flows[1]);
+    pipe_destroy(world);
+}
+
+static void a_failure_in_a_move_never_looks_like_an_end(void **state)
+{
+    (void)state;
+    for (uint64_t turn = 6; turn < 18; turn++) {
+        fail_in_a_move(turn, true, 0);
+        fail_in_a_move(turn, true, 1);
+        fail_in_a_move(turn, false, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stream_moves_to_the_direct_connection_without_loss),
         cmocka_unit_test(a_side_can_end_at_any_moment),
+        cmocka_unit_test(a_failure_in_a_move_never_looks_like_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -296,6 +296,11 @@ void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
 
 void dbr_stream_message_end(struct dbr_swarm *swarm, struct dbr_stream *stream)
 {
+    if (stream->move == DBR_MOVE_UNSURE && stream->finish_told) {
+        /* The peer may have taken our end for a step of the move, and hold back bytes. */
+        dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
+        return;
+    }
     if (stream->in_pos < stream->in.len || !dbr_splitter_is_idle(&stream->splitter)) {
         bad_frame(swarm, stream, DEBROS_EPROTO);
         return;

@@ -86,12 +86,29 @@ static bool can_move(const struct dbr_stream *stream)
            !stream->finish_asked && stream->move == DBR_MOVE_NONE;
 }
 
+/* A request for a stream of `circuit` would name a stream of such a twin: see
+ * find_named(). */
+static bool has_newer_twin(const struct dbr_conn *circuit, const struct dbr_conn *best)
+{
+    const struct dbr_list *head = &circuit->peer->conns;
+    for (const struct dbr_list *item = head->next; item != head; item = item->next) {
+        const struct dbr_conn *c = DBR_LIST_ENTRY(item, struct dbr_conn, in_peer);
+        if (c != best && dbr_conn_is_circuit(c) && c->id > circuit->id &&
+            c->inbound == circuit->inbound &&
+            dbr_peer_id_equal(&c->route.relay, &circuit->route.relay)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void dbr_move_streams(struct dbr_swarm *swarm, struct dbr_conn *circuit)
 {
     struct dbr_conn *best = dbr_conn_of(circuit->peer);
     struct dbr_stream *stream;
     struct dbr_stream *tmp;
-    if (best == circuit || best->gone || best->stopping) {
+    if (best == circuit || best->gone || best->stopping ||
+        has_newer_twin(circuit, best)) {
         return;
     }
     HASH_ITER(in_conn, circuit->streams, stream, tmp)
@@ -244,7 +261,8 @@ void dbr_move_unlink(struct dbr_swarm *swarm, struct dbr_stream *stream)
     }
     stream->other = other->other = NULL;
     if (other->move == DBR_MOVE_ASKED) {
-        (void)resume(swarm, other, DBR_MOVE_NEVER);
+        (void)resume(swarm, other,
+                     stream->conn->is_ending ? DBR_MOVE_UNSURE : DBR_MOVE_NEVER);
     } else {
         dbr_stream_abort(swarm, other, DEBROS_ECANCELED);
     }

@@ -27,6 +27,7 @@ struct dbr_swarm;
 enum dbr_move_state {
     DBR_MOVE_NONE,
     DBR_MOVE_NEVER,    /* a move has failed; the stream stays */
+    DBR_MOVE_UNSURE,   /* the same, but the other side may have agreed */
     DBR_MOVE_ASKED,    /* the opener waits for YES */
     DBR_MOVE_AGREED,   /* the other side waits for the end of the old bytes */
     DBR_MOVE_DRAINING, /* the opener waits for the same */
