@@ -58,11 +58,107 @@ static void a_client_tells_what_its_dead_member_had(void **state)
     mesh_down(&mesh);
 }
 
+/* Members 0 and 1, with a small ring; 2 is a client of 1. */
+static void start_apart(void)
+{
+    struct dbr_pubsub_limits limits;
+    dbr_pubsub_limits_default(&limits);
+    limits.recent = 3000;
+    mesh_up(&mesh, 3, 1, &limits);
+    mesh_link(&mesh, 2, 1);
+}
+
+static void subscribe_both(debros_feed feed)
+{
+    mesh_later(&mesh, 10);
+    assert_int_equal(mesh_subscribe(&mesh, 1, feed, "a"), 0);
+    assert_int_equal(mesh_subscribe(&mesh, 2, feed, "a"), 0);
+    mesh_later(&mesh, 10);
+}
+
+static void publish_many(const char *topic, int n)
+{
+    for (int i = 0; i < n; i++) {
+        assert_int_equal(mesh_publish(&mesh, 0, topic, "x"), 0);
+    }
+}
+
+static void assert_both_got(const char *text)
+{
+    mesh_assert_got(&mesh, 1, text);
+    mesh_assert_got(&mesh, 2, text);
+}
+
+static void a_first_message_arrives_after_an_hour_without_a_path(void **state)
+{
+    (void)state;
+    for (int have_met = 0; have_met <= 1; have_met++) {
+        start_apart();
+        if (have_met) {
+            uint64_t stream = mesh_link(&mesh, 0, 1);
+            mesh_run(&mesh);
+            mesh_cut(&mesh, stream);
+        }
+        subscribe_both(1);
+        publish_many("a", 1);
+        mesh_later(&mesh, 3600000);
+        mesh_link(&mesh, 0, 1);
+        assert_both_got("1:a=x;");
+        mesh_down(&mesh);
+    }
+}
+
+static void first_messages_that_were_removed_are_a_gap(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        bool have_met = i % 2 == 1;
+        bool one_is_left = i >= 2;
+        start_apart();
+        if (have_met) {
+            uint64_t stream = mesh_link(&mesh, 0, 1);
+            mesh_run(&mesh);
+            mesh_cut(&mesh, stream);
+        }
+        subscribe_both(1);
+        publish_many("a", 3);
+        publish_many("b", 50);
+        publish_many("a", one_is_left);
+        mesh_later(&mesh, 60000);
+        uint64_t stream = mesh_link(&mesh, 0, 1);
+        assert_both_got(one_is_left ? "1!3;1:a=x;" : "1!3;");
+        mesh_cut(&mesh, stream);
+        mesh_link(&mesh, 0, 1);
+        publish_many("a", 1);
+        assert_both_got("1:a=x;"); /* they are told once */
+        mesh_down(&mesh);
+    }
+}
+
+static void only_messages_after_the_subscription_are_a_gap(void **state)
+{
+    (void)state;
+    for (int n_lost = 0; n_lost <= 2; n_lost++) {
+        start_apart();
+        publish_many("a", 5);
+        subscribe_both(1);
+        publish_many("a", n_lost);
+        subscribe_both(2);
+        publish_many("b", 50);
+        mesh_link(&mesh, 0, 1);
+        assert_both_got(n_lost > 0 ? "1!1;" : ""); /* nobody knows the exact number */
+        mesh_down(&mesh);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_was_too_slow_is_told_without_a_next_message),
         cmocka_unit_test(a_client_tells_what_its_dead_member_had),
+        cmocka_unit_test(a_first_message_arrives_after_an_hour_without_a_path),
+        cmocka_unit_test(first_messages_that_were_removed_are_a_gap),
+        cmocka_unit_test(only_messages_after_the_subscription_are_a_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -146,6 +146,10 @@ static void set_position(const struct dbr_pubsub *pubsub, struct dbr_pubsub_stre
         link->position = hello->had_position;
     } else {
         link->position = dbr_recent_since(&pubsub->recent, link->missing_since) - 1;
+        link->is_new = link->kind == DBR_PUBSUB_MEMBER;
+    }
+    if (link->is_new && link->position > 0 && link->position < pubsub->recent.first) {
+        link->lost_from = pubsub->sent_as_leaf + 1; /* it may lack removed messages */
     }
     if (link->kind == DBR_PUBSUB_MEMBER && link->position < pubsub->sent_as_leaf) {
         link->position = pubsub->sent_as_leaf;

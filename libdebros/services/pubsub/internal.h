@@ -79,6 +79,8 @@ struct dbr_pubsub_stream {
     uint64_t synced; /* the peer knows our subscriptions up to this id */
     uint64_t lost_from; /* the first message that was removed before it could be sent; 0:
                            none */
+    uint64_t announced; /* the last position that has had a tail announcement before it */
+    bool is_new;        /* the peer has had no stream with this incarnation before */
     bool takes_tails;
     bool is_met;       /* its HELLO has arrived; before that, the next fields have the
                           values of the last stream */
@@ -181,6 +183,7 @@ struct dbr_subscription {
     struct dbr_pattern *pattern;
     struct dbr_list node; /* of the pattern's users */
     uint64_t since;       /* the turn in which the subscription began */
+    dbr_time began_at;
     uint64_t dropped;     /* events that were dropped because memory was short, and not
                              reported yet */
     struct dbr_pubsub_wish wish;
@@ -438,18 +441,29 @@ dbr_time dbr_missing_deadline(const struct dbr_pubsub *pubsub);
 /* `will_ask`: the node will still ask the others about a member that is gone. */
 void dbr_missing_expire(struct dbr_pubsub *pubsub, bool will_ask, dbr_time now);
 
+/* When the message of a tail announcement was published, and when the first one of its
+ * author on its topic. 0: unknown. */
+struct dbr_tail_times {
+    dbr_time at;
+    dbr_time first_at;
+};
+
 /* tail.c. of_ours: for own messages that were removed before the peer received them.
  * of_incarnation: for the messages of a member that is gone. */
 void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                       dbr_time now);
 void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                              const struct dbr_pubsub_frame *question, dbr_time now);
+/* `post` is sent next, and messages before it were removed. */
+void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                     const struct dbr_recent_message *post, dbr_time now);
 /* A client has connected to another member. */
 void dbr_tail_plan(struct dbr_pubsub *pubsub, dbr_time now);
 void dbr_tail_expire(struct dbr_pubsub *pubsub, dbr_time now);
 /* Pass on an announcement to the clients, or to the hubs, that subscribe to its topic. */
 void dbr_tail_to_clients(struct dbr_pubsub *pubsub,
-                         const struct dbr_pubsub_message *message, dbr_time now);
+                         const struct dbr_pubsub_message *message,
+                         struct dbr_tail_times times, dbr_time now);
 void dbr_tail_to_members(struct dbr_pubsub *pubsub,
                          const struct dbr_pubsub_message *message, dbr_time now);
 

@@ -110,6 +110,8 @@ struct dbr_pubsub_frame {
     bool is_end; /* REPLAYED */
     bool is_alive;
     bool is_tail;
+    uint64_t age_ms; /* of a tail announcement */
+    uint64_t first_age_ms;
     debros_bytes inner; /* all others, and TO_GROUP: the bytes of a message */
 };
 

@@ -128,6 +128,8 @@ static void build_replayed(DbrPb__PubsubReplayed *out,
     out->boot = frame->boot;
     out->is_alive = frame->is_alive;
     out->tail = frame->is_tail;
+    out->age_ms = frame->age_ms;
+    out->first_age_ms = frame->first_age_ms;
 }
 
 static void build_present(DbrPb__PubsubPresent *out, const struct dbr_pubsub_frame *frame)
@@ -425,6 +427,8 @@ static int take_rare(struct dbr_pubsub_frame *out, struct dbr_arena *arena,
         out->boot = frame->replayed->boot;
         out->is_alive = frame->replayed->is_alive;
         out->is_tail = frame->replayed->tail;
+        out->age_ms = frame->replayed->age_ms;
+        out->first_age_ms = frame->replayed->first_age_ms;
         out->inner = payload;
         return out->is_end == (payload.len == 0) ? 0 : DEBROS_EPROTO;
     case DBR_PB__PUBSUB_FRAME__BODY_PRESENT:

@@ -63,8 +63,15 @@ void dbr_pubsub_stream_pump(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream 
                                                 the next one arrives, */
         }
         struct dbr_recent_message *post = dbr_recent_at(&pubsub->recent, position);
-        int err = is_for(link, post) ? send_from(pubsub, link, post, &position, now)
-                                     : DEBROS_EAGAIN;
+        bool is_wanted = is_for(link, post);
+        if (is_wanted && link->lost_from != 0) {
+            dbr_tail_before(pubsub, link, post, now);
+            if (link->is_blocked || link->is_dead) {
+                return;
+            }
+        }
+        int err =
+            is_wanted ? send_from(pubsub, link, post, &position, now) : DEBROS_EAGAIN;
         if (err == DEBROS_EBUSY) {
             link->is_blocked = true;
             return;

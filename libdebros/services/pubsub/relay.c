@@ -48,10 +48,26 @@ static uint32_t deliver(struct dbr_pubsub *pubsub,
     return n;
 }
 
-/* `count` messages before and including this one are lost: reports it to the
- * subscriptions that existed at `turn`. */
+/* How many messages the subscription has lost, up to that of a tail announcement. `last`
+ * is the last message that this node knows, or NULL. If the subscription has not had it,
+ * only the times tell: it has lost all messages, or at least the announced one. */
+static uint64_t count_lost(const struct dbr_pubsub *pubsub,
+                           const struct dbr_subscription *subscription,
+                           const struct dbr_sequence *last, uint64_t place,
+                           struct dbr_tail_times times)
+{
+    if (last != NULL && subscription->since < last->turn) {
+        return place - last->place;
+    }
+    if (times.at == 0 || subscription->began_at > times.at) {
+        return 0;
+    }
+    bool is_first = last == NULL && !dbr_sequences_is_full(&pubsub->seen);
+    return is_first && subscription->began_at <= times.first_at ? place : 1;
+}
+
 static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                     uint64_t count, uint64_t turn)
+                     const struct dbr_sequence *last, struct dbr_tail_times times)
 {
     struct dbr_pubsub_message next = *message;
     struct dbr_pattern *pattern = NULL;
@@ -64,15 +80,29 @@ static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
         {
             struct dbr_subscription *subscription =
                 DBR_LIST_ENTRY(item, struct dbr_subscription, node);
-            if (subscription->since < turn && !subscription->wish.is_inbox) {
+            uint64_t count =
+                count_lost(pubsub, subscription, last, message->place, times);
+            if (count > 0 && !subscription->wish.is_inbox) {
                 tell(pubsub, subscription, DEBROS_EVENT_GAP, &next, count);
             }
         }
     }
 }
 
-void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                    dbr_time now)
+static void note_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message)
+{
+    struct dbr_sequence *last =
+        dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
+    if (last != NULL) {
+        last->place = message->place;
+        last->number = message->number; /* peers refuse one that is below the place */
+        last->author = message->author;
+        last->turn = ++pubsub->turn;
+    }
+}
+
+static void take_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
+                      struct dbr_tail_times times, dbr_time now)
 {
     const struct dbr_sequence *last =
         dbr_sequences_find(&pubsub->seen, message->session, message->ns, message->topic);
@@ -80,12 +110,30 @@ void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *
                          !dbr_peer_id_equal(&last->author, &message->author))) {
         return;
     }
-    if (last != NULL) {
-        tell_gap(pubsub, message, message->place - last->place, last->turn);
-        (void)dbr_sequences_set(&pubsub->seen, message->session, message->ns,
-                                message->topic, message->place, ++pubsub->turn);
+    if (last != NULL || times.at != 0) {
+        tell_gap(pubsub, message, last, times);
+        note_tail(pubsub, message);
     }
-    dbr_tail_to_clients(pubsub, message, now);
+    dbr_tail_to_clients(pubsub, message, times, now);
+}
+
+void dbr_relay_tail(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
+                    dbr_time now)
+{
+    take_tail(pubsub, message, (struct dbr_tail_times){0}, now);
+}
+
+/* Only members and servers tell the times. */
+static struct dbr_tail_times times_of(const struct dbr_pubsub_stream *link,
+                                      const struct dbr_pubsub_frame *frame, dbr_time now)
+{
+    struct dbr_tail_times times = {0};
+    if (link->kind != DBR_PUBSUB_CLIENT && frame->age_ms != 0) {
+        times.at = dbr_pubsub_ago(now, frame->age_ms - 1);
+        times.first_at =
+            frame->first_age_ms != 0 ? dbr_pubsub_ago(now, frame->first_age_ms - 1) : 0;
+    }
+    return times;
 }
 
 int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
@@ -103,7 +151,7 @@ int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *lin
         dbr_tail_to_members(pubsub, &inner.message, now);
     }
     if (err == 0) {
-        dbr_relay_tail(pubsub, &inner.message, now);
+        take_tail(pubsub, &inner.message, times_of(link, frame, now), now);
     }
     dbr_arena_finish(&arena);
     return err;
@@ -129,10 +177,23 @@ static bool note_number(struct dbr_pubsub *pubsub,
     return true;
 }
 
-/* The same for the numbers on one topic. `sent` is the position on the member that sent
- * the message. */
+/* Notes what a tail announcement needs, if own messages are removed too early. */
+static void note_times(struct dbr_sequence *last, struct dbr_recent_message *post,
+                       uint64_t place)
+{
+    bool is_ours = post != NULL && post->is_ours;
+    if (is_ours && last->at != 0 && last->place > 0) {
+        post->previous = last->position;
+        post->previous_at = last->at;
+    }
+    last->at = is_ours ? post->first_at : 0;
+    last->first_at = place == 1 ? last->at : last->first_at;
+}
+
+/* Checks the numbers on one topic. `sent` is the position on the member that sent
+ * the message. `post` is its entry in the ring, or NULL. */
 static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message *message,
-                     uint64_t sent)
+                     struct dbr_recent_message *post, uint64_t sent)
 {
     struct dbr_sequence *last =
         dbr_sequences_take(&pubsub->seen, message->session, message->ns, message->topic);
@@ -147,6 +208,7 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     }
     uint64_t lost = last->place > 0 ? message->place - last->place - 1 : 0;
     uint64_t turn = last->turn;
+    note_times(last, post, message->place);
     last->place = message->place;
     last->turn = ++pubsub->turn;
     last->number = message->number;
@@ -191,7 +253,7 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
         is_repeat && post != NULL &&
         !dbr_patterns_want(&pubsub->interest, post->ns, post->topic, post->first_at);
     if (!is_double && !is_too_old) {
-        subscribers = take(pubsub, message, is_ours ? message->position : sent);
+        subscribers = take(pubsub, message, post, is_ours ? message->position : sent);
     }
     if (post != NULL) {
         post->subscribers = subscribers;

@@ -3,6 +3,7 @@
 #ifndef DBR_PUBSUB_SEQUENCES_H
 #define DBR_PUBSUB_SEQUENCES_H
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/list.h"
 #include "multi/peer_id.h"
@@ -20,6 +21,8 @@ struct dbr_sequence {
         boot; /* the incarnation of the member that sent it; 0: this node sent it, and
                  `position` is in its own ring */
     uint64_t position;
+    dbr_time at;       /* when it was published, if this node sent it; else 0 */
+    dbr_time first_at; /* the same for the message with place 1 */
     struct dbr_peer_id author;
     uint16_t key_len;
     uint8_t key[]; /* session, namespace, space, topic */

@@ -12,6 +12,7 @@ int dbr_subscription_add(struct dbr_pubsub *pubsub, debros_feed feed, debros_byt
     subscription->feed = feed;
     subscription->wish = *wish;
     subscription->since = ++pubsub->turn;
+    subscription->began_at = now;
     int err =
         dbr_interest_add(pubsub, &subscription->pattern, NULL, ns, pattern,
                          dbr_bytes_str(wish->group != NULL ? wish->group : ""), now, now);

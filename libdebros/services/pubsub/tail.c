@@ -2,16 +2,27 @@
  * next message on the topic shows that an earlier one is missing; when no message
  * follows, a tail announcement does it. It is sent to a peer whose messages were removed
  * before it could receive them, to a peer that asks about a lost member, and by a client
- * that has lost its member, because the last messages may have reached nobody. */
+ * that has lost its member, because the last messages may have reached nobody.
+ *
+ * A subscription that has had no message of the author on the topic has no number to
+ * compare. For it, the announcement of a removed message says when that was published. */
 #include "pubsub/internal.h"
 
 #define TAILS_MAX       4096u
 #define CLIENT_MAX      1024u
 #define CLIENT_AFTER_MS 10000 /* by then the others have sent what they had */
 
+static const struct dbr_tail_times no_times;
+
+static uint64_t age_of(dbr_time at, dbr_time now)
+{
+    return at != 0 ? now - at + 1 : 0;
+}
+
 static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                  const struct dbr_pubsub_frame *question,
-                 const struct dbr_pubsub_message *message, dbr_time now)
+                 const struct dbr_pubsub_message *message, struct dbr_tail_times times,
+                 dbr_time now)
 {
     struct dbr_pubsub_frame inner = {.type = DBR_PUBSUB_MESSAGE, .message = *message};
     struct dbr_buf bytes = {0};
@@ -24,6 +35,8 @@ static void send(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                                               .boot =
                                                   question != NULL ? question->boot : 0,
                                               .is_tail = true,
+                                              .age_ms = age_of(times.at, now),
+                                              .first_age_ms = age_of(times.first_at, now),
                                               .inner = dbr_bytes(bytes.data, bytes.len)};
         dbr_pubsub_stream_reply(pubsub, link, &tail, now);
     }
@@ -50,6 +63,13 @@ static bool wants(const struct dbr_pubsub_stream *link, debros_bytes ns,
 
 /* ---- For who was too slow, or asks ------------------------------------------------- */
 
+/* Whether the peer had subscribed when an own message was published. */
+static bool wanted(const struct dbr_pubsub_stream *link, debros_bytes ns,
+                   debros_bytes topic, dbr_time at)
+{
+    return at != 0 && dbr_patterns_want(&link->wants, ns, topic, at);
+}
+
 /* For messages of other members, the position is in their ring and cannot be compared, so
  * a client is told of all of them. */
 static bool may_lack(const struct dbr_pubsub *pubsub,
@@ -73,10 +93,17 @@ static void look(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         bool is_one = question == NULL ? may_lack(pubsub, link, sequence)
                                        : sequence->boot == question->boot &&
                                              sequence->position > question->had_position;
-        if (is_one &&
-            wants(link, dbr_sequence_ns(sequence), dbr_sequence_topic(sequence))) {
-            const struct dbr_pubsub_message message = describe(sequence);
-            send(pubsub, link, question, &message, now);
+        if (!is_one) {
+            continue;
+        }
+        const struct dbr_pubsub_message message = describe(sequence);
+        const struct dbr_tail_times times = {sequence->at, sequence->first_at};
+        if (wanted(link, message.ns, message.topic, times.at)) {
+            send(pubsub, link, question, &message, times, now);
+            n++;
+        } else if ((question != NULL || !link->is_new) &&
+                   wants(link, message.ns, message.topic)) {
+            send(pubsub, link, question, &message, no_times, now);
             n++;
         }
     }
@@ -87,6 +114,31 @@ void dbr_tail_of_ours(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
 {
     look(pubsub, link, NULL, now);
     link->lost_from = 0;
+    link->is_new = false;
+}
+
+void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
+                     const struct dbr_recent_message *post, dbr_time now)
+{
+    struct dbr_pubsub_frame frame;
+    struct dbr_arena arena;
+    if (post->previous < link->lost_from || post->previous >= pubsub->recent.first ||
+        post->position == link->announced || !link->takes_tails ||
+        !wanted(link, post->ns, post->topic, post->previous_at)) {
+        return;
+    }
+    link->announced = post->position;
+    const struct dbr_sequence *sequence =
+        dbr_sequences_find(&pubsub->seen, post->session, post->ns, post->topic);
+    const struct dbr_tail_times times = {post->previous_at,
+                                         sequence != NULL ? sequence->first_at : 0};
+    dbr_arena_init(&arena, 0);
+    if (dbr_pubsub_frame_decode(&frame, &arena, post->frame) == 0) {
+        frame.message.number--;
+        frame.message.place--;
+        send(pubsub, link, NULL, &frame.message, times, now);
+    }
+    dbr_arena_finish(&arena);
 }
 
 void dbr_tail_of_incarnation(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
@@ -124,27 +176,29 @@ void dbr_tail_expire(struct dbr_pubsub *pubsub, dbr_time now)
          item = item->prev) {
         const struct dbr_pubsub_message message =
             describe(DBR_LIST_ENTRY(item, struct dbr_sequence, node));
-        send(pubsub, server, NULL, &message, now);
+        send(pubsub, server, NULL, &message, no_times, now);
     }
 }
 
 /* ---- Passing on -------------------------------------------------------------------- */
 
 static void spread(struct dbr_pubsub *pubsub, enum dbr_pubsub_peer kind,
-                   const struct dbr_pubsub_message *message, dbr_time now)
+                   const struct dbr_pubsub_message *message, struct dbr_tail_times times,
+                   dbr_time now)
 {
     for (struct dbr_pubsub_stream *link = pubsub->links; link != NULL;
          link = link->hh.next) {
         if (link->kind == kind && wants(link, message->ns, message->topic)) {
-            send(pubsub, link, NULL, message, now);
+            send(pubsub, link, NULL, message, times, now);
         }
     }
 }
 
 void dbr_tail_to_clients(struct dbr_pubsub *pubsub,
-                         const struct dbr_pubsub_message *message, dbr_time now)
+                         const struct dbr_pubsub_message *message,
+                         struct dbr_tail_times times, dbr_time now)
 {
-    spread(pubsub, DBR_PUBSUB_CLIENT, message, now);
+    spread(pubsub, DBR_PUBSUB_CLIENT, message, times, now);
 }
 
 void dbr_tail_to_members(struct dbr_pubsub *pubsub,
@@ -152,7 +206,7 @@ void dbr_tail_to_members(struct dbr_pubsub *pubsub,
 {
     struct dbr_pubsub_stream *hub = dbr_pubsub_stream_of_server(pubsub);
     if (hub != NULL && hub->takes_posts && dbr_list_is_empty(&pubsub->unsent)) {
-        send(pubsub, hub, NULL, message, now);
+        send(pubsub, hub, NULL, message, no_times, now);
     }
-    spread(pubsub, DBR_PUBSUB_MEMBER, message, now);
+    spread(pubsub, DBR_PUBSUB_MEMBER, message, no_times, now);
 }
