@@ -71,13 +71,24 @@ static void configure(debros_config *config, int number)
     }
 }
 
+/* With one connection, it stays with this member. */
 static debros_node *open_client_of(int number)
 {
-    char first[TEXT_MAX];
-    memcpy(first, nodes[0].addr, TEXT_MAX);
-    memmove(nodes[0].addr, nodes[number].addr, TEXT_MAX);
-    debros_node *client = open_client(1);
-    memcpy(nodes[0].addr, first, TEXT_MAX);
+    const char *bootstrap[] = {nodes[number].addr};
+    debros_config config;
+    debros_node *client;
+    debros_req req = {0};
+    char key[64];
+    snprintf(key, sizeof(key), "%s/node0/operator.key", folder);
+    debros_config_default(&config);
+    config.client = true;
+    config.identity_path = key;
+    config.bootstrap = bootstrap;
+    config.n_bootstrap = 1;
+    config.client_connections = 1;
+    config.inline_callbacks = true;
+    dbr_assert(debros_node_create(&client, &config, NULL) == 0);
+    must(debros_start(client, &req, NULL), client, &req, "client");
     return client;
 }
 
