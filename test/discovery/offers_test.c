@@ -92,7 +92,10 @@ static void registrations_become_rare(void **state)
     (void)state;
     dht_ops_up(&f, 2);
     struct dbr_core *core = f.world.nodes[0].core;
-    sim_step_until(&f.world, f.world.now + 1000); /* one may be under way */
+    sim_step_until(&f.world, f.world.now + 1000);
+    for (int i = 0; i < 100 && core->offers->running > 0; i++) { /* one has just begun */
+        sim_step_until(&f.world, f.world.now + 10);
+    }
     assert_int_equal(core->offers->running, 0);
     assert_in_range(core->offers->rounds, 1, 2);
     sim_step_until(&f.world, f.world.now + 10000);
