@@ -1549,8 +1549,8 @@ enum debros_event_type {
      * removed the key of this client. */
     DEBROS_EVENT_CLOSED,
     DEBROS_EVENT_MESSAGE, /* `message` */
-    /* `count` messages were lost on the way. `message` has their author, session and
-     * topic, and the number of the next one; it has no payload. */
+    /* At least `count` messages were lost on the way. `message` has their author, session
+     * and topic, and the number of the next one; it has no payload. */
     DEBROS_EVENT_GAP,
     DEBROS_EVENT_DROPPED, /* the queue was full: `count` events are missing here */
     DEBROS_EVENT_JOIN,    /* `presence`: a subscriber has announced itself */

@@ -109,8 +109,8 @@ struct dbr_quic_session {
     const void *newest_key; /* what it was decrypted with; NULL: none has arrived */
     bool newest_phase;
     uint8_t newest_dcid[DBR_QUIC_ID_SIZE];
-    bool is_newest;     /* the current datagram has a new packet of the peer */
-    uint64_t newest_id; /* the sequence number of NEW_CONNECTION_ID */
+    bool is_newest;      /* the current datagram has a new packet of the peer */
+    uint64_t newest_id;  /* the sequence number of NEW_CONNECTION_ID */
     ngtcp2_cid spare_id; /* that id. ngtcp2 knows only the resets of ids that it uses */
     uint8_t spare_token[NGTCP2_STATELESS_RESET_TOKENLEN];
     struct dbr_quic_seen initials;
