@@ -3,6 +3,7 @@
  * near.c use these streams too. */
 #include "base/alloc.h"
 #include "sql/internal.h"
+#include "sql/lease_table.h"
 
 #define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 
@@ -122,6 +123,8 @@ bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now)
     }
     struct dbr_peer_id peer = direct->peer;
     forget(direct); /* first: nobody is to be told that an answer is not wanted */
+    /* A peer that restarts quickly connects before its old connection has ended. */
+    dbr_leases_announce_again(&sql->leases);
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);

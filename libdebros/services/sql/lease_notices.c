@@ -1,6 +1,7 @@
 #include "sql/lease_notices.h"
 
 #include "sql/internal.h"
+#include "sql/lease_table.h"
 #include "multi/base58.h"
 
 /* Nobody waits for the answer. */
@@ -48,8 +49,8 @@ void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server)
         votes |=
             status.servers[i].id == server && status.servers[i].role == DBR_SERVER_VOTER;
     }
-    for (struct dbr_lease *l = sql->leases.table; l != NULL && votes; l = l->hh.next) {
-        l->announce_at = 0;
+    if (votes) {
+        dbr_leases_announce_again(&sql->leases);
     }
 }
 

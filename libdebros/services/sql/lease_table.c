@@ -45,6 +45,13 @@ static void sweep(struct dbr_leases *leases, dbr_time now)
     }
 }
 
+void dbr_leases_announce_again(struct dbr_leases *leases)
+{
+    for (struct dbr_lease *l = leases->table; l != NULL; l = l->hh.next) {
+        l->announce_at = 0;
+    }
+}
+
 struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_time now)
 {
     if (leases->sweep_at <= now) {

@@ -11,6 +11,8 @@ void dbr_leases_finish(struct dbr_leases *leases); /* after the requests */
 /* Finds or creates it. NULL: out of memory. */
 struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_time now);
 struct dbr_lease *dbr_lease_find(const struct dbr_leases *leases, const char *ns);
+/* A voter may have lost what it has heard, so the next holder is announced at once. */
+void dbr_leases_announce_again(struct dbr_leases *leases);
 
 /* What names its transaction; 0: it is no step of an interactive transaction. */
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p);
