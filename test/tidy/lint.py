@@ -21,6 +21,7 @@ import house
 OLDER_FILES = "test/tidy/older_files.txt"
 DEPS = pathlib.Path(__file__).resolve().parents[2] / ".deps"
 LANGUAGES = {".c": "c", ".h": "c", ".cpp": "c++", ".hpp": "c++", ".py": "python", ".sh": "sh"}
+JOINED = ("cli/", "gateway/", "cpp/include/", "bindings/")
 # What git ignores, what others wrote, and the copies of released versions.
 SKIPPED = re.compile(
     r"(build[^/]*|data|dist|\.(?!ci/)[^/]*|test/released/[\d.]+|(.*/)?(node_modules|corpus))/|"
@@ -91,10 +92,11 @@ def groups_of(files):
     a folder, which the build joins too. Each group parses its includes once."""
     groups = {}
     for path, language in files.items():
-        is_joined = language == "c++" and path.startswith(("cli/", "cpp/include/", "bindings/"))
+        is_joined = language == "c++" and path.startswith(JOINED)
         key = os.path.dirname(path) if is_joined else os.path.splitext(path)[0]
         groups.setdefault((key, language), []).append(path)
-    return groups.values()
+    # A source comes first, because it may include the headers.
+    return [sorted(one, key=lambda path: path.endswith(".hpp")) for one in groups.values()]
 
 
 def clang_tidy(root, build, files):
