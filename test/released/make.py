@@ -4,7 +4,7 @@ crash leaves them, with something of each kind in them.
 
     DEBROS=PROGRAM make.py node FOLDER.tar.xz        one node, as 0.1/ has it
     DEBROS=PROGRAM make.py cluster FOLDER.tar.xz     three members, as 0.4/ has them
-    DEBROS=PROGRAM make.py tenants FOLDER.tar.xz     three members with roles, as 0.7/ has them
+    DEBROS=PROGRAM make.py tenants FOLDER.tar.xz     three members with roles, as 0.7/ and 0.8/
 """
 import os
 import pathlib

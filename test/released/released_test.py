@@ -251,5 +251,9 @@ class Cluster07TenYearsLater(Tenants07, unittest.TestCase):
                          1)
 
 
+class Cluster08(Tenants07, unittest.TestCase):
+    version = "0.8"
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -123,6 +123,14 @@ class From07LeaderLast(From07LeaderFirst):
     leader_first = False
 
 
+class From08LeaderFirst(Update, NodesCase):
+    commit = "9b92973d"
+
+
+class From08LeaderLast(From08LeaderFirst):
+    leader_first = False
+
+
 if __name__ == "__main__":
     subprocess.run([ROOT / "scripts/setup", "released"], check=True)
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)

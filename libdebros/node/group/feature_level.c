@@ -21,7 +21,8 @@ static const struct {
     uint32_t feature_level;
 } versions[] = {{0, 2, DBR_FEATURE_DATES},   {0, 3, DBR_FEATURE_CLOCK},
                 {0, 4, DBR_FEATURE_SCRIPTS}, {0, 6, DBR_FEATURE_PAGES},
-                {0, 7, DBR_FEATURE_ROLES},   {0, 8, DBR_FEATURE_GRANT_TTL}};
+                {0, 7, DBR_FEATURE_ROLES},   {0, 8, DBR_FEATURE_GRANT_TTL},
+                {0, 9, DBR_FEATURE_STAGED}};
 
 /* The number at *text, which moves behind it and the character that follows. */
 static unsigned take_number(const char **text)

@@ -97,10 +97,11 @@ enum dbr_sql_feature_level {
     DBR_FEATURE_PAGES,   /* 0.6: changed pages in the place of transactions */
     DBR_FEATURE_ROLES,   /* 0.7: every leader checks roles, and knows the caller */
     DBR_FEATURE_GRANT_TTL, /* 0.8: every replica ends the grants that expire */
-    DBR_FEATURE_KNOWN = DBR_FEATURE_GRANT_TTL /* the newest of this program */
+    DBR_FEATURE_STAGED,    /* 0.9: large changes and snapshots are staged */
+    DBR_FEATURE_KNOWN = DBR_FEATURE_STAGED /* the newest of this program */
 };
 /* The libdebros that knows DBR_FEATURE_KNOWN. */
-#define DBR_FEATURE_VERSION "0.8"
+#define DBR_FEATURE_VERSION "0.9"
 
 /* Why last_insert_rowid() and changes() are refused where they would be 0. */
 #define DBR_SQL_NO_EARLIER_WRITE                                                         \
