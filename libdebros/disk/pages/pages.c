@@ -101,6 +101,11 @@ static int code_of(struct dbr_pages *pages, int err)
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(pages->side, err, SQLITE_IOERR_WRITE);
 }
 
+int dbr_pages_write_waiting(struct dbr_pages *pages)
+{
+    return code_of(pages, 0); /* each commit writes its pages itself */
+}
+
 static bool belongs(const struct dbr_set_page *page, uint32_t n_pages)
 {
     return page->number != 0 && page->number <= n_pages;

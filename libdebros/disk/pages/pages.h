@@ -33,6 +33,11 @@ uint64_t dbr_pages_missing_bytes(struct dbr_pages *pages);
 /* A whole page, also one that was never written. */
 int dbr_pages_get(struct dbr_pages *pages, uint64_t index, uint32_t number, uint8_t *out);
 
+/* Writes the committed pages that wait in memory to the WAL, without a flush. Until the
+ * next commit, the files and the index of the WAL then have the whole database. For the
+ * thread that has the connection, between two transactions of the WAL. */
+int dbr_pages_write_waiting(struct dbr_pages *pages);
+
 /* Writes a set to the WAL as one transaction, after which the database has `n_pages`.
  * dbr_pages_show() or dbr_wal_drop() ends it. */
 int dbr_pages_write(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
