@@ -74,6 +74,7 @@ MAY_ALSO_INCLUDE = {
     ('multi', 'crypto/keypair.h'): 'a peer id is made of a public key',
     ('log', 'consensus/log_op.h'): 'the disk queue that log/ carries out',
     ('store', 'consensus/log_op.h'): 'the same, together with what the databases do',
+    ('transfer', 'command/staged.h'): 'the jobs on staged pages',
     ('store', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
     ('peer_cache', 'dht/job.h'): 'what the node knows of the network, for its tables',
     ('snapshot', 'transfer/job.h'): 'the jobs on a snapshot\'s files',

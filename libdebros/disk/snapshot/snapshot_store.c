@@ -64,5 +64,7 @@ void dbr_snapshot_store_run(struct dbr_snapshot_store *store, struct dbr_bulk_jo
     case DBR_BULK_VERIFY:
         dbr_snapshot_receive_verify(store, job);
         break;
+    default:
+        dbr_unreachable();
     }
 }

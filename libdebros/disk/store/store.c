@@ -24,6 +24,7 @@
 #define DEFAULT_STEPS        300u
 #define DEFAULT_WAL_PAGES    16384
 #define DEFAULT_PART_SIZE    (1u << 20)
+#define DEFAULT_STAGE_PAGES  4096u
 #define DEFAULT_BULK_STEP    (8u << 20)
 #define DEFAULT_BULK_SYNC    (16u << 20)
 
@@ -36,6 +37,7 @@ void dbr_store_config_default(struct dbr_store_config *config)
                                         .max_steps = DEFAULT_STEPS,
                                         .wal_pages = DEFAULT_WAL_PAGES,
                                         .part_size = DEFAULT_PART_SIZE,
+                                        .stage_pages = DEFAULT_STAGE_PAGES,
                                         .bulk_step = DEFAULT_BULK_STEP,
                                         .bulk_sync = DEFAULT_BULK_SYNC};
 }

@@ -44,6 +44,8 @@ struct dbr_store_config {
                                    command/full.h) and goes on; 0, the default: none is */
     size_t part_size; /* bytes of an entry with pages: a change that is larger takes
                          several entries; default 1 MiB */
+    uint32_t stage_pages; /* a change of more pages is staged, if its jobs allow that;
+                             default 4,096 (16 MiB) */
     uint64_t seed;    /* of random() in queries; in life a random number */
     size_t bulk_step; /* bytes that one bulk job copies or hashes; default 8 MiB */
     size_t bulk_sync; /* bytes received between two syncs; default 16 MiB */
@@ -85,6 +87,8 @@ struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store
 struct dbr_full *dbr_store_full(struct dbr_store *store);
 /* Whether max_memory holds in this process, once a store is open: see vfs/meter.h. */
 bool dbr_store_counts_memory(void);
+/* The sealed stages, at open: see command/staged.h. The caller's. 0 or ENOMEM. */
+int dbr_store_stages(struct dbr_staged_list **out, struct dbr_store *store);
 /* The disk, at open. */
 struct dbr_disk dbr_store_disk(const struct dbr_store *store);
 

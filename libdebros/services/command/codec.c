@@ -127,6 +127,8 @@ void dbr_sql_pages_end(struct dbr_sql_pages_writer *w, struct dbr_buf *out,
     message.sum_after = pages->sum_after;
     message.due_ms = pages->due_ms;
     message.clock_ms = pages->clock_ms;
+    message.staged_term = pages->staged.term;
+    message.staged_number = pages->staged.number;
     pack(out, &message);
     close_field(out, w->message);
 }
@@ -206,17 +208,19 @@ bool dbr_sql_entry_fits(const struct dbr_sql_transaction *transaction)
 static int read_pages(struct dbr_sql_pages *out, struct dbr_arena *arena,
                       const DbrPb__Pages *message)
 {
-    *out = (struct dbr_sql_pages){.is_first = (message->part & FIRST_PART) != 0,
-                                  .is_last = (message->part & LAST_PART) != 0,
-                                  .is_image = message->image,
-                                  .number = message->number,
-                                  .n_pages = message->n_pages,
-                                  .sum_before = message->sum_before,
-                                  .sum_after = message->sum_after,
-                                  .changes = dbr_proto_view(message->changes),
-                                  .keys = dbr_proto_view(message->keys),
-                                  .due_ms = message->due_ms,
-                                  .clock_ms = message->clock_ms};
+    *out = (struct dbr_sql_pages){
+        .is_first = (message->part & FIRST_PART) != 0,
+        .is_last = (message->part & LAST_PART) != 0,
+        .is_image = message->image,
+        .number = message->number,
+        .n_pages = message->n_pages,
+        .sum_before = message->sum_before,
+        .sum_after = message->sum_after,
+        .changes = dbr_proto_view(message->changes),
+        .keys = dbr_proto_view(message->keys),
+        .due_ms = message->due_ms,
+        .clock_ms = message->clock_ms,
+        .staged = {.term = message->staged_term, .number = message->staged_number}};
     if (message->part > (FIRST_PART | LAST_PART) || message->n_pages == 0 ||
         message->number == 0) {
         return DEBROS_EPROTO;

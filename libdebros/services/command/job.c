@@ -23,6 +23,15 @@ void dbr_apply_outcomes_destroy(struct dbr_apply_outcome *outcomes)
     }
 }
 
+void dbr_staged_list_destroy(struct dbr_staged_list *list)
+{
+    while (list != NULL) {
+        struct dbr_staged_list *next = list->next;
+        dbr_free(list);
+        list = next;
+    }
+}
+
 void dbr_apply_job_clear(struct dbr_apply_job *job)
 {
     while (job->parts != NULL) {
@@ -52,6 +61,7 @@ void dbr_apply_job_destroy(struct dbr_apply_job *job)
     }
     dbr_free(job->batch.entry.transactions);
     dbr_apply_job_clear(job);
+    dbr_staged_list_destroy(job->ended_stages);
     dbr_full_destroy(job->full);
     dbr_access_destroy(job->access);
     dbr_free(job);

@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "command/change.h"
 #include "command/full.h"
+#include "command/staged.h"
 #include "command/statement_limits.h"
 #include "command/types.h"
 
@@ -77,6 +78,8 @@ enum dbr_apply_job_type {
     DBR_APPLY_HOLD,    /* lend the namespace of `batch` to `lane`; EAGAIN: it cannot */
     DBR_APPLY_LONG,    /* for a writer thread: run `batch` there; EAGAIN: hold it again */
     DBR_APPLY_RELEASE, /* take the namespace back, and forget the write of `lane` */
+    DBR_APPLY_STAGE,   /* begin to receive `staged`: see staged.h */
+    DBR_APPLY_UNSTAGE, /* drop it */
     DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
     DBR_APPLY_SHRINK,  /* cut files that are too long; `has_more`: do it again later */
@@ -139,7 +142,11 @@ struct dbr_apply_job {
     size_t n_requests;
     uint64_t
         lane; /* EXECUTE: `batch` has run there, and needs its index; 0: it has not */
+    bool may_stage;           /* EXECUTE, HOLD: see staged.h for these four */
+    struct dbr_staged staged; /* LONG, STAGE, UNSTAGE */
     /* out */
+    bool is_staged;
+    struct dbr_staged_list *ended_stages;
     /* EXECUTE: `requests` may name some. With the status EAGAIN nothing has run. */
     bool has_left_out;
     bool needs_release; /* LONG: a trial has failed, and its files still take room */

@@ -108,6 +108,12 @@ enum dbr_sql_feature_level {
     "last_insert_rowid() and changes() tell of statements in the same request: send "    \
     "them together, or use the numbers that came with the write's answer"
 
+/* Names a staged change: command/staged.h. */
+struct dbr_stage_id {
+    uint64_t term;   /* of its leader */
+    uint64_t number; /* 0: there is none */
+};
+
 /* What an entry changes in the database of a namespace. A large change takes several
  * entries, its parts, between which there is no other command. */
 struct dbr_sql_pages {
@@ -123,6 +129,8 @@ struct dbr_sql_pages {
     debros_bytes keys;    /* command/change.h: in the last part */
     uint64_t due_ms;   /* when the first key ends, by the cluster's clock; 0: none does */
     uint64_t clock_ms; /* the newest that keys were counted by */
+    /* A stamp: `changes` and `sum_before` are of the database with these pages. */
+    struct dbr_stage_id staged;
 };
 
 /* One log entry. time_ms and seed answer SQLite's time and random functions: the seed of

@@ -9,12 +9,21 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "command/staged.h"
 
 enum dbr_bulk_job_type {
-    DBR_BULK_COPY,  /* copies some of the databases that the applier has frozen as
+    /* These three are for the stage `staged.id` of `staged.ns`: see command/staged.h.
+     * ENOTFOUND: it is not there. */
+    DBR_BULK_READ_STAGED, /* `data` gets up to `len` pages from the number `offset` on, by
+                              rising numbers. Then `offset` is where the next job goes on,
+                              and `done` says that there are no more */
+    DBR_BULK_WRITE_STAGED, /* writes such `data`. EPROTO: it is malformed */
+    DBR_BULK_SEAL_STAGED,  /* one step; `done`: the pages are durable. EPROTO: they do not
+                              give `staged.sum` */
+    DBR_BULK_COPY,         /* copies some of the databases that the applier has frozen as
                        `freeze` to separate files, and hashes them */
-    DBR_BULK_READ,  /* reads up to `len` bytes of a copy, from `offset` */
-    DBR_BULK_DROP,  /* deletes a copy that nobody needs any more */
+    DBR_BULK_READ,         /* reads up to `len` bytes of a copy, from `offset` */
+    DBR_BULK_DROP,         /* deletes a copy that nobody needs any more */
     DBR_BULK_STAGE, /* prepares to receive the snapshot that `data` describes: files of it
                        that are already there count, files of other snapshots are deleted.
                        With empty `data` all files are deleted */
@@ -34,6 +43,7 @@ struct dbr_bulk_job {
     struct dbr_buf data; /* STAGE, WRITE. Output of READ: the bytes; output of a finished
                             COPY: the descriptor */
     uint64_t stream;     /* for the owner: the stream that a READ is for */
+    struct dbr_staged staged;
     /* Outputs. */
     bool done;      /* COPY, VERIFY */
     uint64_t index; /* COPY: the log index in the descriptor */

@@ -99,6 +99,8 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job, dbr
     case DBR_BULK_VERIFY:
         dbr_receiver_job_done(t, job);
         break;
+    default:
+        dbr_unreachable();
     }
 }
 
