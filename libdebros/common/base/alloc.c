@@ -6,6 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* glibc has a cache for each thread up to this size. Before 2.41, calloc() passes it
+ * by. */
+#define CACHED_MAX 1024u
+
 void *dbr_malloc(size_t size)
 {
     return malloc(size == 0 ? 1 : size);
@@ -21,7 +25,12 @@ void *dbr_calloc(size_t count, size_t size)
     if (overflows(count, size)) {
         return NULL;
     }
-    return count == 0 || size == 0 ? calloc(1, 1) : calloc(count, size);
+    if (count * size > CACHED_MAX) {
+        return calloc(count, size);
+    }
+    /* Volatile, or the compiler would make a calloc() of the two calls again. */
+    void *volatile memory = dbr_malloc(count * size);
+    return memory == NULL ? NULL : memset(memory, 0, count * size);
 }
 
 void *dbr_realloc(void *ptr, size_t size)

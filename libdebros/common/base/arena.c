@@ -7,7 +7,9 @@
 #include "check.h"
 
 #define ALIGNMENT 16
-#define BLOCK_MIN 1024
+/* With its head, the first block stays below 1 KiB. glibc serves larger sizes from its
+ * slow path, which first merges all small free chunks. */
+#define BLOCK_MIN 960
 #define BLOCK_MAX 65536
 
 struct dbr_arena_block {
