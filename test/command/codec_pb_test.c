@@ -59,7 +59,19 @@ static int read_transaction(const struct good *g)
     struct dbr_arena arena;
     struct dbr_sql_transaction out;
     dbr_arena_init(&arena, 0);
-    int err = dbr_sql_pb_read_transaction(&out, &arena, &g->transaction, false);
+    int err = dbr_sql_pb_read_transaction(&out, &arena, &g->transaction);
+    /* The same in a frame, which has its own reader. */
+    struct dbr_buf buf = {0};
+    struct dbr_sql_frame read;
+    DbrPb__Frame frame = DBR_PB__FRAME__INIT;
+    frame.body_case = DBR_PB__FRAME__BODY_EXEC;
+    frame.exec = (DbrPb__Transaction *)&g->transaction;
+    if (g->transaction.n_statements <= DBR_SQL_MAX_STATEMENTS) {
+        dbr_proto_pack(&frame.base, &buf);
+        assert_int_equal(
+            dbr_sql_frame_decode(&read, &arena, dbr_bytes(buf.data, buf.len)), err);
+    }
+    dbr_buf_finish(&buf);
     dbr_arena_finish(&arena);
     return err;
 }
@@ -109,6 +121,58 @@ static void transactions(void **state)
     expect_bad(read_transaction, g.transaction.ns = text(name));
 }
 
+static void a_request_has_the_bytes_of_protobuf_c(void **state)
+{
+    (void)state;
+    static const int32_t expect[] = {-1, 300, 0};
+    const debros_value params[] = {dbr_sql_text("INSERT INTO t VALUES(?)"),
+                                   {DEBROS_INTEGER, .as.integer = -5}};
+    const debros_statement statements[] = {
+        {DBR_COMMAND(DBR_CMD_RAW), params, 2}, {""}, {"SELECT ?", params + 1, 1}};
+    struct dbr_sql_transaction t = {.key = {{1, 2}, 1u << 20},
+                                    .ns = "shop",
+                                    .statements = statements,
+                                    .n_statements = 3,
+                                    .expect = expect,
+                                    .confirmed = 700,
+                                    .for_user = true,
+                                    .is_repeated = true,
+                                    .lease = DBR_LEASE_ANNOUNCED,
+                                    .caller = {.kind = DBR_CALLER_TENANT}};
+    t.caller.peer.len = 34;
+    memcpy(t.caller.peer.bytes, "\x12\x20", 2);
+    struct dbr_arena arena;
+    struct dbr_buf ours = {0};
+    struct dbr_buf theirs = {0};
+    dbr_arena_init(&arena, 0);
+    DbrPb__Frame frame = DBR_PB__FRAME__INIT;
+    frame.id = 77;
+    frame.timeout_ms = 5000;
+    frame.hops = 1;
+    frame.confirmed = t.confirmed;
+    frame.for_user = frame.repeated_write = frame.takes_notices = true;
+    frame.lease = t.lease;
+    frame.caller = (ProtobufCBinaryData){t.caller.peer.len, t.caller.peer.bytes};
+    frame.caller_kind = t.caller.kind;
+    frame.body_case = DBR_PB__FRAME__BODY_EXEC;
+    frame.exec = dbr_sql_pb_transaction(&arena, &t);
+    dbr_proto_pack(&frame.base, &theirs);
+    for (int round = 0; round < 2; round++) { /* then with what was read from them */
+        struct dbr_sql_frame read;
+        dbr_buf_clear(&ours);
+        dbr_sql_frame_exec(&ours, 77, 5000, 1, &t);
+        assert_int_equal(ours.len, theirs.len);
+        assert_memory_equal(ours.data, theirs.data, theirs.len);
+        assert_int_equal(
+            dbr_sql_frame_decode(&read, &arena, dbr_bytes(theirs.data, theirs.len)), 0);
+        assert_true(read.id == 77 && read.timeout_ms == 5000 && read.hops == 1);
+        t = read.transaction;
+    }
+    dbr_buf_finish(&ours);
+    dbr_buf_finish(&theirs);
+    dbr_arena_finish(&arena);
+}
+
 static void replies(void **state)
 {
     (void)state;
@@ -142,6 +206,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(transactions),
+        cmocka_unit_test(a_request_has_the_bytes_of_protobuf_c),
         cmocka_unit_test(replies),
         cmocka_unit_test(what_is_no_message_at_all),
     };

@@ -7,6 +7,7 @@
 #include "base/proto_writer.h"
 #include "command/codec_pb.h"
 #include "command/codec_reply.h"
+#include "command/codec_request.h"
 #include "command/codec_statement.h"
 
 /* Bytes besides texts and values: tags, lengths and numbers. */
@@ -264,7 +265,7 @@ int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
     }
     for (size_t i = 0; i < entry->n_transactions; i++) {
         err = dbr_sql_pb_read_transaction(&out->transactions[i], arena,
-                                          entry->transactions[i], true);
+                                          entry->transactions[i]);
         if (err != 0) {
             return err;
         }
@@ -274,28 +275,6 @@ int dbr_sql_entry_decode(struct dbr_sql_entry *out, struct dbr_arena *arena,
 }
 
 /* ---- Frames ------------------------------------------------------------------------ */
-
-void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
-                        uint32_t hops, const struct dbr_sql_transaction *transaction)
-{
-    struct dbr_arena arena;
-    dbr_arena_init(&arena, 0);
-    DbrPb__Frame frame = DBR_PB__FRAME__INIT;
-    frame.id = id;
-    frame.timeout_ms = timeout_ms;
-    frame.hops = hops;
-    frame.confirmed = transaction->confirmed;
-    frame.for_user = transaction->for_user;
-    frame.repeated_write = transaction->is_repeated;
-    frame.lease = transaction->lease;
-    frame.takes_notices = true;
-    frame.caller = id_of(&transaction->caller);
-    frame.caller_kind = transaction->caller.kind;
-    frame.body_case = DBR_PB__FRAME__BODY_EXEC;
-    frame.exec = dbr_sql_pb_transaction(&arena, transaction);
-    pack(out, frame.exec == NULL ? NULL : &frame);
-    dbr_arena_finish(&arena);
-}
 
 void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                          uint32_t hops, const struct dbr_sql_read *read)
@@ -356,69 +335,13 @@ void dbr_sql_frame_reply(struct dbr_buf *out, uint64_t id,
     dbr_sql_reply_encode(out, id, reply);
 }
 
-static int decode_query(struct dbr_sql_frame *out, struct dbr_arena *arena,
-                        const DbrPb__Query *query)
-{
-    if (query->n_statement != 1 || query->level > (uint32_t)DEBROS_AUTO) {
-        return DEBROS_EPROTO;
-    }
-    out->kind = DBR_SQL_FRAME_QUERY;
-    out->query.level = (enum debros_level)query->level;
-    out->query.freshness_ms = query->freshness_ms;
-    out->query.min_index = query->min_index;
-    int err = dbr_sql_pb_read_text(&out->query.ns, arena, query->ns, DBR_SQL_MAX_NAME);
-    if (err != 0) {
-        return err;
-    }
-    return dbr_sql_statement_decode(&out->query.statement, arena,
-                                    dbr_proto_view(query->statement[0]), false);
-}
-
 int dbr_sql_frame_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                          debros_bytes bytes)
 {
-    void *unpacked = NULL;
     *out = (struct dbr_sql_frame){.kind = DBR_SQL_FRAME_REPLY};
     int err = dbr_sql_reply_decode(&out->reply, &out->id, bytes);
     if (err != 0) {
         return err < 0 ? err : 0;
     }
-    err = dbr_sql_pb_unpack(&unpacked, &dbr_pb__frame__descriptor, arena, bytes);
-    if (err != 0) {
-        return err;
-    }
-    const DbrPb__Frame *frame = unpacked;
-    *out = (struct dbr_sql_frame){.id = frame->id,
-                                  .timeout_ms = frame->timeout_ms,
-                                  .hops = frame->hops,
-                                  .takes_notices = frame->takes_notices};
-    if (frame->cancel || frame->notice) {
-        out->kind = frame->cancel ? DBR_SQL_FRAME_CANCEL : DBR_SQL_FRAME_NOTICE;
-        return 0;
-    }
-    enum dbr_lease_wish lease = frame->lease <= DBR_LEASE_ANNOUNCED
-                                    ? (enum dbr_lease_wish)frame->lease
-                                    : DBR_LEASE_NONE;
-    struct dbr_caller caller;
-    if (dbr_sql_pb_read_caller(&caller, frame->caller, frame->caller_kind) != 0) {
-        return DEBROS_EPROTO;
-    }
-    switch (frame->body_case) {
-    case DBR_PB__FRAME__BODY_EXEC:
-        out->kind = DBR_SQL_FRAME_EXEC;
-        err = dbr_sql_pb_read_transaction(&out->transaction, arena, frame->exec, false);
-        out->transaction.confirmed = frame->confirmed;
-        out->transaction.for_user = frame->for_user;
-        out->transaction.is_repeated = frame->repeated_write;
-        out->transaction.lease = lease;
-        out->transaction.caller = caller;
-        return err;
-    case DBR_PB__FRAME__BODY_QUERY:
-        out->query.caller = caller;
-        out->query.lease = lease;
-        out->query.owner = frame->owner;
-        return decode_query(out, arena, frame->query);
-    default:
-        return DEBROS_EPROTO;
-    }
+    return dbr_sql_request_decode(out, arena, bytes);
 }

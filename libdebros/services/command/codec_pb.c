@@ -85,19 +85,8 @@ int dbr_sql_pb_read_text(const char **out, struct dbr_arena *arena,
     return *out == NULL ? DEBROS_ENOMEM : 0;
 }
 
-int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind)
-{
-    *out = (struct dbr_caller){0};
-    if (kind > DBR_CALLER_TENANT ||
-        (id.len > 0 && dbr_peer_id_from_bytes(&out->peer, dbr_proto_view(id)) != 0)) {
-        return DEBROS_EPROTO;
-    }
-    out->kind = (enum dbr_caller_kind)kind;
-    return 0;
-}
-
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
-                                const DbrPb__Transaction *message, bool is_strict)
+                                const DbrPb__Transaction *message)
 {
     size_t count = message->n_statements;
     if (message->client.len != DBR_SQL_CLIENT_SIZE || count == 0 ||
@@ -108,7 +97,8 @@ int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_aren
     *out = (struct dbr_sql_transaction){
         .key.seq = message->seq, .confirmed = message->confirmed, .n_statements = count};
     out->is_restricted = message->restricted;
-    if (dbr_sql_pb_read_caller(&out->caller, message->caller, 0) != 0) {
+    if (message->caller.len > 0 &&
+        dbr_peer_id_from_bytes(&out->caller.peer, dbr_proto_view(message->caller)) != 0) {
         return DEBROS_EPROTO;
     }
     memcpy(out->key.client, message->client.data, DBR_SQL_CLIENT_SIZE);
@@ -119,7 +109,7 @@ int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_aren
     }
     for (size_t i = 0; err == 0 && i < count; i++) {
         err = dbr_sql_statement_decode(&statements[i], arena,
-                                       dbr_proto_view(message->statements[i]), is_strict);
+                                       dbr_proto_view(message->statements[i]), true);
     }
     out->statements = statements;
     out->expect = message->n_expect == 0 ? NULL : message->expect;

@@ -1,4 +1,4 @@
-/* Between sql.proto's generated structs and ours, for all but answers and statements.
+/* Between sql.proto's generated structs and ours, for entries of the log.
  * Builders return NULL, readers ENOMEM, when the arena has no memory. */
 #ifndef DBR_COMMAND_CODEC_PB_H
 #define DBR_COMMAND_CODEC_PB_H
@@ -15,10 +15,9 @@ DbrPb__Transaction *dbr_sql_pb_transaction(struct dbr_arena *arena,
  * replica calls malformed must be malformed for all. */
 int dbr_sql_pb_unpack(void **out, const ProtobufCMessageDescriptor *type,
                       struct dbr_arena *arena, debros_bytes bytes);
-int dbr_sql_pb_read_caller(struct dbr_caller *out, ProtobufCBinaryData id, uint32_t kind);
-/* Errors and `is_strict` are those of dbr_sql_statement_decode(). */
+/* Of an entry. Errors are those of a strict dbr_sql_statement_decode(). */
 int dbr_sql_pb_read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
-                                const DbrPb__Transaction *message, bool is_strict);
+                                const DbrPb__Transaction *message);
 /* A text without NUL, at most `max` bytes. */
 int dbr_sql_pb_read_text(const char **out, struct dbr_arena *arena,
                          ProtobufCBinaryData bytes, size_t max);

@@ -6,21 +6,6 @@
 
 enum { SQL = 1, PARAMS };
 
-/* On the wire, the SQL of DBR_CMD_RAW is not a parameter: it follows the name. NULL
- * data: out of memory. */
-static debros_bytes join_raw(struct dbr_arena *arena, const debros_statement *statement)
-{
-    dbr_assert(statement->n_params > 0 && statement->params->type == DEBROS_TEXT);
-    debros_bytes name = dbr_bytes_str(statement->sql);
-    debros_bytes sql = statement->params->as.bytes;
-    uint8_t *text = dbr_arena_alloc(arena, name.len + sql.len);
-    if (text != NULL) {
-        memcpy(text, name.data, name.len);
-        memcpy(text + name.len, sql.data, sql.len);
-    }
-    return dbr_bytes(text, name.len + sql.len);
-}
-
 static int split_raw(debros_statement *out, struct dbr_arena *arena, const char *text)
 {
     debros_value *params = dbr_arena_calloc(arena, 1 + out->n_params, sizeof(*params));
@@ -33,28 +18,61 @@ static int split_raw(debros_statement *out, struct dbr_arena *arena, const char 
     return 0;
 }
 
-debros_bytes dbr_sql_statement_encode(struct dbr_arena *arena,
-                                      const debros_statement *statement)
+/* On the wire, the SQL of DBR_CMD_RAW is not a parameter: it follows the name. Returns
+ * the number of such parameters, and *rest gets what follows the name. */
+static size_t join_raw(debros_bytes *rest, const debros_statement *statement)
 {
     bool is_raw = dbr_command_is(statement, DBR_CMD_RAW);
-    debros_bytes text =
-        is_raw ? join_raw(arena, statement) : dbr_bytes_str(statement->sql);
-    size_t first = is_raw ? 1 : 0;
-    size_t size = text.len > 0 ? dbr_proto_bytes_size(text.len) : 0;
+    dbr_assert(!is_raw ||
+               (statement->n_params > 0 && statement->params->type == DEBROS_TEXT));
+    *rest = is_raw ? statement->params->as.bytes : dbr_bytes(NULL, 0);
+    return is_raw ? 1 : 0;
+}
+
+size_t dbr_sql_statement_size(const debros_statement *statement)
+{
+    debros_bytes rest;
+    size_t first = join_raw(&rest, statement);
+    size_t size = dbr_proto_nonempty_size(strlen(statement->sql) + rest.len);
     for (size_t i = first; i < statement->n_params; i++) {
         size += dbr_proto_bytes_size(value_size(&statement->params[i]));
     }
-    uint8_t *begin = text.data == NULL ? NULL : dbr_arena_alloc(arena, size);
+    return size;
+}
+
+static void put_before(uint8_t **at, debros_bytes bytes)
+{
+    if (bytes.len > 0) {
+        *at -= bytes.len;
+        memcpy(*at, bytes.data, bytes.len);
+    }
+}
+
+void dbr_sql_statement_put(uint8_t **at, const debros_statement *statement)
+{
+    debros_bytes rest;
+    size_t first = join_raw(&rest, statement);
+    for (size_t i = statement->n_params; i > first; i--) {
+        put_value(at, PARAMS, &statement->params[i - 1]);
+    }
+    const uint8_t *end = *at;
+    put_before(at, rest);
+    put_before(at, dbr_bytes_str(statement->sql));
+    if (*at != end) {
+        dbr_proto_put_length(at, SQL, end);
+    }
+}
+
+debros_bytes dbr_sql_statement_encode(struct dbr_arena *arena,
+                                      const debros_statement *statement)
+{
+    size_t size = dbr_sql_statement_size(statement);
+    uint8_t *begin = dbr_arena_alloc(arena, size);
     if (begin == NULL) {
         return dbr_bytes(NULL, 0);
     }
     uint8_t *at = begin + size;
-    for (size_t i = statement->n_params; i > first; i--) {
-        put_value(&at, PARAMS, &statement->params[i - 1]);
-    }
-    if (text.len > 0) {
-        dbr_proto_put_bytes(&at, SQL, text.data, text.len);
-    }
+    dbr_sql_statement_put(&at, statement);
     return dbr_bytes(begin, size);
 }
 

@@ -6,6 +6,9 @@
 #include "base/arena.h"
 #include "base/bytes.h"
 
+/* For base/proto_writer.h: the message without a tag and a length. */
+size_t dbr_sql_statement_size(const debros_statement *statement);
+void dbr_sql_statement_put(uint8_t **at, const debros_statement *statement);
 /* The bytes are in the arena. `data` is NULL if there is no memory. */
 debros_bytes dbr_sql_statement_encode(struct dbr_arena *arena,
                                       const debros_statement *statement);

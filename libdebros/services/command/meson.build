@@ -4,6 +4,7 @@ lib_command = static_library('dbr_command', files(
   'codec.c',
   'codec_pb.c',
   'codec_reply.c',
+  'codec_request.c',
   'codec_statement.c',
   'command.c',
   'description.c',

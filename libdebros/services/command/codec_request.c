@@ -1,0 +1,285 @@
+#include "command/codec_request.h"
+
+#include <string.h>
+
+#include "command/codec_internal.h"
+#include "command/codec_statement.h"
+
+/* Fields, as sql.proto numbers them. */
+enum {
+    ID = 1,
+    EXEC,
+    QUERY,
+    REPLY,
+    TIMEOUT_MS,
+    HOPS,
+    CANCEL,
+    CONFIRMED,
+    FOR_USER,
+    CALLER,
+    CALLER_KIND,
+    REPEATED_WRITE,
+    LEASE,
+    TAKES_NOTICES,
+    NOTICE,
+    OWNER = 20
+};
+enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
+enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX };
+
+/* ---- Writing ----------------------------------------------------------------------- */
+
+static size_t transaction_size(const struct dbr_sql_transaction *t)
+{
+    size_t expected = 0;
+    size_t size = dbr_proto_bytes_size(DBR_SQL_CLIENT_SIZE) +
+                  dbr_proto_number_size(t->key.seq) +
+                  dbr_proto_nonempty_size(strlen(t->ns));
+    for (size_t i = 0; i < t->n_statements; i++) {
+        size += dbr_proto_bytes_size(dbr_sql_statement_size(&t->statements[i]));
+        expected += t->expect != NULL ? dbr_uvarint_size(zigzag(t->expect[i])) : 0;
+    }
+    return size + dbr_proto_nonempty_size(expected);
+}
+
+static void put_transaction(uint8_t **at, const struct dbr_sql_transaction *t)
+{
+    const uint8_t *end = *at;
+    for (size_t i = t->n_statements; t->expect != NULL && i > 0; i--) {
+        dbr_proto_put_varint(at, zigzag(t->expect[i - 1]));
+    }
+    if (*at != end) {
+        dbr_proto_put_length(at, EXPECT, end);
+    }
+    for (size_t i = t->n_statements; i > 0; i--) {
+        const uint8_t *next = *at;
+        dbr_sql_statement_put(at, &t->statements[i - 1]);
+        dbr_proto_put_length(at, STATEMENTS, next);
+    }
+    dbr_proto_put_nonempty(at, NS, t->ns, strlen(t->ns));
+    dbr_proto_put_number(at, SEQ, t->key.seq);
+    dbr_proto_put_bytes(at, CLIENT, t->key.client, DBR_SQL_CLIENT_SIZE);
+    dbr_proto_put_length(at, EXEC, end);
+}
+
+void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
+                        uint32_t hops, const struct dbr_sql_transaction *transaction)
+{
+    const struct dbr_peer_id *caller = &transaction->caller.peer;
+    const uint64_t numbers[] = {[ID] = id,
+                                [TIMEOUT_MS] = timeout_ms,
+                                [HOPS] = hops,
+                                [CONFIRMED] = transaction->confirmed,
+                                [FOR_USER] = transaction->for_user,
+                                [CALLER_KIND] = transaction->caller.kind,
+                                [REPEATED_WRITE] = transaction->is_repeated,
+                                [LEASE] = transaction->lease,
+                                [TAKES_NOTICES] = true};
+    size_t size = dbr_proto_bytes_size(transaction_size(transaction)) +
+                  dbr_proto_nonempty_size(caller->len);
+    for (unsigned field = ID; field <= TAKES_NOTICES; field++) {
+        size += dbr_proto_number_size(numbers[field]);
+    }
+    uint8_t *begin = dbr_buf_extend(out, size);
+    if (begin == NULL) {
+        return;
+    }
+    uint8_t *at = begin + size;
+    for (unsigned field = TAKES_NOTICES; field >= ID; field--) {
+        if (field == CALLER) {
+            dbr_proto_put_nonempty(&at, CALLER, caller->bytes, caller->len);
+        } else if (field == EXEC) {
+            put_transaction(&at, transaction);
+        } else {
+            dbr_proto_put_number(&at, field, numbers[field]);
+        }
+    }
+}
+
+/* ---- Reading ----------------------------------------------------------------------- */
+
+#define BIT(field) (1u << (field))
+
+/* The known fields of a message: the last value of each, and how often it is there. */
+struct fields {
+    uint64_t number[OWNER + 1];
+    debros_bytes bytes[CALLER + 1];
+    uint32_t count[CALLER + 1]; /* of those with bytes */
+};
+
+/* `numbers` and `bytes` have a bit for each field of this type. False: it is
+ * malformed. */
+static bool read_fields(struct fields *out, debros_bytes message, uint32_t numbers,
+                        uint32_t bytes)
+{
+    struct dbr_reader r;
+    struct field f;
+    *out = (struct fields){0};
+    dbr_reader_init(&r, message);
+    while (next_field(&r, &f)) {
+        uint32_t bit = f.number <= OWNER ? BIT(f.number) : 0;
+        if ((bit & numbers) != 0 && f.type == DBR_PROTO_VARINT) {
+            out->number[f.number] = f.value;
+        } else if ((bit & bytes) != 0 && f.type == DBR_PROTO_BYTES) {
+            out->bytes[f.number] = f.bytes;
+            out->count[f.number]++;
+        } else if ((bit & (numbers | bytes)) != 0) {
+            return false;
+        }
+    }
+    return !r.bad;
+}
+
+/* The numbers of `expect`. They may be packed, and in several fields. */
+struct expected {
+    int32_t *list;
+    size_t n;
+};
+
+static int add_expected(struct expected *e, struct dbr_arena *arena, size_t max,
+                        uint64_t number)
+{
+    if (e->n == max) {
+        return DEBROS_EPROTO;
+    }
+    if (e->list == NULL &&
+        (e->list = dbr_arena_calloc(arena, max, sizeof(*e->list))) == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    e->list[e->n++] = (int32_t)unzigzag((uint32_t)number);
+    return 0;
+}
+
+static int read_expected(struct expected *e, struct dbr_arena *arena, size_t max,
+                         const struct field *f)
+{
+    struct dbr_reader r;
+    if (f->type == DBR_PROTO_VARINT) {
+        return add_expected(e, arena, max, f->value);
+    }
+    int err = f->type == DBR_PROTO_BYTES ? 0 : DEBROS_EPROTO;
+    dbr_reader_init(&r, f->bytes);
+    while (err == 0 && dbr_reader_left(&r) > 0) {
+        err = add_expected(e, arena, max, dbr_reader_varint(&r));
+    }
+    return r.bad ? DEBROS_EPROTO : err;
+}
+
+static int read_statements(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                           debros_bytes message)
+{
+    struct dbr_reader r;
+    struct field f;
+    struct expected expected = {0};
+    debros_statement *next = dbr_arena_calloc(arena, out->n_statements, sizeof(*next));
+    int err = next == NULL ? DEBROS_ENOMEM : 0;
+    out->statements = next;
+    dbr_reader_init(&r, message);
+    while (err == 0 && next_field(&r, &f)) {
+        if (f.number == STATEMENTS) {
+            err = dbr_sql_statement_decode(next++, arena, f.bytes, false);
+        } else if (f.number == EXPECT) {
+            err = read_expected(&expected, arena, out->n_statements, &f);
+        }
+    }
+    out->expect = expected.list;
+    bool fits = expected.n == 0 || expected.n == out->n_statements;
+    return err != 0 ? err : fits ? 0 : DEBROS_EPROTO;
+}
+
+static int read_transaction(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                            debros_bytes message)
+{
+    struct fields f;
+    if (!read_fields(&f, message, BIT(SEQ) | BIT(OWN_CONFIRMED) | BIT(RESTRICTED),
+                     BIT(CLIENT) | BIT(NS) | BIT(STATEMENTS) | BIT(OWN_CALLER)) ||
+        f.bytes[CLIENT].len != DBR_SQL_CLIENT_SIZE || f.count[STATEMENTS] == 0 ||
+        f.count[STATEMENTS] > DBR_SQL_MAX_STATEMENTS) {
+        return DEBROS_EPROTO;
+    }
+    memcpy(out->key.client, f.bytes[CLIENT].data, DBR_SQL_CLIENT_SIZE);
+    out->key.seq = f.number[SEQ];
+    out->n_statements = f.count[STATEMENTS];
+    out->is_restricted = f.number[RESTRICTED] != 0;
+    int err = read_text(&out->ns, arena, f.bytes[NS], DBR_SQL_MAX_NAME);
+    return err == 0 ? read_statements(out, arena, message) : err;
+}
+
+static int read_query(struct dbr_sql_read *out, struct dbr_arena *arena,
+                      debros_bytes message)
+{
+    struct fields f;
+    if (!read_fields(&f, message, BIT(LEVEL) | BIT(FRESHNESS_MS) | BIT(MIN_INDEX),
+                     BIT(QUERY_NS) | BIT(STATEMENT)) ||
+        f.count[STATEMENT] != 1 || f.number[LEVEL] > DEBROS_AUTO) {
+        return DEBROS_EPROTO;
+    }
+    out->level = (enum debros_level)f.number[LEVEL];
+    out->freshness_ms = (uint32_t)f.number[FRESHNESS_MS];
+    out->min_index = f.number[MIN_INDEX];
+    int err = read_text(&out->ns, arena, f.bytes[QUERY_NS], DBR_SQL_MAX_NAME);
+    return err == 0 ? dbr_sql_statement_decode(&out->statement, arena, f.bytes[STATEMENT],
+                                               false)
+                    : err;
+}
+
+static bool read_caller(struct dbr_caller *out, const struct fields *f)
+{
+    if (f->number[CALLER_KIND] > DBR_CALLER_TENANT) {
+        return false;
+    }
+    out->kind = (enum dbr_caller_kind)f->number[CALLER_KIND];
+    return f->bytes[CALLER].len == 0 ||
+           dbr_peer_id_from_bytes(&out->peer, f->bytes[CALLER]) == 0;
+}
+
+static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
+                     const struct fields *f)
+{
+    bool is_exec = f->count[EXEC] > 0;
+    enum dbr_lease_wish lease = f->number[LEASE] <= DBR_LEASE_ANNOUNCED
+                                    ? (enum dbr_lease_wish)f->number[LEASE]
+                                    : DBR_LEASE_NONE;
+    if (f->count[EXEC] + f->count[QUERY] + f->count[REPLY] != 1 || f->count[REPLY] != 0 ||
+        !read_caller(is_exec ? &out->transaction.caller : &out->query.caller, f)) {
+        return DEBROS_EPROTO;
+    }
+    /* One copy, in which all values are. */
+    debros_bytes body = f->bytes[is_exec ? EXEC : QUERY];
+    body.data = dbr_arena_memdup(arena, body.data, body.len);
+    if (body.data == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    if (!is_exec) {
+        out->kind = DBR_SQL_FRAME_QUERY;
+        out->query.lease = lease;
+        out->query.owner = f->number[OWNER];
+        return read_query(&out->query, arena, body);
+    }
+    out->kind = DBR_SQL_FRAME_EXEC;
+    out->transaction.confirmed = f->number[CONFIRMED];
+    out->transaction.for_user = f->number[FOR_USER] != 0;
+    out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
+    out->transaction.lease = lease;
+    return read_transaction(&out->transaction, arena, body);
+}
+
+int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
+                           debros_bytes frame)
+{
+    const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
+    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) | BIT(OWNER);
+    struct fields f;
+    if (!read_fields(&f, frame, known & ~bytes, bytes)) {
+        return DEBROS_EPROTO;
+    }
+    *out = (struct dbr_sql_frame){.id = f.number[ID],
+                                  .timeout_ms = (uint32_t)f.number[TIMEOUT_MS],
+                                  .hops = (uint32_t)f.number[HOPS],
+                                  .takes_notices = f.number[TAKES_NOTICES] != 0};
+    if (f.number[CANCEL] != 0 || f.number[NOTICE] != 0) {
+        out->kind = f.number[CANCEL] != 0 ? DBR_SQL_FRAME_CANCEL : DBR_SQL_FRAME_NOTICE;
+        return 0;
+    }
+    return read_body(out, arena, &f);
+}
