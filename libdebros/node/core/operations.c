@@ -179,8 +179,8 @@ void dbr_operation_sql_done(struct dbr_core *core, struct dbr_operation *op, dbr
     bool is_answered = reply->by.len > 0 || !dbr_peer_id_is_none(&core->client->route);
     if (core->config.mode == DBR_CORE_CLIENT && is_lost && !is_answered) {
         dbr_contacts_explain(&core->client->contacts, why, sizeof(why));
+        snprintf(text, sizeof(text), "%s: %s", reply->detail, why);
     }
-    snprintf(text, sizeof(text), "%s: %s", reply->detail, why);
     op->request->reason = reply->reason;
     dbr_operation_done(core, op, reply->status, why[0] != '\0' ? text : reply->detail,
                        now);

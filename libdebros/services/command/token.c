@@ -4,20 +4,24 @@
 
 #include "base/check.h"
 
-#define BLANKS " \t\n\f\r"
-
 static bool is_word(char c)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            c == '_' || c == '$' || (unsigned char)c >= 0x80;
 }
 
-/* Skips comments and the characters of `blanks`. */
-static const char *skip(const char *at, const char *blanks)
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
+}
+
+/* Skips comments and blanks. */
+static const char *skip(const char *at, bool skips_semicolons)
 {
     for (;;) {
-        at += strspn(at, blanks);
-        if (at[0] == '-' && at[1] == '-') {
+        if (is_blank(*at) || (*at == ';' && skips_semicolons)) {
+            at++;
+        } else if (at[0] == '-' && at[1] == '-') {
             at += strcspn(at, "\n");
         } else if (at[0] == '/' && at[1] == '*') {
             const char *end = strstr(at + 2, "*/");
@@ -30,7 +34,7 @@ static const char *skip(const char *at, const char *blanks)
 
 const char *dbr_sql_skip_blanks(const char *text)
 {
-    return skip(text, BLANKS ";");
+    return skip(text, true);
 }
 
 /* The token that begins exactly at `at`. */
@@ -56,7 +60,7 @@ struct dbr_sql_token dbr_sql_token(const char *text)
 {
     const char *at = dbr_sql_skip_blanks(text);
     /* SQLite also skips a byte order mark, and a vertical tab after a blank. */
-    while (*at == '\v' || strncmp(at, "\xef\xbb\xbf", 3) == 0) {
+    while (*at == '\v' || (at[0] == '\xef' && at[1] == '\xbb' && at[2] == '\xbf')) {
         at = dbr_sql_skip_blanks(at + (*at == '\v' ? 1 : 3));
     }
     return token_at(at);
@@ -64,7 +68,7 @@ struct dbr_sql_token dbr_sql_token(const char *text)
 
 struct dbr_sql_token dbr_sql_token_exact(const char *text)
 {
-    struct dbr_sql_token token = token_at(skip(text, BLANKS));
+    struct dbr_sql_token token = token_at(skip(text, false));
     bool may_double = token.type == DBR_TOKEN_QUOTED && *token.at != '[';
     while (may_double && token.at[token.len] == *token.at) {
         token.len += token_at(token.at + token.len).len;
@@ -77,7 +81,7 @@ struct dbr_sql_token dbr_sql_token_after(struct dbr_sql_token token)
     return dbr_sql_token(token.at + token.len);
 }
 
-static bool is_same(const char *at, size_t len, const char *word)
+bool dbr_sql_is_word(const char *at, size_t len, const char *word)
 {
     for (size_t i = 0; i < len; i++) {
         char c = at[i] >= 'a' && at[i] <= 'z' ? (char)(at[i] - 'a' + 'A') : at[i];
@@ -88,22 +92,13 @@ static bool is_same(const char *at, size_t len, const char *word)
     return word[len] == '\0';
 }
 
-bool dbr_sql_token_is(struct dbr_sql_token token, const char *word)
-{
-    return token.type == DBR_TOKEN_WORD && is_same(token.at, token.len, word);
-}
-
 bool dbr_sql_token_names(struct dbr_sql_token token, const char *name)
 {
     char end = *token.at == '[' ? ']' : *token.at;
     return dbr_sql_token_is(token, name) ||
            (token.type == DBR_TOKEN_QUOTED && token.len >= 2 &&
-            token.at[token.len - 1] == end && is_same(token.at + 1, token.len - 2, name));
-}
-
-bool dbr_sql_token_is_sign(struct dbr_sql_token token, char sign)
-{
-    return token.type == DBR_TOKEN_SIGN && *token.at == sign;
+            token.at[token.len - 1] == end &&
+            dbr_sql_is_word(token.at + 1, token.len - 2, name));
 }
 
 static bool is_one_of(struct dbr_sql_token token, const char *const *words, size_t n)

@@ -30,11 +30,24 @@ struct dbr_sql_token dbr_sql_token_exact(const char *text);
 /* The one behind `token`. */
 struct dbr_sql_token dbr_sql_token_after(struct dbr_sql_token token);
 
-/* A word without quotes, in any case; `word` is in capitals. */
-bool dbr_sql_token_is(struct dbr_sql_token token, const char *word);
+/* Whether the `len` characters are `word` in any case. `word` is in capitals. */
+bool dbr_sql_is_word(const char *at, size_t len, const char *word);
+
+/* The same for a token without quotes. Each statement is compared with many words, and
+ * most differ in the first letter. */
+static inline bool dbr_sql_token_is(struct dbr_sql_token token, const char *word)
+{
+    return token.type == DBR_TOKEN_WORD && (*token.at | 0x20) == (*word | 0x20) &&
+           dbr_sql_is_word(token.at, token.len, word);
+}
+
 /* The same for a name, with quotes or without. */
 bool dbr_sql_token_names(struct dbr_sql_token token, const char *name);
-bool dbr_sql_token_is_sign(struct dbr_sql_token token, char sign);
+
+static inline bool dbr_sql_token_is_sign(struct dbr_sql_token token, char sign)
+{
+    return token.type == DBR_TOKEN_SIGN && *token.at == sign;
+}
 
 /* INSERT, SELECT and so on, also behind WITH a AS (...). */
 struct dbr_sql_token dbr_sql_verb(const char *text);

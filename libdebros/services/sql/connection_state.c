@@ -1,5 +1,7 @@
 #include "sql/connection_state.h"
 
+#include <string.h>
+
 #include "command/token.h"
 #include "command/writes.h"
 #include "sql/internal.h"
@@ -109,6 +111,7 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
                                          size_t *statement, int *err)
 {
     struct earlier earlier = {0};
+    const char *passed = NULL; /* the SQL before this one */
     for (size_t i = 0; i < transaction->n_statements; i++) {
         const char *text = transaction->statements[i].sql;
         *statement = i + 1;
@@ -118,6 +121,10 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
             }
             continue;
         }
+        if (passed != NULL && strcmp(text, passed) == 0) {
+            continue; /* `earlier` has only grown since */
+        }
+        passed = text;
         struct dbr_sql_token verb = dbr_sql_verb(text);
         const char *why = temp_refusal(transaction, verb);
         if (why != NULL) {

@@ -23,11 +23,21 @@ static struct dbr_pending *find_waiter(struct dbr_sql *sql, const struct dbr_sql
     return NULL;
 }
 
-/* The databases remember no reasons, and rows only of small answers. */
-static bool is_forgotten(const struct dbr_sql_reply *reply)
+/* Whether the result has only the new version of a key. A client makes that from the
+ * request's row (runtime/kv_answer.c). All clients that confirm answers can do this. */
+static bool is_version(const struct dbr_pending *p, const debros_result *result, size_t i)
+{
+    return p != NULL && p->transaction.confirmed > 0 && i < p->transaction.n_statements &&
+           dbr_sql_tx_step(p) == DBR_TX_NONE &&
+           dbr_command_of(&p->transaction.statements[i])->stores &&
+           result->n_columns == 1 && (result->n_rows == 0 || result->last_insert_id != 0);
+}
+
+/* The databases remember no reasons, and rows only of small answers. `p` may be NULL. */
+static bool is_forgotten(const struct dbr_pending *p, const struct dbr_sql_reply *reply)
 {
     for (size_t i = 0; i < reply->n_results; i++) {
-        if (reply->results[i].n_columns > 0) {
+        if (reply->results[i].n_columns > 0 && !is_version(p, &reply->results[i], i)) {
             return true;
         }
     }
@@ -75,7 +85,7 @@ void dbr_sql_settle(struct dbr_sql *sql, struct dbr_apply_outcome *outcomes,
         bool is_local = p != NULL && p->is_local;
         if (reply->is_recalled && p != NULL) {
             reply = complete(sql, p, reply);
-        } else if (!reply->is_recalled && !is_local && is_forgotten(reply)) {
+        } else if (!reply->is_recalled && !is_local && is_forgotten(p, reply)) {
             dbr_answers_keep(&sql->answers, &outcomes->key,
                              p != NULL ? p->transaction.ns : "", reply, now);
         }
