@@ -10,6 +10,10 @@
 #define SYNC_EVERY (1u << 20) /* bytes that may wait for a sync */
 #define BLOCK      4096u
 
+/* So many bytes are zeroed for each written one. The answers of a batch wait for that. A
+ * large factor delays few batches, and the others find the spare ready. */
+#define ZERO_FACTOR 64u
+
 static int spare_open(struct dbr_log *log)
 {
     DBR_FAILPOINT("log.log_spare.spare_open");
@@ -59,7 +63,8 @@ void dbr_log_spare_step(struct dbr_log *log, size_t written)
         (log->spare.file != NULL && log->spare.synced >= log->segment_size)) {
         return;
     }
-    uint64_t more = written < ZERO_MAX / 2 ? 2 * (uint64_t)written : ZERO_MAX;
+    uint64_t more =
+        written < ZERO_MAX / ZERO_FACTOR ? ZERO_FACTOR * (uint64_t)written : ZERO_MAX;
     more = more < ZERO_MIN ? ZERO_MIN : more;
     int err = spare_open(log);
     if (err == 0) {
