@@ -45,6 +45,20 @@ static void burst(debros_node *client, const debros_statement *statement)
     }
 }
 
+static void many(debros_node *client, const char *sql, size_t len)
+{
+    debros_value values[MANY];
+    debros_statement statements[MANY];
+    for (size_t i = 0; i < MANY; i++) {
+        values[i] =
+            (debros_value){DEBROS_BLOB, .as.bytes = {(const uint8_t *)work_value(), len}};
+        statements[i] = (debros_statement){sql, &values[i], 1};
+    }
+    debros_sql req = {.statements = statements, .n_statements = MANY};
+    check(client, debros_sql_exec_now(client, &req), &req.base, sql);
+    debros_release(client, &req.base);
+}
+
 static size_t stream(debros_node *client, const debros_statement *statement)
 {
     debros_stream req = {.statement = statement};
@@ -69,6 +83,10 @@ static size_t run(void *data, size_t work)
     const debros_statement write = {"INSERT INTO w(v) VALUES (?)", &value, 1};
     debros_node *client = data;
     const debros_statement statement = {.sql = works[work].sql};
+    if (works[work].is_many) {
+        many(client, write.sql, works[work].len);
+        return 0;
+    }
     if (works[work].sql == NULL) {
         (works[work].is_burst ? burst : exec)(client, &write);
         return 0;

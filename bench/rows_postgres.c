@@ -13,11 +13,30 @@ static PGconn *writers[BURST]; /* only commits of several connections share a fl
 static PGresult *done(PGconn *conn, PGresult *result)
 {
     ExecStatusType status = PQresultStatus(result);
-    if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) {
+    if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK &&
+        status != PGRES_PIPELINE_SYNC) {
         fprintf(stderr, "rows_postgres: %s\n", PQerrorMessage(conn));
         exit(1);
     }
     return result;
+}
+
+/* A pipeline is one round trip, and one transaction up to its sync. */
+static void many(PGconn *conn, int len)
+{
+    static const int formats[] = {1};
+    PQenterPipelineMode(conn);
+    for (size_t i = 0; i < MANY; i++) {
+        const char *const values[] = {work_value()};
+        PQsendQueryPrepared(conn, "w", 1, values, &len, formats, 0);
+    }
+    PQpipelineSync(conn);
+    for (size_t i = 0; i < MANY; i++) {
+        PQclear(done(conn, PQgetResult(conn)));
+        PQclear(PQgetResult(conn)); /* the end of this statement */
+    }
+    PQclear(done(conn, PQgetResult(conn))); /* the sync */
+    PQexitPipelineMode(conn);
 }
 
 static size_t run(void *data, size_t work)
@@ -25,6 +44,10 @@ static size_t run(void *data, size_t work)
     const char *const values[] = {work_value()};
     const int lengths[] = {(int)works[work].len};
     static const int formats[] = {1};
+    if (works[work].is_many) {
+        many(writers[0], lengths[0]);
+        return 0;
+    }
     if (works[work].is_burst) {
         for (size_t i = 0; i < BURST; i++) {
             PQsendQueryPrepared(writers[i], "w", 1, values, lengths, formats, 0);

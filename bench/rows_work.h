@@ -13,6 +13,7 @@
 #define ROWS      1000000
 #define RUNS_MAX  100000
 #define BURST     16
+#define MANY      100
 #define VALUE_MAX 25000
 
 static const struct {
@@ -21,6 +22,7 @@ static const struct {
     size_t rows;
     size_t len; /* of the written value */
     bool is_burst; /* BURST writes at once, until the last one is done */
+    bool is_many;  /* MANY writes in one request and one transaction */
 } works[] = {
     {"read by key", "SELECT id, name, n FROM wide WHERE id = 5000", 1},
     {"durable write of 256 B", NULL, 0, 256},
@@ -30,6 +32,7 @@ static const struct {
     {"10,000 rows of 256 B", "SELECT id, name, n FROM wide", 10000},
     {"1,000,000 short rows", "SELECT id, name, n FROM t", ROWS},
     {"16 writes of 25 KB at once", NULL, 0, VALUE_MAX, true},
+    {"100 writes of 256 B in one request", NULL, 0, 256, .is_many = true},
 };
 #define N_WORKS (sizeof(works) / sizeof(works[0]))
 
