@@ -95,10 +95,45 @@ static void keys_can_be_cut_at_each_byte(void **state)
     dbr_changes_cut(&changes, NULL);
 }
 
+static int decode(struct dbr_changes *out, const uint8_t *bytes, size_t len)
+{
+    dbr_changes_cut(out, NULL);
+    return dbr_changes_decode(out, "shop", 9, dbr_bytes(bytes, len));
+}
+
+static void a_place_stands_for_the_value(void **state)
+{
+    (void)state;
+    static const uint8_t good[] = {0, 1, 0, 1, 'a', 0, 50, 7, 100, 40};
+    static const uint8_t no_page[] = {0, 1, 0, 1, 'a', 0, 50, 0, 100, 40};
+    static const uint8_t too_long[] = {0, 1, 0, 1, 'a', 0, 50, 7, 100, 51};
+    static const uint8_t too_much[] = {0, 1, 0, 0, 0, 0x80, 0x80, 0x80, 8, 7, 0,
+                                       0, 0, 2, 0, 0, 0,    1,    7,    0, 0};
+    struct dbr_changes changes = {0};
+    struct dbr_changes_encoder e;
+    struct dbr_buf out = {0};
+    assert_int_equal(decode(&changes, good, sizeof(good)), 0);
+    assert_false(changes.first->is_deletion);
+    assert_int_equal(changes.first->value.len, 50);
+    assert_int_equal(changes.first->place.page, 7);
+    dbr_changes_encoder_begin(&e, &changes, "shop", 9);
+    dbr_changes_encoder_run(&e, &out, SIZE_MAX);
+    assert_int_equal(out.len, sizeof(good));
+    assert_memory_equal(out.data, good, sizeof(good));
+    assert_int_equal(decode(&changes, good, sizeof(good) - 1), DEBROS_EPROTO);
+    assert_int_equal(decode(&changes, no_page, sizeof(no_page)), DEBROS_EPROTO);
+    assert_int_equal(decode(&changes, too_long, sizeof(too_long)), DEBROS_EPROTO);
+    assert_int_equal(decode(&changes, too_much, 12), 0); /* DBR_PLACED_MAX */
+    assert_int_equal(decode(&changes, too_much, sizeof(too_much)), DEBROS_EPROTO);
+    dbr_changes_cut(&changes, NULL);
+    dbr_buf_finish(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keys_can_be_cut_at_each_byte),
+        cmocka_unit_test(a_place_stands_for_the_value),
         cmocka_unit_test(moments_are_in_order),
         cmocka_unit_test(changes_are_cut_where_they_were_left),
     };

@@ -55,6 +55,48 @@ static void each_change_is_told_in_its_place(void **state)
     fixture_finish(&f);
 }
 
+/* A watch gets the version that the writer gets. */
+static void each_way_to_write_is_told(void **state)
+{
+    (void)state;
+    uint8_t version[DBR_MOMENT_SIZE];
+    struct fixture f;
+    fixture_init_default(&f);
+    f.feature_level = DBR_FEATURE_KNOWN;
+    const debros_value number = {DEBROS_INTEGER, .as.integer = 5000};
+    const debros_value last = {DEBROS_BLOB, .as.bytes = {version, DBR_KV_VERSION_SIZE}};
+    const struct {
+        enum dbr_command_type type;
+        debros_value params[4];
+        size_t n;
+        const char *told; /* NULL: nothing */
+    } steps[] = {{DBR_CMD_KV_CREATE_TTL, {blob("k"), blob("1"), number}, 3, "1"},
+                 {DBR_CMD_KV_CAS, {blob("k"), blob("2"), last}, 3, "2"},
+                 {DBR_CMD_KV_CAS, {blob("other"), blob("x"), last}, 3, NULL},
+                 {DBR_CMD_KV_CAS_TTL, {blob("k"), blob("3"), number, last}, 4, "3"},
+                 {DBR_CMD_KV_TOUCH, {blob("k"), number, last}, 3, NULL},
+                 {DBR_CMD_KV_PUT_TTL, {blob("k"), blob("4"), number}, 3, "4"},
+                 {DBR_CMD_KV_ADD, {blob("k"), number}, 2, "5004"},
+                 {DBR_CMD_KV_PUT, {blob("k"), blob("text")}, 2, "text"},
+                 {DBR_CMD_KV_ADD, {blob("k"), number}, 2, NULL}};
+    for (size_t i = 0; i < DBR_COUNT(steps); i++) {
+        debros_statement s = {DBR_COMMAND(steps[i].type), steps[i].params, steps[i].n};
+        const struct dbr_sql_reply *reply = fixture_exec_list(&f, "default", &s, 1);
+        assert_int_equal(reply->status, 0);
+        if (steps[i].told == NULL) {
+            assert_null(f.job->changes.first);
+            continue;
+        }
+        const debros_result *rows = &reply->results[0];
+        assert_change(only_change(&f), "default", "k", steps[i].told);
+        assert_int_equal(rows->n_rows, 1);
+        assert_string_equal(rows->columns[rows->n_columns - 1], "version");
+        assert_true(dbr_bytes_equal(rows->cells[rows->n_columns - 1].as.bytes,
+                                    dbr_moment_write(only_change(&f)->at, version)));
+    }
+    fixture_finish(&f);
+}
+
 /* The first transaction fails behind its write, the second does not. */
 static void what_is_rolled_back_is_not_told(void **state)
 {
@@ -89,6 +131,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_is_told_in_its_place),
+        cmocka_unit_test(each_way_to_write_is_told),
         cmocka_unit_test(what_is_rolled_back_is_not_told),
         cmocka_unit_test(sql_can_tell_nothing),
     };

@@ -161,6 +161,16 @@ static void show(const struct copy *copy)
     }
 }
 
+static void fill_values(debros_bytes keys)
+{
+    struct dbr_changes changes = {0};
+    if (dbr_changes_decode(&changes, "x", 1, keys) == 0) {
+        int rc = dbr_incoming_fill_values(pages, &changes);
+        dbr_assert(rc == SQLITE_OK || rc == SQLITE_MISMATCH);
+    }
+    dbr_changes_cut(&changes, NULL);
+}
+
 /* Each part stands for an entry of its own, as store/replicate.c takes them. `copy` is
  * NULL for parts as they are. */
 static void take(const struct dbr_sql_entry *entry, struct copy *copy)
@@ -177,6 +187,9 @@ static void take(const struct dbr_sql_entry *entry, struct copy *copy)
         }
         rc = dbr_incoming_add(pages, i + 1, &part);
         dbr_assert(rc == SQLITE_OK || rc == SQLITE_MISMATCH);
+        if (rc == SQLITE_OK && part.is_last) {
+            fill_values(part.keys);
+        }
         dbr_buf_finish(&changes);
     }
     if (rc == SQLITE_OK) {

@@ -141,11 +141,16 @@ static void a_checkpoint_makes_everything_durable(void **state)
 }
 
 /* The same entry first in a moment, and by the applier when it took longer. */
-static bool quick(struct fixture *f, const char *sql)
+static bool quick_times(struct fixture *f, const char *sql, size_t n)
 {
+    debros_statement list[100];
+    for (size_t i = 0; i < n; i++) {
+        list[i] = (debros_statement){.sql = sql};
+    }
+    struct dbr_sql_transaction t = fixture_transaction(f, "default", list, n);
     dbr_apply_job_destroy(f->job);
     f->job = dbr_apply_job_create(DBR_APPLY_ENTRIES);
-    f->job->entries = fixture_statement(f, ++f->index, "default", sql);
+    f->job->entries = fixture_entry(++f->index, &t, 1);
     bool was_quick = dbr_store_apply_inline(f->store, f->job);
     if (!was_quick) {
         assert_null(f->job->outcomes);
@@ -156,6 +161,31 @@ static bool quick(struct fixture *f, const char *sql)
     assert_non_null(f->job->outcomes);
     assert_null(f->job->outcomes->next);
     return was_quick;
+}
+
+static bool quick(struct fixture *f, const char *sql)
+{
+    return quick_times(f, sql, 1);
+}
+
+/* No single statement is long, but all of them together can be. */
+static void the_steps_of_all_statements_count(void **state)
+{
+    (void)state;
+    struct fixture f;
+    static const char insert[] = "INSERT INTO t(b) VALUES(1)";
+    static const char grows[] = "INSERT INTO u SELECT sum(b) FROM t";
+    fixture_init_default(&f);
+    fixture_must(&f, "default", "CREATE TABLE t(a INTEGER PRIMARY KEY, b)");
+    fixture_must(&f, "default", "CREATE TABLE u(a)");
+    fixture_must(&f, "default", grows); /* no row yet */
+    assert_false(quick(&f, insert));
+    assert_true(quick_times(&f, insert, 100));
+    assert_false(quick_times(&f, grows, 100)); /* stopped on its way */
+    assert_false(quick_times(&f, grows, 100));
+    assert_true(quick_times(&f, grows, 4));
+    assert_string_equal(fixture_rows(&f, "default", "SELECT count(*) FROM u"), "205");
+    fixture_finish(&f);
 }
 
 static void what_was_short_is_applied_in_a_moment(void **state)
@@ -221,6 +251,7 @@ int main(void)
         cmocka_unit_test(a_grown_wal_is_moved_to_its_file),
         cmocka_unit_test(a_checkpoint_makes_everything_durable),
         cmocka_unit_test(what_was_short_is_applied_in_a_moment),
+        cmocka_unit_test(the_steps_of_all_statements_count),
         cmocka_unit_test(what_takes_longer_is_left_undone),
         cmocka_unit_test(a_failure_in_a_moment_is_the_same_answer),
     };

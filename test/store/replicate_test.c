@@ -301,6 +301,94 @@ static void a_large_key_is_told_in_parts(void **state)
     finish_two(&two);
 }
 
+#define N_PUTS 24u
+
+/* One entry with a put for each length. Returns the bytes of its parts. */
+static size_t put_and_compare(struct two *two, uint32_t feature_level,
+                              struct dbr_rng *rng, const size_t lengths[N_PUTS],
+                              size_t key_len, size_t n_keys)
+{
+    static uint8_t keys[N_PUTS][DBR_KV_KEY_MAX];
+    static uint8_t bytes[N_PUTS][14000];
+    debros_value params[N_PUTS][2];
+    debros_statement puts[N_PUTS];
+    for (size_t i = 0; i < N_PUTS; i++) {
+        keys[i][0] = (uint8_t)(i % n_keys);
+        dbr_rng_fill(rng, bytes[i], lengths[i] / 2); /* the other half may stay */
+        params[i][0] = (debros_value){DEBROS_BLOB, .as.bytes = {keys[i], key_len}};
+        params[i][1] = (debros_value){DEBROS_BLOB, .as.bytes = {bytes[i], lengths[i]}};
+        puts[i] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT), params[i], 2};
+    }
+    struct fixture *f = &two->leader;
+    struct dbr_sql_transaction t = fixture_transaction(f, "default", puts, N_PUTS);
+    struct dbr_apply_job *job =
+        leading_run_entry(f, fixture_entry_by(feature_level, f->index + 1, &t, 1));
+    size_t size = 0;
+    while (job != NULL) {
+        bool has_more = job->has_more;
+        for (const struct dbr_apply_part *p = job->parts; p != NULL; p = p->next) {
+            size += p->data.len;
+        }
+        assert_int_equal(leading_commit(f, job), 0);
+        assert_int_equal(leading_commit(&two->follower, job), 0);
+        dbr_apply_job_destroy(job);
+        job = has_more ? leading_go_on(f) : NULL;
+    }
+    const struct dbr_change *own = f->job->changes.first;
+    const struct dbr_change *told = two->follower.job->changes.first;
+    for (size_t i = 0; i < N_PUTS; i++, own = own->next, told = told->next) {
+        assert_non_null(told);
+        assert_int_equal(dbr_moment_compare(told->at, own->at), 0);
+        assert_true(dbr_bytes_equal(told->key, params[i][0].as.bytes));
+        assert_true(dbr_bytes_equal(told->value, params[i][1].as.bytes));
+        assert_true(feature_level >= DBR_FEATURE_STAGED || told->place.page == 0);
+    }
+    assert_null(told);
+    return size;
+}
+
+static void a_value_is_in_the_log_once(void **state)
+{
+    static const size_t sizes[] = {256, 980, 4000, 14000};
+    (void)state;
+    struct dbr_rng rng;
+    dbr_rng_seed(&rng, 1);
+    for (size_t i = 0; i < DBR_COUNT(sizes); i++) {
+        struct two two;
+        size_t lengths[N_PUTS];
+        for (size_t k = 0; k < N_PUTS; k++) {
+            lengths[k] = sizes[i];
+        }
+        size_t all = N_PUTS * sizes[i];
+        open_two(&two, 1u << 20);
+        assert_true(put_and_compare(&two, DBR_FEATURE_STAGED - 1, &rng, lengths, 8,
+                                    N_PUTS) > all * 3 / 2);
+        assert_true(put_and_compare(&two, DBR_FEATURE_STAGED, &rng, lengths, 8, N_PUTS) <
+                    all * 3 / 4);
+        finish_two(&two);
+    }
+}
+
+/* Also with long keys, and with keys that an entry writes several times. */
+static void a_follower_finds_each_value(void **state)
+{
+    static const size_t key_lengths[] = {1, 100, 470, DBR_KV_KEY_MAX};
+    (void)state;
+    struct dbr_rng rng;
+    struct two two;
+    dbr_rng_seed(&rng, 2);
+    open_two(&two, 16384);
+    for (size_t round = 0; round < 24; round++) {
+        size_t lengths[N_PUTS];
+        for (size_t k = 0; k < N_PUTS; k++) {
+            lengths[k] = dbr_rng_below(&rng, k % 3 == 0 ? 14000 : 1100);
+        }
+        put_and_compare(&two, DBR_FEATURE_STAGED, &rng, lengths, key_lengths[round % 4],
+                        round % 3 == 0 ? 5 : N_PUTS);
+    }
+    finish_two(&two);
+}
+
 /* One batch: a small write to "default", and a large one to "other". */
 static struct dbr_apply_job *run_small_and_large(struct two *two)
 {
@@ -358,6 +446,8 @@ int main(void)
         cmocka_unit_test(a_difference_outlives_a_restart),
         cmocka_unit_test(a_full_disk_only_delays),
         cmocka_unit_test(changes_of_keys_are_told),
+        cmocka_unit_test(a_value_is_in_the_log_once),
+        cmocka_unit_test(a_follower_finds_each_value),
         cmocka_unit_test(a_large_key_is_told_in_parts),
         cmocka_unit_test(the_databases_of_a_change_share_its_end),
     };

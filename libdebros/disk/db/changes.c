@@ -2,16 +2,54 @@
 
 #include "db.h"
 
-/* Triggers of the applier's connection alone: no other file or member knows them. Unlike
- * SQLite's hooks they cost nothing where other tables are written. */
-static const char triggers[] =
-    "CREATE TEMP TRIGGER IF NOT EXISTS _debros_kv_added AFTER INSERT ON main._debros_kv "
-    "BEGIN SELECT debros_changed(NEW.key, NEW.version, NEW.value); END;"
-    "CREATE TEMP TRIGGER IF NOT EXISTS _debros_kv_written AFTER UPDATE ON "
-    "main._debros_kv WHEN NEW.version <> OLD.version "
-    "BEGIN SELECT debros_changed(NEW.key, NEW.version, NEW.value); END;"
+/* A trigger of the applier's connection alone: no other file or member knows it. Unlike
+ * SQLite's hooks it costs nothing where other tables are written. */
+static const char trigger[] =
     "CREATE TEMP TRIGGER IF NOT EXISTS _debros_kv_deleted AFTER DELETE ON "
-    "main._debros_kv BEGIN SELECT debros_changed(OLD.key); END;";
+    "main._debros_kv BEGIN SELECT " DBR_DB_CHANGED "(OLD.key); END;";
+
+struct dbr_moment dbr_changes_version(const struct dbr_db *db)
+{
+    return (struct dbr_moment){.index = db->index, .write = db->kv.given - 1};
+}
+
+/* NULL: the change is lost. */
+static void add(struct dbr_db *db, struct dbr_change *change)
+{
+    if (change != NULL) {
+        dbr_changes_add(&db->changes, change);
+    } else {
+        db->lost_changes = true;
+    }
+}
+
+static void note_write(struct dbr_db *db, debros_bytes key, debros_bytes value)
+{
+    add(db, dbr_change_create(dbr_changes_version(db), db->ns, key, &value));
+}
+
+static void note_deletion(struct dbr_db *db, debros_bytes key)
+{
+    struct dbr_moment next = {.index = db->index,
+                              .write = (uint32_t)db->number << 16 | db->versions};
+    struct dbr_moment at = dbr_moment_deletion(next, ++db->deletions);
+    add(db, dbr_change_create(at, db->ns, key, NULL));
+}
+
+static bool has_bytes(const debros_value *value)
+{
+    return value->type == DEBROS_BLOB || value->type == DEBROS_TEXT;
+}
+
+void dbr_changes_note(struct dbr_db *db, const debros_value *key,
+                      const debros_value *value)
+{
+    if (has_bytes(key) && has_bytes(value)) {
+        note_write(db, key->as.bytes, value->as.bytes);
+    } else {
+        add(db, NULL); /* old versions did not check the types */
+    }
+}
 
 static debros_bytes blob(sqlite3_value *value)
 {
@@ -19,33 +57,18 @@ static debros_bytes blob(sqlite3_value *value)
     return dbr_bytes(data, (size_t)sqlite3_value_bytes(value));
 }
 
-static struct dbr_change *read_change(struct dbr_db *db, int argc, sqlite3_value **argv)
-{
-    struct dbr_moment at;
-    if (argc == 1) {
-        struct dbr_moment next = {.index = db->index,
-                                  .write = (uint32_t)db->number << 16 | db->versions};
-        return dbr_change_create(dbr_moment_deletion(next, ++db->deletions), db->ns,
-                                 blob(argv[0]), NULL);
-    }
-    debros_bytes value = blob(argv[2]);
-    return dbr_moment_read(&at, blob(argv[1]))
-               ? dbr_change_create(at, db->ns, blob(argv[0]), &value)
-               : NULL;
-}
-
+/* With a key: it was deleted. With a key and a value: it was written, and the function
+ * returns the value. */
 static void changed_function(sqlite3_context *context, int argc, sqlite3_value **argv)
 {
     struct dbr_db *db = sqlite3_user_data(context);
-    if (!db->kv.is_named || (argc != 1 && argc != 3)) {
+    if (!db->kv.is_named || (argc != 1 && argc != 2)) {
         sqlite3_result_error(context, "debros_changed() is the store's own", -1);
-        return;
-    }
-    struct dbr_change *change = read_change(db, argc, argv);
-    if (change != NULL) {
-        dbr_changes_add(&db->changes, change);
+    } else if (argc == 1) {
+        note_deletion(db, blob(argv[0]));
     } else {
-        db->lost_changes = true;
+        note_write(db, blob(argv[0]), blob(argv[1]));
+        sqlite3_result_value(context, argv[1]);
     }
 }
 
@@ -58,7 +81,7 @@ int dbr_changes_add_function(struct dbr_db *db)
 
 int dbr_changes_begin(struct dbr_db *db)
 {
-    return dbr_builtin_exec(db, triggers);
+    return dbr_builtin_exec(db, trigger);
 }
 
 void dbr_changes_take(struct dbr_db *db, struct dbr_changes *out)

@@ -7,7 +7,12 @@
 
 struct dbr_db;
 
-/* The table of keys is there: its writes are noted from now on. SQLite's code. */
+/* The version that the statement has got from debros_version(). */
+struct dbr_moment dbr_changes_version(const struct dbr_db *db);
+/* The statement has written the key, with that version. */
+void dbr_changes_note(struct dbr_db *db, const debros_value *key,
+                      const debros_value *value);
+/* The table of keys is there: its deletions are noted from now on. SQLite's code. */
 int dbr_changes_begin(struct dbr_db *db);
 /* SQL functions for that. SQLite's code. */
 int dbr_changes_add_function(struct dbr_db *db);

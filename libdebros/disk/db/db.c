@@ -29,6 +29,7 @@ bool dbr_db_is_over_budget(struct dbr_db *db)
     const struct dbr_db_budget *budget = &db->budget;
     bool is_over =
         budget->now_ms != NULL && budget->now_ms(budget->data) >= budget->at_ms;
+    is_over = is_over || (db->quick && db->quick_steps > DBR_DB_QUICK_STEPS);
     db->stopped = db->stopped || is_over;
     return is_over;
 }
@@ -325,14 +326,21 @@ static struct dbr_db_cached *cache_find(struct dbr_db *db, const char *text, siz
     return NULL;
 }
 
-bool dbr_db_was_quick(struct dbr_db *db, const char *text)
+uint32_t dbr_db_quick_steps(struct dbr_db *db, const char *text)
 {
     struct dbr_db_cached *place = NULL;
     struct dbr_db_cached *cached = cache_find(db, text, strlen(text), &place);
-    return cached != NULL && !cached->changes_schema &&
-           sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_RUN, 0) > 0 &&
-           sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_VM_STEP, 0) <
-               DBR_DB_STEP_UNIT;
+    if (cached == NULL || cached->changes_schema ||
+        sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_RUN, 0) == 0) {
+        return 0;
+    }
+    int steps = sqlite3_stmt_status(cached->stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
+    return steps >= DBR_DB_STEP_UNIT ? 0 : steps > 0 ? (uint32_t)steps : 1;
+}
+
+bool dbr_db_was_quick(struct dbr_db *db, const char *text)
+{
+    return dbr_db_quick_steps(db, text) != 0;
 }
 
 bool dbr_db_was_slow(struct dbr_db *db, const char *text)
@@ -545,7 +553,7 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     db->changes_base = sqlite3_total_changes64(db->sql);
     db->units_left = (uint64_t)db->max_steps * (1000000 / DBR_DB_STEP_UNIT);
     db->stopped = false;
-    db->pages_read = 0;
+    db->pages_read = db->quick_steps = 0;
     db->schema_changed = false;
     dbr_usage_reset(db);
     sqlite3_set_last_insert_rowid(db->sql, 0);

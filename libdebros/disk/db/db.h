@@ -23,6 +23,7 @@
 #define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
 #define DBR_DB_MAX_LENGTH (64 << 20)     /* bytes of one value or row */
 #define DBR_DB_STEP_UNIT  1000           /* virtual machine steps between looks */
+#define DBR_DB_QUICK_STEPS 4000u          /* of a transaction on the node thread */
 #define DBR_DB_PAGE_UNIT  128u           /* pages that are read between looks */
 #define DBR_DB_INTERNAL   "_debros_"     /* our tables begin so */
 #define DBR_DB_CLOCK      "debros_clock" /* functions of kv.c, for its statements only */
@@ -131,6 +132,7 @@ struct dbr_db {
     unsigned max_steps; /* applier: millions, of one transaction */
     uint64_t units_left;
     uint32_t pages_read;
+    uint32_t quick_steps; /* of the transaction's statements so far, if `quick` */
     bool quick;   /* give up at the first look */
     int quick_bytes; /* that look comes after so many allocated bytes; 0: as usual */
     bool may_stop; /* also our own statement ends by `deadline` */
@@ -171,7 +173,7 @@ const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
  * code, and *why it failed. */
 int dbr_db_checkpoint(struct dbr_db *db, const char **why, char out[DBR_VFS_DAMAGE]);
 
-/* Sets `stopped` if it is. */
+/* Also by the steps of a quick transaction. Sets `stopped` if it is. */
 bool dbr_db_is_over_budget(struct dbr_db *db);
 /* The progress handler of the connection `data`. Not 0: its statement must stop now. */
 int dbr_db_progress(void *data);
@@ -191,6 +193,8 @@ int dbr_db_prepare_once(struct dbr_db *db, const char *text, sqlite3_stmt **out,
 void dbr_db_trust_schema(struct dbr_db *db, bool trusted);
 /* The text was run before, in fewer than DBR_DB_STEP_UNIT steps. */
 bool dbr_db_was_quick(struct dbr_db *db, const char *text);
+/* The steps that it took then; 0: it was not quick. */
+uint32_t dbr_db_quick_steps(struct dbr_db *db, const char *text);
 /* It was run before, and took more. */
 bool dbr_db_was_slow(struct dbr_db *db, const char *text);
 /* Forgets all prepared statements of users. */

@@ -30,19 +30,19 @@
 #define KEYS_32 KEYS_8 ", " KEYS_8 ", " KEYS_8 ", " KEYS_8
 #define KEYS    KEYS_32 ", " KEYS_32 ", " KEYS_32 ", " KEYS_32
 
+/* RETURNING and triggers cost more than the write itself. So a statement that gets its
+ * value as a parameter has neither: see dbr_kv_end(). */
 static const struct {
     const char *sql;
     const char *plain; /* where it differs for a table of 0.2 */
 } statements[DBR_COMMANDS] = {
-    [DBR_CMD_KV_PUT] = {WRITE REPLACE ", deadline = NULL RETURNING version",
-                        WRITE REPLACE " RETURNING version"},
-    [DBR_CMD_KV_CREATE] = {WRITE "ON CONFLICT(key) DO NOTHING RETURNING version", NULL},
+    [DBR_CMD_KV_PUT] = {WRITE REPLACE ", deadline = NULL", WRITE REPLACE},
+    [DBR_CMD_KV_CREATE] = {WRITE "ON CONFLICT(key) DO NOTHING", NULL},
     [DBR_CMD_KV_CAS] =
         {"UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = NULL "
-         "WHERE key = ?1 AND version = ?3 RETURNING version",
+         "WHERE key = ?1 AND version = ?3",
          "UPDATE _debros_kv SET value = ?2, version = debros_version() WHERE key = ?1 "
-         "AND "
-         "version = ?3 RETURNING version"},
+         "AND version = ?3"},
     [DBR_CMD_KV_TAKE] =
         {"DELETE FROM _debros_kv WHERE key = ?1 RETURNING key, value, version", NULL},
     [DBR_CMD_KV_DELETE] = {"DELETE FROM _debros_kv WHERE key = ?1", NULL},
@@ -61,14 +61,11 @@ static const struct {
     [DBR_CMD_KV_USAGE] = {USAGE "(SELECT count(*) FROM _debros_kv)" PAGES,
                           USAGE "0" PAGES},
     /* Since DBR_FEATURE_CLOCK. */
-    [DBR_CMD_KV_PUT_TTL] = {WRITE_FOR REPLACE
-                            ", deadline = excluded.deadline RETURNING version",
-                            NULL},
-    [DBR_CMD_KV_CREATE_TTL] = {WRITE_FOR "ON CONFLICT(key) DO NOTHING RETURNING version",
-                               NULL},
+    [DBR_CMD_KV_PUT_TTL] = {WRITE_FOR REPLACE ", deadline = excluded.deadline", NULL},
+    [DBR_CMD_KV_CREATE_TTL] = {WRITE_FOR "ON CONFLICT(key) DO NOTHING", NULL},
     [DBR_CMD_KV_CAS_TTL] =
         {"UPDATE _debros_kv SET value = ?2, version = debros_version(), deadline = "
-         "debros_clock() + ?3 WHERE key = ?1 AND version = ?4 RETURNING version",
+         "debros_clock() + ?3 WHERE key = ?1 AND version = ?4",
          NULL},
     /* Another time to live, or NULL: none. With a version: only of that one. */
     [DBR_CMD_KV_TOUCH] =
@@ -90,7 +87,7 @@ static const struct {
          "debros_version()) ON CONFLICT(key) DO UPDATE SET value = CAST(CAST(value AS "
          "INTEGER) + ?2 AS BLOB), version = excluded.version WHERE CAST(CAST(value AS "
          "INTEGER) AS BLOB) = value AND typeof(CAST(value AS INTEGER) + ?2) = 'integer' "
-         "RETURNING key, value, version",
+         "RETURNING key, " DBR_DB_CHANGED "(key, value) AS value, version",
          NULL},
     [DBR_CMD_KV_CLEAR] =
         {"DELETE FROM _debros_kv WHERE key IN (SELECT key FROM _debros_kv "
@@ -153,6 +150,24 @@ void dbr_kv_begin(struct dbr_db *db, const char *text)
     db->kv.given = 0;
     if (db->kv.is_named && is_clocked) {
         db->kv.used_ms = db->kv.clock_ms;
+    }
+}
+
+void dbr_kv_end(struct dbr_db *db, const debros_statement *statement, bool has_changed,
+                struct dbr_rows *rows)
+{
+    uint8_t version[DBR_MOMENT_SIZE];
+    if (dbr_command_of(statement)->params[1] != DBR_PARAM_VALUE) {
+        return;
+    }
+    if (rows != NULL) {
+        dbr_rows_begin_blobs(rows, "version");
+    }
+    if (has_changed) {
+        dbr_changes_note(db, &statement->params[0], &statement->params[1]);
+    }
+    if (has_changed && rows != NULL) {
+        dbr_rows_add_blob(rows, dbr_moment_write(dbr_changes_version(db), version));
     }
 }
 

@@ -51,18 +51,22 @@ static const char *copy_name(struct dbr_rows *rows, const char *name)
     return copy;
 }
 
-void dbr_rows_begin(struct dbr_rows *rows, sqlite3_stmt *stmt)
+static void begin(struct dbr_rows *rows, size_t n_columns)
 {
     rows->n_cells = 0;
-    rows->n_columns = (size_t)sqlite3_column_count(stmt);
+    rows->n_columns = n_columns;
     rows->columns =
         dbr_arena_calloc(rows->arena, rows->n_columns, sizeof(*rows->columns));
     rows->types = dbr_arena_calloc(rows->arena, rows->n_columns, sizeof(*rows->types));
     if (rows->columns == NULL || rows->types == NULL) {
         rows->failed = true;
         rows->n_columns = 0;
-        return;
     }
+}
+
+void dbr_rows_begin(struct dbr_rows *rows, sqlite3_stmt *stmt)
+{
+    begin(rows, (size_t)sqlite3_column_count(stmt));
     for (size_t i = 0; i < rows->n_columns; i++) {
         rows->columns[i] = copy_name(rows, sqlite3_column_name(stmt, (int)i));
         rows->types[i] = copy_text(rows, sqlite3_column_decltype(stmt, (int)i));
@@ -143,6 +147,28 @@ void dbr_rows_add(struct dbr_rows *rows, sqlite3_stmt *stmt)
         }
     }
     rows->n_cells += rows->n_columns;
+}
+
+void dbr_rows_begin_blobs(struct dbr_rows *rows, const char *name)
+{
+    begin(rows, 1);
+    if (rows->n_columns == 1) {
+        rows->columns[0] = copy_text(rows, name);
+        rows->types[0] = copy_text(rows, "BLOB");
+    }
+}
+
+void dbr_rows_add_blob(struct dbr_rows *rows, debros_bytes blob)
+{
+    if (!has_room(rows, sizeof(debros_value) + blob.len) || !grow_cells(rows)) {
+        return;
+    }
+    blob.data = dbr_arena_memdup(rows->arena, blob.data, blob.len);
+    if (blob.data == NULL) {
+        rows->failed = true;
+        return;
+    }
+    rows->cells[rows->n_cells++] = (debros_value){.type = DEBROS_BLOB, .as.bytes = blob};
 }
 
 void dbr_rows_none(struct dbr_rows *rows)

@@ -29,6 +29,9 @@ void dbr_rows_begin(struct dbr_rows *rows, sqlite3_stmt *stmt);
 /* Of a statement that has none, not even columns. */
 void dbr_rows_none(struct dbr_rows *rows);
 void dbr_rows_add(struct dbr_rows *rows, sqlite3_stmt *stmt);
+/* The same for a result that SQLite does not give: one column of type BLOB. */
+void dbr_rows_begin_blobs(struct dbr_rows *rows, const char *name);
+void dbr_rows_add_blob(struct dbr_rows *rows, debros_bytes blob);
 /* Moves columns and cells to `out`. */
 void dbr_rows_end(struct dbr_rows *rows, debros_result *out);
 

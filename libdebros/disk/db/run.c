@@ -291,6 +291,13 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     } else if (sqlite3_total_changes64(db->sql) != before) {
         out->rows_affected = sqlite3_changes64(db->sql);
     }
+    if (db->quick && db->kind == DBR_DB_APPLIER) {
+        db->quick_steps +=
+            (uint32_t)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 0);
+    }
+    if (rc == SQLITE_DONE && db->kv.is_named) {
+        dbr_kv_end(db, statement, out->rows_affected > 0, rows);
+    }
     bool gives_version = db->kv.is_named && db->feature_level >= DBR_FEATURE_CLOCK;
     out->last_insert_id =
         gives_version ? db->kv.given : sqlite3_last_insert_rowid(db->sql);

@@ -12,6 +12,7 @@
 #include "pages/page_set.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/value_places.h"
 #include "vfs/vfs_file.h"
 
 #define OLD_PAGES      (DBR_PAGE_NEAR + 1)
@@ -223,6 +224,21 @@ int dbr_incoming_add(struct dbr_pages *pages, uint64_t index,
     }
     /* Where it is not partial, an attempt before has ended it. */
     return rc == SQLITE_OK && part->is_last && in->is_partial ? end(pages, in, part) : rc;
+}
+
+int dbr_incoming_fill_values(struct dbr_pages *pages, struct dbr_changes *changes)
+{
+    struct dbr_incoming *in = node_of(pages)->incoming;
+    const struct dbr_change *c = changes->first;
+    while (c != NULL && c->place.page == 0) {
+        c = c->next;
+    }
+    if (c == NULL) {
+        return SQLITE_OK;
+    }
+    return in == NULL || in->is_partial
+               ? SQLITE_MISMATCH
+               : dbr_value_places_fill(changes, pages, &in->pages, in->n_pages);
 }
 
 bool dbr_incoming_is_partial(const struct dbr_pages *pages)

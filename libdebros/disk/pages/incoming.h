@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct dbr_changes;
 struct dbr_pages;
 struct dbr_sql_pages;
 
@@ -15,6 +16,9 @@ struct dbr_sql_pages;
  * was SQLITE_MISMATCH: what was taken is not taken twice. */
 int dbr_incoming_add(struct dbr_pages *pages, uint64_t index,
                      const struct dbr_sql_pages *part);
+/* Fills the values that the newest entry has left in the pages (value_places.h). That
+ * entry is here whole. */
+int dbr_incoming_fill_values(struct dbr_pages *pages, struct dbr_changes *changes);
 /* How many pages the part has. */
 uint32_t dbr_incoming_count(const struct dbr_sql_pages *part);
 /* The newest entry is here in part. */

@@ -7,5 +7,6 @@ lib_pages = static_library('dbr_pages', files(
   'page_sum.c',
   'pages.c',
   'proposals.c',
+  'value_places.c',
 ), include_directories: inc, dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)
 layers += lib_pages

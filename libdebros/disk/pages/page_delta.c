@@ -11,7 +11,8 @@
 
 #define SLOT_BITS 12
 #define FIRST     5 /* bytes of a change at which what has moved is looked for at once */
-#define LONG      128 /* a change of so many bytes is worth the table */
+#define LONG      128  /* a change of so many bytes is worth the table, */
+#define VERY_LONG 1024 /* or so many where cells were written over */
 
 enum piece { STAYS, IS_NEW, MOVED, NEAR };
 
@@ -22,6 +23,7 @@ struct encoder {
     const uint8_t *old;
     const uint8_t *next;
     bool searches; /* the old page may have what is new here at another place */
+    size_t worth;  /* a change of so many bytes is worth the table */
     size_t gap;    /* bytes before it have nothing that could move */
     size_t last;   /* where the last piece that moved ended in the old page */
     bool has_table;
@@ -59,14 +61,32 @@ static size_t count_same(const uint8_t *a, const uint8_t *b, size_t max)
 
 /* ---- What has moved --------------------------------------------------------------- */
 
-/* Where the cells of a b-tree page begin (SQLite's file format, 1.6): the room before
- * them is free. 0: it is another page. */
-static size_t end_of_gap(const uint8_t *page)
+/* The head of a b-tree page (SQLite's file format, 1.6). NULL: it is another page. */
+static const uint8_t *head_of(const uint8_t *page)
 {
     static const char first[] = "SQLite format 3";
     const uint8_t *head = page + (memcmp(page, first, sizeof(first)) == 0 ? 100 : 0);
-    bool is_tree = head[0] == 2 || head[0] == 5 || head[0] == 10 || head[0] == 13;
-    return is_tree ? (size_t)head[5] << 8 | head[6] : 0;
+    return head[0] == 2 || head[0] == 5 || head[0] == 10 || head[0] == 13 ? head : NULL;
+}
+
+/* Where the cells begin: the room before them is free. 0: it is no b-tree page. */
+static size_t end_of_gap(const uint8_t *page)
+{
+    const uint8_t *head = head_of(page);
+    return head != NULL ? (size_t)head[5] << 8 | head[6] : 0;
+}
+
+/* Whether a b-tree page has the same head and the same list of cells as before. Then
+ * cells were written over in their places. */
+static bool is_overwritten(const uint8_t *old, const uint8_t *next)
+{
+    const uint8_t *head = head_of(old);
+    if (head == NULL) {
+        return false;
+    }
+    size_t n_cells = (size_t)head[3] << 8 | head[4];
+    size_t end = (size_t)(head - old) + (head[0] < 10 ? 12 : 8) + 2 * n_cells;
+    return end <= BODY && memcmp(old, next, end) == 0;
 }
 
 static void fill_table(struct encoder *e)
@@ -133,7 +153,7 @@ static size_t find_alike(const struct encoder *e, size_t i, size_t end)
  * from another place. */
 static size_t find_end(struct encoder *e, size_t start, size_t *moved, size_t *from)
 {
-    size_t far = start + LONG > e->gap ? start + LONG : e->gap;
+    size_t far = start + e->worth > e->gap ? start + e->worth : e->gap;
     size_t i = start;
     *moved = 0;
     while (i < BODY && (i == start || !is_alike(e, i))) {
@@ -200,6 +220,7 @@ void dbr_page_delta_encode(struct dbr_buf *out, const uint8_t *old, const uint8_
                         .searches = old != NULL,
                         .gap = old == NULL ? 0 : end_of_gap(old)};
     size_t begin = out->len;
+    e.worth = old != NULL && is_overwritten(old, next) ? VERY_LONG : LONG;
     if (!encode_pieces(&e)) {
         out->len = begin;
         put_piece(&e, IS_NEW, BODY);

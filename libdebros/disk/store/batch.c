@@ -162,7 +162,8 @@ void dbr_apply_rollback(struct dbr_apply *a)
         ns->in_entry = false;
         ns->reached = ns->applied;
     }
-    a->store->registry_stale = true;
+    /* The node thread does not write _system. */
+    a->store->registry_stale = a->store->registry_stale || !a->is_inline;
     if (a->mode != NULL && a->mode->rolled_back != NULL) {
         a->mode->rolled_back(a);
     }

@@ -10,10 +10,9 @@
 #include "base/failpoint.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "pages/value_places.h"
 #include "store/encode.h"
 #include "vfs/page.h"
-
-#define RESERVE_FROM (64u << 10) /* bytes of changed pages */
 
 static int out_of_memory(struct dbr_apply *a)
 {
@@ -44,17 +43,14 @@ int dbr_encode_begin(struct dbr_apply *a, struct dbr_proposed *proposed,
     return dbr_encode_run(a);
 }
 
-/* A buffer that grows is copied. So a large change gets its room at once. */
+/* A buffer that grows is copied. So a change gets its room at once. */
 static void reserve(const struct dbr_encoding *e, struct dbr_buf *entry, size_t part_size)
 {
     uint64_t n_pages = e->pages.is_image ? e->pages.n_pages : e->pages.set->n;
     uint64_t size = n_pages * DBR_PAGE_SIZE;
-    if (size < RESERVE_FROM) {
-        return;
-    }
     for (const struct dbr_change *c = e->keys.next; c != NULL && size < part_size;
          c = c->next) {
-        size += c->key.len + c->value.len;
+        size += c->key.len + (c->place.page != 0 ? 0 : c->value.len);
     }
     size_t room = part_size - entry->len;
     (void)dbr_buf_reserve(entry, (size < room ? (size_t)size : room) + 2 * DBR_PAGE_SIZE);
@@ -72,6 +68,10 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     if (!e->is_begun) {
         rc = dbr_page_encoder_begin(&e->pages, dbr_pages_of(ns->db), index,
                                     ns->image_at == index);
+        if (e->feature_level >= DBR_FEATURE_STAGED) {
+            dbr_value_places_find(&e->proposed->changes, ns->name, dbr_pages_of(ns->db),
+                                  index);
+        }
         dbr_changes_encoder_begin(&e->keys, &e->proposed->changes, ns->name, index);
     }
     size_t room = part_size - entry->len;

@@ -94,6 +94,12 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     return 0;
 }
 
+static int lack_memory(struct dbr_apply *a, uint64_t index)
+{
+    return dbr_detail_set(&a->job->detail, DEBROS_ENOMEM,
+                          "keys of entry %llu: out of memory", (unsigned long long)index);
+}
+
 /* Keys that cannot be read are news for nobody; the pages have them. */
 static int read_keys(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index)
 {
@@ -101,6 +107,13 @@ static int read_keys(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     struct dbr_changes changes = {0};
     int err = dbr_changes_decode(&changes, ns->name, index,
                                  dbr_bytes(in->keys.data, in->keys.len));
+    int rc =
+        err == 0 ? dbr_incoming_fill_values(dbr_pages_of(ns->db), &changes) : SQLITE_OK;
+    if (rc != SQLITE_OK) {
+        err = rc == SQLITE_MISMATCH ? DEBROS_EPROTO : dbr_apply_storage_error(a, ns, rc);
+    } else if (err == DEBROS_ENOMEM) {
+        (void)lack_memory(a, index);
+    }
     if (err == 0) {
         dbr_changes_join(&in->changes, &changes);
         return 0;
@@ -122,14 +135,13 @@ static int take_keys(struct dbr_apply *a, struct dbr_namespace *ns,
     size_t had = part->is_first ? 0 : in->keys.len;
     in->keys.len = had;
     dbr_buf_add(&in->keys, part->keys.data, part->keys.len);
-    int err = in->keys.failed ? DEBROS_ENOMEM
+    int err = in->keys.failed ? lack_memory(a, part->number)
               : part->is_last ? read_keys(a, ns, part->number)
                               : 0;
     if (err != 0) { /* the part comes again */
         in->keys.len = had;
         in->keys.failed = false;
-        return dbr_detail_set(&a->job->detail, err, "keys of entry %llu: %s",
-                              (unsigned long long)part->number, debros_strerror(err));
+        return err;
     }
     if (part->is_last) {
         dbr_buf_finish(&in->keys);

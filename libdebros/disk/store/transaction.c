@@ -7,8 +7,6 @@
 #include "base/failpoint.h"
 #include "store/attempt.h"
 
-#define INLINE_STATEMENTS 4
-
 /* Answers with what `ns` remembers of indexes up to `max`. *known is false when that is
  * nothing. */
 static int recall(struct dbr_apply *a, const struct dbr_apply_item *item,
@@ -118,13 +116,18 @@ static bool is_quick(const struct dbr_apply *a, const struct dbr_apply_item *ite
                      struct dbr_namespace *ns)
 {
     const struct dbr_sql_transaction *transaction = item->transaction;
-    bool quick = ns != a->store->system &&
-                 transaction->n_statements <= INLINE_STATEMENTS &&
-                 !dbr_wal_plan_is_due(a->store, ns);
-    for (size_t i = 0; quick && i < transaction->n_statements; i++) {
-        quick = dbr_db_was_quick(ns->db, transaction->statements[i].sql);
+    if (ns == a->store->system || dbr_wal_plan_is_due(a->store, ns)) {
+        return false;
     }
-    return quick;
+    uint32_t steps = 0;
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        uint32_t last = dbr_db_quick_steps(ns->db, transaction->statements[i].sql);
+        steps += last;
+        if (last == 0 || steps > DBR_DB_QUICK_STEPS) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool is_new(const struct dbr_apply *a, const struct dbr_apply_item *item,

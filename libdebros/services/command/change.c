@@ -92,7 +92,7 @@ struct dbr_change *dbr_change_create(struct dbr_moment at, const char *ns,
     if (key.len > 0) {
         memcpy(data + name, key.data, key.len);
     }
-    if (len > 0) {
+    if (len > 0 && value->data != NULL) {
         memcpy(data + name + key.len, value->data, len);
     }
     return change;
@@ -157,17 +157,26 @@ void dbr_changes_encoder_begin(struct dbr_changes_encoder *e,
 static bool encode_next(struct dbr_changes_encoder *e, struct dbr_buf *out, size_t max)
 {
     const struct dbr_change *c = e->next;
-    uint8_t numbers[5 * 10]; /* a varint has at most 10 bytes */
+    uint8_t numbers[9 * 10]; /* a varint has at most 10 bytes */
     uint8_t *end = numbers + sizeof(numbers);
     uint8_t *middle = end;
-    dbr_proto_put_varint(&middle, c->is_deletion ? 0 : 1 + (uint64_t)c->value.len);
+    bool is_placed = c->place.page != 0;
+    debros_bytes value = dbr_bytes(c->value.data, is_placed ? 0 : c->value.len);
+    if (is_placed) {
+        dbr_proto_put_varint(&middle, c->place.len);
+        dbr_proto_put_varint(&middle, c->place.offset);
+        dbr_proto_put_varint(&middle, c->place.page);
+        dbr_proto_put_varint(&middle, c->value.len);
+    }
+    dbr_proto_put_varint(&middle,
+                         c->is_deletion || is_placed ? 0 : 1 + (uint64_t)value.len);
     uint8_t *begin = middle;
     dbr_proto_put_varint(&begin, c->key.len);
     dbr_proto_put_varint(&begin, c->at.deletion);
     dbr_proto_put_varint(&begin, c->at.write);
     dbr_proto_put_varint(&begin, e->index - c->at.index);
     const debros_bytes pieces[] = {dbr_bytes(begin, (size_t)(middle - begin)), c->key,
-                                   dbr_bytes(middle, (size_t)(end - middle)), c->value};
+                                   dbr_bytes(middle, (size_t)(end - middle)), value};
     size_t skip = e->done;
     for (size_t i = 0; i < DBR_COUNT(pieces); i++) {
         size_t from = skip < pieces[i].len ? skip : pieces[i].len;
@@ -195,10 +204,28 @@ void dbr_changes_encoder_run(struct dbr_changes_encoder *e, struct dbr_buf *out,
     }
 }
 
+/* Returns the length of the value. `left` counts down the bytes of all such values. */
+static size_t read_place(struct dbr_value_place *out, struct dbr_reader *r, size_t *left)
+{
+    uint64_t total = dbr_reader_uvarint(r);
+    uint64_t page = dbr_reader_uvarint(r);
+    uint64_t offset = dbr_reader_uvarint(r);
+    uint64_t len = dbr_reader_uvarint(r);
+    if (total > *left || page == 0 || page > UINT32_MAX || offset > UINT16_MAX ||
+        len > UINT16_MAX || len > total) {
+        dbr_reader_fail(r);
+        return 0;
+    }
+    *out = (struct dbr_value_place){(uint32_t)page, (uint16_t)offset, (uint16_t)len};
+    *left -= total;
+    return total;
+}
+
 int dbr_changes_decode(struct dbr_changes *out, const char *ns, uint64_t index,
                        debros_bytes bytes)
 {
     struct dbr_reader r;
+    size_t placed_left = DBR_PLACED_MAX;
     dbr_reader_init(&r, bytes);
     while (dbr_reader_left(&r) > 0) {
         struct dbr_moment at = {.index = index - dbr_reader_uvarint(&r)};
@@ -207,16 +234,22 @@ int dbr_changes_decode(struct dbr_changes *out, const char *ns, uint64_t index,
         debros_bytes key = dbr_reader_bytes(&r, dbr_reader_uvarint(&r));
         uint64_t len = dbr_reader_uvarint(&r);
         debros_bytes value = dbr_reader_bytes(&r, len == 0 ? 0 : len - 1);
+        struct dbr_value_place place = {0};
+        bool is_deletion = len == 0 && deletion != 0;
+        if (len == 0 && !is_deletion) {
+            value = dbr_bytes(NULL, read_place(&place, &r, &placed_left));
+        }
         if (r.bad || write > UINT32_MAX || deletion > UINT32_MAX) {
             return DEBROS_EPROTO;
         }
         at.write = (uint32_t)write;
         at.deletion = (uint32_t)deletion;
         struct dbr_change *change =
-            dbr_change_create(at, ns, key, len == 0 ? NULL : &value);
+            dbr_change_create(at, ns, key, is_deletion ? NULL : &value);
         if (change == NULL) {
             return DEBROS_ENOMEM;
         }
+        change->place = place;
         dbr_changes_add(out, change);
     }
     return 0;

@@ -34,11 +34,23 @@ debros_bytes dbr_moment_write(struct dbr_moment moment, uint8_t out[DBR_MOMENT_S
 /* False: it is no version. */
 bool dbr_moment_read(struct dbr_moment *out, debros_bytes version);
 
+/* Where a value is in the pages of its database, after the entry that has written it. If
+ * the value is longer than `len`, it goes on in SQLite's overflow pages. The number of
+ * the first one stands behind these bytes. */
+struct dbr_value_place {
+    uint32_t page; /* 0: unknown */
+    uint16_t offset;
+    uint16_t len;
+};
+
+#define DBR_PLACED_MAX (16u << 20) /* bytes of such values in a change of a database */
+
 struct dbr_change {
     struct dbr_change *next; /* in dbr_changes */
     struct dbr_list link;    /* both watch.c's */
     UT_hash_handle hh;       /* by `path` */
     struct dbr_moment at;
+    struct dbr_value_place place;
     bool is_deletion;
     const char *ns;
     debros_bytes path; /* the namespace's name, a NUL, the key */
@@ -68,7 +80,10 @@ void dbr_changes_cut(struct dbr_changes *changes, struct dbr_change *last);
  * each one
  *
  *   varint entries before that one | varint write | varint deletion
- *   varint length, key | varint 1 + length, value; or 0: deleted */
+ *   varint length, key | varint 1 + length, value; or 0
+ *
+ * After a 0, the key was deleted, unless `deletion` is 0. Then the pages have the value
+ * (since DBR_FEATURE_STAGED), and four varints follow: its length, and its place. */
 struct dbr_changes_encoder {
     const struct dbr_change *next; /* NULL: all are out */
     size_t done;                   /* bytes of it that are out */
@@ -83,7 +98,7 @@ void dbr_changes_encoder_begin(struct dbr_changes_encoder *e,
 /* Appends the next bytes, `max` at most. */
 void dbr_changes_encoder_run(struct dbr_changes_encoder *e, struct dbr_buf *out,
                              size_t max);
-/* Adds them to `out`. 0, EPROTO, ENOMEM. */
+/* Adds them to `out`. A value with a place is not filled yet. 0, EPROTO, ENOMEM. */
 int dbr_changes_decode(struct dbr_changes *out, const char *ns, uint64_t index,
                        debros_bytes bytes);
 
