@@ -107,6 +107,8 @@ static int open_store(struct sim_world *w, int i)
     /* With 0 the applier makes the checkpoints, as it does on a disk with little room. */
     static const int move_pages[] = {DBR_STORE_MOVE_PAGES, 64, 16, 4, 0};
     config.move_pages = move_pages[w->config.seed % DBR_COUNT(move_pages)];
+    static const size_t waiting_pages[] = {24, 8192, 8, 100, 0, 48, 16};
+    config.waiting_pages = waiting_pages[w->config.seed % DBR_COUNT(waiting_pages)];
     config.budget_ms = sim_budget_ms;
     config.clock_data = w;
     if (w->config.seed % 4 == 0) {

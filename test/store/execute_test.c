@@ -268,6 +268,7 @@ static void a_full_disk_at_the_commit_only_delays(void **state)
     struct dbr_apply_job *job =
         leading_run(&f, "INSERT INTO t(b) VALUES(zeroblob(9000))");
     sim_disk_set_full(f.disk, true);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0); /* no page may wait */
     assert_int_equal(leading_commit(&f, job), DEBROS_ENOSPC);
     assert_null(f.job->outcomes);
     assert_string_equal(fixture_rows(&f, "default", "SELECT count(*) FROM t"), "0");

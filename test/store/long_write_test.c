@@ -111,6 +111,7 @@ static void a_committed_entry_gets_the_room_of_a_long_write(void **state)
     assert_int_equal(job->status, 0);
     assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
     sim_disk_set_size(f.disk, sim_disk_used(f.disk));
+    assert_int_equal(fixture_job(&f, DBR_APPLY_MEASURE, 0), 0); /* no page may wait */
     assert_int_equal(fixture_apply(&f, leading_parts(job, f.index + 1)), DEBROS_ENOSPC);
     assert_int_equal(leading_commit(&f, job), 0);
     dbr_apply_job_destroy(job);

@@ -90,6 +90,7 @@ static int set_up(void **state)
 {
     (void)state;
     leading_open(&f);
+    f.config.waiting_pages = 0;
     open_on(f.disk, 1);
     fixture_must(&f, "default", PAGES(1));
     return 0;
@@ -227,6 +228,21 @@ static void an_idle_namespace_gives_its_room_back(void **state)
 
 /* ---- Faults ---- */
 
+/* With pages, its commit waits in memory. */
+static int update_all(void)
+{
+    const char *sql = "UPDATE t SET a = a + 1000, b = randomblob(3000)";
+    struct dbr_apply_entry *entry = fixture_statement(&f, f.index + 1, "default", sql);
+    if (f.config.waiting_pages == 0) {
+        f.index++;
+        return fixture_apply(&f, entry);
+    }
+    struct dbr_apply_job *job = leading_run_entry(&f, entry);
+    int err = job->status != 0 ? job->status : leading_commit(&f, job);
+    dbr_apply_job_destroy(job);
+    return err;
+}
+
 /* Each write changes all rows, so a mix of two states shows. Returns the number of writes
  * that a checkpoint has made durable. */
 static long work(void)
@@ -240,8 +256,7 @@ static long work(void)
          *c != '\0'; c++) {
         int err = 0;
         if (*c == 'w') {
-            const char *sql = "UPDATE t SET a = a + 1000, b = randomblob(3000)";
-            err = fixture_apply(&f, fixture_statement(&f, ++f.index, "default", sql));
+            err = update_all();
             written++;
         } else if (*c == 'c' && planned < 0) {
             err = fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index);
@@ -301,9 +316,10 @@ static void each_operation_may_fail_and_the_power_may_go(void **state)
     fixture_must(&f, "default", PAGES(5));
     fixture_close(&f);
     struct sim_disk *disk = sim_disk_clone(f.disk, 1);
-    for (int fault = 0; fault < FAULTS; fault++) {
+    for (int i = 0; i < 2 * FAULTS; i++) {
         uint64_t n = 0;
-        while (try_fault(disk, (enum fault)fault, n)) {
+        f.config.waiting_pages = i < FAULTS ? 0 : 3 * UNIT;
+        while (try_fault(disk, (enum fault)(i % FAULTS), n)) {
             n++;
         }
         assert_true(n > 10);

@@ -149,6 +149,7 @@ static void an_entry_without_room_gets_that_of_a_wal(void **state)
     assert_false(shrink(&follower) && shrink(&follower));
     leading_write(&leader, &follower, "UPDATE t SET b = lower(b) WHERE a <= 100");
     sim_disk_set_size(follower.disk, sim_disk_used(follower.disk));
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_MEASURE, 0), 0); /* none waits */
     struct dbr_apply_job *job = leading_run(&leader, "DELETE FROM t WHERE a <= 20");
     assert_int_equal(leading_commit(&leader, job), 0);
     assert_int_equal(leading_commit(&follower, job), DEBROS_ENOSPC);

@@ -3,9 +3,11 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "leading.h"
 #include "store/internal.h"
 
 #define DOOMED_TERM_BIT 1 /* terms of entries that are taken back are odd */
+#define FIRST_WITH_PAGES 26 /* the entries before it have statements */
 
 /* ---- Entries -------------------------------------------------------------------------
  */
@@ -35,7 +37,7 @@ static void sql_of(uint64_t index, char out[256])
     }
 }
 
-static struct dbr_apply_entry *entry_of(uint64_t index)
+static struct dbr_apply_entry *statement_of(uint64_t index)
 {
     char sql[256];
     debros_value params[2] = {
@@ -49,6 +51,40 @@ static struct dbr_apply_entry *entry_of(uint64_t index)
     memcpy(t.key.client, "client of a test", DBR_SQL_CLIENT_SIZE);
     t.key.seq = index;
     return fixture_entry(index, &t, 1);
+}
+
+static debros_bytes pages[WORKLOAD_ENTRIES];
+
+/* A leader makes them, once. */
+static void make_pages(void)
+{
+    static uint8_t bytes[1u << 20];
+    static struct fixture f;
+    size_t used = 0;
+    fixture_init(&f);
+    while (f.index + 1 < FIRST_WITH_PAGES) {
+        assert_int_equal(fixture_apply(&f, statement_of(++f.index)), 0);
+    }
+    while (f.index + 1 < WORKLOAD_ENTRIES) {
+        struct dbr_apply_job *job = leading_run_entry(&f, statement_of(f.index + 1));
+        assert_true(job->parts != NULL && job->parts->next == NULL && !job->has_more);
+        const struct dbr_buf *data = &job->parts->data;
+        assert_true(used + data->len <= sizeof(bytes));
+        memcpy(bytes + used, data->data, data->len);
+        pages[f.index + 1] = dbr_bytes(bytes + used, data->len);
+        used += data->len;
+        assert_int_equal(leading_commit(&f, job), 0);
+        dbr_apply_job_destroy(job);
+    }
+    fixture_finish(&f);
+}
+
+static struct dbr_apply_entry *entry_of(uint64_t index)
+{
+    assert_true(index < WORKLOAD_ENTRIES);
+    return index < FIRST_WITH_PAGES
+               ? statement_of(index)
+               : dbr_apply_entry_create(index, 1, true, pages[index]);
 }
 
 /* ---- Steps
@@ -196,6 +232,9 @@ static int one_step(struct fixture *f, struct workload *w)
 
 void workload_init(struct fixture *f)
 {
+    if (pages[FIRST_WITH_PAGES].len == 0) {
+        make_pages();
+    }
     fixture_init(f);
     fixture_close(f);
     sim_disk_destroy(f->disk);
@@ -294,7 +333,8 @@ int workload_state_of(struct fixture *f, uint64_t last, char out[WORKLOAD_DUMP])
         }
         size_t len = strlen(out);
         (void)snprintf(out + len, WORKLOAD_DUMP - len, "[%s]", names[i]);
-        err = check_integrity(ns->db, &f->detail);
+        err = dbr_namespace_renew(f->store, ns, &f->detail);
+        err = err == 0 ? check_integrity(ns->db, &f->detail) : err;
         if (err == 0) {
             err = append_rows(ns->db,
                               i == 0 ? "SELECT name || created FROM namespaces"

@@ -1,6 +1,7 @@
 /* A run of the whole store that touches everything: namespaces made, rows of several
- * pages, terms and votes, entries taken back, checkpoints with and without a reader in
- * the way, segments and WALs that begin anew; and what must be there after any of it. */
+ * pages, entries with statements and with pages, terms and votes, entries taken back,
+ * checkpoints with and without a reader in the way, segments and WALs that begin anew;
+ * and what must be there after any of it. */
 #ifndef DBR_TEST_STORE_WORKLOAD_H
 #define DBR_TEST_STORE_WORKLOAD_H
 

@@ -257,6 +257,13 @@ bool dbr_incoming_is_large(const struct dbr_pages *pages)
     return dbr_page_set_is_large(&node_of(pages)->incoming->pages);
 }
 
+bool dbr_incoming_is_slow(struct dbr_pages *pages)
+{
+    const struct dbr_incoming *in = node_of(pages)->incoming;
+    return dbr_incoming_is_large(pages) ||
+           dbr_pages_must_write_waiting(pages, &in->pages, in->n_pages);
+}
+
 bool dbr_incoming_changes_schema(struct dbr_pages *pages)
 {
     struct dbr_incoming *in = node_of(pages)->incoming;
@@ -278,11 +285,10 @@ int dbr_incoming_show(struct dbr_pages *pages)
     struct dbr_incoming *in = node->incoming;
     dbr_assert(in != NULL && !in->is_partial);
     if (in->pages.n > 0) {
-        int rc = dbr_pages_move(pages, &in->pages, in->n_pages);
+        int rc = dbr_pages_commit(pages, &in->pages, in->n_pages);
         if (rc != SQLITE_OK) {
             return rc;
         }
-        dbr_pages_show(pages);
     }
     node->has_sum = true;
     node->sum = in->sum;

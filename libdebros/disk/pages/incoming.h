@@ -1,5 +1,5 @@
 /* A replica's part in replication by pages: what entries of the log change in a database
- * (page_encoder.h) gathers here, and goes to the WAL as one transaction. No SQL runs.
+ * (page_encoder.h) gathers here, and is committed as one transaction. No SQL runs.
  * Functions return SQLite's codes; SQLITE_MISMATCH: the entry does not fit the database,
  * which differs from the leader's. */
 #ifndef DBR_PAGES_INCOMING_H
@@ -26,6 +26,8 @@ bool dbr_incoming_is_partial(const struct dbr_pages *pages);
 /* Whether anything has gathered. */
 bool dbr_incoming_is_there(const struct dbr_pages *pages);
 bool dbr_incoming_is_large(const struct dbr_pages *pages); /* of what is there */
+/* Whether dbr_incoming_show() may write many pages. */
+bool dbr_incoming_is_slow(struct dbr_pages *pages);
 /* Whether it may change the schema. */
 bool dbr_incoming_changes_schema(struct dbr_pages *pages);
 /* Readers see it. Not while the newest entry is here in part. After an error, only this

@@ -7,6 +7,7 @@
 #include "pages/page_set.h"
 #include "pages/proposals.h"
 #include "vfs/vfs_file.h"
+#include "vfs/wal_waiting.h"
 
 #define FREE_PAGES 36 /* in page 1: be32, how many */
 #define MOVE_PAGES 256u /* that are in tmp/ and in the WAL at the same time */
@@ -103,7 +104,22 @@ static int code_of(struct dbr_pages *pages, int err)
 
 int dbr_pages_write_waiting(struct dbr_pages *pages)
 {
-    return code_of(pages, 0); /* each commit writes its pages itself */
+    int err = dbr_wal_write_waiting(&pages->wal);
+    dbr_pages_catch_up(pages);
+    return code_of(pages, err);
+}
+
+void dbr_pages_catch_up(struct dbr_pages *pages)
+{
+    if (dbr_wal_catch_up(&pages->wal) && pages->frames != NULL) {
+        *pages->frames = (int)dbr_wal_count_frames(&pages->wal);
+    }
+}
+
+static int begin(struct dbr_pages *pages)
+{
+    int rc = dbr_pages_write_waiting(pages);
+    return rc == SQLITE_OK ? code_of(pages, dbr_wal_begin(&pages->wal)) : rc;
 }
 
 static bool belongs(const struct dbr_set_page *page, uint32_t n_pages)
@@ -143,8 +159,7 @@ static int finish(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_
 int dbr_pages_write(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
 {
     dbr_wal_drop(&pages->wal);
-    int rc = code_of(pages, dbr_wal_begin(&pages->wal));
-    return finish(pages, set, set->n_places, n_pages, rc);
+    return finish(pages, set, set->n_places, n_pages, begin(pages));
 }
 
 /* The places that go last: those in memory, and a page for the mark of the commit. */
@@ -169,8 +184,8 @@ int dbr_pages_move(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n
     bool has_begun = set->moved.n_left != 0;
     uint32_t n_left = has_begun ? set->moved.n_left : set->n_places;
     dbr_wal_drop(wal);
-    int rc = code_of(pages, has_begun ? dbr_wal_resume(wal, &set->moved.end)
-                                      : dbr_wal_begin(wal));
+    int rc =
+        has_begun ? code_of(pages, dbr_wal_resume(wal, &set->moved.end)) : begin(pages);
     while (rc == SQLITE_OK && n_left > n_last) {
         uint32_t from = n_left - n_last > MOVE_PAGES ? n_left - MOVE_PAGES : n_last;
         rc = append(pages, set, from, n_left, n_pages);
@@ -191,4 +206,69 @@ void dbr_pages_show(struct dbr_pages *pages)
     if (pages->frames != NULL) {
         *pages->frames = (int)dbr_wal_count_frames(&pages->wal);
     }
+}
+
+/* ---- Commits ---------------------------------------------------------------------- */
+
+static bool may_wait(struct dbr_pages *pages, const struct dbr_page_set *set,
+                     uint32_t n_pages)
+{
+    return !dbr_page_set_is_large(set) && dbr_wal_may_wait(&pages->wal, n_pages);
+}
+
+bool dbr_pages_must_write_waiting(struct dbr_pages *pages, const struct dbr_page_set *set,
+                                  uint32_t n_pages)
+{
+    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
+    return dbr_wal_has_waiting(&pages->wal) &&
+           (atomic_load(&pool->n_used) + set->n > pool->allowed ||
+            !may_wait(pages, set, n_pages));
+}
+
+/* False: more than `max` pages would be in memory. */
+static bool keep(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages,
+                 size_t max)
+{
+    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
+    struct dbr_version *list = dbr_waiting_pool_take(pool, set->n, max);
+    const struct dbr_set_page *page = NULL;
+    for (struct dbr_version *v = list; v != NULL; v = v->next) {
+        page = dbr_page_set_next(set, page);
+        v->page = page->number;
+        if (dbr_page_set_read(set, page, v->data, 0, DBR_PAGE_SIZE) != SQLITE_OK) {
+            dbr_waiting_pool_give(pool, list);
+            return false;
+        }
+    }
+    if (list == NULL || !dbr_wal_commit_waiting(&pages->wal, list, n_pages)) {
+        return false;
+    }
+    pages->wal.database->node->has_sum = false;
+    return true;
+}
+
+int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages)
+{
+    const struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
+    dbr_wal_drop(&pages->wal);
+    if (may_wait(pages, set, n_pages)) {
+        if (keep(pages, set, n_pages, pool->allowed)) {
+            return SQLITE_OK;
+        }
+        /* On a full disk the commits go on while there is memory: they may make room. */
+        int err = dbr_wal_write_waiting(&pages->wal);
+        bool is_full = err == DEBROS_ENOSPC;
+        if ((err == 0 || is_full) &&
+            keep(pages, set, n_pages, is_full ? pool->max : pool->allowed)) {
+            return SQLITE_OK;
+        }
+        if (err != 0) {
+            return code_of(pages, err);
+        }
+    }
+    int rc = dbr_pages_move(pages, set, n_pages);
+    if (rc == SQLITE_OK) {
+        dbr_pages_show(pages);
+    }
+    return rc;
 }

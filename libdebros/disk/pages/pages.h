@@ -1,6 +1,6 @@
-/* The pages of a database as the applier has them: committed ones are in the WAL and in
- * the database, and on top of them are those of entries that the log has not committed
- * yet (proposals.h). Functions return SQLite's codes. */
+/* The pages of a database as the applier has them: committed ones are in memory
+ * (vfs/waiting.h), in the WAL and in the database. On top of them are those of entries
+ * that the log has not committed yet (proposals.h). Functions return SQLite's codes. */
 #ifndef DBR_PAGES_PAGES_H
 #define DBR_PAGES_PAGES_H
 
@@ -37,6 +37,15 @@ int dbr_pages_get(struct dbr_pages *pages, uint64_t index, uint32_t number, uint
  * next commit, the files and the index of the WAL then have the whole database. For the
  * thread that has the connection, between two transactions of the WAL. */
 int dbr_pages_write_waiting(struct dbr_pages *pages);
+/* Learns what the checkpoint thread has written. */
+void dbr_pages_catch_up(struct dbr_pages *pages);
+
+/* Commits a set that is not needed afterwards: readers see it, and the database has
+ * `n_pages`. Its pages wait in memory if they may. Otherwise see dbr_pages_move(). */
+int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
+/* Whether that would write more than the set itself. */
+bool dbr_pages_must_write_waiting(struct dbr_pages *pages, const struct dbr_page_set *set,
+                                  uint32_t n_pages);
 
 /* Writes a set to the WAL as one transaction, after which the database has `n_pages`.
  * dbr_pages_show() or dbr_wal_drop() ends it. */

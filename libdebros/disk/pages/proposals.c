@@ -111,11 +111,10 @@ int dbr_proposals_commit(struct dbr_pages *pages, uint64_t index)
     }
     struct dbr_proposal *oldest = *at;
     dbr_assert(oldest != NULL && oldest->index == index);
-    int rc = dbr_pages_move(pages, &oldest->pages, oldest->n_pages);
+    int rc = dbr_pages_commit(pages, &oldest->pages, oldest->n_pages);
     if (rc != SQLITE_OK) {
         return rc;
     }
-    dbr_pages_show(pages);
     node->has_sum = oldest->has_sum;
     node->sum = oldest->sum;
     *at = NULL;

@@ -32,8 +32,8 @@ bool dbr_proposals_exist(const struct dbr_pages *pages);
 void dbr_proposals_number(struct dbr_pages *pages, uint64_t index);
 /* NULL: the entry changes nothing here. */
 struct dbr_proposal *dbr_proposals_find(const struct dbr_pages *pages, uint64_t index);
-/* The oldest one, which is of the entry `index`, is committed: it goes to the WAL, and
- * readers see it. After an error, only this call may use it: see dbr_pages_move(). */
+/* The oldest one, which is of the entry `index`, is committed: readers see it.
+ * After an error, only this call may use it: see dbr_pages_move(). */
 int dbr_proposals_commit(struct dbr_pages *pages, uint64_t index);
 /* Forgets those of the entry `from` and of later ones. Whether there were any: then the
  * applier's connection knows what never was, and has to be opened anew. */

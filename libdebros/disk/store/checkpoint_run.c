@@ -1,11 +1,14 @@
 /* Checkpoints of all namespaces: after each commit, and when the log asks for one. */
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "pages/pages.h"
 #include "store/batch.h"
 #include "store/checkpoint.h"
 #include "store/disk.h"
 #include "store/replicate.h"
 #include "store/sums.h"
+#include "store/write_back.h"
+#include "vfs/wal_waiting.h"
 
 int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail)
 {
@@ -13,8 +16,15 @@ int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail)
     if (atomic_load(&store->n_pins) > 0) {
         (void)dbr_backups_expire(store);
     }
+    if (dbr_write_back_is_due(store)) {
+        int err = dbr_write_back_start(store, DBR_WAL_WAITING, detail);
+        if (err != 0) {
+            return err;
+        }
+    }
     DBR_FOREACH_NOT_HELD(ns, store)
     {
+        dbr_pages_catch_up(dbr_pages_of(ns->db));
         if (ns->db->wal_pages < store->config.wal_pages &&
             atomic_load(&ns->wal.is_long)) {
             atomic_store(&ns->wal.is_long, false);
@@ -36,15 +46,19 @@ bool dbr_apply_needs_checkpoint(const struct dbr_store *store)
     while (ns != NULL && (ns->hold != NULL || !dbr_wal_plan_is_due(store, ns))) {
         ns = ns->hh.next;
     }
-    return ns != NULL;
+    return ns != NULL || dbr_write_back_is_due(store);
 }
 
 /* Only the flushes of the WALs come before db/checkpoint. Their pages move meanwhile. */
 static int plan_checkpoint(struct dbr_store *store, debros_detail *detail)
 {
+    dbr_write_back_prepare(store);
     DBR_FOREACH_NOT_HELD(ns, store)
     {
-        int err = ns->db->wal_pages > 0 ? dbr_wal_plan(store, ns, true, detail) : 0;
+        ns->wal.moves_all = dbr_wal_has_waiting(&dbr_pages_of(ns->db)->wal);
+        dbr_pages_catch_up(dbr_pages_of(ns->db));
+        bool is_due = ns->db->wal_pages > 0 && !ns->wal.moves_all;
+        int err = is_due ? dbr_wal_plan(store, ns, true, detail) : 0;
         if (err != 0) {
             return err;
         }
@@ -73,6 +87,7 @@ static int make_checkpoint(struct dbr_store *store, debros_detail *detail)
         err = dbr_moves_complete(store, ns, detail); /* also of a held one */
         err = err == 0 ? dbr_apply_checkpoint_one(store, ns, detail) : err;
     }
+    err = err == 0 ? dbr_write_back_all(store, detail) : err;
     if (err != 0) {
         return err;
     }

@@ -10,11 +10,13 @@
 #include "vfs/spill.h"
 #include "store/hold.h"
 #include "store/proposed.h"
+#include "vfs/wal_waiting.h"
 
 #define MEASURE_MS    20  /* between two measurements: each visits all namespaces */
 #define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
 #define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
 #define MOVE_BYTES    (1280u << 10) /* that are in tmp/ and in the WAL at the same time */
+#define WAITING_SHARE 8u            /* of the room for ordinary writes */
 #define FULL_BYTES    (1u << 20)
 #define UNKNOWN_BYTES ((uint64_t)1 << 60) /* of a file system that does not tell */
 
@@ -88,6 +90,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         uint32_t n = 0;
         if (ns->db != NULL) {
+            dbr_pages_catch_up(dbr_pages_of(ns->db));
             ns->noted.wal = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
         }
         disk->wal += ns->noted.wal;
@@ -96,8 +99,10 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
             disk->temporary = 0;
             continue;
         }
-        if (ns->db->wal_pages > 0) {
-            disk->owed += dbr_pages_missing_bytes(dbr_pages_of(ns->db));
+        struct dbr_pages *pages = dbr_pages_of(ns->db);
+        if (dbr_wal_has_waiting(&pages->wal) || ns->db->wal_pages > 0) {
+            disk->owed +=
+                dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
         }
         disk->excess_wal += excess_wal(ns);
         if (ns->db->trial != 0) { /* an open transaction keeps its files */
@@ -124,6 +129,15 @@ static void share_room(const struct dbr_store *store)
                        at_most(disk->reserve, DBR_DISK_SMALL_TEMP));
 }
 
+/* The pages that wait in memory need their room later, when others may have taken it. */
+static void limit_waiting(const struct dbr_store *store)
+{
+    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
+    uint64_t room = less(store->disk.free, store->disk.reserve + store->disk.owed);
+    pool->max = store->config.waiting_pages;
+    pool->allowed = (size_t)at_most(room / WAITING_SHARE / DBR_PAGE_SIZE, pool->max);
+}
+
 void dbr_disk_measure(struct dbr_store *store, bool must)
 {
     const struct dbr_store_config *config = &store->config;
@@ -148,6 +162,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
     count_databases(&store->disk, store);
     dbr_vfs_keep_free(store->vfs, reserve / 8);
     share_room(store);
+    limit_waiting(store);
     dbr_log_set_short(store->log, is_short(config, store->log, space));
 }
 
@@ -220,6 +235,7 @@ uint64_t dbr_disk_missing(const struct dbr_store *store)
     for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
          ns = ns->hh.next) {
         need += ns->incoming.n_pages > 0 ? need_of_incoming(ns) : 0;
+        need += ns->db != NULL ? dbr_wal_owed_bytes(&dbr_pages_of(ns->db)->wal) : 0;
     }
     return less(need, space_of(store->fs).free + dbr_vfs_temporary_size(store->vfs));
 }

@@ -9,6 +9,7 @@
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "vfs/wal_waiting.h"
 
 bool dbr_hold_is_possible(const struct dbr_namespace *ns)
 {
@@ -28,7 +29,8 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
     hold->lane = lane;
     hold->home = ns;
     hold->newest_ms = ns->db->kv.newest_ms;
-    hold->missing_bytes = dbr_pages_missing_bytes(pages);
+    hold->missing_bytes =
+        dbr_pages_missing_bytes(pages) + dbr_wal_owed_bytes(&pages->wal);
     hold->has_sum = dbr_page_sum_get(pages, &hold->sum);
     return hold;
 }

@@ -1,5 +1,5 @@
 /* A held namespace: the applier has lent its connection to the long lane. `ns->db` is
- * NULL meanwhile, and the files of the namespace do not change. Readers go on.
+ * NULL meanwhile, and the namespace gets no commit. Readers go on.
  *
  * The applier can take the connection back at any moment. It must do so before it writes
  * to the namespace, for example when another member has become the leader. */
@@ -27,7 +27,7 @@ struct dbr_hold {
     struct dbr_namespace *home;
     /* What the applier needs to know meanwhile. */
     uint64_t newest_ms;     /* of struct dbr_kv */
-    uint64_t missing_bytes; /* dbr_pages_missing_bytes() */
+    uint64_t missing_bytes; /* that its files will take for what is committed */
     bool has_sum;
     uint64_t sum;
     uint8_t first_page[DBR_PAGE_SIZE];

@@ -39,6 +39,7 @@ store_sources = files(
   'usage.c',
   'vacuum.c',
   'wal_plan.c',
+  'write_back.c',
 )
 lib_store = static_library('dbr_store', store_sources, include_directories: inc,
   dependencies: [dep_sqlite, dep_proto, dep_threads], pic: true)

@@ -12,6 +12,7 @@
 /* What the applier has noted for db/checkpoint, and what must be durable before. */
 struct checkpoint {
     struct dbr_move move;
+    bool is_write; /* it is no checkpoint: it has only flushes, and may skip some */
     struct dbr_wal_move *flushes;
     size_t n_flushes;
     size_t at;
@@ -83,6 +84,9 @@ static bool step_move(struct dbr_store *store, struct dbr_move *move)
 static bool step_checkpoint(struct dbr_store *store, struct checkpoint *c,
                             struct dbr_apply_job *job)
 {
+    if (c->move.status != 0 && c->is_write) {
+        return true;
+    }
     if (c->move.status != 0) {
         job->status = dbr_detail_set(&job->detail, c->move.status,
                                      "checkpoint: a snapshot replaces the databases");
@@ -93,8 +97,12 @@ static bool step_checkpoint(struct dbr_store *store, struct checkpoint *c,
     }
     if (c->at < c->n_flushes) {
         int err = dbr_wal_move_step(&c->flushes[c->at++], 1);
+        err = c->is_write && dbr_is_exhaustion(err) ? 0 : err;
         job->status = err == 0 ? 0 : explain(store, NULL, err, &job->detail);
         return err != 0;
+    }
+    if (c->is_write) {
+        return true;
     }
     dbr_sums_write(store->fs, &c->sums);
     job->status = dbr_checkpoint_write(store->fs, &c->indexes, &job->detail);
@@ -115,13 +123,21 @@ void dbr_store_move(struct dbr_store *store, struct dbr_apply_job *job)
     if (move == NULL) {
         return;
     }
+    bool has_ended = false;
     if (move->ns == NULL) {
-        job->ends_checkpoint = step_checkpoint(store, checkpoint_of(move), job);
+        bool is_write = checkpoint_of(move)->is_write;
+        has_ended = step_checkpoint(store, checkpoint_of(move), job);
+        job->ends_checkpoint = has_ended && !is_write;
+        job->has_moved =
+            has_ended && move->status == 0 && store->config.waiting_pages > 0;
+        if (has_ended && is_write) {
+            atomic_store(&moves->is_writing, false);
+        }
     } else {
         job->has_moved = step_move(store, move);
     }
     (void)pthread_mutex_lock(&moves->lock);
-    if (job->ends_checkpoint) {
+    if (has_ended) {
         destroy_checkpoint(checkpoint_of(move));
     } else {
         dbr_list_push_back(job->has_moved ? &moves->done : &moves->waiting, &move->link);
@@ -154,7 +170,8 @@ void dbr_moves_add(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_moves_add_checkpoint(struct dbr_store *store, debros_detail *detail)
 {
     struct checkpoint *c = dbr_calloc(1, sizeof(*c));
-    if (c == NULL || dbr_wal_move_flushes(&c->flushes, &c->n_flushes, store->vfs) != 0) {
+    if (c == NULL ||
+        dbr_wal_move_flushes(&c->flushes, &c->n_flushes, store->vfs, DBR_WAL_ALL) != 0) {
         dbr_free(c);
         return dbr_detail_set(detail, DEBROS_ENOMEM, "checkpoint: out of memory");
     }
@@ -163,6 +180,22 @@ int dbr_moves_add_checkpoint(struct dbr_store *store, debros_detail *detail)
     dbr_checkpoint_encode(&c->indexes, store);
     add(&store->moves, &c->move);
     return 0;
+}
+
+void dbr_moves_add_write(struct dbr_store *store, enum dbr_wal_choice which)
+{
+    struct checkpoint *c = dbr_calloc(1, sizeof(*c));
+    if (c == NULL) {
+        return;
+    }
+    if (dbr_wal_move_flushes(&c->flushes, &c->n_flushes, store->vfs, which) != 0 ||
+        c->n_flushes == 0) {
+        destroy_checkpoint(c);
+        return;
+    }
+    c->is_write = true;
+    atomic_store(&store->moves.is_writing, true);
+    add(&store->moves, &c->move);
 }
 
 /* It is in no list. Returns its status. */

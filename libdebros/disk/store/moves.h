@@ -1,6 +1,7 @@
 /* The work of the checkpoint thread: moves of vfs/wal_move.h, which the applier has
- * planned (wal_plan.h), and the checkpoint that lets the log forget entries. They take
- * turns step by step, so a large move does not keep the others waiting. */
+ * planned (wal_plan.h), the write of pages that wait in memory (write_back.h), and the
+ * checkpoint that lets the log forget entries. They take turns step by step, so a large
+ * move does not keep the others waiting. */
 #ifndef DBR_STORE_MOVES_H
 #define DBR_STORE_MOVES_H
 
@@ -15,7 +16,7 @@ struct dbr_store;
 
 struct dbr_move {
     struct dbr_list link;
-    struct dbr_namespace *ns; /* NULL: it is the checkpoint */
+    struct dbr_namespace *ns; /* NULL: it is the checkpoint, or the write */
     struct dbr_wal_move wal;
     int status;
 };
@@ -27,6 +28,7 @@ struct dbr_moves {
     struct dbr_list waiting;
     struct dbr_list done;
     const struct dbr_move *running;
+    atomic_bool is_writing; /* dbr_moves_add_write() has not ended */
     /* The applier's. */
     bool has_news; /* no job has told yet that there is new work */
 };
@@ -42,6 +44,8 @@ void dbr_moves_add(struct dbr_store *store, struct dbr_namespace *ns,
                    struct dbr_move *move);
 /* Plans the checkpoint of all that is applied. A MOVE job tells its end. 0 or ENOMEM. */
 int dbr_moves_add_checkpoint(struct dbr_store *store, debros_detail *detail);
+/* Plans the write of pages that wait, unless there are none, or memory is short. */
+void dbr_moves_add_write(struct dbr_store *store, enum dbr_wal_choice which);
 /* Finishes the next move that has ended, and returns its namespace; NULL: there is none.
  * *status is that of the move. */
 struct dbr_namespace *dbr_moves_take_done(struct dbr_store *store, int *status,

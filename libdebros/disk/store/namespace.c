@@ -12,6 +12,7 @@
 #include "pages/proposals.h"
 #include "store/hold.h"
 #include "store/proposed.h"
+#include "vfs/wal_waiting.h"
 
 #define FILES_OF_ONE 2u  /* of a connection: database and WAL */
 #define FILES_SPARE  64u /* for peers, the log, sorts */
@@ -28,6 +29,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
     if (ns->db != NULL) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
+        (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
     }
     dbr_changes_cut(&ns->incoming.changes, NULL);
     dbr_buf_finish(&ns->incoming.keys);
@@ -112,6 +114,9 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
     }
     if (dbr_namespace_limit(store, ns) != 0) {
         (void)dbr_db_size(ns->db, &ns->size); /* or with the next commit */
+    }
+    if (strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
+        dbr_wal_let_wait(&dbr_pages_of(ns->db)->wal);
     }
     *out = ns;
     return 0;

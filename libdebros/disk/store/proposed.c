@@ -83,7 +83,9 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
         if (proposal == NULL) {
             continue; /* or an attempt before got so far */
         }
-        if (a->is_inline && dbr_page_set_is_large(&proposal->pages)) {
+        if (a->is_inline &&
+            (dbr_page_set_is_large(&proposal->pages) ||
+             dbr_pages_must_write_waiting(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
         }
         int rc = dbr_proposals_commit(pages, p->index);

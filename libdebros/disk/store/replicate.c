@@ -60,7 +60,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     struct dbr_namespace_incoming *in = &ns->incoming;
     bool has_new_schema =
         ns != a->store->system && dbr_incoming_changes_schema(dbr_pages_of(ns->db));
-    if (a->is_inline && (has_new_schema || dbr_incoming_is_large(dbr_pages_of(ns->db)))) {
+    if (a->is_inline && (has_new_schema || dbr_incoming_is_slow(dbr_pages_of(ns->db)))) {
         return DBR_APPLY_LATER;
     }
     if (ns->differs && !in->is_kept) {

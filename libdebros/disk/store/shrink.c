@@ -6,6 +6,8 @@
 #include "pages/pages.h"
 #include "disk.h"
 #include "store/proposed.h"
+#include "store/write_back.h"
+#include "vfs/wal_waiting.h"
 
 #define AT_A_TIME 8u /* namespaces: each needs two flushes, and writes wait */
 
@@ -16,7 +18,9 @@ static bool is_oversized(const struct dbr_namespace *ns)
 
 static bool has_long_wal(const struct dbr_namespace *ns)
 {
-    return dbr_pages_wal_bytes(dbr_pages_of(ns->db)) > DBR_DISK_IDLE_WAL;
+    struct dbr_pages *pages = dbr_pages_of(ns->db);
+    return dbr_pages_wal_bytes(pages) + dbr_wal_owed_bytes(&pages->wal) >
+           DBR_DISK_IDLE_WAL;
 }
 
 /* A version that ran out of room may have filled the disk with them. */
@@ -66,6 +70,7 @@ static bool is_for_thread(const struct dbr_store *store, const struct dbr_namesp
 
 void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
     size_t n = 0;
     job->has_more = false;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && job->status == 0;
@@ -74,16 +79,25 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
             job->has_more = true;
             continue;
         }
+        dbr_pages_catch_up(dbr_pages_of(ns->db));
         bool is_idle = ns->shrink_applied == ns->applied;
         bool is_due = is_oversized(ns) || (is_idle && has_long_wal(ns));
         ns->shrink_applied = ns->applied;
         if (is_due && !ns->differs && is_for_thread(store, ns, is_idle)) {
             ns->wal.cut_at = ns->applied;
-            job->status = dbr_wal_plan(store, ns, true, &job->detail);
+            ns->wal.moves_all =
+                is_idle && dbr_wal_has_waiting(&dbr_pages_of(ns->db)->wal);
+            job->status =
+                ns->wal.moves_all ? 0 : dbr_wal_plan(store, ns, true, &job->detail);
         } else if (is_due && n < AT_A_TIME && !ns->differs) {
             job->status = dbr_apply_cut_wal(store, ns, &job->detail);
             n += !is_oversized(ns) && !has_long_wal(ns);
         }
         job->has_more = job->has_more || is_oversized(ns) || has_long_wal(ns);
     }
+    if (job->status == 0) {
+        job->status = dbr_write_back_start(store, DBR_WAL_IDLE, &job->detail);
+    }
+    job->has_more = job->has_more || atomic_load(&pool->n_used) > 0;
+    dbr_waiting_pool_trim(pool);
 }

@@ -20,6 +20,7 @@
 #include "transfer/job.h"
 
 #define DBR_STORE_MOVE_PAGES 2048 /* of a node: 8 MiB */
+#define DBR_STORE_WAITING_BYTES (32u << 20) /* of a node: see write_back.h */
 
 struct dbr_log;
 struct dbr_store;
@@ -40,6 +41,8 @@ struct dbr_store_config {
                            for its new beginning; default 16,384 (64 MiB) */
     int move_pages; /* a WAL with so many new pages is work for dbr_store_move(); 0, the
                        default: the applier makes all checkpoints itself */
+    size_t waiting_pages; /* so many committed pages may wait in memory; 0, the default:
+                             each commit writes its pages to the WAL */
     uint64_t max_database_size; /* bytes; whatever namespace has as many is told of (see
                                    command/full.h) and goes on; 0, the default: none is */
     size_t part_size; /* bytes of an entry with pages: a change that is larger takes

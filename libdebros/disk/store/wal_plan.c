@@ -5,6 +5,7 @@
 #include "pages/pages.h"
 #include "store/batch.h"
 #include "store/disk.h"
+#include "vfs/wal_waiting.h"
 
 #define FULL_UNITS   4u /* a WAL of this length should begin anew */
 #define REST_SHARE   4u /* the applier moves this part of a unit itself */
@@ -44,7 +45,8 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
     if (unit_of(store) == 0) {
         return n_frames >= DBR_APPLY_WAL_PAGES;
     }
-    return (n_frames > 0 && (n_frames >= plan->look_at || n_frames < plan->seen)) ||
+    return (n_frames > 0 && (n_frames >= plan->look_at || n_frames < plan->seen ||
+                             dbr_wal_count_waited(wal_of(ns)) > plan->look_at_waited)) ||
            (plan->move != NULL && plan->move->wal.kind == DBR_WAL_TIDY);
 }
 
@@ -78,6 +80,7 @@ static int plan_without_thread(struct dbr_store *store, struct dbr_namespace *ns
     bool is_grown = ns->db->wal_pages >= DBR_APPLY_WAL_PAGES;
     bool is_pinned = atomic_load(&store->n_pins) > 0; /* no page could move */
     ns->wal.look_at = DBR_APPLY_WAL_PAGES;
+    ns->wal.look_at_waited = UINT64_MAX;
     press_readers(store, ns);
     return moves_all || (is_grown && !is_pinned) ? move_here(store, ns, detail) : 0;
 }
@@ -145,7 +148,9 @@ static void start_move(struct dbr_store *store, struct dbr_namespace *ns,
 {
     struct dbr_wal_plan *plan = &ns->wal;
     bool must_cut = plan->cut_at == ns->applied && state->spare_bytes > 0;
-    uint32_t enough = moves_all || must_cut         ? 1
+    bool is_all = moves_all || must_cut ||
+                  (is_full(store, state->last) && dbr_wal_has_waiting(wal_of(ns)));
+    uint32_t enough = is_all                        ? 1
                       : is_full(store, state->last) ? few_frames(store) + 1
                                                     : unit_of(store);
     if (state->moved == state->last) {
@@ -170,7 +175,8 @@ static int plan_with_thread(struct dbr_store *store, struct dbr_namespace *ns,
     struct dbr_wal_state state;
     dbr_wal_look(wal_of(ns), &state);
     if (is_behind(store, plan) ||
-        (plan->move == NULL && is_time_to_rest(store, plan, &state))) {
+        (plan->move == NULL && !dbr_wal_has_waiting(wal_of(ns)) &&
+         is_time_to_rest(store, plan, &state))) {
         plan->rest_at = state.last + few_frames(store);
         int err = move_here(store, ns, detail);
         if (err != 0) {
@@ -192,6 +198,8 @@ static int plan_with_thread(struct dbr_store *store, struct dbr_namespace *ns,
     plan->look_at = plan->move == NULL && is_full(store, state.last)
                         ? state.last + 1
                         : state.last + few_frames(store);
+    plan->look_at_waited = dbr_wal_count_waited(wal_of(ns)) +
+                           (atomic_load(&plan->is_long) ? 0 : few_frames(store));
     return 0;
 }
 
@@ -199,6 +207,8 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
                  debros_detail *detail)
 {
     struct dbr_wal_plan *plan = &ns->wal;
+    bool has_waiting = dbr_wal_has_waiting(wal_of(ns));
+    dbr_pages_catch_up(dbr_pages_of(ns->db));
     uint32_t n_frames = dbr_wal_count_frames(wal_of(ns));
     if (n_frames < plan->seen) { /* it has begun anew */
         plan->seen = plan->base = 0;
@@ -208,13 +218,25 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
         plan->largest = n_frames - plan->seen;
     }
     plan->seen = n_frames;
-    if (plan->move == NULL && dbr_wal_is_cut(wal_of(ns))) {
+    if (plan->move == NULL && !has_waiting && dbr_wal_is_cut(wal_of(ns))) {
         ns->is_replaced = false;
         plan->cut_at = 0;
     }
     return dbr_wal_plan_has_thread(store, ns)
                ? plan_with_thread(store, ns, moves_all, detail)
                : plan_without_thread(store, ns, moves_all, detail);
+}
+
+static int plan_written(struct dbr_store *store, struct dbr_namespace *ns,
+                        debros_detail *detail)
+{
+    int n_before = ns->db->wal_pages;
+    dbr_pages_catch_up(dbr_pages_of(ns->db));
+    bool moves_all = ns->wal.moves_all && ns->db->wal_pages > 0;
+    ns->wal.moves_all = ns->wal.moves_all && !moves_all;
+    return moves_all || ns->db->wal_pages != n_before
+               ? dbr_wal_plan(store, ns, moves_all, detail)
+               : 0;
 }
 
 void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job)
@@ -230,5 +252,10 @@ void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job)
         } else {
             job->status = dbr_wal_plan(store, ns, false, &job->detail);
         }
+    }
+    DBR_FOREACH_NOT_HELD(written, store)
+    {
+        job->status =
+            job->status == 0 ? plan_written(store, written, &job->detail) : job->status;
     }
 }

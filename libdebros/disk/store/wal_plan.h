@@ -2,9 +2,9 @@
  * config.move_pages.
  *
  * The checkpoint thread moves each unit, while the applier goes on. A WAL can begin anew
- * only when all of it is moved. If the namespace has had no write during a move, that is
- * so. Otherwise the WAL grows to four units, and then the applier moves the last few
- * pages itself.
+ * only when all of it is moved. If the WAL has got no frames during a move, that is so.
+ * This is usual, because most commits wait in memory (write_back.h). Otherwise the WAL
+ * grows to four units, and then the applier moves the last few pages itself.
  *
  * The applier does all the work if the disk has little room, and if the writes of the
  * namespace are faster than its moves. The second rule bounds the WAL. */
@@ -27,6 +27,8 @@ struct dbr_store;
 struct dbr_wal_plan {
     struct dbr_move *move; /* that the checkpoint thread has; NULL: none */
     uint32_t look_at;      /* a WAL of this length needs dbr_wal_plan() */
+    uint64_t look_at_waited; /* or this count of dbr_wal_count_waited() */
+    bool moves_all;          /* after the write of the pages that wait */
     uint32_t seen;         /* its length at the last call */
     uint32_t rest_at;      /* the applier moves the last pages no earlier */
     /* Of the moves that have followed each other without a gap. */
@@ -48,7 +50,8 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
  * shortage only puts it off. */
 int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_all,
                  debros_detail *detail);
-/* The job MOVED: finishes the moves that have ended, and plans the next ones. */
+/* The job MOVED: finishes the moves and writes that have ended, and plans the next
+ * ones. */
 void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job);
 
 #endif

@@ -1,6 +1,7 @@
 /* What the files of the VFS share: vfs.c (the folder and the clock), vfs_file.c (an open
  * file), vfs_lock.c (locks and shared memory), vfs_page.c (databases), vfs_wal.c,
- * vfs_io.c, scratch.c, spill.c, wal_append.c and wal_move.c. */
+ * vfs_waiting.c, vfs_io.c, scratch.c, spill.c, wal_append.c, wal_move.c and
+ * wal_waiting.c. */
 #ifndef DBR_VFS_INTERNAL_H
 #define DBR_VFS_INTERNAL_H
 
@@ -29,6 +30,7 @@ struct dbr_vfs {
     _Atomic uint64_t kept_from_writes; /* these two: dbr_spill_set_room() */
     _Atomic uint64_t small_spill;
     struct dbr_vfs_memory memory;
+    struct dbr_waiting_pool waiting;
     bool has_moves; /* wal_move.h; set before other threads come */
     /* the applier thread's */
     struct dbr_vfs_thread state;
@@ -81,6 +83,25 @@ int dbr_vfs_remember_frame(struct vfs_file *file, const void *page, size_t frame
 /* SQLite's sum of a WAL, of `len` bytes, a multiple of 8. */
 void dbr_vfs_add_to_sum(uint32_t sum[2], const uint8_t *data, size_t len);
 void dbr_vfs_put_be32(uint8_t *out, uint32_t value);
+
+/* wal_append.c, for wal_waiting.c */
+/* The header of the index; zeros if there is none. */
+struct dbr_wal_end dbr_wal_read_end(struct dbr_wal *wal);
+/* The write lock. False: another thread has kept it for seconds. */
+bool dbr_wal_lock(struct dbr_wal *wal);
+void dbr_wal_unlock(struct dbr_wal *wal);
+/* With this lock: dbr_wal_begin() without the write of the pages that wait. */
+int dbr_wal_begin_locked(struct dbr_wal *wal, bool may_begin_anew);
+/* With this lock: the index gets the new frames, and keeps the size of the database. */
+void dbr_wal_show_frames(struct dbr_wal *wal);
+/* Without it: the index gets a commit without frames. False: it cannot now. */
+bool dbr_wal_show_size(struct dbr_wal *wal, uint32_t n_pages, uint32_t *n_before);
+
+/* vfs_waiting.c. A read of SQLite from a database or its WAL. False: the file has these
+ * bytes. Otherwise `out` has them, or *moved_to is not 0: the place of their page in the
+ * WAL. */
+bool dbr_vfs_read_waiting(struct vfs_file *file, void *out, size_t len, uint64_t offset,
+                          uint64_t *moved_to);
 
 /* vfs_lock.c */
 int dbr_vfs_node_acquire(struct vfs_file *file);

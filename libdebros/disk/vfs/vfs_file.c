@@ -20,13 +20,8 @@ static struct dbr_fs *fs_of(const struct vfs_file *file)
 
 /* ---- As SQLite uses it ----------------------------------------------------------- */
 
-static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
+static int read_file(struct vfs_file *file, void *out, int len, sqlite3_int64 offset)
 {
-    struct vfs_file *file = self(base);
-    int stop = dbr_vfs_progress(file);
-    if (stop != SQLITE_OK) {
-        return stop;
-    }
     int err = dbr_vfs_write_head(file);
     if (err != 0) {
         return dbr_vfs_failure(file->side, err, SQLITE_IOERR_READ);
@@ -59,6 +54,27 @@ static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offse
         dbr_page_unguard(out, (size_t)len);
     }
     return rc == SQLITE_OK ? rc : dbr_vfs_failure(file->side, DEBROS_EIO, rc);
+}
+
+static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
+{
+    struct vfs_file *file = self(base);
+    uint8_t page[DBR_PAGE_SIZE];
+    uint64_t moved_to = 0;
+    int rc = dbr_vfs_progress(file);
+    if (rc != SQLITE_OK) {
+        return rc;
+    }
+    if (!dbr_vfs_read_waiting(file, out, (size_t)len, (uint64_t)offset, &moved_to)) {
+        return read_file(file, out, len, offset);
+    }
+    if (moved_to != 0) {
+        bool is_wal = file->kind == VFS_WAL;
+        rc = read_file(is_wal ? file : file->partner, page, sizeof(page),
+                       (sqlite3_int64)moved_to);
+        memcpy(out, page + (is_wal ? 0 : offset % DBR_PAGE_SIZE), (size_t)len);
+    }
+    return rc;
 }
 
 /* Whether a temporary file may be `end` bytes long. */
@@ -235,6 +251,9 @@ static int file_close(sqlite3_file *base)
         (void)dbr_vfs_shm_unmap(base, 0);
         (void)dbr_vfs_unlock(base, SQLITE_LOCK_NONE);
     }
+    if (file->partner != NULL) {
+        file->partner->partner = NULL;
+    }
     dbr_vfs_node_release(file);
     if (file->side->applier && file->kind != VFS_TEMPORARY) {
         struct vfs_file **at = &file->side->vfs->files;
@@ -364,6 +383,10 @@ int dbr_vfs_open_file(sqlite3_vfs *base, const char *name, sqlite3_file *out, in
             fs_of(file)->ops->close(fs_of(file), file->file);
             return dbr_vfs_failure(file->side, err, SQLITE_CANTOPEN);
         }
+    }
+    if (file->kind == VFS_WAL && base->zName != NULL) { /* SQLite has made the name */
+        file->partner = self(sqlite3_database_file_object(name));
+        file->partner->partner = file;
     }
     file->dirty = true;
     /* A database's pages are in its WAL until they have been synced. */

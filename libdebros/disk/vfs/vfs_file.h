@@ -10,6 +10,7 @@
 #include "vfs/page.h"
 #include "vfs/spill.h"
 #include "vfs/vfs.h"
+#include "vfs/waiting.h"
 #include "vfs/wal_append.h"
 
 /* The VFS only keeps pointers to these, for pages/. */
@@ -40,16 +41,22 @@ struct vfs_node {
     bool has_old_wal; /* with pages without checksums, as earlier versions left them */
     /* wal_move.h */
     pthread_mutex_t moving;      /* held during a step */
-    _Atomic uint64_t n_flushed;  /* n_commits + 1 at the last flush; 0: there was none */
+    _Atomic uint64_t n_flushed;  /* 1 + the newest durable commit; 0: no flush yet */
     atomic_bool is_broken;       /* a step has failed with EIO */
     atomic_bool is_locked_aside; /* a step has the write lock */
-    /* guarded by the WAL's write lock */
-    bool has_tail; /* frames behind the last commit may be needed: dbr_wal_resume() */
-    bool has_head; /* the file has the durable header of `next_end`, */
-    uint32_t head_for[2]; /* while the header of the index has this sum */
+    /* wal_waiting.h */
+    struct dbr_waiting waiting;
+    atomic_bool has_new_frames; /* see dbr_wal_catch_up() */
+    atomic_bool is_unflushed;   /* a step has written frames, and has not flushed them */
+    /* changed with the WAL's write lock */
+    atomic_bool has_tail; /* frames behind the last commit may be needed: see resume */
+    bool has_head;        /* the file has the durable header of `next_end`, */
+    uint8_t head_for[8];  /* while the header of the index has this salt */
     struct dbr_wal_end next_end;
     /* the applier thread's */
-    uint64_t n_commits;
+    bool may_wait;
+    uint64_t n_waited;   /* pages */
+    uint64_t idle_since; /* the newest commit at the last look for idle databases */
     struct dbr_proposal *proposals; /* the newest first */
     struct dbr_incoming *incoming;  /* pages/incoming.h; NULL: nothing */
     bool has_sum;
@@ -78,6 +85,7 @@ struct vfs_file {
     enum vfs_kind kind;
     struct vfs_node *node; /* the database's, its WAL's too */
     struct vfs_file *next;
+    struct vfs_file *partner; /* the WAL of the same connection, or its database */
     char path[DBR_PATH_MAX];
     uint64_t size;
     int lock; /* SQLITE_LOCK_* */
@@ -102,6 +110,7 @@ struct vfs_file {
     uint32_t sum[2];
     /* a database's */
     bool is_held; /* other programs cannot use the database */
+    struct dbr_waiting_reader reader;
     /* pages/leader_file.c's, which need nothing else of the above */
     struct leader *leader;
     /* a database's, also of pages/leader_file.c */

@@ -8,6 +8,10 @@
 #include "base/check.h"
 #include "vfs/internal.h"
 
+/* Slots of the WAL's index: SQLite's "WAL-mode File Format". */
+#define CHECKPOINT_LOCK 1
+#define FIRST_READ_LOCK 3
+
 static struct vfs_file *self(sqlite3_file *base)
 {
     return (struct vfs_file *)base;
@@ -51,6 +55,7 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
         }
         dbr_path_format(node->path, "%s", path);
         (void)pthread_mutex_init(&node->moving, NULL);
+        dbr_waiting_init(&node->waiting, &vfs->waiting);
         node->next = vfs->nodes;
         vfs->nodes = node;
     }
@@ -85,6 +90,7 @@ void dbr_vfs_node_release(struct vfs_file *file)
         *at = node->next;
         dbr_assert(node->proposals == NULL && node->incoming == NULL);
         free_regions(node);
+        dbr_waiting_finish(&node->waiting);
         (void)pthread_mutex_destroy(&node->moving);
         dbr_free(node->frames);
         dbr_free(node);
@@ -118,6 +124,9 @@ static int lock_reserved(struct vfs_file *file)
 static int lock_exclusive(struct vfs_file *file)
 {
     struct vfs_node *node = file->node;
+    if (dbr_waiting_has_pages(&node->waiting)) {
+        return SQLITE_BUSY; /* see wal_waiting.h */
+    }
     if ((node->pending != NULL && node->pending != file) ||
         (node->reserved != NULL && node->reserved != file)) {
         return SQLITE_BUSY;
@@ -318,13 +327,24 @@ static int shm_lock_exclusive(struct vfs_file *file, int offset, int count)
 int dbr_vfs_shm_lock(sqlite3_file *base, int offset, int count, int flags)
 {
     struct vfs_file *file = self(base);
+    struct dbr_waiting *waiting = &file->node->waiting;
     dbr_assert(offset >= 0 && count > 0 && offset + count <= SQLITE_SHM_NLOCK);
+    if (offset >= FIRST_READ_LOCK && (flags & SQLITE_SHM_SHARED) != 0) {
+        dbr_waiting_end_read(waiting, &file->reader);
+    }
     enter(file);
     if ((flags & SQLITE_SHM_UNLOCK) != 0) {
         return leave(file, shm_unlock(file, offset, count));
     }
     if ((flags & SQLITE_SHM_SHARED) != 0) {
-        return leave(file, shm_lock_shared(file, offset));
+        int rc = leave(file, shm_lock_shared(file, offset));
+        if (rc == SQLITE_OK && offset >= FIRST_READ_LOCK) {
+            dbr_waiting_begin_read(waiting, &file->reader);
+        }
+        return rc;
+    }
+    if (offset == CHECKPOINT_LOCK && dbr_waiting_has_pages(waiting)) {
+        return leave(file, SQLITE_BUSY); /* see wal_waiting.h */
     }
     return leave(file, shm_lock_exclusive(file, offset, count));
 }
@@ -344,6 +364,7 @@ int dbr_vfs_shm_unmap(sqlite3_file *base, int remove)
     if (!file->shm) {
         return SQLITE_OK;
     }
+    dbr_waiting_end_read(&file->node->waiting, &file->reader);
     enter(file);
     (void)shm_unlock(file, 0, SQLITE_SHM_NLOCK);
     file->shm = false;

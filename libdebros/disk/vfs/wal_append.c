@@ -9,6 +9,7 @@
 #include "base/failpoint.h"
 #include "base/reader.h"
 #include "vfs/internal.h"
+#include "vfs/wal_index.h"
 
 /* SQLite's locks of a WAL index, in the order of its slots. */
 #define WRITE_LOCK   0
@@ -22,13 +23,6 @@
 #define FILE_MAGIC   0x377f0682u /* + 1: sums are those of a big-endian machine */
 #define FILE_VERSION 3007000u
 #define FILE_COUNT   12 /* its place */
-
-/* A block of the index: numbers of pages by frame, then a hash table of the frames. In
- * the first block two headers and the marks take the place of some numbers. */
-#define BLOCK       32768
-#define BLOCK_PAGES 4096u
-#define BLOCK_SLOTS 8192u
-#define HEAD_PAGES  34u /* numbers that are missing in the first */
 
 /* SQLite's WalCkptInfo: what is in the database, and up to where readers read. */
 struct marks {
@@ -45,18 +39,23 @@ _Static_assert(2 * sizeof(struct dbr_wal_end) + sizeof(struct marks) ==
 
 /* ---- The index -------------------------------------------------------------------- */
 
-/* NULL: it is not there, or there is no memory for it. */
-static uint8_t *block_at(struct dbr_wal *wal, uint32_t number, bool extend)
-{
-    void volatile *block = NULL;
-    (void)dbr_vfs_shm_map(&wal->database->base, (int)number, BLOCK, extend, &block);
-    return (uint8_t *)(uintptr_t)block;
-}
-
 /* What readers see. */
 static struct dbr_wal_end *shown(struct dbr_wal *wal)
 {
     return (struct dbr_wal_end *)(void *)block_at(wal, 0, true);
+}
+
+/* Two threads change it, each with the mutex of the VFS. */
+struct dbr_wal_end dbr_wal_read_end(struct dbr_wal *wal)
+{
+    const struct vfs_node *node = wal->database->node;
+    struct dbr_wal_end end = {0};
+    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    if (node->n_regions > 0) {
+        memcpy(&end, node->regions[0], sizeof(end));
+    }
+    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+    return end;
 }
 
 static struct marks *marks_of(struct dbr_wal_end *head)
@@ -64,27 +63,14 @@ static struct marks *marks_of(struct dbr_wal_end *head)
     return (struct marks *)(void *)(head + 2);
 }
 
-/* The block of a frame, and the frame's number in it, from 1. */
-static uint32_t place_of(uint32_t frame, uint32_t *at)
-{
-    uint32_t number = (frame + HEAD_PAGES - 1) / BLOCK_PAGES;
-    *at = number == 0 ? frame : (frame + HEAD_PAGES - 1) % BLOCK_PAGES + 1;
-    return number;
-}
-
 static uint32_t frames_before(uint32_t number)
 {
     return number == 0 ? 0 : number * BLOCK_PAGES - HEAD_PAGES;
 }
 
-static uint32_t *pages_of(uint8_t *block, uint32_t number)
+static _Atomic uint16_t *slots_of(uint8_t *block)
 {
-    return (uint32_t *)(void *)block + (number == 0 ? HEAD_PAGES : 0);
-}
-
-static uint16_t *slots_of(uint8_t *block)
-{
-    return (uint16_t *)(void *)(block + BLOCK / 2);
+    return (_Atomic uint16_t *)(void *)(block + BLOCK / 2);
 }
 
 static uint32_t slot_of(uint32_t page)
@@ -93,10 +79,12 @@ static uint32_t slot_of(uint32_t page)
 }
 
 /* Frames from `at` on are of a WAL before, or of a transaction that was dropped. */
-static void forget_frames(uint32_t *pages, uint16_t *slots, uint32_t at)
+static void forget_frames(uint32_t *pages, _Atomic uint16_t *slots, uint32_t at)
 {
     for (size_t i = 0; i < BLOCK_SLOTS; i++) {
-        slots[i] = slots[i] >= at ? 0 : slots[i];
+        if (slots[i] >= at) {
+            atomic_store_explicit(&slots[i], 0, memory_order_relaxed);
+        }
     }
     memset(pages + at - 1, 0, (size_t)((uint8_t *)slots - (uint8_t *)(pages + at - 1)));
 }
@@ -111,7 +99,7 @@ static int index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page)
         return DEBROS_ENOMEM;
     }
     uint32_t *pages = pages_of(block, number);
-    uint16_t *slots = slots_of(block);
+    _Atomic uint16_t *slots = slots_of(block);
     if (at == 1 || pages[at - 1] != 0) {
         forget_frames(pages, slots, at);
     }
@@ -120,8 +108,7 @@ static int index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page)
         slot = (slot + 1) & (BLOCK_SLOTS - 1);
     }
     pages[at - 1] = page;
-    atomic_store_explicit((_Atomic uint16_t *)&slots[slot], (uint16_t)at,
-                          memory_order_release);
+    atomic_store_explicit(&slots[slot], (uint16_t)at, memory_order_release);
     return 0;
 }
 
@@ -134,28 +121,69 @@ static uint32_t find_frame(struct dbr_wal *wal, uint32_t page, uint32_t last)
     for (uint32_t number = n_blocks; number > 0 && found == 0; number--) {
         uint8_t *block = block_at(wal, number - 1, false);
         const uint32_t *pages = pages_of(block, number - 1);
-        const uint16_t *slots = slots_of(block);
+        _Atomic uint16_t *slots = slots_of(block);
         uint32_t before = frames_before(number - 1);
-        for (uint32_t i = slot_of(page); slots[i] != 0; i = (i + 1) & (BLOCK_SLOTS - 1)) {
-            uint32_t frame = before + slots[i];
-            bool is_it = frame <= last && frame > found && pages[slots[i] - 1] == page;
+        for (uint32_t i = slot_of(page); (at = slots[i]) != 0;
+             i = (i + 1) & (BLOCK_SLOTS - 1)) {
+            uint32_t frame = before + at;
+            bool is_it = frame <= last && frame > found && pages[at - 1] == page;
             found = is_it ? frame : found;
         }
     }
     return found;
 }
 
-/* The second copy first: a reader takes them the other way round, and sees a difference
- * while they change. */
-static void put_end(struct dbr_wal *wal, struct dbr_wal_end *head)
+/* With the mutex of the VFS. A reader takes the header only if both copies are equal and
+ * have the right sum. */
+static void store_end(struct dbr_wal_end *head, struct dbr_wal_end *end)
 {
-    wal->end.sum[0] = wal->end.sum[1] = 0;
-    dbr_vfs_add_to_sum(wal->end.sum, (const uint8_t *)&wal->end,
-                       offsetof(struct dbr_wal_end, sum));
-    head[1] = wal->end;
-    dbr_vfs_shm_barrier(&wal->database->base);
-    head[0] = wal->end;
-    dbr_vfs_shm_barrier(&wal->database->base);
+    end->change = head->change + 1;
+    end->sum[0] = end->sum[1] = 0;
+    dbr_vfs_add_to_sum(end->sum, (const uint8_t *)end, offsetof(struct dbr_wal_end, sum));
+    head[1] = *end;
+    head[0] = *end;
+}
+
+/* With the write lock. Unless it is a commit, the size of the database stays: commits in
+ * memory may have changed it. */
+static void put_end(struct dbr_wal *wal, struct dbr_wal_end *head, bool is_commit)
+{
+    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    wal->end.n_pages = is_commit ? wal->end.n_pages : head->n_pages;
+    store_end(head, &wal->end);
+    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+}
+
+void dbr_wal_show_frames(struct dbr_wal *wal)
+{
+    put_end(wal, shown(wal), false);
+}
+
+/* A reader that has met a torn header takes the write lock, and looks again. If the
+ * header were torn once more, it would build the index anew from the file. */
+bool dbr_wal_show_size(struct dbr_wal *wal, uint32_t n_pages, uint32_t *n_before)
+{
+    const struct timespec pause = {.tv_nsec = LOCK_NS};
+    const struct vfs_node *node = wal->database->node;
+    for (int i = 0; i < LOCK_TRIES; i++) {
+        (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+        const struct vfs_file *holder = node->shm_exclusive[WRITE_LOCK];
+        struct dbr_wal_end *head = node->n_regions > 0 ? node->regions[0] : NULL;
+        bool is_there = head != NULL && head->is_init != 0;
+        bool is_free = holder == NULL || holder->side != &holder->side->vfs->reader_side;
+        if (is_there && is_free) {
+            struct dbr_wal_end end = *head;
+            *n_before = end.n_pages;
+            end.n_pages = n_pages;
+            store_end(head, &end);
+        }
+        (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
+        if (is_free) {
+            return is_there;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return false;
 }
 
 /* ---- A transaction ---------------------------------------------------------------- */
@@ -173,7 +201,7 @@ static void unlock(struct dbr_wal *wal, int slot, int count)
 }
 
 /* A move holds the lock during a flush, which may take any time. */
-static bool lock_write(struct dbr_wal *wal)
+bool dbr_wal_lock(struct dbr_wal *wal)
 {
     const struct timespec pause = {.tv_nsec = LOCK_NS};
     const atomic_bool *is_aside = &wal->database->node->is_locked_aside;
@@ -184,6 +212,11 @@ static bool lock_write(struct dbr_wal *wal)
         (void)nanosleep(&pause, NULL);
     }
     return false;
+}
+
+void dbr_wal_unlock(struct dbr_wal *wal)
+{
+    unlock(wal, WRITE_LOCK, 1);
 }
 
 /* How often the file has begun anew, with this time. */
@@ -250,7 +283,7 @@ static void renew_end(struct dbr_wal_end *end)
 static bool has_head(const struct vfs_node *node, const struct dbr_wal_end *head)
 {
     return node->has_head && head->last == 0 &&
-           memcmp(node->head_for, head->sum, sizeof(head->sum)) == 0;
+           memcmp(node->head_for, head->salt, sizeof(head->salt)) == 0;
 }
 
 /* The index forgets the frames first: should the file's new header not get there, the
@@ -258,14 +291,14 @@ static bool has_head(const struct vfs_node *node, const struct dbr_wal_end *head
 static int begin_anew(struct dbr_wal *wal, struct dbr_wal_end *head)
 {
     struct vfs_node *node = wal->database->node;
-    bool is_written = has_head(node, head);
+    bool is_written = has_head(node, &wal->end);
     node->has_head = false;
     if (is_written) {
         wal->end = node->next_end;
     } else {
         renew_end(&wal->end);
     }
-    put_end(wal, head);
+    put_end(wal, head, false);
     return is_written ? 0 : write_file_head(wal);
 }
 
@@ -295,31 +328,36 @@ static bool has_frames(struct dbr_vfs *vfs)
     return vfs->frames != NULL;
 }
 
+int dbr_wal_begin_locked(struct dbr_wal *wal, bool may_begin_anew)
+{
+    struct dbr_wal_end *head = shown(wal);
+    wal->is_begun = true;
+    wal->n_frames = 0;
+    wal->end = dbr_wal_read_end(wal);
+    if (head == NULL || wal->end.is_init == 0) {
+        return head == NULL ? DEBROS_ENOMEM : DEBROS_EIO;
+    }
+    wal->database->node->has_tail = false;
+    bool done = may_begin_anew && is_done(wal, head);
+    int err = done || wal->end.last == 0 ? begin_anew(wal, head) : 0;
+    if (done) {
+        reset_marks(marks_of(head));
+        unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
+    }
+    return err;
+}
+
 int dbr_wal_begin(struct dbr_wal *wal)
 {
     DBR_FAILPOINT("db.wal_append.begin");
-    dbr_assert(!wal->is_begun);
-    if (!lock_write(wal)) {
+    dbr_assert(!wal->is_begun && !dbr_waiting_has_pages(&wal->database->node->waiting));
+    if (!has_frames(wal->file->side->vfs)) {
+        return DEBROS_ENOMEM;
+    }
+    if (!dbr_wal_lock(wal)) {
         return DEBROS_EIO;
     }
-    struct dbr_wal_end *head = shown(wal);
-    int err = head == NULL || !has_frames(wal->file->side->vfs) ? DEBROS_ENOMEM
-              : head->is_init == 0                              ? DEBROS_EIO
-                                                                : 0;
-    wal->is_begun = true;
-    wal->n_frames = 0;
-    if (err == 0) {
-        wal->end = *head;
-        wal->database->node->has_tail = false;
-        bool done = is_done(wal, head);
-        if (done || wal->end.last == 0) {
-            err = begin_anew(wal, head);
-        }
-        if (done) {
-            reset_marks(marks_of(head));
-            unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
-        }
-    }
+    int err = dbr_wal_begin_locked(wal, true);
     if (err != 0) {
         dbr_wal_drop(wal);
     }
@@ -329,7 +367,7 @@ int dbr_wal_begin(struct dbr_wal *wal)
 int dbr_wal_resume(struct dbr_wal *wal, const struct dbr_wal_end *end)
 {
     dbr_assert(!wal->is_begun);
-    if (!lock_write(wal)) {
+    if (!dbr_wal_lock(wal)) {
         return DEBROS_EIO;
     }
     const struct dbr_wal_end *head = shown(wal);
@@ -343,7 +381,8 @@ int dbr_wal_resume(struct dbr_wal *wal, const struct dbr_wal_end *end)
 
 static uint8_t *frame_at(struct dbr_wal *wal, size_t i)
 {
-    return wal->file->side->vfs->frames + i * VFS_FRAME;
+    uint8_t *frames = wal->frames != NULL ? wal->frames : wal->file->side->vfs->frames;
+    return frames + i * VFS_FRAME;
 }
 
 /* Gives a frame its checksums and its place. `n_pages`: it is the transaction's last one.
@@ -412,11 +451,13 @@ int dbr_wal_write(struct dbr_wal *wal, uint32_t n_pages)
 void dbr_wal_show(struct dbr_wal *wal)
 {
     DBR_FAILPOINT("db.wal_append.show");
-    dbr_assert(wal->is_begun);
-    wal->end.change++;
+    struct dbr_waiting *waiting = &wal->database->node->waiting;
+    dbr_assert(wal->is_begun && !dbr_waiting_has_pages(waiting));
     wal->database->node->has_tail = false;
-    wal->database->node->n_commits++;
-    put_end(wal, shown(wal));
+    (void)pthread_mutex_lock(&waiting->lock);
+    put_end(wal, shown(wal), true);
+    atomic_store(&waiting->newest, atomic_fetch_add(&waiting->written, 1) + 1);
+    (void)pthread_mutex_unlock(&waiting->lock);
     dbr_wal_drop(wal);
 }
 
@@ -435,7 +476,13 @@ int dbr_wal_read(struct dbr_wal *wal, void *out, uint32_t page, size_t from, siz
     uint8_t data[DBR_PAGE_SIZE];
     uint8_t *whole = len == DBR_PAGE_SIZE ? out : data;
     dbr_assert(from + len <= DBR_PAGE_SIZE);
-    uint32_t frame = find_frame(wal, page, dbr_wal_count_frames(wal));
+    uint32_t frame = 0;
+    struct dbr_waiting *waiting = &wal->database->node->waiting;
+    if (dbr_waiting_has_pages(waiting) &&
+        dbr_waiting_read(waiting, NULL, page, out, from, len, &frame)) {
+        return SQLITE_OK;
+    }
+    frame = find_frame(wal, page, dbr_wal_count_frames(wal));
     struct vfs_file *file = frame == 0 ? wal->database : wal->file;
     uint64_t at = frame == 0
                       ? (uint64_t)(page - 1) * DBR_PAGE_SIZE
@@ -459,15 +506,13 @@ int dbr_wal_cut_tail(struct dbr_wal *wal, uint64_t min_bytes)
 
 uint32_t dbr_wal_count_frames(struct dbr_wal *wal)
 {
-    const struct dbr_wal_end *head = shown(wal);
-    return head == NULL ? 0 : head->last;
+    return dbr_wal_read_end(wal).last;
 }
 
 int dbr_wal_count_pages(struct dbr_wal *wal, uint32_t *out)
 {
     sqlite3_int64 size = 0;
-    const struct dbr_wal_end *head = shown(wal);
-    *out = head == NULL ? 0 : head->n_pages;
+    *out = dbr_wal_read_end(wal).n_pages;
     if (*out != 0) {
         return SQLITE_OK;
     }
@@ -488,15 +533,20 @@ void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out)
         return;
     }
     struct marks *marks = marks_of(head);
-    uint64_t used = VFS_WAL_HEAD + (uint64_t)head->last * VFS_FRAME;
-    out->last = out->movable = head->last;
+    struct dbr_waiting *waiting = &wal->database->node->waiting;
+    (void)pthread_mutex_lock(&waiting->lock);
+    struct dbr_wal_end end = dbr_wal_read_end(wal);
+    out->n_pages =
+        dbr_waiting_has_pages(waiting) ? waiting->n_pages_written : end.n_pages;
+    (void)pthread_mutex_unlock(&waiting->lock);
+    uint64_t used = VFS_WAL_HEAD + (uint64_t)end.last * VFS_FRAME;
+    out->last = out->movable = end.last;
     out->moved = marks->moved;
-    out->n_pages = head->n_pages;
     out->spare_bytes = wal->file->size > used ? wal->file->size - used : 0;
     for (int i = 0; i < N_READ_LOCKS; i++) {
         if (lock(wal, READ_LOCK + i, 1)) {
-            if (i > 0 && marks->read[i] < head->last) {
-                marks->read[i] = i == 1 ? head->last : UINT32_MAX;
+            if (i > 0 && marks->read[i] < end.last) {
+                marks->read[i] = i == 1 ? end.last : UINT32_MAX;
             }
             unlock(wal, READ_LOCK + i, 1);
             continue;
@@ -511,7 +561,7 @@ void dbr_wal_look(struct dbr_wal *wal, struct dbr_wal_state *out)
 bool dbr_wal_forget(struct dbr_wal *wal)
 {
     dbr_assert(!wal->is_begun);
-    if (!lock_write(wal)) {
+    if (atomic_load(&wal->database->node->is_locked_aside) || !dbr_wal_lock(wal)) {
         return false;
     }
     struct dbr_wal_end *head = shown(wal);
@@ -519,7 +569,7 @@ bool dbr_wal_forget(struct dbr_wal *wal)
     bool done = !wal->database->node->has_tail && is_done(wal, head);
     if (done) {
         renew_end(&wal->end);
-        put_end(wal, head);
+        put_end(wal, head, false);
         reset_marks(marks_of(head));
         unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
     }
@@ -543,9 +593,7 @@ bool dbr_wal_is_cut(const struct dbr_wal *wal)
 
 uint32_t dbr_wal_page_of(struct dbr_wal *wal, uint32_t frame)
 {
-    uint32_t at = 0;
-    uint32_t number = place_of(frame, &at);
-    return pages_of(block_at(wal, number, false), number)[at - 1];
+    return page_of(wal, frame);
 }
 
 void dbr_wal_set_moved(struct dbr_wal *wal, uint32_t frame)
@@ -557,7 +605,7 @@ void dbr_wal_set_moved(struct dbr_wal *wal, uint32_t frame)
 
 bool dbr_wal_lock_aside(struct dbr_wal *wal)
 {
-    bool is_locked = lock_write(wal);
+    bool is_locked = dbr_wal_lock(wal);
     atomic_store(&wal->database->node->is_locked_aside, is_locked);
     return is_locked;
 }
@@ -571,15 +619,15 @@ void dbr_wal_unlock_aside(struct dbr_wal *wal)
 int dbr_wal_prepare_head(struct dbr_wal *wal)
 {
     struct vfs_node *node = wal->database->node;
-    const struct dbr_wal_end *head = shown(wal);
-    if (head->last > 0 || has_head(node, head)) {
+    const struct dbr_wal_end head = dbr_wal_read_end(wal);
+    if (head.last > 0 || has_head(node, &head)) {
         return 0;
     }
-    wal->end = *head;
+    wal->end = head;
     renew_end(&wal->end);
     int err = write_file_head(wal);
     node->has_head = err == 0;
     node->next_end = wal->end;
-    memcpy(node->head_for, head->sum, sizeof(head->sum));
+    memcpy(node->head_for, head.salt, sizeof(head.salt));
     return err;
 }

@@ -40,12 +40,13 @@ struct dbr_wal {
     struct vfs_file *file;
     bool is_begun;
     struct dbr_wal_end end; /* of the transaction under way */
+    uint8_t *frames;        /* room for DBR_WAL_TOGETHER; NULL: that of the applier */
     size_t n_frames;        /* that wait for their write, with these pages */
     uint32_t pages[DBR_WAL_TOGETHER];
 };
 
 /* Begins a transaction, and the WAL anew where all of it is in the database and nobody
- * reads it. DEBROS_E*, as of the next two. */
+ * reads it. No page may wait in memory (wal_waiting.h). DEBROS_E*, as of the next two. */
 int dbr_wal_begin(struct dbr_wal *wal);
 /* *data: room for the page's DBR_PAGE_SIZE bytes, until the next call. */
 int dbr_wal_add(struct dbr_wal *wal, uint32_t page, uint8_t **data);
@@ -77,7 +78,7 @@ struct dbr_wal_state {
     uint32_t moved;   /* the database has these */
     uint32_t movable; /* no reader needs an older state */
     uint32_t last;
-    uint32_t n_pages;     /* of the database */
+    uint32_t n_pages;     /* of the database, after the last frame */
     uint64_t spare_bytes; /* of the file, behind the frames */
     bool has_readers;
 };

@@ -10,6 +10,7 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "vfs/internal.h"
+#include "vfs/wal_waiting.h"
 
 #define PAGE_SHIFT 32u /* in an item of the list */
 #define CUT_SHARE  4u  /* a step cuts this part of its pages, because the applier waits */
@@ -38,10 +39,12 @@ void dbr_wal_moves_enable(struct dbr_vfs *vfs)
 static struct dbr_wal_move plan(enum dbr_wal_move_kind kind,
                                 const struct vfs_file *database)
 {
+    const struct dbr_waiting *w = &database->node->waiting;
+    uint64_t commit = atomic_load(kind == DBR_WAL_FLUSH ? &w->newest : &w->written);
     return (struct dbr_wal_move){.kind = kind,
                                  .vfs = database->side->vfs,
                                  .node = database->node,
-                                 .n_commits = database->node->n_commits + 1,
+                                 .commit = commit,
                                  .dirty_from = database->dirty_from,
                                  .dirty_to = database->dirty_to};
 }
@@ -66,11 +69,23 @@ void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
 
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move)
 {
-    return atomic_load(&move->node->n_flushed) < move->n_commits ||
+    return atomic_load(&move->node->n_flushed) <= move->commit ||
            atomic_load(&move->node->is_broken);
 }
 
-int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs)
+static bool is_chosen(struct vfs_node *node, enum dbr_wal_choice which)
+{
+    bool is_chosen = which == DBR_WAL_ALL || dbr_waiting_has_pages(&node->waiting) ||
+                     atomic_load(&node->is_unflushed);
+    if (which == DBR_WAL_IDLE) {
+        is_chosen = is_chosen && node->idle_since == atomic_load(&node->waiting.newest);
+        node->idle_since = atomic_load(&node->waiting.newest);
+    }
+    return is_chosen;
+}
+
+int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs,
+                         enum dbr_wal_choice which)
 {
     size_t n_files = 0;
     for (const struct vfs_file *file = vfs->files; file != NULL; file = file->next) {
@@ -80,7 +95,7 @@ int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *v
     *out = dbr_calloc(n_files + 1, sizeof(**out));
     for (const struct vfs_file *file = vfs->files; file != NULL && *out != NULL;
          file = file->next) {
-        if (file->kind == VFS_DATABASE) {
+        if (file->kind == VFS_DATABASE && is_chosen(file->node, which)) {
             (*out)[*n] = plan(DBR_WAL_FLUSH, file);
             *n += dbr_wal_move_needs_flush(&(*out)[*n]);
         }
@@ -151,16 +166,22 @@ static int write_wal_again(struct step *s, int err)
 static int flush(struct step *s)
 {
     struct vfs_node *node = s->move->node;
-    int err = s->fs->ops->sync(s->fs, s->file.file);
+    int err = dbr_wal_write_waiting_aside(&s->wal, s->move->commit);
+    if (err != 0) {
+        return err;
+    }
+    uint64_t written = atomic_load(&node->waiting.written);
+    err = s->fs->ops->sync(s->fs, s->file.file);
     if (err != 0) {
         return write_wal_again(s, err);
     }
+    atomic_store(&node->is_unflushed, false);
     if (atomic_load(&node->n_flushed) == 0) {
         s->database.fresh = true;
         err = dbr_vfs_sync_file(&s->database);
     }
     if (err == 0) {
-        atomic_store(&node->n_flushed, s->move->n_commits);
+        atomic_store(&node->n_flushed, written + 1);
     }
     return err;
 }

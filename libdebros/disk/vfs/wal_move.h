@@ -13,9 +13,15 @@ struct dbr_vfs;
 struct vfs_node;
 
 enum dbr_wal_move_kind {
-    DBR_WAL_FLUSH, /* makes the WAL durable */
-    DBR_WAL_PAGES, /* the same, then copies its pages to the database, and flushes that */
+    DBR_WAL_FLUSH, /* writes the pages that wait in memory, and flushes the WAL */
+    DBR_WAL_PAGES, /* flushes the WAL, copies its pages to the database, flushes that */
     DBR_WAL_TIDY   /* writes the header of an empty WAL, and cuts the unused end */
+};
+
+enum dbr_wal_choice {
+    DBR_WAL_ALL,     /* each WAL that is not durable */
+    DBR_WAL_WAITING, /* those whose pages wait in memory, or for the flush of a step */
+    DBR_WAL_IDLE     /* of these, those without a commit since the last such choice */
 };
 
 struct dbr_wal_move {
@@ -23,7 +29,7 @@ struct dbr_wal_move {
     struct dbr_vfs *vfs;
     struct vfs_node *node;
     bool is_done;
-    uint64_t n_commits; /* that must become durable */
+    uint64_t commit; /* the newest one that must become durable */
     /* What may not be durable in the database, as in struct vfs_file. */
     uint64_t dirty_from;
     uint64_t dirty_to;
@@ -47,9 +53,10 @@ void dbr_wal_move_pages(struct dbr_wal_move *move, struct dbr_wal *wal,
 /* The file keeps its frames, and `keep_bytes`. */
 void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
                        uint64_t keep_bytes);
-/* A FLUSH for each WAL of the applier that needs one. They need no finish, and the caller
+/* A FLUSH for these WALs of the applier. They need no finish, and the caller
  * frees the array. 0 or ENOMEM. */
-int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs);
+int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs,
+                         enum dbr_wal_choice which);
 
 /* Any thread. Does a part of the work, with about `n_pages`, and sets `is_done` with the
  * last one. After an error no step must follow. A shortage has lost nothing. EIO: the

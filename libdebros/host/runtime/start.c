@@ -88,6 +88,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.fs = node->fs;
     config.n_readers = DBR_READERS;
     config.move_pages = DBR_STORE_MOVE_PAGES;
+    config.waiting_pages = DBR_STORE_WAITING_BYTES / 4096;
     config.n_local = DBR_LOCAL_READERS;
     config.wall_ms = store_wall_ms;
     config.now_ms = config.budget_ms = store_now_ms;
