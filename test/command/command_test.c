@@ -43,13 +43,13 @@ static void the_names_on_the_wire_stay(void **state)
 {
     (void)state;
     static const char *const names[] = {
-        "@tx",          "@image",      "@erase",      "@rows.begin",   "@rows.next",
-        "@rows.keep",   "@rows.end",   "@rows.sweep", "@backup.begin", "@backup.copy",
-        "@backup.read", "@backup.end", "@kv.put",     "@kv.create",    "@kv.cas",
-        "@kv.take",     "@kv.delete",  "@kv.get",     "@kv.list",      "@kv.many",
-        "@kv.watch",    "@kv.usage",   "@kv/put",     "@kv/create",    "@kv/cas",
-        "@kv/touch",    "@kv/check",   "@kv/absent",  "@kv/add",       "@kv/clear",
-        "@kv/expire",   "@describe"};
+        "@tx",          "@image",      "@erase",        "@rows.begin",   "@rows.next",
+        "@rows.keep",   "@rows.end",   "@rows.sweep",   "@backup.begin", "@backup.copy",
+        "@backup.read", "@backup.end", "@kv.put",       "@kv.create",    "@kv.cas",
+        "@kv.take",     "@kv.delete",  "@kv.get",       "@kv.list",      "@kv.many",
+        "@kv.watch",    "@kv.usage",   "@kv/put",       "@kv/create",    "@kv/cas",
+        "@kv/touch",    "@kv/check",   "@kv/absent",    "@kv/add",       "@kv/clear",
+        "@kv/expire",   "@describe",   "@upload.begin", "@upload.write", "@restore"};
     for (size_t i = 0; i < DBR_COUNT(names); i++) {
         debros_statement got = send_and_receive((debros_statement){names[i]});
         assert_true(dbr_command_type(got.sql) > DBR_CMD_UNKNOWN);

@@ -5,6 +5,7 @@
 fuzz_targets = [
   'access',
   'activity',
+  'backup_trailer',
   'base58',
   'peer_store',
   'checkpoint',

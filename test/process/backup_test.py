@@ -86,6 +86,44 @@ class Backup(ClusterCase):
         again = run("restore", "--node", self.cluster.dir(1), "--namespace", "copy", file)
         self.fails(again, 6, "copy is not empty")
 
+    def test_pages_or_rows(self) -> None:
+        """Only pages bring the statistics of ANALYZE with them."""
+        node = ["--node", self.cluster.dir(2)]
+        self.fill("both")
+        self.record("query", *node, "-n", "both", "ANALYZE")
+        self.record("kv", "put", *node, "-n", "both", "k", "v", "--ttl", "1h")
+        saved = self.record("kv", "get", *node, "-n", "both", "k")
+        file = self.path("both.db")
+        self.record("backup", *node, "-n", "both", file)
+        self.record("restore", *node, "-n", "pages", file)
+        with open(file, "r+b") as raw:  # without its signature, as from version 0.8
+            raw.truncate(os.path.getsize(file) - 4096)
+        self.record("restore", *node, "-n", "rows", file)
+        for ns, code in (("pages", 0), ("rows", 1)):
+            done = run("query", *node, "-n", ns, "SELECT * FROM sqlite_stat1")
+            self.assertEqual(done.returncode, code, done.stderr)
+            self.assertEqual(self.look(ns), self.look("both"))
+            pair = self.record("kv", "get", *node, "-n", ns, "k")
+            self.assertGreater(pair["version"], saved["version"])
+            self.assertTrue(0 < pair["ttl_ms"] <= 3600000, pair)
+
+    def test_a_backup_that_was_changed_or_is_foreign_comes_by_rows(self) -> None:
+        node = ["--node", self.cluster.dir(1)]
+        self.fill("first")
+        file = self.path("first.db")
+        self.record("backup", *node, "-n", "first", file)
+        other = self.path("other")
+        self.assertEqual(run("init", "--data-dir", other).returncode, 0)
+        self.node(other)
+        self.record("restore", "--node", other, file)
+        self.assertEqual(self.record("query", "--node", other, LOOKS[0]), self.look("first")[0])
+        with sqlite3.connect(file) as db:
+            db.execute("UPDATE tag SET n = 5")
+        db.close()
+        self.record("restore", *node, "-n", "changed", file)
+        done = run("query", *node, "-n", "changed", "-o", "csv", "SELECT sum(n) FROM tag")
+        self.assertEqual(done.stdout.split(), ["sum(n)", "10"])
+
     def test_one_moment_of_many_writes(self):
         """Two tables that are always written together are together in the file."""
         node = self.cluster.dir(1)

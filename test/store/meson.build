@@ -10,7 +10,7 @@ threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'keep', 'long_write', 'moves', 'namespace',
-            'query', 'replicate', 'reserve', 'shrink', 'slots', 'store', 'sums', 'transaction', 'vacuum',
+            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'store', 'sums', 'transaction', 'vacuum',
             'write_back'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
   'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads, 'store': threads,

@@ -1,5 +1,6 @@
 lib_db = static_library('dbr_db', files(
   'authorizer.c',
+  'backup_file.c',
   'build.c',
   'cached_settings.c',
   'catalog.c',
@@ -24,6 +25,7 @@ lib_db = static_library('dbr_db', files(
   'pragma.c',
   'regexp.c',
   'reindex.c',
+  'restore.c',
   'rewrite.c',
   'rows.c',
   'run.c',
@@ -36,6 +38,7 @@ lib_db = static_library('dbr_db', files(
   'temp.c',
   'tokenizers.c',
   'unload.c',
+  'unload_pages.c',
   'unreadable.c',
   'usage.c',
   'variance.c',

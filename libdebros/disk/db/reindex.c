@@ -42,3 +42,12 @@ int dbr_reindex(struct dbr_db *db)
     return rc == SQLITE_OK ? dbr_dedup_set_filled_by(db, dbr_db_build_number(db->vfs))
                            : rc;
 }
+
+bool dbr_reindex_has_work(sqlite3 *sql)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(sql, changing, -1, &stmt, NULL);
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    (void)sqlite3_finalize(stmt);
+    return rc != SQLITE_DONE;
+}

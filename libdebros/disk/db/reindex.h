@@ -5,10 +5,15 @@
 #ifndef DBR_DB_REINDEX_H
 #define DBR_DB_REINDEX_H
 
+#include <stdbool.h>
+
 struct dbr_db;
+struct sqlite3;
 
 /* Within the first transaction of a connection whose pages the log carries. SQLite's
  * code. */
 int dbr_reindex(struct dbr_db *db);
+/* False: the database has no such index. */
+bool dbr_reindex_has_work(struct sqlite3 *sql);
 
 #endif

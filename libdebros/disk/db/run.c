@@ -160,6 +160,10 @@ static int check_text(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vf
                     "VACUUM is not allowed here: send it alone, as a transaction of its "
                     "own, without INTO");
     }
+    if (db->proposes != 0 && dbr_command_is(statement, DBR_CMD_RESTORE)) {
+        return fail(out, DEBROS_ESQL, SQLITE_MISMATCH,
+                    "the leader cannot use the pages of this backup: send its rows");
+    }
     const char *refusal = dbr_dates_refusal(db, statement->sql);
     if (refusal != NULL) {
         return fail(out, DEBROS_EACCES, SQLITE_AUTH, "%s", refusal);

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "supplied.h"
+#include "unload_pages.h"
 
 #define STATEMENTS  900u         /* of one batch; a transaction takes 1,000 */
 #define BATCH_BYTES (1u << 20)   /* or so: one row more, whatever its size */
@@ -94,6 +95,9 @@ struct dbr_unload {
     sqlite3 *sql;
     char *path;
     enum part part;
+    bool has_pages;
+    bool is_checked;
+    bool is_only_keys;
     sqlite3_stmt *stmt; /* what the part reads; ROWS: the table's rows */
     int64_t table;      /* ROWS: its number in unload_list */
     bool has_parents;   /* its rows refer to others */
@@ -124,6 +128,7 @@ static int check_database(struct dbr_unload *u, debros_detail *detail)
 {
     sqlite3_stmt *stmt = NULL;
     int err = 0;
+    u->is_checked = true;
     int rc = sqlite3_prepare_v2(u->sql, "PRAGMA quick_check", -1, &stmt, NULL);
     rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
     for (; err == 0 && rc == SQLITE_ROW; rc = sqlite3_step(stmt)) {
@@ -136,17 +141,6 @@ static int check_database(struct dbr_unload *u, debros_detail *detail)
     }
     (void)sqlite3_finalize(stmt);
     return err != 0 || rc == SQLITE_DONE ? err : trouble(u, rc, detail);
-}
-
-static uint64_t size_of(struct dbr_unload *u)
-{
-    sqlite3_file *file = NULL;
-    sqlite3_int64 size = 0;
-    int rc = sqlite3_file_control(u->sql, "main", SQLITE_FCNTL_FILE_POINTER, &file);
-    if (rc == SQLITE_OK && file != NULL && file->pMethods != NULL) {
-        (void)file->pMethods->xFileSize(file, &size);
-    }
-    return (uint64_t)size;
 }
 
 static int list_settings(struct dbr_unload *u)
@@ -177,13 +171,16 @@ int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *de
     int rc =
         sqlite3_open_v2(path, &u->sql, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
     rc = rc == SQLITE_OK ? dbr_supplied_add(u->sql) : rc;
-    int err = rc == SQLITE_OK ? check_database(u, detail) : trouble(u, rc, detail);
+    u->has_pages = rc == SQLITE_OK && dbr_unload_pages_fit(u->sql);
+    int err = rc != SQLITE_OK ? trouble(u, rc, detail)
+              : u->has_pages  ? 0
+                              : check_database(u, detail);
     if (err == 0) {
         rc = sqlite3_exec(u->sql, unload_list, NULL, NULL, NULL);
         rc = rc == SQLITE_OK ? list_settings(u) : rc;
         err = rc == SQLITE_OK ? 0 : trouble(u, rc, detail);
     }
-    u->total = size_of(u);
+    u->total = dbr_unload_pages_size(u->sql);
     if (err != 0) {
         dbr_unload_close(u);
         return err;
@@ -215,6 +212,27 @@ void dbr_unload_progress(const struct dbr_unload *u, uint64_t *done, uint64_t *t
 {
     *total = u->total;
     *done = u->part == ENDED || u->done > u->total ? u->total : u->done;
+}
+
+bool dbr_unload_has_pages(const struct dbr_unload *u)
+{
+    return u->has_pages;
+}
+
+int dbr_unload_read(struct dbr_unload *u, uint8_t *out, size_t len, uint64_t at,
+                    debros_detail *detail)
+{
+    return dbr_unload_pages_read(u->sql, out, len, at)
+               ? 0
+               : dbr_detail_set(detail, DEBROS_EIO, "%s cannot be read", u->path);
+}
+
+void dbr_unload_only_keys(struct dbr_unload *u)
+{
+    dbr_assert(u->has_pages && u->part == HEAD);
+    u->is_checked = u->is_only_keys = true;
+    u->part = PAIRS;
+    u->done = u->total;
 }
 
 /* ---- Batches ----------------------------------------------------------------------- */
@@ -547,6 +565,10 @@ int dbr_unload_next(struct dbr_unload *u, struct dbr_unload_batch *batch,
                     debros_detail *detail)
 {
     *batch = (struct dbr_unload_batch){0};
+    int err = u->is_checked ? 0 : check_database(u, detail);
+    if (err != 0) {
+        return err;
+    }
     dbr_arena_init(&batch->arena, 0);
     batch->statements = dbr_arena_calloc(&batch->arena, STATEMENTS + GROUP_ROWS,
                                          sizeof(*batch->statements));
@@ -555,7 +577,7 @@ int dbr_unload_next(struct dbr_unload *u, struct dbr_unload_batch *batch,
         rc = next_of(u, batch);
         if (rc == SQLITE_DONE) {
             end_table(u);
-            u->part++;
+            u->part = u->is_only_keys && u->part == EXPIRING ? ENDED : u->part + 1;
             rc = SQLITE_OK;
         }
     }

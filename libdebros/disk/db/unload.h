@@ -22,6 +22,13 @@ struct dbr_unload_batch {
 /* ENOTFOUND; EINVAL: it is no whole SQLite file; ENOMEM, EIO. */
 int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail);
 void dbr_unload_close(struct dbr_unload *unload); /* NULL allowed */
+/* Whether the file is a signed backup (backup_file.h) that nobody has changed, and its
+ * pages are worth sending. If so, its check for damage waits for the first batch. */
+bool dbr_unload_has_pages(const struct dbr_unload *unload);
+int dbr_unload_read(struct dbr_unload *unload, uint8_t *out, size_t len, uint64_t at,
+                    debros_detail *detail);
+/* Before the first batch: its pages have arrived, so only the keys are left. */
+void dbr_unload_only_keys(struct dbr_unload *unload);
 /* `batch` is empty, and finished by the caller. */
 int dbr_unload_next(struct dbr_unload *unload, struct dbr_unload_batch *batch,
                     debros_detail *detail);

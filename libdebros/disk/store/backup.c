@@ -11,6 +11,8 @@
 #include "db/run.h"
 #include "vfs/page.h"
 #include "internal.h"
+#include "store/signer.h"
+#include "store/upload.h"
 
 struct dbr_backup {
     struct dbr_backup *next;
@@ -24,6 +26,8 @@ struct dbr_backup {
     int64_t asked_ms;
     struct dbr_slot slot;
     struct dbr_spill spill; /* the whole copy, if a tenant makes it */
+    struct dbr_signer signer;
+    struct dbr_upload *upload; /* not NULL: it has this in the place of a copy */
 };
 
 /* One step, on its way. */
@@ -61,9 +65,14 @@ static void unpin(struct dbr_store *store, struct dbr_backup *b)
     }
 }
 
-static void destroy_backup(struct dbr_store *store, struct dbr_backup *b)
+void dbr_backup_destroy(struct dbr_store *store, struct dbr_backup *b)
 {
     char path[DBR_PATH_MAX];
+    if (b == NULL) {
+        return;
+    }
+    dbr_upload_destroy(b->upload);
+    dbr_signer_finish(&b->signer);
     dbr_slot_give_back(store, &b->slot);
     dbr_copy_finish(&b->copy);
     unpin(store, b);
@@ -89,7 +98,7 @@ static void remove_at(struct dbr_store *store, struct dbr_backup **at)
 {
     struct dbr_backup *b = *at;
     *at = b->next;
-    destroy_backup(store, b);
+    dbr_backup_destroy(store, b);
 }
 
 /* ---- Answers ----------------------------------------------------------------------- */
@@ -144,6 +153,9 @@ static int freeze(struct step *s, struct dbr_backup *b)
     }
     b->index = seen > floor ? seen : floor;
     if (rc == SQLITE_OK) {
+        rc = dbr_signer_init(&b->signer, s->store, b->pin);
+    }
+    if (rc == SQLITE_OK) {
         return 0;
     }
     err = dbr_run_trouble(rc, dbr_db_below(b->pin, rc));
@@ -151,7 +163,15 @@ static int freeze(struct step *s, struct dbr_backup *b)
                           sqlite3_errmsg(b->pin->sql));
 }
 
-static int begin_backup(struct step *s)
+static int begin_upload(struct step *s, struct dbr_backup *b)
+{
+    char path[DBR_PATH_MAX];
+    path_of(path, b);
+    b->index = atomic_load(&s->store->applied);
+    return dbr_upload_create(&b->upload, s->store, s->job, path, &s->detail);
+}
+
+static int begin_backup(struct step *s, bool is_upload)
 {
     static const char *const columns[] = {"id", "log_index"};
     struct dbr_store *store = s->store;
@@ -169,9 +189,9 @@ static int begin_backup(struct step *s)
     b->id = (int64_t)(dbr_rng_u64(&rng) >> 1);
     b->asked_ms = now_ms(store);
     (void)snprintf(b->ns, sizeof(b->ns), "%s", s->job->ns);
-    err = freeze(s, b);
+    err = is_upload ? begin_upload(s, b) : freeze(s, b);
     if (err != 0) {
-        destroy_backup(store, b);
+        dbr_backup_destroy(store, b);
         return err;
     }
     b->next = store->backups.list;
@@ -213,8 +233,8 @@ static int finish_copy(struct step *s, struct dbr_backup *b, const char *path)
 {
     struct dbr_fs *fs = s->store->fs;
     int rc = label(s, b, path);
-    if (rc == SQLITE_OK && (fs->ops->open(fs, &b->file, path, DBR_FS_READONLY) != 0 ||
-                            fs->ops->size(fs, b->file, &b->size) != 0)) {
+    if (rc == SQLITE_OK && (fs->ops->open(fs, &b->file, path, 0) != 0 ||
+                            dbr_signer_begin(&b->signer, b->file, &b->size) != 0)) {
         rc = SQLITE_IOERR;
     }
     return rc;
@@ -294,7 +314,7 @@ static int read_some(struct step *s, struct dbr_backup *b)
 {
     static const char *const columns[] = {"data"};
     const debros_value *params = s->job->statement.params;
-    struct dbr_fs *fs = s->store->fs;
+    const struct dbr_fs *fs = s->store->fs;
     int64_t at = params[1].as.integer;
     int64_t len = params[2].as.integer;
     if (b->file == NULL || at < 0 || len < 1 || len > DBR_BACKUP_READ) {
@@ -305,7 +325,7 @@ static int read_some(struct step *s, struct dbr_backup *b)
     if (data == NULL) {
         return dbr_detail_set(&s->detail, DEBROS_ENOMEM, "out of memory for a part");
     }
-    int64_t got = fs->ops->read(fs, b->file, data, (size_t)len, (uint64_t)at);
+    int64_t got = dbr_signer_read(&b->signer, b->file, data, (size_t)len, (uint64_t)at);
     if (got < 0) {
         char path[DBR_PATH_MAX];
         path_of(path, b);
@@ -317,14 +337,45 @@ static int read_some(struct step *s, struct dbr_backup *b)
     return 0;
 }
 
+/* ---- Uploads ----------------------------------------------------------------------- */
+
+static int write_part(struct step *s, struct dbr_backup *b)
+{
+    const debros_value *params = s->job->statement.params;
+    if (b->upload == NULL) {
+        return dbr_detail_set(&s->detail, DEBROS_EINVAL, "this backup is not an upload");
+    }
+    int err = dbr_upload_write(b->upload, (uint64_t)params[1].as.integer,
+                               params[2].as.bytes, &s->detail);
+    if (err == 0) {
+        answer_row(s, NULL, NULL, 0);
+    }
+    return err;
+}
+
+struct dbr_backup *dbr_backup_take_upload(struct dbr_store *store, const char *ns,
+                                          int64_t id, struct dbr_upload **upload)
+{
+    (void)pthread_mutex_lock(&store->backups.lock);
+    struct dbr_backup **at = find_backup(store, id);
+    struct dbr_backup *b = *at;
+    bool is_found = b != NULL && b->upload != NULL && strcmp(b->ns, ns) == 0;
+    if (is_found) {
+        *at = b->next;
+        *upload = b->upload;
+    }
+    (void)pthread_mutex_unlock(&store->backups.lock);
+    return is_found ? b : NULL;
+}
+
 /* ---- Steps ------------------------------------------------------------------------- */
 
 static int run_step(struct step *s)
 {
     const debros_statement *statement = &s->job->statement;
     enum dbr_command_type type = dbr_command_type(statement->sql);
-    if (type == DBR_CMD_BACKUP_BEGIN) {
-        return begin_backup(s);
+    if (type == DBR_CMD_BACKUP_BEGIN || type == DBR_CMD_UPLOAD_BEGIN) {
+        return begin_backup(s, type == DBR_CMD_UPLOAD_BEGIN);
     }
     struct dbr_backup **at = find_backup(s->store, statement->params[0].as.integer);
     if (*at == NULL || strcmp((*at)->ns, s->job->ns) != 0) {
@@ -339,8 +390,10 @@ static int run_step(struct step *s)
         if (err != 0) {
             return err;
         }
-        err = type == DBR_CMD_BACKUP_COPY ? copy_pages(s, *at) : read_some(s, *at);
-        if (err != 0 && err != DEBROS_EINVAL) {
+        err = type == DBR_CMD_BACKUP_COPY   ? copy_pages(s, *at)
+              : type == DBR_CMD_BACKUP_READ ? read_some(s, *at)
+                                            : write_part(s, *at);
+        if (err != 0 && (err != DEBROS_EINVAL || (*at)->upload != NULL)) {
             remove_at(s->store, at);
         }
         return err;

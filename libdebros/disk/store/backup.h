@@ -7,6 +7,13 @@
  *   BACKUP_READ   id, at, len  bytes of the copy, none at its end
  *   BACKUP_END    id           it is not needed any more
  *
+ * A restore by pages (upload.h) takes the other way. Its file has the same pool and the
+ * same end as a copy:
+ *
+ *   UPLOAD_BEGIN  trailer         id
+ *   UPLOAD_WRITE  id, at, part
+ *   RESTORE       id              a write: restore.h
+ *
  * The copy is in tmp/, in a file of its own. A writer notices a longer WAL until it is
  * ready. It goes when nobody has asked for it for a minute. */
 #ifndef DBR_STORE_BACKUP_H
@@ -23,6 +30,7 @@
 
 struct dbr_backup;
 struct dbr_store;
+struct dbr_upload;
 
 struct dbr_backups {
     pthread_mutex_t lock; /* held while one of them is at work */
@@ -35,6 +43,11 @@ void dbr_backups_finish(struct dbr_store *store);
 
 /* Reader thread, in a query: fills job->reply. */
 void dbr_backup_query(struct dbr_store *store, struct dbr_query_job *job);
+/* Any thread. No query finds it any more, and the caller destroys it. NULL: `ns` has no
+ * such upload. */
+struct dbr_backup *dbr_backup_take_upload(struct dbr_store *store, const char *ns,
+                                          int64_t id, struct dbr_upload **upload);
+void dbr_backup_destroy(struct dbr_store *store, struct dbr_backup *b); /* NULL allowed */
 /* Those that nobody has asked for go. Waits for nobody. True: some may be left. */
 bool dbr_backups_expire(struct dbr_store *store);
 /* Applier thread, with queries stopped: the databases are replaced next. */

@@ -12,6 +12,7 @@
 #include "store/erase.h"
 #include "store/long_write.h"
 #include "store/replicate.h"
+#include "store/restore.h"
 #include "store/transaction.h"
 #include "store/tx_trial.h"
 #include "store/vacuum.h"
@@ -87,6 +88,9 @@ static int run_new(struct dbr_apply *a, const struct dbr_apply_item *item,
                                                   : dbr_vacuum_run(a, item, ns);
         err = err != 0 ? err : dbr_apply_begin(a, ns);
         return err != 0 ? err : dbr_attempt_run(a, item, ns, DBR_ATTEMPT_DONE);
+    }
+    if (dbr_store_restore_is(item) && dbr_budget_applies(a, item, ns)) {
+        return DBR_APPLY_LATER;
     }
     bool erases = is_command(item, DBR_CMD_ERASE);
     int err = erases ? dbr_erase_run(a, ns) : dbr_attempt_use_dates(a, item, ns);

@@ -8,6 +8,7 @@
 #include "db/changes.h"
 #include "pages/proposals.h"
 #include "store/attempt.h"
+#include "store/restore.h"
 #include "store/transaction.h"
 #include "store/tx_trial.h"
 #include "store/vacuum.h"
@@ -42,9 +43,10 @@ static int begin_write(struct dbr_apply *a, const struct dbr_apply_item *item,
     if (err != 0 || is_known || dbr_db_is_unreadable(ns->db)) {
         return DEBROS_EAGAIN;
     }
-    /* VACUUM needs to be outside of a transaction. */
-    return dbr_vacuum_is(item, ns) ? dbr_apply_commit(a)
-                                   : dbr_attempt_use_dates(a, item, ns);
+    /* These two need to be outside of a transaction. */
+    return dbr_vacuum_is(item, ns) || dbr_store_restore_is(item)
+               ? dbr_apply_commit(a)
+               : dbr_attempt_use_dates(a, item, ns);
 }
 
 int dbr_long_write_hold(struct dbr_apply *a)
@@ -105,16 +107,19 @@ static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     if (dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT) {
         kind = hold->commits_trial ? DBR_ATTEMPT_OPEN_TRIAL : DBR_ATTEMPT_TX_COMMIT;
     }
-    bool is_vacuum = dbr_vacuum_is(item, ns);
+    bool is_done = dbr_vacuum_is(item, ns);
     hold->reply = dbr_sql_reply_create();
     if (hold->reply == NULL) {
         return dbr_detail_set(&a->job->detail, DEBROS_ENOMEM, "apply: out of memory");
     }
-    int err = is_vacuum ? dbr_vacuum_rewrite(a, item, ns) : 0;
-    if (err == 0) {
-        err = dbr_attempt_run_long(a, item, is_vacuum ? DBR_ATTEMPT_DONE : kind);
+    int err = is_done ? dbr_vacuum_rewrite(a, item, ns) : 0;
+    if (dbr_store_restore_is(item)) {
+        err = dbr_store_restore(a, item, ns, &is_done);
     }
-    if (err == 0 && hold->result.status == 0 && !is_vacuum) {
+    if (err == 0) {
+        err = dbr_attempt_run_long(a, item, is_done ? DBR_ATTEMPT_DONE : kind);
+    }
+    if (err == 0 && hold->result.status == 0 && !is_done) {
         err = commit(a, hold);
     }
     if (err != 0 || hold->result.status != 0) {

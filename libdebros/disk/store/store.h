@@ -22,6 +22,7 @@
 #define DBR_STORE_MOVE_PAGES 2048 /* of a node: 8 MiB */
 #define DBR_STORE_WAITING_BYTES (32u << 20) /* of a node: see write_back.h */
 
+struct dbr_keypair;
 struct dbr_log;
 struct dbr_store;
 
@@ -59,6 +60,7 @@ struct dbr_store_config {
     int64_t (*budget_ms)(void *clock_data);
     void *clock_data;                /* both may be called from any reader thread */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
+    const struct dbr_keypair *identity; /* the same; it signs backups */
 };
 void dbr_store_config_default(struct dbr_store_config *config);
 

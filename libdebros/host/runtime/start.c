@@ -95,6 +95,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.max_database_size = node->config.c.max_database_size;
     config.disk_reserve = node->config.c.disk_reserve;
     config.logger = &node->logger;
+    config.identity = &node->identity;
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
     if (err != 0) {
         return dbr_fs_posix_explain(node->fs, err, detail);

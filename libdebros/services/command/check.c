@@ -156,7 +156,8 @@ bool dbr_sql_may_be_long(const struct dbr_sql_transaction *transaction)
         if (type != DBR_CMD_SQL && type != DBR_CMD_TX && type != DBR_CMD_RAW &&
             type != DBR_CMD_DESCRIBE) {
             return transaction->n_statements == 1 &&
-                   (type == DBR_CMD_KV_CLEAR || type == DBR_CMD_KV_EXPIRE);
+                   (type == DBR_CMD_KV_CLEAR || type == DBR_CMD_KV_EXPIRE ||
+                    type == DBR_CMD_RESTORE);
         }
     }
     return true;

@@ -30,6 +30,7 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_IMAGE] = {"@image", DBR_FOR_MEMBER, .in_write = true},
     [DBR_CMD_ERASE] = {"@erase", DBR_FOR_MEMBER, .in_write = true},
     [DBR_CMD_RAW] = {"@raw ", DBR_FOR_ADMIN, .in_write = true, .params = {SQL, ANY}},
+    [DBR_CMD_RESTORE] = {"@restore", DBR_FOR_ADMIN, .in_write = true, .params = {NUMBER}},
     [DBR_CMD_DESCRIBE] = {"@describe", READ, .params = {NUMBER, SQL}},
 
     [DBR_CMD_ROWS_BEGIN] = {"@rows.begin", READ, .params = {NUMBER, SQL, ANY}},
@@ -43,6 +44,10 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_BACKUP_BEGIN] = {"@backup.begin", READ},
     [DBR_CMD_BACKUP_COPY] = {"@backup.copy", READ, .params = {NUMBER}},
     [DBR_CMD_BACKUP_READ] = {"@backup.read", READ, .params = {NUMBER, NUMBER, NUMBER}},
+    [DBR_CMD_UPLOAD_BEGIN] = {"@upload.begin", DBR_FOR_ADMIN, .in_query = true,
+                              .params = {BYTES}},
+    [DBR_CMD_UPLOAD_WRITE] = {"@upload.write", DBR_FOR_ADMIN, .in_query = true,
+                              .params = {NUMBER, NUMBER, BYTES}},
     [DBR_CMD_BACKUP_END] = {"@backup.end", READ, .params = {NUMBER}},
 
     [DBR_CMD_KV_PUT] = {"@kv.put", STORE, .params = {KEY, VALUE}},

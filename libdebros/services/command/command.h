@@ -29,6 +29,7 @@ enum dbr_command_type {
     DBR_CMD_IMAGE,    /* the leader's entry gets all pages of the database */
     DBR_CMD_ERASE,    /* empties the database of a dropped namespace */
     DBR_CMD_RAW,      /* an INSERT of a restore into the tables of a search index */
+    DBR_CMD_RESTORE,  /* an upload becomes the pages of the database */
     DBR_CMD_DESCRIBE, /* description.h */
     /* A result in parts: store/cursor.h. */
     DBR_CMD_ROWS_BEGIN,
@@ -41,6 +42,8 @@ enum dbr_command_type {
     DBR_CMD_BACKUP_BEGIN,
     DBR_CMD_BACKUP_COPY,
     DBR_CMD_BACKUP_READ,
+    DBR_CMD_UPLOAD_BEGIN,
+    DBR_CMD_UPLOAD_WRITE,
     DBR_CMD_BACKUP_END,
     /* All from here on are key-value operations: db/kv.c. */
     DBR_CMD_KV_PUT,

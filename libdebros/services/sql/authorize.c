@@ -121,7 +121,9 @@ static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (dbr_sql_refuse_caller(sql, p, now)) {
         return false;
     }
-    t->is_restricted = !p->is_query && t->caller.kind != DBR_CALLER_MEMBER &&
+    bool may_need_admin =
+        !p->is_query || dbr_command_of(t->statements)->right == DBR_FOR_ADMIN;
+    t->is_restricted = may_need_admin && t->caller.kind != DBR_CALLER_MEMBER &&
                        (dbr_access_rights(access, &t->caller.peer, dbr_bytes_str(t->ns)) &
                         DBR_RIGHT_ADMIN) == 0;
     return true;

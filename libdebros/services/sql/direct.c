@@ -148,7 +148,8 @@ void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,
                     reply->results[0].n_rows > 0 &&
                     reply->results[0].cells[0].as.integer != 0;
     if (has_more || dbr_tx_step_of(&job->statement) == DBR_TX_READ ||
-        dbr_command_is(&job->statement, DBR_CMD_BACKUP_BEGIN)) {
+        dbr_command_is(&job->statement, DBR_CMD_BACKUP_BEGIN) ||
+        dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN)) {
         sql->sweep_at = dbr_time_min(sql->sweep_at, dbr_time_add(now, SWEEP_MS));
     }
 }

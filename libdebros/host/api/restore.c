@@ -1,0 +1,237 @@
+/* Restores an SQLite file: by its pages if the leader takes them, else by its rows. */
+#include "api/restore_pages.h"
+#include "api/sql.h"
+#include "api/talk.h"
+#include "base/check.h"
+#include "base/deadline.h"
+#include "base/detail.h"
+#include "command/command.h"
+#include "command/types.h"
+#include "db/script.h"
+#include "db/unload.h"
+#include "runtime/handle.h"
+
+#define UNFINISHED DBR_SCRIPT_RESTORING
+#define WRITES     4u
+#define REPORT_MS  100 /* while a write runs */
+
+struct writes {
+    struct write {
+        debros_sql req;
+        struct dbr_unload_batch batch;
+        bool asked;
+    } list[WRITES];
+    size_t next;
+};
+
+/* An index or a check of all rows takes longer with the size of the backup, and the
+ * leader stops a write at its deadline. */
+static debros_msec write_timeout(const struct dbr_talk *t)
+{
+    return t->backup->timeout != 0 ? t->backup->timeout : DEBROS_NO_DEADLINE;
+}
+
+/* The caller can stop a long write. Frees the results. */
+static int await_write(const struct dbr_talk *t, debros_sql *req)
+{
+    while (!dbr_completion_await(dbr_handle_completion(t->node), &req->base, REPORT_MS)) {
+        if (dbr_talk_report(t, t->progress->bytes, t->progress->total) != 0) {
+            debros_cancel(t->node, &req->base);
+        }
+    }
+    int err = debros_wait(t->node, &req->base);
+    if (err != 0 && !(err == DEBROS_ECANCELED && t->progress->is_stopped)) {
+        return dbr_talk_complain(t, req, err);
+    }
+    if (err == 0 && req->index > t->backup->index) {
+        t->backup->index = req->index;
+    }
+    debros_release(t->node, &req->base);
+    return err;
+}
+
+static int write_done(const struct dbr_talk *t, struct write *w)
+{
+    if (!w->asked) {
+        return 0;
+    }
+    int err = await_write(t, &w->req);
+    w->asked = false;
+    dbr_unload_batch_finish(&w->batch);
+    return err;
+}
+
+static int all_done(const struct dbr_talk *t, struct writes *writes)
+{
+    int err = 0;
+    for (size_t i = 0; i < WRITES; i++) {
+        struct dbr_talk after = *t;
+        after.detail = err == 0 ? t->detail : NULL; /* the first message counts */
+        int one = write_done(&after, &writes->list[i]);
+        err = err == 0 ? one : err;
+    }
+    return err;
+}
+
+/* Takes over the batch. */
+static int write_batch(const struct dbr_talk *t, struct writes *writes,
+                       struct dbr_unload_batch *batch)
+{
+    struct write *w = &writes->list[writes->next++ % WRITES];
+    int err = batch->alone ? all_done(t, writes) : write_done(t, w);
+    w->batch = *batch;
+    if (err != 0) {
+        dbr_unload_batch_finish(&w->batch);
+        return err;
+    }
+    w->req = (debros_sql){.base.timeout = write_timeout(t),
+                          .ns = t->ns,
+                          .statements = w->batch.statements,
+                          .n_statements = w->batch.n};
+    err = dbr_sql_exec_as_is(t->node, &w->req);
+    w->asked = err == 0;
+    if (err != 0) {
+        dbr_unload_batch_finish(&w->batch);
+        return dbr_talk_complain(t, &w->req, err);
+    }
+    return w->batch.alone ? write_done(t, w) : 0;
+}
+
+static int write_now(const struct dbr_talk *t, const debros_statement *statements,
+                     size_t n)
+{
+    debros_sql req = {.base.timeout = write_timeout(t),
+                      .ns = t->ns,
+                      .statements = statements,
+                      .n_statements = n};
+    int err = debros_sql_exec(t->node, &req, NULL);
+    return err == 0 ? await_write(t, &req) : dbr_talk_complain(t, &req, err);
+}
+
+/* Because of the PRAGMA, the marker goes only when all foreign keys are valid. Pages need
+ * no such check: they are those of a namespace. */
+static int unmark(const struct dbr_talk *t, bool has_pages)
+{
+    const debros_statement end[] = {{.sql = "PRAGMA foreign_keys = OFF"},
+                                    {.sql = "DROP TABLE " UNFINISHED}};
+    return has_pages ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
+}
+
+/* Creates the namespace if necessary, and checks that it is empty. */
+static int prepare(const struct dbr_talk *t)
+{
+    debros_net net = {.base.timeout = t->backup->timeout, .target = t->ns};
+    uint64_t n[2] = {0};
+    int err = debros_ns_create(t->node, &net, NULL);
+    err = err == 0 ? debros_wait(t->node, &net.base) : err;
+    /* The admin of one namespace cannot create it, but can restore into it. */
+    if (err == DEBROS_EEXISTS || debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE) {
+        err = 0;
+    }
+    if (err != 0) {
+        dbr_detail_set(t->detail, err, "%s",
+                       net.base.detail != NULL ? net.base.detail : debros_strerror(err));
+    }
+    debros_release(t->node, &net.base);
+    if (err != 0) {
+        return err;
+    }
+    err = dbr_talk_ask_two(
+        t,
+        "SELECT count(*), ifnull(sum(name = '" UNFINISHED "'), 0) FROM "
+        "sqlite_schema WHERE name NOT LIKE '!_debros!_%' ESCAPE '!' AND name "
+        "NOT LIKE 'sqlite!_%' ESCAPE '!'",
+        NULL, 0, n);
+    if (err == 0 && n[0] > 0) {
+        err = dbr_detail_set(t->detail, DEBROS_EEXISTS,
+                             n[1] > 0
+                                 ? "the namespace %s has the result of an unfinished "
+                                   "restore: use another namespace"
+                                 : "the namespace %s is not empty: use another namespace",
+                             t->ns);
+    }
+    const debros_statement mark = {.sql = DBR_SCRIPT_BEGIN_RESTORE};
+    return err == 0 ? write_now(t, &mark, 1) : err;
+}
+
+static int write_all(const struct dbr_talk *t, struct dbr_unload *from)
+{
+    struct writes writes = {0};
+    struct dbr_unload_batch batch;
+    uint64_t done = 0;
+    uint64_t total = 0;
+    int err = 0;
+    int rest = 0;
+    do {
+        err = dbr_unload_next(from, &batch, t->detail);
+        if (err != 0 || batch.n == 0) {
+            dbr_unload_batch_finish(&batch);
+            break;
+        }
+        err = write_batch(t, &writes, &batch);
+        dbr_unload_progress(from, &done, &total);
+        err = err == 0 ? dbr_talk_report(t, done, total) : err;
+    } while (err == 0);
+    struct dbr_talk last = *t;
+    last.detail = err == 0 ? t->detail : NULL;
+    rest = all_done(&last, &writes);
+    return err == 0 ? rest : err;
+}
+
+/* Whatever the leader refuses here, the rows can still go, or they tell what is wrong. */
+static int write_pages(const struct dbr_talk *t, struct dbr_unload *from, bool *is_done)
+{
+    uint64_t id = 0;
+    int err = dbr_restore_send_pages(t, from, &id);
+    if (err != 0) {
+        return t->progress->is_stopped ? err : 0;
+    }
+    const debros_value param = dbr_sql_integer(id);
+    const debros_statement restore = {DBR_COMMAND(DBR_CMD_RESTORE), &param, 1};
+    err = write_now(t, &restore, 1);
+    *is_done = err == 0;
+    if (*is_done) {
+        dbr_unload_only_keys(from);
+        return 0;
+    }
+    /* After other errors, the write may have happened. */
+    bool is_refused = err == DEBROS_ESQL || err == DEBROS_ENOSPC;
+    dbr_restore_drop_pages(t, id);
+    return is_refused ? 0 : err;
+}
+
+int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detail *detail)
+{
+    dbr_assert(node != NULL && backup != NULL && backup->path != NULL);
+    struct dbr_talk_progress progress = {0};
+    const char *ns = backup->ns == NULL ? DBR_TALK_DEFAULT_NS : backup->ns;
+    const struct dbr_talk t = {.node = node,
+                               .backup = backup,
+                               .detail = detail,
+                               .ns = ns,
+                               .progress = &progress};
+    struct dbr_unload *from = NULL;
+    int err = dbr_unload_open(&from, backup->path, detail);
+    if (err != 0) {
+        return err;
+    }
+    backup->index = 0;
+    dbr_unload_progress(from, &progress.bytes, &progress.total);
+    backup->bytes = progress.total;
+    bool has_pages = false;
+    err = prepare(&t);
+    if (err == 0 && dbr_unload_has_pages(from)) {
+        debros_detail why = {{0}}; /* the caller does not see a refusal */
+        struct dbr_talk pages = t;
+        pages.detail = &why;
+        err = write_pages(&pages, from, &has_pages);
+        if (err != 0 && detail != NULL) {
+            *detail = why;
+        }
+    }
+    if (err == 0) {
+        err = write_all(&t, from);
+    }
+    dbr_unload_close(from);
+    return err == 0 ? unmark(&t, has_pages) : err;
+}
