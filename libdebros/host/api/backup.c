@@ -16,11 +16,11 @@
 #include "files/fs.h"
 #include "files/path.h"
 #include "runtime/handle.h"
-#include "store/backup.h"
+#include "db/backup_file.h"
 #include "vfs/page.h"
 
 #define TRIES 3u /* another member answers when the first one is lost */
-#define READS 2u /* reads that run at the same time */
+#define READS 4u /* reads that run at the same time */
 
 static int file_failed(const struct dbr_talk *t, const struct dbr_atomic_file *to,
                        int err)
@@ -81,10 +81,10 @@ static int fetch(const struct dbr_talk *t, struct dbr_atomic_file *to, uint64_t 
     for (uint64_t done = 0, i = 0; err == 0 && done < size; i++) {
         for (uint64_t k = i; err == 0 && k < i + READS && asked < size; k++) {
             if (!parts[k % READS].asked) {
-                uint64_t params[] = {id, asked, DBR_BACKUP_READ};
+                uint64_t params[] = {id, asked, DBR_BACKUP_PART};
                 err = dbr_talk_ask(t, &parts[k % READS], DBR_COMMAND(DBR_CMD_BACKUP_READ),
                                    params, 3);
-                asked += DBR_BACKUP_READ;
+                asked += DBR_BACKUP_PART;
             }
         }
         const debros_value *cell = NULL;
@@ -93,7 +93,7 @@ static int fetch(const struct dbr_talk *t, struct dbr_atomic_file *to, uint64_t 
         if (err != 0) {
             break;
         }
-        uint64_t len = size - done < DBR_BACKUP_READ ? size - done : DBR_BACKUP_READ;
+        uint64_t len = size - done < DBR_BACKUP_PART ? size - done : DBR_BACKUP_PART;
         if (cell->type != DEBROS_BLOB || cell->as.bytes.len != len) {
             err = dbr_detail_set(t->detail, DEBROS_EPROTO, "the backup is incomplete");
         } else {
