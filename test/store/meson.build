@@ -10,10 +10,12 @@ threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'keep', 'long_write', 'moves', 'namespace',
-            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'store', 'sums', 'transaction', 'vacuum',
+            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stage_faults', 'stages',
+            'store', 'sums', 'transaction', 'vacuum',
             'write_back'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
-  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads, 'store': threads,
+  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads, 'stage_faults': exhaustive,
+                    'stages': threads, 'store': threads,
                     'write_back': threads}}}
 store_faults_args = []
 foreach name : ['dbr_storage_open', 'dbr_store_write_log', 'dbr_store_apply', 'dbr_store_query']

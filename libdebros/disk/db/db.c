@@ -24,11 +24,18 @@
 
 /* ---- Opening ---------------------------------------------------------------------- */
 
+bool dbr_db_is_too_large(const struct dbr_db *db)
+{
+    return db->budget.now_ms != NULL && db->budget.max_pages != 0 &&
+           dbr_leader_file_written(db->pages) > db->budget.max_pages;
+}
+
 bool dbr_db_is_over_budget(struct dbr_db *db)
 {
     const struct dbr_db_budget *budget = &db->budget;
     bool is_over =
-        budget->now_ms != NULL && budget->now_ms(budget->data) >= budget->at_ms;
+        (budget->now_ms != NULL && budget->now_ms(budget->data) >= budget->at_ms) ||
+        dbr_db_is_too_large(db);
     is_over = is_over || (db->quick && db->quick_steps > DBR_DB_QUICK_STEPS);
     db->stopped = db->stopped || is_over;
     return is_over;
@@ -188,6 +195,9 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     }
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER) {
         db->pages = dbr_leader_file_join(sql, &db->proposes, &db->wal_pages);
+        if (!system) {
+            dbr_leader_file_shorten_journal(db->pages);
+        }
     }
     sqlite3_progress_handler(sql, DBR_DB_STEP_UNIT, dbr_db_progress, db);
     struct dbr_vfs_progress on_read = {page_was_read, db};

@@ -66,6 +66,7 @@ struct dbr_db_budget {
     int64_t (*now_ms)(void *data); /* NULL: never */
     void *data;
     int64_t at_ms;
+    uint64_t max_pages; /* that the transaction may write; 0: any number */
 };
 
 struct dbr_dedup;
@@ -173,6 +174,8 @@ const char *dbr_db_message(struct dbr_db *db, char out[DBR_VFS_DAMAGE]);
  * code, and *why it failed. */
 int dbr_db_checkpoint(struct dbr_db *db, const char **why, char out[DBR_VFS_DAMAGE]);
 
+/* Whether the transaction has written more pages than its budget allows. */
+bool dbr_db_is_too_large(const struct dbr_db *db);
 /* Also by the steps of a quick transaction. Sets `stopped` if it is. */
 bool dbr_db_is_over_budget(struct dbr_db *db);
 /* The progress handler of the connection `data`. Not 0: its statement must stop now. */

@@ -12,6 +12,7 @@
 #include "pages/page_set.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/stage.h"
 #include "pages/value_places.h"
 #include "vfs/vfs_file.h"
 
@@ -22,6 +23,7 @@ struct dbr_incoming {
     struct dbr_page_set pages;
     uint32_t n_pages; /* of the database with them */
     uint64_t sum;
+    bool has_stage; /* they lie on top of the stage of the database */
     uint64_t entry; /* the newest that has begun */
     size_t taken;   /* bytes of its changes: should it come again, the rest is new */
     /* of the change under way */
@@ -44,7 +46,7 @@ static int read_old(struct dbr_pages *pages, struct dbr_incoming *in, uint32_t n
                     uint8_t *out)
 {
     const struct dbr_set_page *page = dbr_page_set_find(&in->pages, number);
-    return page == NULL ? dbr_pages_get(pages, DBR_PAGES_COMMITTED, number, out)
+    return page == NULL ? dbr_pages_get(pages, DBR_PAGES_STAGED, number, out)
                         : dbr_page_set_read(&in->pages, page, out, 0, DBR_PAGE_SIZE);
 }
 
@@ -141,11 +143,31 @@ static struct dbr_incoming *create(struct dbr_pages *pages, int *rc)
     return in;
 }
 
+/* The stage is a change of what is committed, so nothing may have gathered. */
+static int begin_stamp(struct dbr_pages *pages, struct dbr_incoming *in,
+                       const struct dbr_sql_pages *part)
+{
+    struct vfs_node *node = node_of(pages);
+    const struct dbr_staged *staged =
+        node->stage != NULL ? dbr_stage_sealed(node->stage) : NULL;
+    if (staged == NULL || !dbr_stage_id_equal(staged->id, part->staged) ||
+        in->entry != 0 || part->is_image) {
+        return SQLITE_MISMATCH;
+    }
+    in->has_stage = true;
+    in->sum = staged->sum;
+    in->n_pages = node->stage_pages = staged->n_pages;
+    node->stage_at = part->number;
+    return SQLITE_OK;
+}
+
 static int begin(struct dbr_pages *pages, struct dbr_incoming *in,
                  const struct dbr_sql_pages *part)
 {
     int rc = SQLITE_OK;
-    if (part->is_image) {
+    if (part->staged.number != 0) {
+        rc = begin_stamp(pages, in, part);
+    } else if (part->is_image) {
         in->sum = 0;
         dbr_page_set_clear(&in->pages);
     } else if (in->entry == 0) {
@@ -254,7 +276,8 @@ bool dbr_incoming_is_there(const struct dbr_pages *pages)
 
 bool dbr_incoming_is_large(const struct dbr_pages *pages)
 {
-    return dbr_page_set_is_large(&node_of(pages)->incoming->pages);
+    const struct dbr_incoming *in = node_of(pages)->incoming;
+    return in->has_stage || dbr_page_set_is_large(&in->pages);
 }
 
 bool dbr_incoming_is_slow(struct dbr_pages *pages)
@@ -270,6 +293,9 @@ bool dbr_incoming_changes_schema(struct dbr_pages *pages)
     const struct dbr_set_page *first = dbr_page_set_find(&in->pages, 1);
     uint8_t before[4];
     uint8_t after[4];
+    if (in->has_stage) {
+        return true;
+    }
     return first != NULL &&
            (in->is_image ||
             dbr_page_set_read(&in->pages, first, after, SCHEMA_VERSION, 4) != SQLITE_OK ||
@@ -284,7 +310,7 @@ int dbr_incoming_show(struct dbr_pages *pages)
     struct vfs_node *node = node_of(pages);
     struct dbr_incoming *in = node->incoming;
     dbr_assert(in != NULL && !in->is_partial);
-    if (in->pages.n > 0) {
+    if (in->pages.n > 0 || in->has_stage) {
         int rc = dbr_pages_commit(pages, &in->pages, in->n_pages);
         if (rc != SQLITE_OK) {
             return rc;
@@ -300,6 +326,7 @@ void dbr_incoming_drop(struct dbr_pages *pages)
 {
     struct vfs_node *node = node_of(pages);
     if (node->incoming != NULL) {
+        node->stage_at = node->incoming->has_stage ? 0 : node->stage_at;
         dbr_page_set_clear(&node->incoming->pages);
         dbr_free(node->incoming);
         node->incoming = NULL;

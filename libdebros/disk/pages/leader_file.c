@@ -6,24 +6,21 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/reader.h"
-#include "pages/page_set.h"
+#include "pages/journal.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "pages/written.h"
 #include "vfs/meter.h"
 #include "vfs/vfs_file.h"
 
-#define SECTOR_SIZE   512 /* what a journal's header takes */
-#define PAGE1_VERSION 18  /* of the file format, for writers and for readers */
-#define NO_WAL        1
-#define HAS_WAL       2
 #define PAGE1_SIZE    28 /* be32: pages of the database */
 
 /* A database and its journal, as one connection sees them. */
 struct leader {
     struct dbr_pages pages;
     const uint64_t *proposes; /* *proposes: the entry that commits belong to, 0: none */
-    struct dbr_scratch journal;
-    struct dbr_page_set written;
+    struct dbr_journal journal;
+    struct dbr_written written;
     bool is_changed;     /* a transaction has written, or changed the size */
     uint32_t n_pages;    /* if so: of the database */
     uint32_t in_wal;     /* n_pages as the WAL got it; 0: it has nothing yet */
@@ -39,7 +36,7 @@ static struct leader *self(sqlite3_file *base)
 
 static void forget(struct leader *leader)
 {
-    dbr_page_set_clear(&leader->written);
+    dbr_written_clear(&leader->written);
     dbr_wal_drop(&leader->pages.wal);
     leader->is_changed = false;
     leader->in_wal = 0;
@@ -69,12 +66,13 @@ static int size_after(struct leader *leader, uint32_t *out)
 {
     uint8_t size[4];
     struct dbr_reader r;
-    const struct dbr_set_page *first = dbr_page_set_find(&leader->written, 1);
+    struct dbr_page_set *set = &leader->written.set;
+    const struct dbr_set_page *first = dbr_page_set_find(set, 1);
     *out = leader->n_pages;
     if (first == NULL) {
         return SQLITE_OK;
     }
-    int rc = dbr_page_set_read(&leader->written, first, size, PAGE1_SIZE, sizeof(size));
+    int rc = dbr_page_set_read(set, first, size, PAGE1_SIZE, sizeof(size));
     dbr_reader_init(&r, dbr_bytes(size, sizeof(size)));
     uint32_t said = dbr_reader_be32(&r);
     *out = said > 0 && said < *out ? said : *out;
@@ -86,10 +84,10 @@ static int write_wal(struct leader *leader, uint32_t n_pages)
     uint32_t n_before = 0;
     int rc = dbr_pages_count(&leader->pages, DBR_PAGES_NEWEST, &n_before);
     if (rc == SQLITE_OK) {
-        rc = dbr_page_set_fill(&leader->written, n_before + 1, n_pages);
+        rc = dbr_page_set_fill(&leader->written.set, n_before + 1, n_pages);
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_pages_write(&leader->pages, &leader->written, n_pages);
+        rc = dbr_pages_write(&leader->pages, &leader->written.set, n_pages);
     }
     leader->in_wal = rc == SQLITE_OK ? n_pages : 0;
     return rc;
@@ -117,8 +115,7 @@ static int commit(struct leader *leader)
 {
     int rc = SQLITE_OK;
     if (is_proposal(leader)) {
-        rc = dbr_proposals_add(&leader->pages, *leader->proposes, &leader->written,
-                               leader->n_pages);
+        rc = dbr_written_propose(&leader->written, *leader->proposes, leader->n_pages);
     } else {
         /* Should SQLite have cut the database to another size, it is written again. */
         if (leader->in_wal != leader->n_pages) {
@@ -133,15 +130,6 @@ static int commit(struct leader *leader)
 }
 
 /* ---- The database ----------------------------------------------------------------- */
-
-static int read_page(struct leader *leader, uint32_t number, void *out, size_t from,
-                     size_t len)
-{
-    const struct dbr_set_page *page = dbr_page_set_find(&leader->written, number);
-    return page == NULL
-               ? dbr_pages_read(&leader->pages, DBR_PAGES_NEWEST, number, out, from, len)
-               : dbr_page_set_read(&leader->written, page, out, from, len);
-}
 
 /* SQLite reads whole pages, or a part of one. */
 static int database_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
@@ -160,11 +148,9 @@ static int database_read(sqlite3_file *base, void *out, int len, sqlite3_int64 o
         memset(out, 0, (size_t)len);
         return SQLITE_IOERR_SHORT_READ;
     }
-    rc = read_page(leader, number, out, from, (size_t)len);
-    for (size_t i = PAGE1_VERSION; number == 1 && i < PAGE1_VERSION + 2; i++) {
-        if (i >= from && i < from + (size_t)len) {
-            ((uint8_t *)out)[i - from] = NO_WAL;
-        }
+    rc = dbr_written_read(&leader->written, number, out, from, (size_t)len);
+    if (number == 1) {
+        dbr_journal_hide_wal(out, from, (size_t)len);
     }
     return rc;
 }
@@ -183,7 +169,7 @@ static int database_write(sqlite3_file *base, const void *data, int len,
     }
     if (number == 1) {
         memcpy(first, data, sizeof(first));
-        memset(first + PAGE1_VERSION, HAS_WAL, 2);
+        dbr_journal_show_wal(first);
         data = first;
     }
     int rc = begin_change(leader);
@@ -193,7 +179,7 @@ static int database_write(sqlite3_file *base, const void *data, int len,
         return SQLITE_INTERRUPT;
     }
     if (rc == SQLITE_OK) {
-        rc = dbr_page_set_write(&leader->written, number, data);
+        rc = dbr_written_write(&leader->written, number, data);
     }
     if (rc == SQLITE_OK && number > leader->n_pages) {
         leader->n_pages = number;
@@ -207,7 +193,7 @@ static int database_truncate(sqlite3_file *base, sqlite3_int64 size)
     int rc = leader->is_rolled_back ? SQLITE_OK : begin_change(leader);
     if (rc == SQLITE_OK && !leader->is_rolled_back) {
         leader->n_pages = (uint32_t)(size / DBR_PAGE_SIZE);
-        dbr_page_set_cut(&leader->written, leader->n_pages); /* also if it grows again */
+        rc = dbr_written_cut(&leader->written, leader->n_pages); /* it may grow again */
     }
     return rc;
 }
@@ -248,7 +234,7 @@ static int database_control(sqlite3_file *base, int op, void *arg)
     if (op == SQLITE_FCNTL_PRAGMA) {
         return answer_pragma(arg);
     }
-    if (leader->written.n == 0) {
+    if (leader->written.set.n == 0 && leader->written.stage == NULL) {
         return SQLITE_NOTFOUND;
     }
     return op == SQLITE_FCNTL_SYNC              ? prepare(leader)
@@ -260,7 +246,7 @@ static int database_close(sqlite3_file *base)
 {
     struct leader *leader = self(base);
     forget(leader);
-    dbr_scratch_clear(&leader->journal);
+    dbr_journal_clear(&leader->journal);
     dbr_free(leader);
     return SQLITE_OK;
 }
@@ -269,7 +255,7 @@ static int database_close(sqlite3_file *base)
 
 static int journal_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
 {
-    return dbr_scratch_read(&self(base)->journal, out, (size_t)len, (uint64_t)offset);
+    return dbr_journal_read(&self(base)->journal, out, (size_t)len, (uint64_t)offset);
 }
 
 static int journal_write(sqlite3_file *base, const void *data, int len,
@@ -280,7 +266,7 @@ static int journal_write(sqlite3_file *base, const void *data, int len,
         forget(leader);
         leader->is_rolled_back = false;
     }
-    return dbr_scratch_write(&leader->journal, data, (size_t)len, (uint64_t)offset);
+    return dbr_journal_write(&leader->journal, data, (size_t)len, (uint64_t)offset);
 }
 
 /* A transaction ends so, whatever became of it. */
@@ -290,7 +276,7 @@ static int journal_truncate(sqlite3_file *base, sqlite3_int64 size)
     if (size != 0) {
         return SQLITE_IOERR_TRUNCATE;
     }
-    dbr_scratch_clear(&leader->journal);
+    dbr_journal_clear(&leader->journal);
     leader->is_rolled_back = false;
     return SQLITE_OK;
 }
@@ -341,7 +327,7 @@ static int is_reserved(sqlite3_file *base, int *out)
 static int sector_size(sqlite3_file *base)
 {
     (void)base;
-    return SECTOR_SIZE;
+    return DBR_JOURNAL_HEAD;
 }
 
 static int characteristics(sqlite3_file *base)
@@ -395,8 +381,8 @@ static int open_database(struct vfs_side *side, const char *name, struct leader 
     }
     leader->pages.side = side;
     leader->pages.wal = (struct dbr_wal){.database = database, .file = wal};
-    dbr_scratch_init(&leader->journal, side);
-    dbr_page_set_init(&leader->written, side);
+    dbr_journal_init(&leader->journal, &leader->pages);
+    dbr_written_init(&leader->written, &leader->pages);
     *out = leader;
     return SQLITE_OK;
 }
@@ -450,7 +436,38 @@ const char *dbr_leader_file_vfs(struct dbr_vfs *vfs)
 
 uint32_t dbr_leader_file_written(const struct dbr_pages *pages)
 {
-    return DBR_CONTAINER_OF(pages, struct leader, pages)->written.n;
+    return dbr_written_count(&DBR_CONTAINER_OF(pages, struct leader, pages)->written);
+}
+
+void dbr_leader_file_shorten_journal(struct dbr_pages *pages)
+{
+    struct dbr_journal *journal = &DBR_CONTAINER_OF(pages, struct leader, pages)->journal;
+    dbr_assert(journal->size == 0);
+    journal->has_only_numbers = true;
+}
+
+void dbr_leader_file_stage_above(struct dbr_pages *pages, uint32_t n_pages)
+{
+    DBR_CONTAINER_OF(pages, struct leader, pages)->written.limit = n_pages;
+}
+
+bool dbr_leader_file_is_staged(const struct dbr_pages *pages)
+{
+    return DBR_CONTAINER_OF(pages, struct leader, pages)->written.stage != NULL;
+}
+
+int dbr_leader_file_stage(struct dbr_pages *pages)
+{
+    struct leader *leader = DBR_CONTAINER_OF(pages, struct leader, pages);
+    uint32_t n_pages = 0;
+    dbr_assert(!leader->is_changed);
+    int rc = count_pages(leader, &n_pages);
+    rc = rc == SQLITE_OK ? dbr_written_stage(&leader->written) : rc;
+    if (rc == SQLITE_OK) {
+        rc = dbr_written_propose(&leader->written, DBR_PROPOSAL_UNNUMBERED, n_pages);
+    }
+    forget(leader);
+    return rc;
 }
 
 static struct leader *leader_of(sqlite3 *sql)
@@ -475,7 +492,7 @@ bool dbr_leader_file_skip_journal(sqlite3 *sql)
     struct leader *leader = leader_of(sql);
     bool is_large = leader->journal.size > DBR_SCRATCH_MEMORY;
     if (is_large) {
-        dbr_scratch_clear(&leader->journal);
+        dbr_journal_clear(&leader->journal);
     }
     return is_large;
 }

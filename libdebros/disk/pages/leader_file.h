@@ -35,6 +35,16 @@ struct dbr_pages *dbr_leader_file_join(sqlite3 *sql, const uint64_t *proposes,
 /* How many pages of the open transaction have left SQLite's cache. `pages` is what that
  * function has returned. */
 uint32_t dbr_leader_file_written(const struct dbr_pages *pages);
+/* For a connection with synchronous = OFF: its journal keeps only page numbers. */
+void dbr_leader_file_shorten_journal(struct dbr_pages *pages);
+
+/* An unnumbered transaction with more pages goes to a stage (stage.h). 0: none does. */
+void dbr_leader_file_stage_above(struct dbr_pages *pages, uint32_t n_pages);
+/* Whether the open transaction has done so. It can only commit as an unnumbered one. */
+bool dbr_leader_file_is_staged(const struct dbr_pages *pages);
+/* Between transactions: a stage takes the place of the unnumbered proposal, also if there
+ * is none. SQLite's code. */
+int dbr_leader_file_stage(struct dbr_pages *pages);
 
 /* Before a ROLLBACK. True: the transaction is large, so SQLite will not read its journal.
  * Its cache is wrong afterwards, and the connection must be opened anew. */

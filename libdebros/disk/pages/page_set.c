@@ -51,6 +51,15 @@ struct dbr_set_page *dbr_page_set_find(const struct dbr_page_set *set, uint32_t 
     return slot != 0 ? &set->pages[slot - 1] : NULL;
 }
 
+void dbr_page_set_remove(struct dbr_page_set *set, uint32_t number)
+{
+    struct dbr_set_page *page = dbr_page_set_find(set, number);
+    if (page != NULL) {
+        page->number = 0;
+        set->n--;
+    }
+}
+
 const struct dbr_set_page *dbr_page_set_next(const struct dbr_page_set *set,
                                              const struct dbr_set_page *page)
 {

@@ -51,6 +51,7 @@ int dbr_page_set_read(struct dbr_page_set *set, const struct dbr_set_page *page,
 /* The page without a copy, until the next write. NULL: it is in tmp/. */
 const uint8_t *dbr_page_set_peek(const struct dbr_page_set *set,
                                  const struct dbr_set_page *page);
+void dbr_page_set_remove(struct dbr_page_set *set, uint32_t number);
 /* Forgets the pages behind the first `n_pages` of the database. */
 void dbr_page_set_cut(struct dbr_page_set *set, uint32_t n_pages);
 

@@ -4,6 +4,7 @@
 
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "pages/stage.h"
 #include "vfs/vfs_file.h"
 
 uint64_t dbr_page_sum_of(uint32_t number, uint32_t checksum)
@@ -44,6 +45,10 @@ int dbr_page_sum(struct dbr_pages *pages, uint64_t index, uint64_t *out)
     }
     if (p != NULL && p->has_sum) {
         *out = p->sum;
+        return SQLITE_OK;
+    }
+    if (index != DBR_PAGES_COMMITTED && node->stage_at != 0) {
+        *out = dbr_stage_sealed(node->stage)->sum;
         return SQLITE_OK;
     }
     int rc = node->has_sum ? SQLITE_OK : count(pages, node);

@@ -6,6 +6,7 @@
 #include "base/reader.h"
 #include "pages/page_set.h"
 #include "pages/proposals.h"
+#include "pages/stage.h"
 #include "vfs/vfs_file.h"
 #include "vfs/wal_waiting.h"
 
@@ -23,13 +24,27 @@ static struct dbr_proposal *proposal_below(const struct dbr_pages *pages, uint64
     return p;
 }
 
+static bool has_stage_below(const struct dbr_pages *pages, uint64_t index)
+{
+    return index != DBR_PAGES_COMMITTED && pages->wal.database->node->stage_at != 0;
+}
+
+static int read_staged(struct dbr_pages *pages, uint32_t number, void *out, size_t from,
+                       size_t len)
+{
+    uint8_t data[DBR_PAGE_SIZE];
+    int err = dbr_stage_read(dbr_stage_of(pages), number, data);
+    memcpy(out, data + from, err == 0 ? len : 0);
+    return err == 0 ? SQLITE_OK : dbr_vfs_failure(pages->side, err, SQLITE_IOERR_READ);
+}
+
 int dbr_pages_count(struct dbr_pages *pages, uint64_t index, uint32_t *out)
 {
     const struct dbr_proposal *p = proposal_below(pages, index);
-    if (p == NULL) {
+    if (p == NULL && !has_stage_below(pages, index)) {
         return dbr_wal_count_pages(&pages->wal, out);
     }
-    *out = p->n_pages;
+    *out = p != NULL ? p->n_pages : pages->wal.database->node->stage_pages;
     return SQLITE_OK;
 }
 
@@ -42,6 +57,9 @@ int dbr_pages_read(struct dbr_pages *pages, uint64_t index, uint32_t number, voi
         if (page != NULL) {
             return dbr_page_set_read(&p->pages, page, out, from, len);
         }
+    }
+    if (has_stage_below(pages, index) && dbr_stage_has(dbr_stage_of(pages), number)) {
+        return read_staged(pages, number, out, from, len);
     }
     return dbr_wal_read(&pages->wal, out, number, from, len);
 }
@@ -251,6 +269,10 @@ int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t
 {
     const struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(pages->side->vfs);
     dbr_wal_drop(&pages->wal);
+    if (has_stage_below(pages, DBR_PAGES_STAGED)) {
+        return code_of(pages, dbr_stage_commit(dbr_stage_of(pages), pages, set, n_pages));
+    }
+    dbr_assert(dbr_stage_of(pages) == NULL);
     if (may_wait(pages, set, n_pages)) {
         if (keep(pages, set, n_pages, pool->allowed)) {
             return SQLITE_OK;

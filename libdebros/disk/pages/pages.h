@@ -10,6 +10,7 @@ struct dbr_page_set;
 struct vfs_side;
 
 #define DBR_PAGES_COMMITTED 0          /* below any entry: without proposals */
+#define DBR_PAGES_STAGED 1 /* the same, with a stage that an entry is about to commit */
 #define DBR_PAGES_NEWEST    UINT64_MAX /* with all proposals */
 
 struct dbr_pages {
@@ -41,7 +42,8 @@ int dbr_pages_write_waiting(struct dbr_pages *pages);
 void dbr_pages_catch_up(struct dbr_pages *pages);
 
 /* Commits a set that is not needed afterwards: readers see it, and the database has
- * `n_pages`. Its pages wait in memory if they may. Otherwise see dbr_pages_move(). */
+ * `n_pages`. Its pages wait in memory if they may. Otherwise see dbr_pages_move().
+ * A stage below the set is committed with it. */
 int dbr_pages_commit(struct dbr_pages *pages, struct dbr_page_set *set, uint32_t n_pages);
 /* Whether that would write more than the set itself. */
 bool dbr_pages_must_write_waiting(struct dbr_pages *pages, const struct dbr_page_set *set,

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/stage.h"
 #include "vfs/vfs_file.h"
 
 static struct vfs_node *node_of(const struct dbr_pages *pages)
@@ -70,6 +71,20 @@ int dbr_proposals_add(struct dbr_pages *pages, uint64_t index, struct dbr_page_s
     return rc;
 }
 
+void dbr_proposals_add_stage(struct dbr_pages *pages, uint32_t n_pages)
+{
+    struct vfs_node *node = node_of(pages);
+    (void)dbr_proposals_drop(pages, DBR_PROPOSAL_UNNUMBERED);
+    dbr_assert(node->proposals == NULL && node->stage != NULL && node->stage_at == 0);
+    node->stage_at = DBR_PROPOSAL_UNNUMBERED;
+    node->stage_pages = n_pages;
+}
+
+uint64_t dbr_proposals_stamp(const struct dbr_pages *pages)
+{
+    return node_of(pages)->stage_at;
+}
+
 bool dbr_proposals_exist(const struct dbr_pages *pages)
 {
     return node_of(pages)->proposals != NULL;
@@ -78,6 +93,9 @@ bool dbr_proposals_exist(const struct dbr_pages *pages)
 void dbr_proposals_number(struct dbr_pages *pages, uint64_t index)
 {
     struct dbr_proposal *top = node_of(pages)->proposals;
+    if (node_of(pages)->stage_at == DBR_PROPOSAL_UNNUMBERED) {
+        node_of(pages)->stage_at = index;
+    }
     if (top != NULL) {
         dbr_assert(top->index == DBR_PROPOSAL_UNNUMBERED && top->below == NULL);
         top->index = index;
@@ -111,6 +129,7 @@ int dbr_proposals_commit(struct dbr_pages *pages, uint64_t index)
     }
     struct dbr_proposal *oldest = *at;
     dbr_assert(oldest != NULL && oldest->index == index);
+    dbr_assert(node->stage_at == 0 || node->stage_at == index);
     int rc = dbr_pages_commit(pages, &oldest->pages, oldest->n_pages);
     if (rc != SQLITE_OK) {
         return rc;
@@ -131,6 +150,15 @@ bool dbr_proposals_drop(struct dbr_pages *pages, uint64_t from)
         node->proposals = p->below;
         destroy(p);
         any = true;
+    }
+    bool is_proposed = any || node->stage_at == DBR_PROPOSAL_UNNUMBERED ||
+                       node->incoming == NULL; /* else it is of incoming.h */
+    if (node->stage_at != 0 && node->stage_at >= from && is_proposed) {
+        node->stage_at = 0;
+        any = true;
+        if (dbr_stage_sealed(node->stage) == NULL) {
+            dbr_stage_drop(node->stage, pages);
+        }
     }
     return any;
 }

@@ -21,8 +21,10 @@ struct dbr_pages;
 struct dbr_page_set;
 struct dbr_stage;
 
-/* ---- Applier thread ---- */
+/* ---- The thread that has the connection ---- */
 
+/* NULL: the database has none. */
+struct dbr_stage *dbr_stage_of(const struct dbr_pages *pages);
 /* An empty stage on top of what is committed. It writes no file. */
 int dbr_stage_create(struct dbr_stage **out, struct dbr_pages *pages);
 /* At a start: reads and checks the sealed stage of the database. *out is NULL if there is
@@ -49,8 +51,6 @@ int dbr_stage_write(struct dbr_stage *stage, uint32_t number,
 int dbr_stage_remove(struct dbr_stage *stage, uint32_t number);
 /* The pages behind the first `n_pages` leave the stage. */
 int dbr_stage_cut(struct dbr_stage *stage, uint32_t n_pages);
-/* All pages leave a stage that is not sealed, and it gives their room back. */
-void dbr_stage_clear(struct dbr_stage *stage);
 
 /* Makes the pages durable, in steps that read about `n_step` pages. Call it with the same
  * `staged` until dbr_stage_sealed() is not NULL; no write may come in between. It takes
@@ -61,6 +61,11 @@ int dbr_stage_seal(struct dbr_stage *stage, const struct dbr_staged *staged, boo
                    size_t n_step);
 const struct dbr_staged *dbr_stage_sealed(const struct dbr_stage *stage);
 
+/* False: its seal has begun. */
+bool dbr_stage_is_open(const struct dbr_stage *stage);
+
+uint32_t dbr_stage_count(const struct dbr_stage *stage);           /* of its pages */
+uint32_t dbr_stage_count_committed(const struct dbr_stage *stage); /* pages below it */
 bool dbr_stage_has(const struct dbr_stage *stage, uint32_t number);
 /* The first page from `number` on that it has; 0: none. */
 uint32_t dbr_stage_next(const struct dbr_stage *stage, uint32_t number);

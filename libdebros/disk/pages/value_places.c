@@ -120,7 +120,7 @@ int dbr_value_places_fill(struct dbr_changes *changes, struct dbr_pages *pages,
 {
     struct source s;
     int rc = SQLITE_OK;
-    source_init(&s, pages, set, DBR_PAGES_COMMITTED, n_pages);
+    source_init(&s, pages, set, DBR_PAGES_STAGED, n_pages);
     for (struct dbr_change *c = changes->first; rc == SQLITE_OK && c != NULL;
          c = c->next) {
         rc = c->place.page != 0 ? fill(&s, c) : SQLITE_OK;

@@ -9,6 +9,7 @@
 #include "store/long_write.h"
 #include "store/proposed.h"
 #include "store/replicate.h"
+#include "store/stages.h"
 
 static int apply_decoded(struct dbr_apply *a, const struct dbr_apply_entry *entry,
                          const struct dbr_sql_entry *decoded)
@@ -114,6 +115,7 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job)
     }
     if (err == DEBROS_ENOSPC) { /* no other job runs until this one has found room */
         dbr_long_writes_give_room(store);
+        dbr_stages_give_room(store);
         err = dbr_shrink_for_room(store, &job->detail);
         err = err == 0 ? dbr_disk_explain(store, &job->detail) : err;
     }

@@ -68,6 +68,12 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
     if (a->is_inline && (ns->is_stale || ns->db->is_outdated || ns->db->trial != 0)) {
         return DBR_APPLY_LATER;
     }
+    if (a->proposes == 0 && dbr_namespace_is_staged(ns)) { /* a committed entry */
+        if (a->is_inline) {
+            return DBR_APPLY_LATER;
+        }
+        dbr_stage_list_drop(a->store, ns);
+    }
     dbr_tx_drop(ns);
     err = dbr_namespace_renew(a->store, ns, &a->job->detail);
     if (err != 0) {

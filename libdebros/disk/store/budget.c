@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "command/check.h"
+#include "pages/leader_file.h"
 
 static bool is_measured(const struct dbr_apply *a)
 {
@@ -51,6 +52,12 @@ bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *
            dbr_sql_may_be_long(item->transaction);
 }
 
+bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item)
+{
+    return a->job->may_stage && item->request != NULL &&
+           item->feature_level >= DBR_FEATURE_STAGED;
+}
+
 void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
                       struct dbr_namespace *ns)
 {
@@ -60,6 +67,12 @@ void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
             (struct dbr_db_budget){.now_ms = config->budget_ms,
                                    .data = config->clock_data,
                                    .at_ms = read_clock(a) + DBR_LANE_BUDGET_MS};
+        if (dbr_budget_may_stage(a, item)) {
+            /* All pages of a trial are its own. A batch has those of its neighbours. */
+            uint64_t had =
+                ns->db->trial != 0 ? 0 : dbr_leader_file_written(dbr_pages_of(ns->db));
+            ns->db->budget.max_pages = had + config->stage_pages;
+        }
     }
 }
 
@@ -70,6 +83,8 @@ uint32_t dbr_budget_used(const struct dbr_apply *a)
 
 void dbr_budget_end(struct dbr_namespace *ns)
 {
+    /* One step of SQLite can write any number of pages. */
+    ns->db->stopped = ns->db->stopped || dbr_db_is_too_large(ns->db);
     ns->db->budget.now_ms = NULL;
 }
 

@@ -14,6 +14,8 @@ bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
  * index of the entry. */
 bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *item,
                         const struct dbr_namespace *ns);
+/* Whether a change above config.stage_pages is staged, in the long lane. */
+bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item);
 /* Around its statements. If the budget ends them, ns->db->stopped is set. */
 void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
                       struct dbr_namespace *ns);

@@ -18,7 +18,7 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
     struct dbr_wal *wal = &dbr_pages_of(db)->wal;
     int err = dbr_moves_complete(store, ns, detail);
     err = err == 0 ? dbr_write_back_one(store, ns, detail) : err;
-    if (err != 0 || !dbr_disk_fits_checkpoint(store, ns)) {
+    if (err != 0 || dbr_namespace_is_staged(ns) || !dbr_disk_fits_checkpoint(store, ns)) {
         return err; /* the WAL keeps the pages, and the log can give its room back */
     }
     int rc = SQLITE_IOERR;

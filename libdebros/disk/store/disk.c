@@ -81,7 +81,7 @@ bool dbr_disk_is_short(const struct dbr_store_config *config, const struct dbr_l
 static uint64_t excess_wal(const struct dbr_namespace *ns)
 {
     uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
-    return bytes > DBR_DISK_IDLE_WAL ? bytes : 0;
+    return bytes > DBR_DISK_IDLE_WAL && !dbr_namespace_is_staged(ns) ? bytes : 0;
 }
 
 static void count_databases(struct dbr_disk *disk, const struct dbr_store *store)
@@ -160,7 +160,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
                           .index = atomic_load(&store->applied),
                           .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
     count_databases(&store->disk, store);
-    dbr_vfs_keep_free(store->vfs, reserve / 8);
+    dbr_vfs_keep_free(store->vfs, reserve / DBR_DISK_KEPT_SHARE);
     share_room(store);
     limit_waiting(store);
     dbr_log_set_short(store->log, is_short(config, store->log, space));
@@ -204,6 +204,14 @@ struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index
     }
     need.bytes = (job->has_more ? estimate_log(store, pages) : log) + pages + need.growth;
     return need;
+}
+
+struct dbr_room_need dbr_disk_need_of_stage(const struct dbr_staged *staged)
+{
+    uint64_t growth = less(staged->n_pages, staged->n_before) * DBR_PAGE_SIZE;
+    return (struct dbr_room_need){
+        .bytes = at_least((uint64_t)staged->n_staged * FRAME_SIZE, growth),
+        .growth = growth};
 }
 
 bool dbr_disk_fits_checkpoint(const struct dbr_store *store,

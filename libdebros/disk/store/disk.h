@@ -10,6 +10,7 @@
 #include "command/job.h"
 #include "files/fs.h"
 
+#define DBR_DISK_KEPT_SHARE  8u /* of the reserve, which only committed entries take */
 #define DBR_DISK_RESERVE_MIN (32u << 20)
 #define DBR_DISK_RESERVE_MAX (1u << 30)
 #define DBR_DISK_SEGMENT_MIN (1u << 20)
@@ -42,5 +43,7 @@ bool dbr_disk_is_short(const struct dbr_store_config *config, const struct dbr_l
 uint64_t dbr_disk_missing(const struct dbr_store *store);
 /* Tells the operator of a committed entry that has found no room. Returns ENOSPC. */
 int dbr_disk_explain(const struct dbr_store *store, debros_detail *detail);
+/* What a staged change takes of the disk of each member. */
+struct dbr_room_need dbr_disk_need_of_stage(const struct dbr_staged *staged);
 
 #endif

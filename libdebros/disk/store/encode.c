@@ -89,6 +89,14 @@ static int fill(struct dbr_encoding *e, struct dbr_sql_pages_writer *w,
     return rc;
 }
 
+/* The stage that the entry commits. A stamp changes only one database. */
+static struct dbr_stage_id stage_of(const struct dbr_namespace *ns, uint64_t index)
+{
+    const struct dbr_pages *pages = dbr_pages_of(ns->db);
+    return dbr_proposals_stamp(pages) == index ? dbr_stage_sealed(dbr_stage_of(pages))->id
+                                               : (struct dbr_stage_id){0};
+}
+
 static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
 {
     struct dbr_encoding *e = &a->store->encoding;
@@ -106,7 +114,8 @@ static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
                                         .sum_before = e->pages.sum_before,
                                         .sum_after = is_last ? e->pages.sum_after : 0,
                                         .due_ms = ns->db->kv.due_ms,
-                                        .clock_ms = ns->db->kv.newest_ms};
+                                        .clock_ms = ns->db->kv.newest_ms,
+                                        .staged = stage_of(ns, e->proposed->index)};
     dbr_sql_pages_end(&w, entry, &pages);
     if (rc != SQLITE_OK || entry->failed) {
         return rc != SQLITE_OK && rc != SQLITE_NOMEM ? dbr_apply_storage_error(a, ns, rc)

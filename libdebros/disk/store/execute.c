@@ -16,6 +16,8 @@
 #include "store/transaction.h"
 #include "store/tx_trial.h"
 #include "store/vacuum.h"
+#include "pages/leader_file.h"
+#include "pages/pages.h"
 
 /* ---- One request ------------------------------------------------------------------- */
 
@@ -68,7 +70,8 @@ static int commit_open_trial(struct dbr_apply *a, const struct dbr_apply_item *i
     /* Its commit checks all foreign keys, or drops TEMP tables. The budget cannot end
      * that, because the trial would be lost. */
     const struct dbr_script *script = &ns->db->script;
-    if ((script->unchecked || script->has_temp) && dbr_budget_applies(a, item, ns)) {
+    if (dbr_leader_file_is_staged(dbr_pages_of(ns->db)) ||
+        ((script->unchecked || script->has_temp) && dbr_budget_applies(a, item, ns))) {
         dbr_budget_move(a, item);
         return DEBROS_EAGAIN;
     }
@@ -80,9 +83,27 @@ static int commit_open_trial(struct dbr_apply *a, const struct dbr_apply_item *i
     return dbr_attempt_run(a, item, ns, DBR_ATTEMPT_OPEN_TRIAL);
 }
 
+/* All pages of a large database are staged, and so they need the long lane. */
+static bool stages_image(const struct dbr_apply *a, const struct dbr_apply_item *item,
+                         struct dbr_namespace *ns)
+{
+    uint32_t n_pages = 0;
+    bool can_move =
+        is_command(item, DBR_CMD_IMAGE)
+            ? ns != a->store->system && ns->created != 0 && !dbr_db_is_unreadable(ns->db)
+            : ns->image_at == a->proposes && dbr_budget_applies(a, item, ns);
+    return can_move && dbr_budget_may_stage(a, item) &&
+           dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_NEWEST, &n_pages) ==
+               SQLITE_OK &&
+           n_pages > a->store->config.stage_pages;
+}
+
 static int run_new(struct dbr_apply *a, const struct dbr_apply_item *item,
                    struct dbr_namespace *ns)
 {
+    if (stages_image(a, item, ns)) {
+        return DBR_APPLY_LATER;
+    }
     if (dbr_vacuum_is(item, ns)) { /* the file shrinks later: see shrink.c */
         int err = dbr_budget_applies(a, item, ns) ? DBR_APPLY_LATER
                                                   : dbr_vacuum_run(a, item, ns);
@@ -294,6 +315,12 @@ static int execute_batch(struct dbr_apply *a)
         err = dbr_replicate_settle(a);
     }
     err = err == 0 ? run_batch(a) : err;
+    a->job->is_staged = false;
+    if (err == 0 && a->hold != NULL && a->hold->is_staged &&
+        dbr_proposals_stamp(dbr_pages_of(a->hold->home->db)) == a->proposes) {
+        a->job->is_staged = true;
+        a->hold->is_staged = false; /* the stage stays */
+    }
     dbr_hold_destroy(a->hold);
     return err;
 }

@@ -27,6 +27,7 @@ struct dbr_hold *dbr_hold_create(struct dbr_namespace *ns, uint64_t lane)
         return NULL;
     }
     hold->lane = lane;
+    hold->base = ns->applied;
     hold->home = ns;
     hold->newest_ms = ns->db->kv.newest_ms;
     hold->missing_bytes =
@@ -47,6 +48,9 @@ void dbr_hold_lend(struct dbr_store *store, struct dbr_hold *hold)
     ns->is_stale = home->is_stale;
     ns->db->ends = &hold->ends;
     hold->needs_image = home->image_at == DBR_PROPOSAL_UNNUMBERED;
+    hold->store = store;
+    dbr_leader_file_stage_above(dbr_pages_of(ns->db),
+                                hold->may_stage ? store->config.stage_pages : 0);
     home->db = NULL;
     home->hold = hold;
     home->begun = home->in_entry = false;
@@ -85,6 +89,7 @@ struct dbr_hold *dbr_hold_take_back(struct dbr_store *store, uint64_t lane)
         home->hold = NULL;
         home->db = hold->ns.db;
         home->db->ends = NULL;
+        dbr_leader_file_stage_above(dbr_pages_of(home->db), 0);
         home->db->deadline.canceled = NULL; /* its request may be freed already */
         home->is_stale = home->is_stale || hold->ns.is_stale;
     }
@@ -106,6 +111,9 @@ void dbr_hold_destroy(struct dbr_hold *hold)
     }
     if (dbr_proposals_drop(dbr_pages_of(db), DBR_PROPOSAL_UNNUMBERED)) {
         ns->is_stale = true;
+    }
+    if (hold->is_staged) {
+        dbr_stage_list_drop(hold->store, ns);
     }
     dbr_sql_reply_destroy(hold->reply);
     dbr_changes_cut(&hold->deletions, NULL);

@@ -24,7 +24,10 @@ struct dbr_hold {
     bool is_running;       /* and so is this: a writer thread works with it */
     atomic_bool ends;      /* the applier wants the connection back */
     uint64_t lane;
+    struct dbr_store *store;
     struct dbr_namespace *home;
+    bool may_stage;
+    uint64_t base; /* `applied` of the namespace */
     /* What the applier needs to know meanwhile. */
     uint64_t newest_ms;     /* of struct dbr_kv */
     uint64_t missing_bytes; /* that its files will take for what is committed */
@@ -37,6 +40,7 @@ struct dbr_hold {
     bool must_replay;        /* a trial has begun, and no statement has run in it */
     bool commits_trial;      /* the write is the COMMIT of the trial that was open */
     bool has_run;
+    bool is_staged; /* its change is a sealed stage, which has no stamp yet */
     int status; /* of the job that has run it */
     debros_detail detail;
     struct dbr_hold_result result;

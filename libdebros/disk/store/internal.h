@@ -17,6 +17,7 @@
 #include "slots.h"
 #include "store.h"
 #include "store/moves.h"
+#include "store/stage_list.h"
 #include "store/wal_plan.h"
 
 #define DBR_STORE_READERS_KEPT 64u /* connections of one reader, at most */
@@ -141,6 +142,7 @@ struct dbr_store {
     struct dbr_cursors cursors;
     struct dbr_slots slots;
     struct dbr_moves moves;
+    struct dbr_stage_list stages;
 };
 
 /* The first one from `ns` on that is not held. */
@@ -166,6 +168,12 @@ static inline size_t dbr_store_connections(const struct dbr_store *store)
 /* The cluster's clock, for readers: as an entry says, and counted on from there. */
 void dbr_store_set_clock(struct dbr_store *store, uint64_t clock_ms); /* 0: unknown */
 uint64_t dbr_store_clock(const struct dbr_store *store);
+
+/* Whether `ns`, which is not held, has a stage. Then it has no checkpoint. */
+static inline bool dbr_namespace_is_staged(const struct dbr_namespace *ns)
+{
+    return dbr_stage_of(dbr_pages_of(ns->db)) != NULL;
+}
 
 /* The size at which `ns` is full; 0: it has no limit. */
 static inline uint64_t dbr_namespace_limit(const struct dbr_store *store,

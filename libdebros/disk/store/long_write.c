@@ -6,12 +6,18 @@
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "db/changes.h"
+#include "pages/leader_file.h"
+#include "pages/pages.h"
 #include "pages/proposals.h"
 #include "store/attempt.h"
+#include "store/disk.h"
 #include "store/restore.h"
+#include "store/stages.h"
 #include "store/transaction.h"
 #include "store/tx_trial.h"
 #include "store/vacuum.h"
+
+#define SEAL_STEP 256u /* pages between two looks whether it must stop */
 
 static struct dbr_apply_item item_of(const struct dbr_apply *a)
 {
@@ -58,10 +64,16 @@ int dbr_long_write_hold(struct dbr_apply *a)
     if (err != 0 || ns == NULL || ns == a->store->system || !dbr_hold_is_possible(ns)) {
         return DEBROS_EAGAIN;
     }
-    struct dbr_hold *hold = dbr_hold_create(ns, a->job->lane);
-    if (hold == NULL) {
-        return DEBROS_EAGAIN;
+    bool may_stage = a->job->may_stage && item.feature_level >= DBR_FEATURE_STAGED;
+    if (may_stage && dbr_stage_list_find(a->store, ns->name) != NULL) {
+        dbr_stages_drop(a->store, ns);
     }
+    err = may_stage ? dbr_stages_shorten_wal(a->store, ns, &a->job->detail) : 0;
+    struct dbr_hold *hold = err == 0 ? dbr_hold_create(ns, a->job->lane) : NULL;
+    if (hold == NULL) {
+        return err == DEBROS_EBUSY ? err : DEBROS_EAGAIN;
+    }
+    hold->may_stage = may_stage;
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
     err = a->job->is_trial ? dbr_tx_prepare(a, &item, ns, &hold->must_replay)
                            : begin_write(a, &item, hold);
@@ -99,6 +111,60 @@ static int commit(struct dbr_apply *a, struct dbr_hold *hold)
     return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, &hold->ns, rc);
 }
 
+/* The leader's own pages stay where they are. */
+static int stage_image(struct dbr_apply *a, struct dbr_hold *hold)
+{
+    struct dbr_pages *pages = dbr_pages_of(hold->ns.db);
+    uint32_t n_pages = 0;
+    int rc = dbr_pages_count(pages, DBR_PAGES_NEWEST, &n_pages);
+    if (rc == SQLITE_OK && n_pages > a->store->config.stage_pages) {
+        rc = dbr_leader_file_stage(pages);
+    }
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, &hold->ns, rc);
+}
+
+static int seal(struct dbr_apply *a, const struct dbr_apply_item *item)
+{
+    DBR_FAILPOINT("store.long_write.seal");
+    struct dbr_hold *hold = a->hold;
+    struct dbr_pages *pages = dbr_pages_of(hold->ns.db);
+    struct dbr_stage *stage = dbr_stage_of(pages);
+    struct dbr_staged staged = {
+        .id = a->job->staged.id, .base = hold->base, .is_image = hold->needs_image};
+    dbr_assert(staged.id.term != 0 && staged.id.number != 0);
+    memcpy(staged.ns, hold->ns.name, sizeof(staged.ns));
+    (void)dbr_pages_count(pages, DBR_PAGES_NEWEST, &staged.n_pages); /* the stage's */
+    int err = 0;
+    while (err == 0 && dbr_stage_sealed(stage) == NULL) {
+        err = atomic_load(&hold->ends) || dbr_apply_is_abandoned(item)
+                  ? DEBROS_ECANCELED
+                  : dbr_stage_seal(stage, &staged, false, SEAL_STEP);
+    }
+    err = err == 0 ? dbr_stage_list_add(a->store, stage, dbr_stage_sealed(stage)) : err;
+    if (err != 0) {
+        dbr_stage_drop(stage, pages);
+        hold->ns.is_stale = true;
+        return dbr_detail_set(&a->job->detail, err, "%s/%s/%s.db: staged pages: %s",
+                              a->store->fs->root, DBR_DB_FOLDER, staged.ns,
+                              debros_strerror(err));
+    }
+    hold->is_staged = a->job->is_staged = true;
+    a->job->staged = *dbr_stage_sealed(stage);
+    a->job->need = dbr_disk_need_of_stage(&a->job->staged);
+    return 0;
+}
+
+/* The write is committed as a proposal. */
+static int end_write(struct dbr_apply *a, const struct dbr_apply_item *item)
+{
+    struct dbr_hold *hold = a->hold;
+    struct dbr_pages *pages = dbr_pages_of(hold->ns.db);
+    int err = hold->may_stage && hold->needs_image && dbr_stage_of(pages) == NULL
+                  ? stage_image(a, hold)
+                  : 0;
+    return err == 0 && dbr_proposals_stamp(pages) != 0 ? seal(a, item) : err;
+}
+
 static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_hold *hold = a->hold;
@@ -106,6 +172,10 @@ static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     enum dbr_attempt_kind kind = DBR_ATTEMPT_STATEMENTS;
     if (dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT) {
         kind = hold->commits_trial ? DBR_ATTEMPT_OPEN_TRIAL : DBR_ATTEMPT_TX_COMMIT;
+    }
+    if (dbr_command_is(item->transaction->statements, DBR_CMD_IMAGE)) {
+        kind = DBR_ATTEMPT_DONE;
+        hold->needs_image = true;
     }
     bool is_done = dbr_vacuum_is(item, ns);
     hold->reply = dbr_sql_reply_create();
@@ -121,6 +191,9 @@ static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     }
     if (err == 0 && hold->result.status == 0 && !is_done) {
         err = commit(a, hold);
+    }
+    if (err == 0 && hold->result.status == 0) {
+        err = end_write(a, item);
     }
     if (err != 0 || hold->result.status != 0) {
         roll_back(ns);
@@ -139,6 +212,7 @@ int dbr_long_write_run(struct dbr_apply *a)
         return DEBROS_EAGAIN;
     }
     a->hold = hold;
+    a->job->is_staged = false;
     dbr_vfs_enter(&vfs);
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
     if (a->job->is_trial) {
@@ -198,7 +272,7 @@ int dbr_long_write_stamp(struct dbr_apply *a, const struct dbr_apply_item *item,
         return hold->status;
     }
     dbr_proposals_number(dbr_pages_of(ns->db), a->proposes);
-    ns->image_at = hold->needs_image ? a->proposes : ns->image_at;
+    ns->image_at = hold->needs_image && !hold->is_staged ? a->proposes : ns->image_at;
     tell_watches(a, a->hold, item->index);
     struct dbr_dedup_record record = {.index = item->index,
                                       .status = result->status,

@@ -15,6 +15,7 @@
 #include "vfs/wal_waiting.h"
 
 #define FILES_OF_ONE 2u  /* of a connection: database and WAL */
+#define CACHE_PAGES  500u /* SQLite's default */
 #define FILES_SPARE  64u /* for peers, the log, sorts */
 
 struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *name)
@@ -29,6 +30,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
     if (ns->db != NULL) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
+        dbr_stage_list_keep(store, ns);
         (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
     }
     dbr_changes_cut(&ns->incoming.changes, NULL);
@@ -70,6 +72,18 @@ static void namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
     namespace_close(store, ns);
 }
 
+/* Pages count for the limit of staging when they leave SQLite's cache. Without memory
+ * they only count later. */
+static void limit_cache(struct dbr_db *db, uint32_t stage_pages)
+{
+    char pragma[48];
+    if (stage_pages < CACHE_PAGES) {
+        (void)snprintf(pragma, sizeof(pragma), "PRAGMA main.cache_size = %u",
+                       (unsigned)stage_pages);
+        (void)dbr_builtin_exec(db, pragma);
+    }
+}
+
 /* The applier's connection. */
 static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
                         struct dbr_dates_set dates, uint64_t applied, uint64_t *reached,
@@ -82,6 +96,7 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
     if (err == 0) {
         (*out)->max_steps = store->config.max_steps;
         (*out)->ns = ns->name;
+        limit_cache(*out, store->config.stage_pages);
         err = dbr_dedup_open(*out, applied, reached, detail);
     }
     if (err == 0 && (dbr_kv_open(*out) != SQLITE_OK ||

@@ -84,13 +84,18 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             continue; /* or an attempt before got so far */
         }
         if (a->is_inline &&
-            (dbr_page_set_is_large(&proposal->pages) ||
+            (dbr_page_set_is_large(&proposal->pages) || dbr_namespace_is_staged(ns) ||
              dbr_pages_must_write_waiting(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
         }
+        bool is_stamp = dbr_proposals_stamp(pages) != 0;
+        dbr_stage_list_before_commit(a->store, ns);
         int rc = dbr_proposals_commit(pages, p->index);
         if (rc != SQLITE_OK) {
             return dbr_apply_storage_error(a, ns, rc);
+        }
+        if (is_stamp) {
+            dbr_stage_list_after_commit(a->store, ns);
         }
         ns->applied = ns->reached = p->index;
         ns->is_replaced = ns->is_replaced || ns->image_at == p->index;

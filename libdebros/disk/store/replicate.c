@@ -9,10 +9,11 @@
 #include "pages/pages.h"
 #include "deferred.h"
 #include "tx_trial.h"
+#include "pages/proposals.h"
 
 /* ---- One database ----------------------------------------------------------------- */
 
-static void forget(struct dbr_namespace *ns)
+void dbr_replicate_forget(struct dbr_namespace *ns)
 {
     dbr_incoming_drop(dbr_pages_of(ns->db));
     dbr_changes_cut(&ns->incoming.changes, NULL);
@@ -43,7 +44,7 @@ static void note_difference(struct dbr_store *store, struct dbr_namespace *ns,
                    ns->name, (unsigned long long)index);
     dbr_log(store->config.logger, DEBROS_LOG_ERROR, "store", "%s", store->differs);
     set_differs(store, ns, true);
-    forget(ns);
+    dbr_replicate_forget(ns);
 }
 
 /* A member that cannot read the schema must know that before it is asked to lead. The
@@ -60,16 +61,22 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     struct dbr_namespace_incoming *in = &ns->incoming;
     bool has_new_schema =
         ns != a->store->system && dbr_incoming_changes_schema(dbr_pages_of(ns->db));
-    if (a->is_inline && (has_new_schema || dbr_incoming_is_slow(dbr_pages_of(ns->db)))) {
+    if (a->is_inline && (has_new_schema || dbr_incoming_is_slow(dbr_pages_of(ns->db)) ||
+                         dbr_namespace_is_staged(ns))) {
         return DBR_APPLY_LATER;
     }
     if (ns->differs && !in->is_kept) {
         in->is_kept = true;
         dbr_keep_different(a->store, ns);
     }
+    bool is_stamp = dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0;
+    dbr_stage_list_before_commit(a->store, ns);
     int rc = dbr_incoming_show(dbr_pages_of(ns->db));
     if (rc != SQLITE_OK) {
         return dbr_apply_storage_error(a, ns, rc);
+    }
+    if (is_stamp) {
+        dbr_stage_list_after_commit(a->store, ns);
     }
     ns->applied = ns->reached = in->number;
     ns->is_stale = ns->is_paged = true;
@@ -87,7 +94,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         a->job->system_changed = true;
         a->store->registry_stale = true;
     }
-    forget(ns);
+    dbr_replicate_forget(ns);
     if (has_new_schema) {
         read_schema(a->store, ns);
     }
@@ -172,20 +179,48 @@ static int take_pages(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t in
                                    : dbr_apply_storage_error(a, ns, rc);
 }
 
+/* Whether the database can take the part. If it differs, it needs all pages.
+ *
+ * After a start, a database that differs gets the entries again that it has left out.
+ * They must not end the image that is staged on top of them. */
+static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t index,
+                     const struct dbr_sql_pages *part)
+{
+    const struct dbr_staged *staged =
+        dbr_namespace_is_staged(ns) ? dbr_stages_sealed(store, ns) : NULL;
+    bool has_image = staged != NULL && staged->is_image && staged->id.term != 0;
+    if (has_image && part->number <= staged->base) {
+        if (!ns->differs) {
+            note_difference(store, ns, index);
+        }
+        return false;
+    }
+    return !ns->differs || part->is_image ||
+           (has_image && dbr_stage_id_equal(staged->id, part->staged));
+}
+
 /* A job that was short of something comes again: what was taken stays taken. */
 static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
                      const struct dbr_sql_pages *part)
 {
     struct dbr_pages *pages = dbr_pages_of(ns->db);
-    if (part->number <= ns->applied || index <= ns->incoming.taken ||
-        (ns->differs && !part->is_image)) {
+    if (part->number <= ns->applied || index <= ns->incoming.taken) {
+        return 0;
+    }
+    if (ns->differs && ns->incoming.taken != 0 && !is_partial(ns)) {
+        int err = show(a, ns); /* it has got all pages */
+        if (err != 0) {
+            return err;
+        }
+    }
+    if (!can_take(a->store, ns, index, part)) {
         return 0;
     }
     dbr_tx_drop(ns);
     /* What is whole must not go with a large change that stays without its end. And what
      * is large must not grow, because the disk may have no room for more. */
     if (part->is_first && dbr_incoming_is_there(pages) && !is_partial(ns) &&
-        (!part->is_last || dbr_incoming_is_large(pages))) {
+        (!part->is_last || part->staged.number != 0 || dbr_incoming_is_large(pages))) {
         int err = show(a, ns);
         if (err != 0) {
             return err;
@@ -194,6 +229,9 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     int err = take_pages(a, ns, index, part);
     if (err == DEBROS_ENOTFOUND) {
         note_difference(a->store, ns, index);
+        if (part->staged.number != 0) { /* no stage that is here can have a later stamp */
+            dbr_stage_list_drop(a->store, ns);
+        }
         return 0;
     }
     err = err == 0 ? take_keys(a, ns, part) : err;
@@ -208,7 +246,7 @@ static void drop_partial(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         if (ns->incoming.taken != 0 && is_partial(ns)) {
-            forget(ns);
+            dbr_replicate_forget(ns);
         }
     }
     store->partial = 0;
@@ -241,7 +279,8 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
         if (err == 0 && a->is_inline && ns == store->system) {
             return DBR_APPLY_LATER; /* the registry has to be read */
         }
-        if (err == 0 && a->is_inline && !dbr_namespace_has_sum(ns)) {
+        if (err == 0 && a->is_inline &&
+            (!dbr_namespace_has_sum(ns) || dbr_namespace_is_staged(ns))) {
             return DBR_APPLY_LATER;
         }
         if (err == 0) {

@@ -13,6 +13,8 @@ int dbr_replicate_show(struct dbr_apply *a);
 /* Before statements run: the same, and an entry whose last part never came is forgotten.
  */
 int dbr_replicate_settle(struct dbr_apply *a);
+/* Forgets what entries have brought for `ns`, and readers do not see yet. */
+void dbr_replicate_forget(struct dbr_namespace *ns);
 
 /* 0, or EBUSY with the job's detail: a database differs from the leader's. No other node
  * may get it, and the log must keep the entries that it lacks. */

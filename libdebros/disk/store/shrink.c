@@ -28,7 +28,9 @@ void dbr_shrink_tails(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         struct dbr_wal *wal = &dbr_pages_of(ns->db)->wal;
-        (void)dbr_wal_cut_tail(wal, DBR_DISK_IDLE_WAL);
+        if (!dbr_namespace_is_staged(ns)) {
+            (void)dbr_wal_cut_tail(wal, DBR_DISK_IDLE_WAL);
+        }
         ns->db->wal_pages = (int)dbr_wal_count_frames(wal);
     }
     dbr_vfs_error(store->vfs, true);
@@ -75,7 +77,7 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
     job->has_more = false;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && job->status == 0;
          ns = ns->hh.next) {
-        if (ns->hold != NULL) {
+        if (ns->hold != NULL || dbr_namespace_is_staged(ns)) {
             job->has_more = true;
             continue;
         }

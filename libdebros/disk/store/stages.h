@@ -1,14 +1,11 @@
 /* The stages (pages/stage.h) of the namespaces. command/staged.h has the order of their
  * jobs. The applier begins and ends a stage; in between, the bulk thread borrows it for
- * one job at a time. */
+ * one job at a time. stage_list.h is below this. */
 #ifndef DBR_STORE_STAGES_H
 #define DBR_STORE_STAGES_H
 
-#include "command/job.h"
-#include "pages/stage.h"
-
-struct dbr_namespace;
-struct dbr_store;
+#include "store/stage_list.h"
+#include "transfer/job.h"
 
 /* ---- Applier thread ---- */
 
@@ -19,21 +16,25 @@ int dbr_stages_recover(struct dbr_store *store, debros_detail *detail);
  * term 0 belongs to a snapshot, and the group does not hear of it. */
 int dbr_stages_begin(struct dbr_store *store, struct dbr_namespace *ns,
                      const struct dbr_staged *staged, debros_detail *detail);
-/* What the stage of `ns` is, if it is sealed; else NULL. */
-const struct dbr_staged *dbr_stages_sealed(struct dbr_store *store,
-                                           const struct dbr_namespace *ns);
 /* Commits the sealed stage of `ns` without a stamp. The database gets its sum, and the
  * connection is stale. The caller sets ns->applied. After a shortage, call it again. */
 int dbr_stages_commit(struct dbr_store *store, struct dbr_namespace *ns,
                       debros_detail *detail);
-/* Harmless if `ns` has none. It waits for the job that has borrowed the stage. */
+/* Harmless if `ns` has none. It waits for the job that has borrowed the stage. A stamp
+ * that is not committed yet goes with it, and so do the later proposals. */
 void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns);
+/* A stage keeps the WAL from beginning anew. So a long WAL is moved first. EBUSY: this
+ * work goes on, ask again soon. */
+int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
+                           debros_detail *detail);
+/* A committed entry needs the room of those that are not sealed. */
+void dbr_stages_give_room(struct dbr_store *store);
+/* The jobs STAGE and UNSTAGE. */
+void dbr_stages_apply(struct dbr_store *store, struct dbr_apply_job *job);
 
-/* ---- Bulk thread ---- */
+/* ---- Bulk thread: stage_jobs.c ---- */
 
-/* NULL: there is no such stage. */
-struct dbr_stage *dbr_stages_borrow(struct dbr_store *store, const char *ns,
-                                    struct dbr_stage_id id);
-void dbr_stages_give_back(struct dbr_store *store, struct dbr_stage *stage);
+/* False: the job is not for a stage. */
+bool dbr_stages_bulk(struct dbr_store *store, struct dbr_bulk_job *job);
 
 #endif

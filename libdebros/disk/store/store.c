@@ -16,6 +16,7 @@
 #include "snapshot_jobs.h"
 #include "sums.h"
 #include "internal.h"
+#include "store/stages.h"
 
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
 #define DEFAULT_LOG_BYTES    (16u << 20)
@@ -50,6 +51,9 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
     int err = dbr_namespaces_open(store, detail);
     if (err == 0) {
         err = dbr_checkpoint_check(store, detail);
+    }
+    if (err == 0) {
+        err = dbr_stages_recover(store, detail);
     }
     if (err == 0) {
         dbr_shrink_tails(store);
@@ -162,6 +166,7 @@ void dbr_store_close(struct dbr_store *store)
     dbr_cursors_finish(store);
     dbr_slots_finish(&store->slots);
     dbr_namespaces_close(store);
+    dbr_staged_list_destroy(store->stages.ended);
     dbr_vfs_destroy(store->vfs);
     (void)pthread_cond_destroy(&store->changed);
     (void)pthread_mutex_destroy(&store->lock);
@@ -280,6 +285,10 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_RELEASE:
         dbr_long_write_release(store, job->lane);
         break;
+    case DBR_APPLY_STAGE:
+    case DBR_APPLY_UNSTAGE:
+        dbr_stages_apply(store, job);
+        break;
     case DBR_APPLY_CHECKPOINT:
         dbr_apply_checkpoint(store, job);
         break;
@@ -308,7 +317,9 @@ void dbr_store_write_long(struct dbr_store *store, struct dbr_apply_job *job)
 
 void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
 {
-    dbr_snapshot_store_run(store->snapshots, job);
+    if (!dbr_stages_bulk(store, job)) {
+        dbr_snapshot_store_run(store->snapshots, job);
+    }
 }
 
 static uint64_t first_index(const struct dbr_apply_job *job)
@@ -372,6 +383,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->has_moves = job->has_moves || store->moves.has_news;
     store->moves.has_news = false;
     tell_resync(store, job);
+    dbr_stage_list_tell(store, job);
     job->database_size = dbr_vfs_size(store->vfs);
     dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
                                 job->type != DBR_APPLY_EXECUTE && job->lane == 0);

@@ -8,6 +8,7 @@
 #include "db/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
+#include "pages/leader_file.h"
 #include "store/budget.h"
 #include "store/hold.h"
 #include "store/reserve.h"
@@ -333,8 +334,10 @@ static int run_call(struct trial *t, struct dbr_apply *a, struct dbr_namespace *
 static bool is_heavy(struct dbr_apply *a, struct dbr_namespace *ns,
                      const struct dbr_apply_item *item)
 {
+    bool is_staged = dbr_leader_file_is_staged(dbr_pages_of(ns->db));
     return dbr_budget_applies(a, item, ns) &&
-           (ns->db->trial_ms >= DBR_LANE_BUDGET_MS || ns->db->trial_bytes >= HEAVY_BYTES);
+           (ns->db->trial_ms >= DBR_LANE_BUDGET_MS ||
+            ns->db->trial_bytes >= HEAVY_BYTES || is_staged);
 }
 
 /* DBR_APPLY_LATER: it needs the long lane; there: it needs the applier to begin. */

@@ -42,6 +42,9 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
 {
     const struct dbr_wal_plan *plan = &ns->wal;
     uint32_t n_frames = (uint32_t)ns->db->wal_pages;
+    if (dbr_namespace_is_staged(ns)) {
+        return false;
+    }
     if (unit_of(store) == 0) {
         return n_frames >= DBR_APPLY_WAL_PAGES;
     }
@@ -207,6 +210,9 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
                  debros_detail *detail)
 {
     struct dbr_wal_plan *plan = &ns->wal;
+    if (dbr_namespace_is_staged(ns)) {
+        return 0;
+    }
     bool has_waiting = dbr_wal_has_waiting(wal_of(ns));
     dbr_pages_catch_up(dbr_pages_of(ns->db));
     uint32_t n_frames = dbr_wal_count_frames(wal_of(ns));

@@ -45,8 +45,8 @@ static int move_frames(struct dbr_store *store, struct dbr_namespace *ns)
     struct dbr_wal_state state;
     struct dbr_wal_move move;
     dbr_wal_look(wal_of(ns), &state);
-    if (ns->wal.move != NULL || state.movable == state.moved ||
-        !dbr_disk_fits_checkpoint(store, ns)) {
+    if (ns->wal.move != NULL || dbr_namespace_is_staged(ns) ||
+        state.movable == state.moved || !dbr_disk_fits_checkpoint(store, ns)) {
         return DEBROS_ENOSPC;
     }
     dbr_wal_move_pages(&move, wal_of(ns), &state);

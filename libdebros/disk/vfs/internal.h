@@ -104,6 +104,7 @@ bool dbr_vfs_read_waiting(struct vfs_file *file, void *out, size_t len, uint64_t
                           uint64_t *moved_to);
 
 /* vfs_lock.c */
+bool dbr_vfs_is_staged(const struct vfs_file *database); /* dbr_vfs_staged_path() */
 int dbr_vfs_node_acquire(struct vfs_file *file);
 void dbr_vfs_node_release(struct vfs_file *file);
 int dbr_vfs_lock(sqlite3_file *base, int level);

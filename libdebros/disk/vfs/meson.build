@@ -3,6 +3,7 @@ lib_vfs = static_library('dbr_vfs', files(
   'page.c',
   'scratch.c',
   'spill.c',
+  'tail.c',
   'vfs.c',
   'vfs_file.c',
   'vfs_io.c',

@@ -284,6 +284,11 @@ struct vfs_file *dbr_vfs_find_file(const struct dbr_vfs *vfs, enum vfs_kind kind
     return file;
 }
 
+struct dbr_fs *dbr_vfs_fs(const struct dbr_vfs *vfs)
+{
+    return vfs->fs;
+}
+
 struct dbr_vfs_memory *dbr_vfs_memory(struct dbr_vfs *vfs)
 {
     return &vfs->memory;

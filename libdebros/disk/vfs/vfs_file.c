@@ -225,7 +225,9 @@ static int file_control(sqlite3_file *base, int op, void *arg)
         return SQLITE_OK;
     }
     if (op == DBR_VFS_HAS_OLD_WAL) {
-        *(bool *)arg = self(base)->node->has_old_wal;
+        const struct vfs_node *node = self(base)->node;
+        *(bool *)arg =
+            node->has_old_wal && node->stage == NULL && !dbr_vfs_is_staged(self(base));
         return SQLITE_OK;
     }
     return SQLITE_NOTFOUND;

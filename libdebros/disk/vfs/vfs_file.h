@@ -16,6 +16,7 @@
 /* The VFS only keeps pointers to these, for pages/. */
 struct dbr_incoming;
 struct dbr_proposal;
+struct dbr_stage;
 struct leader;
 
 struct vfs_file;
@@ -44,6 +45,8 @@ struct vfs_node {
     _Atomic uint64_t n_flushed;  /* 1 + the newest durable commit; 0: no flush yet */
     atomic_bool is_broken;       /* a step has failed with EIO */
     atomic_bool is_locked_aside; /* a step has the write lock */
+    _Atomic uint64_t n_tails;    /* tail.h: each one ends the moves before it */
+    atomic_bool had_no_tail;     /* the database file was as long as its page 1 says */
     /* wal_waiting.h */
     struct dbr_waiting waiting;
     atomic_bool has_new_frames; /* see dbr_wal_catch_up() */
@@ -59,6 +62,9 @@ struct vfs_node {
     uint64_t idle_since; /* the newest commit at the last look for idle databases */
     struct dbr_proposal *proposals; /* the newest first */
     struct dbr_incoming *incoming;  /* pages/incoming.h; NULL: nothing */
+    struct dbr_stage *stage;        /* pages/stage.h; NULL: none */
+    uint64_t stage_at;    /* from this entry on it lies below the proposals; 0: nowhere */
+    uint32_t stage_pages; /* if so: of the database with it */
     bool has_sum;
     uint64_t sum; /* of what is committed: pages/page_sum.h */
 };
@@ -129,6 +135,10 @@ int dbr_vfs_open_file(sqlite3_vfs *base, const char *name, sqlite3_file *out, in
 /* The database at `path`, or its WAL, as the applier has opened it last. NULL: none. */
 struct vfs_file *dbr_vfs_find_file(const struct dbr_vfs *vfs, enum vfs_kind kind,
                                    const char *path);
+struct dbr_fs *dbr_vfs_fs(const struct dbr_vfs *vfs);
+/* While this file exists, the database has pages behind its ends (tail.h). Then SQLite
+ * makes no checkpoint when it opens or closes the database. */
+void dbr_vfs_staged_path(char out[DBR_PATH_MAX], const char *database);
 /* SQLite's code for `err`. Notes the applier's errors: they tell a failing disk from a
  * failing statement. */
 int dbr_vfs_failure(struct vfs_side *side, int err, int code);

@@ -38,6 +38,21 @@ static void database_path(char out[DBR_PATH_MAX], const struct vfs_file *file)
     dbr_path_format(out, "%.*s", (int)(len - cut), file->path);
 }
 
+void dbr_vfs_staged_path(char out[DBR_PATH_MAX], const char *database)
+{
+    size_t len = strlen(database);
+    size_t cut = len > 3 && strcmp(database + len - 3, ".db") == 0 ? 3 : 0;
+    dbr_path_format(out, "%.*s.staged", (int)(len - cut), database);
+}
+
+bool dbr_vfs_is_staged(const struct vfs_file *database)
+{
+    struct dbr_fs *fs = database->side->vfs->fs;
+    char path[DBR_PATH_MAX];
+    dbr_vfs_staged_path(path, database->path);
+    return fs->ops->exists(fs, path);
+}
+
 int dbr_vfs_node_acquire(struct vfs_file *file)
 {
     struct dbr_vfs *vfs = file->side->vfs;
@@ -190,6 +205,10 @@ int dbr_vfs_lock(sqlite3_file *base, int level)
     struct vfs_file *file = self(base);
     if (file->lock >= level) {
         return SQLITE_OK;
+    }
+    /* With this lock, the last connection would move the WAL and remove it. */
+    if (level == SQLITE_LOCK_EXCLUSIVE && file->shm && dbr_vfs_is_staged(file)) {
+        return SQLITE_BUSY;
     }
     int rc = file->side->applier && !file->is_held ? hold_first(file) : SQLITE_OK;
     if (rc != SQLITE_OK) {

@@ -23,6 +23,7 @@
 #define FILE_MAGIC   0x377f0682u /* + 1: sums are those of a big-endian machine */
 #define FILE_VERSION 3007000u
 #define FILE_COUNT   12 /* its place */
+#define PAGE1_SIZE   28 /* be32: pages of the database */
 
 /* SQLite's WalCkptInfo: what is in the database, and up to where readers read. */
 struct marks {
@@ -351,6 +352,7 @@ int dbr_wal_begin(struct dbr_wal *wal)
 {
     DBR_FAILPOINT("db.wal_append.begin");
     dbr_assert(!wal->is_begun && !dbr_waiting_has_pages(&wal->database->node->waiting));
+    dbr_assert(wal->database->node->stage == NULL);
     if (!has_frames(wal->file->side->vfs)) {
         return DEBROS_ENOMEM;
     }
@@ -518,7 +520,33 @@ int dbr_wal_count_pages(struct dbr_wal *wal, uint32_t *out)
     }
     int rc = wal->database->base.pMethods->xFileSize(&wal->database->base, &size);
     *out = (uint32_t)((uint64_t)size / DBR_PAGE_SIZE);
+    struct vfs_node *node = wal->database->node;
+    if (rc != SQLITE_OK || *out == 0 ||
+        (atomic_load(&node->had_no_tail) && atomic_load(&node->n_tails) == 0)) {
+        return rc;
+    }
+    /* The file may have staged pages behind its end. So page 1 decides. */
+    uint8_t said[4];
+    struct dbr_reader r;
+    rc = wal->database->base.pMethods->xRead(&wal->database->base, said, sizeof(said),
+                                             PAGE1_SIZE);
+    dbr_reader_init(&r, dbr_bytes(said, rc == SQLITE_OK ? sizeof(said) : 0));
+    uint32_t n_pages = dbr_reader_be32(&r);
+    atomic_store(&node->had_no_tail, n_pages == *out);
+    *out = n_pages > 0 && n_pages < *out ? n_pages : *out;
     return rc;
+}
+
+/* ---- For tails -------------------------------------------------------------------- */
+
+uint32_t dbr_wal_find_frame(struct dbr_wal *wal, uint32_t page)
+{
+    return find_frame(wal, page, dbr_wal_count_frames(wal));
+}
+
+int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page)
+{
+    return index_frame(wal, frame, page);
 }
 
 /* ---- For moves -------------------------------------------------------------------- */

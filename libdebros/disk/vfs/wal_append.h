@@ -71,6 +71,13 @@ int dbr_wal_cut_tail(struct dbr_wal *wal, uint64_t min_bytes);
 /* The WAL's frames, as committed. */
 uint32_t dbr_wal_count_frames(struct dbr_wal *wal);
 
+/* ---- For tail.h ---- */
+
+/* The newest committed frame of the page; 0: none. */
+uint32_t dbr_wal_find_frame(struct dbr_wal *wal, uint32_t page);
+/* For a frame behind the committed ones. 0 or ENOMEM. */
+int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page);
+
 /* ---- For the moves of wal_move.h ---- */
 
 /* Numbers of frames: moved <= movable <= last. */

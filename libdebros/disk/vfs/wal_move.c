@@ -45,6 +45,7 @@ static struct dbr_wal_move plan(enum dbr_wal_move_kind kind,
                                  .vfs = database->side->vfs,
                                  .node = database->node,
                                  .commit = commit,
+                                 .n_tails = atomic_load(&database->node->n_tails),
                                  .dirty_from = database->dirty_from,
                                  .dirty_to = database->dirty_to};
 }
@@ -308,9 +309,20 @@ static int tidy_some(struct step *s, size_t n_pages)
 
 /* ---- Steps ---- */
 
+/* It would cut the pages of tail.h, or write empty pages over them. */
+static bool is_overtaken(const struct dbr_wal_move *move)
+{
+    return move->kind != DBR_WAL_FLUSH &&
+           move->n_tails != atomic_load(&move->node->n_tails);
+}
+
 static int run_step(struct step *s, size_t n_pages)
 {
     struct dbr_wal_move *move = s->move;
+    if (is_overtaken(move)) {
+        move->is_done = true;
+        return 0;
+    }
     if (move->kind == DBR_WAL_TIDY) {
         return tidy_some(s, n_pages);
     }
@@ -354,7 +366,8 @@ static void update_file(const struct dbr_wal_move *move, struct vfs_file *file)
         file->size = size;
     }
     if (file->kind == VFS_DATABASE && move->database_size != 0) {
-        file->size = move->database_size;
+        bool is_longer = is_overtaken(move) && file->size > move->database_size;
+        file->size = is_longer ? file->size : move->database_size;
         file->dirty_from = move->dirty_from;
         file->dirty_to = move->dirty_to;
         file->dirty = file->dirty || !move->is_done;

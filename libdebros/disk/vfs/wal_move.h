@@ -30,6 +30,7 @@ struct dbr_wal_move {
     struct vfs_node *node;
     bool is_done;
     uint64_t commit; /* the newest one that must become durable */
+    uint64_t n_tails; /* of the node at the plan; after another one, it does no more */
     /* What may not be durable in the database, as in struct vfs_file. */
     uint64_t dirty_from;
     uint64_t dirty_to;

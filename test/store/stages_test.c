@@ -1,0 +1,479 @@
+/* Staged changes at the store, job by job. stage_faults_test.c breaks the disk. */
+#include "store/stages.h"
+
+#include <pthread.h>
+#include <stdio.h>
+
+#include "lib/look.h"
+#include "staging.h"
+
+#define STATE "SELECT count(*) || ' ' || total(a * unicode(hex(b))) FROM t"
+
+static struct fixture leader;
+static struct fixture follower;
+
+static int open_both(int move_pages)
+{
+    staging_open(&leader, move_pages);
+    staging_open(&follower, move_pages);
+    (void)leading_write(&leader, &follower, STAGING_ROWS(100));
+    (void)leading_write(&leader, &follower, "DELETE FROM t WHERE a = 1");
+    return 0;
+}
+
+static int up(void **state)
+{
+    (void)state;
+    return open_both(0);
+}
+
+static int up_with_thread(void **state)
+{
+    (void)state;
+    return open_both(4);
+}
+
+static int down(void **state)
+{
+    (void)state;
+    fixture_finish(&leader);
+    fixture_finish(&follower);
+    return 0;
+}
+
+static const char *ask(struct fixture *f, const char *sql)
+{
+    return fixture_rows(f, "default", sql);
+}
+
+static void assert_equal_pages(void)
+{
+    assert_true(staging_digest(&leader) == staging_digest(&follower));
+    assert_string_equal(ask(&follower, "PRAGMA integrity_check"), "ok");
+    assert_string_equal(ask(&leader, STATE), ask(&follower, STATE));
+}
+
+/* A stop moves all pages to the databases. */
+static void assert_equal_files(void)
+{
+    size_t len = 0;
+    char wrong[160];
+    assert_equal_pages();
+    fixture_close(&leader);
+    fixture_close(&follower);
+    const uint8_t *data = sim_disk_data(leader.disk, STAGING_DB, &len);
+    assert_int_equal(staging_size(&follower, STAGING_DB), len);
+    assert_memory_equal(data, sim_disk_data(follower.disk, STAGING_DB, &len), len);
+    assert_int_equal(staging_size(&leader, STAGING_FILE), 0);
+    assert_int_equal(staging_size(&follower, STAGING_FILE), 0);
+    assert_string_equal(look_at_all(follower.disk, wrong), "");
+    fixture_reopen(&leader);
+    fixture_reopen(&follower);
+}
+
+static void commit_both(struct dbr_apply_job *job)
+{
+    assert_int_equal(leading_commit(&leader, job), 0);
+    assert_int_equal(leading_commit(&follower, job), 0);
+    assert_string_equal(follower.job->differs, "");
+    assert_true(dbr_stage_id_equal(leader.job->ended_stages->staged.id, job->staged.id));
+    assert_true(
+        dbr_stage_id_equal(follower.job->ended_stages->staged.id, job->staged.id));
+    dbr_apply_job_destroy(job);
+}
+
+/* Both have the pages, and the leader has made the stamp. */
+static struct dbr_apply_job *prepare(struct dbr_apply_job *job)
+{
+    assert_string_equal(job->detail.text, "");
+    assert_true(job->is_staged);
+    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    staging_stamp(&leader, job);
+    return job;
+}
+
+static void write_staged(const char *sql)
+{
+    commit_both(prepare(staging_run(&leader, sql)));
+}
+
+static void readers_see_a_change_only_after_its_stamp(void **state)
+{
+    static const debros_statement list[] = {
+        {.sql = STAGING_UPDATE}, {.sql = STAGING_ROWS(60)}, {.sql = STAGING_UPDATE}};
+    char before[64];
+    (void)state;
+    (void)snprintf(before, sizeof(before), "%s", ask(&leader, STATE));
+    struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
+    assert_in_range(job->staged.n_staged, 80, 85); /* each page once */
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_SHRINK, 0), 0);
+    staging_move(&follower);
+    assert_string_equal(ask(&leader, STATE), before);
+    assert_string_equal(ask(&follower, STATE), before);
+    commit_both(job);
+    assert_int_equal(leader.job->outcomes->reply->results[1].rows_affected, 60);
+    assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "159");
+    (void)leading_write(&leader, &follower, STAGING_ROWS(1));
+    assert_equal_files();
+}
+
+/* Old frames and the long file have pages behind the end of a database that has shrunk.
+ */
+static void changes_of_all_kinds_follow_each_other(void **state)
+{
+    static const char *const texts[] = {
+        STAGING_ROWS(200), "DELETE FROM t WHERE a % 2", "VACUUM", STAGING_ROWS(300),
+        STAGING_UPDATE,    "CREATE INDEX i ON t(b)",    "VACUUM", STAGING_UPDATE};
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(texts); i++) {
+        write_staged(texts[i]);
+        assert_equal_pages();
+        if (i % 3 == 0) {
+            (void)leading_write(&leader, &follower, STAGING_ROWS(3));
+        }
+    }
+    staging_move(&leader);
+    staging_move(&follower);
+    assert_equal_files();
+}
+
+static void a_savepoint_goes_back_to_the_pages_below(void **state)
+{
+    static const debros_statement list[] = {{.sql = "SAVEPOINT s"},
+                                            {.sql = "UPDATE t SET b = zeroblob(1900)"},
+                                            {.sql = STAGING_ROWS(200)},
+                                            {.sql = "ROLLBACK TO s"},
+                                            {.sql = "UPDATE t SET b = 1 WHERE a = 2"}};
+    (void)state;
+    struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
+    assert_int_equal(job->staged.n_pages, job->staged.n_before);
+    commit_both(job);
+    assert_string_equal(
+        ask(&follower, "SELECT count(*), total(b = zeroblob(1900)) > 0 FROM t"), "99|0");
+    assert_equal_files();
+}
+
+static void freed_pages_leave_the_change(void **state)
+{
+    static const debros_statement list[] = {{.sql = "SAVEPOINT s"},
+                                            {.sql = STAGING_UPDATE},
+                                            {.sql = "DELETE FROM t WHERE a < 80"}};
+    (void)state;
+    struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, DBR_COUNT(list)));
+    assert_in_range(job->staged.n_staged, 10, 16);
+    commit_both(job);
+    write_staged(STAGING_ROWS(100));
+    assert_equal_files();
+}
+
+static void an_update_needs_its_size_once(void **state)
+{
+    struct fixture *both[] = {&leader, &follower};
+    const uint64_t room = 100u << 20;
+    (void)state;
+    write_staged(STAGING_ROWS(900));
+    assert_equal_files();
+    for (size_t i = 0; i < 2; i++) {
+        sim_disk_set_size(both[i]->disk, sim_disk_used(both[i]->disk) + room);
+    }
+    write_staged(STAGING_UPDATE);
+    write_staged(STAGING_UPDATE); /* the WAL begins anew */
+    staging_move(&leader);
+    staging_move(&follower);
+    for (size_t i = 0; i < 2; i++) {
+        assert_in_range(room - sim_disk_least_free(both[i]->disk), 490 * 4096,
+                        550 * 4096);
+    }
+    assert_equal_files();
+}
+
+static void a_large_write_leaves_the_short_lane(void **state)
+{
+    static const char *const texts[] = {"INSERT INTO t(b) VALUES(zeroblob(100000))",
+                                        STAGING_UPDATE};
+    (void)state;
+    for (size_t i = 0; i < 2 * DBR_COUNT(texts); i++) {
+        struct dbr_apply_job *job = staging_job(
+            &leader, DBR_APPLY_EXECUTE, &(debros_statement){.sql = texts[i / 2]}, 1);
+        job->may_stage = i % 2 == 0;
+        assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE),
+                         job->may_stage ? DEBROS_EAGAIN : 0);
+        assert_int_equal(staging_request.is_long, job->may_stage);
+        dbr_apply_job_destroy(job);
+    }
+}
+
+static void a_change_without_a_stamp_leaves_nothing(void **state)
+{
+    static const debros_statement fails[] = {{.sql = STAGING_UPDATE},
+                                             {.sql = STAGING_ROWS(100)},
+                                             {.sql = "INSERT INTO t VALUES(2, 2)"}};
+    (void)state;
+    assert_equal_files();
+    uint64_t used = sim_disk_used(leader.disk);
+    struct dbr_apply_job *job = staging_run_list(&leader, fails, 2);
+    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
+    assert_non_null(job->ended_stages);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
+    dbr_apply_job_destroy(job);
+    assert_in_range(sim_disk_used(leader.disk), used, used + 32);
+    job = staging_run_list(&leader, fails, 3);
+    assert_false(job->is_staged);
+    assert_in_range(sim_disk_used(leader.disk), used, used + 32);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
+    assert_int_equal(leading_commit(&leader, job), 0);
+    assert_int_equal(leader.job->outcomes->reply->status, DEBROS_ESQL);
+    assert_int_equal(leading_commit(&follower, job), 0);
+    dbr_apply_job_destroy(job);
+    assert_string_equal(ask(&leader, "SELECT count(*) FROM t"), "99");
+    assert_equal_files();
+}
+
+static void another_entry_drops_the_stage(void **state)
+{
+    (void)state;
+    struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_UPDATE));
+    dbr_apply_job_destroy(job);
+    job = dbr_apply_job_create(DBR_APPLY_EXECUTE); /* the follower leads now */
+    leading_give(job, fixture_statement(&follower, follower.index + 1, "default",
+                                        "DELETE FROM t WHERE a = 2"));
+    job->term = 2;
+    assert_int_equal(staging_apply(&follower, job, DBR_APPLY_EXECUTE), 0);
+    assert_null(job->ended_stages); /* its entry may be lost too */
+    assert_int_equal(leading_commit(&follower, job), 0);
+    assert_int_equal(leading_commit(&leader, job), 0);
+    assert_non_null(follower.job->ended_stages);
+    assert_non_null(leader.job->ended_stages);
+    dbr_apply_job_destroy(job);
+    assert_equal_files();
+}
+
+static void a_start_finds_the_stage_and_serves_it(void **state)
+{
+    static struct fixture third;
+    static const debros_statement list[] = {{.sql = STAGING_UPDATE},
+                                            {.sql = STAGING_ROWS(60)}};
+    (void)state;
+    for (int is_empty = 0; is_empty < 2; is_empty++) { /* the WAL */
+        fixture_close(&follower);
+        staging_open(&third, 0);
+        staging_open_on(&third, follower.disk, 3);
+        third.index = follower.index;
+        fixture_reopen(&follower);
+        if (!is_empty) {
+            struct dbr_apply_job *small = leading_run(&leader, STAGING_ROWS(2));
+            assert_int_equal(leading_commit(&leader, small) |
+                                 leading_commit(&third, small) |
+                                 leading_commit(&follower, small),
+                             0);
+            dbr_apply_job_destroy(small);
+        }
+        struct dbr_apply_job *job = prepare(staging_run_list(&leader, list, 2));
+        fixture_reopen(&leader);
+        fixture_crash(&follower);
+        assert_int_equal(staging_count(&leader) + staging_count(&follower), 2);
+        assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged), 0);
+        assert_true(follower.job->is_staged);
+        assert_int_equal(staging_send(&follower, &third, &job->staged), 0);
+        assert_int_equal(leading_commit(&third, job), 0);
+        commit_both(job);
+        assert_true(staging_digest(&third) == staging_digest(&leader));
+        fixture_finish(&third);
+        assert_equal_files();
+    }
+}
+
+static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
+{
+    static const debros_statement image = {.sql = DBR_COMMAND(DBR_CMD_IMAGE)};
+    struct look look;
+    char answer[64];
+    (void)state;
+    struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_ROWS(50)));
+    fixture_close(&follower);
+    look_open(&look, follower.disk, STAGING_DB);
+    assert_string_equal(look_ask(&look, "SELECT count(*) FROM t", answer), "99");
+    assert_string_equal(look_ask(&look, "PRAGMA integrity_check", answer), "ok");
+    look_close(&look, follower.disk, STAGING_DB);
+    fixture_reopen(&follower);
+    assert_int_equal(staging_count(&follower) + staging_size(&follower, STAGING_FILE), 0);
+    assert_string_equal(ask(&follower, "PRAGMA integrity_check"), "ok");
+    assert_int_equal(leading_commit(&leader, job) | leading_commit(&follower, job), 0);
+    assert_non_null(strstr(follower.job->differs, "differs"));
+    dbr_apply_job_destroy(job);
+
+    job = staging_job(&leader, DBR_APPLY_EXECUTE, &image, 1);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), DEBROS_EAGAIN);
+    assert_true(staging_request.is_long);
+    dbr_apply_job_destroy(job);
+    uint64_t used = sim_disk_used(leader.disk) + sim_disk_used(follower.disk);
+    job = prepare(staging_run_list(&leader, &image, 1));
+    assert_int_equal(job->staged.n_staged, job->staged.n_pages);
+    assert_true(sim_disk_used(leader.disk) + sim_disk_used(follower.disk) <
+                used + (uint64_t)35 * 4096);
+    commit_both(job);
+    assert_equal_files();
+}
+
+static void a_follower_refuses_what_does_not_fit(void **state)
+{
+    (void)state;
+    struct dbr_apply_job *job = staging_run(&leader, STAGING_UPDATE);
+    struct dbr_staged other = job->staged;
+    other.base++;
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_EAGAIN);
+    other.base -= 2;
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ESTATE);
+    other = job->staged;
+    other.sum++;
+    assert_int_equal(staging_send(&leader, &follower, &other), DEBROS_EPROTO);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &other), 0);
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + 100000);
+    other.n_staged = 1000;
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ENOSPC);
+    sim_disk_set_size(follower.disk, 0);
+    fixture_reopen(&follower); /* its WAL is short now */
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged), 0);
+    struct dbr_bulk_job bulk = {.staged = job->staged};
+    memset(dbr_buf_extend(&bulk.data, DBR_STAGED_ITEM), 0xff, DBR_STAGED_ITEM);
+    assert_int_equal(staging_bulk(&follower, &bulk, DBR_BULK_WRITE_STAGED),
+                     DEBROS_EPROTO);
+    assert_int_equal(staging_bulk(&follower, &bulk, DBR_BULK_READ_STAGED),
+                     DEBROS_ENOTFOUND);
+    dbr_buf_finish(&bulk.data);
+    (void)prepare(job);
+    other.id.number++;
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_EBUSY);
+    commit_both(job);
+    assert_equal_files();
+}
+
+/* One step of an interactive transaction, whose `first` statements the leader holds. */
+static struct dbr_apply_job *run_step(enum dbr_tx_step step, uint32_t first,
+                                      uint64_t resumes, const char *sql)
+{
+    struct dbr_buf head = {0};
+    dbr_tx_head_encode(&head,
+                       &(struct dbr_tx_head){
+                           .step = step, .seed = 5, .first = first, .resumes = resumes});
+    const debros_value value = {.type = DEBROS_BLOB,
+                                .as.bytes = dbr_bytes(head.data, head.len)};
+    const debros_statement list[] = {
+        {.sql = DBR_COMMAND(DBR_CMD_TX), .params = &value, .n_params = 1}, {.sql = sql}};
+    struct dbr_apply_job *job = staging_run_list(&leader, list, sql != NULL ? 2 : 1);
+    dbr_buf_finish(&head);
+    assert_int_equal(job->status, 0);
+    return job;
+}
+
+static uint64_t try_step(uint32_t first, uint64_t resumes, const char *sql)
+{
+    struct dbr_tx_outcome outcome;
+    struct dbr_apply_job *job = run_step(DBR_TX_TRY, first, resumes, sql);
+    assert_string_equal(job->outcomes->reply->detail, "");
+    assert_true(dbr_tx_outcome_decode(&outcome, job->outcomes->reply));
+    assert_int_equal(outcome.status, 0);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
+    dbr_apply_job_destroy(job);
+    return outcome.state;
+}
+
+static void an_open_transaction_keeps_its_stage_between_lanes(void **state)
+{
+    (void)state;
+    (void)try_step(0, 0, STAGING_ROWS(100));
+    assert_true(dbr_namespace_is_staged(dbr_namespace_find(leader.store, "default")));
+    (void)leading_write(&leader, &follower, "DELETE FROM t WHERE a = 2"); /* ends it */
+    uint64_t open = try_step(0, 0, STAGING_UPDATE);
+    assert_int_equal(fixture_job(&leader, DBR_APPLY_CHECKPOINT, leader.index), 0);
+    staging_move(&leader);
+    open = try_step(1, open, STAGING_ROWS(50));
+    commit_both(prepare(run_step(DBR_TX_COMMIT, 2, open, NULL)));
+    assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "148");
+    assert_equal_files();
+}
+
+/* The move would cut the database to the size that it has had at its plan. */
+static void a_move_from_before_does_not_harm_the_pages(void **state)
+{
+    (void)state;
+    for (int is_late = 0; is_late < 2; is_late++) {
+        assert_equal_files();
+        (void)leading_write(&leader, &follower, STAGING_ROWS(10));
+        assert_int_equal(dbr_pages_write_waiting(dbr_pages_of(
+                             dbr_namespace_find(follower.store, "default")->db)),
+                         0);
+        assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
+        assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
+        struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_ROWS(50)));
+        if (!is_late) {
+            staging_move(&follower);
+        }
+        commit_both(job);
+        staging_move(&follower);
+    }
+    assert_equal_files();
+}
+
+static atomic_bool is_over;
+
+static void *read_all_the_time(void *data)
+{
+    static const debros_statement query = {
+        .sql = "SELECT count(DISTINCT length(b)) FROM t WHERE hex(b) != ''"};
+    for (int i = 0; i < 100000 && !atomic_load(&is_over); i++) {
+        struct dbr_query_job *job = dbr_query_job_create(1, "default", &query);
+        dbr_store_query(follower.store, job, 1);
+        *(int *)data +=
+            job->reply->status != 0 || job->reply->results[0].cells[0].as.integer != 1;
+        dbr_query_job_destroy(job);
+    }
+    return NULL;
+}
+
+static void a_reader_never_sees_a_part_of_a_change(void **state)
+{
+    static const debros_statement grows[] = {{.sql = STAGING_UPDATE},
+                                             {.sql = STAGING_ROWS(20)}};
+    pthread_t thread;
+    int n_wrong = 0;
+    (void)state;
+    assert_int_equal(pthread_create(&thread, NULL, read_all_the_time, &n_wrong), 0);
+    for (int i = 0; i < 4; i++) {
+        write_staged("UPDATE t SET b = randomblob(900)");
+        write_staged("VACUUM");
+        commit_both(prepare(staging_run_list(&leader, grows, 2)));
+    }
+    atomic_store(&is_over, true);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(n_wrong, 0);
+    assert_equal_files();
+}
+
+#define BOTH_WAYS(test)                                                                  \
+    cmocka_unit_test_setup_teardown(test, up, down),                                     \
+        cmocka_unit_test_setup_teardown(test, up_with_thread, down)
+#define ONCE(test) cmocka_unit_test_setup_teardown(test, up_with_thread, down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        BOTH_WAYS(readers_see_a_change_only_after_its_stamp),
+        BOTH_WAYS(changes_of_all_kinds_follow_each_other),
+        ONCE(a_savepoint_goes_back_to_the_pages_below),
+        ONCE(freed_pages_leave_the_change),
+        BOTH_WAYS(an_update_needs_its_size_once),
+        ONCE(a_large_write_leaves_the_short_lane),
+        ONCE(a_change_without_a_stamp_leaves_nothing),
+        ONCE(another_entry_drops_the_stage),
+        BOTH_WAYS(a_start_finds_the_stage_and_serves_it),
+        ONCE(an_image_repairs_a_replica_that_has_lost_the_pages),
+        ONCE(a_follower_refuses_what_does_not_fit),
+        BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
+        ONCE(a_move_from_before_does_not_harm_the_pages),
+        ONCE(a_reader_never_sees_a_part_of_a_change),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
