@@ -1,6 +1,6 @@
 # Those of the machine itself are in the simulated world of test/sim.
 test_programs += {'sql_tests': {
-  'files': ['abandon', 'answers', 'authorize', 'cancel',
+  'files': ['abandon', 'answers', 'authorize', 'batch_size', 'cancel',
             'connection_state',
             'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'leader',
             'lease', 'lease_notices', 'owners',

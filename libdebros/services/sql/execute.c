@@ -94,7 +94,9 @@ static struct dbr_apply_job *gather(struct dbr_sql *sql, struct dbr_sql_batch *b
     batch->is_trial =
         !execution->is_cut && dbr_sql_tx_step(dbr_sql_next_write(sql, now)) == DBR_TX_TRY;
     struct dbr_apply_job *job = create_job(execution);
-    uint32_t max = execution->single > 0 ? 1 : sql->config.limits.batch;
+    uint32_t n_requests = HASH_COUNT(sql->table) - (uint32_t)sql->changes.waiting.used;
+    uint32_t most = execution->single > 0 ? 1 : sql->config.limits.batch;
+    uint32_t max = dbr_batch_size_get(&execution->size, n_requests, most);
     if (job == NULL || !dbr_sql_gather(sql, batch, &job->batch, max, now) ||
         (dbr_list_is_empty(&batch->items) && !execution->is_cut)) {
         dbr_apply_job_destroy(job);
@@ -139,6 +141,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     execution->is_shared = execution->n_requests > 1;
     execution->single -= execution->single > 0 && !batch->is_trial && lane == NULL;
     mark_sent(batch);
+    dbr_batch_size_started(&execution->size, dbr_time_us(sql->config.now_us, now));
 }
 
 void dbr_sql_execute(struct dbr_sql *sql, dbr_time now)
@@ -198,6 +201,8 @@ static bool propose(struct dbr_sql *sql, struct dbr_apply_part *part, dbr_time n
         return false;
     }
     execution->index = index + 1;
+    dbr_batch_size_proposed(&execution->size, index, status.commit_index + 1 < index,
+                            dbr_time_us(sql->config.now_us, now));
     return true;
 }
 
@@ -457,6 +462,8 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
         dbr_cancel_clear_batch(sql, now);
         give_back(sql, now);
     } else if (job->status == 0) {
+        dbr_batch_size_ran(&execution->size, (uint32_t)job->batch.entry.n_transactions,
+                           dbr_time_us(sql->config.now_us, now));
         if (went_on || finds_room(sql, job, now)) {
             propose_all(sql, job, now);
         }

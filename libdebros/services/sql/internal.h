@@ -6,6 +6,7 @@
 #include "command/check.h"
 #include "command/tx.h"
 #include "sql/answers.h"
+#include "sql/batch_size.h"
 #include "sql/cancel.h"
 #include "sql/delays.h"
 #include "sql/lane.h"
@@ -63,6 +64,7 @@ struct dbr_sql_execution {
     size_t n_requests;                  /* of the job that the applier has */
     struct dbr_room_need need;          /* of the batch that goes into the log */
     struct dbr_arena refusals;          /* of `requests` */
+    struct dbr_batch_size size;
 };
 
 /* The leader's; see expiry.c. */

@@ -23,6 +23,8 @@ bool dbr_sql_committed(struct dbr_sql *sql, uint64_t index, uint64_t term, dbr_t
     bool wanted = false;
     struct dbr_list *item;
     struct dbr_list *tmp;
+    dbr_batch_size_committed(&sql->execution.size, index,
+                             dbr_time_us(sql->config.now_us, now));
     DBR_LIST_FOREACH(item, tmp, &sql->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);

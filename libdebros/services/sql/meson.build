@@ -3,6 +3,7 @@ sql_sources = files(
   'activity.c',
   'answers.c',
   'authorize.c',
+  'batch_size.c',
   'cancel.c',
   'connection_state.c',
   'deadlines.c',
