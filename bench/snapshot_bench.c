@@ -1,5 +1,5 @@
-/* A snapshot's way between two stores on this disk, in one thread: copied, then read,
- * framed, encrypted, decrypted, parsed and written chunk by chunk, then hashed. Beside
+/* A snapshot's way between two stores on this disk, in one thread: frozen, then read,
+ * framed, encrypted, decrypted, parsed and written chunk by chunk, then checked. Beside
  * it, in the same run, what the disk and the cipher allow for so many bytes. */
 #include <fcntl.h>
 #include <ftw.h>
@@ -14,10 +14,12 @@
 #include "crypto/system.h"
 #include "runtime/storage.h"
 #include "transfer/message.h"
+#include "transfer/want.h"
 #include "bounds.h"
 
 #define MIB_DEFAULT 256
 #define FRAME       65519u /* text of one Noise message */
+#define CHUNK       (DBR_TRANSFER_CHUNK / DBR_TRANSFER_RECORD * DBR_TRANSFER_RECORD)
 #define SYNC        (16u << 20)
 
 struct side {
@@ -85,6 +87,8 @@ static void fill(struct dbr_store *store, uint64_t mib)
           "CREATE TABLE namespaces(name TEXT PRIMARY KEY, created INTEGER)");
     apply(store, index++, "_system",
           "INSERT INTO namespaces VALUES('default', debros_index())");
+    apply(store, index++, "_system",
+          "CREATE TABLE cluster AS SELECT 'rules' key, 7 value");
     apply(store, index++, "default", "CREATE TABLE t(a)");
     for (uint64_t i = 0; i < mib; i++) {
         apply(store, index++, "default",
@@ -98,7 +102,7 @@ static void fill(struct dbr_store *store, uint64_t mib)
 static struct dbr_bulk_job *run(struct dbr_store *store, enum dbr_bulk_job_type type)
 {
     struct dbr_bulk_job *job = dbr_bulk_job_create(type);
-    job->freeze = 1;
+    job->freeze = type == DBR_BULK_COPY;
     do {
         dbr_store_bulk(store, job);
         dbr_assert(job->status == 0);
@@ -106,7 +110,8 @@ static struct dbr_bulk_job *run(struct dbr_store *store, enum dbr_bulk_job_type 
     return job;
 }
 
-static struct dbr_buf copy(struct dbr_store *store)
+/* The statements of fill() leave no sums, so this counts them. */
+static struct dbr_buf describe(struct dbr_store *store)
 {
     struct dbr_apply_job *freeze = dbr_apply_job_create(DBR_APPLY_FREEZE);
     freeze->freeze = 1;
@@ -133,15 +138,16 @@ static void through_the_pipe(uint8_t *data, size_t len)
     }
 }
 
-static uint64_t move_chunk(struct side *from, struct side *to, uint64_t offset)
+static uint64_t move_chunk(struct side *from, struct side *to, uint64_t offset,
+                           uint64_t total)
 {
     struct dbr_transfer_message m = {.type = DBR_TRANSFER_CHUNK_OF, .offset = offset};
     struct dbr_bulk_job *read = dbr_bulk_job_create(DBR_BULK_READ);
-    struct dbr_bulk_job *write = dbr_bulk_job_create(DBR_BULK_WRITE);
+    struct dbr_bulk_job *write = dbr_bulk_job_create(DBR_BULK_WRITE_PAGES);
     struct dbr_buf bytes = {0};
     read->freeze = 1;
     read->offset = write->offset = offset;
-    read->len = DBR_TRANSFER_CHUNK;
+    read->len = total - offset < CHUNK ? total - offset : CHUNK;
     dbr_store_bulk(from->store, read);
     dbr_assert(read->status == 0);
     m.data = dbr_bytes(read->data.data, read->data.len);
@@ -158,13 +164,27 @@ static uint64_t move_chunk(struct side *from, struct side *to, uint64_t offset)
     return len;
 }
 
-static void stage(struct dbr_store *store, const struct dbr_buf *descriptor)
+/* The output of each job is the input of the next one. Returns the bytes to fetch. */
+static uint64_t plan(struct side *from, struct side *to, const struct dbr_buf *descriptor)
 {
-    struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_STAGE);
+    static const enum dbr_bulk_job_type steps[] = {DBR_BULK_WANT, DBR_BULK_PLAN,
+                                                   DBR_BULK_ROOM};
+    struct dbr_apply_job *prepare = dbr_apply_job_create(DBR_APPLY_PREPARE);
+    struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_WANT);
+    dbr_buf_add(&prepare->descriptor, descriptor->data, descriptor->len);
+    dbr_store_apply(to->store, prepare);
+    dbr_assert(prepare->status == 0);
     dbr_buf_add(&job->data, descriptor->data, descriptor->len);
-    dbr_store_bulk(store, job);
-    dbr_assert(job->status == 0 && job->offset == 0);
+    for (size_t i = 0; i < DBR_COUNT(steps); i++) {
+        job->type = steps[i];
+        job->freeze = job->type == DBR_BULK_PLAN;
+        dbr_store_bulk(job->type == DBR_BULK_PLAN ? from->store : to->store, job);
+        dbr_assert(job->status == 0);
+    }
+    uint64_t total = job->offset;
+    dbr_apply_job_destroy(prepare);
     dbr_bulk_job_destroy(job);
+    return total;
 }
 
 /* So many bytes to one file, with the syncs of a transfer: MB/s. */
@@ -205,27 +225,27 @@ static void bench(const char *root, uint64_t mib)
     open_side(&to, root, "to");
     fill(from.store, mib);
     double start = now_s();
-    struct dbr_buf descriptor = copy(from.store);
-    double copied = now_s() - start;
+    struct dbr_buf descriptor = describe(from.store);
+    double counted = now_s() - start;
     dbr_assert(dbr_descriptor_decode(&d, dbr_bytes(descriptor.data, descriptor.len)) ==
                0);
     double disk = disk_limit(root, d.total);
     double cipher_alone = pipe_limit(d.total);
-    stage(to.store, &descriptor);
     start = now_s();
-    for (uint64_t offset = 0; offset < d.total;) {
-        offset += move_chunk(&from, &to, offset);
+    uint64_t total = plan(&from, &to, &descriptor);
+    for (uint64_t offset = 0; offset < total;) {
+        offset += move_chunk(&from, &to, offset, total);
     }
     double moved = now_s() - start;
     start = now_s();
-    dbr_bulk_job_destroy(run(to.store, DBR_BULK_VERIFY));
+    dbr_bulk_job_destroy(run(to.store, DBR_BULK_SEAL));
     double verified = now_s() - start;
     printf("%.0f MB of databases\n", (double)d.total / 1e6);
-    report("copied and hashed", d.total, copied, disk, "writing alone");
+    report("counted, if a sum is not known", d.total, counted, 0, "");
     report("moved", d.total, moved, 1 / (1 / disk + 1 / cipher_alone),
            "writing + bare cipher");
     report("verified", d.total, verified, 0, "");
-    report("all, one after the other", d.total, copied + moved + verified, 0, "");
+    report("moved and verified", d.total, moved + verified, 0, "");
     printf("bare cipher %.0f MB/s, writing %.0f MB/s\n", cipher_alone, disk);
     dbr_descriptor_finish(&d);
     dbr_buf_finish(&descriptor);

@@ -64,6 +64,24 @@ static void an_install_waits_for_own_writes(void **state)
     rig_finish(&rig);
 }
 
+static void a_snapshot_is_fetched_again_after_a_command(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin(&rig, 3, 0);
+    rig.slow_fetch = true;
+    assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
+    assert_int_equal(rig_append(&rig, 2, 1, 1, 1, 2, 1, 1), 0);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_APPLY), 1);
+    for (size_t n = 0; n < 2; n++) {
+        dbr_consensus_fetched(rig.c, 0, dbr_bytes("image", 5), rig.now);
+        rig_drain(&rig);
+        assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 2);
+        assert_int_equal(rig_count(&rig, DBR_CONSENSUS_RESTORE), n);
+    }
+    rig_finish(&rig);
+}
+
 static void a_kept_install_is_freed_with_the_machine(void **state)
 {
     (void)state;
@@ -184,6 +202,7 @@ int main(void)
         cmocka_unit_test(a_joiner_answers_to_an_unknown_leader),
         cmocka_unit_test(a_members_address_is_the_one_that_was_agreed_on),
         cmocka_unit_test(an_install_waits_for_own_writes),
+        cmocka_unit_test(a_snapshot_is_fetched_again_after_a_command),
         cmocka_unit_test(a_kept_install_is_freed_with_the_machine),
         cmocka_unit_test(a_sole_voter_does_not_take_over_in_the_same_term),
         cmocka_unit_test(an_install_waits_for_its_files),

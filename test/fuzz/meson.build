@@ -39,6 +39,7 @@ fuzz_targets = [
   'pubsub',
   'raft_message',
   'raft_step',
+  'ranges',
   'reader',
   'record',
   'regexp',

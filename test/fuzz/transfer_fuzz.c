@@ -1,22 +1,35 @@
 /* Messages of /debros/snapshot/1.0.0 to a node that receives one snapshot and offers
- * another: byte 0 of each is the stream, byte 1 its length. */
+ * another: byte 0 of each is the stream, byte 1 its length. All input is played
+ * twice: with whole files, and by ranges. */
 #include "base/check.h"
 #include "base/reader.h"
 #include "fuzz.h"
 #include "transfer/transfer.h"
+#include "transfer/want.h"
 
 #define STREAM 1 /* of the receiver's half */
 
+static bool by_ranges;
+
+static void describe(struct dbr_buf *out)
+{
+    struct dbr_descriptor_file file = {.name = "_system",
+                                       .size = by_ranges ? 4096 : 3000};
+    dbr_assert((by_ranges ? dbr_descriptor_encode_ranges(out, 5, &file, 1)
+                          : dbr_descriptor_encode(out, 5, &file, 1)) == 0);
+}
+
 static void carry_out(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
-    struct dbr_descriptor_file file = {.name = "_system", .size = 3000};
     if (job->type == DBR_BULK_COPY) {
         job->done = true;
-        dbr_assert(dbr_descriptor_encode(&job->data, 5, &file, 1) == 0);
+        describe(&job->data);
+    } else if (job->type == DBR_BULK_PLAN) {
+        job->offset = DBR_TRANSFER_RECORD;
     } else if (job->type == DBR_BULK_READ) {
-        dbr_assert(job->offset < file.size && job->len <= DBR_TRANSFER_CHUNK);
+        dbr_assert(job->offset < 3000 && job->len <= DBR_TRANSFER_CHUNK);
         dbr_buf_extend(&job->data, 1 + job->offset % 100);
-    } else if (job->type == DBR_BULK_VERIFY) {
+    } else if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
         job->status = DEBROS_EPROTO;
     }
     dbr_transfer_job_done(t, job, 1000);
@@ -28,6 +41,8 @@ static void drain(struct dbr_transfer *t)
     for (int i = 0; i < 1000 && dbr_transfer_poll(t, &e); i++) {
         if (e.type == DBR_TRANSFER_FREEZE) {
             dbr_transfer_frozen(t, e.freeze, 0, 1000);
+        } else if (e.type == DBR_TRANSFER_PREPARE && e.data.len > 0) {
+            dbr_transfer_prepared(t, 0, NULL, 1000);
         } else if (e.type == DBR_TRANSFER_JOB) {
             carry_out(t, e.job);
         } else if (e.type == DBR_TRANSFER_OPEN) {
@@ -36,18 +51,17 @@ static void drain(struct dbr_transfer *t)
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void play(const uint8_t *data, size_t size)
 {
     struct dbr_transfer *t;
     struct dbr_transfer_config config = {0};
-    struct dbr_descriptor_file file = {.name = "_system", .size = 3000};
     struct dbr_peer_id peer = {0};
     struct dbr_buf bytes = {0};
     struct dbr_reader r;
     dbr_transfer_limits_default(&config.limits);
     config.limits.chunk = 1000;
     dbr_assert(dbr_transfer_create(&t, &config, 1000) == 0);
-    dbr_assert(dbr_descriptor_encode(&bytes, 5, &file, 1) == 0);
+    describe(&bytes);
     dbr_transfer_ask(t, 5, 1000);
     dbr_assert(dbr_transfer_fetch(t, &peer, 5, dbr_bytes(bytes.data, bytes.len), 1000) ==
                0);
@@ -64,5 +78,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     dbr_transfer_destroy(t);
     dbr_buf_finish(&bytes);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    by_ranges = false;
+    play(data, size);
+    by_ranges = true;
+    play(data, size);
     return 0;
 }

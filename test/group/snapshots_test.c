@@ -47,7 +47,7 @@ static void a_member_that_was_away_fetches_a_snapshot(void **state)
     sim_start_node(&f.world, away);
     wait_for_rows(away, 100);
     assert_true(f.result.seen[SIM_SEEN_RESTORE] > 0);
-    assert_true(f.result.seen[SIM_SEEN_CHUNK] - chunks > 400); /* of a kilobyte */
+    assert_true(f.result.seen[SIM_SEEN_CHUNK] - chunks > 100); /* of one page */
     fixture_down(&f);
 }
 

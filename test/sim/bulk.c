@@ -1,10 +1,12 @@
 /* The bulk worker of the simulated nodes: jobs on the files of snapshots, one at a time,
  * at their own pace. And what may befall these files. */
+#include "snapshot/receive_pages.h"
 #include "snapshot/snapshot_file.h"
+#include "store/internal.h"
 #include "world.h"
 
-#define DAMAGE_ODDS 400
-#define HARASS_ODDS 300
+#define DAMAGE_ODDS 100
+#define HARASS_ODDS 100
 
 void sim_bulk_start(struct sim_world *w, int i)
 {
@@ -118,17 +120,43 @@ static void harass(struct sim_world *w, int i)
 /* ---- Jobs ----------------------------------------------------------------------------
  */
 
+static bool writes(const struct dbr_bulk_job *job)
+{
+    return job->type == DBR_BULK_WRITE || job->type == DBR_BULK_WRITE_PAGES;
+}
+
+static void count_targets(struct sim_world *w, int i, const struct dbr_bulk_job *job)
+{
+    const struct dbr_snapshot_targets *targets =
+        dbr_snapshot_targets(w->nodes[i].store->snapshots);
+    bool has_stage = false;
+    bool goes_on = false;
+    for (size_t k = 0; k < targets->descriptor.n_files; k++) {
+        has_stage = has_stage || targets->files[k].way == DBR_SNAPSHOT_STAGED;
+        goes_on = goes_on || targets->files[k].last > 0;
+    }
+    if (job->type == DBR_BULK_WANT && job->status == 0 && goes_on) {
+        sim_seen(w, SIM_SEEN_RESUMED);
+    } else if (job->type == DBR_BULK_SEAL && job->done && has_stage) {
+        sim_seen(w, SIM_SEEN_BY_RANGES);
+    } else if (job->type == DBR_BULK_SEAL && job->status == DEBROS_EAGAIN &&
+               atomic_load(&targets->is_valid)) {
+        sim_seen(w, SIM_SEEN_WRONG_SUM);
+    }
+}
+
 static void count(struct sim_world *w, const struct dbr_bulk_job *job)
 {
+    bool verifies = job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL;
     if (job->type == DBR_BULK_COPY && job->done) {
         sim_seen(w, SIM_SEEN_COPY);
-    } else if (job->type == DBR_BULK_WRITE && job->status == 0) {
+    } else if (writes(job) && job->status == 0) {
         sim_seen(w, SIM_SEEN_CHUNK);
     } else if (job->type == DBR_BULK_STAGE && job->status == 0 && job->offset > 0) {
         sim_seen(w, SIM_SEEN_RESUMED);
-    } else if (job->type == DBR_BULK_VERIFY && job->done) {
+    } else if (verifies && job->done) {
         sim_seen(w, SIM_SEEN_VERIFIED);
-    } else if (job->type == DBR_BULK_VERIFY && job->status == DEBROS_EPROTO) {
+    } else if (verifies && job->status == DEBROS_EPROTO) {
         sim_seen(w, SIM_SEEN_DAMAGED);
     }
 }
@@ -145,13 +173,14 @@ void sim_bulk_done(struct sim_world *w, int i)
         sim_crash_and_return(w, i);
         return;
     }
-    if (job->type == DBR_BULK_WRITE) {
+    if (writes(job)) {
         rot(w, i, DBR_DB_FOLDER, "in-");
     }
     sim_trace(w, "n%d bulk type %d at %llu: %s", i, (int)job->type,
               (unsigned long long)job->offset, debros_err_name(job->status));
     count(w, job);
-    if (job->type == DBR_BULK_WRITE || job->type == DBR_BULK_READ) {
+    count_targets(w, i, job);
+    if (writes(job) || job->type == DBR_BULK_READ) {
         harass(w, i);
     }
     node->bulk_head = job->next;
@@ -167,7 +196,8 @@ void sim_bulk_done(struct sim_world *w, int i)
 void sim_bulk_crash(struct sim_world *w, int i)
 {
     struct dbr_bulk_job *job = w->nodes[i].bulk_head;
-    bool sends = job->type == DBR_BULK_COPY || job->type == DBR_BULK_READ;
+    bool sends = job->type == DBR_BULK_COPY || job->type == DBR_BULK_PLAN ||
+                 job->type == DBR_BULK_READ;
     if (job->type != DBR_BULK_DROP) {
         sim_seen(w, sends ? SIM_SEEN_CRASH_SENDER : SIM_SEEN_CRASH_RECEIVER);
     }

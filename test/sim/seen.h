@@ -79,6 +79,8 @@
     X(ROT, "  bytes of them that turned on a disk", 1)                                   \
     X(DAMAGED, "  of these, found by their hashes", 1)                                   \
     X(VERIFIED, "  received as they were sent", 1)                                       \
+    X(BY_RANGES, "  of these, with the changed pages of a database in a stage", 1)       \
+    X(WRONG_SUM, "  stages that did not give the sum", 0)                                \
     X(INSTALL, "snapshots staged", 1)                                                    \
     X(RESTORE, "snapshots swapped in", 1)                                                \
     X(CHANGE, "changes of the raft group under faults", 1)                               \

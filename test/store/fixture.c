@@ -164,7 +164,7 @@ int fixture_bulk(struct fixture *f, enum dbr_bulk_job_type type, uint64_t offset
 
 int fixture_copy(struct fixture *f)
 {
-    int err = fixture_job(f, DBR_APPLY_FREEZE, 0);
+    int err = fixture_job(f, DBR_APPLY_FREEZE, f->index);
     bool done = false;
     while (err == 0 && !done) {
         err = fixture_bulk(f, DBR_BULK_COPY, 0, dbr_bytes(NULL, 0));

@@ -8,7 +8,7 @@ exhaustive = {'suite': ['store', 'exhaustive'], 'timeout': 600}
 # For the thread sanitizer.
 threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
-  'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'checkpoint', 'crash', 'cursor', 'deferred',
+  'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'keep', 'long_write', 'moves', 'namespace',
             'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stage_faults', 'stages',
             'store', 'sums', 'transaction', 'vacuum',

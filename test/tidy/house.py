@@ -78,6 +78,8 @@ MAY_ALSO_INCLUDE = {
     ('store', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
     ('peer_cache', 'dht/job.h'): 'what the node knows of the network, for its tables',
     ('snapshot', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
+    ('snapshot', 'transfer/message.h'): 'the limits of a chunk and of a window',
+    ('snapshot', 'transfer/want.h'): 'the pages that a receiver wants and gets',
     ('snapshot', 'transfer/descriptor.h'): 'what a snapshot is made of',
     ('driver', 'files/clofork.h'): 'sockets that a forked child does not keep',
 }

@@ -11,10 +11,12 @@
 
 #include "base/alloc.h"
 #include "transfer/transfer.h"
+#include "transfer/want.h"
 
 #define A_SIZE 5000
 #define B_SIZE 12345
 #define TOTAL  (A_SIZE + B_SIZE)
+#define RANGES_TOTAL (4 * DBR_TRANSFER_RECORD)
 
 struct side {
     struct dbr_transfer *t;
@@ -23,13 +25,15 @@ struct side {
     struct dbr_bulk_job *jobs[256];
     size_t n_jobs;
     size_t counts[DBR_TRANSFER_BROKEN + 1]; /* number of events */
-    size_t n_bulk[DBR_BULK_VERIFY + 1];     /* number of jobs */
+    size_t n_bulk[DBR_BULK_SEAL + 1];       /* number of jobs */
     int status;                             /* of the last OFFER or FETCHED */
     uint64_t index;
     struct dbr_buf descriptor; /* of the last OFFER */
     uint8_t disk[TOTAL];
     uint64_t staged; /* valid bytes in `disk` */
     int fail_write;  /* the error of the next WRITE */
+    bool by_ranges;  /* the plan has RANGES_TOTAL bytes of `disk` */
+    int fail_read;   /* the error of the next PLAN or READ */
     size_t n_files;  /* so many small files instead of "a" and "b"; 0: these */
 };
 
@@ -136,6 +140,11 @@ static inline void rig_event(struct rig *rig, struct side *side,
     case DBR_TRANSFER_FREEZE:
         dbr_transfer_frozen(side->t, event->freeze, 0, rig->now);
         break;
+    case DBR_TRANSFER_PREPARE:
+        if (event->data.len > 0) {
+            dbr_transfer_prepared(side->t, 0, NULL, rig->now);
+        }
+        break;
     case DBR_TRANSFER_JOB:
         assert_true(side->n_jobs < DBR_COUNT(side->jobs));
         side->n_bulk[event->job->type]++;
@@ -193,7 +202,10 @@ static inline void rig_copy(struct side *side, struct dbr_bulk_job *job)
     dbr_blake2b_add(&b, dbr_bytes(side->disk + A_SIZE, B_SIZE));
     dbr_blake2b_end(&b, files[1].hash);
     job->index = 10;
-    if (job->done && side->n_files > 0) {
+    if (job->done && side->by_ranges) {
+        files[0].size = files[1].size = (uint64_t)100 * DBR_TRANSFER_PAGE;
+        assert_int_equal(dbr_descriptor_encode_ranges(&job->data, 10, files, 2), 0);
+    } else if (job->done && side->n_files > 0) {
         rig_describe_small_files(side, job);
     } else if (job->done) {
         assert_int_equal(dbr_descriptor_encode(&job->data, 10, files, 2), 0);
@@ -217,6 +229,20 @@ static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_j
     case DBR_BULK_COPY:
         rig_copy(side, job);
         break;
+    case DBR_BULK_PLAN:
+        job->offset = RANGES_TOTAL;
+        job->status = side->fail_read;
+        side->fail_read = 0;
+        break;
+    case DBR_BULK_WANT:
+        side->staged = 0;
+        break;
+    case DBR_BULK_ROOM:
+        break;
+    case DBR_BULK_SEAL:
+        job->done = memcmp(side->disk, rig->from.disk, RANGES_TOTAL) == 0;
+        job->status = job->done ? 0 : DEBROS_EPROTO;
+        break;
     case DBR_BULK_READ:
         dbr_buf_add(&job->data, side->disk + job->offset, job->len);
         break;
@@ -227,6 +253,7 @@ static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_j
         job->offset = side->staged;
         break;
     case DBR_BULK_WRITE:
+    case DBR_BULK_WRITE_PAGES:
         job->status = job->offset == side->staged ? side->fail_write : DEBROS_ECANCELED;
         if (job->status == 0) {
             memcpy(side->disk + job->offset, job->data.data, job->data.len);
@@ -237,6 +264,8 @@ static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_j
     case DBR_BULK_VERIFY:
         rig_verify(rig, side, job);
         break;
+    default:
+        fail();
     }
 }
 

@@ -12,6 +12,7 @@
 #include "pages/page_set.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
+#include "pages/ranges.h"
 #include "pages/stage.h"
 #include "pages/value_places.h"
 #include "vfs/vfs_file.h"
@@ -302,6 +303,17 @@ bool dbr_incoming_changes_schema(struct dbr_pages *pages)
             dbr_pages_read(pages, DBR_PAGES_COMMITTED, 1, before, SCHEMA_VERSION, 4) !=
                 SQLITE_OK ||
             memcmp(before, after, 4) != 0);
+}
+
+void dbr_incoming_note(const struct dbr_pages *pages, struct dbr_ranges *ranges,
+                       uint64_t applied, uint64_t index)
+{
+    const struct dbr_incoming *in = node_of(pages)->incoming;
+    dbr_ranges_begin(ranges, applied, index, in->n_pages);
+    dbr_ranges_note_set(ranges, &in->pages);
+    if (in->has_stage) {
+        dbr_ranges_note_stage(ranges, node_of(pages)->stage);
+    }
 }
 
 int dbr_incoming_show(struct dbr_pages *pages)

@@ -10,6 +10,7 @@
 
 struct dbr_changes;
 struct dbr_pages;
+struct dbr_ranges;
 struct dbr_sql_pages;
 
 /* Takes one part, of the entry `index`. The newest part may come again, unless the error
@@ -30,6 +31,9 @@ bool dbr_incoming_is_large(const struct dbr_pages *pages); /* of what is there *
 bool dbr_incoming_is_slow(struct dbr_pages *pages);
 /* Whether it may change the schema. */
 bool dbr_incoming_changes_schema(struct dbr_pages *pages);
+/* Notes its pages as the change from the entry `applied` to `index`. */
+void dbr_incoming_note(const struct dbr_pages *pages, struct dbr_ranges *ranges,
+                       uint64_t applied, uint64_t index);
 /* Readers see it. Not while the newest entry is here in part. After an error, only this
  * call may use it: see dbr_pages_move(). */
 int dbr_incoming_show(struct dbr_pages *pages);

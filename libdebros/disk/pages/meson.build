@@ -9,6 +9,7 @@ lib_pages = static_library('dbr_pages', files(
   'page_sum.c',
   'pages.c',
   'proposals.c',
+  'ranges.c',
   'stage.c',
   'stage_record.c',
   'stage_seal.c',

@@ -36,6 +36,19 @@ static int check_files(struct dbr_snapshot_store *store, const struct dbr_descri
     return 0;
 }
 
+static int check_targets(struct dbr_snapshot_store *store, const struct dbr_descriptor *d,
+                         debros_detail *detail)
+{
+    const struct dbr_snapshot_targets *targets = &store->targets;
+    return atomic_load(&targets->is_valid) && atomic_load(&targets->is_durable) &&
+                   memcmp(targets->descriptor.id, d->id, sizeof(d->id)) == 0
+               ? 0
+               : dbr_detail_set(detail, DEBROS_EIO,
+                                "%s: the pages of the snapshot at entry %" PRIu64
+                                " are not here; restart the node",
+                                store->fs->root, d->index);
+}
+
 /* Its files are kept until they have moved. */
 static void remember(struct dbr_snapshot_store *store, uint64_t index, const uint8_t *id)
 {
@@ -64,7 +77,8 @@ int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
             "the snapshot received for index %" PRIu64 " does not describe it", index);
     }
     if (err == 0) {
-        err = check_files(store, &d, detail);
+        err = d.by_ranges ? check_targets(store, &d, detail)
+                          : check_files(store, &d, detail);
     }
     if (err == 0) {
         remember(store, index, d.id);
@@ -88,11 +102,40 @@ struct clear {
     int err;
 };
 
+static bool keeps(struct dbr_fs *fs, const struct dbr_descriptor *d, const char *ns)
+{
+    char path[DBR_PATH_MAX];
+    size_t file = dbr_descriptor_find(d, ns);
+    dbr_snapshot_file_in_file_path(path, d->id, file);
+    return d->by_ranges && file < d->n_files && !fs->ops->exists(fs, path);
+}
+
+bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
+                                const struct dbr_descriptor *d, const char *ns)
+{
+    return keeps(store->fs, d, ns);
+}
+
+/* NAME.db, and its WAL and its stage. */
+static bool is_kept(const struct clear *clear, const char *name)
+{
+    char ns[DBR_DESCRIPTOR_NAME_MAX + 1];
+    const char *dot = strchr(name, '.');
+    if (dot == NULL || (size_t)(dot - name) >= sizeof(ns)) {
+        return false;
+    }
+    (void)snprintf(ns, sizeof(ns), "%.*s", (int)(dot - name), name);
+    return keeps(clear->fs, clear->d, ns);
+}
+
 /* What is received; and a database whose received file is gone has moved in already. */
 static bool is_new(const struct clear *clear, const char *name)
 {
     if (dbr_snapshot_file_is_in(name, clear->d->id)) {
         return true;
+    }
+    if (clear->d->by_ranges) {
+        return is_kept(clear, name);
     }
     for (size_t i = 0; i < clear->d->n_files; i++) {
         const char *own = clear->d->files[i].name;
@@ -143,7 +186,7 @@ static int move_in(struct dbr_fs *fs, const struct dbr_descriptor *d, size_t i)
     dbr_snapshot_file_in_file_path(from, d->id, i);
     dbr_namespace_path(to, d->files[i].name);
     if (fs->ops->exists(fs, from)) {
-        int err = guard(fs, from);
+        int err = d->by_ranges ? 0 : guard(fs, from);
         return err == 0 ? fs->ops->rename(fs, from, to) : err;
     }
     return fs->ops->exists(fs, to) ? 0 : DEBROS_EIO;
@@ -154,8 +197,17 @@ static bool is_in(void *data, const char *name)
     return dbr_snapshot_file_is_in(name, data);
 }
 
-/* No database is open. Removals are durable before the first new file: an old WAL must
- * never meet a new database. */
+static int end_swap(struct dbr_fs *fs, struct dbr_descriptor *d)
+{
+    int err = fs->ops->remove(fs, DBR_SWAP_PATH);
+    if (err == 0) {
+        err = dbr_snapshot_file_sweep_in(fs, is_in, d->id);
+    }
+    return err == 0 ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
+}
+
+/* Only kept databases are open. Removals are durable before the first new file: an old
+ * WAL must never meet a new database. */
 static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
 {
     struct clear clear = {.fs = fs, .d = d};
@@ -170,13 +222,22 @@ static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
     if (err == 0) {
         err = fs->ops->sync_dir(fs, DBR_DB_FOLDER);
     }
-    if (err == 0) {
-        err = fs->ops->remove(fs, DBR_SWAP_PATH);
-    }
-    if (err == 0) {
-        err = dbr_snapshot_file_sweep_in(fs, is_in, d->id);
-    }
-    return err == 0 ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
+    return err == 0 && !d->by_ranges ? end_swap(fs, d) : err;
+}
+
+int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
+                              struct dbr_descriptor *out, debros_detail *detail)
+{
+    return dbr_snapshot_file_read(store->fs, DBR_SWAP_PATH, out, detail);
+}
+
+int dbr_snapshot_install_done(struct dbr_snapshot_store *store, struct dbr_descriptor *d,
+                              debros_detail *detail)
+{
+    int err = end_swap(store->fs, d);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root,
+                                     DBR_SWAP_PATH, debros_strerror(err));
 }
 
 int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,

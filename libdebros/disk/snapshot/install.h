@@ -2,11 +2,15 @@
  * snapshot_file.h says where each step leaves its mark.
  *
  * While image/swap exists, the files in db/ mean nothing, but for those that have moved
- * there already: they are missing among the received ones. After a crash it goes on. */
+ * there already: they are missing among the received ones. After a crash it goes on.
+ *
+ * A snapshot by ranges has files only for some databases, and keeps the others. Its swap
+ * ends later, when the caller has committed their stages. */
 #ifndef DBR_SNAPSHOT_INSTALL_H
 #define DBR_SNAPSHOT_INSTALL_H
 
 #include "snapshot/snapshot_store.h"
+#include "transfer/descriptor.h"
 
 /* Log thread, before the log records INSTALL: notes durably that the described snapshot,
  * whose files are here, is the one of `index`. EPROTO: it is not. */
@@ -20,8 +24,17 @@ bool dbr_snapshot_install_has_begun(const struct dbr_snapshot_store *store);
 /* After this, the swap to the snapshot of `index` happens, also after a crash. */
 int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
                                debros_detail *detail);
-/* Replaces the databases, which must be closed. *index: the newest entry in them. */
+/* The snapshot whose swap has begun. */
+int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
+                              struct dbr_descriptor *out, debros_detail *detail);
+/* Whether the swap leaves the files of this namespace alone. */
+bool dbr_snapshot_install_keeps(const struct dbr_snapshot_store *store,
+                                const struct dbr_descriptor *d, const char *ns);
+/* Replaces the other databases, which must be closed. *index: that of the snapshot. */
 int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
+                              debros_detail *detail);
+/* Ends the swap of a snapshot by ranges. */
+int dbr_snapshot_install_done(struct dbr_snapshot_store *store, struct dbr_descriptor *d,
                               debros_detail *detail);
 /* The received files of snapshots up to `index` need not be kept any more. */
 void dbr_snapshot_install_end(struct dbr_snapshot_store *store, uint64_t index);

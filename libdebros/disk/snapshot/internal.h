@@ -6,8 +6,10 @@
 #include <stdatomic.h>
 
 #include "base/alloc.h"
+#include "snapshot/receive_pages.h"
 #include "snapshot/snapshot_file.h"
 #include "snapshot/snapshot_store.h"
+#include "snapshot/whole_file.h"
 
 #define DBR_SNAPSHOT_INSTALLS_MAX 4U
 #define DBR_SNAPSHOT_BUFFER       (256U << 10) /* bytes read at once to be hashed */
@@ -17,7 +19,11 @@ struct dbr_snapshot_store {
     struct dbr_snapshot_store_config config;
     pthread_mutex_t lock;
     pthread_cond_t changed; /* `copying` has become false */
+    struct dbr_snapshot_targets targets;
+    atomic_uint n_doublings; /* of what a view may save */
+    atomic_bool doubts_sums; /* a receiver has found a wrong one: views count their own */
     /* guarded by lock */
+    struct dbr_snapshot_view *views;
     struct dbr_snapshot_take *takes;
     bool copying; /* the bulk thread uses one of them */
     struct dbr_snapshot_install {
@@ -26,6 +32,8 @@ struct dbr_snapshot_store {
     } installs[DBR_SNAPSHOT_INSTALLS_MAX]; /* that are noted and wait for their swap */
     /* the bulk thread's */
     struct dbr_snapshot_receive *receive; /* NULL: none is under way */
+    struct dbr_whole_file whole;          /* receive_pages.c: the open one */
+    bool has_failed;                      /* its jobs fail until the next WANT */
     uint8_t *buffer;                      /* NULL until it is needed */
 };
 

@@ -58,14 +58,20 @@ static int failed(struct dbr_snapshot_store *store, size_t file, int err,
                           debros_strerror(err));
 }
 
-static int lack_room(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
+int dbr_snapshot_receive_lack_room(struct dbr_snapshot_store *store, uint64_t rest,
+                                   struct dbr_bulk_job *job)
 {
-    uint64_t rest = store->receive->descriptor.total - store->receive->offset;
     job->missing = dbr_vfs_missing(store->config.vfs, rest) + INSTALL_ROOM;
     return dbr_detail_set(&job->detail, DEBROS_ENOSPC,
                           "no space left in '%s': it needs at least %" PRIu64
                           " bytes more: make room, or replace this member",
                           store->fs->root, job->missing);
+}
+
+static int lack_room(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
+{
+    uint64_t rest = store->receive->descriptor.total - store->receive->offset;
+    return dbr_snapshot_receive_lack_room(store, rest, job);
 }
 
 /* ---- Beginning ------------------------------------------------------------------------
@@ -90,6 +96,19 @@ static bool is_other(void *data, const char *name)
     }
     (void)pthread_mutex_unlock(&store->lock);
     return !keep;
+}
+
+int dbr_snapshot_receive_claim(struct dbr_snapshot_store *store, const uint8_t *id,
+                               debros_bytes descriptor)
+{
+    struct dbr_fs *fs = store->fs;
+    struct others others = {store, id};
+    char path[DBR_PATH_MAX];
+    int err = dbr_snapshot_file_sweep_in(fs, is_other, &others);
+    dbr_snapshot_file_in_path(path, id);
+    return err == 0 && !fs->ops->exists(fs, path)
+               ? dbr_fs_write_file(fs, path, descriptor)
+               : err;
 }
 
 /* Where the window between two syncs begins that ends at `end`. */
@@ -172,12 +191,8 @@ static int begin_receive(struct dbr_snapshot_store *store, struct dbr_bulk_job *
         return dbr_detail_set(&job->detail, err,
                               "what describes the snapshot is not what a node can have");
     }
-    struct others others = {store, store->receive->descriptor.id};
-    err = dbr_snapshot_file_sweep_in(fs, is_other, &others);
     dbr_snapshot_file_in_path(path, store->receive->descriptor.id);
-    if (err == 0 && !fs->ops->exists(fs, path)) {
-        err = dbr_fs_write_file(fs, path, bytes);
-    }
+    err = dbr_snapshot_receive_claim(store, store->receive->descriptor.id, bytes);
     err = err == 0 ? look_at_files(store) : err;
     job->offset = store->receive->offset;
     uint64_t rest = store->receive->descriptor.total - job->offset;

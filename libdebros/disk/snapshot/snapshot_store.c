@@ -2,8 +2,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/detail.h"
 #include "snapshot/internal.h"
 #include "snapshot/receive.h"
+#include "snapshot/send_pages.h"
 #include "snapshot/take.h"
 
 int dbr_snapshot_store_create(struct dbr_snapshot_store **out, struct dbr_fs *fs,
@@ -33,7 +35,9 @@ void dbr_snapshot_store_destroy(struct dbr_snapshot_store *store)
     }
     dbr_assert(!store->copying);
     dbr_snapshot_take_finish(store);
+    dbr_snapshot_view_finish(store);
     dbr_snapshot_receive_finish(store);
+    dbr_snapshot_receive_pages_finish(store);
     (void)pthread_cond_destroy(&store->changed);
     (void)pthread_mutex_destroy(&store->lock);
     dbr_free(store->buffer);
@@ -45,7 +49,19 @@ void dbr_snapshot_store_run(struct dbr_snapshot_store *store, struct dbr_bulk_jo
     job->status = 0;
     job->done = false;
     job->detail.text[0] = '\0';
+    if (job->freeze != 0 && dbr_snapshot_view_run(store, job)) {
+        return;
+    }
     switch (job->type) {
+    case DBR_BULK_PLAN:
+        job->status = dbr_detail_set(&job->detail, DEBROS_ENOTFOUND, "it does not exist");
+        break;
+    case DBR_BULK_WANT:
+    case DBR_BULK_ROOM:
+    case DBR_BULK_WRITE_PAGES:
+    case DBR_BULK_SEAL:
+        dbr_snapshot_receive_pages(store, job);
+        break;
     case DBR_BULK_COPY:
         dbr_snapshot_take_copy(store, job);
         break;
@@ -56,6 +72,7 @@ void dbr_snapshot_store_run(struct dbr_snapshot_store *store, struct dbr_bulk_jo
         dbr_snapshot_take_drop(store, job);
         break;
     case DBR_BULK_STAGE:
+        dbr_snapshot_receive_pages_pause(store);
         dbr_snapshot_receive_begin(store, job);
         break;
     case DBR_BULK_WRITE:

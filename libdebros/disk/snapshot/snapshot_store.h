@@ -1,6 +1,6 @@
-/* The snapshots in a data folder: those that this node takes (take.h), receives
- * (receive.h) and installs (install.h). It works on files. The caller knows which
- * databases exist, and closes them for a swap. */
+/* The snapshots in a data folder: those that this node sends (take.h for whole files,
+ * send_pages.h for ranges), receives (receive.h, receive_pages.h) and installs
+ * (install.h). The caller knows which databases exist, and closes them for a swap. */
 #ifndef DBR_SNAPSHOT_SNAPSHOT_STORE_H
 #define DBR_SNAPSHOT_SNAPSHOT_STORE_H
 
@@ -8,6 +8,7 @@
 #include "transfer/job.h"
 
 struct dbr_snapshot_store;
+struct dbr_stage;
 struct dbr_vfs;
 
 struct dbr_snapshot_store_config {
@@ -15,6 +16,10 @@ struct dbr_snapshot_store_config {
     _Atomic size_t *n_pins; /* counts open read transactions: they hold back the WALs */
     size_t bulk_step;       /* bytes that one bulk job copies or hashes */
     size_t bulk_sync;       /* bytes between two syncs */
+    /* Bulk thread. NULL: the namespace has no such stage. */
+    struct dbr_stage *(*borrow_stage)(void *data, const char *ns, struct dbr_stage_id id);
+    void (*give_back_stage)(void *data, struct dbr_stage *stage);
+    void *data;
 };
 
 /* Touches no file. `fs` is borrowed. 0 or ENOMEM. */

@@ -1,4 +1,5 @@
-/* Takes a snapshot. Between two batches, the applier opens a read transaction on each
+/* Takes a snapshot of whole files, as before DBR_FEATURE_STAGED.
+ * Between two batches, the applier opens a read transaction on each
  * database. The bulk thread copies what these see into files, while writes go on. */
 #ifndef DBR_SNAPSHOT_TAKE_H
 #define DBR_SNAPSHOT_TAKE_H
@@ -8,12 +9,20 @@
 #define DBR_SNAPSHOT_TAKES_MAX 4u
 
 struct dbr_pages;
+struct dbr_ranges;
+struct dbr_wal;
 
 /* One database of a snapshot. */
 struct dbr_snapshot_source {
     const char *name;        /* of its namespace */
     struct dbr_pages *pages; /* the applier's; NULL: another thread has them, */
     const uint8_t *first_page; /* and this is page 1, as committed */
+    /* For a snapshot by ranges: send_pages.h. */
+    struct dbr_wal *wal;
+    const struct dbr_ranges *ranges;
+    uint32_t n_pages;
+    bool has_sum;
+    uint64_t sum;
 };
 
 /* Applier thread: holds the committed state of `sources`, which are sorted by name, as

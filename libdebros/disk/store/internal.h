@@ -14,6 +14,7 @@
 #include "files/path.h"
 #include "log/log.h"
 #include "pages/page_encoder.h"
+#include "pages/ranges.h"
 #include "slots.h"
 #include "store.h"
 #include "store/moves.h"
@@ -54,6 +55,8 @@ struct dbr_namespace {
     bool is_paged;        /* all replicas hold the same pages */
     bool differs;         /* this one does not; guarded by the store's lock */
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
+    struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */
+    uint64_t ranges_sum;      /* at a start: of the state that `ranges` describes */
     struct dbr_wal_plan wal;
     uint64_t shrink_applied; /* `applied` at the last look of shrink.c */
     struct {
@@ -137,6 +140,7 @@ struct dbr_store {
      * not be looked for in _system's file, too. 0: none says so. */
     uint64_t last_unknown;
     struct dbr_snapshot_store *snapshots;
+    bool expects_snapshot; /* catch_up.h */
     _Atomic size_t n_pins; /* read transactions of snapshots and backups */
     struct dbr_backups backups;
     struct dbr_cursors cursors;
@@ -197,6 +201,8 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
  * changed were dropped. */
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail);
+/* Closes its connections and forgets it. It is not held, and no query runs. */
+void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns);
 /* Closes all connections and forgets all namespaces. */
 void dbr_namespaces_close(struct dbr_store *store);
 /* Opens _system and all files of the folder. */

@@ -6,6 +6,7 @@ store_sources = files(
   'batch.c',
   'batch_error.c',
   'budget.c',
+  'catch_up.c',
   'checkpoint.c',
   'checkpoint_one.c',
   'checkpoint_run.c',

@@ -35,6 +35,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
     }
     dbr_changes_cut(&ns->incoming.changes, NULL);
     dbr_buf_finish(&ns->incoming.keys);
+    dbr_ranges_finish(&ns->ranges);
     /* The applier's connection is the last: it alone may checkpoint. */
     for (size_t i = 0; ns->readers != NULL && i < dbr_store_connections(store); i++) {
         dbr_db_close(ns->readers[i]);
@@ -64,11 +65,12 @@ static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *
     return NULL;
 }
 
-static void namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
+void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
 {
     (void)pthread_mutex_lock(&store->lock);
     HASH_DEL(store->namespaces, ns);
     (void)pthread_mutex_unlock(&store->lock);
+    store->system = store->system == ns ? NULL : store->system;
     namespace_close(store, ns);
 }
 
@@ -124,7 +126,7 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
     int err = open_applier(store, ns, DBR_DATES_FIRST_SET, applied, &ns->applied, &ns->db,
                            detail);
     if (err != 0) {
-        namespace_remove(store, ns);
+        dbr_namespace_remove(store, ns);
         return err;
     }
     if (dbr_namespace_limit(store, ns) != 0) {
@@ -180,9 +182,8 @@ void dbr_namespaces_close(struct dbr_store *store)
     dbr_holds_end(store);
     HASH_ITER(hh, store->namespaces, ns, next)
     {
-        namespace_remove(store, ns);
+        dbr_namespace_remove(store, ns);
     }
-    store->system = NULL;
 }
 
 size_t dbr_store_files_for_another(struct dbr_store *store)

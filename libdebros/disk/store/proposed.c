@@ -5,6 +5,7 @@
 #include "base/failpoint.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "pages/stage.h"
 #include "store/encode.h"
 
 /* ---- What was run ----------------------------------------------------------------- */
@@ -87,6 +88,11 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             (dbr_page_set_is_large(&proposal->pages) || dbr_namespace_is_staged(ns) ||
              dbr_pages_must_write_waiting(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
+        }
+        dbr_ranges_begin(&ns->ranges, ns->applied, p->index, proposal->n_pages);
+        dbr_ranges_note_set(&ns->ranges, &proposal->pages);
+        if (dbr_proposals_stamp(pages) != 0) {
+            dbr_ranges_note_stage(&ns->ranges, dbr_stage_of(pages));
         }
         bool is_stamp = dbr_proposals_stamp(pages) != 0;
         dbr_stage_list_before_commit(a->store, ns);

@@ -69,6 +69,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         in->is_kept = true;
         dbr_keep_different(a->store, ns);
     }
+    dbr_incoming_note(dbr_pages_of(ns->db), &ns->ranges, ns->applied, in->number);
     bool is_stamp = dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0;
     dbr_stage_list_before_commit(a->store, ns);
     int rc = dbr_incoming_show(dbr_pages_of(ns->db));

@@ -6,12 +6,21 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "db/run.h"
+#include "pages/page_sum.h"
+#include "pages/pages.h"
 #include "snapshot/install.h"
+#include "snapshot/send_pages.h"
 #include "snapshot/take.h"
 #include "internal.h"
+#include "store/catch_up.h"
 #include "store/hold.h"
 #include "store/proposed.h"
+#include "store/write_back.h"
+#include "vfs/wal_waiting.h"
 #include "replicate.h"
+
+#define PAGE_COUNT 28 /* in page 1: be32, the size of the database */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -20,27 +29,74 @@ static int compare_names(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
-/* _system and the namespaces that it knows, by name. NULL: out of memory. */
-static struct dbr_snapshot_source *list_sources(const struct dbr_store *store,
-                                                size_t *count)
+static void describe_held(struct dbr_snapshot_source *out, const struct dbr_hold *hold)
 {
-    struct dbr_snapshot_source *list =
-        dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*list));
-    *count = 0;
-    if (list == NULL) {
-        return NULL;
+    struct dbr_reader r;
+    dbr_reader_init(&r, dbr_bytes(hold->first_page + PAGE_COUNT, 4));
+    out->first_page = hold->first_page;
+    out->wal = &dbr_pages_of(hold->ns.db)->wal;
+    out->n_pages = dbr_reader_be32(&r);
+    out->has_sum = hold->has_sum;
+    out->sum = hold->sum;
+}
+
+/* SQLite's code. */
+static int describe(struct dbr_snapshot_source *out, struct dbr_namespace *ns)
+{
+    dbr_ranges_check(&ns->ranges, ns->applied);
+    *out = (struct dbr_snapshot_source){.name = ns->name, .ranges = &ns->ranges};
+    if (ns->hold != NULL) {
+        describe_held(out, ns->hold);
+        return SQLITE_OK;
     }
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+    out->pages = dbr_pages_of(ns->db);
+    out->wal = &out->pages->wal;
+    out->has_sum = dbr_page_sum_get(out->pages, &out->sum);
+    return dbr_pages_count(out->pages, DBR_PAGES_COMMITTED, &out->n_pages);
+}
+
+/* Only a flush can write the pages of a namespace that is held. */
+static int write_waiting(struct dbr_store *store, debros_detail *detail)
+{
+    int err = 0;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
-        if (dbr_namespace_exists(store, ns)) {
-            list[(*count)++] = (struct dbr_snapshot_source){
-                .name = ns->name,
-                .pages = ns->hold == NULL ? dbr_pages_of(ns->db) : NULL,
-                .first_page = ns->hold == NULL ? NULL : ns->hold->first_page};
+        if (ns->hold == NULL) {
+            err = dbr_write_back_one(store, ns, detail);
+        } else if (dbr_wal_has_waiting(&dbr_pages_of(ns->hold->ns.db)->wal)) {
+            return dbr_write_back_all(store, detail);
+        }
+    }
+    return err;
+}
+
+/* _system and the namespaces that it knows, by name. */
+static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *list,
+                        size_t *count, debros_detail *detail)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        int rc =
+            dbr_namespace_exists(store, ns) ? describe(&list[(*count)++], ns) : SQLITE_OK;
+        if (rc != SQLITE_OK) {
+            int err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
+            return dbr_detail_set(detail, err == 0 ? DEBROS_EIO : err,
+                                  "%s/" DBR_DB_FOLDER "/%s.db: cannot be frozen: %s",
+                                  store->fs->root, ns->name, sqlite3_errstr(rc));
         }
     }
     qsort(list, *count, sizeof(*list), compare_names);
-    return list;
+    return 0;
+}
+
+/* The pages of an old WAL have no checksums. */
+static bool can_use_ranges(const struct dbr_store *store,
+                           const struct dbr_snapshot_source *sources, size_t count)
+{
+    size_t i = 0;
+    while (i < count && !dbr_wal_is_old(sources[i].wal)) {
+        i++;
+    }
+    return i == count && store->feature_level >= DBR_FEATURE_STAGED;
 }
 
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
@@ -51,7 +107,8 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
         return;
     }
     size_t count = 0;
-    struct dbr_snapshot_source *sources = list_sources(store, &count);
+    struct dbr_snapshot_source *sources =
+        dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*sources));
     if (sources == NULL) {
         job->status =
             dbr_detail_set(&job->detail, DEBROS_ENOMEM, "freeze: out of memory");
@@ -61,8 +118,17 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
      * never sees. All commands up to job->index are applied before this job runs. */
     uint64_t applied = atomic_load(&store->applied);
     uint64_t index = job->index > applied ? job->index : applied;
-    job->status = dbr_snapshot_take_begin(store->snapshots, job->freeze, index, sources,
-                                          count, &job->detail);
+    (void)dbr_vfs_error(store->vfs, true);
+    job->status = list_sources(store, sources, &count, &job->detail);
+    bool by_ranges = job->status == 0 && can_use_ranges(store, sources, count);
+    job->status = by_ranges ? write_waiting(store, &job->detail) : job->status;
+    if (job->status == 0 && by_ranges) {
+        job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze, index,
+                                              sources, count, &job->detail);
+    } else if (job->status == 0) {
+        job->status = dbr_snapshot_take_begin(store->snapshots, job->freeze, index,
+                                              sources, count, &job->detail);
+    }
     dbr_free(sources);
 }
 
@@ -79,13 +145,22 @@ static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *d
         }
     }
     store->ready = false;
-    dbr_namespaces_close(store);
+    struct dbr_descriptor d;
+    int err = dbr_snapshot_install_read(store->snapshots, &d, detail);
+    if (err != 0) {
+        return err;
+    }
+    dbr_catch_up_close(store, &d);
+    dbr_descriptor_finish(&d);
     return dbr_snapshot_install_swap(store->snapshots, index, detail);
 }
 
 static int open_again(struct dbr_store *store, debros_detail *detail)
 {
     int err = dbr_namespaces_open(store, detail);
+    if (err == 0) {
+        err = dbr_catch_up_commit(store, detail);
+    }
     if (err == 0) {
         err = dbr_namespaces_reload(store, detail);
     }
@@ -105,6 +180,7 @@ void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job
     dbr_moves_cancel(store);
     dbr_store_stop_queries(store);
     dbr_snapshot_take_cancel(store->snapshots);
+    dbr_snapshot_view_cancel(store->snapshots);
     dbr_backups_cancel(store);
     dbr_cursors_cancel(store);
     int err = swap_files(store, &index, &job->detail);

@@ -9,7 +9,7 @@ struct dbr_store;
 
 /* DBR_APPLY_FREEZE: begins to take a snapshot of all databases. */
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job);
-/* DBR_APPLY_RESTORE: closes the databases, and opens those of the received snapshot. */
+/* DBR_APPLY_RESTORE: the databases get the state of the received snapshot. */
 void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job);
 
 #endif

@@ -10,6 +10,7 @@
 #include "db/changes.h"
 #include "disk.h"
 #include "snapshot/install.h"
+#include "store/catch_up.h"
 #include "store/long_write.h"
 #include "store/proposed.h"
 #include "reserve.h"
@@ -56,6 +57,9 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
         err = dbr_stages_recover(store, detail);
     }
     if (err == 0) {
+        err = dbr_catch_up_commit(store, detail);
+    }
+    if (err == 0) {
         dbr_shrink_tails(store);
         err = dbr_shrink_for_room(store, detail);
     }
@@ -84,6 +88,16 @@ static bool init_lock(struct dbr_store *store)
     return ok;
 }
 
+static struct dbr_stage *borrow_stage(void *store, const char *ns, struct dbr_stage_id id)
+{
+    return dbr_stages_borrow(store, ns, id);
+}
+
+static void give_back_stage(void *store, struct dbr_stage *stage)
+{
+    dbr_stages_give_back(store, stage);
+}
+
 /* Memory only: no file is touched yet. */
 static int create_parts(struct dbr_store *store, debros_detail *detail)
 {
@@ -97,7 +111,10 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
         struct dbr_snapshot_store_config snapshots = {.vfs = store->vfs,
                                                       .n_pins = &store->n_pins,
                                                       .bulk_step = config->bulk_step,
-                                                      .bulk_sync = config->bulk_sync};
+                                                      .bulk_sync = config->bulk_sync,
+                                                      .borrow_stage = borrow_stage,
+                                                      .give_back_stage = give_back_stage,
+                                                      .data = store};
         err = dbr_snapshot_store_create(&store->snapshots, store->fs, &snapshots);
     }
     return err == 0 ? 0 : dbr_detail_set(detail, err, "store: out of memory");
@@ -272,6 +289,15 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
 
 static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
 {
+    if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_EXECUTE ||
+        job->type == DBR_APPLY_HOLD) {
+        dbr_catch_up_cancel(store);
+    }
+    if (job->type == DBR_APPLY_STAGE && store->expects_snapshot) {
+        job->status = dbr_detail_set(&job->detail, DEBROS_EAGAIN,
+                                     "stage: a snapshot is being received");
+        return;
+    }
     switch (job->type) {
     case DBR_APPLY_ENTRIES:
         dbr_apply_entries(store, job);
@@ -297,6 +323,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
         break;
     case DBR_APPLY_SHRINK:
         dbr_apply_shrink(store, job);
+        break;
+    case DBR_APPLY_PREPARE:
+        dbr_catch_up_prepare(store, job);
         break;
     case DBR_APPLY_RESTORE:
         dbr_snapshot_job_install(store, job);
@@ -408,7 +437,8 @@ static bool apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 bool dbr_store_apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 {
     set_applying(store, true);
-    bool done = store->ready && store->failed_at == 0 && apply_inline(store, job);
+    bool done = store->ready && store->failed_at == 0 && !store->expects_snapshot &&
+                apply_inline(store, job);
     if (done) {
         job->status = 0;
         end_job(store, job);

@@ -14,6 +14,9 @@
 #define MAGIC      "DBSUMS01"
 #define MAGIC_SIZE 8u
 #define CRC_SIZE   4u
+#define HAS_RANGES 65536u
+#define READ_BYTES (4u << 20) /* of the log, at a time */
+#define READ_COUNT 4096u
 
 bool dbr_sums_decode(struct dbr_reader *items, debros_bytes file)
 {
@@ -31,9 +34,12 @@ bool dbr_sums_decode(struct dbr_reader *items, debros_bytes file)
 
 bool dbr_sums_next(struct dbr_reader *items, struct dbr_sums_item *out)
 {
-    debros_bytes name = dbr_reader_bytes(items, dbr_reader_le32(items));
+    uint32_t head = dbr_reader_le32(items);
+    debros_bytes name = dbr_reader_bytes(items, head & ~HAS_RANGES);
     out->applied = dbr_reader_le64(items);
     out->sum = dbr_reader_le64(items);
+    out->ranges =
+        dbr_reader_bytes(items, (head & HAS_RANGES) != 0 ? dbr_reader_le32(items) : 0);
     if (items->bad || name.len == 0 || name.len > DBR_SQL_MAX_NAME) {
         return false;
     }
@@ -45,17 +51,24 @@ bool dbr_sums_next(struct dbr_reader *items, struct dbr_sums_item *out)
 void dbr_sums_encode(struct dbr_buf *out, struct dbr_store *store)
 {
     struct dbr_buf buf = {0};
+    struct dbr_buf ranges = {0};
     dbr_buf_add(&buf, MAGIC, MAGIC_SIZE);
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         uint64_t sum = ns->hold != NULL ? ns->hold->sum : 0;
         if (ns->hold != NULL ? ns->hold->has_sum
                              : dbr_page_sum_get(dbr_pages_of(ns->db), &sum)) {
-            dbr_buf_le32(&buf, (uint32_t)strlen(ns->name));
+            dbr_buf_le32(&buf, (uint32_t)strlen(ns->name) | HAS_RANGES);
             dbr_buf_str(&buf, ns->name);
             dbr_buf_le64(&buf, ns->applied);
             dbr_buf_le64(&buf, sum);
+            ranges.len = 0;
+            dbr_ranges_check(&ns->ranges, ns->applied);
+            dbr_ranges_encode(&ranges, &ns->ranges);
+            dbr_buf_le32(&buf, ranges.failed ? 0 : (uint32_t)ranges.len);
+            dbr_buf_add(&buf, ranges.data, ranges.failed ? 0 : ranges.len);
         }
     }
+    dbr_buf_finish(&ranges);
     dbr_buf_le32(&buf, dbr_crc32c(0, buf.data, buf.len));
     *out = buf;
 }
@@ -87,6 +100,16 @@ static void take(struct dbr_store *store, const char *name, uint64_t applied,
     }
 }
 
+static void take_ranges(struct dbr_store *store, const struct dbr_sums_item *item)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, item->name);
+    if (ns != NULL && item->applied <= ns->applied) {
+        dbr_ranges_finish(&ns->ranges);
+        (void)dbr_ranges_decode(&ns->ranges, item->applied, item->ranges);
+        ns->ranges_sum = item->sum;
+    }
+}
+
 static void warn_denied(struct dbr_store *store)
 {
     char path[DBR_PATH_MAX + sizeof(DBR_SUMS_PATH)];
@@ -109,9 +132,26 @@ static bool load_file(struct dbr_store *store)
     bool is_good = err == 0 && dbr_sums_decode(&items, dbr_bytes(buf.data, buf.len));
     while (is_good && dbr_sums_next(&items, &item)) {
         take(store, item.name, item.applied, item.sum);
+        take_ranges(store, &item);
     }
     dbr_buf_finish(&buf);
     return is_good;
+}
+
+/* If the sums do not follow each other, the log lacks a change, or it was staged. */
+static void load_ranges(struct dbr_store *store, const struct dbr_sql_pages *part)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
+    if (ns == NULL || part->number > ns->applied || part->number < ns->ranges.index ||
+        (part->number == ns->ranges.index && part->is_first)) {
+        return;
+    }
+    if (part->is_first && part->sum_before == ns->ranges_sum) {
+        dbr_ranges_begin(&ns->ranges, ns->ranges.index, part->number, part->n_pages);
+    }
+    dbr_ranges_check(&ns->ranges, part->number);
+    dbr_ranges_note_changes(&ns->ranges, part->changes, part->n_pages);
+    ns->ranges_sum = part->is_last ? part->sum_after : ns->ranges_sum;
 }
 
 /* A database that holds an entry proves that this entry is committed. */
@@ -123,11 +163,42 @@ static void load_entry(struct dbr_store *store, debros_bytes data)
     size_t n = dbr_sql_entry_decode(&entry, &arena, data) == 0 ? entry.n_pages : 0;
     for (size_t i = 0; i < n; i++) {
         const struct dbr_sql_pages *part = &entry.pages[i];
+        load_ranges(store, part);
         if (part->is_last) {
             take(store, part->ns, part->number, part->sum_after);
         }
     }
     dbr_arena_finish(&arena);
+}
+
+/* Of entries whose data the start has not kept. Returns how many it has passed. */
+static size_t load_from_disk(struct dbr_store *store, uint64_t first, uint64_t last)
+{
+    struct dbr_log_read read = {
+        .range = {.first = first,
+                  .last = last - first < READ_COUNT ? last : first + READ_COUNT - 1,
+                  .max_bytes = READ_BYTES}};
+    dbr_log_read(store->log, &read);
+    size_t n = read.status == 0 ? read.n_entries : 0;
+    for (size_t i = 0; i < n; i++) {
+        if (read.entries[i].type == DBR_ENTRY_COMMAND) {
+            load_entry(store, read.entries[i].data);
+        }
+    }
+    dbr_log_read_finish(&read);
+    return n > 0 ? n : (size_t)(read.range.last - first + 1);
+}
+
+/* The newest entry that a database has and its ranges lack; 0: there is none. */
+static uint64_t newest_missing(const struct dbr_store *store)
+{
+    uint64_t newest = 0;
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        bool is_missing = ns->is_paged && ns->ranges.index != ns->applied;
+        newest = is_missing && ns->applied > newest ? ns->applied : newest;
+    }
+    return newest;
 }
 
 void dbr_sums_load(struct dbr_store *store)
@@ -137,10 +208,16 @@ void dbr_sums_load(struct dbr_store *store)
         dbr_sums_save(store);
         return; /* so an operator can have all pages counted */
     }
-    for (size_t i = 0; i < log->n_entries; i++) {
-        if (log->entries[i].type == DBR_ENTRY_COMMAND &&
-            dbr_log_entry_has_data(&log->entries[i])) {
-            load_entry(store, log->entries[i].data);
+    bool must_read = newest_missing(store) > log->snapshot_index;
+    for (size_t i = 0; i < log->n_entries;) {
+        const struct dbr_log_entry *entry = &log->entries[i];
+        uint64_t index = log->first_index + i;
+        if (entry->type == DBR_ENTRY_COMMAND && dbr_log_entry_has_data(entry)) {
+            load_entry(store, entry->data);
+        } else if (entry->type == DBR_ENTRY_COMMAND && must_read &&
+                   index > log->snapshot_index) {
+            i += load_from_disk(store, index, log->first_index + log->n_entries - 1) - 1;
         }
+        i++;
     }
 }

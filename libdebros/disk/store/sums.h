@@ -1,9 +1,12 @@
 /* The sums of pages (pages/page_sum.h) over a restart. Without its sum, the first write
  * to a database reads all of it. A checkpoint notes the sums in a file, and the entries
  * in the log have the newer ones. The file is only a cache: it is not flushed, and a sum
- * counts only if its database is at exactly that entry.
+ * counts only if its database is at exactly that entry. The same holds for the changed
+ * ranges (pages/ranges.h).
  *
  *   "DBSUMS01", for each database (le32 length, name, le64 entry, le64 sum), le32 CRC-32C
+ *
+ * If 65,536 is added to the length, le32 length and ranges follow the sum.
  */
 #ifndef DBR_STORE_SUMS_H
 #define DBR_STORE_SUMS_H
@@ -12,7 +15,7 @@
 #include "command/types.h"
 
 #define DBR_SUMS_PATH "db/sums"
-#define DBR_SUMS_MAX  (8u << 20) /* bytes of the file */
+#define DBR_SUMS_MAX  (1u << 30) /* bytes of the file */
 
 struct dbr_buf;
 struct dbr_fs;
@@ -22,6 +25,7 @@ struct dbr_sums_item {
     char name[DBR_SQL_MAX_NAME + 1];
     uint64_t applied;
     uint64_t sum;
+    debros_bytes ranges; /* empty before version 0.9 */
 };
 
 /* False: the file is damaged. Otherwise `items` is for dbr_sums_next(). */

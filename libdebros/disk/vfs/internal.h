@@ -15,6 +15,7 @@ struct dbr_vfs {
     struct dbr_fs *fs;
     struct dbr_vfs_clock clock;
     pthread_mutex_t lock;
+    pthread_mutex_t frozen_lock; /* frozen.c */
     struct vfs_node *nodes;
     sqlite3_vfs applier;
     sqlite3_vfs overlay; /* zName is NULL until it is registered */

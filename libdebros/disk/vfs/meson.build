@@ -1,6 +1,8 @@
 lib_vfs = static_library('dbr_vfs', files(
+  'frozen.c',
   'meter.c',
   'page.c',
+  'room.c',
   'scratch.c',
   'spill.c',
   'tail.c',

@@ -180,6 +180,7 @@ int dbr_vfs_create(struct dbr_vfs **out, struct dbr_fs *fs,
         dbr_free(vfs);
         return DEBROS_ENOMEM;
     }
+    (void)pthread_mutex_init(&vfs->frozen_lock, NULL);
     (void)pthread_mutex_init(&vfs->waiting.lock, NULL);
     if (sqlite3_vfs_register(&vfs->applier, 0) != SQLITE_OK ||
         sqlite3_vfs_register(&vfs->reader, 0) != SQLITE_OK) {
@@ -199,6 +200,7 @@ void dbr_vfs_destroy(struct dbr_vfs *vfs)
     (void)sqlite3_vfs_unregister(&vfs->applier);
     (void)sqlite3_vfs_unregister(&vfs->overlay);
     (void)sqlite3_vfs_unregister(&vfs->reader);
+    (void)pthread_mutex_destroy(&vfs->frozen_lock);
     (void)pthread_mutex_destroy(&vfs->lock);
     dbr_waiting_pool_trim(&vfs->waiting);
     (void)pthread_mutex_destroy(&vfs->waiting.lock);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "vfs/frozen.h"
 #include "vfs/internal.h"
 #include "vfs/meter.h"
 
@@ -129,7 +130,7 @@ static int file_truncate(sqlite3_file *base, sqlite3_int64 size)
         err = dbr_vfs_fill(file, (uint64_t)size);
     }
     if (err == 0) {
-        err = fs_of(file)->ops->truncate(fs_of(file), file->file, (uint64_t)size);
+        err = dbr_frozen_truncate(file, (uint64_t)size);
     }
     dbr_vfs_set_size(file, err == 0 ? (uint64_t)size : file->size);
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(file->side, err, SQLITE_IOERR_TRUNCATE);

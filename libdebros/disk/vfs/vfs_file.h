@@ -17,6 +17,7 @@
 struct dbr_incoming;
 struct dbr_proposal;
 struct dbr_stage;
+struct frozen_file;
 struct leader;
 
 struct vfs_file;
@@ -40,6 +41,10 @@ struct vfs_node {
     uint32_t *frames;
     size_t n_frames;
     bool has_old_wal; /* with pages without checksums, as earlier versions left them */
+    /* frozen.h */
+    struct frozen_file *frozen; /* guarded by the vfs' `frozen_lock` */
+    _Atomic uint64_t frozen_database_end;
+    _Atomic uint64_t frozen_wal_end;
     /* wal_move.h */
     pthread_mutex_t moving;      /* held during a step */
     _Atomic uint64_t n_flushed;  /* 1 + the newest durable commit; 0: no flush yet */

@@ -1,5 +1,6 @@
-/* The bottom of the VFS: writes bytes, and keeps count of sizes, errors and free room. */
+/* The bottom of the VFS: writes bytes, and keeps count of sizes and errors. */
 #include "base/check.h"
+#include "vfs/frozen.h"
 #include "vfs/internal.h"
 #include "vfs/meter.h"
 
@@ -62,8 +63,7 @@ void dbr_vfs_trim_journals(struct dbr_spill *spill)
 int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
                         uint64_t offset)
 {
-    struct dbr_fs *fs = file->side->vfs->fs;
-    int err = fs->ops->write(fs, file->file, data, len, offset);
+    int err = dbr_frozen_write(file, data, len, offset);
     uint64_t end = offset + len;
     if (err == 0 && end > file->size) {
         dbr_vfs_set_size(file, end);
@@ -71,22 +71,4 @@ int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
     file->dirty_from = offset < file->dirty_from ? offset : file->dirty_from;
     file->dirty_to = end > file->dirty_to ? end : file->dirty_to;
     return err;
-}
-
-void dbr_vfs_keep_free(struct dbr_vfs *vfs, uint64_t bytes)
-{
-    atomic_store(&vfs->kept_free, bytes);
-}
-
-uint64_t dbr_vfs_missing(struct dbr_vfs *vfs, uint64_t bytes)
-{
-    struct dbr_fs_space space;
-    uint64_t need = bytes + atomic_load(&vfs->kept_free);
-    bool is_known = vfs->fs->ops->space(vfs->fs, &space) == 0 && space.total != 0;
-    return is_known && space.free < need ? need - space.free : 0;
-}
-
-bool dbr_vfs_has_room(struct dbr_vfs *vfs, uint64_t bytes)
-{
-    return dbr_vfs_missing(vfs, bytes) == 0;
 }

@@ -104,6 +104,7 @@ void dbr_vfs_node_release(struct vfs_file *file)
         }
         *at = node->next;
         dbr_assert(node->proposals == NULL && node->incoming == NULL);
+        dbr_assert(atomic_load(&node->frozen_database_end) == 0);
         free_regions(node);
         dbr_waiting_finish(&node->waiting);
         (void)pthread_mutex_destroy(&node->moving);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
+#include "vfs/frozen.h"
 #include "vfs/internal.h"
 #include "vfs/wal_waiting.h"
 
@@ -237,7 +238,7 @@ static int set_database_size(struct step *s)
     if (size >= s->database.size) {
         return dbr_vfs_fill(&s->database, size);
     }
-    int err = s->fs->ops->truncate(s->fs, s->database.file, size);
+    int err = dbr_frozen_truncate(&s->database, size);
     s->database.size = err == 0 ? size : s->database.size;
     return err;
 }
@@ -383,6 +384,25 @@ void dbr_wal_move_finish(struct dbr_wal_move *move)
     }
     dbr_free(move->list);
     move->list = NULL;
+}
+
+int dbr_wal_list_frames(struct dbr_wal_frames *out, const struct dbr_wal *wal)
+{
+    struct vfs_file database = {
+        .side = wal->database->side, .kind = VFS_DATABASE, .node = wal->database->node};
+    struct vfs_file file = {
+        .side = database.side, .kind = VFS_WAL, .node = database.node};
+    struct dbr_wal own = {.database = &database, .file = &file};
+    struct dbr_wal_state state;
+    dbr_wal_look(&own, &state);
+    *out = (struct dbr_wal_frames){
+        .node = database.node, .first = state.moved + 1, .n = state.last - state.moved};
+    out->pages = dbr_calloc((size_t)out->n + 1, sizeof(*out->pages));
+    for (uint32_t i = 0; out->pages != NULL && i < out->n; i++) {
+        out->pages[i] = dbr_wal_page_of(&own, out->first + i);
+    }
+    (void)dbr_vfs_shm_unmap(&database.base, 0);
+    return out->pages == NULL ? DEBROS_ENOMEM : 0;
 }
 
 bool dbr_wal_exclude_moves(struct dbr_wal *wal)

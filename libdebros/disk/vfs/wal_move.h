@@ -69,6 +69,17 @@ bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move);
 /* Applier thread, also if the move is not done. Its files learn what has changed. */
 void dbr_wal_move_finish(struct dbr_wal_move *move);
 
+/* The frames of a WAL that its database may lack. */
+struct dbr_wal_frames {
+    struct vfs_node *node;
+    uint32_t first;
+    uint32_t n;
+    uint32_t *pages; /* of each one; the caller frees them */
+};
+
+/* Applier thread. A writer thread may have `wal`. 0 or ENOMEM. */
+int dbr_wal_list_frames(struct dbr_wal_frames *out, const struct dbr_wal *wal);
+
 /* Applier thread. No FLUSH runs on the WAL between these two calls. So it cannot miss the
  * error of a flush of the applier. False: a step has failed with EIO; then do not call
  * the second one. */

@@ -52,6 +52,7 @@ static bool may_fail(const struct dbr_apply_job *job)
         return true;
     case DBR_APPLY_CHECKPOINT:
     case DBR_APPLY_MOVE:
+    case DBR_APPLY_PREPARE:
         return job->status != DEBROS_EIO;
     case DBR_APPLY_EXECUTE:
         return job->status == DEBROS_ECANCELED || job->status == DEBROS_ESQL ||
@@ -146,6 +147,10 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         dbr_applier_shrunk(group, job, now);
     } else if (job->type == DBR_APPLY_FREEZE) {
         dbr_transfer_frozen(group->transfer, job->freeze, job->status, now);
+    } else if (job->type == DBR_APPLY_PREPARE) {
+        if (job->descriptor.len > 0) {
+            dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
+        }
     } else if (job->type != DBR_APPLY_MEASURE) {
         if (job->type == DBR_APPLY_RESTORE) {
             job->system_changed = true;

@@ -17,6 +17,7 @@ static void recv(struct dbr_group *group, const struct dbr_swarm_event *event,
 {
     char peer[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_peer_info info;
+    group->stats.snapshot_bytes_received += event->message.len;
     if (dbr_swarm_peer_info(group->config.swarm, &event->peer, &info)) {
         dbr_transfer_set_rtt(group->transfer, event->stream, info.rtt_us / 1000);
     }
@@ -80,6 +81,7 @@ static void send(struct dbr_group *group, const struct dbr_transfer_event *event
                  dbr_time now)
 {
     int err = dbr_swarm_send(group->config.swarm, event->stream, event->data, now);
+    group->stats.snapshot_bytes_sent += err == 0 ? event->data.len : 0;
     if (err != 0 && err != DEBROS_ENOTFOUND) {
         /* It asks for much and reads nothing, or memory is short. */
         dbr_swarm_reset(group->config.swarm, event->stream, now);
@@ -97,6 +99,20 @@ static void offer(struct dbr_group *group, const struct dbr_transfer_event *even
                         &descriptor, now);
 }
 
+static void prepare(struct dbr_group *group, debros_bytes descriptor)
+{
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
+    if (job != NULL) {
+        dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
+    }
+    if (job == NULL || job->descriptor.failed) {
+        dbr_apply_job_destroy(job);
+        dbr_group_fail(group, DEBROS_ENOMEM, "out of memory for a job of the databases");
+        return;
+    }
+    dbr_applier_submit(group, job);
+}
+
 static void transfer_event(struct dbr_group *group,
                            const struct dbr_transfer_event *event,
                            struct dbr_group_event *out, dbr_time now)
@@ -104,6 +120,9 @@ static void transfer_event(struct dbr_group *group,
     switch (event->type) {
     case DBR_TRANSFER_FREEZE:
         dbr_applier_job(group, DBR_APPLY_FREEZE, event->index, event->freeze);
+        break;
+    case DBR_TRANSFER_PREPARE:
+        prepare(group, event->data);
         break;
     case DBR_TRANSFER_JOB:
         event->job->group = group->config.id;

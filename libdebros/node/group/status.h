@@ -40,6 +40,8 @@ struct dbr_group_stats {
     uint64_t leader_changes;
     uint64_t snapshots_sent;
     uint64_t snapshots_received;
+    uint64_t snapshot_bytes_sent;
+    uint64_t snapshot_bytes_received;
 };
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group);

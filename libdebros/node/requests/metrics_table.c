@@ -179,6 +179,11 @@ static const struct series snapshots[] = {
     {"received", AT(group.snapshots_received)},
     {0}};
 
+static const struct series snapshot_bytes[] = {
+    {"sent",     AT(group.snapshot_bytes_sent)},
+    {"received", AT(group.snapshot_bytes_received)},
+    {0}};
+
 static const struct series messages[] = {
     {"published", AT(pubsub.published)},
     {"received",  AT(pubsub.received)},
@@ -247,6 +252,8 @@ static const struct row rows[] = {
      .help = "Entries of this leader that a voter or standby does not have yet."},
     {COUNTER("debros_snapshots_total"), BY("direction", snapshots),
      .help = "Snapshots that were transferred to their end."},
+    {COUNTER("debros_snapshot_bytes_total"), BY("direction", snapshot_bytes),
+     .help = "Bytes of the messages that transfer snapshots."},
 
     {COUNTER("debros_requests_total"), .write = request_counts,
      .help = "Requests of this member's program and clients that have ended."},

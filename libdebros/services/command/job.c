@@ -62,6 +62,7 @@ void dbr_apply_job_destroy(struct dbr_apply_job *job)
     dbr_free(job->batch.entry.transactions);
     dbr_apply_job_clear(job);
     dbr_staged_list_destroy(job->ended_stages);
+    dbr_buf_finish(&job->descriptor);
     dbr_full_destroy(job->full);
     dbr_access_destroy(job->access);
     dbr_free(job);

@@ -80,6 +80,7 @@ enum dbr_apply_job_type {
     DBR_APPLY_RELEASE, /* take the namespace back, and forget the write of `lane` */
     DBR_APPLY_STAGE,   /* begin to receive `staged`: see staged.h */
     DBR_APPLY_UNSTAGE, /* drop it */
+    DBR_APPLY_PREPARE, /* for the snapshot by ranges `descriptor`; empty: for none */
     DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
     DBR_APPLY_SHRINK,  /* cut files that are too long; `has_more`: do it again later */
@@ -134,6 +135,7 @@ struct dbr_apply_job {
     struct dbr_apply_batch batch;    /* EXECUTE */
     uint64_t index;
     uint64_t freeze; /* FREEZE */
+    struct dbr_buf descriptor; /* PREPARE */
     bool is_trial;   /* EXECUTE: steps TRY of tx.h; `outcomes` come at once, no `parts`
                     */
     uint64_t term; /* EXECUTE: of the leadership, and */

@@ -39,6 +39,7 @@ static bool is_needed(const struct dbr_consensus *c, const struct dbr_message *m
 static void tell_fetch(struct dbr_consensus *c, bool needed)
 {
     c->inbox.told = needed;
+    c->inbox.base = c->last_command;
     dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_FETCH});
 }
 
@@ -76,6 +77,9 @@ static bool is_fetched(struct dbr_consensus *c, const struct dbr_message *m)
 {
     struct dbr_inbox *inbox = &c->inbox;
     bool needed = is_needed(c, m);
+    if (inbox->fetched && inbox->base != c->last_command) {
+        inbox->told = inbox->fetched = false;
+    }
     if (!inbox->fetched && (m->term < c->view.term || !needed)) {
         inbox->fetched = true;
         if (inbox->told && !needed) {

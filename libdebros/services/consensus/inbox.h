@@ -22,6 +22,9 @@ struct dbr_inbox {
     struct dbr_inbox_install *install;
     bool told;    /* FETCH has been queued for it */
     bool fetched; /* it can be delivered: the files are here, or nobody needs them */
+    /* c->last_command at FETCH. The pages of a snapshot lie on top of the databases as
+     * they were then. After a later command it is fetched again. */
+    uint64_t base;
     const struct dbr_message *delivered; /* while one is */
 };
 

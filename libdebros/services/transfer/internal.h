@@ -5,10 +5,12 @@
 
 #include "base/ring.h"
 #include "transfer/transfer.h"
+#include "transfer/want.h"
 #include "transfer/window.h"
 
 #define DBR_TRANSFER_MODULE       "snapshot"
-#define DBR_TRANSFER_COPIES_MAX   2u
+#define DBR_TRANSFER_COPIES_MAX   4u
+#define DBR_TRANSFER_WHOLE_MAX    2u /* of them, if they are whole files */
 #define DBR_TRANSFER_STREAMS_MAX  64u
 #define DBR_TRANSFER_EVENTS_MAX   65536u
 #define DBR_TRANSFER_FETCHES_MAX  8192u
@@ -34,6 +36,9 @@ struct dbr_copy {
     uint64_t index;
     uint64_t total;
     uint8_t id[DBR_SNAPSHOT_ID_SIZE];
+    bool by_ranges;
+    bool is_spent; /* it lacks pages, so it is not offered again */
+    bool is_damaged;
     struct dbr_buf descriptor;
     dbr_time used; /* when it was last used */
 };
@@ -46,6 +51,9 @@ struct dbr_outgoing {
     bool is_lost;     /* the event LOST has been reported */
     uint64_t copy;    /* the copy that it last fetched from */
     uint64_t sent;    /* bytes of the copy that were sent */
+    uint64_t total;   /* of the copy, or of its plan; 0: it has no plan yet */
+    uint64_t receiver; /* names the peer in jobs */
+    bool has_wanted;
     dbr_time used;
 };
 
@@ -71,6 +79,7 @@ struct dbr_sender {
 enum dbr_receiver_state {
     DBR_RECEIVER_IDLE,
     DBR_RECEIVER_WAITING, /* for disk jobs that still run; then STAGE follows */
+    DBR_RECEIVER_PREPARING,
     DBR_RECEIVER_STAGING,
     DBR_RECEIVER_FETCHING,
     DBR_RECEIVER_VERIFYING
@@ -85,8 +94,14 @@ struct dbr_receiver {
     bool opening;
     struct dbr_peer_id opening_peer;
     bool sweep;        /* the files received so far are to be deleted */
+    struct dbr_buf want; /* by ranges */
+    bool has_total;      /* `total` is known, */
+    bool has_room;       /* and fits the disk */
+    bool may_fetch;      /* the sender knows the want of this stream */
+    uint64_t total;      /* bytes to fetch */
     uint64_t written;  /* bytes that are on the disk */
     uint64_t received; /* bytes that were given to the disk worker */
+    uint64_t fetched;  /* of all attempts */
     uint64_t asked;
     uint32_t n_asked; /* fetches on the stream without an answer */
     bool may_grow;    /* the sender has said `takes_more` */

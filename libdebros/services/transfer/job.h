@@ -29,7 +29,16 @@ enum dbr_bulk_job_type {
                        With empty `data` all files are deleted */
     DBR_BULK_WRITE, /* writes `data` at `offset`, which is the end of the bytes that are
                        there */
-    DBR_BULK_VERIFY /* hashes some more of the received files and makes them durable */
+    DBR_BULK_VERIFY, /* hashes some more of the received files and makes them durable */
+    /* A snapshot by ranges (want.h). Its COPY only describes it, and its READ gives the
+     * records of a plan. ENOTFOUND: some pages are lost; ECANCELED: all are. */
+    DBR_BULK_PLAN, /* `receiver` wants `data`, and has `offset` bytes. Then `data` is the
+                      plan, and `offset` its bytes */
+    /* The receiver's, after DBR_APPLY_PREPARE. EAGAIN: begin again with that job. */
+    DBR_BULK_WANT,        /* `data` is the descriptor, and then the want */
+    DBR_BULK_ROOM,        /* takes the plan in `data` and `offset`, if it fits the disk */
+    DBR_BULK_WRITE_PAGES, /* as WRITE */
+    DBR_BULK_SEAL         /* as VERIFY, with the sums */
 };
 
 struct dbr_bulk_job {
@@ -43,6 +52,8 @@ struct dbr_bulk_job {
     struct dbr_buf data; /* STAGE, WRITE. Output of READ: the bytes; output of a finished
                             COPY: the descriptor */
     uint64_t stream;     /* for the owner: the stream that a READ is for */
+    uint64_t receiver;   /* PLAN, READ */
+    bool is_damaged;     /* DROP: a receiver has said so */
     struct dbr_staged staged;
     /* Outputs. */
     bool done;      /* COPY, VERIFY */

@@ -6,6 +6,7 @@ transfer_sources = files(
   'receiver.c',
   'sender.c',
   'transfer.c',
+  'want.c',
   'window.c',
 )
 lib_transfer = static_library('dbr_transfer', transfer_sources, proto_gen.process('transfer.proto'),

@@ -13,7 +13,9 @@ int dbr_transfer_encode(struct dbr_buf *out, const struct dbr_transfer_message *
     DbrPb__TransferFetch fetch = DBR_PB__TRANSFER_FETCH__INIT;
     DbrPb__TransferChunk chunk = DBR_PB__TRANSFER_CHUNK__INIT;
     DbrPb__TransferEnd end = DBR_PB__TRANSFER_END__INIT;
-    fetch.id = chunk.id = end.id =
+    DbrPb__TransferPlan plan = DBR_PB__TRANSFER_PLAN__INIT;
+    plan.offset = message->offset;
+    fetch.id = chunk.id = end.id = plan.id =
         dbr_proto_bytes(dbr_bytes(message->id, sizeof(message->id)));
     switch (message->type) {
     case DBR_TRANSFER_FETCH:
@@ -36,9 +38,18 @@ int dbr_transfer_encode(struct dbr_buf *out, const struct dbr_transfer_message *
         frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_DAMAGED;
         frame.damaged = &end;
         break;
+    case DBR_TRANSFER_WANT:
+        frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_WANT;
+        frame.want = &plan;
+        break;
+    case DBR_TRANSFER_PLAN:
+        frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_PLAN;
+        frame.plan = &plan;
+        break;
     }
     dbr_proto_pack_frame(&frame.base, out);
-    if (message->type == DBR_TRANSFER_CHUNK_OF) {
+    if (message->type == DBR_TRANSFER_CHUNK_OF || message->type == DBR_TRANSFER_WANT ||
+        message->type == DBR_TRANSFER_PLAN) {
         dbr_buf_add(out, message->data.data, message->data.len);
     }
     return out->failed ? DEBROS_ENOMEM : 0;
@@ -72,6 +83,16 @@ static int take(struct dbr_transfer_message *out, const DbrPb__TransferFrame *fr
     case DBR_PB__TRANSFER_FRAME__BODY_DAMAGED:
         out->type = DBR_TRANSFER_DAMAGED;
         id = frame->damaged->id;
+        break;
+    case DBR_PB__TRANSFER_FRAME__BODY_WANT:
+    case DBR_PB__TRANSFER_FRAME__BODY_PLAN: /* the same type, in a union */
+        out->type = frame->body_case == DBR_PB__TRANSFER_FRAME__BODY_WANT
+                        ? DBR_TRANSFER_WANT
+                        : DBR_TRANSFER_PLAN;
+        id = frame->want->id;
+        out->offset = frame->want->offset;
+        out->data = payload;
+        ok = payload.len > 0 && payload.len <= DBR_TRANSFER_CHUNK;
         break;
     default:
         return DEBROS_EPROTO;

@@ -16,15 +16,17 @@ enum dbr_transfer_type {
     DBR_TRANSFER_FETCH,
     DBR_TRANSFER_CHUNK_OF,
     DBR_TRANSFER_GONE,
-    DBR_TRANSFER_DAMAGED
+    DBR_TRANSFER_DAMAGED,
+    DBR_TRANSFER_WANT,
+    DBR_TRANSFER_PLAN
 };
 
 struct dbr_transfer_message {
     enum dbr_transfer_type type;
     uint8_t id[DBR_SNAPSHOT_ID_SIZE];
-    uint64_t offset;   /* FETCH, CHUNK_OF */
+    uint64_t offset;   /* FETCH, CHUNK_OF, WANT, PLAN */
     uint32_t length;   /* FETCH: 1 to DBR_TRANSFER_CHUNK */
-    debros_bytes data; /* CHUNK_OF; borrowed */
+    debros_bytes data; /* CHUNK_OF, WANT, PLAN; borrowed */
     bool takes_more;   /* CHUNK_OF: the receiver may grow its window */
 };
 

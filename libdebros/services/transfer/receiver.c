@@ -2,11 +2,13 @@
  * result. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "transfer/internal.h"
 
 #define TELL_MS 5000 /* between two progress messages in the log */
 #define WARN_MS 60000 /* between two warnings that the snapshot waits */
+#define AGAIN_SHARE 10    /* of retry_ms: the pause before the next want */
 
 static void ended(struct dbr_transfer *t, int status);
 
@@ -31,6 +33,30 @@ static void give_job(struct dbr_transfer *t, enum dbr_bulk_job_type type, uint64
     dbr_transfer_push_job(t, job);
 }
 
+static void prepare(struct dbr_transfer *t)
+{
+    struct dbr_receiver *r = &t->receiver;
+    struct dbr_transfer_event event = {.type = DBR_TRANSFER_PREPARE};
+    struct dbr_buf copy = {0};
+    dbr_buf_add(&copy, r->bytes.data, r->bytes.len);
+    if (copy.failed) {
+        dbr_buf_finish(&copy);
+        ended(t, DEBROS_ENOMEM);
+        return;
+    }
+    r->jobs++;
+    dbr_transfer_push(t, &event, &copy);
+}
+
+/* The databases get their stages back. */
+static void unprepare(struct dbr_transfer *t)
+{
+    struct dbr_transfer_event event = {.type = DBR_TRANSFER_PREPARE};
+    if (t->receiver.descriptor.by_ranges) {
+        dbr_transfer_push(t, &event, NULL);
+    }
+}
+
 /* No other disk job runs, so the prepared snapshot can change. */
 static void stage(struct dbr_transfer *t)
 {
@@ -39,7 +65,11 @@ static void stage(struct dbr_transfer *t)
         return;
     }
     r->stage_at = DBR_TIME_NEVER;
-    if (r->state == DBR_RECEIVER_WAITING) {
+    if (r->state == DBR_RECEIVER_WAITING && r->descriptor.by_ranges) {
+        r->sweep = false;
+        r->state = DBR_RECEIVER_PREPARING;
+        prepare(t);
+    } else if (r->state == DBR_RECEIVER_WAITING) {
         r->sweep = false;
         r->state = DBR_RECEIVER_STAGING;
         give_job(t, DBR_BULK_STAGE, 0, dbr_bytes(r->bytes.data, r->bytes.len));
@@ -80,6 +110,12 @@ static void open_stream(struct dbr_transfer *t)
 static uint32_t chunk_at(const struct dbr_transfer *t, uint64_t offset)
 {
     const struct dbr_descriptor *d = &t->receiver.descriptor;
+    if (d->by_ranges) {
+        uint32_t n = t->config.limits.chunk / DBR_TRANSFER_RECORD;
+        uint32_t most = (n > 0 ? n : 1) * DBR_TRANSFER_RECORD;
+        uint64_t rest = t->receiver.total - offset;
+        return rest < most ? (uint32_t)rest : most;
+    }
     uint64_t inside;
     size_t file = dbr_descriptor_at(d, offset, &inside);
     uint64_t left = file < d->n_files ? d->files[file].size - inside : 0;
@@ -101,8 +137,8 @@ static void ask_for_more(struct dbr_transfer *t)
     struct dbr_receiver *r = &t->receiver;
     uint64_t window = window_bytes(t);
     uint32_t fetches = r->may_grow ? DBR_TRANSFER_ASKED_MAX : DBR_TRANSFER_ASKED_FIRST;
-    while (r->stream != 0 && r->state == DBR_RECEIVER_FETCHING &&
-           r->asked < r->descriptor.total && r->asked - r->written < window &&
+    while (r->stream != 0 && r->state == DBR_RECEIVER_FETCHING && r->may_fetch &&
+           r->has_room && r->asked < r->total && r->asked - r->written < window &&
            r->n_asked < fetches) {
         struct dbr_transfer_message message = {.type = DBR_TRANSFER_FETCH,
                                                .offset = r->asked,
@@ -138,6 +174,14 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
     r->n_asked = 0;
     r->may_grow = false;
     r->window = (struct dbr_transfer_window){0};
+    r->may_fetch = !r->descriptor.by_ranges;
+    if (!r->may_fetch) {
+        struct dbr_transfer_message want = {.type = DBR_TRANSFER_WANT,
+                                            .offset = r->received,
+                                            .data = dbr_bytes(r->want.data, r->want.len)};
+        memcpy(want.id, r->descriptor.id, sizeof(want.id));
+        dbr_transfer_push_message(t, r->stream, &want);
+    }
     ask_for_more(t);
 }
 
@@ -166,9 +210,10 @@ static void forget(struct dbr_transfer *t)
     hang_up(t, DBR_TRANSFER_RESET);
     dbr_descriptor_finish(&r->descriptor);
     dbr_buf_finish(&r->bytes);
+    dbr_buf_finish(&r->want);
     r->state = DBR_RECEIVER_IDLE;
     r->stage_at = DBR_TIME_NEVER;
-    r->written = r->received = r->asked = r->missing = 0;
+    r->written = r->received = r->asked = r->missing = r->total = 0;
     r->damages = 0;
 }
 
@@ -178,15 +223,18 @@ static void ended(struct dbr_transfer *t, int status)
     struct dbr_transfer_event event = {.type = DBR_TRANSFER_FETCHED, .status = status};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     char size[32];
+    char fetched[32];
     if (r->state == DBR_RECEIVER_IDLE) {
         return;
     }
     if (status == 0) {
         dbr_log(t->config.logger, DEBROS_LOG_INFO, DBR_TRANSFER_MODULE,
-                "received a snapshot of %s from %s in %.1f s",
+                "received a snapshot of %s from %s in %.1f s; %s were fetched",
                 dbr_transfer_size_text(size, r->descriptor.total),
-                dbr_peer_id_text(&r->peer, peer), (double)(t->now - r->begun) / 1000);
+                dbr_peer_id_text(&r->peer, peer), (double)(t->now - r->begun) / 1000,
+                dbr_transfer_size_text(fetched, r->fetched));
     } else {
+        unprepare(t);
         dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE,
                 "the snapshot of %s cannot be received from %s: %s; the leader will "
                 "offer another one",
@@ -210,6 +258,9 @@ static void begin(struct dbr_transfer *t, const struct dbr_peer_id *peer,
     forget(t);
     r->peer = *peer;
     r->descriptor = *descriptor;
+    r->total = descriptor->total;
+    r->fetched = 0;
+    r->has_room = !descriptor->by_ranges;
     r->bytes = dbr_buf_take(bytes);
     r->state = DBR_RECEIVER_WAITING;
     r->begun = r->heard = r->told = r->warn_at = r->stage_at = t->now;
@@ -252,6 +303,7 @@ void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now)
     if (t->receiver.state == DBR_RECEIVER_IDLE) {
         return;
     }
+    unprepare(t);
     forget(t);
     t->receiver.sweep = true;
     t->receiver.stage_at = t->now;
@@ -273,9 +325,32 @@ static int take_chunk(struct dbr_transfer *t, const struct dbr_transfer_message 
     DBR_FAILPOINT("transfer.receiver.take_chunk");
     r->heard = r->talked = t->now;
     r->received += message->data.len;
+    r->fetched += message->data.len;
     r->n_asked--;
     r->may_grow = message->takes_more;
-    give_job(t, DBR_BULK_WRITE, message->offset, message->data);
+    give_job(t, r->descriptor.by_ranges ? DBR_BULK_WRITE_PAGES : DBR_BULK_WRITE,
+             message->offset, message->data);
+    return 0;
+}
+
+/* A later stream gets the same plan again. */
+static int take_plan(struct dbr_transfer *t, const struct dbr_transfer_message *message)
+{
+    struct dbr_receiver *r = &t->receiver;
+    if (r->state != DBR_RECEIVER_FETCHING) {
+        return 0;
+    }
+    if (r->may_fetch || (r->has_total && message->offset != r->total)) {
+        return DEBROS_EPROTO;
+    }
+    r->may_fetch = true;
+    r->talked = t->now;
+    if (!r->has_total) {
+        r->has_total = true;
+        r->total = message->offset;
+        give_job(t, DBR_BULK_ROOM, message->offset, message->data);
+    }
+    ask_for_more(t);
     return 0;
 }
 
@@ -291,7 +366,10 @@ int dbr_receiver_recv(struct dbr_transfer *t, const struct dbr_transfer_message 
     case DBR_TRANSFER_GONE:
         ended(t, DEBROS_ENOTFOUND);
         return 0;
+    case DBR_TRANSFER_PLAN:
+        return take_plan(t, message);
     case DBR_TRANSFER_FETCH:
+    case DBR_TRANSFER_WANT:
     case DBR_TRANSFER_DAMAGED:
         break;
     }
@@ -311,16 +389,21 @@ static void tell_progress(struct dbr_transfer *t)
     r->told = t->now;
     dbr_log(t->config.logger, DEBROS_LOG_INFO, DBR_TRANSFER_MODULE,
             "receiving snapshot: %u %% of %s from %s",
-            (unsigned)(r->written / (r->descriptor.total / 100 + 1)),
-            dbr_transfer_size_text(size, r->descriptor.total),
-            dbr_peer_id_text(&r->peer, peer));
+            (unsigned)(r->written / (r->total / 100 + 1)),
+            dbr_transfer_size_text(size, r->total), dbr_peer_id_text(&r->peer, peer));
+}
+
+static void verify(struct dbr_transfer *t)
+{
+    give_job(t, t->receiver.descriptor.by_ranges ? DBR_BULK_SEAL : DBR_BULK_VERIFY, 0,
+             dbr_bytes(NULL, 0));
 }
 
 /* Either everything has arrived, or the next chunks are requested. */
 static void go_on(struct dbr_transfer *t)
 {
     struct dbr_receiver *r = &t->receiver;
-    if (r->written < r->descriptor.total) {
+    if (!r->has_room || r->written < r->total) {
         r->state = DBR_RECEIVER_FETCHING;
         if (r->stream == 0 && r->open_at == DBR_TIME_NEVER) {
             open_stream(t);
@@ -328,7 +411,7 @@ static void go_on(struct dbr_transfer *t)
         ask_for_more(t);
     } else if (r->jobs == 0) {
         r->state = DBR_RECEIVER_VERIFYING;
-        give_job(t, DBR_BULK_VERIFY, 0, dbr_bytes(NULL, 0));
+        verify(t);
     }
 }
 
@@ -340,6 +423,24 @@ static void begin_at(struct dbr_transfer *t, uint64_t offset)
     go_on(t);
 }
 
+static void take_want(struct dbr_transfer *t, struct dbr_bulk_job *job)
+{
+    struct dbr_receiver *r = &t->receiver;
+    dbr_buf_finish(&r->want);
+    r->want = dbr_buf_take(&job->data);
+    r->has_total = r->has_room = r->want.len == 0;
+    r->total = r->has_total ? 0 : r->descriptor.total;
+    begin_at(t, 0);
+}
+
+/* When the later jobs have come back. */
+static void begin_again(struct dbr_transfer *t, uint32_t pause_ms)
+{
+    hang_up(t, DBR_TRANSFER_RESET);
+    t->receiver.state = DBR_RECEIVER_WAITING;
+    t->receiver.stage_at = dbr_time_add(t->now, pause_ms);
+}
+
 /* The damaged files were deleted: fetch again from their beginning. */
 static void damaged(struct dbr_transfer *t, const struct dbr_bulk_job *job)
 {
@@ -347,7 +448,11 @@ static void damaged(struct dbr_transfer *t, const struct dbr_bulk_job *job)
     dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE, "%s",
             job->detail.text);
     if (++r->damages < DBR_TRANSFER_DAMAGES_MAX) {
-        begin_at(t, job->offset);
+        if (r->descriptor.by_ranges) {
+            begin_again(t, 0);
+        } else {
+            begin_at(t, job->offset);
+        }
         return;
     }
     /* The fault is not on this disk, so the sender makes a new copy. */
@@ -372,29 +477,73 @@ static void broken(struct dbr_transfer *t, const struct dbr_bulk_job *job)
     ended(t, job->status);
 }
 
+static bool is_awaited(const struct dbr_receiver *r, enum dbr_bulk_job_type type)
+{
+    switch (r->state) {
+    case DBR_RECEIVER_STAGING:
+        return type == DBR_BULK_STAGE || type == DBR_BULK_WANT;
+    case DBR_RECEIVER_FETCHING:
+        return type == DBR_BULK_WRITE || type == DBR_BULK_WRITE_PAGES ||
+               type == DBR_BULK_ROOM;
+    case DBR_RECEIVER_VERIFYING:
+        return type == DBR_BULK_VERIFY || type == DBR_BULK_SEAL;
+    default:
+        return false;
+    }
+}
+
+static void wait_for(struct dbr_transfer *t, int status, const debros_detail *detail)
+{
+    struct dbr_receiver *r = &t->receiver;
+    uint32_t retry_ms = t->config.limits.retry_ms;
+    if (status == DEBROS_EAGAIN) {
+        dbr_log(t->config.logger, DEBROS_LOG_INFO, DBR_TRANSFER_MODULE, "%s",
+                detail->text);
+    } else if (r->warn_at <= t->now) {
+        r->warn_at = dbr_time_add(t->now, WARN_MS);
+        dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE,
+                "the snapshot waits: %s", detail->text);
+    }
+    begin_again(t, status == DEBROS_EAGAIN ? retry_ms / AGAIN_SHARE + 1 : retry_ms);
+}
+
+void dbr_transfer_prepared(struct dbr_transfer *t, int status,
+                           const debros_detail *detail, dbr_time now)
+{
+    struct dbr_receiver *r = &t->receiver;
+    t->now = now > t->now ? now : t->now;
+    dbr_assert(r->jobs > 0);
+    r->jobs--;
+    if (r->state != DBR_RECEIVER_PREPARING) {
+        stage(t);
+    } else if (status == 0) {
+        r->state = DBR_RECEIVER_STAGING;
+        give_job(t, DBR_BULK_WANT, 0, dbr_bytes(r->bytes.data, r->bytes.len));
+    } else if (status == DEBROS_EPROTO) {
+        ended(t, status);
+    } else {
+        wait_for(t, status, detail);
+    }
+}
+
 /* True: the result of the job counts. */
 static bool check_job(struct dbr_transfer *t, const struct dbr_bulk_job *job)
 {
     struct dbr_receiver *r = &t->receiver;
-    bool counts = (r->state == DBR_RECEIVER_STAGING && job->type == DBR_BULK_STAGE) ||
-                  (r->state == DBR_RECEIVER_FETCHING && job->type == DBR_BULK_WRITE) ||
-                  (r->state == DBR_RECEIVER_VERIFYING && job->type == DBR_BULK_VERIFY);
-    r->missing = counts ? job->missing : r->missing;
+    bool counts = is_awaited(r, job->type);
+    bool keeps_missing = !counts || (job->type == DBR_BULK_WANT && job->status == 0);
+    r->missing = keeps_missing ? r->missing : job->missing;
     if (job->status == 0 || (job->status == DEBROS_EPROTO && counts)) {
         return counts;
     }
-    if (job->status == DEBROS_ENOSPC || job->status == DEBROS_ENOMEM) {
-        if (counts && r->warn_at <= t->now) {
-            r->warn_at = dbr_time_add(t->now, WARN_MS);
-            dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE,
-                    "the snapshot waits: %s", job->detail.text);
-        }
-        if (counts) { /* again, when the later jobs have come back */
-            hang_up(t, DBR_TRANSFER_RESET);
-            r->state = DBR_RECEIVER_WAITING;
-            r->stage_at = dbr_time_add(t->now, t->config.limits.retry_ms);
+    if (job->status == DEBROS_EAGAIN || dbr_is_exhaustion(job->status)) {
+        if (counts) {
+            wait_for(t, job->status, &job->detail);
         }
         return false;
+    }
+    if (job->status == DEBROS_EPROTO && job->type != DBR_BULK_VERIFY) {
+        return false; /* of a snapshot that was given up */
     }
     if (job->status != DEBROS_ECANCELED) { /* a write after one that failed */
         broken(t, job);
@@ -411,7 +560,7 @@ void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
     if (!check_job(t, job)) {
         stage(t);
     } else if (job->status == DEBROS_EPROTO) {
-        if (job->type == DBR_BULK_VERIFY) {
+        if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
             damaged(t, job);
         } else {
             ended(t, DEBROS_EPROTO);
@@ -419,7 +568,12 @@ void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         stage(t);
     } else if (job->type == DBR_BULK_STAGE) {
         begin_at(t, job->offset);
-    } else if (job->type == DBR_BULK_WRITE) {
+    } else if (job->type == DBR_BULK_WANT) {
+        take_want(t, job);
+    } else if (job->type == DBR_BULK_ROOM) {
+        r->has_room = true;
+        go_on(t);
+    } else if (job->type == DBR_BULK_WRITE || job->type == DBR_BULK_WRITE_PAGES) {
         r->written = job->offset + job->data.len;
         dbr_transfer_window_add(&r->window, job->data.len, t->now);
         tell_progress(t);
@@ -429,7 +583,7 @@ void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         ended(t, 0);
     } else {
         r->heard = t->now;
-        give_job(t, DBR_BULK_VERIFY, 0, dbr_bytes(NULL, 0));
+        verify(t);
     }
     dbr_bulk_job_destroy(job);
 }
@@ -482,23 +636,23 @@ void dbr_receiver_finish(struct dbr_transfer *t)
 {
     dbr_descriptor_finish(&t->receiver.descriptor);
     dbr_buf_finish(&t->receiver.bytes);
+    dbr_buf_finish(&t->receiver.want);
 }
 
 void dbr_transfer_progress(const struct dbr_transfer *t,
                            struct dbr_transfer_progress *out)
 {
     const struct dbr_receiver *r = &t->receiver;
-    *out = (struct dbr_transfer_progress){.in_done = r->written,
-                                          .in_total = r->descriptor.total,
-                                          .in_missing = r->missing};
+    *out = (struct dbr_transfer_progress){
+        .in_done = r->written, .in_total = r->total, .in_missing = r->missing};
     for (size_t i = 0; i < t->config.limits.streams; i++) {
         const struct dbr_outgoing *o = &t->sender.streams[i];
         for (size_t k = 0; o->stream != 0 && k < DBR_TRANSFER_COPIES_MAX; k++) {
             const struct dbr_copy *copy = &t->sender.copies[k];
             if (copy->state == DBR_COPY_READY && copy->number == o->copy &&
-                (out->out_total == 0 || o->sent < out->out_done)) {
+                o->total != 0 && (out->out_total == 0 || o->sent < out->out_done)) {
                 out->out_done = o->sent;
-                out->out_total = copy->total;
+                out->out_total = o->total;
             }
         }
     }

@@ -1,6 +1,7 @@
 /* The sender: makes copies, answers fetches, limits the rate. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "transfer/internal.h"
 
@@ -20,16 +21,19 @@ static struct dbr_copy *copy_by_number(struct dbr_transfer *t, uint64_t number)
     return NULL;
 }
 
+/* Two copies of the same state have the same id. */
 static struct dbr_copy *copy_by_id(struct dbr_transfer *t, const uint8_t *id)
 {
+    struct dbr_copy *newest = NULL;
     for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
         struct dbr_copy *copy = &t->sender.copies[i];
         if (copy->state == DBR_COPY_READY &&
-            memcmp(copy->id, id, sizeof(copy->id)) == 0) {
-            return copy;
+            memcmp(copy->id, id, sizeof(copy->id)) == 0 &&
+            (newest == NULL || copy->number > newest->number)) {
+            newest = copy;
         }
     }
-    return NULL;
+    return newest;
 }
 
 static void offer(struct dbr_transfer *t, int status, const struct dbr_copy *copy)
@@ -54,6 +58,7 @@ static void drop(struct dbr_transfer *t, struct dbr_copy *copy)
     struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_DROP);
     if (job != NULL) {
         job->freeze = copy->number;
+        job->is_damaged = copy->is_damaged;
         dbr_transfer_push_job(t, job);
     }
     dbr_buf_finish(&copy->descriptor);
@@ -64,14 +69,21 @@ static void drop(struct dbr_transfer *t, struct dbr_copy *copy)
 static struct dbr_copy *take_place(struct dbr_transfer *t)
 {
     struct dbr_copy *oldest = NULL;
-    for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
+    struct dbr_copy *unused = NULL;
+    size_t n_whole = 0;
+    for (size_t i = DBR_TRANSFER_COPIES_MAX; i-- > 0;) {
         struct dbr_copy *copy = &t->sender.copies[i];
         if (copy->state == DBR_COPY_NONE) {
-            return copy;
+            unused = copy;
+            continue;
         }
-        if (oldest == NULL || copy->used < oldest->used) {
+        n_whole += !copy->by_ranges;
+        if (oldest == NULL || copy->used <= oldest->used) {
             oldest = copy;
         }
+    }
+    if (unused != NULL && n_whole < DBR_TRANSFER_WHOLE_MAX) {
+        return unused;
     }
     dbr_assert(oldest->state == DBR_COPY_READY); /* at most one copy is being made */
     drop(t, oldest);
@@ -112,7 +124,7 @@ void dbr_transfer_ask(struct dbr_transfer *t, uint64_t index, dbr_time now)
         struct dbr_copy *copy = &t->sender.copies[i];
         /* An existing copy that a follower has partly received is as good as a new
          * one. */
-        if (copy->state == DBR_COPY_READY && copy->index >= index) {
+        if (copy->state == DBR_COPY_READY && copy->index >= index && !copy->is_spent) {
             copy->used = t->now;
             offer(t, 0, copy);
             return;
@@ -182,6 +194,7 @@ static void copy_ready(struct dbr_transfer *t, struct dbr_copy *copy,
     copy->state = DBR_COPY_READY;
     copy->index = descriptor.index;
     copy->total = descriptor.total;
+    copy->by_ranges = descriptor.by_ranges;
     memcpy(copy->id, descriptor.id, sizeof(copy->id));
     copy->descriptor = dbr_buf_take(&job->data);
     copy->used = t->now;
@@ -271,6 +284,7 @@ static void serve_one(struct dbr_transfer *t, const struct dbr_fetch *fetch)
     job->offset = fetch->offset;
     job->len = fetch->length;
     job->stream = fetch->stream;
+    job->receiver = out->receiver;
     copy->used = t->now;
     t->sender.reading++;
     t->sender.credit -= fetch->length;
@@ -297,6 +311,56 @@ static void damaged(struct dbr_transfer *t, struct dbr_copy *copy, const char *w
     drop(t, copy);
 }
 
+/* Of READ or PLAN. After a shortage, the receiver asks again. */
+static void job_failed(struct dbr_transfer *t, struct dbr_copy *copy,
+                       struct dbr_outgoing *out, const struct dbr_bulk_job *job)
+{
+    bool is_lost = job->status == DEBROS_ENOTFOUND || job->status == DEBROS_ECANCELED;
+    if (job->status == DEBROS_ENOMEM ||
+        (copy->by_ranges && dbr_is_exhaustion(job->status))) {
+        return;
+    }
+    if (job->status == DEBROS_EPROTO) {
+        struct dbr_transfer_event reset = {.type = DBR_TRANSFER_RESET,
+                                           .stream = job->stream};
+        dbr_transfer_push(t, &reset, NULL);
+        return;
+    }
+    if (out != NULL) {
+        tell_gone(t, out, copy->id);
+    }
+    if (!copy->by_ranges || !is_lost) {
+        damaged(t, copy, job->detail.text);
+        return;
+    }
+    if (!copy->is_spent) {
+        dbr_log(t->config.logger, DEBROS_LOG_INFO, DBR_TRANSFER_MODULE,
+                "a member needs a newer snapshot than that at entry %llu: %s",
+                (unsigned long long)copy->index, job->detail.text);
+    }
+    copy->is_spent = true;
+    if (job->status == DEBROS_ECANCELED) {
+        drop(t, copy);
+    }
+}
+
+static void plan_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
+{
+    struct dbr_copy *copy = copy_by_number(t, job->freeze);
+    struct dbr_outgoing *out = outgoing(t, job->stream);
+    if (copy != NULL && job->status != 0) {
+        job_failed(t, copy, out, job);
+    } else if (copy != NULL && out != NULL) {
+        struct dbr_transfer_message message = {
+            .type = DBR_TRANSFER_PLAN,
+            .offset = job->offset,
+            .data = dbr_bytes(job->data.data, job->data.len)};
+        memcpy(message.id, copy->id, sizeof(message.id));
+        dbr_transfer_push_message(t, out->stream, &message);
+        out->total = job->offset;
+    }
+}
+
 static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
     DBR_FAILPOINT("transfer.sender.read_done");
@@ -317,15 +381,12 @@ static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         dbr_transfer_push_message(t, out->stream, &message);
         out->sent = job->offset + job->data.len;
         struct dbr_transfer_event event = {.type = DBR_TRANSFER_SERVED,
-                                           .is_last = out->sent == copy->total,
+                                           .is_last = out->sent == out->total,
                                            .peer = out->peer};
         dbr_transfer_push(t, &event, NULL);
         out->used = t->now;
-    } else if (copy != NULL && job->status != 0 && job->status != DEBROS_ENOMEM) {
-        if (out != NULL) {
-            tell_gone(t, out, copy->id);
-        }
-        damaged(t, copy, job->detail.text);
+    } else if (copy != NULL && job->status != 0) {
+        job_failed(t, copy, out, job);
     }
     serve(t);
 }
@@ -343,16 +404,23 @@ static struct dbr_outgoing *outgoing_add(struct dbr_transfer *t, uint64_t stream
 static int fetch(struct dbr_transfer *t, struct dbr_outgoing *out,
                  const struct dbr_transfer_message *message)
 {
-    struct dbr_copy *copy = copy_by_id(t, message->id);
+    struct dbr_copy *copy =
+        out->has_wanted ? copy_by_number(t, out->copy) : copy_by_id(t, message->id);
     if (copy == NULL) {
         tell_gone(t, out, message->id);
         return 0;
+    }
+    out->total = copy->by_ranges ? out->total : copy->total;
+    if (copy->by_ranges &&
+        (!out->has_wanted || message->offset % DBR_TRANSFER_RECORD != 0 ||
+         message->length % DBR_TRANSFER_RECORD != 0)) {
+        return DEBROS_EPROTO;
     }
     struct dbr_fetch fetch = {.stream = out->stream,
                               .copy = copy->number,
                               .offset = message->offset,
                               .length = message->length};
-    if (message->offset >= copy->total || out->waiting >= t->config.limits.fetches ||
+    if (message->offset >= out->total || out->waiting >= t->config.limits.fetches ||
         !dbr_ring_push(&t->sender.fetches, &fetch)) {
         return DEBROS_EPROTO;
     }
@@ -362,11 +430,51 @@ static int fetch(struct dbr_transfer *t, struct dbr_outgoing *out,
     return 0;
 }
 
+static uint64_t receiver_of(const struct dbr_peer_id *peer)
+{
+    char text[DBR_PEER_ID_TEXT_SIZE];
+    uint8_t digest[DBR_SHA256_SIZE];
+    uint64_t id = 0;
+    dbr_sha256(digest, dbr_bytes_str(dbr_peer_id_text(peer, text)));
+    memcpy(&id, digest, sizeof(id));
+    return id;
+}
+
+static int want(struct dbr_transfer *t, struct dbr_outgoing *out,
+                const struct dbr_transfer_message *message)
+{
+    struct dbr_copy *copy = copy_by_id(t, message->id);
+    if (copy == NULL) {
+        tell_gone(t, out, message->id);
+        return 0;
+    }
+    if (!copy->by_ranges || out->has_wanted) {
+        return DEBROS_EPROTO;
+    }
+    struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_PLAN);
+    if (job != NULL) {
+        dbr_buf_add(&job->data, message->data.data, message->data.len);
+    }
+    if (job == NULL || job->data.failed) {
+        dbr_bulk_job_destroy(job);
+        return 0; /* the receiver will ask again */
+    }
+    out->has_wanted = true;
+    out->total = 0;
+    out->sent = job->offset = message->offset;
+    out->copy = job->freeze = copy->number;
+    out->receiver = job->receiver = receiver_of(&out->peer);
+    job->stream = out->stream;
+    copy->used = t->now;
+    dbr_transfer_push_job(t, job);
+    return 0;
+}
+
 int dbr_sender_recv(struct dbr_transfer *t, uint64_t stream,
                     const struct dbr_peer_id *peer,
                     const struct dbr_transfer_message *message)
 {
-    bool asks = message->type == DBR_TRANSFER_FETCH;
+    bool asks = message->type == DBR_TRANSFER_FETCH || message->type == DBR_TRANSFER_WANT;
     struct dbr_outgoing *out = NULL;
     struct dbr_copy *copy = copy_by_id(t, message->id);
     char text[DBR_PEER_ID_TEXT_SIZE];
@@ -377,9 +485,11 @@ int dbr_sender_recv(struct dbr_transfer *t, uint64_t stream,
         return DEBROS_EPROTO;
     }
     if (asks) {
-        return fetch(t, out, message);
+        return message->type == DBR_TRANSFER_WANT ? want(t, out, message)
+                                                  : fetch(t, out, message);
     }
     if (copy != NULL) {
+        copy->is_damaged = true;
         damaged(t, copy, dbr_peer_id_text(peer, text));
     }
     tell_gone(t, out, message->id);
@@ -400,6 +510,8 @@ void dbr_sender_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
         copy_done(t, job);
     } else if (job->type == DBR_BULK_READ) {
         read_done(t, job);
+    } else if (job->type == DBR_BULK_PLAN) {
+        plan_done(t, job);
     }
     dbr_bulk_job_destroy(job);
 }

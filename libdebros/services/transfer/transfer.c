@@ -92,11 +92,16 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job, dbr
     case DBR_BULK_COPY:
     case DBR_BULK_READ:
     case DBR_BULK_DROP:
+    case DBR_BULK_PLAN:
         dbr_sender_job_done(t, job);
         break;
     case DBR_BULK_STAGE:
     case DBR_BULK_WRITE:
     case DBR_BULK_VERIFY:
+    case DBR_BULK_WANT:
+    case DBR_BULK_ROOM:
+    case DBR_BULK_WRITE_PAGES:
+    case DBR_BULK_SEAL:
         dbr_receiver_job_done(t, job);
         break;
     default:

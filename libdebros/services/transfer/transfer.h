@@ -8,6 +8,9 @@
  *             once, continues where it was after a lost connection or a restart, and has
  *             all files hashed at the end
  *
+ * A snapshot by ranges has no copy. Its receiver first says what it wants (want.h), and
+ * the chunks have only these pages.
+ *
  * Memory: a window of chunks on each side, never a whole file. */
 #ifndef DBR_TRANSFER_TRANSFER_H
 #define DBR_TRANSFER_TRANSFER_H
@@ -73,6 +76,9 @@ void dbr_transfer_drop_copies(struct dbr_transfer *t);
  * older than entry `index`; ENOMEM. */
 int dbr_transfer_fetch(struct dbr_transfer *t, const struct dbr_peer_id *peer,
                        uint64_t index, debros_bytes descriptor, dbr_time now);
+/* The applier's answer to a PREPARE with a descriptor. */
+void dbr_transfer_prepared(struct dbr_transfer *t, int status,
+                           const debros_detail *detail, dbr_time now);
 /* The snapshot is not needed any more: the received files are deleted. */
 void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now);
 /* The result of OPEN: a stream, or an error. */
@@ -95,6 +101,7 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job,
 
 enum dbr_transfer_event_type {
     DBR_TRANSFER_FREEZE,  /* the applier is to freeze the databases as `freeze` */
+    DBR_TRANSFER_PREPARE, /* the applier is to run its job PREPARE with `data` */
     DBR_TRANSFER_JOB,     /* the disk worker is to run `job` */
     DBR_TRANSFER_OFFER,   /* `status`, `index`, `data`: the descriptor */
     DBR_TRANSFER_OPEN,    /* open a stream to `peer` */

@@ -1,0 +1,282 @@
+#include "store/catch_up.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/detail.h"
+#include "base/failpoint.h"
+#include "pages/page_sum.h"
+#include "pages/pages.h"
+#include "snapshot/install.h"
+#include "snapshot/receive_pages.h"
+#include "store/checkpoint.h"
+#include "store/hold.h"
+#include "store/internal.h"
+#include "store/replicate.h"
+#include "store/stages.h"
+#include "store/sums.h"
+#include "store/tx_trial.h"
+#include "store/write_back.h"
+
+/* ---- Before the transfer ---- */
+
+static void drop_stage(struct dbr_store *store, const char *name)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, name);
+    if (ns != NULL) {
+        dbr_stages_drop(store, ns);
+    }
+}
+
+void dbr_catch_up_cancel(struct dbr_store *store)
+{
+    struct dbr_snapshot_targets *targets = dbr_snapshot_targets(store->snapshots);
+    if (!store->expects_snapshot) {
+        return;
+    }
+    store->expects_snapshot = false;
+    atomic_store(&targets->is_valid, false);
+    for (size_t i = 0; i < targets->descriptor.n_files; i++) {
+        if (targets->files[i].way == DBR_SNAPSHOT_STAGED) {
+            drop_stage(store, targets->descriptor.files[i].name);
+        }
+    }
+}
+
+/* A database that cannot be read is replaced. */
+static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespace *ns,
+                                    const struct dbr_descriptor_file *file)
+{
+    uint32_t n_pages = 0;
+    uint64_t sum = 0;
+    if (ns == NULL || ns->hold != NULL || ns->differs || !ns->is_paged ||
+        ns->applied == 0 || ns->applied > file->index) {
+        return DBR_SNAPSHOT_WHOLE;
+    }
+    struct dbr_pages *pages = dbr_pages_of(ns->db);
+    if (dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages) != SQLITE_OK ||
+        dbr_page_sum(pages, DBR_PAGES_COMMITTED, &sum) != SQLITE_OK) {
+        return DBR_SNAPSHOT_WHOLE;
+    }
+    if (ns->applied == file->index) {
+        bool is_same =
+            sum == file->sum && (uint64_t)n_pages * DBR_PAGE_SIZE == file->size;
+        return is_same ? DBR_SNAPSHOT_SAME : DBR_SNAPSHOT_WHOLE;
+    }
+    /* The log may have the stamp of a sealed stage, so it stays until the INSTALL. */
+    bool is_small = file->size <= store->config.bulk_step / DBR_CATCH_UP_SMALL_SHARE;
+    return is_small || dbr_stages_sealed(store, ns) != NULL ? DBR_SNAPSHOT_WHOLE
+                                                            : DBR_SNAPSHOT_STAGED;
+}
+
+/* The INSTALL deletes the log. So what stays of a database must be in its files. */
+static int write_bases(struct dbr_store *store, debros_detail *detail)
+{
+    int err = 0;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
+         ns = ns->hh.next) {
+        err = dbr_moves_complete(store, ns, detail);
+    }
+    err = err == 0 ? dbr_write_back_all(store, detail) : err;
+    err = err == 0 ? dbr_shrink_for_room(store, detail) : err;
+    if (err != 0) {
+        return err;
+    }
+    err = dbr_vfs_sync(store->vfs);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root,
+                                     DBR_DB_FOLDER, debros_strerror(err));
+}
+
+static int prepare_file(struct dbr_store *store, size_t i, debros_detail *detail)
+{
+    struct dbr_snapshot_targets *targets = dbr_snapshot_targets(store->snapshots);
+    struct dbr_snapshot_target *target = &targets->files[i];
+    const struct dbr_descriptor_file *file = &targets->descriptor.files[i];
+    struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
+    enum dbr_snapshot_way way = choose(store, ns, file);
+    (void)dbr_vfs_error(store->vfs, true);
+    if (way != DBR_SNAPSHOT_STAGED || target->must_be_whole) {
+        target->way = way == DBR_SNAPSHOT_SAME ? way : DBR_SNAPSHOT_WHOLE;
+        return 0;
+    }
+    struct dbr_staged staged = {.id = dbr_snapshot_stage_id(&targets->descriptor),
+                                .base = ns->applied,
+                                .n_pages = (uint32_t)(file->size / DBR_PAGE_SIZE),
+                                .sum = file->sum};
+    memcpy(staged.ns, file->name, sizeof(staged.ns));
+    int err = dbr_stages_shorten_wal(store, ns, detail);
+    err = err == DEBROS_EBUSY ? DEBROS_EAGAIN : err;
+    err = err == 0 ? dbr_stages_begin(store, ns, &staged, detail) : err;
+    if (err == 0) {
+        target->way = way;
+        target->since = ns->applied;
+    }
+    return err;
+}
+
+static int prepare_all(struct dbr_store *store, debros_bytes descriptor,
+                       debros_detail *detail)
+{
+    struct dbr_snapshot_targets *targets = dbr_snapshot_targets(store->snapshots);
+    int err = dbr_snapshot_targets_begin(store->snapshots, descriptor);
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "the description of a snapshot: %s",
+                              debros_strerror(err));
+    }
+    err = write_bases(store, detail);
+    store->expects_snapshot = true;
+    for (size_t i = 0; err == 0 && i < targets->descriptor.n_files; i++) {
+        err = prepare_file(store, i, detail);
+    }
+    atomic_store(&targets->is_valid, err == 0);
+    if (err != 0) {
+        dbr_catch_up_cancel(store);
+    }
+    return err;
+}
+
+/* The same snapshot again: only the stages that were given up lose their pages. */
+static void prepare_again(struct dbr_store *store, struct dbr_snapshot_targets *targets)
+{
+    for (size_t i = 0; i < targets->descriptor.n_files; i++) {
+        struct dbr_snapshot_target *target = &targets->files[i];
+        if (target->way == DBR_SNAPSHOT_STAGED && target->must_be_whole) {
+            drop_stage(store, targets->descriptor.files[i].name);
+            *target = (struct dbr_snapshot_target){.must_be_whole = true};
+        }
+    }
+}
+
+void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    DBR_FAILPOINT("store.catch_up.prepare");
+    struct dbr_snapshot_targets *targets = dbr_snapshot_targets(store->snapshots);
+    debros_bytes descriptor = dbr_bytes(job->descriptor.data, job->descriptor.len);
+    uint8_t id[DBR_SNAPSHOT_ID_SIZE];
+    (void)dbr_vfs_error(store->vfs, true);
+    if (descriptor.len == 0) {
+        dbr_catch_up_cancel(store);
+        return;
+    }
+    dbr_descriptor_id(id, descriptor);
+    if (atomic_load(&targets->is_valid) &&
+        memcmp(id, targets->descriptor.id, sizeof(id)) == 0) {
+        prepare_again(store, targets);
+        return;
+    }
+    dbr_catch_up_cancel(store);
+    job->status = prepare_all(store, descriptor, &job->detail);
+}
+
+/* ---- After the INSTALL ---- */
+
+static bool is_staged(struct dbr_store *store, const struct dbr_namespace *ns,
+                      const struct dbr_descriptor *d)
+{
+    const struct dbr_staged *sealed = dbr_stages_sealed(store, ns);
+    return sealed != NULL && dbr_stage_id_equal(sealed->id, dbr_snapshot_stage_id(d));
+}
+
+void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
+{
+    struct dbr_namespace *ns = NULL;
+    struct dbr_namespace *next = NULL;
+    dbr_holds_end(store);
+    HASH_ITER(hh, store->namespaces, ns, next)
+    {
+        bool stays = dbr_snapshot_install_keeps(store->snapshots, d, ns->name);
+        dbr_tx_drop(ns);
+        dbr_replicate_forget(ns);
+        if (!stays || !is_staged(store, ns, d)) {
+            dbr_stages_drop(store, ns);
+        }
+        if (!stays) {
+            dbr_namespace_remove(store, ns);
+        }
+    }
+}
+
+static void note_pages(struct dbr_store *store, struct dbr_namespace *ns,
+                       const struct dbr_descriptor *d,
+                       const struct dbr_descriptor_file *file)
+{
+    struct dbr_stage *stage =
+        dbr_stages_borrow(store, ns->name, dbr_snapshot_stage_id(d));
+    if (stage != NULL) {
+        dbr_ranges_begin(&ns->ranges, ns->applied, file->index,
+                         (uint32_t)(file->size / DBR_PAGE_SIZE));
+        dbr_ranges_note_stage(&ns->ranges, stage);
+        dbr_stages_give_back(store, stage);
+    }
+}
+
+static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
+                       const struct dbr_descriptor_file *file, debros_detail *detail)
+{
+    DBR_FAILPOINT("store.catch_up.commit");
+    struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
+    if (ns != NULL && is_staged(store, ns, d)) {
+        note_pages(store, ns, d, file);
+        int err = dbr_stages_commit(store, ns, detail);
+        if (err != 0) {
+            return err;
+        }
+        ns->applied = ns->reached = file->index;
+    }
+    if (ns == NULL || (ns->is_paged && ns->applied < file->index)) {
+        return dbr_detail_set(detail, DEBROS_EIO,
+                              "%s/" DBR_DB_FOLDER "/%s.db: it has lost the pages of the "
+                              "snapshot at entry %" PRIu64 ": restore this node from the "
+                              "others (a new folder, then join)",
+                              store->fs->root, file->name, d->index);
+    }
+    dbr_stages_drop(store, ns);
+    dbr_page_sum_set(dbr_pages_of(ns->db), file->sum);
+    return dbr_namespace_renew(store, ns, detail);
+}
+
+/* The WALs may have the only copy of the snapshot, so a start must check them. */
+static int write_checkpoint(struct dbr_store *store, debros_detail *detail)
+{
+    struct dbr_buf content;
+    dbr_sums_save(store);
+    dbr_checkpoint_encode(&content, store);
+    int err = dbr_checkpoint_write(store->fs, &content, detail);
+    dbr_buf_finish(&content);
+    return err;
+}
+
+static int commit_all(struct dbr_store *store, debros_detail *detail)
+{
+    struct dbr_descriptor d;
+    int err = dbr_snapshot_install_read(store->snapshots, &d, detail);
+    for (size_t i = 0; err == 0 && i < d.n_files; i++) {
+        err = commit_file(store, &d, &d.files[i], detail);
+    }
+    /* A process that died may have written a commit without its sync. */
+    if (err == 0 && (err = dbr_vfs_sync(store->vfs)) != 0) {
+        dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root, DBR_DB_FOLDER,
+                       debros_strerror(err));
+    }
+    err = err == 0 ? write_checkpoint(store, detail) : err;
+    err = err == 0 ? dbr_snapshot_install_done(store->snapshots, &d, detail) : err;
+    dbr_descriptor_finish(&d);
+    return err;
+}
+
+int dbr_catch_up_commit(struct dbr_store *store, debros_detail *detail)
+{
+    store->expects_snapshot = false;
+    dbr_snapshot_targets_end(store->snapshots);
+    int err =
+        dbr_snapshot_install_has_begun(store->snapshots) ? commit_all(store, detail) : 0;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
+         ns = ns->hh.next) {
+        const struct dbr_staged *sealed = dbr_stages_sealed(store, ns);
+        if (sealed != NULL && sealed->id.term == 0) {
+            dbr_stages_drop(store, ns);
+        }
+    }
+    return err;
+}

@@ -1,0 +1,430 @@
+/* Snapshots by ranges between two stores: the sender's view, the receiver's three ways,
+ * and the installation. */
+#include "store/catch_up.h"
+
+#include <stdio.h>
+
+#include "leading.h"
+#include "pages/pages.h"
+#include "snapshot/snapshot_file.h"
+#include "store/internal.h"
+#include "transfer/want.h"
+
+#define FILL                                                                             \
+    "INSERT INTO t(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "   \
+    "LIMIT 150) SELECT randomblob(3000) FROM n"
+#define CHANGE_SOME "UPDATE t SET b = randomblob(3000) WHERE a % 15 = 0"
+#define CHANGE_ALL  "UPDATE t SET b = randomblob(3000)"
+#define N_FILLED    150U
+#define N_SYSTEM    10U /* pages of _system, at most; it is not paged here */
+#define N_SOME      20U /* that CHANGE_SOME changes, at most */
+
+static struct fixture leader;
+static struct fixture follower;
+static struct dbr_buf descriptor;
+static uint64_t snapshot;
+static uint64_t view;
+static uint64_t n_fetched; /* pages */
+static uint64_t total;
+static uint64_t offset;
+
+static void open_one(struct fixture *f)
+{
+    leading_open(f);
+    fixture_must(f, "_system", "CREATE TABLE cluster AS SELECT 'rules' key, 7 value");
+    f->config.bulk_step = (size_t)64 * 1024;
+    f->config.bulk_sync = (size_t)32 * 1024;
+    fixture_reopen(f);
+}
+
+static int open_both(void **state)
+{
+    (void)state;
+    open_one(&leader);
+    open_one(&follower);
+    leading_write(&leader, &follower, FILL);
+    n_fetched = 0;
+    return 0;
+}
+
+static int finish_both(void **state)
+{
+    (void)state;
+    dbr_buf_finish(&descriptor);
+    fixture_finish(&leader);
+    fixture_finish(&follower);
+    return 0;
+}
+
+static void freeze(void)
+{
+    assert_int_equal(fixture_copy(&leader), 0);
+    dbr_buf_finish(&descriptor);
+    descriptor = dbr_buf_take(&leader.bulk->data);
+    snapshot = leader.index;
+    view = leader.freeze;
+}
+
+/* A job on the view. Its data stay in leader.bulk. */
+static int serve(enum dbr_bulk_job_type type, uint64_t receiver, debros_bytes data)
+{
+    dbr_bulk_job_destroy(leader.bulk);
+    struct dbr_bulk_job *job = leader.bulk = dbr_bulk_job_create(type);
+    job->freeze = view;
+    job->receiver = receiver;
+    job->offset = offset;
+    job->len = DBR_TRANSFER_RECORD;
+    dbr_buf_add(&job->data, data.data, data.len);
+    dbr_store_bulk(leader.store, job);
+    return job->status;
+}
+
+static int work(enum dbr_bulk_job_type type, uint64_t at, debros_bytes data)
+{
+    follower.freeze = 0;
+    return fixture_bulk(&follower, type, at, data);
+}
+
+static int begin(void)
+{
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
+    dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
+    dbr_store_apply(follower.store, job);
+    int err = job->status;
+    dbr_apply_job_destroy(job);
+    offset = total = 0;
+    err = err == 0 ? work(DBR_BULK_WANT, 0, test_view(descriptor)) : err;
+    if (err != 0 || follower.bulk->data.len == 0) {
+        return err;
+    }
+    err = serve(DBR_BULK_PLAN, 1, test_view(follower.bulk->data));
+    total = leader.bulk->offset;
+    return err == 0 ? work(DBR_BULK_ROOM, total, test_view(leader.bulk->data)) : err;
+}
+
+static int fetch(uint64_t n_pages)
+{
+    int err = 0;
+    for (; err == 0 && offset < total && n_pages > 0; n_pages--) {
+        err = serve(DBR_BULK_READ, 1, dbr_bytes(NULL, 0));
+        err = err == 0 ? work(DBR_BULK_WRITE_PAGES, offset, test_view(leader.bulk->data))
+                       : err;
+        offset += DBR_TRANSFER_RECORD;
+        n_fetched++;
+    }
+    return err;
+}
+
+static int fetch_and_seal(void)
+{
+    int err = fetch(UINT64_MAX);
+    for (bool is_done = false; err == 0 && !is_done; is_done = follower.bulk->done) {
+        err = work(DBR_BULK_SEAL, 0, dbr_bytes(NULL, 0));
+    }
+    return err;
+}
+
+static int receive(void)
+{
+    int err = begin();
+    return err == 0 ? fetch_and_seal() : err;
+}
+
+static int log_install(void)
+{
+    struct dbr_log_op op = {.type = DBR_LOG_INSTALL,
+                            .seq = ++follower.log_seq,
+                            .index = snapshot,
+                            .term = 1,
+                            .descriptor = test_view(descriptor)};
+    return dbr_store_write_log(follower.store, &op, &follower.detail);
+}
+
+static void install(void)
+{
+    assert_int_equal(log_install(), 0);
+    (void)fixture_job(&follower, DBR_APPLY_RESTORE, snapshot);
+    assert_string_equal(follower.job->detail.text, "");
+    assert_int_equal(follower.job->status, 0);
+    follower.index = snapshot;
+}
+
+/* Of all bytes but the checksums. */
+static uint32_t hash_of(struct fixture *f)
+{
+    struct dbr_pages *pages = dbr_pages_of(dbr_namespace_find(f->store, "default")->db);
+    uint8_t page[DBR_PAGE_SIZE];
+    uint32_t n_pages = 0;
+    uint32_t hash = 0;
+    assert_int_equal(dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages), 0);
+    for (uint32_t i = 1; i <= n_pages; i++) {
+        assert_int_equal(dbr_pages_get(pages, DBR_PAGES_COMMITTED, i, page), 0);
+        hash = hash * 31 + dbr_page_checksum(page, i);
+    }
+    return hash;
+}
+
+static void assert_caught_up(void)
+{
+    assert_int_equal(hash_of(&follower), hash_of(&leader));
+    leading_write(&leader, &follower, CHANGE_SOME);
+    assert_string_equal(follower.job->differs, "");
+    fixture_reopen(&follower);
+    assert_int_equal(hash_of(&follower), hash_of(&leader));
+    assert_string_equal(fixture_rows(&follower, "default", "PRAGMA integrity_check"),
+                        "ok");
+}
+
+/* The pages move to the database, and the WAL is cut. */
+static void checkpoint(struct fixture *f)
+{
+    assert_int_equal(fixture_job(f, DBR_APPLY_CHECKPOINT, f->index), 0);
+    assert_int_equal(
+        dbr_apply_cut_wal(f->store, dbr_namespace_find(f->store, "default"), NULL), 0);
+}
+
+static void only_the_changed_pages_are_fetched(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, CHANGE_SOME);
+    leading_write(&leader, NULL, "INSERT INTO t(b) VALUES(randomblob(9000))");
+    checkpoint(&leader);
+    fixture_reopen(&leader);
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, N_FILLED / 15, N_SYSTEM + N_SOME);
+    assert_string_equal(fixture_rows(&follower, "default", "SELECT count(*) FROM t"),
+                        "150");
+    install();
+    assert_string_equal(fixture_rows(&follower, "default", "SELECT count(*) FROM t"),
+                        "151");
+    assert_caught_up();
+}
+
+static void an_equal_database_costs_nothing_and_others_come_and_go(void **state)
+{
+    (void)state;
+    fixture_must(&follower, "_system",
+                 "INSERT INTO namespaces VALUES('old', debros_index())");
+    fixture_must(&leader, "_system",
+                 "INSERT INTO namespaces VALUES('new', debros_index())");
+    fixture_must(&leader, "new", "CREATE TABLE n AS SELECT 5 AS a");
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, 1, 2 * N_SYSTEM);
+    install();
+    fixture_crash(&follower);
+    assert_string_equal(fixture_rows(&follower, "new", "SELECT a FROM n"), "5");
+    assert_null(dbr_namespace_find(follower.store, "old"));
+    assert_caught_up();
+}
+
+static void a_database_shrinks(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, "DELETE FROM t WHERE a > 100");
+    leading_write(&leader, NULL, "VACUUM");
+    freeze();
+    assert_int_equal(receive(), DEBROS_EAGAIN); /* all pages are new */
+    assert_int_equal(n_fetched, 0);
+    assert_int_equal(receive(), 0);
+    install();
+    assert_caught_up();
+}
+
+static void another_history_falls_back_to_all_pages(void **state)
+{
+    (void)state;
+    leading_write(&follower, NULL, "UPDATE t SET b = 1 WHERE a = 7");
+    leading_write(&leader, NULL, "UPDATE t SET b = 2 WHERE a = 77");
+    leading_write(&leader, NULL, CHANGE_SOME);
+    freeze();
+    assert_int_equal(receive(), DEBROS_EAGAIN);
+    assert_int_equal(log_install(), DEBROS_EIO);
+    assert_int_equal(receive(), 0);
+    assert_true(n_fetched > N_FILLED);
+    install();
+    assert_caught_up();
+}
+
+static void a_view_outlives_writes_checkpoints_and_vacuum(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, CHANGE_ALL);
+    checkpoint(&leader);
+    leading_write(&leader, NULL, CHANGE_SOME); /* these are in the WAL */
+    uint32_t hash = hash_of(&leader);
+    freeze();
+    leading_write(&leader, NULL, "UPDATE t SET b = randomblob(3000) WHERE a % 10 = 0");
+    checkpoint(&leader);
+    assert_int_equal(begin(), DEBROS_EAGAIN);
+    assert_int_equal(begin(), 0);
+    assert_int_equal(fetch(20), 0);
+    leading_write(&leader, NULL, "DELETE FROM t WHERE a > 30");
+    leading_write(&leader, NULL, "VACUUM");
+    checkpoint(&leader);
+    assert_int_equal(fetch_and_seal(), 0);
+    install();
+    assert_int_equal(hash_of(&follower), hash);
+}
+
+static void only_wanted_pages_take_room_at_the_sender(void **state)
+{
+    (void)state;
+    static const uint8_t all_of_default[] = {1, 0, 0};
+    leading_write(&leader, NULL, CHANGE_SOME);
+    checkpoint(&leader);
+    uint64_t used = sim_disk_used(leader.disk);
+    uint32_t hash = hash_of(&leader);
+    freeze();
+    assert_int_equal(begin(), 0);
+    leading_write(&leader, NULL, CHANGE_ALL);
+    checkpoint(&leader);
+    assert_in_range(sim_disk_used(leader.disk) - used, 1, N_SOME * DBR_PAGE_SIZE);
+    assert_int_equal(serve(DBR_BULK_PLAN, 2, dbr_bytes(all_of_default, 3)),
+                     DEBROS_ENOTFOUND);
+    assert_int_equal(fetch_and_seal(), 0);
+    install();
+    assert_int_equal(hash_of(&follower), hash);
+}
+
+static void without_room_the_view_ends_and_writes_go_on(void **state)
+{
+    (void)state;
+    checkpoint(&leader);
+    freeze();
+    leading_write(&leader, NULL, CHANGE_SOME);
+    sim_disk_set_size(leader.disk, sim_disk_used(leader.disk) + (512U << 10));
+    checkpoint(&leader);
+    assert_int_equal(begin(), DEBROS_ECANCELED);
+    assert_string_equal(fixture_rows(&leader, "default", "PRAGMA integrity_check"), "ok");
+}
+
+static void the_receiver_checks_its_room_first(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, CHANGE_SOME);
+    checkpoint(&follower);
+    freeze();
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + 20000);
+    assert_int_equal(begin(), DEBROS_ENOSPC);
+    assert_true(follower.bulk->missing > 0);
+    sim_disk_set_size(follower.disk, 0);
+    assert_int_equal(receive(), 0);
+    install();
+    assert_caught_up();
+}
+
+static void an_entry_ends_the_stages(void **state)
+{
+    (void)state;
+    struct dbr_apply_job *job = leading_run(&leader, CHANGE_SOME);
+    assert_int_equal(leading_commit(&leader, job), 0);
+    leading_write(&leader, NULL, "DELETE FROM t WHERE a = 3");
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_int_equal(leading_commit(&follower, job), 0);
+    dbr_apply_job_destroy(job);
+    assert_int_equal(log_install(), DEBROS_EIO);
+    assert_int_equal(receive(), 0);
+    install();
+    assert_caught_up();
+}
+
+static void a_whole_file_goes_on_after_a_crash_and_damage_is_found(void **state)
+{
+    (void)state;
+    char path[DBR_PATH_MAX];
+    uint8_t id[DBR_SNAPSHOT_ID_SIZE];
+    size_t len = 0;
+    fixture_finish(&follower);
+    fixture_init(&follower);
+    follower.config.bulk_sync = leader.config.bulk_sync;
+    fixture_reopen(&follower);
+    freeze();
+    assert_int_equal(begin(), 0);
+    uint64_t all = total / DBR_TRANSFER_RECORD;
+    assert_int_equal(fetch(100), 0);
+    fixture_reopen(&follower);
+    assert_int_equal(begin(), 0);
+    assert_int_equal(fetch(UINT64_MAX), 0);
+    assert_in_range(n_fetched, all, all + 8);
+    dbr_descriptor_id(id, test_view(descriptor));
+    dbr_snapshot_file_in_file_path(path, id, 1);
+    sim_disk_data(follower.disk, path, &len)[140 * DBR_PAGE_SIZE + 9] ^= 1;
+    assert_int_equal(fetch_and_seal(), DEBROS_EPROTO);
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, all + 9, all + 40);
+    install();
+    assert_caught_up();
+}
+
+static void wrong_plans_and_pages_are_refused(void **state)
+{
+    (void)state;
+    static const uint8_t no_such_file[] = {2, 0, 0};
+    leading_write(&leader, NULL, CHANGE_SOME);
+    freeze();
+    assert_int_equal(serve(DBR_BULK_PLAN, 1, dbr_bytes(no_such_file, 3)), DEBROS_EPROTO);
+    for (size_t at = 0; at <= 12; at += 4) { /* the file, the number, the page */
+        assert_int_equal(begin(), 0);
+        assert_int_equal(serve(DBR_BULK_READ, 2, dbr_bytes(NULL, 0)), DEBROS_EPROTO);
+        assert_int_equal(serve(DBR_BULK_READ, 1, dbr_bytes(NULL, 0)), 0);
+        leader.bulk->data.data[at] ^= 2;
+        assert_int_equal(work(DBR_BULK_WRITE_PAGES, 0, test_view(leader.bulk->data)),
+                         DEBROS_EPROTO);
+    }
+    assert_int_equal(begin(), 0);
+    assert_int_equal(work(DBR_BULK_ROOM, 0, dbr_bytes_str("\x7f\x7f")), DEBROS_EPROTO);
+}
+
+/* _system comes as a whole, and "default" has a stage. */
+static void the_power_fails_at_each_step(void **state)
+{
+    static const char count[] = "SELECT count(*) FROM namespaces";
+    bool is_done = false;
+    for (uint64_t n = 0; !is_done; n++) {
+        uint32_t old_hash = hash_of(&follower);
+        leading_write(&leader, NULL, "INSERT INTO t(b) VALUES(randomblob(5000))");
+        fixture_must(&leader, "_system",
+                     "INSERT INTO namespaces VALUES('n' || debros_index(), 0)");
+        freeze();
+        assert_int_equal(receive(), 0);
+        sim_disk_crash_after(follower.disk, n);
+        bool is_logged = log_install() == 0;
+        is_done = is_logged && fixture_job(&follower, DBR_APPLY_RESTORE, snapshot) == 0;
+        fixture_crash(&follower);
+        bool is_new = dbr_store_applied(follower.store) == snapshot;
+        assert_true(is_new || !is_logged);
+        if (!is_new) {
+            assert_true(hash_of(&follower) == old_hash);
+            assert_int_equal(receive(), 0);
+            install();
+        }
+        assert_int_equal(hash_of(&follower), hash_of(&leader));
+        assert_string_equal(fixture_rows(&follower, "_system", count),
+                            fixture_rows(&leader, "_system", count));
+        assert_int_equal(serve(DBR_BULK_DROP, 0, dbr_bytes(NULL, 0)), 0);
+    }
+    (void)state;
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, finish_both)
+    const struct CMUnitTest tests[] = {
+        TEST(only_the_changed_pages_are_fetched),
+        TEST(an_equal_database_costs_nothing_and_others_come_and_go),
+        TEST(a_database_shrinks),
+        TEST(another_history_falls_back_to_all_pages),
+        TEST(a_view_outlives_writes_checkpoints_and_vacuum),
+        TEST(only_wanted_pages_take_room_at_the_sender),
+        TEST(without_room_the_view_ends_and_writes_go_on),
+        TEST(the_receiver_checks_its_room_first),
+        TEST(an_entry_ends_the_stages),
+        TEST(a_whole_file_goes_on_after_a_crash_and_damage_is_found),
+        TEST(wrong_plans_and_pages_are_refused),
+        TEST(the_power_fails_at_each_step),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
