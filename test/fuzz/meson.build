@@ -52,6 +52,7 @@ fuzz_targets = [
   'sql',
   'sql_token',
   'stack',
+  'stage_record',
   'strict_names',
   'sums',
   'supplied',

@@ -10,11 +10,11 @@ threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'keep', 'long_write', 'moves', 'namespace',
-            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stage_faults', 'stages',
+            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
             'store', 'sums', 'transaction', 'vacuum',
             'write_back'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},
-  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads, 'stage_faults': exhaustive,
+  'run_otherwise': {'bit_rot': exhaustive, 'crash': exhaustive, 'moves': threads,
                     'stages': threads, 'store': threads,
                     'write_back': threads}}}
 store_faults_args = []
@@ -23,4 +23,11 @@ foreach name : ['dbr_storage_open', 'dbr_store_write_log', 'dbr_store_apply', 'd
 endforeach
 test_programs += {'store_fault_tests': {'files': ['faults'],
   'dependencies': [dep_store_fixture, dep_fault_heap], 'link_args': store_faults_args,
+  'run': exhaustive}}
+stage_faults_args = []
+foreach name : ['dbr_store_apply', 'dbr_store_write_long', 'dbr_store_bulk']
+  stage_faults_args += '-Wl,--wrap=' + name
+endforeach
+test_programs += {'stage_fault_tests': {'files': ['stage_faults'],
+  'dependencies': [dep_store_fixture, dep_fault_heap], 'link_args': stage_faults_args,
   'run': exhaustive}}

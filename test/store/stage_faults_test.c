@@ -1,8 +1,9 @@
-/* A staged change, while the power fails or the disk is full at each operation. */
+/* A staged change, while the power, the disk or the memory fails at each step. */
+#include "lib/fault_heap.h"
 #include "lib/sample.h"
 #include "staging.h"
 
-enum fault { POWER, FULL, SYNC };
+enum fault { POWER, FULL, SYNC, MEMORY };
 
 static const debros_statement change[] = {{.sql = "SAVEPOINT s"},
                                           {.sql = STAGING_UPDATE},
@@ -17,6 +18,31 @@ static struct dbr_apply_job *stamp;
 static uint64_t base_index;
 static uint64_t before;
 static uint64_t after;
+
+static bool is_in_victim;
+static uint64_t n_allocations;
+static uint64_t failing_allocation = UINT64_MAX;
+
+bool fault_heap_fails(enum fault_heap heap)
+{
+    return is_in_victim && heap == FAULT_HEAP_OURS &&
+           n_allocations++ == failing_allocation;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+#define WRAP(name, type)                                                                 \
+    void __real_##name(struct dbr_store *store, struct type *job);                       \
+    void __wrap_##name(struct dbr_store *store, struct type *job);                       \
+    void __wrap_##name(struct dbr_store *store, struct type *job)                        \
+    {                                                                                    \
+        is_in_victim = store == victim.store;                                            \
+        __real_##name(store, job);                                                       \
+        is_in_victim = false;                                                            \
+    }
+WRAP(dbr_store_apply, dbr_apply_job)
+WRAP(dbr_store_write_long, dbr_apply_job)
+WRAP(dbr_store_bulk, dbr_bulk_job)
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static int up(void **state)
 {
@@ -57,7 +83,10 @@ static void begin(enum fault fault, uint64_t at)
     staging_open_on(&victim, base, at + 1);
     victim.seq = 1000;
     assert_int_equal(commit_at(small, base_index + 1), 0);
-    if (fault == POWER) {
+    n_allocations = 0;
+    if (fault == MEMORY) {
+        failing_allocation = at;
+    } else if (fault == POWER) {
         sim_disk_crash_after(victim.disk, at);
     } else if (fault == FULL) {
         sim_disk_fail_after(victim.disk, at, DEBROS_ENOSPC);
@@ -70,16 +99,18 @@ static void crash(void)
 {
     sim_disk_fail_after(victim.disk, UINT64_MAX, 0);
     sim_disk_fail_sync_after(victim.disk, UINT64_MAX, 0, false);
+    failing_allocation = UINT64_MAX;
     fixture_crash(&victim);
     assert_string_equal(fixture_rows(&victim, "default", "PRAGMA integrity_check"), "ok");
     assert_int_equal(commit_at(small, base_index + 1), 0);
 }
 
-/* A job that was short of room comes again. */
+/* A job that was short of something comes again. */
 static int commit_stamp(const struct dbr_apply_job *job)
 {
     int err = commit_at(job, base_index + 2);
-    return err == DEBROS_ENOSPC ? commit_at(job, base_index + 2) : err;
+    return err == DEBROS_ENOSPC || err == DEBROS_ENOMEM ? commit_at(job, base_index + 2)
+                                                        : err;
 }
 
 /* Whoever has said that it has the pages can apply the stamp, once or twice. */
@@ -126,7 +157,6 @@ static void lead(void)
                      staging_apply(&victim, job, DBR_APPLY_EXECUTE) == 0 &&
                      job->is_staged;
     if (has_stamp && commit_stamp(job) == 0) {
-        digest = staging_digest(&victim);
         checkpoint();
     }
     crash();
@@ -143,6 +173,10 @@ static void lead(void)
 
 static void try_all(void (*run)(void), uint64_t n_ops)
 {
+    for (uint64_t at = 0, n = n_allocations; at < n; at += test_stride(5)) {
+        begin(MEMORY, at);
+        run();
+    }
     for (uint64_t at = 0; at < n_ops; at += test_stride(5)) {
         begin(POWER, at);
         run();

@@ -138,6 +138,19 @@ static void changes_of_all_kinds_follow_each_other(void **state)
     assert_equal_files();
 }
 
+/* The pages that VACUUM has cut are still in the WAL, and never were in the file. */
+static void old_frames_do_not_hide_new_pages(void **state)
+{
+    (void)state;
+    leader.config.stage_pages = follower.config.stage_pages = 200;
+    assert_equal_files();
+    (void)leading_write(&leader, &follower, STAGING_ROWS(100));
+    (void)leading_write(&leader, &follower, "DELETE FROM t WHERE a > 100");
+    (void)leading_write(&leader, &follower, "VACUUM");
+    write_staged(STAGING_ROWS(500));
+    assert_equal_files();
+}
+
 static void a_savepoint_goes_back_to_the_pages_below(void **state)
 {
     static const debros_statement list[] = {{.sql = "SAVEPOINT s"},
@@ -185,6 +198,63 @@ static void an_update_needs_its_size_once(void **state)
         assert_in_range(room - sim_disk_least_free(both[i]->disk), 490 * 4096,
                         550 * 4096);
     }
+    assert_equal_files();
+}
+
+static void the_applier_writes_little_also_if_the_disk_is_tight(void **state)
+{
+    (void)state;
+    write_staged(STAGING_ROWS(1500));
+    assert_equal_files();
+    struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_UPDATE));
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + (2U << 20U));
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_MEASURE, 0), 0);
+    uint64_t n_ops = sim_disk_ops(follower.disk);
+    commit_both(job);
+    assert_in_range(sim_disk_ops(follower.disk) - n_ops, 3, 12);
+    size_t size = staging_size(&follower, STAGING_DB);
+    staging_move(&follower);
+    assert_int_equal(staging_size(&follower, STAGING_DB), size);
+    assert_equal_files();
+}
+
+static size_t count_deletions(const struct fixture *f)
+{
+    size_t n = 0;
+    for (const struct dbr_change *c = f->job->changes.first; c != NULL; c = c->next) {
+        n += c->is_deletion;
+    }
+    return n;
+}
+
+/* The keys make this stamp so large that it takes several entries. */
+static void watches_hear_of_the_keys_of_a_staged_change(void **state)
+{
+    uint8_t key[200] = {0};
+    const debros_value pair[] = {dbr_sql_blob(key, sizeof(key)), dbr_sql_blob("v", 1)};
+    const debros_value range[] = {dbr_sql_blob("\0", 1),
+                                  dbr_sql_blob("\xff", 1),
+                                  {.type = DEBROS_INTEGER, .as.integer = 100}};
+    const debros_statement put = {DBR_COMMAND(DBR_CMD_KV_PUT), pair, 2};
+    const debros_statement clear = {DBR_COMMAND(DBR_CMD_KV_CLEAR), range, 3};
+    (void)state;
+    for (key[0] = 1; key[0] <= 40; key[0]++) {
+        struct dbr_apply_job *job = staging_job(&leader, DBR_APPLY_EXECUTE, &put, 1);
+        job->may_stage = false;
+        assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
+        assert_int_equal(leading_commit(&leader, job) | leading_commit(&follower, job),
+                         0);
+        dbr_apply_job_destroy(job);
+    }
+    leader.store->config.stage_pages = 1;
+    leader.store->config.part_size = 3000;
+    struct dbr_apply_job *job = staging_run_list(&leader, &clear, 1);
+    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_EXECUTE), 0);
+    assert_true(job->is_staged && job->parts->next != NULL && !job->has_more);
+    commit_both(job);
+    assert_int_equal(count_deletions(&leader), 40);
+    assert_int_equal(count_deletions(&follower), 40);
     assert_equal_files();
 }
 
@@ -462,9 +532,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BOTH_WAYS(readers_see_a_change_only_after_its_stamp),
         BOTH_WAYS(changes_of_all_kinds_follow_each_other),
+        cmocka_unit_test_setup_teardown(old_frames_do_not_hide_new_pages, up, down),
         ONCE(a_savepoint_goes_back_to_the_pages_below),
         ONCE(freed_pages_leave_the_change),
         BOTH_WAYS(an_update_needs_its_size_once),
+        ONCE(the_applier_writes_little_also_if_the_disk_is_tight),
+        ONCE(watches_hear_of_the_keys_of_a_staged_change),
         ONCE(a_large_write_leaves_the_short_lane),
         ONCE(a_change_without_a_stamp_leaves_nothing),
         ONCE(another_entry_drops_the_stage),

@@ -490,8 +490,11 @@ struct dbr_pages *dbr_leader_file_join(sqlite3 *sql, const uint64_t *proposes,
 bool dbr_leader_file_skip_journal(sqlite3 *sql)
 {
     struct leader *leader = leader_of(sql);
-    bool is_large = leader->journal.size > DBR_SCRATCH_MEMORY;
-    if (is_large) {
+    bool is_large =
+        leader->journal.size > DBR_SCRATCH_MEMORY || leader->written.stage != NULL;
+    if (is_large) { /* the stage goes even if SQLite has no memory for the ROLLBACK */
+        forget(leader);
+        leader->is_rolled_back = true;
         dbr_journal_clear(&leader->journal);
     }
     return is_large;

@@ -73,7 +73,7 @@ void dbr_stage_destroy(struct dbr_stage *stage)
 void dbr_stage_drop(struct dbr_stage *stage, struct dbr_pages *pages)
 {
     DBR_FAILPOINT("pages.stage.drop");
-    dbr_assert(dbr_stage_of(pages) == stage);
+    dbr_assert(stage != NULL && dbr_stage_of(pages) == stage);
     if (stage->step != DBR_STAGE_OPEN) {
         dbr_stage_record_remove(fs_of(stage), stage->tail.database.path);
     }

@@ -72,6 +72,7 @@ int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
         if (a->is_inline) {
             return DBR_APPLY_LATER;
         }
+        dbr_tx_drop(ns);
         dbr_stage_list_drop(a->store, ns);
     }
     dbr_tx_drop(ns);

@@ -224,7 +224,8 @@ bool dbr_disk_fits_checkpoint(const struct dbr_store *store,
 bool dbr_disk_is_wal_large(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     uint64_t bytes = dbr_pages_wal_bytes(dbr_pages_of(ns->db));
-    return bytes > store->disk.free / 4 + DBR_DISK_IDLE_WAL;
+    bool is_for_thread = ns->wal.staged_end != 0 && store->config.move_pages != 0;
+    return !is_for_thread && bytes > store->disk.free / 4 + DBR_DISK_IDLE_WAL;
 }
 
 /* The pages are in tmp/ first, and then in the WAL, whose file may have room for them. */

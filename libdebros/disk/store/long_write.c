@@ -99,6 +99,10 @@ static void roll_back(struct dbr_namespace *ns)
     dbr_db_clear_cache(ns->db);
     dbr_changes_drop(ns->db);
     ns->db->kv.used_ms = 0;
+    if (dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0) { /* a stage without a seal */
+        (void)dbr_proposals_drop(dbr_pages_of(ns->db), DBR_PROPOSAL_UNNUMBERED);
+        ns->is_stale = true;
+    }
 }
 
 static int commit(struct dbr_apply *a, struct dbr_hold *hold)

@@ -62,7 +62,7 @@ static int write_pages(struct dbr_stage *stage, const struct dbr_staged *staged,
     while (err == 0 && dbr_reader_left(&r) > 0) {
         uint32_t number = dbr_reader_le32(&r);
         const uint8_t *page = dbr_reader_bytes(&r, DBR_PAGE_SIZE).data;
-        if (number == 0 || number > staged->n_pages) {
+        if (page == NULL || number == 0 || number > staged->n_pages) {
             err = DEBROS_EPROTO;
         } else if (!staged->is_image || !is_here(stage, number, page)) {
             err = dbr_stage_write(stage, number, page);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "pages/leader_file.h"
 #include "pages/proposals.h"
 #include "store/internal.h"
 
@@ -119,6 +120,10 @@ void dbr_stage_list_drop(struct dbr_store *store, struct dbr_namespace *ns)
         dbr_stage_drop(item->stage, dbr_pages_of(ns->db));
         remove_item(store, item);
         ns->wal.look_at = 0;
+    } else if (dbr_leader_file_is_staged(dbr_pages_of(ns->db))) {
+        /* SQLite has ended a transaction after an error, without a rollback. */
+        (void)dbr_leader_file_skip_journal(ns->db->sql);
+        ns->is_stale = true;
     }
 }
 
@@ -147,6 +152,7 @@ void dbr_stage_list_after_commit(struct dbr_store *store, struct dbr_namespace *
         dbr_assert(item->is_closed && dbr_stage_of(dbr_pages_of(ns->db)) == NULL);
         ns->is_replaced = ns->is_replaced || item->head.staged.is_image;
         ns->wal.look_at = 0;
+        ns->wal.staged_end = (uint32_t)ns->db->wal_pages;
         remove_item(store, item);
     }
 }

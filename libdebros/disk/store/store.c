@@ -16,6 +16,7 @@
 #include "reserve.h"
 #include "snapshot_jobs.h"
 #include "sums.h"
+#include "vfs/page.h"
 #include "internal.h"
 #include "store/stages.h"
 
@@ -26,22 +27,22 @@
 #define DEFAULT_STEPS        300u
 #define DEFAULT_WAL_PAGES    16384
 #define DEFAULT_PART_SIZE    (1u << 20)
-#define DEFAULT_STAGE_PAGES  4096u
 #define DEFAULT_BULK_STEP    (8u << 20)
 #define DEFAULT_BULK_SYNC    (16u << 20)
 
 void dbr_store_config_default(struct dbr_store_config *config)
 {
-    *config = (struct dbr_store_config){.segment_size = DEFAULT_SEGMENT_SIZE,
-                                        .log_bytes = DEFAULT_LOG_BYTES,
-                                        .n_readers = DEFAULT_READERS,
-                                        .request_horizon = DEFAULT_HORIZON,
-                                        .max_steps = DEFAULT_STEPS,
-                                        .wal_pages = DEFAULT_WAL_PAGES,
-                                        .part_size = DEFAULT_PART_SIZE,
-                                        .stage_pages = DEFAULT_STAGE_PAGES,
-                                        .bulk_step = DEFAULT_BULK_STEP,
-                                        .bulk_sync = DEFAULT_BULK_SYNC};
+    *config =
+        (struct dbr_store_config){.segment_size = DEFAULT_SEGMENT_SIZE,
+                                  .log_bytes = DEFAULT_LOG_BYTES,
+                                  .n_readers = DEFAULT_READERS,
+                                  .request_horizon = DEFAULT_HORIZON,
+                                  .max_steps = DEFAULT_STEPS,
+                                  .wal_pages = DEFAULT_WAL_PAGES,
+                                  .part_size = DEFAULT_PART_SIZE,
+                                  .stage_pages = DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE,
+                                  .bulk_step = DEFAULT_BULK_STEP,
+                                  .bulk_sync = DEFAULT_BULK_SYNC};
 }
 
 /* ---- Opening --------------------------------------------------------------------- */

@@ -22,6 +22,9 @@
 #define DBR_STORE_MOVE_PAGES 2048 /* of a node: 8 MiB */
 #define DBR_STORE_WAITING_BYTES (32u << 20) /* of a node: see write_back.h */
 
+/* A larger change is staged. */
+#define DBR_STORE_STAGE_BYTES (16U << 20U)
+
 struct dbr_keypair;
 struct dbr_log;
 struct dbr_store;

@@ -224,6 +224,10 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
         plan->largest = n_frames - plan->seen;
     }
     plan->seen = n_frames;
+    if (plan->move == NULL && n_frames < plan->staged_end &&
+        dbr_pages_wal_bytes(dbr_pages_of(ns->db)) <= DBR_WAL_KEPT) {
+        plan->staged_end = 0;
+    }
     if (plan->move == NULL && !has_waiting && dbr_wal_is_cut(wal_of(ns))) {
         ns->is_replaced = false;
         plan->cut_at = 0;

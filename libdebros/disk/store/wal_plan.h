@@ -7,7 +7,8 @@
  * grows to four units, and then the applier moves the last few pages itself.
  *
  * The applier does all the work if the disk has little room, and if the writes of the
- * namespace are faster than its moves. The second rule bounds the WAL. */
+ * namespace are faster than its moves. The second rule bounds the WAL. But a staged
+ * change always goes to the thread: it may be huge, and its move needs no room. */
 #ifndef DBR_STORE_WAL_PLAN_H
 #define DBR_STORE_WAL_PLAN_H
 
@@ -31,6 +32,7 @@ struct dbr_wal_plan {
     bool moves_all;          /* after the write of the pages that wait */
     uint32_t seen;         /* its length at the last call */
     uint32_t rest_at;      /* the applier moves the last pages no earlier */
+    uint32_t staged_end;   /* of a staged change that keeps the file long; 0: none does */
     /* Of the moves that have followed each other without a gap. */
     unsigned n_rounds;
     uint32_t base;
