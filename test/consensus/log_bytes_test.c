@@ -1,4 +1,5 @@
 /* Snapshots that bytes ask for. */
+#include "consensus/internal.h"
 #include "consensus/log_bytes.h"
 
 #include "consensus/internal.h"
@@ -46,6 +47,24 @@ static void many_bytes_ask_for_a_snapshot(void **state)
     commit(&rig, 4000);
     assert_int_equal(rig_count(&rig, DBR_CONSENSUS_CHECKPOINT), 1);
     rig_finish(&rig);
+}
+
+static void a_disk_with_room_has_a_longer_log(void **state)
+{
+    (void)state;
+    for (uint64_t free_bytes = 1000; free_bytes <= 3000; free_bytes += 2000) {
+        struct rig rig;
+        int n = 0;
+        lead(&rig, 10000, 1000000);
+        rig.c->config.checkpoint_bytes = 30000;
+        rig.c->room = (struct dbr_disk_room){
+            .free_bytes = free_bytes, .owed_bytes = 1000, .reserve_bytes = 1000};
+        for (; n < 20 && rig_count(&rig, DBR_CONSENSUS_CHECKPOINT) == 0; n++) {
+            commit(&rig, 4000);
+        }
+        assert_int_equal(n, free_bytes == 1000 ? 3 : 8);
+        rig_finish(&rig);
+    }
 }
 
 static void few_bytes_do_not(void **state)
@@ -111,6 +130,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_bytes_ask_for_a_snapshot),
+        cmocka_unit_test(a_disk_with_room_has_a_longer_log),
         cmocka_unit_test(few_bytes_do_not),
         cmocka_unit_test(a_snapshot_keeps_no_more_bytes_than_fit),
         cmocka_unit_test(a_failed_snapshot_stays_due),

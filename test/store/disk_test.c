@@ -21,6 +21,21 @@ static void the_reserve_follows_the_size_of_the_disk(void **state)
     assert_int_equal(dbr_disk_reserve(1000000 * MIB), 1024 * MIB);
 }
 
+static void the_log_follows_the_room_of_the_disk(void **state)
+{
+    (void)state;
+    fixture_init(&f);
+    f.config.disk_reserve = 100 * MIB;
+    assert_int_equal(dbr_disk_log_bytes(&f.config, 0), 64 * MIB);
+    assert_int_equal(dbr_disk_log_bytes(&f.config, 20 * MIB), 20 * MIB);
+    assert_int_equal(dbr_disk_log_bytes(&f.config, MIB), 16 * MIB);
+    sim_disk_set_size(f.disk, sim_disk_used(f.disk) + 2148 * MIB);
+    assert_int_equal(dbr_disk_log_bytes(&f.config, 0), 32 * MIB);
+    sim_disk_set_size(f.disk, 300 * MIB);
+    assert_int_equal(dbr_disk_log_bytes(&f.config, 0), 16 * MIB);
+    fixture_finish(&f);
+}
+
 static void a_measurement_belongs_to_an_entry(void **state)
 {
     (void)state;
@@ -82,6 +97,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_reserve_follows_the_size_of_the_disk),
+        cmocka_unit_test(the_log_follows_the_room_of_the_disk),
         cmocka_unit_test(a_measurement_belongs_to_an_entry),
         cmocka_unit_test(a_write_tells_what_it_needs),
         cmocka_unit_test(temporary_files_leave_room_for_committed_entries),

@@ -229,6 +229,30 @@ static void a_checkpoint_writes_a_namespace_that_is_held(void **state)
     }
 }
 
+static void a_move_gives_the_database_the_size_of_what_is_written(void **state)
+{
+    (void)state;
+    struct dbr_apply_job job = {.type = DBR_APPLY_MOVE};
+    size_t size = 0;
+    change(1, 3000, NULL);
+    fixture_reopen(&f);
+    change(1, 20000, NULL);
+    long n_pages = strtol(fixture_rows(&f, "default", "PRAGMA page_count"), NULL, 10);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_CHECKPOINT, f.index), 0);
+    for (int i = 0; !job.ends_checkpoint; i++) {
+        assert_true(i < STEPS_MAX);
+        dbr_store_move(f.store, &job);
+    }
+    change(2, 100000, NULL);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_MOVED, 0), 0);
+    assert_int_equal(run_thread(&f), 0);
+    (void)sim_disk_data(f.disk, "db/default.db", &size);
+    assert_int_equal(size, n_pages * DBR_PAGE_SIZE);
+    assert_state(&f, 3);
+    fixture_crash(&f);
+    assert_state(&f, 2);
+}
+
 /* ---- Room ---- */
 
 static void the_disk_owes_them_room(void **state)
@@ -444,6 +468,7 @@ int main(void)
         TEST(memory_is_bounded_if_the_thread_never_has_a_turn),
         TEST(an_idle_namespace_writes_its_pages),
         TEST(a_checkpoint_writes_a_namespace_that_is_held),
+        TEST(a_move_gives_the_database_the_size_of_what_is_written),
         TEST(the_disk_owes_them_room),
         TEST(nothing_waits_on_a_disk_with_little_room),
         TEST(a_full_disk_fails_only_the_checkpoint),

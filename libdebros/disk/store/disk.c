@@ -17,6 +17,7 @@
 #define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
 #define MOVE_BYTES    (1280u << 10) /* that are in tmp/ and in the WAL at the same time */
 #define WAITING_SHARE 8u            /* of the room for ordinary writes */
+#define LOG_SHARE     64u           /* of the same, at a start */
 #define FULL_BYTES    (1u << 20)
 #define UNKNOWN_BYTES ((uint64_t)1 << 60) /* of a file system that does not tell */
 
@@ -63,6 +64,14 @@ static uint64_t reserve_of(const struct dbr_store_config *config,
 {
     uint64_t given = config->disk_reserve;
     return given != 0 ? given : dbr_disk_reserve(space.total);
+}
+
+size_t dbr_disk_log_bytes(const struct dbr_store_config *config, uint64_t max_retained)
+{
+    struct dbr_fs_space space = space_of(config->fs);
+    uint64_t bytes = less(space.free, reserve_of(config, space)) / LOG_SHARE;
+    bytes = max_retained != 0 ? at_most(bytes, max_retained) : bytes;
+    return (size_t)at_least(at_most(bytes, DBR_DISK_LOG_MAX), config->log_bytes);
 }
 
 static bool is_short(const struct dbr_store_config *config, const struct dbr_log *log,
@@ -256,6 +265,11 @@ int dbr_disk_explain(const struct dbr_store *store, debros_detail *detail)
                           "no space left in '%s': a committed write needs at least "
                           "%" PRIu64 " bytes more",
                           store->fs->root, dbr_disk_missing(store) + 2 * FULL_BYTES);
+}
+
+size_t dbr_store_log_bytes(const struct dbr_store *store)
+{
+    return store->config.log_bytes;
 }
 
 struct dbr_disk dbr_store_disk(const struct dbr_store *store)

@@ -13,6 +13,7 @@
 #define DBR_DISK_KEPT_SHARE  8u /* of the reserve, which only committed entries take */
 #define DBR_DISK_RESERVE_MIN (32u << 20)
 #define DBR_DISK_RESERVE_MAX (1u << 30)
+#define DBR_DISK_LOG_MAX (64u << 20) /* of the usual entries; two segments come on top */
 #define DBR_DISK_SEGMENT_MIN (1u << 20)
 #define DBR_DISK_IDLE_WAL    (1u << 20)  /* bytes that a namespace without writes keeps */
 #define DBR_DISK_SMALL_TEMP  (32u << 20) /* temporary files that need not leave room */
@@ -26,6 +27,9 @@ struct dbr_store_config;
 uint64_t dbr_disk_reserve(uint64_t total);
 /* The log needs about three segments, so a small disk gets smaller ones than `wanted`. */
 size_t dbr_disk_segment_size(struct dbr_fs *fs, size_t wanted);
+/* A longer log needs fewer checkpoints. So a disk with much room gets more than
+ * config->log_bytes, but not more than `max_retained`, unless that is 0. */
+size_t dbr_disk_log_bytes(const struct dbr_store_config *config, uint64_t max_retained);
 /* Updates store->disk; unless `must`, only if that is older than a moment. */
 void dbr_disk_measure(struct dbr_store *store, bool must);
 /* What the proposal of entry `index` needs; `job` has its first parts. */

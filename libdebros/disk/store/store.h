@@ -20,7 +20,8 @@
 #include "transfer/job.h"
 
 #define DBR_STORE_MOVE_PAGES 2048 /* of a node: 8 MiB */
-#define DBR_STORE_WAITING_BYTES (32u << 20) /* of a node: see write_back.h */
+#define DBR_STORE_WAITING_BYTES (40u << 20) /* of a node: see write_back.h */
+#define DBR_STORE_WAITING_PAGES (DBR_STORE_WAITING_BYTES / 4096)
 
 /* A larger change is staged. */
 #define DBR_STORE_STAGE_BYTES (16U << 20U)
@@ -97,6 +98,7 @@ struct dbr_full *dbr_store_full(struct dbr_store *store);
 bool dbr_store_counts_memory(void);
 /* The sealed stages, at open: see command/staged.h. The caller's. 0 or ENOMEM. */
 int dbr_store_stages(struct dbr_staged_list **out, struct dbr_store *store);
+size_t dbr_store_log_bytes(const struct dbr_store *store); /* of its config */
 /* The disk, at open. */
 struct dbr_disk dbr_store_disk(const struct dbr_store *store);
 

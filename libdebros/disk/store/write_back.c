@@ -8,6 +8,8 @@
 #include "store/internal.h"
 #include "vfs/wal_waiting.h"
 
+#define SPARE_SHARE 5u /* of the memory: for the commits during a write */
+
 static struct dbr_wal *wal_of(const struct dbr_namespace *ns)
 {
     return &dbr_pages_of(ns->db)->wal;
@@ -16,7 +18,7 @@ static struct dbr_wal *wal_of(const struct dbr_namespace *ns)
 bool dbr_write_back_is_due(const struct dbr_store *store)
 {
     struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
-    return atomic_load(&pool->n_used) > pool->allowed - pool->allowed / 4 &&
+    return atomic_load(&pool->n_used) > pool->allowed - pool->allowed / SPARE_SHARE &&
            !atomic_load(&store->moves.is_writing);
 }
 

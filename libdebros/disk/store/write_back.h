@@ -1,7 +1,7 @@
 /* Decides when the committed pages that wait in memory (vfs/waiting.h) go to the WALs:
  *
  *   - at a checkpoint of the log, and when the store is closed;
- *   - when three quarters of their memory are in use;
+ *   - when four fifths of their memory are in use;
  *   - when their namespace has had no write between two jobs SHRINK.
  *
  * The checkpoint thread writes them, while the applier goes on. If their memory is full

@@ -17,6 +17,7 @@
 #include "runtime/identity.h"
 #include "runtime/node.h"
 #include "sql/read_lanes.h"
+#include "store/disk.h"
 #include "store/usage.h"
 #include "tls/tls.h"
 
@@ -88,12 +89,13 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.fs = node->fs;
     config.n_readers = DBR_READERS;
     config.move_pages = DBR_STORE_MOVE_PAGES;
-    config.waiting_pages = DBR_STORE_WAITING_BYTES / 4096;
+    config.waiting_pages = DBR_STORE_WAITING_PAGES;
     config.n_local = DBR_LOCAL_READERS;
     config.wall_ms = store_wall_ms;
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;
     config.disk_reserve = node->config.c.disk_reserve;
+    config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     config.logger = &node->logger;
     config.identity = &node->identity;
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
@@ -251,6 +253,7 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.feature_level = dbr_store_feature_level(node->store);
     config.expiry = dbr_store_expiry(node->store);
     config.disk = dbr_store_disk(node->store);
+    config.log_bytes = dbr_store_log_bytes(node->store);
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = &node->peer_cache.found;
     int err = create_core(node, &config, detail);

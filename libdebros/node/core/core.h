@@ -82,6 +82,7 @@ struct dbr_core_config {
     uint32_t voters;     /* 3, 5 or 7; 0: 3 */
     uint32_t snapshot_threshold; /* 0: default (entries) */
     uint32_t snapshot_trailing;  /* 0: default */
+    size_t log_bytes;            /* that the log's entries may have; 0: default */
     size_t snapshot_bytes;       /* 0: default; half of it is kept after a snapshot */
     size_t log_cache_bytes;      /* 0: default; half of it is a follower's window */
     uint64_t max_retained_log;   /* bytes; 0: by the size of the databases */

@@ -19,6 +19,7 @@
 #include "requests/cluster_requests.h"
 
 #define CLIENT_RETRY_MS 200 /* before a refused request's first repetition */
+#define LOG_SLACK       (1u << 20) /* bytes that the log grows during a checkpoint */
 
 /* ---- Life ------------------------------------------------------------------------ */
 
@@ -29,6 +30,12 @@ static void set_log(struct dbr_consensus_config *log,
     log->logger = config->logger;
     log->bare = config->bare;
     log->committed = config->committed;
+    size_t kept = log->trailing_bytes + LOG_SLACK;
+    if (config->log_bytes > log->snapshot_bytes + kept) {
+        log->checkpoint_bytes = config->log_bytes - kept;
+        log->snapshot_threshold *=
+            (uint32_t)(log->checkpoint_bytes / log->snapshot_bytes);
+    }
     if (config->snapshot_threshold != 0) {
         log->snapshot_threshold = config->snapshot_threshold;
     }

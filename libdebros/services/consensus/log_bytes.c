@@ -7,9 +7,12 @@ void dbr_log_bytes_applied(struct dbr_consensus *c, size_t len)
     c->log_bytes.applied += len + DBR_ENTRY_OVERHEAD;
 }
 
+/* Something else may have taken the room that the longer log was to get. */
 bool dbr_log_bytes_are_due(const struct dbr_consensus *c)
 {
-    return c->log_bytes.applied >= c->config.snapshot_bytes;
+    bool is_short = c->room.free_bytes < c->room.owed_bytes + c->room.reserve_bytes;
+    return c->log_bytes.applied >= c->config.snapshot_bytes &&
+           (c->log_bytes.applied >= c->config.checkpoint_bytes || is_short);
 }
 
 static unsigned count_trailing(const struct dbr_consensus *c, uint64_t index)
