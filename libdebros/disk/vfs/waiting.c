@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/hash.h"
+#include "base/large_hash.h"
 #include "vfs/page.h"
 
 struct dbr_waiting_page {

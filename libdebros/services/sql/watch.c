@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
+#include "base/large_hash.h"
 #include "sql/internal.h"
 
 void dbr_watch_log_init(struct dbr_watch_log *log)
@@ -62,11 +63,14 @@ static void add(struct dbr_watch_log *log, struct dbr_change *change)
 {
     struct dbr_change *old;
     struct dbr_moment at = change->at;
-    HASH_FIND(hh, log->table, change->path.data, change->path.len, old);
+    debros_bytes path = change->path;
+    unsigned hash;
+    HASH_VALUE(path.data, path.len, hash);
+    HASH_FIND_BYHASHVALUE(hh, log->table, path.data, path.len, hash, old);
     if (old != NULL) {
         forget(log, old);
     }
-    HASH_ADD_KEYPTR(hh, log->table, change->path.data, change->path.len, change);
+    HASH_ADD_KEYPTR_BYHASHVALUE(hh, log->table, path.data, path.len, hash, change);
     if (!dbr_hash_added(change)) {
         dbr_free(change);
         begin_at(log, at);
