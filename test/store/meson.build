@@ -28,6 +28,6 @@ stage_faults_args = []
 foreach name : ['dbr_store_apply', 'dbr_store_write_long', 'dbr_store_bulk']
   stage_faults_args += '-Wl,--wrap=' + name
 endforeach
-test_programs += {'stage_fault_tests': {'files': ['stage_faults'],
+test_programs += {'store_stage_tests': {'files': ['stage_faults'],
   'dependencies': [dep_store_fixture, dep_fault_heap], 'link_args': stage_faults_args,
   'run': exhaustive}}

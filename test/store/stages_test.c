@@ -420,6 +420,21 @@ static void a_follower_refuses_what_does_not_fit(void **state)
     assert_equal_files();
 }
 
+static void the_stage_of_a_snapshot_does_not_give_way(void **state)
+{
+    (void)state;
+    struct dbr_apply_job *job = staging_run(&leader, STAGING_UPDATE);
+    struct dbr_namespace *ns = dbr_namespace_find(follower.store, "default");
+    struct dbr_staged snapshot = job->staged;
+    snapshot.id.term = 0;
+    assert_int_equal(dbr_stages_begin(follower.store, ns, &snapshot, &follower.detail),
+                     0);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &job->staged),
+                     DEBROS_ESTATE);
+    assert_true(dbr_namespace_is_staged(ns));
+    dbr_apply_job_destroy(job);
+}
+
 /* One step of an interactive transaction, whose `first` statements the leader holds. */
 static struct dbr_apply_job *run_step(enum dbr_tx_step step, uint32_t first,
                                       uint64_t resumes, const char *sql)
@@ -543,6 +558,7 @@ int main(void)
         ONCE(another_entry_drops_the_stage),
         BOTH_WAYS(a_start_finds_the_stage_and_serves_it),
         ONCE(an_image_repairs_a_replica_that_has_lost_the_pages),
+        ONCE(the_stage_of_a_snapshot_does_not_give_way),
         ONCE(a_follower_refuses_what_does_not_fit),
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
         ONCE(a_move_from_before_does_not_harm_the_pages),

@@ -191,6 +191,11 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
         job->is_staged = sealed != NULL;
         return 0;
     }
+    if (had != NULL && had->head.staged.id.term == 0) { /* its INSTALL may be logged */
+        return dbr_detail_set(&job->detail, DEBROS_ESTATE,
+                              "the database of the namespace %s waits for a snapshot",
+                              ns->name);
+    }
     if (sealed != NULL) {
         *staged = *sealed;
         return DEBROS_EBUSY;
