@@ -13,6 +13,8 @@ static struct seen {
     uint32_t sum;
     uint32_t n;
 } seen[NODES];
+/* The publisher has no subscription, and the others take series. */
+static bool is_short_way;
 
 static void note(void *data, int node, const debros_event *event)
 {
@@ -59,9 +61,11 @@ static uint64_t run(uint32_t revision, bool has_faults)
     mesh_up(&mesh, NODES, 1, NULL);
     mesh.event = note;
     uint64_t streams[] = {mesh_link(&mesh, 0, 1), mesh_link(&mesh, 1, 2)};
-    for (int node = 0; node < NODES; node++) {
+    mesh.wish.takes_series = is_short_way;
+    for (int node = is_short_way; node < NODES; node++) {
         assert_int_equal(mesh_subscribe(&mesh, node, 1, "t.*"), 0);
     }
+    mesh.token = NODES; /* it gives the messages their time */
     for (int round = 0; round < ROUNDS; round++) {
         int at = round % 2;
         struct mesh_pipe *pipe = &mesh.pipes[streams[at] - 1];
@@ -76,10 +80,12 @@ static uint64_t run(uint32_t revision, bool has_faults)
             streams[at] = mesh_link(&mesh, at, at + 1);
             mesh_run(&mesh);
         }
-        assert_memory_equal(&seen[1], &seen[0], sizeof(*seen));
-        assert_memory_equal(&seen[2], &seen[0], sizeof(*seen));
+        assert_memory_equal(&seen[1], &seen[is_short_way], sizeof(*seen));
+        assert_memory_equal(&seen[2], &seen[is_short_way], sizeof(*seen));
     }
-    assert_true(seen[0].n > ROUNDS * POSTS * 9 / 10);
+    assert_true(seen[1].n > ROUNDS * POSTS * 9 / 10);
+    assert_int_equal(mesh.nodes[0]->stats.published, ROUNDS * POSTS);
+    assert_int_equal(mesh.nodes[2]->stats.delivered, seen[2].n);
     mesh_down(&mesh);
     return mesh.frames;
 }
@@ -101,6 +107,20 @@ static void an_older_peer_gets_no_batch(void **state)
     (void)state;
     uint64_t frames = run(DBR_BATCH_REVISION - 1, false);
     assert_true(frames >= 2 * seen[0].n);
+}
+
+static void the_short_way_gives_the_same_messages(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        uint32_t revision = DBR_BATCH_REVISION - i / 2;
+        (void)run(revision, i % 2 != 0);
+        struct seen wanted = seen[0];
+        is_short_way = true;
+        (void)run(revision, i % 2 != 0);
+        is_short_way = false;
+        assert_memory_equal(&seen[1], &wanted, sizeof(wanted));
+    }
 }
 
 /* Opens a batch of 200 bytes. Those behind the first message are `fill`. */
@@ -149,6 +169,7 @@ int main(void)
         cmocka_unit_test(subscribers_see_the_same_with_fewer_frames),
         cmocka_unit_test(full_and_cut_streams_lose_nothing),
         cmocka_unit_test(an_older_peer_gets_no_batch),
+        cmocka_unit_test(the_short_way_gives_the_same_messages),
         cmocka_unit_test(malformed_batches_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -151,6 +151,10 @@ static bool poll(struct mesh *mesh, int node)
         any = true;
         if (event.type == DBR_PUBSUB_EVENT) {
             note(mesh, node, &event.event->event);
+            while (event.event->series != NULL) {
+                dbr_series_next(event.event);
+                note(mesh, node, &event.event->event);
+            }
             dbr_event_destroy(event.event);
         } else {
             take_answer(mesh, &event);

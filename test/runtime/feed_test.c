@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/series.h"
 #include "runtime/node.h"
 #include "test.h"
 
@@ -167,6 +168,60 @@ static void the_end_comes_once(void **state)
     assert_told("");
 }
 
+/* Three messages with the payloads "a", "bb" and "ccc". */
+static void push_series(debros_feed feed, uint64_t first)
+{
+    struct data {
+        debros_message message;
+        struct dbr_series series;
+        uint8_t bytes[8];
+    };
+    struct dbr_event *event =
+        dbr_event_create(DEBROS_EVENT_MESSAGE, feed, sizeof(struct data));
+    struct data *data = (struct data *)(void *)event->data;
+    *data = (struct data){.message = {.number = first, .payload = {data->bytes, 1}},
+                          .series = {.n = 2, .payload_len = 5},
+                          .bytes = {'a', 2, 'b', 'b', 3, 'c', 'c', 'c'}};
+    dbr_reader_init(&data->series.rest, dbr_bytes(data->bytes + 1, 7));
+    event->event.message = &data->message;
+    event->series = &data->series;
+    assert_true(dbr_feeds_push(&feeds, event));
+}
+
+static void assert_message(const debros_event *event, uint64_t number, const char *text)
+{
+    assert_int_equal(event->type, DEBROS_EVENT_MESSAGE);
+    assert_int_equal(event->message->number, number);
+    assert_true(dbr_bytes_equal(event->message->payload, dbr_bytes_str(text)));
+}
+
+static void a_series_counts_as_its_messages(void **state)
+{
+    (void)state;
+    const debros_pubsub req = {.queue_events = 4};
+    struct dbr_feed *feed = dbr_feed_create(&feeds, &req);
+    dbr_feed_open(&feeds, feed->id, true);
+    push_series(feed->id, 1);
+    const debros_event *held = dbr_feed_next(&feeds, feed);
+    push_series(feed->id, 4);
+    push_series(feed->id, 7);
+    assert_message(held, 1, "a"); /* the rest of its series was dropped meanwhile */
+    const debros_event *dropped = dbr_feed_next(&feeds, feed);
+    assert_true(dropped->type == DEBROS_EVENT_DROPPED && dropped->count == 4);
+    assert_int_equal(feeds.dropped_messages, 4);
+    assert_message(dbr_feed_next(&feeds, feed), 6, "ccc");
+    assert_message(dbr_feed_next(&feeds, feed), 7, "a");
+    assert_message(dbr_feed_next(&feeds, feed), 8, "bb");
+    assert_message(dbr_feed_next(&feeds, feed), 9, "ccc");
+    assert_true(dbr_feed_next(&feeds, feed) == NULL && feed->size == 0);
+    push_series(feed->id, 10);
+    held = dbr_feed_next(&feeds, feed);
+    dbr_feed_close(&feeds, feed);
+    assert_non_null(feed->taken);
+    assert_message(held, 10, "a");
+    assert_int_equal(dbr_feed_next(&feeds, feed)->type, DEBROS_EVENT_CLOSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +232,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_newest_go_and_are_told_in_their_place, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(bytes_are_counted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_series_counts_as_its_messages, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(a_full_one_closes_if_it_shall, set_up, tear_down),
         cmocka_unit_test_setup_teardown(feeds_take_turns, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_end_comes_once, set_up, tear_down),

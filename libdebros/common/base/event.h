@@ -7,12 +7,15 @@
 #include "base/list.h"
 #include "debros.h"
 
+struct dbr_series;
+
 struct dbr_event {
     struct dbr_list link;
     debros_event event;
     size_t size;      /* of the whole block */
     uint64_t dropped; /* events that were dropped before this one, because the queue was
                          full */
+    struct dbr_series *series; /* series.h; NULL: it is one event */
     struct dbr_arena arena; /* the rest of the event's data, besides `data` */
     max_align_t data[];
 };

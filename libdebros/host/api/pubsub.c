@@ -47,6 +47,10 @@ static struct dbr_call *create(debros_node *node, debros_pubsub *req,
     call->request.wish.presence = req->presence;
     call->request.wish.member = req->member;
     call->request.wish.meta = req->meta;
+    /* The other queues could keep a whole series in memory for each of their events. */
+    call->request.wish.takes_series =
+        req->seal == NULL &&
+        (req->overflow == DEBROS_DROP_OLDEST || req->overflow == DEBROS_BLOCK);
     if (req->overflow == DEBROS_BLOCK) {
         call->request.wish.block_events = feed->max_events;
         call->request.wish.block_size = feed->max_size;

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/series.h"
 #include "driver/mailbox.h"
 #include "runtime/cond.h"
 
@@ -18,11 +19,23 @@ void dbr_feeds_init(struct dbr_feeds *feeds)
     dbr_cond_init(&feeds->arrived);
 }
 
+/* The application may still read an earlier message of this event. */
+static void discard(struct dbr_feed *feed, struct dbr_event *event)
+{
+    if (event != NULL && event == feed->shown) {
+        dbr_assert(feed->taken == NULL);
+        feed->taken = event;
+        feed->shown = NULL;
+    } else {
+        dbr_event_destroy(event);
+    }
+}
+
 static void clear(struct dbr_feed *feed)
 {
     struct dbr_list *item;
     while ((item = dbr_list_pop_front(&feed->events)) != NULL) {
-        dbr_event_destroy(DBR_LIST_ENTRY(item, struct dbr_event, link));
+        discard(feed, DBR_LIST_ENTRY(item, struct dbr_event, link));
     }
     feed->n_events = feed->size = 0;
     feed->dropped = 0;
@@ -171,14 +184,24 @@ void dbr_feed_open(struct dbr_feeds *feeds, debros_feed id, bool is_wanted)
     arrive(feeds, feed);
 }
 
+static struct dbr_event *oldest(const struct dbr_feed *feed)
+{
+    return DBR_LIST_ENTRY(feed->events.next, struct dbr_event, link);
+}
+
+/* NULL: the oldest event was a message of a series, whose other ones stay. */
 static struct dbr_event *pop(struct dbr_feed *feed)
 {
-    struct dbr_event *event =
-        DBR_LIST_ENTRY(dbr_list_pop_front(&feed->events), struct dbr_event, link);
+    struct dbr_event *event = oldest(feed);
     feed->n_events--;
     feed->size -= event->size;
     feed->drained_events++;
     feed->drained_size += event->size;
+    if (event->series != NULL) {
+        dbr_series_next(event);
+        return NULL;
+    }
+    dbr_list_remove(&event->link);
     return event;
 }
 
@@ -213,16 +236,14 @@ static void drop(struct dbr_feeds *feeds, struct dbr_event *event)
 
 /* The next event reports how many were dropped before it, so that the application learns
  * it at the right place. */
-static void drop_oldest(struct dbr_feeds *feeds, struct dbr_feed *feed,
-                        struct dbr_event *next)
+static void drop_oldest(struct dbr_feeds *feeds, struct dbr_feed *feed)
 {
-    struct dbr_event *oldest = pop(feed);
-    uint64_t n = oldest->dropped + 1;
-    drop(feeds, oldest);
-    if (feed->n_events > 0) {
-        next = DBR_LIST_ENTRY(feed->events.next, struct dbr_event, link);
-    }
-    next->dropped += n;
+    struct dbr_event *event = oldest(feed);
+    uint64_t n = event->dropped + 1;
+    feeds->dropped_messages += event->event.type == DEBROS_EVENT_MESSAGE;
+    event->dropped = 0;
+    discard(feed, pop(feed));
+    oldest(feed)->dropped += n;
 }
 
 bool dbr_feeds_push(struct dbr_feeds *feeds, struct dbr_event *event)
@@ -252,12 +273,13 @@ bool dbr_feeds_push(struct dbr_feeds *feeds, struct dbr_event *event)
     }
     event->dropped += feed->dropped;
     feed->dropped = 0;
-    while (is_full(feed, event)) {
-        drop_oldest(feeds, feed, event);
-    }
-    feed->n_events++;
-    feed->size += event->size;
+    feed->n_events += dbr_series_count(event);
+    feed->size += dbr_series_size(event);
     dbr_list_push_back(&feed->events, &event->link);
+    while (feed->n_events > 1 &&
+           (feed->n_events > feed->max_events || feed->size > feed->max_size)) {
+        drop_oldest(feeds, feed);
+    }
     tell_drained(feeds, feed);
     arrive(feeds, feed);
     return true;
@@ -289,6 +311,7 @@ static const debros_event *take(struct dbr_feeds *feeds, struct dbr_feed *feed)
     uint64_t dropped;
     dbr_event_destroy(feed->taken);
     feed->taken = NULL;
+    feed->shown = NULL;
     if (feed->n_events == 0) {
         tell_drained(feeds, feed);
         dropped = feed->dropped;
@@ -297,15 +320,21 @@ static const debros_event *take(struct dbr_feeds *feeds, struct dbr_feed *feed)
                : feed->has_ended ? note(feed, DEBROS_EVENT_CLOSED, 0)
                                  : NULL;
     }
-    struct dbr_event *first = DBR_LIST_ENTRY(feed->events.next, struct dbr_event, link);
+    struct dbr_event *first = oldest(feed);
     dropped = first->dropped;
     first->dropped = 0;
     if (dropped > 0) {
         return note(feed, DEBROS_EVENT_DROPPED, dropped);
     }
+    if (first->series != NULL) { /* the node thread may move it on meanwhile */
+        feed->message = *first->event.message;
+        feed->note = first->event;
+        feed->note.message = &feed->message;
+        feed->shown = first;
+    }
     feed->taken = pop(feed);
     tell_drained(feeds, feed);
-    return &feed->taken->event;
+    return feed->taken != NULL ? &feed->taken->event : &feed->note;
 }
 
 /* `ready` may free the feed. */

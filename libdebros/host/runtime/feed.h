@@ -44,7 +44,10 @@ struct dbr_feed {
     int status;       /* the reason of the end */
     int reason;       /* details of it: DEBROS_REASON_*, SQLite's error code, or 0 */
     char detail[256];
-    debros_event note; /* CLOSED or DROPPED, while it is delivered */
+    /* While it is delivered: CLOSED, DROPPED, or a message of a series. */
+    debros_event note;
+    debros_message message;
+    const struct dbr_event *shown; /* that series, as long as it is in the queue */
     struct dbr_event *taken;
     struct dbr_mail close;
     /* BLOCK: events that have left the queue, but not yet reported to the core. */

@@ -335,6 +335,8 @@ static int subscribe(struct dbr_core *core, struct dbr_operation *op, const char
 {
     struct dbr_request *request = op->request;
     struct dbr_pubsub_wish wish = request->wish;
+    /* pass_on() unwraps each raw message. */
+    wish.takes_series = wish.takes_series && strcmp(request->ns, DBR_RAW_NAMESPACE) != 0;
     if (!dbr_peer_id_is_none(&request->as)) {
         wish.key = request->as;
         wish.block_events = 0; /* it would stop the publishers of all other keys */

@@ -1,5 +1,7 @@
 #include "pubsub/batch.h"
 
+#include "base/proto_writer.h"
+
 #define ARENA_CAP 4096u /* a valid first message needs none of it */
 
 uint32_t dbr_batch_count(const struct dbr_recent *recent,
@@ -14,18 +16,30 @@ uint32_t dbr_batch_count(const struct dbr_recent *recent,
     return n >= DBR_BATCH_MIN ? n : 1;
 }
 
+static void add_part(struct dbr_buf *out, debros_bytes part)
+{
+    size_t head = dbr_uvarint_size(part.len);
+    uint8_t *to = dbr_buf_extend(out, head + part.len);
+    if (to != NULL) {
+        uint8_t *at = to + head;
+        dbr_proto_put_varint(&at, part.len);
+        memcpy(to + head, part.data, part.len);
+    }
+}
+
 int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
                      const struct dbr_recent_message *first, uint32_t count)
 {
     const struct dbr_pubsub_frame head = {.type = DBR_PUBSUB_BATCH, .count = count};
     int err = dbr_pubsub_frame_encode(out, &head);
     size_t padded = out->len + (size_t)count * DBR_BATCH_SHARE;
+    uint8_t room[DBR_RECENT_ROOM];
+    debros_bytes part = dbr_recent_frame(room, first);
     for (uint32_t i = 0; i < count; i++) {
-        const struct dbr_recent_message *post =
-            dbr_recent_at(recent, first->position + i);
-        size_t len = i == 0 ? post->frame.len : post->payload_len;
-        dbr_buf_uvarint(out, len);
-        dbr_buf_add(out, post->frame.data + post->frame.len - len, len);
+        if (i > 0) {
+            part = dbr_recent_payload(dbr_recent_at(recent, first->position + i));
+        }
+        add_part(out, part);
     }
     size_t missing = padded > out->len ? padded - out->len : 0;
     uint8_t *padding = dbr_buf_extend(out, missing);
@@ -36,7 +50,7 @@ int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
     return err;
 }
 
-static debros_bytes read_part(struct dbr_reader *reader)
+static inline debros_bytes read_part(struct dbr_reader *reader)
 {
     uint64_t len = dbr_reader_uvarint(reader);
     return dbr_reader_bytes(reader,
@@ -58,9 +72,11 @@ int dbr_batch_open(struct dbr_batch_reader *out, const struct dbr_pubsub_frame *
     out->message = first.message;
     out->left = frame->count - 1;
     struct dbr_reader ahead = out->rest;
+    out->payload_len = 0;
     for (uint32_t i = 0; i < out->left; i++) {
-        (void)read_part(&ahead);
+        out->payload_len += read_part(&ahead).len;
     }
+    out->rest.end = ahead.pos;
     uint64_t max = (uint64_t)INT64_MAX - out->left;
     bool is_valid = err == 0 && is_plain && first.type == DBR_PUBSUB_MESSAGE &&
                     !ahead.bad && first.message.number <= max &&
@@ -78,5 +94,6 @@ bool dbr_batch_next(struct dbr_batch_reader *batch)
     batch->message.number++;
     batch->message.place++;
     batch->message.payload = read_part(&batch->rest);
+    batch->payload_len -= batch->message.payload.len;
     return true;
 }

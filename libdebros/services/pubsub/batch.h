@@ -25,8 +25,9 @@ int dbr_batch_encode(struct dbr_buf *out, const struct dbr_recent *recent,
 
 struct dbr_batch_reader {
     struct dbr_pubsub_message message; /* borrows from the frame */
-    struct dbr_reader rest;
-    uint32_t left; /* messages behind `message` */
+    struct dbr_reader rest;            /* without the padding */
+    uint32_t left;                     /* messages behind `message`, */
+    size_t payload_len;                /* and the bytes of their payloads */
 };
 
 /* Checks the whole batch and reads its first message. Returns 0 or EPROTO. */

@@ -53,10 +53,10 @@ static const char *find_header(const debros_header *headers, size_t n, const cha
     return NULL;
 }
 
-/* One block contains everything. An event about lost messages has no payload. */
-struct dbr_event *dbr_pubsub_event_make(struct dbr_pubsub *pubsub,
-                                        enum debros_event_type type,
-                                        const struct dbr_pubsub_message *message)
+/* One block contains everything, and `more` bytes behind its `size`. An event about lost
+ * messages has no payload. */
+static struct dbr_event *make(struct dbr_pubsub *pubsub, enum debros_event_type type,
+                              const struct dbr_pubsub_message *message, size_t more)
 {
     struct dbr_pubsub_message bare;
     debros_bytes author = dbr_bytes_str(author_text(pubsub, &message->author));
@@ -65,10 +65,12 @@ struct dbr_event *dbr_pubsub_event_make(struct dbr_pubsub *pubsub,
         bare.n_headers = bare.payload.len = 0;
         message = &bare;
     }
-    struct dbr_event *event = dbr_event_create(type, 0, event_size(message, author));
+    struct dbr_event *event =
+        dbr_event_create(type, 0, event_size(message, author) + more);
     if (event == NULL) {
         return NULL;
     }
+    event->size -= more;
     debros_message *out = (debros_message *)(void *)event->data;
     debros_header *headers = (debros_header *)(void *)(out + 1);
     uint8_t *to = (uint8_t *)(headers + message->n_headers);
@@ -95,6 +97,31 @@ struct dbr_event *dbr_pubsub_event_make(struct dbr_pubsub *pubsub,
     return event;
 }
 
+struct dbr_event *dbr_pubsub_event_make(struct dbr_pubsub *pubsub,
+                                        enum debros_event_type type,
+                                        const struct dbr_pubsub_message *message)
+{
+    return make(pubsub, type, message, 0);
+}
+
+struct dbr_event *dbr_pubsub_series_make(struct dbr_pubsub *pubsub,
+                                         const struct dbr_pubsub_message *message,
+                                         const struct dbr_series *rest)
+{
+    const size_t align = _Alignof(struct dbr_series);
+    size_t len = dbr_reader_left(&rest->rest);
+    struct dbr_event *event =
+        make(pubsub, DEBROS_EVENT_MESSAGE, message, align + sizeof(*rest) + len);
+    if (event == NULL) {
+        return NULL;
+    }
+    uint8_t *at = (uint8_t *)event + (event->size + align - 1) / align * align;
+    event->series = memcpy(at, rest, sizeof(*rest));
+    dbr_reader_init(&event->series->rest,
+                    dbr_bytes(memcpy(at + sizeof(*rest), rest->rest.pos, len), len));
+    return event;
+}
+
 void dbr_pubsub_event_push(struct dbr_pubsub *pubsub,
                            struct dbr_subscription *subscription, struct dbr_event *event)
 {
@@ -104,17 +131,18 @@ void dbr_pubsub_event_push(struct dbr_pubsub *pubsub,
         event->dropped = subscription->dropped;
     }
     if (event == NULL || !dbr_ring_push(&pubsub->events, &out)) {
+        subscription->dropped += event != NULL ? dbr_series_count(event) : 1;
         dbr_event_destroy(event);
-        subscription->dropped++;
         return;
     }
-    pubsub->stats.delivered += event->event.type == DEBROS_EVENT_MESSAGE;
+    size_t n = dbr_series_count(event);
+    pubsub->stats.delivered += event->event.type == DEBROS_EVENT_MESSAGE ? n : 0;
     pubsub->stats.missed +=
         event->event.type == DEBROS_EVENT_GAP ? event->event.count : 0;
     subscription->dropped = 0;
     if (subscription->wish.block_events > 0) {
-        subscription->n_out++;
-        subscription->size_out += event->size;
+        subscription->n_out += n;
+        subscription->size_out += dbr_series_size(event);
     }
 }
 

@@ -1,6 +1,7 @@
 /* Passes each received frame to the part that handles its type. */
 #include "pubsub/batch.h"
 #include "pubsub/beats.h"
+#include "pubsub/follow.h"
 #include "pubsub/greeting.h"
 #include "pubsub/internal.h"
 #include "pubsub/rights.h"
@@ -26,8 +27,13 @@ static int recv_batch(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
     int err = dbr_batch_open(&batch, frame);
     for (bool has_one = err == 0; has_one; has_one = err == 0 && dbr_batch_next(&batch)) {
         batch.message.has_next = true;
+        uint64_t next = pubsub->recent.next;
         err = recv_message(pubsub, link, &batch.message, now);
         batch.message.position = link->had; /* the ring has put its own there */
+        if (err == 0 && (pubsub->config.is_client || pubsub->recent.next > next)) {
+            dbr_follow_batch(pubsub, &batch, now);
+            link->had = batch.message.position;
+        }
     }
     dbr_pubsub_streams_pump(pubsub, now);
     return err;

@@ -91,14 +91,15 @@ static void spread(struct dbr_pubsub *pubsub, const struct dbr_pattern *key,
         dbr_patterns_find(&pubsub->interest, key->ns, key->pattern, key->group);
     uint32_t n = count(pubsub, DBR_PUBSUB_MEMBER, key);
     uint32_t turn = (uint32_t)(pubsub->given++ % (n + (own != NULL)));
+    uint8_t room[DBR_RECENT_ROOM];
+    debros_bytes frame = dbr_recent_frame(room, post);
     post->is_given = true;
     if (turn == n) {
         post->subscribers++;
-        give_here(pubsub, own, message, post->frame, now);
+        give_here(pubsub, own, message, frame, now);
     } else {
         post->peers++;
-        hand_over(pubsub, pick(pubsub, DBR_PUBSUB_MEMBER, key, &turn), key, post->frame,
-                  now);
+        hand_over(pubsub, pick(pubsub, DBR_PUBSUB_MEMBER, key, &turn), key, frame, now);
     }
 }
 

@@ -30,6 +30,8 @@
 
 #include "base/hash.h"
 #include "base/ring.h"
+#include "base/series.h"
+#include "pubsub/batch.h"
 #include "pubsub/patterns.h"
 #include "pubsub/pubsub.h"
 #include "pubsub/recent.h"
@@ -513,8 +515,22 @@ void dbr_pubsub_event_push(struct dbr_pubsub *pubsub,
 struct dbr_event *dbr_pubsub_event_make(struct dbr_pubsub *pubsub,
                                         enum debros_event_type type,
                                         const struct dbr_pubsub_message *message);
+/* The same for `message` and those behind it. */
+struct dbr_event *dbr_pubsub_series_make(struct dbr_pubsub *pubsub,
+                                         const struct dbr_pubsub_message *message,
+                                         const struct dbr_series *rest);
 
 /* relay.c */
+/* Makes an event for the subscription. `count` is that of a GAP. */
+void dbr_relay_tell(struct dbr_pubsub *pubsub, struct dbr_subscription *subscription,
+                    enum debros_event_type type, const struct dbr_pubsub_message *message,
+                    uint64_t count);
+/* Whether enough messages wait for the streams. None may leave a small ring unsent. */
+static inline bool dbr_relay_has_batch(const struct dbr_pubsub *pubsub)
+{
+    uint64_t waiting = pubsub->recent.offset - pubsub->pumped;
+    return waiting >= DBR_BATCH_SIZE || waiting >= pubsub->recent.max / 8;
+}
 int dbr_relay_recv_tail(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
                         const struct dbr_pubsub_frame *frame, dbr_time now);
 /* Handles the message in a tail announcement: subscribers that lack it are told. */

@@ -3,6 +3,7 @@ pubsub_sources = files(
   'beats.c',
   'events.c',
   'flush.c',
+  'follow.c',
   'frames.c',
   'greeting.c',
   'groups.c',

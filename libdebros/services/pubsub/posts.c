@@ -1,5 +1,6 @@
 /* Checks and numbers the application's messages, and gives them to the relay or to the
  * server. */
+#include "pubsub/follow.h"
 #include "pubsub/internal.h"
 #include "pubsub/uplink.h"
 
@@ -27,9 +28,15 @@ static int take_session(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *me
     return 0;
 }
 
+/* Where the numbers of a message came from. */
+struct numbers {
+    uint64_t *counter;
+    struct dbr_sequence *last;
+};
+
 /* When the table of topics is full, new sessions begin. */
-static int number(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
-                  const struct dbr_peer_id *key)
+static int number(struct numbers *out, struct dbr_pubsub *pubsub,
+                  struct dbr_pubsub_message *message, const struct dbr_peer_id *key)
 {
     uint64_t *counter = NULL;
     int err = take_session(pubsub, message, key, &counter);
@@ -55,6 +62,7 @@ static int number(struct dbr_pubsub *pubsub, struct dbr_pubsub_message *message,
     message->place = ++last->place;
     message->time_ms = last->time_ms = pubsub->last_ms;
     last->author = message->author;
+    *out = (struct numbers){counter, last};
     return 0;
 }
 
@@ -98,6 +106,14 @@ static int check_one(debros_bytes ns, const debros_post *post, const char **why)
     return dbr_pubsub_check(&message, why);
 }
 
+/* Whether `post` has no headers, and the topic of the post before it. */
+static bool follows(const debros_post *post)
+{
+    const char *before = post[-1].topic;
+    return post->n_headers == 0 && post->topic != NULL &&
+           (post->topic == before || strcmp(post->topic, before) == 0);
+}
+
 static int check_all(debros_bytes ns, const debros_post *posts, size_t n,
                      const char **why, size_t *size)
 {
@@ -108,8 +124,11 @@ static int check_all(debros_bytes ns, const debros_post *posts, size_t n,
     *why = dbr_topic_check_namespace(ns);
     int err = *why != NULL ? DEBROS_EINVAL : 0;
     for (size_t i = 0; err == 0 && i < n; i++) {
-        err = check_one(ns, &posts[i], why);
-        *size += posts[i].payload.len;
+        debros_bytes payload = posts[i].payload;
+        bool is_known = i > 0 && follows(&posts[i]) && payload.data != NULL &&
+                        payload.len <= DBR_PUBSUB_PAYLOAD_MAX;
+        err = is_known ? 0 : check_one(ns, &posts[i], why);
+        *size += payload.len;
     }
     if (err == 0 && *size > DBR_PUBSUB_POSTS_SIZE) {
         *why = "the messages of one call have at most 16 MiB in total";
@@ -143,6 +162,32 @@ static bool is_full(const struct dbr_pubsub *pubsub, size_t size)
                : dbr_pubsub_streams_are_flooded(pubsub);
 }
 
+/* Publishes the posts behind number *i as long as they follow `message`, which was that
+ * one. *i moves on with them. */
+static int publish_followers(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
+                             size_t *i, struct dbr_pubsub_message *message,
+                             struct numbers numbers, dbr_time now)
+{
+    struct dbr_follow follow;
+    if (!message->has_next || !follows(&waiter->posts[*i + 1]) ||
+        !dbr_follow_ours(&follow, pubsub, message)) {
+        return 0;
+    }
+    do {
+        message->payload = waiter->posts[++*i].payload;
+        message->has_next = *i + 1 < waiter->n_posts;
+        message->number = numbers.last->number = ++*numbers.counter;
+        message->place = ++numbers.last->place;
+        const struct dbr_recent_message *post =
+            dbr_follow_publish(&follow, pubsub, message, now);
+        if (post == NULL) {
+            return DEBROS_ENOMEM;
+        }
+        waiter->last = post->position;
+    } while (message->has_next && follows(&waiter->posts[*i + 1]));
+    return 0;
+}
+
 int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *waiter,
                         const char *reply_to, dbr_time now)
 {
@@ -157,8 +202,12 @@ int dbr_publish_pending(struct dbr_pubsub *pubsub, struct dbr_pubsub_pending *wa
             headers[message.n_headers++].value = dbr_bytes_str(reply_to);
         }
         message.has_next = i + 1 < waiter->n_posts;
-        err = number(pubsub, &message, &waiter->key);
+        struct numbers numbers;
+        err = number(&numbers, pubsub, &message, &waiter->key);
         err = err != 0 ? err : dbr_publish_accept(pubsub, &message, waiter, now);
+        if (err == 0) {
+            err = publish_followers(pubsub, waiter, &i, &message, numbers, now);
+        }
     }
     if (err != 0) {
         dbr_pubsub_streams_pump(pubsub, now); /* the last message did not come */

@@ -20,6 +20,9 @@ static bool may_publish(const struct dbr_pubsub *pubsub, debros_bytes ns,
 {
     for (size_t i = 0; i < n; i++) {
         struct dbr_pattern *pattern = NULL;
+        if (i > 0 && posts[i].topic == posts[i - 1].topic) {
+            continue;
+        }
         while ((pattern = dbr_patterns_match(&pubsub->interest, ns,
                                              dbr_bytes_str(posts[i].topic), pattern)) !=
                NULL) {

@@ -148,6 +148,7 @@ struct dbr_pubsub_wish {
     const char *member; /* this subscriber's name; NULL: it does not announce itself */
     debros_bytes meta;
     struct dbr_peer_id key; /* for which a member subscribes; none: for itself */
+    bool takes_series;      /* an event may stand for several messages: base/series.h */
     bool is_inbox; /* the machine's own subscription for replies */
 };
 

@@ -19,18 +19,21 @@ static int send_from(struct dbr_pubsub *pubsub, const struct dbr_pubsub_stream *
 {
     const struct dbr_pubsub_wire *wire = &pubsub->config.wire;
     struct dbr_buf *batch = &pubsub->batch;
-    uint32_t n = link->revision >= DBR_BATCH_REVISION
-                     ? dbr_batch_count(&pubsub->recent, first)
-                     : 1;
-    if (n > 1 && (pubsub->batch_from != first->position || pubsub->batch_count != n)) {
+    uint8_t room[DBR_RECENT_ROOM];
+    bool is_encoded = pubsub->batch_from == first->position && pubsub->batch_count > 1;
+    uint32_t n = link->revision < DBR_BATCH_REVISION ? 1
+                 : is_encoded ? pubsub->batch_count
+                              : dbr_batch_count(&pubsub->recent, first);
+    if (n > 1 && !is_encoded) {
         dbr_buf_clear(batch);
         batch->failed = false;
         n = dbr_batch_encode(batch, &pubsub->recent, first, n) == 0 ? n : 1;
         pubsub->batch_from = first->position;
         pubsub->batch_count = n;
     }
-    int err = wire->send(wire->user, link->stream,
-                         n > 1 ? dbr_bytes(batch->data, batch->len) : first->frame, now);
+    int err = wire->send(
+        wire->user, link->stream,
+        n > 1 ? dbr_bytes(batch->data, batch->len) : dbr_recent_frame(room, first), now);
     for (uint32_t i = 0; err == 0 && i < n; i++) {
         dbr_recent_at(&pubsub->recent, first->position + i)->peers++;
     }

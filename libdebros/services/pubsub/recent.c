@@ -1,11 +1,11 @@
 #include "pubsub/recent.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 
 #define CAP_MIN    64u
 #define BLOCK_SIZE 65536u
 #define BLOCKS_MIN 16u
-#define BATCHED_MAX 2048u /* a larger payload takes longer to copy than a batch saves */
 
 void dbr_recent_init(struct dbr_recent *recent, size_t max)
 {
@@ -50,11 +50,22 @@ static struct dbr_block *add_block(struct dbr_recent *recent, size_t size)
     return block;
 }
 
+static size_t aligned(size_t size)
+{
+    const size_t align = _Alignof(struct dbr_recent_message);
+    return (size + align - 1) & ~(align - 1);
+}
+
+static bool has_room(const struct dbr_block *block, size_t size)
+{
+    return block != NULL && block->cap - block->used >= aligned(size);
+}
+
 static void *take_room(struct dbr_recent *recent, size_t size)
 {
     struct dbr_block *block = recent->newest;
-    size = (size + sizeof(max_align_t) - 1) & ~(sizeof(max_align_t) - 1);
-    if (block == NULL || block->cap - block->used < size) {
+    size = aligned(size);
+    if (!has_room(block, size)) {
         block = add_block(recent, size);
     }
     if (block == NULL) {
@@ -138,11 +149,10 @@ static struct dbr_recent_message *create(struct dbr_recent *recent,
         *post = (struct dbr_recent_message){.position = message->position,
                                             .session = message->session,
                                             .number = message->number,
-                                            .time_ms = message->time_ms,
-                                            .size = size};
+                                            .time_ms = message->time_ms};
         post->ns = copy(&to, message->ns);
         post->topic = copy(&to, message->topic);
-        post->frame = dbr_bytes(to, frame);
+        post->bytes = dbr_bytes(to, frame);
         dbr_pubsub_message_put(to, frame, DBR_PUBSUB_MESSAGE, message);
     }
     return post;
@@ -162,7 +172,7 @@ static bool is_next(const struct dbr_recent_message *last,
 static void note_follows(struct dbr_recent *recent, struct dbr_recent_message *post,
                          const struct dbr_pubsub_message *message)
 {
-    bool is_plain = message->n_headers == 0 && message->payload.len <= BATCHED_MAX;
+    bool is_plain = message->n_headers == 0 && message->payload.len <= DBR_RECENT_BATCHED;
     post->payload_len = (uint32_t)message->payload.len;
     post->follows = is_plain && recent->place != 0 &&
                     message->place == recent->place + 1 &&
@@ -172,6 +182,17 @@ static void note_follows(struct dbr_recent *recent, struct dbr_recent_message *p
     if (!post->follows) {
         recent->author = message->author;
     }
+}
+
+static struct dbr_recent_message *append(struct dbr_recent *recent,
+                                         struct dbr_recent_message *post)
+{
+    recent->offset += (size_t)(post->bytes.data + post->bytes.len - (uint8_t *)post);
+    *place(recent, recent->next++) = post;
+    while (recent->size > recent->max && recent->first + 1 < recent->next) {
+        drop_oldest(recent);
+    }
+    return post;
 }
 
 struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
@@ -194,19 +215,66 @@ struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
     post->leaf = message->leaf;
     post->offset = recent->offset;
     note_follows(recent, post, message);
-    recent->offset += post->size;
-    *place(recent, recent->next++) = post;
-    while (recent->size > recent->max && recent->first + 1 < recent->next) {
-        drop_oldest(recent);
-    }
-    return post;
+    return append(recent, post);
 }
 
-struct dbr_recent_message *dbr_recent_at(const struct dbr_recent *recent,
-                                         uint64_t position)
+struct dbr_recent_message *dbr_recent_add_next(struct dbr_recent *recent,
+                                               struct dbr_pubsub_message *message,
+                                               dbr_time now)
 {
-    bool is_there = position >= recent->first && position < recent->next;
-    return is_there ? *place(recent, position) : NULL;
+    const struct dbr_recent_message *last = *place(recent, recent->next - 1);
+    size_t len = message->payload.len;
+    dbr_assert(last->number + 1 == message->number && last->first_at == now);
+    if (recent->place == 0 || len > DBR_RECENT_BATCHED ||
+        !has_room(recent->newest, sizeof(*last) + len) ||
+        recent->next - recent->first == recent->cap) {
+        return dbr_recent_add(recent, message, last->is_ours, now);
+    }
+    struct dbr_recent_message *post = take_room(recent, sizeof(*post) + len);
+    *post = *last;
+    post->head = last->head != NULL ? last->head : last;
+    post->origin = message->position;
+    post->position = message->position = recent->next;
+    post->offset = recent->offset;
+    post->number = message->number;
+    post->previous = post->previous_at = 0;
+    post->subscribers = post->peers = 0;
+    post->is_given = false;
+    post->follows = true;
+    post->payload_len = (uint32_t)len;
+    post->bytes = dbr_bytes(post->data, len);
+    if (len > 0) {
+        memcpy(post->data, message->payload.data, len);
+    }
+    recent->place = message->place;
+    return append(recent, post);
+}
+
+debros_bytes dbr_recent_frame(uint8_t room[DBR_RECENT_ROOM],
+                              const struct dbr_recent_message *post)
+{
+    struct dbr_pubsub_frame frame;
+    struct dbr_arena unused = {0}; /* the head has no headers */
+    if (post->head == NULL) {
+        return post->bytes;
+    }
+    struct dbr_pubsub_message *message = &frame.message;
+    int err = dbr_pubsub_frame_decode(&frame, &unused, post->head->bytes);
+    dbr_arena_finish(&unused);
+    message->place += post->number - message->number;
+    message->number = post->number;
+    message->position = post->position;
+    message->payload = post->bytes;
+    size_t size = dbr_pubsub_message_size(message);
+    dbr_assert(err == 0 && size <= DBR_RECENT_ROOM);
+    dbr_pubsub_message_put(room, size, DBR_PUBSUB_MESSAGE, message);
+    return dbr_bytes(room, size);
+}
+
+size_t dbr_recent_frame_size(const struct dbr_recent_message *post)
+{
+    const struct dbr_recent_message *head = post->head != NULL ? post->head : post;
+    return head->bytes.len - head->payload_len + post->payload_len;
 }
 
 uint64_t dbr_recent_since(const struct dbr_recent *recent, dbr_time since)

@@ -7,6 +7,10 @@
 #include "base/clock.h"
 #include "pubsub/message.h"
 
+#define DBR_RECENT_BATCHED                                                               \
+    2048u /* a larger payload takes longer to copy than a batch saves */
+#define DBR_RECENT_ROOM (DBR_RECENT_BATCHED + 512u) /* the frame of such a message */
+
 struct dbr_recent_message {
     uint64_t position;
     uint64_t offset; /* total size of all messages before it */
@@ -26,13 +30,15 @@ struct dbr_recent_message {
                              sends it to the members */
     bool is_given;        /* a queue group has received it */
     bool follows;         /* it can share a batch with the message before it */
-    uint32_t payload_len; /* the payload is the end of `frame` */
+    uint32_t payload_len; /* the payload is the end of `bytes` */
     uint32_t subscribers; /* subscriptions on this node that have received it */
     uint32_t peers;       /* streams on which it was sent */
     debros_bytes ns;
     debros_bytes topic;
-    debros_bytes frame; /* the complete MESSAGE */
-    size_t size;
+    /* Without `head`, the complete MESSAGE. Otherwise only the payload: all else follows
+     * from that earlier message, whose memory is in the same block. */
+    debros_bytes bytes;
+    const struct dbr_recent_message *head;
     uint8_t data[];
 };
 
@@ -74,9 +80,31 @@ void dbr_recent_finish(struct dbr_recent *recent);
 struct dbr_recent_message *dbr_recent_add(struct dbr_recent *recent,
                                           struct dbr_pubsub_message *message,
                                           bool is_ours, dbr_time now);
+/* The same, and cheaper, where `message` differs from the one that was added last only by
+ * its payload and by the next position, number and place. */
+struct dbr_recent_message *dbr_recent_add_next(struct dbr_recent *recent,
+                                               struct dbr_pubsub_message *message,
+                                               dbr_time now);
+
 /* NULL: it was removed, or does not exist yet. */
-struct dbr_recent_message *dbr_recent_at(const struct dbr_recent *recent,
-                                         uint64_t position);
+static inline struct dbr_recent_message *dbr_recent_at(const struct dbr_recent *recent,
+                                                       uint64_t position)
+{
+    bool is_there = position >= recent->first && position < recent->next;
+    return is_there ? recent->items[position & (recent->cap - 1)] : NULL;
+}
+
+static inline debros_bytes dbr_recent_payload(const struct dbr_recent_message *post)
+{
+    return dbr_bytes(post->bytes.data + post->bytes.len - post->payload_len,
+                     post->payload_len);
+}
+
+/* The complete MESSAGE. It may be in `room`. */
+debros_bytes dbr_recent_frame(uint8_t room[DBR_RECENT_ROOM],
+                              const struct dbr_recent_message *post);
+/* Its size, if its numbers were as long as those of its head. */
+size_t dbr_recent_frame_size(const struct dbr_recent_message *post);
 /* Returns the position of the first message that arrived at `since` or later; `next` if
  * there is none. */
 uint64_t dbr_recent_since(const struct dbr_recent *recent, dbr_time since);

@@ -1,10 +1,9 @@
-#include "pubsub/batch.h"
 #include "pubsub/inbox.h"
 #include "pubsub/internal.h"
 
-static void tell(struct dbr_pubsub *pubsub, struct dbr_subscription *subscription,
-                 enum debros_event_type type, const struct dbr_pubsub_message *message,
-                 uint64_t count)
+void dbr_relay_tell(struct dbr_pubsub *pubsub, struct dbr_subscription *subscription,
+                    enum debros_event_type type, const struct dbr_pubsub_message *message,
+                    uint64_t count)
 {
     struct dbr_event *event = dbr_pubsub_event_make(pubsub, type, message);
     if (event != NULL) {
@@ -39,9 +38,9 @@ static uint32_t deliver(struct dbr_pubsub *pubsub,
                 continue;
             }
             if (lost > 0 && subscription->since < turn) {
-                tell(pubsub, subscription, DEBROS_EVENT_GAP, message, lost);
+                dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_GAP, message, lost);
             }
-            tell(pubsub, subscription, DEBROS_EVENT_MESSAGE, message, 0);
+            dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_MESSAGE, message, 0);
             n++;
         }
     }
@@ -83,7 +82,7 @@ static void tell_gap(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
             uint64_t count =
                 count_lost(pubsub, subscription, last, message->place, times);
             if (count > 0 && !subscription->wish.is_inbox) {
-                tell(pubsub, subscription, DEBROS_EVENT_GAP, &next, count);
+                dbr_relay_tell(pubsub, subscription, DEBROS_EVENT_GAP, &next, count);
             }
         }
     }
@@ -219,13 +218,6 @@ static uint32_t take(struct dbr_pubsub *pubsub, const struct dbr_pubsub_message 
     return deliver(pubsub, message, lost, turn);
 }
 
-/* Whether enough messages wait for the streams. None may leave a small ring unsent. */
-static bool has_batch(const struct dbr_pubsub *pubsub)
-{
-    uint64_t waiting = pubsub->recent.offset - pubsub->pumped;
-    return waiting >= DBR_BATCH_SIZE || waiting >= pubsub->recent.max / 8;
-}
-
 struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
                                      struct dbr_pubsub_message *message, bool is_ours,
                                      dbr_time now)
@@ -257,7 +249,7 @@ struct dbr_recent_message *dbr_relay(struct dbr_pubsub *pubsub,
     }
     if (post != NULL) {
         post->subscribers = subscribers;
-        if (!message->has_next || has_batch(pubsub)) {
+        if (!message->has_next || dbr_relay_has_batch(pubsub)) {
             dbr_pubsub_streams_pump(pubsub, now);
         }
         if (is_ours && !is_double && !is_repeat && !pubsub->is_leaf) {

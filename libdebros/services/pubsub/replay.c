@@ -128,7 +128,8 @@ static void begin(struct dbr_pubsub *pubsub, struct dbr_replay *replay,
         const struct dbr_replayed key = {
             .time_ms = post->time_ms, .session = post->session, .number = post->number};
         if (dbr_search_fits(&search, post)) {
-            dbr_replay_keep(replay, &key, post->frame);
+            uint8_t room[DBR_RECENT_ROOM];
+            dbr_replay_keep(replay, &key, dbr_recent_frame(room, post));
         }
     }
     ask_others(pubsub, replay, frame, now);

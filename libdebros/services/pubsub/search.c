@@ -37,7 +37,7 @@ uint64_t dbr_search_begin(const struct dbr_recent *recent,
         bool is_one = dbr_search_fits(search, post);
         bool is_known = search->boot != 0 && post->boot == search->boot &&
                         post->origin <= search->position;
-        size += is_one ? post->frame.len : 0;
+        size += is_one ? dbr_recent_frame_size(post) : 0;
         if (size > DBR_REPLAY_SIZE || post->at < search->since || is_known) {
             break;
         }
@@ -71,12 +71,13 @@ void dbr_search_answer(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link
     bool is_life = frame->boot != 0;
     bool has_more =
         !is_life || dbr_incarnation_received(pubsub, frame->boot) > frame->had_position;
+    uint8_t room[DBR_RECENT_ROOM];
     search.ours = pubsub;
     for (uint64_t i = has_more ? dbr_search_begin(recent, &search) : recent->next;
          i < recent->next; i++) {
         const struct dbr_recent_message *post = dbr_recent_at(recent, i);
         if (dbr_search_fits(&search, post)) {
-            out.inner = post->frame;
+            out.inner = dbr_recent_frame(room, post);
             dbr_pubsub_stream_reply(pubsub, link, &out, now);
         }
     }

@@ -55,8 +55,9 @@ static bool has_key(const struct dbr_sequence *sequence, uint64_t session,
            dbr_bytes_equal(dbr_bytes(text + ns.len + 1, topic.len), topic);
 }
 
-static struct dbr_sequence *find(const struct dbr_sequences *sequences, uint64_t session,
-                                 debros_bytes ns, debros_bytes topic)
+struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
+                                        uint64_t session, debros_bytes ns,
+                                        debros_bytes topic)
 {
     struct dbr_sequence *sequence;
     uint8_t key[KEY_MAX];
@@ -71,13 +72,6 @@ static struct dbr_sequence *find(const struct dbr_sequences *sequences, uint64_t
     size_t len = make_key(key, session, ns, topic);
     HASH_FIND(hh, sequences->all, key, len, sequence);
     return sequence;
-}
-
-const struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
-                                              uint64_t session, debros_bytes ns,
-                                              debros_bytes topic)
-{
-    return find(sequences, session, ns, topic);
 }
 
 static struct dbr_sequence *add(struct dbr_sequences *sequences, const uint8_t *key,
@@ -106,7 +100,7 @@ struct dbr_sequence *dbr_sequences_take(struct dbr_sequences *sequences, uint64_
                                         debros_bytes ns, debros_bytes topic)
 {
     uint8_t key[KEY_MAX];
-    struct dbr_sequence *sequence = find(sequences, session, ns, topic);
+    struct dbr_sequence *sequence = dbr_sequences_find(sequences, session, ns, topic);
     if (sequence == NULL) {
         sequence = add(sequences, key, make_key(key, session, ns, topic));
     }

@@ -45,9 +45,9 @@ void dbr_sequences_finish(struct dbr_sequences *sequences); /* the object can be
                                                                again */
 bool dbr_sequences_is_full(const struct dbr_sequences *sequences);
 /* NULL: there is none. */
-const struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
-                                              uint64_t session, debros_bytes ns,
-                                              debros_bytes topic);
+struct dbr_sequence *dbr_sequences_find(const struct dbr_sequences *sequences,
+                                        uint64_t session, debros_bytes ns,
+                                        debros_bytes topic);
 /* Finds or adds a sequence and makes it the newest. A new sequence has place 0; when the
  * table is full, it replaces the oldest. NULL: out of memory. */
 struct dbr_sequence *dbr_sequences_take(struct dbr_sequences *sequences, uint64_t session,

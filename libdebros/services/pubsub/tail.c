@@ -132,8 +132,9 @@ void dbr_tail_before(struct dbr_pubsub *pubsub, struct dbr_pubsub_stream *link,
         dbr_sequences_find(&pubsub->seen, post->session, post->ns, post->topic);
     const struct dbr_tail_times times = {post->previous_at,
                                          sequence != NULL ? sequence->first_at : 0};
+    uint8_t room[DBR_RECENT_ROOM];
     dbr_arena_init(&arena, 0);
-    if (dbr_pubsub_frame_decode(&frame, &arena, post->frame) == 0) {
+    if (dbr_pubsub_frame_decode(&frame, &arena, dbr_recent_frame(room, post)) == 0) {
         frame.message.number--;
         frame.message.place--;
         send(pubsub, link, NULL, &frame.message, times, now);

@@ -96,8 +96,10 @@ void dbr_uplink_add_recent(struct dbr_pubsub *pubsub, dbr_time now)
         const struct dbr_recent_message *post = dbr_recent_at(recent, i);
         struct dbr_pubsub_frame frame;
         struct dbr_arena arena;
+        uint8_t room[DBR_RECENT_ROOM];
         dbr_arena_init(&arena, 0);
-        if (post->is_ours && dbr_pubsub_frame_decode(&frame, &arena, post->frame) == 0) {
+        if (post->is_ours &&
+            dbr_pubsub_frame_decode(&frame, &arena, dbr_recent_frame(room, post)) == 0) {
             bool is_new = !post->is_given && post->first_at == post->at &&
                           now - post->at < DBR_PUBSUB_UNDER_WAY_MS;
             frame.message.repeat_ms = is_new ? 0 : now - post->first_at + 1;
