@@ -383,7 +383,16 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     assert_int_equal(job->staged.n_staged, job->staged.n_pages);
     assert_true(sim_disk_used(leader.disk) + sim_disk_used(follower.disk) <
                 used + (uint64_t)35 * 4096);
-    commit_both(job);
+    /* The follower gets the stamp and the next entry in one job. */
+    assert_int_equal(leading_commit(&leader, job), 0);
+    struct dbr_apply_job *next = leading_run(&leader, STAGING_ROWS(1));
+    assert_int_equal(leading_commit(&leader, next), 0);
+    struct dbr_apply_entry *entries = leading_parts(job, ++follower.index);
+    entries->next = leading_parts(next, ++follower.index);
+    assert_int_equal(fixture_apply(&follower, entries), 0);
+    assert_string_equal(follower.job->differs, "");
+    dbr_apply_job_destroy(job);
+    dbr_apply_job_destroy(next);
     assert_equal_files();
 }
 

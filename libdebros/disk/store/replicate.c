@@ -204,7 +204,6 @@ static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t
 static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
                      const struct dbr_sql_pages *part)
 {
-    struct dbr_pages *pages = dbr_pages_of(ns->db);
     if (part->number <= ns->applied || index <= ns->incoming.taken) {
         return 0;
     }
@@ -217,6 +216,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     if (!can_take(a->store, ns, index, part)) {
         return 0;
     }
+    struct dbr_pages *pages = dbr_pages_of(ns->db); /* show() may renew the connection */
     dbr_tx_drop(ns);
     /* What is whole must not go with a large change that stays without its end. And what
      * is large must not grow, because the disk may have no room for more. */
