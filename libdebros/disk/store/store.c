@@ -291,7 +291,7 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
 static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
 {
     if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_EXECUTE ||
-        job->type == DBR_APPLY_HOLD) {
+        job->type == DBR_APPLY_HOLD || job->type == DBR_APPLY_STAGE) {
         dbr_catch_up_cancel(store);
     }
     if (job->type == DBR_APPLY_STAGE && store->expects_snapshot) {
