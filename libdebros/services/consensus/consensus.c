@@ -45,6 +45,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
     if (dbr_consensus_is_running(c)) {
         dbr_entries_evict(&c->entries, c->view.stored, c->config.cache_bytes);
         dbr_snapshot_settle(c);
+        dbr_stop_settle(c);
     } else {
         dbr_requests_settle(c); /* who waits is answered */
         dbr_reads_settle(c);

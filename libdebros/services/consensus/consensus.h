@@ -56,6 +56,13 @@ struct dbr_disk_room {
     bool is_full;           /* it cannot write at all */
 };
 
+/* Writes of the cluster stop earlier, so something else has taken the room. */
+static inline bool dbr_disk_room_is_filled(const struct dbr_disk_room *disk)
+{
+    return disk->is_full || disk->free_bytes + disk->returning_bytes <
+                                disk->owed_bytes + disk->reserve_bytes / 4;
+}
+
 /* For the log that stays behind a snapshot; see retention.h. */
 struct dbr_retention_limits {
     uint64_t max_bytes;  /* until it is told: 0 */
@@ -84,6 +91,9 @@ struct dbr_consensus_config {
                                         16 MiB */
     size_t window_bytes;             /* of entries on their way to one follower, default
                                         8 MiB */
+    /* Whether the pages of a stamp (stamp.h) are durable here. NULL: none are. */
+    bool (*has_pages)(void *pages_data, uint64_t term, uint64_t number);
+    void *pages_data;
     bool bare;                       /* tests only: libraft without the repairs */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };
@@ -151,6 +161,9 @@ void dbr_consensus_fetching(struct dbr_consensus *c, uint64_t id, dbr_time now);
  * the leader offers another one. */
 void dbr_consensus_fetched(struct dbr_consensus *c, int status, debros_bytes descriptor,
                            dbr_time now);
+/* This server cannot get the pages of the stamp that it has stopped at. The leader offers
+ * a snapshot as soon as it has applied the stamp. */
+void dbr_consensus_need_snapshot(struct dbr_consensus *c);
 
 /* Appends a command when this server leads and its first barrier has committed. On 0,
  * *index and *term name the entry: it is committed if and only if APPLY comes with
@@ -251,6 +264,27 @@ struct dbr_consensus_status {
 /* Views are valid until the next call. */
 void dbr_consensus_status(const struct dbr_consensus *c,
                           struct dbr_consensus_status *out);
+
+/* A stamp that this server does not accept without its pages: see stop.h. */
+struct dbr_consensus_stop {
+    uint64_t index; /* 0: there is none */
+    uint64_t term;
+    uint64_t number;
+    uint64_t committed;
+};
+
+/* How far the log has come, for the owner of the pages of stamps. */
+struct dbr_consensus_progress {
+    /* All commands up to this entry, of any type, have been polled with APPLY. It is
+     * committed, and durable here. */
+    uint64_t index;
+    uint64_t term;
+    struct dbr_consensus_stop stop;
+    bool is_restoring; /* a snapshot is on its way */
+};
+void dbr_consensus_progress(const struct dbr_consensus *c,
+                            struct dbr_consensus_progress *out);
+
 /* When this server leads: the last index that `id` is known to hold; else 0. */
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id);
 /* This server's own. That of another one is known to a leader while it answers, and does

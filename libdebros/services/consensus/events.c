@@ -46,6 +46,10 @@ static bool poll_item(struct dbr_consensus *c, struct dbr_consensus_event *event
     dbr_entries_release(c->shown);
     c->shown = item.block;
     if (!is_there) {
+        if (c->passed.index != c->applied) {
+            c->passed =
+                (struct dbr_position){c->applied, dbr_consensus_term_of(c, c->applied)};
+        }
         return false;
     }
     *event = (struct dbr_consensus_event){.type = item.type,

@@ -150,7 +150,11 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
         return;
     }
     dbr_divergence_note(c, m, 0);
+    bool stops = dbr_stop_cut(c, &taken);
     dbr_repair_append(c, m);
+    if (stops) {
+        dbr_stop_appended(c);
+    }
     if (v->role == DBR_CONSENSUS_FOLLOWER && v->term == m->term &&
         v->leader == m->server) {
         dbr_absence_note(c, m->server, true);
@@ -168,7 +172,7 @@ static void deliver_install(struct dbr_consensus *c, const struct dbr_message *m
         return;
     }
     c->inbox.delivered = m;
-    dbr_step_receive(c, m, false);
+    dbr_step_install(c, m);
     c->inbox.delivered = NULL;
 }
 
@@ -212,6 +216,9 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
     }
     if (is_ours) {
         dbr_retention_heard(c, m->server);
+    }
+    if (f != NULL && dbr_consensus_leads(c) && m->append_result.needs_snapshot != 0) {
+        dbr_stop_heard(c, m->server, m->append_result.needs_snapshot);
     }
 }
 

@@ -25,6 +25,7 @@
 #include "consensus/slow_disk.h"
 #include "consensus/snapshot.h"
 #include "consensus/step.h"
+#include "consensus/stop.h"
 #include "consensus/writes.h"
 
 /* An event that waits for its poll. */
@@ -84,7 +85,9 @@ struct dbr_consensus {
     struct dbr_log_bytes log_bytes;
     uint64_t applied;      /* entries up to here have been looked at for APPLY */
     uint64_t last_command; /* index of the last command given to APPLY */
+    struct dbr_position passed; /* `applied` when no event waited for its poll */
     struct dbr_backlog backlog;
+    struct dbr_stop stop;
     struct dbr_retention retention;
     struct dbr_disk_room room;
 

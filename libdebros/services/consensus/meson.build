@@ -26,9 +26,11 @@ consensus_sources = files(
   'retention.c',
   'slow_disk.c',
   'snapshot.c',
+  'stamp.c',
   'start.c',
   'status.c',
   'step.c',
+  'stop.c',
   'writes.c',
 )
 consensus_proto = proto_gen.process('raft_message.proto')

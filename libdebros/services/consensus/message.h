@@ -47,6 +47,7 @@ struct dbr_message {
             uint64_t differs; /* see divergence.h; 0: not, as far as is known */
             bool is_busy;     /* see backlog.h */
             struct dbr_disk_room room;
+            uint64_t needs_snapshot; /* see stop.h: of this index or a later one */
         } append_result;
         struct {
             uint64_t last_index;

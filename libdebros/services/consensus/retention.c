@@ -66,6 +66,18 @@ static bool may_keep(const struct dbr_consensus *c, uint64_t index, bool makes_p
            dbr_old_entries_size(&c->old, index) <= limit_of(c, makes_progress);
 }
 
+static void age_stamps(struct dbr_consensus *c)
+{
+    struct dbr_retention *r = &c->retention;
+    if (r->next_stamp_at <= c->now) {
+        r->old_stamp = r->next_stamp;
+    }
+    if (r->old_stamp == r->next_stamp && r->next_stamp != r->newest_stamp) {
+        r->next_stamp = r->newest_stamp;
+        r->next_stamp_at = dbr_time_add(c->now, DBR_RETENTION_STAMP_MS);
+    }
+}
+
 /* 0: the log can serve nobody. */
 static uint64_t lowest_need(struct dbr_consensus *c)
 {
@@ -74,7 +86,8 @@ static uint64_t lowest_need(struct dbr_consensus *c)
     for (size_t i = 0; i < members->n; i++) {
         const struct dbr_follower *f = dbr_follower_of(c, members->servers[i].id);
         if (f == NULL || members->servers[i].role == DBR_SERVER_SPARE ||
-            c->now - f->need.heard_at >= DBR_RETENTION_SILENCE_MS) {
+            c->now - f->need.heard_at >= DBR_RETENTION_SILENCE_MS ||
+            (f->need.index < c->retention.old_stamp && !f->need.is_restoring)) {
             continue;
         }
         bool makes_progress = f->need.is_restoring &&
@@ -91,6 +104,7 @@ uint64_t dbr_retention_keep_from(struct dbr_consensus *c)
 {
     struct dbr_retention *r = &c->retention;
     uint64_t keep = c->entries.first;
+    age_stamps(c);
     if (dbr_consensus_leads(c)) {
         r->keep_from = lowest_need(c);
     }

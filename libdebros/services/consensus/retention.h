@@ -5,7 +5,10 @@
  *
  * The log is kept for a server either whole or not at all. It is not kept for one that
  * has been silent for a day, or if it is larger than the limit. While a server makes
- * progress from a snapshot, only the disk is a limit: otherwise it might never arrive. */
+ * progress from a snapshot, only the disk is a limit: otherwise it might never arrive.
+ *
+ * Nor is it kept for a server that has missed a stamp (stop.h): it needs a snapshot in
+ * any case. But one that is fetching an older snapshot must be able to finish it. */
 #ifndef DBR_CONSENSUS_RETENTION_H
 #define DBR_CONSENSUS_RETENTION_H
 
@@ -17,6 +20,7 @@
 
 #define DBR_RETENTION_SILENCE_MS  (24u * 3600 * 1000)
 #define DBR_RETENTION_PROGRESS_MS 30000u
+#define DBR_RETENTION_STAMP_MS    10000u /* for a server that has only the pages yet */
 /* Writes wait while segments are removed. So at most this many times snapshot_bytes go
  * at once, and the rest with the next heartbeats. */
 #define DBR_RETENTION_STEP 6u
@@ -33,6 +37,11 @@ struct dbr_retention {
     struct dbr_retention_limits limits;
     uint64_t keep_from;  /* as the leader says; 0: nobody needs old entries */
     uint64_t lost_below; /* old entries below it go in any case */
+    /* Indexes of applied stamps. */
+    uint64_t newest_stamp;
+    uint64_t next_stamp; /* at `next_stamp_at` it becomes */
+    uint64_t old_stamp;
+    dbr_time next_stamp_at;
 };
 
 /* Of a follower that has not answered yet. */

@@ -180,7 +180,7 @@ static uint64_t oldest_offer(const struct dbr_consensus *c)
                                                                 : c->snapshot.index;
 }
 
-void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
+void dbr_snapshot_wanted_from(struct dbr_consensus *c, uint64_t id, uint64_t index)
 {
     struct dbr_snapshots *s = &c->snapshots;
     struct dbr_snapshot_transfer *transfer = find_transfer(c, id);
@@ -196,9 +196,15 @@ void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
     if (transfer != NULL && (transfer->waits || is_over(c, transfer))) {
         transfer->waits = true;
         transfer->index = s->asked ? s->asked_index : oldest_offer(c);
+        transfer->index = transfer->index > index ? transfer->index : index;
         dbr_retention_hold(c, id, transfer->index,
                            s->asked); /* the copy takes its time */
     }
+}
+
+void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
+{
+    dbr_snapshot_wanted_from(c, id, 0);
 }
 
 static void post_install(struct dbr_consensus *c, uint64_t to, uint64_t index,
@@ -292,12 +298,15 @@ static void ask_for_offer(struct dbr_consensus *c)
 {
     struct dbr_snapshots *s = &c->snapshots;
     bool waits = false;
+    uint64_t needed = 0;
     for (size_t i = 0; i < s->n_transfers; i++) {
-        waits |= s->transfers[i].waits;
+        const struct dbr_snapshot_transfer *transfer = &s->transfers[i];
+        waits |= transfer->waits;
+        needed = transfer->waits && transfer->index > needed ? transfer->index : needed;
     }
     if (waits && !s->asked) {
         s->asked = true;
-        s->asked_index = oldest_offer(c);
+        s->asked_index = needed > oldest_offer(c) ? needed : oldest_offer(c);
         dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_OFFER,
                                                        .index = s->asked_index});
     }

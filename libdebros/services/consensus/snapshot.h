@@ -55,6 +55,8 @@ void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op);
 void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op);
 /* libraft finds that server `id` needs a snapshot. */
 void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id);
+/* It needs one of the entry `index`, which is applied, or of a later one. */
+void dbr_snapshot_wanted_from(struct dbr_consensus *c, uint64_t id, uint64_t index);
 /* The caller's answers: see consensus.h. */
 void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t index);
 void dbr_snapshot_offer(struct dbr_consensus *c, int status, uint64_t index,

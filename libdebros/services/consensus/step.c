@@ -262,6 +262,7 @@ static void send_message(struct dbr_consensus *c, const struct raft_message *fro
         m.append_result.last_index = from->append_entries_result.last_log_index;
         m.append_result.is_busy = dbr_backlog_is_busy(c);
         m.append_result.room = c->room;
+        dbr_stop_tell(c, &m.append_result);
         dbr_post(c, &m);
         break;
     case RAFT_REQUEST_VOTE:
@@ -468,6 +469,22 @@ void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message
     }
 }
 
+/* libraft takes an entry of a later term at the index of the snapshot as proof that it
+ * has all of it. But such an entry was never committed. So it is shown a term that is
+ * later still, and gets the true one back. */
+void dbr_step_install(struct dbr_consensus *c, const struct dbr_message *message)
+{
+    struct dbr_message shown = *message;
+    uint64_t own = dbr_consensus_term_of(c, message->install.last_index);
+    bool is_stale =
+        own > message->install.last_term && !c->config.bare && !c->view.installing;
+    shown.install.last_term = is_stale ? own + 1 : message->install.last_term;
+    dbr_step_receive(c, &shown, false);
+    if (is_stale && c->view.installing) {
+        c->step->raft.trail.snapshot.term = message->install.last_term;
+    }
+}
+
 bool dbr_step_is_due(const struct dbr_consensus *c)
 {
     return c->now >= raft_timeout(&c->step->raft);
@@ -519,6 +536,16 @@ void dbr_step_stored(struct dbr_consensus *c, uint64_t index)
     struct raft_event event = {.type = RAFT_PERSISTED_ENTRIES,
                                .persisted_entries = {index}};
     check_result(c, step_raft(c, &event));
+}
+
+void dbr_step_commit(struct dbr_consensus *c, uint64_t index)
+{
+    struct raft *r = &c->step->raft;
+    dbr_assert(index <= dbr_entries_last(&c->entries));
+    if (index > r->commit_index) {
+        r->commit_index = index;
+        update_view(c);
+    }
 }
 
 void dbr_step_committed(struct dbr_consensus *c, uint64_t index)

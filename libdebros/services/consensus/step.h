@@ -33,6 +33,7 @@ void dbr_step_destroy(struct dbr_consensus *c);
 /* `as_voter`: as if this server were one by its own configuration; not when it leads. */
 void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message,
                       bool as_voter);
+void dbr_step_install(struct dbr_consensus *c, const struct dbr_message *message);
 /* Has its clock run out? */
 bool dbr_step_is_due(const struct dbr_consensus *c);
 void dbr_step_timeout(struct dbr_consensus *c, bool as_voter);
@@ -44,6 +45,8 @@ void dbr_step_hasten(struct dbr_consensus *c);
 
 /* Entries up to `index`, above what was told before, are durable. */
 void dbr_step_stored(struct dbr_consensus *c, uint64_t index);
+/* The entries of the own log up to `index` are known to be committed. */
+void dbr_step_commit(struct dbr_consensus *c, uint64_t index);
 /* The change of the members at `index` is committed. */
 void dbr_step_committed(struct dbr_consensus *c, uint64_t index);
 /* The log has a snapshot of its own entries, and `trailing` entries up to it. It is a new
