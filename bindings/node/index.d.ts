@@ -597,7 +597,7 @@ export interface RequestInfo {
   namespace: string;
   /** 'read', 'write', 'transaction', 'stream' or 'backup'. */
   kind: string;
-  /** 'running', 'waiting', 'committing', 'forwarded', 'idle' or 'ended'. */
+  /** 'running', 'waiting', 'staging', 'committing', 'forwarded', 'idle' or 'ended'. */
   state: string;
   /** Milliseconds; of a slow request: the time that it has taken. */
   age: number;

@@ -53,6 +53,7 @@ fuzz_targets = [
   'sql_token',
   'stack',
   'stage_record',
+  'staging',
   'strict_names',
   'sums',
   'supplied',

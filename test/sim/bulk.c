@@ -11,7 +11,7 @@
 void sim_bulk_start(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
-    if (node->bulk_running || node->bulk_head == NULL) {
+    if (node->bulk_running || node->bulk_head == NULL || node->is_bulk_held) {
         return;
     }
     uint64_t spread = w->now < node->disk_slow_until ? 200 : 12;
@@ -179,6 +179,7 @@ void sim_bulk_done(struct sim_world *w, int i)
     sim_trace(w, "n%d bulk type %d at %llu: %s", i, (int)job->type,
               (unsigned long long)job->offset, debros_err_name(job->status));
     count(w, job);
+    sim_stamps_bulk(w, i, job);
     count_targets(w, i, job);
     if (writes(job) || job->type == DBR_BULK_READ) {
         harass(w, i);

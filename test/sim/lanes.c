@@ -132,6 +132,7 @@ void sim_apply_done(struct sim_world *w, int i)
               (unsigned long long)first, (unsigned long long)job->applied,
               debros_err_name(job->status));
     sim_history_ran(w, job);
+    sim_stamps_applied(w, i, job);
     if (job->is_partial) {
         sim_seen(w, SIM_SEEN_PARTS);
     }
@@ -147,7 +148,7 @@ void sim_apply_done(struct sim_world *w, int i)
                   (unsigned long long)job->disk.free, (unsigned long long)job->disk.owed);
     }
     if (dbr_is_exhaustion(job->status) && job->type != DBR_APPLY_FREEZE &&
-        job->type != DBR_APPLY_EXECUTE) {
+        job->type != DBR_APPLY_EXECUTE && job->type != DBR_APPLY_STAGE) {
         job->status = 0;
         sim_seen(w, SIM_SEEN_ENOSPC_APPLY);
         push_job(w, i, SIM_APPLY, NULL, 500);
@@ -274,6 +275,7 @@ static void queue_log(struct sim_world *w, int i, struct dbr_log_op *op)
     op->next = NULL;
     *node->log_tail = op;
     node->log_tail = &op->next;
+    sim_stamps_logged(w, i, op);
     sim_nemesis_aim(w, i, op);
 }
 

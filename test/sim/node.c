@@ -114,6 +114,9 @@ static int open_store(struct sim_world *w, int i)
     if (w->config.seed % 4 == 0) {
         config.part_size = 600; /* most entries with pages come in parts */
     }
+    if (w->config.stage_pages != 0) {
+        config.stage_pages = w->config.stage_pages;
+    }
     config.max_database_size = w->config.max_database_size;
     config.logger = &w->logger;
     int err =
@@ -167,6 +170,7 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
         config->snapshot_bytes = LOG_BYTES * 5 / 8;
     } else {
         config->snapshot_chunk = 1024;
+        config->staging_chunk = w->config.seed % 2 == 0 ? 4 : 16;
         config->snapshot_rate = 400 * 1024;
     }
     config->logger = &w->logger;
@@ -205,7 +209,12 @@ static void start_member(struct sim_world *w, int i)
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = &node->peer_cache.found;
     sim_network_opened(w, i);
-    if (create_core(w, i, &config) != 0) {
+    struct dbr_staged_list *stages = NULL;
+    err = dbr_store_stages(&stages, node->store);
+    config.stages = stages;
+    err = err == 0 ? create_core(w, i, &config) : err;
+    dbr_staged_list_destroy(stages);
+    if (err != 0) {
         return;
     }
     dbr_log_forget_state(node->log);
@@ -243,6 +252,7 @@ static void look_into(struct sim_world *w, int i)
         return;
     }
     sim_seen(w, SIM_SEEN_LOOK);
+    sim_stamps_may_lose(w, i); /* that SQLite drops staged pages */
     if (look_at_all(w->nodes[i].disk, wrong)[0] != '\0') {
         sim_fail(w, "node %d: another SQLite finds %s", i, wrong);
     }

@@ -218,6 +218,7 @@ static bool run(uint64_t seed, int n_nodes, bool verbose)
                                       .n_nodes = n_nodes,
                                       .disk_size = DISK_MIN,
                                       .max_retained_log = seed % 4 == 1 ? 1 : 64 * MIB,
+                                      .stage_pages = seed % 3 != 0 ? 32 : 0,
                                       .verbose = verbose};
     result = (struct sim_result){0};
     has_crashes = seed % 2 == 1;

@@ -142,6 +142,7 @@ static bool run_seed(const struct options *o, const struct sim_config *base,
     config.skip = o->only != NULL ? o->skip : NULL;
     config.n_late = late(&config);
     config.is_old = seed % 5 == 1;
+    config.stage_pages = seed % 7 < 3 ? 3 : 0;
     set_replay(&config);
     sim_run(&config, result);
     sum->runs++;

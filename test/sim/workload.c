@@ -6,6 +6,7 @@
 
 #include "world.h"
 
+#define LARGE_EACH 13  /* writes, if the run stages */
 #define ACCOUNT 100 /* of each account at the beginning */
 
 const char *const sim_workload_names[SIM_WORK_COUNT] = {"set", "append", "bank",
@@ -37,7 +38,10 @@ void sim_work_setup(struct sim_world *w, struct sim_op *op)
         "INSERT OR IGNORE INTO s VALUES(0, 0), (1, 0), (2, 0), (3, 0)"};
     op->statements[0].sql = "CREATE TABLE IF NOT EXISTS t(id INTEGER, v TEXT, at TEXT "
                             "DEFAULT CURRENT_TIMESTAMP, r INTEGER DEFAULT (random()))";
-    op->statements[1].sql = "CREATE TABLE IF NOT EXISTS c AS SELECT 0 AS n";
+    op->statements[1].sql =
+        w->config.stage_pages != 0
+            ? "CREATE TABLE IF NOT EXISTS c AS SELECT 0 AS n, 0 AS pad"
+            : "CREATE TABLE IF NOT EXISTS c AS SELECT 0 AS n";
     op->statements[2].sql = tables[w->workload];
     op->statements[3].sql = rows[w->workload];
     op->request.n_statements = 4;
@@ -96,7 +100,11 @@ void sim_work_write(struct sim_world *w, struct sim_op *op, struct sim_record *r
         r->returns ? "INSERT INTO t(id, v) VALUES(?, ?) RETURNING id"
                    : "INSERT INTO t(id, v) VALUES(?, ?)",
         &op->params[0], 2);
-    add(op, "UPDATE c SET n = n + 1", NULL, 0);
+    bool is_large = w->config.stage_pages != 0 && op->id % LARGE_EACH == 0;
+    add(op,
+        is_large ? "UPDATE c SET n = n + 1, pad = randomblob(40000 + n % 5 * 4000)"
+                 : "UPDATE c SET n = n + 1",
+        NULL, 0);
     r->key = (int)dbr_rng_below(rng, SIM_KEYS);
     r->other = (r->key + 1 + (int)dbr_rng_below(rng, SIM_KEYS - 1)) % SIM_KEYS;
     if (w->workload == SIM_WORK_APPEND) {

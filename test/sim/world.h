@@ -8,6 +8,7 @@
  *   wakeups.c   no part of a node was forgotten in a turn
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
+ *   stamps.c    no log has a stamp without its pages
  *   net.c       links: delay, cuts, stalls, partitions, routers
  *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers
@@ -84,6 +85,7 @@ struct sim_config {
     uint64_t max_database_size; /* 0: none */
     uint64_t max_retained_log;  /* 0: by the seed */
     uint64_t disk_size;         /* of each member; 0: any */
+    uint32_t stage_pages;       /* a larger change is staged; 0: default */
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
@@ -260,6 +262,7 @@ struct sim_node {
     bool is_doomed; /* it has met the failpoint */
     bool was_full;  /* its log waits for room */
     bool apply_lacks_room;
+    bool may_lack_pages; /* of a stamp, by no fault of its own */
     char *invite;
     struct dbr_multiaddr members[8];
     size_t n_members;
@@ -270,6 +273,7 @@ struct sim_node {
     size_t n_writers; /* threads that have a long write */
     struct dbr_bulk_job *bulk_head, **bulk_tail;
     bool bulk_running;
+    bool is_bulk_held;                  /* by a test: it begins no job */
     struct dbr_apply_job *move;         /* of the checkpoint thread */
     bool has_move_run;                  /* it is on its way back */
     struct dbr_peer_cache_job *network; /* at the disk; NULL: none */
@@ -396,6 +400,12 @@ void sim_bulk_done(struct sim_world *w, int i);
 void sim_bulk_drop(struct sim_world *w, int i);
 /* The power goes in the middle of its job. */
 void sim_bulk_crash(struct sim_world *w, int i);
+
+/* stamps.c: before an operation of the log, and after a job. */
+void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op);
+void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *job);
+void sim_stamps_may_lose(struct sim_world *w, int i);
+void sim_stamps_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job);
 
 /* network.c */
 void sim_network_add(struct sim_world *w, int i, struct dbr_peer_cache_job *job);

@@ -2,7 +2,7 @@
 test_programs += {'sql_tests': {
   'files': ['abandon', 'answers', 'authorize', 'batch_size', 'cancel',
             'connection_state',
-            'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'leader',
+            'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'lane_stage', 'leader',
             'lease', 'lease_notices', 'owners',
             'near', 'outcomes', 'pending', 'pins', 'read_lanes', 'refusals', 'room', 'sql', 'unequal',
             'slow', 'upstream', 'watch'],

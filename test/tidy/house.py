@@ -9,7 +9,8 @@ exception stands here with its reason or it does not exist.
 TIERS = {
     'common': ['base', 'crypto'],
     'net': ['multi', 'conn', 'quic', 'swarm', 'dht', 'gossip'],
-    'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'sql', 'cluster', 'pubsub'],
+    'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'staging', 'sql', 'cluster',
+                 'pubsub'],
     'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
     'host': ['tls', 'driver', 'runtime', 'api'],
@@ -20,7 +21,7 @@ TIER_OF = {folder: tier for tier, folders in TIERS.items() for folder in folders
 
 BELOW_SWARM = ['base', 'crypto', 'multi', 'conn']
 BELOW_NODE = BELOW_SWARM + ['swarm', 'consensus', 'dht', 'pubsub', 'sql', 'cluster',
-                            'transfer', 'access', 'command', 'gossip']
+                            'transfer', 'staging', 'access', 'command', 'gossip']
 NODE = TIERS['node']
 ABOVE_GROUP = [folder for folder in NODE if folder != 'group']
 
@@ -35,16 +36,17 @@ MAY_INCLUDE = {
     'command': ['base', 'crypto', 'multi', 'access'],
     'swarm': BELOW_SWARM,
     'consensus': ['base', 'crypto'],
+    'staging': ['base', 'consensus', 'command'],
     # Siblings: they meet in core/ and never include each other.
     'dht': BELOW_SWARM + ['swarm'],
     'gossip': BELOW_SWARM + ['swarm'],
     'pubsub': BELOW_SWARM + ['swarm', 'access'],
-    'sql': BELOW_SWARM + ['swarm', 'consensus', 'access', 'command'],
+    'sql': BELOW_SWARM + ['swarm', 'consensus', 'staging', 'access', 'command'],
     'cluster': BELOW_SWARM + ['swarm', 'consensus', 'access', 'command'],
     'transfer': BELOW_SWARM,
     # A raft group reports events. It knows nothing of the node that it runs in.
     'group': BELOW_SWARM + ['swarm', 'access', 'command', 'consensus', 'sql', 'transfer',
-                            'cluster'],
+                            'staging', 'cluster'],
     # The node: its frame, core/, and the rooms beside it, which include each other. Their
     # files call each other only downwards: see NO_CIRCLES.
     **{room: BELOW_NODE + [other for other in NODE if other != room]
@@ -76,6 +78,8 @@ MAY_ALSO_INCLUDE = {
     ('store', 'consensus/log_op.h'): 'the same, together with what the databases do',
     ('transfer', 'command/staged.h'): 'the jobs on staged pages',
     ('store', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
+    ('staging', 'transfer/job.h'): 'its pages are work for the bulk thread too',
+    ('staging', 'transfer/window.h'): 'its windows grow like those of snapshots',
     ('peer_cache', 'dht/job.h'): 'what the node knows of the network, for its tables',
     ('snapshot', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
     ('snapshot', 'transfer/message.h'): 'the limits of a chunk and of a window',
@@ -124,7 +128,7 @@ CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'sqltext/quoted.hpp', 'sqlte
 
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.
-NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'],
+NO_CIRCLES = [NODE, ['gossip'], ['pubsub'], ['sql'], ['staging'],
               ['base'], ['crypto'], ['multi'], ['conn'], ['transfer'], ['cluster'], ['files'],
               ['vfs'], ['pages'], ['snapshot'], ['peer_cache'], ['store'],
               ['quic'], ['tls'],

@@ -411,7 +411,7 @@ class RequestInfo(NamedTuple):
     kind: str
     """One of "read", "write", "transaction", "stream" and "backup"."""
     state: str
-    """One of "running", "waiting", "committing", "forwarded", "idle" and "ended"."""
+    """Is "running", "waiting", "staging", "committing", "forwarded", "idle" or "ended"."""
     age: float
     """Of a slow request: the time that it has taken."""
     sql: str

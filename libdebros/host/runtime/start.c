@@ -256,7 +256,12 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.log_bytes = dbr_store_log_bytes(node->store);
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = &node->peer_cache.found;
-    int err = create_core(node, &config, detail);
+    struct dbr_staged_list *stages = NULL;
+    int err = dbr_store_stages(&stages, node->store);
+    config.stages = stages;
+    err = err == 0 ? create_core(node, &config, detail)
+                   : dbr_detail_set(detail, err, "start: out of memory");
+    dbr_staged_list_destroy(stages);
     if (err == 0) {
         dbr_log_forget_state(node->log);
         dbr_peer_cache_batch_finish(&node->peer_cache.found);

@@ -88,8 +88,10 @@ struct dbr_core_config {
     uint64_t max_retained_log;   /* bytes; 0: by the size of the databases */
     uint64_t snapshot_rate;      /* bytes per second for sent snapshots; 0: default */
     uint32_t snapshot_chunk;     /* bytes in one chunk; 0: default */
+    uint32_t staging_chunk;      /* pages in one message; 0: default */
     /* MEMBER: the state of the store; borrowed for create. */
     const struct dbr_log_state *log_state;
+    const struct dbr_staged_list *stages; /* that the store has found */
     uint64_t applied;
     uint64_t committed; /* the newest entry that any database holds */
     uint32_t feature_level;   /* feature level of the cluster, from the databases */

@@ -30,6 +30,7 @@
 #include "requests/result_cursor.h"
 #include "requests/transaction.h"
 #include "requests/watch.h"
+#include "staging/message.h"
 #include "swarm/swarm.h"
 #include "transfer/message.h"
 
@@ -37,6 +38,7 @@
 #define RAFT_MESSAGE_MAX  (16u << 20) /* entries, or the description of a snapshot */
 #define PUBSUB_SEND_QUEUE (4u << 20)
 #define SNAPSHOT_SEND_QUEUE ((DBR_TRANSFER_WINDOW_MAX + 4) * DBR_TRANSFER_MESSAGE)
+#define STAGING_SEND_QUEUE  (2 * DBR_STAGING_WINDOW * DBR_STAGED_ITEM)
 
 enum {
     MEMBERS = 1u << DBR_CORE_MEMBER,
@@ -297,6 +299,11 @@ static const struct {
     [DBR_PROTOCOL_MESHSUB_1_0] = MESHSUB(0),
     [DBR_PROTOCOL_MESHSUB_1_1] = MESHSUB(1),
     [DBR_PROTOCOL_MESHSUB_1_2] = MESHSUB(2),
+    [DBR_PROTOCOL_STAGING] = {.nodes = MEMBERS,
+                              .stream = dbr_group_part_stream,
+                              .wakes_exactly = true,
+                              .protocol = {"/debros/staging/1.0.0", DBR_PEER_MEMBER,
+                                           DBR_STAGING_MESSAGE, STAGING_SEND_QUEUE}},
 };
 
 void dbr_parts_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

@@ -84,6 +84,7 @@ static void lane_done(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
     if (job->type != DBR_APPLY_LONG) {
         dbr_disk_part_measured(group, &job->disk, now);
         dbr_sql_set_expiry(group->sql, &job->expiry);
+        dbr_applier_move(group, job); /* a lane may wait for it */
     }
     dbr_sql_lane_done(group->sql, job, now);
 }

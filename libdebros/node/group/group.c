@@ -10,6 +10,7 @@
 #include "group/raft_part.h"
 #include "group/snapshots.h"
 #include "group/sqlite_builds.h"
+#include "group/staging_part.h"
 #include "group/status.h"
 
 /* A group that sleeps is not told the time. So it gets the time here. */
@@ -25,6 +26,9 @@ static int start_replica(struct dbr_group *group, const struct dbr_group_replica
                          dbr_time now)
 {
     int err = dbr_raft_part_create(group, replica, now);
+    if (err == 0) {
+        err = dbr_staging_part_create(group, replica, now);
+    }
     if (err == 0) {
         dbr_disk_part_measured(group, &replica->disk, now);
         err = dbr_sql_part_create(group);
@@ -75,6 +79,7 @@ void dbr_group_destroy(struct dbr_group *group)
     }
     dbr_transfer_destroy(group->transfer);
     dbr_sql_destroy(group->sql);
+    dbr_staging_destroy(group->staging);
     dbr_raft_links_finish(group);
     dbr_applier_finish(group);
     dbr_consensus_destroy(group->consensus);
@@ -179,6 +184,8 @@ void dbr_group_stream(struct dbr_group *group, const struct dbr_swarm_event *eve
     wake(group);
     if (event->protocol == group->config.protocols.raft) {
         dbr_raft_stream(group, event, now);
+    } else if (event->protocol == group->config.protocols.staging) {
+        dbr_staging_part_stream(group, event, now);
     } else {
         dbr_assert(event->protocol == group->config.protocols.snapshot);
         dbr_snapshots_stream(group, event, now);
@@ -240,7 +247,9 @@ void dbr_group_apply_done(struct dbr_group *group, struct dbr_apply_job *job,
                           dbr_time now)
 {
     job_is_back(group, job->group);
-    dbr_applied_take(group, job, now);
+    if (!dbr_staging_part_applied(group, job, now)) {
+        dbr_applied_take(group, job, now);
+    }
 }
 
 void dbr_group_query_done(struct dbr_group *group, struct dbr_query_job *job,
@@ -253,7 +262,11 @@ void dbr_group_query_done(struct dbr_group *group, struct dbr_query_job *job,
 void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_time now)
 {
     job_is_back(group, job->group);
-    dbr_transfer_job_done(group->transfer, job, now);
+    if (dbr_staging_part_owns(job)) {
+        dbr_staging_bulk_done(group->staging, job, now);
+    } else {
+        dbr_transfer_job_done(group->transfer, job, now);
+    }
 }
 
 /* ---- Out ------------------------------------------------------------------------- */
@@ -264,6 +277,9 @@ void dbr_group_flush(struct dbr_group *group, dbr_time now)
     if (!group->has_failed) {
         dbr_sql_wall(group->sql, *group->config.wall_ms);
         dbr_sql_part_route(group, now);
+        if (group->staging != NULL) { /* lanes wait for its outcomes */
+            dbr_staging_flush(group->staging, now);
+        }
         dbr_sql_flush(group->sql, now);
     }
 }
@@ -277,6 +293,9 @@ static bool step(struct dbr_group *group, struct dbr_group_event *event, dbr_tim
     }
     if (group->consensus == NULL) {
         return false;
+    }
+    if (group->stage == DBR_STAGE_STAGING) {
+        return dbr_staging_part_step(group, event, now);
     }
     return group->stage == DBR_STAGE_CONSENSUS ? dbr_raft_part_step(group, event, now)
                                                : dbr_snapshots_step(group, event, now);
@@ -312,6 +331,7 @@ dbr_time dbr_group_deadline(const struct dbr_group *group)
     }
     at = dbr_time_min(at, dbr_consensus_deadline(group->consensus));
     at = dbr_time_min(at, dbr_transfer_deadline(group->transfer));
+    at = dbr_time_min(at, dbr_staging_deadline(group->staging));
     at = dbr_time_min(at, dbr_voters_deadline(group));
     at = dbr_time_min(at, dbr_applier_deadline(group));
     at = dbr_time_min(at, dbr_disk_part_deadline(group));

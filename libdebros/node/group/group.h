@@ -16,6 +16,7 @@
 #include "command/job.h"
 #include "consensus/consensus.h"
 #include "sql/sql.h"
+#include "staging/staging.h"
 #include "swarm/swarm.h"
 #include "transfer/transfer.h"
 
@@ -36,6 +37,7 @@ struct dbr_group_config {
         uint32_t raft;
         uint32_t sql;
         uint32_t snapshot;
+        uint32_t staging;
     } protocols; /* the swarm's indexes */
     struct dbr_rng *rng;
     const int64_t *wall_ms; /* Unix time, which the node keeps current */
@@ -54,6 +56,8 @@ struct dbr_group_replica {
     struct dbr_consensus_config consensus; /* the group sets id, address and times */
     struct dbr_transfer_config transfer;
     const struct dbr_log_state *log_state;
+    const struct dbr_staged_list *stages;
+    uint32_t staging_chunk; /* pages; 0: default */
     bool has_rows; /* the databases have applied an entry */
     uint32_t feature_level;
     struct dbr_expiry expiry;
@@ -97,7 +101,7 @@ void dbr_group_halt(struct dbr_group *group);
 
 /* ---- In: the network ------------------------------------------------------------- */
 
-/* An event of a stream of the raft or the snapshot protocol. */
+/* An event of a stream of the raft, the snapshot or the staging protocol. */
 void dbr_group_stream(struct dbr_group *group, const struct dbr_swarm_event *event,
                       dbr_time now);
 void dbr_group_connected(struct dbr_group *group, const struct dbr_peer_id *peer,

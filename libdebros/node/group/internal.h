@@ -25,6 +25,7 @@
 enum dbr_group_stage {
     DBR_STAGE_CONSENSUS,
     DBR_STAGE_SQL,
+    DBR_STAGE_STAGING,
     DBR_STAGE_TRANSFER,
     DBR_STAGES
 };
@@ -36,6 +37,7 @@ struct dbr_group {
     struct dbr_sql *sql;
     struct dbr_consensus *consensus; /* NULL on a client */
     struct dbr_transfer *transfer;   /* NULL on a client */
+    struct dbr_staging *staging;     /* NULL on a client */
 
     struct dbr_group_route route;
     struct dbr_raft_links raft;

@@ -12,6 +12,7 @@ lib_group = static_library('dbr_group', files(
   'snapshots.c',
   'sql_part.c',
   'sqlite_builds.c',
+  'staging_part.c',
   'status.c',
   'voters.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)

@@ -20,6 +20,7 @@ struct dbr_raft_link {
     uint64_t server;
     struct dbr_peer_id peer;
     uint64_t stream;   /* ours, for sending; 0: none */
+    uint64_t staging_stream; /* the same for staging_part.h */
     dbr_time heard_at; /* its last message; 0: none yet */
     struct dbr_duplicate_heard duplicate;
 };

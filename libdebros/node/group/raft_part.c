@@ -11,6 +11,7 @@
 #include "group/news.h"
 #include "group/raft_link.h"
 #include "group/snapshots.h"
+#include "group/staging_part.h"
 #include "sql/sql.h"
 #include "transfer/transfer.h"
 
@@ -23,6 +24,8 @@ int dbr_raft_part_create(struct dbr_group *group, const struct dbr_group_replica
     char address[DBR_PEER_ID_TEXT_SIZE];
     config.id = group->server;
     config.address = dbr_peer_id_text(&group->config.self, address);
+    config.has_pages = dbr_staging_part_has;
+    config.pages_data = group;
     config.install_ms = INSTALL_MS;
     config.election_ms = group->config.election_ms;
     config.heartbeat_ms = config.election_ms / 10;

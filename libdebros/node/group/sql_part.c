@@ -11,6 +11,7 @@ int dbr_sql_part_create(struct dbr_group *group)
 {
     const struct dbr_sql_config config = {.swarm = group->config.swarm,
                                           .consensus = group->consensus,
+                                          .staging = group->staging,
                                           .protocol = group->config.protocols.sql,
                                           .rng = group->config.rng,
                                           .self = group->config.self,

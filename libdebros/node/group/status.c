@@ -9,6 +9,12 @@ const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group)
     return &group->stats;
 }
 
+const struct dbr_staging_stats *dbr_group_staging_stats(const struct dbr_group *group)
+{
+    static const struct dbr_staging_stats none = {0};
+    return group->staging != NULL ? dbr_staging_stats(group->staging) : &none;
+}
+
 uint32_t dbr_group_id(const struct dbr_group *group)
 {
     return group->config.id;

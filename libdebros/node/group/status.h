@@ -10,6 +10,7 @@
 #include "command/job.h"
 #include "consensus/consensus.h"
 #include "multi/peer_id.h"
+#include "staging/staging.h"
 #include "transfer/transfer.h"
 
 struct dbr_group;
@@ -45,6 +46,7 @@ struct dbr_group_stats {
 };
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group);
+const struct dbr_staging_stats *dbr_group_staging_stats(const struct dbr_group *group);
 uint32_t dbr_group_id(const struct dbr_group *group);
 /* For the functions of sql/ that only read. */
 const struct dbr_sql *dbr_group_sql_view(const struct dbr_group *group);

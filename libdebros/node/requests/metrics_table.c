@@ -184,6 +184,17 @@ static const struct series snapshot_bytes[] = {
     {"received", AT(group.snapshot_bytes_received)},
     {0}};
 
+static const struct series staged[] = {
+    {"offered",  AT(staging.offered)},
+    {"received", AT(staging.received)},
+    {"missed",   AT(staging.missed)},
+    {0}};
+
+static const struct series staged_bytes[] = {
+    {"sent",     AT(staging.sent_bytes)},
+    {"received", AT(staging.received_bytes)},
+    {0}};
+
 static const struct series messages[] = {
     {"published", AT(pubsub.published)},
     {"received",  AT(pubsub.received)},
@@ -254,6 +265,10 @@ static const struct row rows[] = {
      .help = "Snapshots that were transferred to their end."},
     {COUNTER("debros_snapshot_bytes_total"), BY("direction", snapshot_bytes),
      .help = "Bytes of the messages that transfer snapshots."},
+    {COUNTER("debros_staged_changes_total"), BY("event", staged),
+     .help = "Large changes that bypass the log. Missed: the commit came first."},
+    {COUNTER("debros_staged_bytes_total"), BY("direction", staged_bytes),
+     .help = "Bytes of the pages of large changes, between members."},
 
     {COUNTER("debros_requests_total"), .write = request_counts,
      .help = "Requests of this member's program and clients that have ended."},

@@ -14,6 +14,7 @@ static void collect_group(struct dbr_metrics_values *out, const struct dbr_group
     dbr_group_replica_status(group, &replica);
     dbr_quorum_count(group, &reachable, &voters, now);
     out->group = *dbr_group_stats(group);
+    out->staging = *dbr_group_staging_stats(group);
     out->is_leader = out->raft.role == DBR_CONSENSUS_LEADER;
     /* A member outside the group hears no leader and no voter, so no alert should see a
      * 0 for it. */

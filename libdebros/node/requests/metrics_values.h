@@ -31,6 +31,7 @@ struct dbr_metrics_values {
     struct dbr_core_stats node; /* with the requests of `sql` and `host` */
     struct dbr_sql_stats sql;
     struct dbr_group_stats group;
+    struct dbr_staging_stats staging;
     struct dbr_pubsub_stats pubsub;
     struct dbr_swarm_stats swarm;
     struct dbr_host_metrics host;

@@ -17,7 +17,7 @@ const char *dbr_activity_kind_name(enum dbr_activity_kind kind)
 const char *dbr_activity_state_name(enum dbr_activity_state state)
 {
     static const char *const names[DBR_ACTIVITY_STATES] = {
-        "running", "committing", "waiting", "forwarded", "idle", "ended"};
+        "running", "committing", "waiting", "forwarded", "idle", "ended", "staging"};
     return state < DBR_ACTIVITY_STATES ? names[state] : "unknown";
 }
 
@@ -71,17 +71,23 @@ static int by_age(const void *left, const void *right)
     return a->age_ms != b->age_ms ? compare(b->age_ms, a->age_ms) : compare(a->id, b->id);
 }
 
+static uint64_t place_of(enum dbr_activity_state state)
+{
+    return dbr_activity_is_at_work(state) ? DBR_ACTIVITY_RUNNING : state;
+}
+
 static int by_id(const void *left, const void *right)
 {
     const struct dbr_activity *a = left;
     const struct dbr_activity *b = right;
-    return a->id != b->id ? compare(a->id, b->id) : compare(a->state, b->state);
+    return a->id != b->id ? compare(a->id, b->id)
+                          : compare(place_of(a->state), place_of(b->state));
 }
 
 static uint64_t rank_of(const struct dbr_activity *a)
 {
-    return (a->state != DBR_ACTIVITY_RUNNING) +
-           (a->state != DBR_ACTIVITY_RUNNING && a->state != DBR_ACTIVITY_IDLE);
+    bool is_at_work = dbr_activity_is_at_work(a->state);
+    return !is_at_work + (!is_at_work && a->state != DBR_ACTIVITY_IDLE);
 }
 
 static int by_rank(const void *a, const void *b)

@@ -22,7 +22,7 @@ enum dbr_activity_kind {
     DBR_ACTIVITY_KINDS
 };
 
-/* Of several with the same id, the first state counts. */
+/* Of several with the same id, the first state counts. STAGING counts like RUNNING. */
 enum dbr_activity_state {
     DBR_ACTIVITY_RUNNING,
     DBR_ACTIVITY_COMMITTING, /* it is in the log */
@@ -30,8 +30,14 @@ enum dbr_activity_state {
     DBR_ACTIVITY_FORWARDED,
     DBR_ACTIVITY_IDLE,
     DBR_ACTIVITY_ENDED,
+    DBR_ACTIVITY_STAGING, /* the other members fetch its pages */
     DBR_ACTIVITY_STATES
 };
+
+static inline bool dbr_activity_is_at_work(enum dbr_activity_state state)
+{
+    return state == DBR_ACTIVITY_RUNNING || state == DBR_ACTIVITY_STAGING;
+}
 
 struct dbr_pending;
 

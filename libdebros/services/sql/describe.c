@@ -109,6 +109,9 @@ enum dbr_activity_state dbr_describe_state(const struct dbr_sql *sql,
     if (p->state == DBR_PENDING_PROPOSED ? dbr_abandon_runs_itself(sql, p)
                                          : p->is_heir && dbr_abandon_is_running(sql, p)) {
         const struct dbr_lane *lane = dbr_lane_find(&sql->lanes, p->transaction.ns);
+        if (lane != NULL && lane->state == DBR_LANE_STAGING) {
+            return DBR_ACTIVITY_STAGING;
+        }
         bool lacks_thread = lane != NULL && lane->state == DBR_LANE_READY;
         return lacks_thread ? DBR_ACTIVITY_WAITING : DBR_ACTIVITY_RUNNING;
     }

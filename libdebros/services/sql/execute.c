@@ -8,6 +8,7 @@
 #include "base/exhaustion.h"
 #include "sql/internal.h"
 #include "sql/abandon.h"
+#include "sql/lane_stage.h"
 #include "sql/turns.h"
 
 #define SHORT_MS      500u /* after a shortage */
@@ -137,6 +138,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
     job->after = execution->last;
     job->batch.index = execution->index;
     job->is_trial = batch->is_trial;
+    job->may_stage = lane != NULL ? job->may_stage : dbr_sql_may_stage(sql);
     execution->job = job;
     execution->is_shared = execution->n_requests > 1;
     execution->single -= execution->single > 0 && !batch->is_trial && lane == NULL;
@@ -213,7 +215,8 @@ static void propose_all(struct dbr_sql *sql, const struct dbr_apply_job *job,
     struct dbr_sql_execution *execution = &sql->execution;
     struct dbr_sql_batch *batch = dbr_sql_running(sql);
     for (struct dbr_apply_part *part = job->parts; part != NULL; part = part->next) {
-        if (!propose(sql, part, now)) {
+        bool is_stamp = job->is_staged && part == job->parts;
+        if ((is_stamp && !dbr_lane_stage_mark(sql, job)) || !propose(sql, part, now)) {
             execution->is_cut = true;
             give_back(sql, now);
             return;
@@ -390,12 +393,14 @@ static bool finds_room(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr
 {
     struct dbr_room room;
     struct dbr_room_refusal refusal;
-    sql->execution.need = job->need;
+    const struct dbr_room_need need =
+        job->is_staged ? dbr_lane_stage_need(job) : job->need;
+    sql->execution.need = need;
     dbr_room_look(&room, sql->config.consensus, &sql->debts);
     /* Most batches fit with the lowest rank, and nobody need read their texts. */
     if (sql->route != DBR_SQL_ROUTE_SELF ||
-        dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, job->need.bytes) ||
-        dbr_room_fits(&refusal, &room, rank_of(sql, &job->need), job->need.bytes)) {
+        dbr_room_fits(&refusal, &room, DBR_ROOM_ORDINARY, need.bytes) ||
+        dbr_room_fits(&refusal, &room, rank_of(sql, &need), need.bytes)) {
         return true;
     }
     sql->execution.is_cut = true; /* the next entry frees its pages */

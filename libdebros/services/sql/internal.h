@@ -63,6 +63,7 @@ struct dbr_sql_execution {
     struct dbr_apply_request *requests; /* room for a whole batch; NULL: not needed yet */
     size_t n_requests;                  /* of the job that the applier has */
     struct dbr_room_need need;          /* of the batch that goes into the log */
+    struct dbr_stage_id offer;          /* whose stamp it is; or none */
     struct dbr_arena refusals;          /* of `requests` */
     struct dbr_batch_size size;
 };
@@ -151,6 +152,11 @@ dbr_sql_members_command(const struct dbr_pending *p)
 static inline enum dbr_tx_step dbr_sql_tx_step(const struct dbr_pending *p)
 {
     return dbr_tx_step_of(p->transaction.statements);
+}
+
+static inline bool dbr_sql_may_stage(const struct dbr_sql *sql)
+{
+    return sql->config.staging != NULL && sql->feature_level >= DBR_FEATURE_STAGED;
 }
 
 /* queue.c */

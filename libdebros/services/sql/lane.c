@@ -7,7 +7,11 @@
 #include "base/failpoint.h"
 #include "sql/abandon.h"
 #include "sql/internal.h"
+#include "sql/lane_stage.h"
 #include "sql/lease_notices.h"
+
+#define HOLD_AGAIN_MS  20U  /* while the last large change moves to the database */
+#define STAGE_AGAIN_MS 500U /* after the voters could not take the pages */
 
 #define LANE_OF(item) DBR_LIST_ENTRY(item, struct dbr_lane, link)
 
@@ -39,6 +43,13 @@ static void renew_head(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     job->batch.index = status.last_index + 1;
 }
 
+static struct dbr_stage_id next_stage_id(struct dbr_sql *sql)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(sql->config.consensus, &status);
+    return (struct dbr_stage_id){.term = status.term, .number = ++sql->lanes.last_id};
+}
+
 /* `p` becomes the write of the lane. False: out of memory. */
 static bool load(struct dbr_sql *sql, struct dbr_lane *lane, struct dbr_pending *p)
 {
@@ -50,6 +61,7 @@ static bool load(struct dbr_sql *sql, struct dbr_lane *lane, struct dbr_pending 
     dbr_apply_job_destroy(lane->job);
     lane->job = job;
     job->lane = lane->id;
+    job->may_stage = dbr_sql_may_stage(sql);
     job->is_trial = dbr_sql_tx_step(p) == DBR_TX_TRY;
     job->requests = &lane->request;
     job->n_requests = 1;
@@ -110,6 +122,7 @@ static void close_lane(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         lane->job->n_requests = 0;
         submit(sql, lane, DBR_APPLY_RELEASE);
     }
+    dbr_lane_stage_end(sql, &lane->offer);
     dbr_apply_job_destroy(lane->job);
     dbr_list_remove(&lane->link);
     dbr_free(lane);
@@ -171,13 +184,19 @@ static dbr_time due_at(const struct dbr_sql *sql, const struct dbr_lane *lane)
                    ? dbr_time_add(lane->since, DBR_LANE_IDLE_MS)
                    : 0;
     }
+    if (lane->state == DBR_LANE_STAGING && dbr_lane_own(lane) != NULL) {
+        return dbr_lane_stage_due_at(sql, lane);
+    }
     bool can_go_on = false;
     if (lane->state == DBR_LANE_READY) {
         can_go_on = sql->lanes.n_running < DBR_LANE_WRITERS;
     } else {
         can_go_on = sql->applied >= lane->after && dbr_sql_can_execute(sql);
     }
-    return can_go_on || dbr_lane_own(lane) == NULL ? 0 : DBR_TIME_NEVER;
+    if (dbr_lane_own(lane) == NULL) {
+        return 0;
+    }
+    return can_go_on ? lane->again_at : DBR_TIME_NEVER;
 }
 
 /* False: the first write of the queue is not the next call of the transaction. */
@@ -196,6 +215,26 @@ static bool resume(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     return true;
 }
 
+/* A write that runs again waits as long as it has run, and the others go first. */
+static void stage(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
+{
+    struct dbr_room_refusal refusal = {0};
+    struct dbr_pending *p = dbr_lane_own(lane);
+    enum dbr_offer_outcome outcome = dbr_lane_stage_step(sql, lane, &refusal, now);
+    if (outcome == DBR_OFFER_READY) {
+        lane->state = DBR_LANE_DONE;
+        lane->again_at = 0;
+    } else if (outcome != DBR_OFFER_OPEN) {
+        dbr_time again_at = dbr_time_add(now, STAGE_AGAIN_MS + lane->run_ms);
+        close_lane(sql, lane, now);
+        if (outcome == DBR_OFFER_NO_ROOM && p->transaction.for_user) {
+            dbr_sql_refuse_for_room(sql, p, &refusal, now);
+        } else {
+            p->retry_at = again_at;
+        }
+    }
+}
+
 static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 {
     if (lane->state == DBR_LANE_IDLE ? !resume(sql, lane, now)
@@ -209,7 +248,10 @@ static void step(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
         sql->lanes.n_running++;
         lane->state = DBR_LANE_RUNNING;
         lane->since = now;
+        lane->job->staged.id = next_stage_id(sql);
         submit(sql, lane, DBR_APPLY_LONG);
+    } else if (lane->state == DBR_LANE_STAGING) {
+        stage(sql, lane, now);
     }
 }
 
@@ -281,6 +323,9 @@ static bool open_next(struct dbr_sql *sql, dbr_time now)
 void dbr_lanes_flush(struct dbr_sql *sql, dbr_time now)
 {
     bool leads = sql->route == DBR_SQL_ROUTE_SELF;
+    if (!dbr_sql_is_executing(sql)) {
+        dbr_lane_stage_end(sql, &sql->execution.offer);
+    }
     if (!dbr_list_is_empty(&sql->lanes.list)) {
         if (leads) {
             queue_held(sql, now);
@@ -333,7 +378,10 @@ struct dbr_apply_job *dbr_lane_stamp(struct dbr_sql *sql, struct dbr_lane *lane,
     struct dbr_pending *p = dbr_lane_own(lane);
     dbr_assert(lane->state == DBR_LANE_DONE && p != NULL && !job->is_trial);
     renew_head(sql, job, now);
+    dbr_lane_stage_end(sql, &sql->execution.offer);
+    sql->execution.offer = lane->offer;
     job->type = DBR_APPLY_EXECUTE;
+    job->is_staged = false;
     job->requests = NULL;
     job->n_requests = 0;
     dbr_sql_wait(sql, p, now);
@@ -376,11 +424,12 @@ static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     const struct dbr_apply_job *job = lane->job;
     dbr_assert(sql->lanes.n_running > 0);
     sql->lanes.n_running--;
-    lane->state = DBR_LANE_DONE;
+    lane->state = job->status == 0 && job->is_staged ? DBR_LANE_STAGING : DBR_LANE_DONE;
+    lane->run_ms = now - lane->since;
     dbr_list_remove(&lane->link); /* the others get a thread first */
     dbr_list_push_back(&sql->lanes.list, &lane->link);
     dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions,
-                       now - lane->since >= DBR_LANE_BUDGET_MS, now);
+                       lane->run_ms >= DBR_LANE_BUDGET_MS || job->is_staged, now);
     if (job->status != 0) {
         take_off(sql, lane, now);
     } else if (job->needs_release) { /* the room is back when the caller hears of it */
@@ -409,6 +458,11 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
             answer_trial(sql, lane, now);
         }
         close_lane(sql, lane, now);
+        return;
+    }
+    if (job->status == DEBROS_EBUSY) {
+        lane->state = DBR_LANE_WAITING;
+        lane->again_at = dbr_time_add(now, HOLD_AGAIN_MS);
         return;
     }
     lane->state = DBR_LANE_READY;

@@ -6,6 +6,7 @@
  *   HOLDING  the applier lends the connection of the namespace (store/hold.h)
  *   READY    until a writer thread is free
  *   RUNNING  that thread runs the statements
+ *   STAGING  only for a large change: the other members fetch its pages (lane_stage.h)
  *   DONE     until the applier is free. The role of the caller is checked again. Then the
  *            write is a batch of its own, which gives it its index, and the lane ends.
  *   IDLE     instead of DONE, after a call of an interactive transaction. Its next call
@@ -29,6 +30,7 @@ enum dbr_lane_state {
     DBR_LANE_HOLDING,
     DBR_LANE_READY,
     DBR_LANE_RUNNING,
+    DBR_LANE_STAGING,
     DBR_LANE_DONE,
     DBR_LANE_IDLE,
     DBR_LANE_RELEASING /* before the answer to a call that has failed */
@@ -49,6 +51,10 @@ struct dbr_lane {
     bool is_restricted;        /* the role with which it runs */
     dbr_time since;            /* RUNNING, IDLE */
     dbr_time notice_at;
+    dbr_time again_at; /* WAITING, STAGING: the next try */
+    uint64_t run_ms;
+    uint32_t room_waits;
+    struct dbr_stage_id offer; /* of its pages; or none */
 };
 
 /* A load sends the same text again and again. Each of them would waste its budget. */

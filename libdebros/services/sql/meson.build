@@ -16,6 +16,7 @@ sql_sources = files(
   'forward.c',
   'gather.c',
   'lane.c',
+  'lane_stage.c',
   'lane_table.c',
   'leader.c',
   'lease.c',

@@ -140,13 +140,6 @@ static void explain(struct dbr_room_refusal *out, const struct dbr_room_voter *v
                    voter->address, needs, voter->disk.free_bytes, kept);
 }
 
-/* Writes of the cluster stop earlier, so something else has taken the room. */
-static bool is_filled(const struct dbr_disk_room *disk)
-{
-    return disk->is_full || disk->free_bytes + disk->returning_bytes <
-                                disk->owed_bytes + disk->reserve_bytes / 4;
-}
-
 /* False: `out` says why. */
 static bool fits_at(struct dbr_room_refusal *out, const struct dbr_room *room,
                     const struct dbr_room_voter *voter, enum dbr_room_rank rank,
@@ -177,7 +170,7 @@ static bool fits_all(struct dbr_room_refusal *out, const struct dbr_room *room,
     size_t n_sure = 0;
     for (size_t i = 0; i < room->n; i++) {
         const struct dbr_room_voter *voter = &room->voters[i];
-        bool may_lack = i > 0 && is_filled(&voter->disk);
+        bool may_lack = i > 0 && dbr_disk_room_is_filled(&voter->disk);
         if (fits_at(out, room, voter, rank, bytes)) {
             n_fitting++;
             n_sure += voter->disk.index >= room->debts->known_from;
@@ -217,4 +210,22 @@ void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *r
     out->outlook = DBR_ROOM_LACKS;
     explain(out, self, "more for its temporary files",
             kept_from(&self->disk, DBR_ROOM_SMALL));
+}
+
+void dbr_room_explain_other(struct dbr_room_refusal *out,
+                            const struct dbr_consensus *consensus, uint64_t server,
+                            uint64_t bytes)
+{
+    char needs[40];
+    struct dbr_consensus_status status;
+    struct dbr_room_voter voter = {"", dbr_consensus_room_of(consensus, server)};
+    dbr_consensus_status(consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        if (status.servers[i].id == server) {
+            voter.address = status.servers[i].address;
+        }
+    }
+    (void)snprintf(needs, sizeof(needs), "%" PRIu64 " bytes", bytes);
+    out->outlook = DBR_ROOM_LACKS;
+    explain(out, &voter, needs, kept_from(&voter.disk, DBR_ROOM_SMALL));
 }

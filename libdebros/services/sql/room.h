@@ -75,6 +75,10 @@ bool dbr_room_fits(struct dbr_room_refusal *out, const struct dbr_room *room,
                    enum dbr_room_rank rank, uint64_t bytes);
 /* The refusal of a write that has filled this member's disk while it ran. */
 void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *room);
+/* The refusal of a write whose `bytes` have not fitted at `server`. */
+void dbr_room_explain_other(struct dbr_room_refusal *out,
+                            const struct dbr_consensus *consensus, uint64_t server,
+                            uint64_t bytes);
 /* The entries up to `index` are proposed. */
 void dbr_room_add_debt(struct dbr_room_debts *debts, uint64_t index,
                        const struct dbr_room_need *need);

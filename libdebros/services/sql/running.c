@@ -139,7 +139,7 @@ bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_sql *sql,
     for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         if (p->began_at != 0 && (oldest == NULL || p->began_at < oldest->began_at) &&
             dbr_describe_is_shown(p) &&
-            dbr_describe_state(sql, p) == DBR_ACTIVITY_RUNNING) {
+            dbr_activity_is_at_work(dbr_describe_state(sql, p))) {
             oldest = p;
         }
     }

@@ -26,6 +26,7 @@
 #include "swarm/swarm.h"
 
 struct dbr_sql;
+struct dbr_staging;
 
 enum dbr_sql_route {
     DBR_SQL_ROUTE_NONE, /* wait */
@@ -57,6 +58,7 @@ struct dbr_sql_limits {
 struct dbr_sql_config {
     struct dbr_swarm *swarm;         /* borrowed */
     struct dbr_consensus *consensus; /* borrowed; NULL: a client */
+    struct dbr_staging *staging;     /* borrowed; NULL: all changes go through the log */
     uint32_t protocol;               /* the swarm's index of /debros/sql/1.0.0 */
     struct dbr_rng *rng;             /* borrowed */
     struct dbr_peer_id self;

@@ -12,7 +12,8 @@ struct RequestInfo {
     std::string caller; // a peer id
     std::string ns;
     std::string kind;  // "read", "write", "transaction", "stream" or "backup"
-    std::string state; // "running", "waiting", "committing", "forwarded", "idle", "ended"
+    // "running", "waiting", "staging", "committing", "forwarded", "idle", "ended"
+    std::string state;
     std::string sql;   // its beginning, with ? for each literal
     std::chrono::milliseconds age{0}; // of a slow request: the time that it has taken
     // Only of a slow request:

@@ -1,0 +1,74 @@
+/* The rules of staging (staging/staging.h), checked against the real store. */
+#include "consensus/stamp.h"
+#include "world.h"
+
+#define CRASH_ODDS 1500 /* at a step of a transfer */
+
+static bool has_pages(const struct sim_node *node, struct dbr_stage_id id)
+{
+    struct dbr_staged_list *list = NULL;
+    bool has = dbr_store_stages(&list, node->store) != 0;
+    for (const struct dbr_staged_list *i = list; i != NULL; i = i->next) {
+        has = has || dbr_stage_id_equal(i->staged.id, id);
+    }
+    dbr_staged_list_destroy(list);
+    return has;
+}
+
+void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
+{
+    struct dbr_stamp stamp;
+    for (size_t k = 0; op->type == DBR_LOG_APPEND && k < op->n_entries; k++) {
+        const struct dbr_log_entry *entry = &op->entries[k];
+        if (entry->type != DBR_ENTRY_COMMAND || !dbr_stamp_decode(&stamp, entry->data)) {
+            continue;
+        }
+        sim_seen(w, SIM_SEEN_STAMP);
+        if (!has_pages(&w->nodes[i], (struct dbr_stage_id){entry->term, stamp.number})) {
+            sim_fail(w, "node %d accepts the stamp %llu without its pages", i,
+                     (unsigned long long)(op->index + k));
+        }
+    }
+}
+
+void sim_stamps_may_lose(struct sim_world *w, int i)
+{
+    size_t len = 0;
+    if (sim_disk_data(w->nodes[i].disk, "db/default.staged", &len) != NULL) {
+        w->nodes[i].may_lack_pages = true;
+    }
+}
+
+/* A replica differs if it has dropped the pages of a stamp too early. */
+void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *job)
+{
+    if (job->type == DBR_APPLY_UNSTAGE && job->ended_stages != NULL) {
+        sim_seen(w, SIM_SEEN_UNSTAGED);
+    }
+    if (job->type == DBR_APPLY_PREPARE && job->ended_stages != NULL) {
+        w->nodes[i].may_lack_pages = true;
+    }
+    if (w->config.stage_pages != 0 && job->type == DBR_APPLY_ENTRIES &&
+        job->differs[0] != '\0' && !w->nodes[i].may_lack_pages) {
+        sim_fail(w, "node %d: %s", i, job->differs);
+    }
+}
+
+void sim_stamps_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job)
+{
+    struct sim_node *node = &w->nodes[i];
+    if (job->staged.id.term == 0) {
+        return;
+    }
+    if (job->type == DBR_BULK_READ_STAGED && job->status == 0 &&
+        job->staged.id.term != node->term) {
+        sim_seen(w, SIM_SEEN_STAGED_LATE);
+    }
+    if (sim_torments(w) && dbr_rng_below(&w->aim_rng, CRASH_ODDS) == 0) {
+        sim_seen(w, SIM_SEEN_CRASH_STAGING);
+        sim_push(w, (struct sim_event){.at = w->now + dbr_rng_below(&w->aim_rng, 40),
+                                       .type = SIM_CRASH,
+                                       .node = i,
+                                       .incarnation = node->incarnation});
+    }
+}
