@@ -144,36 +144,49 @@ static bool health_names(const char *words)
     return named;
 }
 
-/* Its status, after an entry has waited for what `err` stands for. */
-static int hold(int err, const char *words)
+#define PENDING 1
+
+static int held_status; /* its callback runs in debros_wait() */
+
+static void held_done(debros_sql *req, int status)
 {
-    debros_sql held = {.statements = &insert, .n_statements = 1};
-    fault_fs_fail_growth("db/", err);
-    held.base.timeout = 120000;
-    assert_int_equal(debros_sql_exec(node, &held, NULL), 0);
+    (void)req;
+    held_status = status;
+}
+
+/* A committed entry that finds no memory, or no descriptor, is tried again: it can
+ * neither be refused nor end the node, whose next start would meet it again. The first
+ * ones need no file, because their pages wait in memory. */
+static void wait_for(int err, const char *words)
+{
+    static const debros_statement large = {
+        .sql = "INSERT INTO t VALUES (1, zeroblob(8000000))"};
+    static debros_sql held[100];
+    int64_t n = 0;
     time_t began = time(NULL);
-    while (!health_names(words)) {
-        assert_true(time(NULL) - began < 60);
+    fault_fs_fail_growth("db/", err);
+    for (held_status = 0; !health_names(words);) {
+        assert_true(time(NULL) - began < 60 && n < 100);
+        if (held_status == 0) {
+            held_status = PENDING;
+            held[n] = (debros_sql){.statements = &large, .n_statements = 1};
+            held[n].base.timeout = 120000;
+            assert_int_equal(debros_sql_exec(node, &held[n++], held_done), 0);
+        }
+        (void)usleep(1000);
     }
     assert_int_equal(put(), DEBROS_ENOMEM); /* refused meanwhile */
     assert_int_equal(debros_node_check(node, NULL), 0);
     fault_fs_fail_growth(NULL, 0);
-    int status = debros_wait(node, &held.base);
-    debros_release(node, &held.base);
-    return status;
-}
-
-/* A committed entry that finds no memory, or no descriptor, is tried again: it can
- * neither be refused nor end the node, whose next start would meet it again. */
-static void wait_for(int err, const char *words)
-{
-    int64_t done = 0;
-    /* An entry of the node's own may be the first that waits: then ours is refused. */
-    for (int i = 0; i < 3 && hold(err, words) == DEBROS_ENOMEM; i++) {
-        put_once_there_is_room();
-        done++;
+    if (held_status == PENDING) {
+        (void)debros_wait(node, &held[n - 1].base);
+        debros_release(node, &held[n - 1].base);
     }
-    assert_int_equal(rows(), done + 1);
+    /* An entry of the node's own may be the first that waits: then ours is refused. */
+    int status = held_status;
+    assert_true(status == 0 || status == DEBROS_ENOMEM);
+    put_once_there_is_room();
+    assert_int_equal(rows(), n + (status == 0));
 }
 
 static void the_databases_wait_for_memory(void **state)
@@ -203,7 +216,7 @@ static void assert_ends_at(const char *path, int64_t least)
 {
     debros_detail detail = {.text = ""};
     debros_sql req = {.statements = &insert, .n_statements = 1};
-    for (int i = 0; i < 1000 && debros_sql_exec(node, &req, NULL) == 0; i++) {
+    for (int i = 0; i < 5000 && debros_sql_exec(node, &req, NULL) == 0; i++) {
         int status = debros_wait(node, &req.base);
         debros_release(node, &req.base);
         least += status == 0;
@@ -237,7 +250,7 @@ static void a_failed_write_of_a_database_ends_the_node(void **state)
 static void a_failed_sync_of_a_database_ends_the_node(void **state)
 {
     (void)state;
-    /* The WAL is moved when it has grown to some MiB. */
+    /* The pages go to the files when they take much memory. */
     fault_fs_fail_syncs("db/default.db", DEBROS_EIO);
     assert_ends_at("/db/default.db", 0);
 }

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from harness import FolderCase, Process, run
+from nodes import eventually
 
 
 @unittest.skipUnless(shutil.which("sqlite3"), "the program sqlite3 is not installed")
@@ -43,9 +44,17 @@ class Sqlite3(FolderCase):
             self.assertIn("readonly", self.look(sql)[1], sql)
         self.assertEqual(self.look("PRAGMA integrity_check"), ("ok", ""))
 
+    def files_have(self, rows: str) -> bool:
+        """The node keeps other programs out, so this reads a copy."""
+        copy = os.path.join(self.folder, "seen.db")
+        for end in ("", "-wal"):
+            shutil.copyfile(self.database + end, copy + end)
+        return self.look("SELECT count(*) FROM book", copy)[0] == rows
+
     def test_beside_the_node_and_after_it(self):
         self.assertIn("database is locked", self.look("SELECT * FROM book")[1])
         self.query("INSERT INTO book VALUES ('three')")
+        eventually(self.files_have, "3")  # an idle node writes its pages
         self.process.stop(signal.SIGKILL)
         self.reads_and_cannot_write("3")
         self.start()

@@ -62,14 +62,13 @@ void dbr_moves_finish(struct dbr_store *store)
 
 /* ---- Steps ---- */
 
-static int explain(struct dbr_store *store, const char *name, int err,
+static int explain(struct dbr_store *store, const struct dbr_wal_move *move, int err,
                    debros_detail *detail)
 {
     char damage[DBR_VFS_DAMAGE];
     bool is_damaged = err == DEBROS_EIO && dbr_vfs_damage(store->vfs, damage)[0] != '\0';
-    return dbr_detail_set(detail, err, "%s/%s%s%s%s: checkpoint: %s", store->fs->root,
-                          DBR_DB_FOLDER, name == NULL ? "" : "/",
-                          name == NULL ? "" : name, name == NULL ? "" : ".db",
+    return dbr_detail_set(detail, err, "%s/%s: checkpoint: %s", store->fs->root,
+                          dbr_wal_move_path(move),
                           is_damaged ? damage : debros_strerror(err));
 }
 
@@ -96,9 +95,10 @@ static bool step_checkpoint(struct dbr_store *store, struct checkpoint *c,
         c->at++; /* a move has done it */
     }
     if (c->at < c->n_flushes) {
-        int err = dbr_wal_move_step(&c->flushes[c->at++], 1);
+        struct dbr_wal_move *flush = &c->flushes[c->at++];
+        int err = dbr_wal_move_step(flush, 1);
         err = c->is_write && dbr_is_exhaustion(err) ? 0 : err;
-        job->status = err == 0 ? 0 : explain(store, NULL, err, &job->detail);
+        job->status = err == 0 ? 0 : explain(store, flush, err, &job->detail);
         return err != 0;
     }
     if (c->is_write) {
@@ -201,8 +201,7 @@ void dbr_moves_add_write(struct dbr_store *store, enum dbr_wal_choice which)
 /* It is in no list. Returns its status. */
 static int finish(struct dbr_store *store, struct dbr_move *move, debros_detail *detail)
 {
-    int err =
-        move->status == 0 ? 0 : explain(store, move->ns->name, move->status, detail);
+    int err = move->status == 0 ? 0 : explain(store, &move->wal, move->status, detail);
     dbr_wal_move_finish(&move->wal);
     move->ns->wal.move = NULL;
     dbr_free(move);

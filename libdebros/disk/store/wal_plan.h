@@ -26,13 +26,13 @@ struct dbr_store;
 
 /* Of a namespace. Numbers count frames. */
 struct dbr_wal_plan {
-    struct dbr_move *move; /* that the checkpoint thread has; NULL: none */
-    uint32_t look_at;      /* a WAL of this length needs dbr_wal_plan() */
+    struct dbr_move *move;   /* that the checkpoint thread has; NULL: none */
+    uint32_t look_at;        /* a WAL of this length needs dbr_wal_plan() */
     uint64_t look_at_waited; /* or this count of dbr_wal_count_waited() */
     bool moves_all;          /* after the write of the pages that wait */
-    uint32_t seen;         /* its length at the last call */
-    uint32_t rest_at;      /* the applier moves the last pages no earlier */
-    uint32_t staged_end;   /* of a staged change that keeps the file long; 0: none does */
+    uint32_t seen;           /* its length at the last call */
+    uint32_t rest_at;        /* the applier moves the last pages no earlier */
+    uint32_t staged_end; /* of a staged change that keeps the file long; 0: none does */
     /* Of the moves that have followed each other without a gap. */
     unsigned n_rounds;
     uint32_t base;

@@ -24,12 +24,12 @@ bool dbr_write_back_is_due(const struct dbr_store *store)
 
 /* ---- On the applier ---- */
 
-static int explain(const struct dbr_store *store, const char *name, int err,
+static int explain(const struct dbr_store *store, const char *path, int err,
                    debros_detail *detail)
 {
     return dbr_detail_set(detail, dbr_is_exhaustion(err) ? err : DEBROS_EIO,
-                          "%s/" DBR_DB_FOLDER "/%s.db-wal: cannot be written: %s",
-                          store->fs->root, name, debros_strerror(err));
+                          "%s/%s-wal: cannot be written: %s", store->fs->root, path,
+                          debros_strerror(err));
 }
 
 static int run_move(struct dbr_wal_move *move)
@@ -66,7 +66,12 @@ int dbr_write_back_one(struct dbr_store *store, struct dbr_namespace *ns,
         err = err == 0 ? dbr_wal_write_waiting(wal_of(ns)) : err;
     }
     dbr_pages_catch_up(dbr_pages_of(ns->db));
-    return err == 0 ? 0 : explain(store, ns->name, err, detail);
+    if (err == 0) {
+        return 0;
+    }
+    char path[DBR_PATH_MAX];
+    dbr_namespace_path(path, ns->name);
+    return explain(store, path, err, detail);
 }
 
 /* Steps have their own files, so they can write a namespace that is held. */
@@ -75,12 +80,16 @@ static int run_flushes(struct dbr_store *store, enum dbr_wal_choice which,
 {
     struct dbr_wal_move *flushes = NULL;
     size_t n = 0;
-    int err = dbr_wal_move_flushes(&flushes, &n, store->vfs, which);
+    int err = 0;
+    if (dbr_wal_move_flushes(&flushes, &n, store->vfs, which) != 0) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM, "checkpoint: out of memory");
+    }
     for (size_t i = 0; i < n && err == 0; i++) {
         err = run_move(&flushes[i]);
+        err = err == 0 ? 0 : explain(store, dbr_wal_move_path(&flushes[i]), err, detail);
     }
     dbr_free(flushes);
-    return err == 0 ? 0 : explain(store, "*", err, detail);
+    return err;
 }
 
 int dbr_write_back_all(struct dbr_store *store, debros_detail *detail)

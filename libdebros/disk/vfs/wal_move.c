@@ -69,6 +69,11 @@ void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
     move->keep_bytes = keep_bytes;
 }
 
+const char *dbr_wal_move_path(const struct dbr_wal_move *move)
+{
+    return move->node->path;
+}
+
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move)
 {
     return atomic_load(&move->node->n_flushed) <= move->commit ||

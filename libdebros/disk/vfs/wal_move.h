@@ -29,7 +29,7 @@ struct dbr_wal_move {
     struct dbr_vfs *vfs;
     struct vfs_node *node;
     bool is_done;
-    uint64_t commit; /* the newest one that must become durable */
+    uint64_t commit;  /* the newest one that must become durable */
     uint64_t n_tails; /* of the node at the plan; after another one, it does no more */
     /* What may not be durable in the database, as in struct vfs_file. */
     uint64_t dirty_from;
@@ -63,6 +63,7 @@ int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *v
  * last one. After an error no step must follow. A shortage has lost nothing. EIO: the
  * files must not be trusted any more. */
 int dbr_wal_move_step(struct dbr_wal_move *move, size_t n_pages);
+const char *dbr_wal_move_path(const struct dbr_wal_move *move); /* of its database */
 /* Whether a step of this FLUSH would wait for the disk. */
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move);
 
