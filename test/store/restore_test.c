@@ -4,9 +4,7 @@
 #include <stdio.h>
 
 #include "db/backup_file.h"
-#include "leading.h"
-
-#define LANE 7
+#include "staging.h"
 
 static struct fixture f;
 static struct fixture follower;
@@ -16,12 +14,7 @@ static struct dbr_statement_limits limits;
 static struct dbr_buf file; /* without its trailer */
 static uint8_t trailer[DBR_PAGE_SIZE];
 static struct dbr_sql_transaction restoring;
-
-static int64_t no_time(void *data)
-{
-    (void)data;
-    return 0;
-}
+static bool may_stage;
 
 static void on_both(const char *ns, const char *sql)
 {
@@ -110,10 +103,12 @@ static int up(void **state)
     dbr_keypair_from_seed(&stranger, (const uint8_t[32]){2});
     dbr_peer_id_from_key(&id, member.public_key);
     limits = (struct dbr_statement_limits){0};
+    may_stage = false;
     fixture_init_clock(&f);
     fixture_init_clock(&follower);
     f.config.identity = &member;
-    f.config.budget_ms = no_time;
+    f.config.budget_ms = staging_clock;
+    f.config.stage_pages = STAGING_LIMIT;
     fixture_reopen(&f);
     (void)snprintf(sql, sizeof(sql), "CREATE TABLE members AS SELECT '%s' AS peer",
                    dbr_peer_id_text(&id, name));
@@ -176,10 +171,12 @@ static struct dbr_apply_job *run_long(const char *ns, debros_value id)
     job->after = f.index;
     job->requests = &request;
     job->n_requests = 1;
-    job->lane = LANE;
+    job->lane = STAGING_LANE;
+    job->may_stage = may_stage;
     dbr_store_apply(f.store, job);
     assert_int_equal(job->status, 0);
     job->type = DBR_APPLY_LONG;
+    job->staged.id = (struct dbr_stage_id){.term = 1, .number = f.seq};
     dbr_store_write_long(f.store, job);
     assert_int_equal(job->status, 0);
     return job;
@@ -188,6 +185,10 @@ static struct dbr_apply_job *run_long(const char *ns, debros_value id)
 static int restore_to(const char *ns, debros_value id)
 {
     struct dbr_apply_job *job = run_long(ns, id);
+    assert_int_equal(job->is_staged, may_stage);
+    if (may_stage) {
+        assert_int_equal(staging_send(&f, &follower, &job->staged), 0);
+    }
     job->type = DBR_APPLY_EXECUTE;
     dbr_store_apply(f.store, job);
     return commit(job);
@@ -238,6 +239,12 @@ static void the_namespace_keeps_its_keys_and_its_requests(void **state)
     fixture_reopen(&f);
     assert_int_equal(count_key("later"), 1);
     assert_string_equal(fixture_rows(&f, "copy", "SELECT length(a) FROM t"), "1200000");
+}
+
+static void a_large_one_is_a_staged_change(void **state)
+{
+    may_stage = true;
+    the_namespace_keeps_its_keys_and_its_requests(state);
 }
 
 static void a_write_that_loses_its_lane_leaves_nothing(void **state)
@@ -358,6 +365,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_namespace_keeps_its_keys_and_its_requests, up,
                                         down),
+        cmocka_unit_test_setup_teardown(a_large_one_is_a_staged_change, up, down),
         cmocka_unit_test_setup_teardown(a_write_that_loses_its_lane_leaves_nothing, up,
                                         down),
         cmocka_unit_test_setup_teardown(only_the_signature_of_a_member_counts, up, down),
