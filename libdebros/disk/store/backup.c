@@ -289,7 +289,11 @@ static int copy_pages(struct step *s, struct dbr_backup *b)
     for (size_t done = 0;
          b->pin != NULL && rc == SQLITE_OK && done < store->config.bulk_step;
          done += DBR_COPY_STEP) {
-        rc = dbr_copy_step(&b->copy, b->pin, store->config.bulk_sync);
+        uint64_t size =
+            (uint64_t)sqlite3_backup_pagecount(b->copy.backup) * DBR_PAGE_SIZE;
+        rc = dbr_copy_step(&b->copy, b->pin,
+                           size > DBR_BACKUP_UNSYNCED ? store->config.bulk_sync
+                                                      : UINT64_MAX);
     }
     if (rc == SQLITE_DONE) {
         unpin(store, b);

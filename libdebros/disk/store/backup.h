@@ -27,6 +27,9 @@
 #define DBR_BACKUPS_MAX    4u         /* the size of their pool: slots.h */
 #define DBR_BACKUP_READ    (4u << 20) /* bytes of one answer */
 #define DBR_BACKUP_KEEP_MS 60000      /* without a question */
+/* A larger file is synced as it grows, so that the flushes of the log never wait for much
+ * of it. A smaller one is mostly removed before the kernel writes it. */
+#define DBR_BACKUP_UNSYNCED (64u << 20)
 
 struct dbr_backup;
 struct dbr_store;

@@ -142,6 +142,12 @@ int dbr_upload_write(struct dbr_upload *u, uint64_t at, debros_bytes part,
     int err = dbr_vfs_has_room(u->store->vfs, part.len)
                   ? fs->ops->write(fs, u->file, part.data, part.len, at)
                   : DEBROS_ENOSPC;
+    u->unsynced += part.len;
+    if (err == 0 && u->trailer.size > DBR_BACKUP_UNSYNCED &&
+        u->unsynced >= u->store->config.bulk_sync) {
+        u->unsynced = 0;
+        err = fs->ops->sync(fs, u->file);
+    }
     return err == 0 ? 0 : file_failed(u, err, detail);
 }
 

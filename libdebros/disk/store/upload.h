@@ -15,6 +15,7 @@ struct dbr_upload {
     struct dbr_store *store;
     char path[DBR_PATH_MAX];
     struct dbr_file *file;
+    uint64_t unsynced; /* bytes */
     struct dbr_backup_trailer trailer;
     struct dbr_backup_digest digest;
     struct dbr_spill spill; /* the whole file, from the start */
