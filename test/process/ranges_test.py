@@ -58,7 +58,8 @@ class Ranges(FolderCase):
         nodes.start(absent)
         eventually(lambda: "installed a snapshot" in nodes.said(absent))
         nodes.wait_applied(absent, nodes.status(leader)["applied_index"])
-        self.assertEqual(nodes.cell(absent, DIGEST, "--level", "none"), nodes.cell(leader, DIGEST))
+        digest = nodes.cell(leader, DIGEST)
+        self.assertEqual(nodes.cell(absent, DIGEST, "--level", "none"), digest)
         missed = ROWS // STEP * 4096 + 1500000  # with the old and new pages of churn
         fetched = self.metric(nodes, absent, RECEIVED)
         print(f"{MIB} MiB, of which {missed} bytes have changed: {fetched:.0f} bytes fetched")

@@ -234,14 +234,6 @@ int dbr_frozen_status(struct dbr_frozen *frozen)
     return status;
 }
 
-uint64_t dbr_frozen_saved_bytes(struct dbr_frozen *frozen)
-{
-    dbr_frozen_lock(frozen);
-    uint64_t bytes = (uint64_t)frozen->n_saved * DBR_PAGE_SIZE;
-    dbr_frozen_unlock(frozen);
-    return bytes;
-}
-
 /* ---- Reading ---- */
 
 static int open_place(struct dbr_file **out, struct open_files *files,

@@ -36,7 +36,6 @@ void dbr_frozen_cancel(struct dbr_frozen *frozen);
 void dbr_frozen_destroy(struct dbr_frozen *frozen); /* NULL is allowed */
 /* 0, or why it has ended: ELIMIT for `max_saved`, ENOSPC, ENOMEM, EIO, ECANCELED. */
 int dbr_frozen_status(struct dbr_frozen *frozen);
-uint64_t dbr_frozen_saved_bytes(struct dbr_frozen *frozen);
 /* The page with its checksum. ENOTFOUND: it is lost, or the state has ended. EIO: it is
  * damaged. */
 int dbr_frozen_read(struct dbr_frozen *frozen, size_t file, uint32_t page,
