@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "leading.h"
+#include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "snapshot/snapshot_file.h"
 #include "store/internal.h"
@@ -359,6 +360,38 @@ static void a_whole_file_goes_on_after_a_crash_and_damage_is_found(void **state)
     assert_caught_up();
 }
 
+static void after_a_complaint_the_sender_counts_its_sums(void **state)
+{
+    (void)state;
+    struct dbr_pages *pages =
+        dbr_pages_of(dbr_namespace_find(leader.store, "default")->db);
+    struct dbr_bulk_job drop = {.type = DBR_BULK_DROP, .is_damaged = true};
+    dbr_page_sum_set(pages, 1);
+    freeze();
+    assert_int_equal(receive(), DEBROS_EPROTO);
+    drop.freeze = view;
+    dbr_store_bulk(leader.store, &drop);
+    freeze();
+    assert_int_equal(receive(), 0);
+}
+
+/* The receiver has 100 pages of "default" when the leader changes _system. */
+static void a_newer_snapshot_keeps_the_files_that_are_the_same(void **state)
+{
+    (void)state;
+    fixture_finish(&follower);
+    fixture_init(&follower);
+    freeze();
+    assert_int_equal(begin(), 0);
+    assert_int_equal(fetch(100), 0);
+    fixture_must(&leader, "_system", "CREATE TABLE later(a)");
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, N_FILLED, N_FILLED + 3 * N_SYSTEM);
+    install();
+    assert_caught_up();
+}
+
 static void wrong_plans_and_pages_are_refused(void **state)
 {
     (void)state;
@@ -423,6 +456,8 @@ int main(void)
         TEST(the_receiver_checks_its_room_first),
         TEST(an_entry_ends_the_stages),
         TEST(a_whole_file_goes_on_after_a_crash_and_damage_is_found),
+        TEST(after_a_complaint_the_sender_counts_its_sums),
+        TEST(a_newer_snapshot_keeps_the_files_that_are_the_same),
         TEST(wrong_plans_and_pages_are_refused),
         TEST(the_power_fails_at_each_step),
     };

@@ -162,12 +162,12 @@ static int make_want(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
         }
         target->n_left = 0;
         target->is_wanted = target->way != DBR_SNAPSHOT_SAME && !target->is_whole;
-        /* With very many namespaces, the last ones get all their pages. */
-        if (job->data.len + DBR_WANT_MAX_SIZE + (n_files - i) * SHORT_WANT >
-            DBR_TRANSFER_CHUNK) {
-            target->since = target->last = 0;
-        }
         if (target->is_wanted) {
+            /* With very many namespaces, the last ones get all their pages. */
+            if (job->data.len + DBR_WANT_MAX_SIZE + (n_files - i) * SHORT_WANT >
+                DBR_TRANSFER_CHUNK) {
+                target->since = target->last = 0;
+            }
             const struct dbr_want want = {i, target->since, target->last};
             dbr_want_encode(&job->data, &want, next_file);
             next_file = i + 1;
