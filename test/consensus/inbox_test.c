@@ -82,6 +82,22 @@ static void a_snapshot_is_fetched_again_after_a_command(void **state)
     rig_finish(&rig);
 }
 
+/* Its stages would keep the member from the staged changes of the new leader. */
+static void a_new_term_stops_the_fetch(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin(&rig, 3, 0);
+    rig.slow_fetch = true;
+    assert_int_equal(rig_install(&rig, 2, 1, 50, 1), 0);
+    assert_int_equal(rig_append(&rig, 3, 2, 1, 1, 1, 2, 0), 0);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_FETCH), 2);
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_FETCH, 1)->e.index, 0);
+    assert_int_equal(rig_event(&rig, DBR_CONSENSUS_FETCH, 1)->e.status,
+                     DEBROS_ENOTLEADER);
+    rig_finish(&rig);
+}
+
 static void a_kept_install_is_freed_with_the_machine(void **state)
 {
     (void)state;
@@ -203,6 +219,7 @@ int main(void)
         cmocka_unit_test(a_members_address_is_the_one_that_was_agreed_on),
         cmocka_unit_test(an_install_waits_for_own_writes),
         cmocka_unit_test(a_snapshot_is_fetched_again_after_a_command),
+        cmocka_unit_test(a_new_term_stops_the_fetch),
         cmocka_unit_test(a_kept_install_is_freed_with_the_machine),
         cmocka_unit_test(a_sole_voter_does_not_take_over_in_the_same_term),
         cmocka_unit_test(an_install_waits_for_its_files),

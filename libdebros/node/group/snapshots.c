@@ -49,6 +49,10 @@ void dbr_snapshots_fetch(struct dbr_group *group, const struct dbr_consensus_eve
 {
     DBR_FAILPOINT("core.snapshots.fetch");
     struct dbr_peer_id peer;
+    if (event->index == 0 && event->status != 0) {
+        dbr_transfer_stop(group->transfer);
+        return;
+    }
     if (event->index == 0) {
         dbr_transfer_abandon(group->transfer, now);
         return;

@@ -17,7 +17,7 @@ void dbr_inbox_finish(struct dbr_inbox *inbox)
 {
     free_install(inbox->install);
     inbox->install = NULL;
-    inbox->told = inbox->fetched = false;
+    inbox->told = inbox->fetched = inbox->is_expected = false;
 }
 
 /* ---- A leader's snapshot ---------------------------------------------------- */
@@ -38,7 +38,7 @@ static bool is_needed(const struct dbr_consensus *c, const struct dbr_message *m
 
 static void tell_fetch(struct dbr_consensus *c, bool needed)
 {
-    c->inbox.told = needed;
+    c->inbox.told = c->inbox.is_expected = needed;
     c->inbox.base = c->last_command;
     dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_FETCH});
 }
@@ -187,6 +187,11 @@ bool dbr_inbox_deliver_kept(struct dbr_consensus *c)
     if (!dbr_repair_refuses(c, &install->message)) {
         deliver_install(c, &install->message);
     }
+    if (c->inbox.is_expected && !c->view.installing) {
+        dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_FETCH,
+                                                       .status = DEBROS_ENOTLEADER});
+    }
+    c->inbox.is_expected = false;
     free_install(install);
     return true;
 }

@@ -25,12 +25,14 @@ struct dbr_inbox {
     /* c->last_command at FETCH. The pages of a snapshot lie on top of the databases as
      * they were then. After a later command it is fetched again. */
     uint64_t base;
+    bool is_expected; /* the databases wait for it, or for one that it has replaced */
     const struct dbr_message *delivered; /* while one is */
 };
 
 void dbr_inbox_finish(struct dbr_inbox *inbox);
 int dbr_inbox_recv(struct dbr_consensus *c, uint64_t from, debros_bytes bytes);
-/* Delivers what can be delivered now. Returns whether there was anything. */
+/* Delivers what can be delivered now. Returns whether there was anything. If the log does
+ * not take a snapshot that was asked for, a FETCH with a status says so. */
 bool dbr_inbox_deliver_kept(struct dbr_consensus *c);
 /* What dbr_consensus_fetched() says. */
 void dbr_inbox_fetched(struct dbr_consensus *c, int status, debros_bytes descriptor);

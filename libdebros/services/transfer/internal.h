@@ -95,6 +95,7 @@ struct dbr_receiver {
     struct dbr_peer_id opening_peer;
     bool sweep;        /* the files received so far are to be deleted */
     struct dbr_buf want; /* by ranges */
+    bool is_prepared;    /* the databases may have stages for it */
     bool has_total;      /* `total` is known, */
     bool has_room;       /* and fits the disk */
     bool may_fetch;      /* the sender knows the want of this stream */

@@ -45,6 +45,7 @@ static void prepare(struct dbr_transfer *t)
         return;
     }
     r->jobs++;
+    r->is_prepared = true;
     dbr_transfer_push(t, &event, &copy);
 }
 
@@ -52,7 +53,8 @@ static void prepare(struct dbr_transfer *t)
 static void unprepare(struct dbr_transfer *t)
 {
     struct dbr_transfer_event event = {.type = DBR_TRANSFER_PREPARE};
-    if (t->receiver.descriptor.by_ranges) {
+    if (t->receiver.is_prepared) {
+        t->receiver.is_prepared = false;
         dbr_transfer_push(t, &event, NULL);
     }
 }
@@ -300,14 +302,22 @@ int dbr_transfer_fetch(struct dbr_transfer *t, const struct dbr_peer_id *peer,
 void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now)
 {
     t->now = now > t->now ? now : t->now;
+    unprepare(t);
     if (t->receiver.state == DBR_RECEIVER_IDLE) {
         return;
     }
-    unprepare(t);
     forget(t);
     t->receiver.sweep = true;
     t->receiver.stage_at = t->now;
     stage(t);
+}
+
+void dbr_transfer_stop(struct dbr_transfer *t)
+{
+    unprepare(t);
+    if (t->receiver.state != DBR_RECEIVER_IDLE) {
+        forget(t);
+    }
 }
 
 /* ---- Messages -------------------------------------------------------------------- */

@@ -81,6 +81,8 @@ void dbr_transfer_prepared(struct dbr_transfer *t, int status,
                            const debros_detail *detail, dbr_time now);
 /* The snapshot is not needed any more: the received files are deleted. */
 void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now);
+/* The log does not take this snapshot. Its files stay for that of the next leader. */
+void dbr_transfer_stop(struct dbr_transfer *t);
 /* The result of OPEN: a stream, or an error. */
 void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
                          dbr_time now);
