@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "leading.h"
+#include "lib/look.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "snapshot/snapshot_file.h"
@@ -411,6 +412,43 @@ static void wrong_plans_and_pages_are_refused(void **state)
     assert_int_equal(work(DBR_BULK_ROOM, 0, dbr_bytes_str("\x7f\x7f")), DEBROS_EPROTO);
 }
 
+static void a_stage_that_another_program_has_dropped_is_repaired(void **state)
+{
+    (void)state;
+    static const char count[] = "SELECT count(*) FROM t";
+    struct look look;
+    char answer[64];
+    leading_write(&leader, NULL, CHANGE_SOME);
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_int_equal(log_install(), 0);
+    fixture_close(&follower);
+    sim_disk_revive(follower.disk);
+    look_open(&look, follower.disk, "db/default.db");
+    assert_string_equal(look_ask(&look, count, answer), "150");
+    look_close(&look, follower.disk, "db/default.db");
+    for (int i = 0; i < 2; i++) {
+        fixture_reopen(&follower);
+        assert_true(dbr_namespace_find(follower.store, "default")->differs);
+        assert_int_not_equal(fixture_query(&follower, "default", count)->status, 0);
+    }
+    assert_int_equal(receive(), 0);
+    install();
+    assert_caught_up();
+}
+
+/* A staged change of the leader must not take their place. */
+static void the_stages_of_a_snapshot_stay(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, CHANGE_SOME);
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_STAGE, 0), DEBROS_EAGAIN);
+    install();
+    assert_caught_up();
+}
+
 /* _system comes as a whole, and "default" has a stage. */
 static void the_power_fails_at_each_step(void **state)
 {
@@ -459,6 +497,8 @@ int main(void)
         TEST(after_a_complaint_the_sender_counts_its_sums),
         TEST(a_newer_snapshot_keeps_the_files_that_are_the_same),
         TEST(wrong_plans_and_pages_are_refused),
+        TEST(a_stage_that_another_program_has_dropped_is_repaired),
+        TEST(the_stages_of_a_snapshot_stay),
         TEST(the_power_fails_at_each_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,5 @@
 #include "store/catch_up.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/detail.h"
@@ -211,6 +210,51 @@ static void note_pages(struct dbr_store *store, struct dbr_namespace *ns,
     }
 }
 
+static void lost_path(char out[DBR_PATH_MAX], const struct dbr_namespace *ns)
+{
+    dbr_path_format(out, DBR_DB_FOLDER "/%s.lost", ns->name);
+}
+
+/* Another SQLite has opened the files of the stopped node, and has dropped the stage. No
+ * entry of the log shows this, so a file has the index that the database lacks. */
+static int note_loss(struct dbr_store *store, const struct dbr_namespace *ns,
+                     uint64_t index, debros_detail *detail)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_buf content = {0};
+    lost_path(path, ns);
+    dbr_buf_le64(&content, index);
+    int err = content.failed ? DEBROS_ENOMEM
+                             : dbr_fs_write_file(store->fs, path,
+                                                 dbr_bytes(content.data, content.len));
+    dbr_buf_finish(&content);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, path,
+                                     debros_strerror(err));
+}
+
+static int find_loss(struct dbr_store *store, struct dbr_namespace *ns,
+                     debros_detail *detail)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_buf content = {0};
+    struct dbr_reader r;
+    lost_path(path, ns);
+    if (!store->fs->ops->exists(store->fs, path)) {
+        return 0;
+    }
+    int err = dbr_fs_read_file(store->fs, path, &content, sizeof(uint64_t) + 1);
+    dbr_reader_init(&r, dbr_bytes(content.data, content.len));
+    uint64_t index = dbr_reader_le64(&r);
+    dbr_buf_finish(&content);
+    if (err == 0 && ns->applied < index) {
+        dbr_replicate_differs(store, ns, index);
+    }
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, path,
+                                     debros_strerror(err));
+}
+
 static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
                        const struct dbr_descriptor_file *file, debros_detail *detail)
 {
@@ -224,12 +268,14 @@ static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
         }
         ns->applied = ns->reached = file->index;
     }
-    if (ns == NULL || (ns->is_paged && ns->applied < file->index)) {
+    if (ns == NULL) {
         return dbr_detail_set(detail, DEBROS_EIO,
-                              "%s/" DBR_DB_FOLDER "/%s.db: it has lost the pages of the "
-                              "snapshot at entry %" PRIu64 ": restore this node from the "
-                              "others (a new folder, then join)",
-                              store->fs->root, file->name, d->index);
+                              "%s/" DBR_DB_FOLDER "/%s.db: is missing: restore this node "
+                              "from the others (a new folder, then join)",
+                              store->fs->root, file->name);
+    }
+    if (ns->is_paged && ns->applied < file->index) {
+        return note_loss(store, ns, file->index, detail);
     }
     dbr_stages_drop(store, ns);
     dbr_page_sum_set(dbr_pages_of(ns->db), file->sum);
@@ -277,6 +323,7 @@ int dbr_catch_up_commit(struct dbr_store *store, debros_detail *detail)
         if (sealed != NULL && sealed->id.term == 0) {
             dbr_stages_drop(store, ns);
         }
+        err = find_loss(store, ns, detail);
     }
     return err;
 }

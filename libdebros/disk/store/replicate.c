@@ -34,9 +34,8 @@ static void set_differs(struct dbr_store *store, struct dbr_namespace *ns, bool 
     (void)pthread_mutex_unlock(&store->lock);
 }
 
-/* Readers are refused, and nothing is written, until an entry brings all pages. */
-static void note_difference(struct dbr_store *store, struct dbr_namespace *ns,
-                            uint64_t index)
+void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
+                           uint64_t index)
 {
     (void)snprintf(store->differs, sizeof(store->differs),
                    "the database of the namespace %s differs from the leader's since "
@@ -192,7 +191,7 @@ static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t
     bool has_image = staged != NULL && staged->is_image && staged->id.term != 0;
     if (has_image && part->number <= staged->base) {
         if (!ns->differs) {
-            note_difference(store, ns, index);
+            dbr_replicate_differs(store, ns, index);
         }
         return false;
     }
@@ -229,7 +228,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     }
     int err = take_pages(a, ns, index, part);
     if (err == DEBROS_ENOTFOUND) {
-        note_difference(a->store, ns, index);
+        dbr_replicate_differs(a->store, ns, index);
         if (part->staged.number != 0) { /* no stage that is here can have a later stamp */
             dbr_stage_list_drop(a->store, ns);
         }

@@ -16,6 +16,9 @@ int dbr_replicate_settle(struct dbr_apply *a);
 /* Forgets what entries have brought for `ns`, and readers do not see yet. */
 void dbr_replicate_forget(struct dbr_namespace *ns);
 
+/* Readers are refused, and nothing is written, until an entry brings all pages. */
+void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
+                           uint64_t index);
 /* 0, or EBUSY with the job's detail: a database differs from the leader's. No other node
  * may get it, and the log must keep the entries that it lacks. */
 int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job);
