@@ -130,9 +130,12 @@ static void count_targets(struct sim_world *w, int i, const struct dbr_bulk_job 
     const struct dbr_snapshot_targets *targets =
         dbr_snapshot_targets(w->nodes[i].store->snapshots);
     bool has_stage = false;
+    bool has_wrong_sum = false;
     bool goes_on = false;
     for (size_t k = 0; k < targets->descriptor.n_files; k++) {
         has_stage = has_stage || targets->files[k].way == DBR_SNAPSHOT_STAGED;
+        has_wrong_sum = has_wrong_sum || (targets->files[k].way == DBR_SNAPSHOT_STAGED &&
+                                          targets->files[k].must_be_whole);
         goes_on = goes_on || targets->files[k].last > 0;
     }
     if (job->type == DBR_BULK_WANT && job->status == 0 && goes_on) {
@@ -140,7 +143,7 @@ static void count_targets(struct sim_world *w, int i, const struct dbr_bulk_job 
     } else if (job->type == DBR_BULK_SEAL && job->done && has_stage) {
         sim_seen(w, SIM_SEEN_BY_RANGES);
     } else if (job->type == DBR_BULK_SEAL && job->status == DEBROS_EAGAIN &&
-               atomic_load(&targets->is_valid)) {
+               has_wrong_sum) {
         sim_seen(w, SIM_SEEN_WRONG_SUM);
     }
 }

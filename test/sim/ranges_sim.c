@@ -105,6 +105,12 @@ static void play_round(void)
     for (int i = 0; i < MISSED; i++) {
         write_some(below(4) == 0);
     }
+    int leader = sim_leader(&w);
+    if (leader >= 0 && below(3) > 0) {
+        sim_crash_node(&w, leader, true);
+        sim_restart_in(&w, leader, 1);
+        write_some(false);
+    }
     sim_restart_in(&w, absent, 1);
     for (int i = 0; i < 2 * MISSED && is_good(); i++) {
         write_some(true);

@@ -354,7 +354,7 @@ static void a_whole_file_goes_on_after_a_crash_and_damage_is_found(void **state)
     dbr_descriptor_id(id, test_view(descriptor));
     dbr_snapshot_file_in_file_path(path, id, 1);
     sim_disk_data(follower.disk, path, &len)[140 * DBR_PAGE_SIZE + 9] ^= 1;
-    assert_int_equal(fetch_and_seal(), DEBROS_EPROTO);
+    assert_int_equal(fetch_and_seal(), DEBROS_EAGAIN);
     assert_int_equal(receive(), 0);
     assert_in_range(n_fetched, all + 9, all + 40);
     install();

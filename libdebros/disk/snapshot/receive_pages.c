@@ -135,9 +135,11 @@ static int look_at_file(struct dbr_snapshot_store *store, size_t file)
     if (target->way != DBR_SNAPSHOT_WHOLE) {
         return exists ? fs->ops->remove(fs, path) : 0;
     }
+    bool is_new = target->last == 0;
     target->last = 0;
     int err = exists ? open_whole(store, file) : 0;
     err = exists && err == 0 ? dbr_whole_file_resume(&store->whole, &target->last) : err;
+    target->is_resumed = target->is_resumed || (is_new && target->last > 0);
     target->is_durable = false;
     target->is_whole = err == 0 && target->last == count_pages(store, file);
     return err;
@@ -310,16 +312,21 @@ static int check_whole(struct dbr_snapshot_store *store, size_t file,
                        debros_detail *detail)
 {
     const struct dbr_descriptor_file *described = &store->targets.descriptor.files[file];
+    struct dbr_snapshot_target *target = &store->targets.files[file];
     struct dbr_whole_file *whole = &store->whole;
     uint8_t *buffer = dbr_snapshot_buffer(store);
     int err = buffer == NULL ? DEBROS_ENOMEM : open_whole(store, file);
     err = err == 0 ? dbr_whole_file_check(whole, buffer, DBR_SNAPSHOT_BUFFER) : err;
     if (err == 0 && whole->n_checked == whole->n_pages) {
-        store->targets.files[file].is_durable = whole->sum == described->sum;
+        target->is_durable = whole->sum == described->sum;
         if (whole->sum != described->sum) {
             err = store->fs->ops->truncate(store->fs, whole->file, 0);
             err = err == 0 ? DEBROS_EPROTO : err;
         }
+    }
+    if (err == DEBROS_EPROTO && target->is_resumed) { /* that is nobody's fault */
+        target->is_resumed = target->is_whole = false;
+        return 0;
     }
     if (err == DEBROS_EPROTO) {
         return dbr_detail_set(detail, err,
@@ -345,12 +352,19 @@ static int seal(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
                     give_up_stage(store, i, "differs from the leader's", &job->detail);
                 break;
             }
+            if (!target->is_whole) {
+                again = again != 0
+                            ? again
+                            : dbr_detail_set(&job->detail, DEBROS_EAGAIN,
+                                             "a crash has torn files of a snapshot: "
+                                             "their ends are fetched again");
+                break;
+            }
             if (spent >= step) {
                 return 0;
             }
-            int err = !target->is_whole ? outdated(store, &job->detail)
-                      : is_staged       ? seal_stage(store, i, &job->detail)
-                                        : check_whole(store, i, &job->detail);
+            int err = is_staged ? seal_stage(store, i, &job->detail)
+                                : check_whole(store, i, &job->detail);
             if (err != 0) {
                 return err;
             }

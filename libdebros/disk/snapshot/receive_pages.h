@@ -19,6 +19,7 @@ struct dbr_snapshot_target {
     uint64_t since; /* STAGED: the database is at this entry */
     /* The bulk thread's. */
     bool must_be_whole; /* a stage has failed, or would be too large */
+    bool is_resumed;    /* its file was here already, so a crash may have torn it */
     bool is_wanted;     /* the last want names it */
     bool is_whole;      /* all its pages have come, */
     bool is_durable;    /* and are checked and synced */
