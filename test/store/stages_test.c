@@ -6,6 +6,7 @@
 
 #include "lib/look.h"
 #include "staging.h"
+#include "vfs/vfs_file.h"
 
 #define STATE "SELECT count(*) || ' ' || total(a * unicode(hex(b))) FROM t"
 
@@ -212,6 +213,7 @@ static void the_applier_writes_little_also_if_the_disk_is_tight(void **state)
     uint64_t n_ops = sim_disk_ops(follower.disk);
     commit_both(job);
     assert_in_range(sim_disk_ops(follower.disk) - n_ops, 3, 12);
+    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
     size_t size = staging_size(&follower, STAGING_DB);
     staging_move(&follower);
     assert_int_equal(staging_size(&follower, STAGING_DB), size);
@@ -288,6 +290,7 @@ static void a_change_without_a_stamp_leaves_nothing(void **state)
     assert_non_null(job->ended_stages);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
     dbr_apply_job_destroy(job);
+    staging_move(&leader);
     assert_in_range(sim_disk_used(leader.disk), used, used + 32);
     job = staging_run_list(&leader, fails, 3);
     assert_false(job->is_staged);
@@ -298,6 +301,148 @@ static void a_change_without_a_stamp_leaves_nothing(void **state)
     assert_int_equal(leading_commit(&follower, job), 0);
     dbr_apply_job_destroy(job);
     assert_string_equal(ask(&leader, "SELECT count(*) FROM t"), "99");
+    assert_equal_files();
+}
+
+/* Both files of the follower have 50 staged pages, and it drops them. */
+static void drop_large_stage(void)
+{
+    static const debros_statement list[] = {{.sql = STAGING_UPDATE},
+                                            {.sql = STAGING_ROWS(100)}};
+    struct dbr_apply_job *job = staging_run_list(&leader, list, DBR_COUNT(list));
+    assert_int_equal(staging_send(&leader, &follower, &job->staged), 0);
+    uint64_t used = sim_disk_used(follower.disk);
+    assert_int_equal(staging_apply(&leader, job, DBR_APPLY_RELEASE), 0);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &job->staged), 0);
+    assert_true(job->has_moves && follower.job->has_moves);
+    assert_in_range(used - sim_disk_used(follower.disk), 0, 512); /* the record */
+    dbr_apply_job_destroy(job);
+}
+
+static void the_checkpoint_thread_cuts_a_dropped_stage_in_steps(void **state)
+{
+    struct dbr_apply_job step = {.type = DBR_APPLY_MOVE};
+    (void)state;
+    assert_equal_files();
+    uint64_t before = sim_disk_used(follower.disk);
+    drop_large_stage();
+    for (int i = 0; i < STAGING_STEPS && !step.has_moved; i++) {
+        uint64_t used = sim_disk_used(follower.disk);
+        dbr_store_move(follower.store, &step);
+        assert_in_range(used - sim_disk_used(follower.disk), 0, 6 * 4096);
+    }
+    assert_in_range(sim_disk_used(follower.disk), before, before + 32);
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_MOVED, 0), 0);
+    assert_equal_files();
+}
+
+/* New pages come to the place of the dropped ones, before these are cut. */
+static void a_late_cut_harms_no_later_change(void **state)
+{
+    (void)state;
+    for (int way = 0; way < 5; way++) {
+        assert_equal_files();
+        drop_large_stage();
+        struct dbr_namespace *ns = dbr_namespace_find(follower.store, "default");
+        if (way == 0) {
+            write_staged(STAGING_ROWS(30));
+        } else if (way == 1) {
+            fixture_crash(&follower);
+        } else if (way == 2) { /* as if the move had no descriptor */
+            dbr_moves_cancel(follower.store);
+        }
+        (void)leading_write(&leader, &follower, STAGING_ROWS(6));
+        if (way == 2 || way == 3) {
+            assert_int_equal(dbr_apply_cut_wal(follower.store, ns, &follower.detail), 0);
+        }
+        assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
+        staging_move(&follower);
+        write_staged(STAGING_UPDATE);
+    }
+    assert_equal_files();
+}
+
+static void a_committed_entry_gets_the_room_of_a_dropped_stage(void **state)
+{
+    (void)state;
+    assert_equal_files();
+    uint64_t before = sim_disk_used(follower.disk);
+    drop_large_stage();
+    dbr_stages_give_room(follower.store);
+    assert_in_range(sim_disk_used(follower.disk), before, before + 32);
+}
+
+static void the_checkpoint_thread_frees_a_large_temporary_file(void **state)
+{
+    static const uint8_t data[4096];
+    struct vfs_file file;
+    (void)state;
+    staging_move(&leader);
+    uint64_t before = sim_disk_used(leader.disk);
+    sqlite3_vfs *vfs = sqlite3_vfs_find(dbr_vfs_applier(leader.store->vfs));
+    assert_int_equal(vfs->xOpen(vfs, NULL, &file.base, SQLITE_OPEN_READWRITE, NULL), 0);
+    for (sqlite3_int64 i = 0; i < 20; i++) {
+        assert_int_equal(file.base.pMethods->xWrite(&file.base, data, 4096, i * 4096), 0);
+    }
+    assert_int_equal(file.base.pMethods->xClose(&file.base), 0);
+    assert_int_equal(sim_disk_used(leader.disk), before + 20 * sizeof(data));
+    assert_int_equal(fixture_job(&leader, DBR_APPLY_RELEASE, 0), 0);
+    assert_true(leader.job->has_moves);
+    staging_move(&leader);
+    assert_int_equal(sim_disk_used(leader.disk), before);
+}
+
+/* The database has 1,000 pages, and each change 25. */
+static void a_start_reads_the_change_and_not_the_database(void **state)
+{
+    (void)state;
+    write_staged(STAGING_ROWS(1900));
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
+    staging_move(&follower);
+    assert_equal_files();
+    sim_disk_count_reads(follower.disk);
+    for (int is_committed = 0; is_committed < 2; is_committed++) {
+        struct dbr_apply_job *job =
+            prepare(staging_run(&leader, STAGING_UPDATE " WHERE a < 50"));
+        assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, follower.index), 0);
+        staging_move(&follower);
+        assert_int_equal(leading_commit(&leader, job), 0);
+        if (is_committed) {
+            assert_int_equal(leading_commit(&follower, job), 0);
+            struct dbr_log_entry stamp = {
+                .term = 1,
+                .type = DBR_ENTRY_COMMAND,
+                .data = dbr_bytes(job->parts->data.data, job->parts->data.len)};
+            struct dbr_log_op op = {
+                .type = DBR_LOG_APPEND, .index = 1, .entries = &stamp, .n_entries = 1};
+            assert_int_equal(dbr_store_write_log(follower.store, &op, &follower.detail),
+                             0);
+            follower.index--;
+        }
+        uint64_t n_ops = sim_disk_ops(follower.disk);
+        fixture_crash(&follower);
+        assert_int_equal(leading_commit(&follower, job), 0);
+        (void)leading_write(&leader, &follower, STAGING_ROWS(1));
+        assert_in_range(sim_disk_ops(follower.disk) - n_ops, 25, 500);
+        dbr_apply_job_destroy(job);
+    }
+    assert_equal_files();
+}
+
+static void after_a_start_a_staged_change_still_moves_on_the_thread(void **state)
+{
+    (void)state;
+    write_staged(STAGING_ROWS(1500));
+    assert_equal_files();
+    write_staged(STAGING_UPDATE);
+    sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + (6U << 20U));
+    fixture_crash(&follower);
+    uint64_t n_ops = sim_disk_ops(follower.disk);
+    assert_true(staging_size(&follower, STAGING_WAL) > 3000000);
+    (void)leading_write(&leader, &follower, STAGING_ROWS(1));
+    assert_in_range(sim_disk_ops(follower.disk) - n_ops, 0, 12);
+    assert_non_null(dbr_namespace_find(follower.store, "default")->wal.move);
+    staging_move(&follower);
     assert_equal_files();
 }
 
@@ -409,6 +554,8 @@ static void a_follower_refuses_what_does_not_fit(void **state)
     other.sum++;
     assert_int_equal(staging_send(&leader, &follower, &other), DEBROS_EPROTO);
     assert_int_equal(staging_tell(&follower, DBR_APPLY_UNSTAGE, &other), 0);
+    assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_EAGAIN);
+    staging_move(&follower); /* it cuts the files */
     sim_disk_set_size(follower.disk, sim_disk_used(follower.disk) + 100000);
     other.n_staged = 1000;
     assert_int_equal(staging_tell(&follower, DBR_APPLY_STAGE, &other), DEBROS_ENOSPC);
@@ -564,6 +711,12 @@ int main(void)
         ONCE(watches_hear_of_the_keys_of_a_staged_change),
         ONCE(a_large_write_leaves_the_short_lane),
         ONCE(a_change_without_a_stamp_leaves_nothing),
+        ONCE(the_checkpoint_thread_cuts_a_dropped_stage_in_steps),
+        ONCE(a_late_cut_harms_no_later_change),
+        ONCE(a_committed_entry_gets_the_room_of_a_dropped_stage),
+        ONCE(the_checkpoint_thread_frees_a_large_temporary_file),
+        ONCE(a_start_reads_the_change_and_not_the_database),
+        ONCE(after_a_start_a_staged_change_still_moves_on_the_thread),
         ONCE(another_entry_drops_the_stage),
         BOTH_WAYS(a_start_finds_the_stage_and_serves_it),
         ONCE(an_image_repairs_a_replica_that_has_lost_the_pages),

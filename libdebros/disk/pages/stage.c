@@ -78,9 +78,6 @@ void dbr_stage_drop(struct dbr_stage *stage, struct dbr_pages *pages)
         dbr_stage_record_remove(fs_of(stage), stage->tail.database.path);
     }
     dbr_tail_cut(&stage->tail);
-    if (dbr_stage_sealed(stage) != NULL) { /* a start may have counted its pages */
-        dbr_tail_tell_sizes(&stage->tail);
-    }
     dbr_stage_destroy(stage);
 }
 

@@ -36,7 +36,7 @@ int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages);
  * again. */
 int dbr_stage_commit(struct dbr_stage *stage, struct dbr_pages *pages,
                      struct dbr_page_set *set, uint32_t n_pages);
-/* Gives its room back, and destroys it. */
+/* Destroys it. The room of a large one may come back later: vfs/leftovers.h. */
 void dbr_stage_drop(struct dbr_stage *stage, struct dbr_pages *pages);
 /* Before the database is closed: destroys it, but the files keep a sealed one. */
 void dbr_stage_close(struct dbr_stage *stage, struct dbr_pages *pages);

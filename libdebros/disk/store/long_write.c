@@ -217,6 +217,7 @@ int dbr_long_write_run(struct dbr_apply *a)
     }
     a->hold = hold;
     a->job->is_staged = false;
+    vfs.is_awaited = &hold->ends;
     dbr_vfs_enter(&vfs);
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
     if (a->job->is_trial) {

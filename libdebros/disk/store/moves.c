@@ -6,6 +6,7 @@
 #include "store/checkpoint.h"
 #include "store/internal.h"
 #include "store/sums.h"
+#include "vfs/leftovers.h"
 
 #define STEP_UNITS 4u /* of config.move_pages: 32 MiB */
 
@@ -116,6 +117,8 @@ void dbr_store_move(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_moves *moves = &store->moves;
     dbr_assert(job->type == DBR_APPLY_MOVE);
+    dbr_leftovers_step(store->vfs);
+    job->has_moves = dbr_leftovers_have_files(store->vfs);
     (void)pthread_mutex_lock(&moves->lock);
     struct dbr_move *move = move_of(dbr_list_pop_front(&moves->waiting));
     moves->running = move;
@@ -143,7 +146,7 @@ void dbr_store_move(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_list_push_back(job->has_moved ? &moves->done : &moves->waiting, &move->link);
     }
     moves->running = NULL;
-    job->has_moves = !dbr_list_is_empty(&moves->waiting);
+    job->has_moves = job->has_moves || !dbr_list_is_empty(&moves->waiting);
     (void)pthread_cond_broadcast(&moves->changed);
     (void)pthread_mutex_unlock(&moves->lock);
 }

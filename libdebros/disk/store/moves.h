@@ -1,7 +1,8 @@
 /* The work of the checkpoint thread: moves of vfs/wal_move.h, which the applier has
  * planned (wal_plan.h), the write of pages that wait in memory (write_back.h), and the
  * checkpoint that lets the log forget entries. They take turns step by step, so a large
- * move does not keep the others waiting. */
+ * move does not keep the others waiting. The thread also frees large temporary files
+ * (vfs/leftovers.h). */
 #ifndef DBR_STORE_MOVES_H
 #define DBR_STORE_MOVES_H
 

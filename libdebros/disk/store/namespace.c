@@ -12,6 +12,7 @@
 #include "pages/proposals.h"
 #include "store/hold.h"
 #include "store/proposed.h"
+#include "vfs/leftovers.h"
 #include "vfs/wal_waiting.h"
 
 #define FILES_OF_ONE 2u  /* of a connection: database and WAL */
@@ -31,6 +32,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
         dbr_stage_list_keep(store, ns);
+        (void)dbr_leftovers_cut_pages(dbr_pages_of(ns->db)->wal.database, UINT64_MAX);
         (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
     }
     dbr_changes_cut(&ns->incoming.changes, NULL);

@@ -31,7 +31,12 @@ void dbr_shrink_tails(struct dbr_store *store)
         if (!dbr_namespace_is_staged(ns)) {
             (void)dbr_wal_cut_tail(wal, DBR_DISK_IDLE_WAL);
         }
-        ns->db->wal_pages = (int)dbr_wal_count_frames(wal);
+        uint32_t n_frames = dbr_wal_count_frames(wal);
+        ns->db->wal_pages = (int)n_frames;
+        /* It may have a staged change, which must not move on the applier. */
+        bool is_long = n_frames >= store->config.stage_pages &&
+                       dbr_pages_missing_bytes(dbr_pages_of(ns->db)) <= DBR_DISK_IDLE_WAL;
+        ns->wal.staged_end = is_long ? n_frames : ns->wal.staged_end;
     }
     dbr_vfs_error(store->vfs, true);
 }

@@ -12,6 +12,7 @@
 #include "store/hold.h"
 #include "store/proposed.h"
 #include "store/replicate.h"
+#include "vfs/leftovers.h"
 
 #define LONG_WAL 4u /* times config.stage_pages */
 
@@ -100,6 +101,12 @@ int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
                            debros_detail *detail)
 {
     struct dbr_pages *pages = dbr_pages_of(ns->db);
+    if (dbr_stage_of(pages) == NULL && dbr_wal_plan_has_leftovers(ns)) {
+        return dbr_detail_set(detail, DEBROS_EBUSY,
+                              "the files of the namespace %s are still being cut after a "
+                              "large change that was dropped",
+                              ns->name);
+    }
     if (dbr_stage_of(pages) != NULL ||
         dbr_wal_count_frames(&pages->wal) / LONG_WAL < store->config.stage_pages) {
         return 0;
@@ -122,14 +129,14 @@ void dbr_stages_give_room(struct dbr_store *store)
 {
     DBR_FOREACH_NOT_HELD(ns, store)
     {
-        if (dbr_stage_of(dbr_pages_of(ns->db)) == NULL) {
-            continue;
-        }
         const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
-        if (item == NULL || dbr_stage_sealed(item->stage) == NULL) {
+        if (dbr_namespace_is_staged(ns) &&
+            (item == NULL || dbr_stage_sealed(item->stage) == NULL)) {
             dbr_stages_drop(store, ns);
         }
+        dbr_wal_plan_cut_leftovers(store, ns);
     }
+    dbr_leftovers_close_all(store->vfs);
 }
 
 /* ---- The jobs of a follower ---- */

@@ -16,6 +16,7 @@
 #include "reserve.h"
 #include "snapshot_jobs.h"
 #include "sums.h"
+#include "vfs/leftovers.h"
 #include "vfs/page.h"
 #include "internal.h"
 #include "store/stages.h"
@@ -107,6 +108,7 @@ static int create_parts(struct dbr_store *store, debros_detail *detail)
     int err = dbr_vfs_create(&store->vfs, store->fs, &clock);
     if (err == 0 && config->move_pages != 0) {
         dbr_wal_moves_enable(store->vfs);
+        dbr_leftovers_enable(store->vfs, (uint64_t)config->move_pages * DBR_PAGE_SIZE);
     }
     if (err == 0) {
         struct dbr_snapshot_store_config snapshots = {.vfs = store->vfs,
@@ -411,7 +413,9 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     }
     job->changes_from = store->changes_from;
     job->is_partial = store->partial != 0;
-    job->has_moves = job->has_moves || store->moves.has_news;
+    dbr_wal_plan_leftovers(store);
+    job->has_moves =
+        job->has_moves || store->moves.has_news || dbr_leftovers_have_files(store->vfs);
     store->moves.has_news = false;
     tell_resync(store, job);
     dbr_stage_list_tell(store, job);

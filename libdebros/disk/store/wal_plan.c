@@ -5,6 +5,7 @@
 #include "pages/pages.h"
 #include "store/batch.h"
 #include "store/disk.h"
+#include "vfs/leftovers.h"
 #include "vfs/wal_waiting.h"
 
 #define FULL_UNITS   4u /* a WAL of this length should begin anew */
@@ -146,6 +147,57 @@ static void start_tidy(struct dbr_store *store, struct dbr_namespace *ns,
     }
 }
 
+/* Until the files are short again, the applier makes no checkpoint of them. */
+static void start_leftovers(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    struct dbr_wal_state state;
+    if (!dbr_leftovers_need_move(wal_of(ns)) || dbr_namespace_is_staged(ns)) {
+        return;
+    }
+    ns->wal.staged_end = UINT32_MAX;
+    if (ns->wal.move != NULL) {
+        return;
+    }
+    dbr_wal_look(wal_of(ns), &state);
+    ns->wal.n_rounds = 0;
+    struct dbr_move *move = create_move(&ns->wal, &state);
+    if (move != NULL) {
+        dbr_wal_move_leftovers(&move->wal, wal_of(ns));
+        dbr_moves_add(store, ns, move);
+    }
+}
+
+void dbr_wal_plan_leftovers(struct dbr_store *store)
+{
+    if (!store->ready || !dbr_leftovers_need_moves(store->vfs)) {
+        return;
+    }
+    bool are_left = store->holds != NULL;
+    DBR_FOREACH_NOT_HELD(ns, store)
+    {
+        start_leftovers(store, ns);
+        are_left = are_left || dbr_leftovers_need_move(wal_of(ns));
+    }
+    dbr_leftovers_set_need_moves(store->vfs, are_left);
+}
+
+bool dbr_wal_plan_has_leftovers(const struct dbr_namespace *ns)
+{
+    return dbr_leftovers_need_move(wal_of(ns)) ||
+           (ns->wal.move != NULL && ns->wal.move->wal.is_for_leftovers);
+}
+
+/* A move that fails has marked the files as broken, so the next one fails too. */
+void dbr_wal_plan_cut_leftovers(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    debros_detail unused;
+    if (dbr_wal_plan_has_leftovers(ns)) {
+        (void)dbr_moves_complete(store, ns, &unused);
+        start_leftovers(store, ns);
+        (void)dbr_moves_complete(store, ns, &unused);
+    }
+}
+
 static void start_move(struct dbr_store *store, struct dbr_namespace *ns,
                        struct dbr_wal_state *state, bool moves_all)
 {
@@ -224,6 +276,7 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
         plan->largest = n_frames - plan->seen;
     }
     plan->seen = n_frames;
+    start_leftovers(store, ns);
     if (plan->move == NULL && n_frames < plan->staged_end &&
         dbr_pages_wal_bytes(dbr_pages_of(ns->db)) <= DBR_WAL_KEPT) {
         plan->staged_end = 0;

@@ -52,6 +52,12 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
  * shortage only puts it off. */
 int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_all,
                  debros_detail *detail);
+/* For all namespaces: starts the moves that cut dropped stages (vfs/leftovers.h). */
+void dbr_wal_plan_leftovers(struct dbr_store *store);
+/* Whether a dropped stage still takes room. */
+bool dbr_wal_plan_has_leftovers(const struct dbr_namespace *ns);
+/* The applier itself gives this room back. */
+void dbr_wal_plan_cut_leftovers(struct dbr_store *store, struct dbr_namespace *ns);
 /* The job MOVED: finishes the moves and writes that have ended, and plans the next
  * ones. */
 void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job);

@@ -11,6 +11,8 @@
 
 #define VFS_CHUNKS_KEPT 8u
 
+struct vfs_leftover;
+
 struct dbr_vfs {
     struct dbr_fs *fs;
     struct dbr_vfs_clock clock;
@@ -33,6 +35,10 @@ struct dbr_vfs {
     struct dbr_vfs_memory memory;
     struct dbr_waiting_pool waiting;
     bool has_moves; /* wal_move.h; set before other threads come */
+    /* leftovers.c */
+    uint64_t piece_bytes;                     /* 0: no limit */
+    atomic_bool has_leftovers;                /* in a database or a WAL */
+    _Atomic(struct vfs_leftover *) leftovers; /* files; changed with the mutex */
     /* the applier thread's */
     struct dbr_vfs_thread state;
     struct vfs_file *files; /* open through its connections */
@@ -43,9 +49,11 @@ struct dbr_vfs {
     char damage[DBR_VFS_DAMAGE]; /* guarded by the mutex */
 };
 
-/* vfs_io.c */
+/* vfs_thread.c */
 /* That of the applier, unless this thread has entered. */
 struct dbr_vfs_thread *dbr_vfs_state(struct dbr_vfs *vfs);
+
+/* vfs_io.c */
 void dbr_vfs_set_size(struct vfs_file *file, uint64_t size);
 int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
                         uint64_t offset);

@@ -1,5 +1,6 @@
 lib_vfs = static_library('dbr_vfs', files(
   'frozen.c',
+  'leftovers.c',
   'meter.c',
   'page.c',
   'room.c',
@@ -11,6 +12,7 @@ lib_vfs = static_library('dbr_vfs', files(
   'vfs_io.c',
   'vfs_lock.c',
   'vfs_page.c',
+  'vfs_thread.c',
   'vfs_waiting.c',
   'vfs_wal.c',
   'waiting.c',

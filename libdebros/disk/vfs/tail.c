@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/reader.h"
 #include "vfs/internal.h"
+#include "vfs/leftovers.h"
 #include "vfs/wal_move.h"
 
 #define ROOM_STEP (1u << 20) /* bytes between two looks at the disk, at most */
@@ -117,6 +118,7 @@ int dbr_tail_begin(struct dbr_tail *tail, uint32_t n_pages)
 {
     dbr_assert(!tail->is_begun);
     int err = end_moves(tail);
+    (void)dbr_leftovers_cut_pages(&tail->database, UINT64_MAX);
     err = err == 0 ? read_sizes(tail) : err;
     err = err == 0 ? find_base(tail) : err;
     if (err != 0) {
@@ -163,14 +165,38 @@ int dbr_tail_find(struct dbr_tail *tail, uint32_t floor)
     return err == 0 && tail->base.last == 0 ? read_head(tail) : err;
 }
 
-/* Also after a write that has failed, whose bytes no size counts. If this fails, the
- * next start or checkpoint cuts the files. */
-void dbr_tail_cut(struct dbr_tail *tail)
+/* The applier's files learn their sizes; after an error, those that the tail has counted.
+ * A file that is taken for shorter than it is would be filled over its pages. */
+static void tell_sizes(const struct dbr_tail *tail)
 {
     struct dbr_fs *fs = fs_of(tail);
-    if (tail->is_begun) {
-        (void)fs->ops->truncate(fs, tail->database.file, tail->database_size);
-        (void)fs->ops->truncate(fs, tail->file.file, tail->file_size);
+    for (struct vfs_file *file = tail->side.vfs->files; file != NULL; file = file->next) {
+        const struct vfs_file *own =
+            file->kind == VFS_WAL ? &tail->file : &tail->database;
+        if (file->node != tail->database.node) {
+            continue;
+        }
+        if (fs->ops->size(fs, own->file, &file->size) != 0) {
+            file->size = own->size;
+        }
+        if (file->kind == VFS_DATABASE) {
+            file->size = dbr_leftovers_size(file->node, file->size);
+        }
+    }
+}
+
+/* The applier may have seen the longer files: at a start, with a new connection, or at
+ * the end of a move. */
+void dbr_tail_cut(struct dbr_tail *tail)
+{
+    struct dbr_vfs *vfs = tail->side.vfs;
+    if (!tail->is_begun) {
+        return;
+    }
+    dbr_leftovers_cut(&tail->database, tail->database_size);
+    dbr_leftovers_cut(&tail->file, tail->file_size);
+    if (dbr_vfs_state(vfs) == &vfs->state) {
+        tell_sizes(tail);
     }
 }
 
@@ -318,21 +344,6 @@ int dbr_tail_commit(struct dbr_tail *tail, struct dbr_wal *wal,
         return err;
     }
     wal->database->node->has_head = false;
-    dbr_tail_tell_sizes(tail);
+    tell_sizes(tail);
     return 0;
-}
-
-/* After an error they keep the sizes that the tail has counted. A file that is taken for
- * shorter than it is would be filled over its pages. */
-void dbr_tail_tell_sizes(const struct dbr_tail *tail)
-{
-    struct dbr_fs *fs = fs_of(tail);
-    for (struct vfs_file *file = tail->side.vfs->files; file != NULL; file = file->next) {
-        const struct vfs_file *own =
-            file->kind == VFS_WAL ? &tail->file : &tail->database;
-        if (file->node == tail->database.node &&
-            fs->ops->size(fs, own->file, &file->size) != 0) {
-            file->size = own->size;
-        }
-    }
 }

@@ -34,7 +34,7 @@ void dbr_tail_close(struct dbr_tail *tail);
 int dbr_tail_begin(struct dbr_tail *tail, uint32_t n_pages);
 /* The same for a tail that an earlier process has written. */
 int dbr_tail_find(struct dbr_tail *tail, uint32_t floor);
-/* The files get their old sizes again. */
+/* The files get their old sizes again: leftovers.h. */
 void dbr_tail_cut(struct dbr_tail *tail);
 int dbr_tail_sync(struct dbr_tail *tail);
 
@@ -75,7 +75,5 @@ int dbr_tail_append(struct dbr_tail *tail, struct dbr_wal_end *end,
  * only dbr_wal_show(). */
 int dbr_tail_commit(struct dbr_tail *tail, struct dbr_wal *wal,
                     const struct dbr_wal_end *end);
-/* The applier's files learn their sizes. */
-void dbr_tail_tell_sizes(const struct dbr_tail *tail);
 
 #endif

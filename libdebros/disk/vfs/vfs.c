@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "vfs/internal.h"
+#include "vfs/leftovers.h"
 
 #define JULIAN_UNIX_MS 210866760000000 /* of 1970-01-01 */
 
@@ -197,6 +198,7 @@ void dbr_vfs_destroy(struct dbr_vfs *vfs)
         return;
     }
     dbr_assert(vfs->nodes == NULL && vfs->files == NULL && vfs->spills == NULL);
+    dbr_leftovers_close_all(vfs);
     (void)sqlite3_vfs_unregister(&vfs->applier);
     (void)sqlite3_vfs_unregister(&vfs->overlay);
     (void)sqlite3_vfs_unregister(&vfs->reader);

@@ -68,6 +68,7 @@ struct dbr_vfs_thread {
     bool is_proposing;
     int64_t time_ms;
     int error;
+    const _Atomic bool *is_awaited; /* the applier waits for this thread; may be NULL */
 };
 
 /* Another thread than the applier's uses such a connection between these two calls. It

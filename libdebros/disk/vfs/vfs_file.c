@@ -4,6 +4,7 @@
 
 #include "vfs/frozen.h"
 #include "vfs/internal.h"
+#include "vfs/leftovers.h"
 #include "vfs/meter.h"
 
 #define SECTOR_SIZE     4096
@@ -265,7 +266,11 @@ static int file_close(sqlite3_file *base)
         }
         *at = file->next;
     }
-    fs_of(file)->ops->close(fs_of(file), file->file);
+    if (file->kind == VFS_TEMPORARY) {
+        dbr_leftovers_close(file);
+    } else {
+        fs_of(file)->ops->close(fs_of(file), file->file);
+    }
     dbr_vfs_set_size(file, 0);
     dbr_vfs_pass_hold(file);
     return SQLITE_OK;
@@ -323,14 +328,11 @@ static int open_path(struct vfs_file *file, const char *name, int flags)
 /* For sorts and whatever else outgrows the memory that SQLite gives it. The name goes at
  * once, so the file ends with its process; another of our file systems may be about to
  * use the same one. */
-static int open_temporary(struct vfs_file *file, int flags, int *out_flags)
+static int create_temporary(struct vfs_file *file)
 {
     struct dbr_vfs *vfs = file->side->vfs;
     struct dbr_fs *fs = vfs->fs;
     int err = DEBROS_EEXISTS;
-    file->kind = VFS_TEMPORARY;
-    file->is_metered = (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
-    file->is_subjournal = (flags & SQLITE_OPEN_SUBJOURNAL) != 0;
     for (int i = 0; err == DEBROS_EEXISTS && i < TEMPORARY_TRIES; i++) {
         dbr_path_format(file->path, DBR_VFS_TEMPORARY "/%" PRIu64,
                         atomic_fetch_add(&vfs->n_temporary, 1));
@@ -343,6 +345,40 @@ static int open_temporary(struct vfs_file *file, int flags, int *out_flags)
             fs->ops->close(fs, file->file);
         }
     }
+    return err;
+}
+
+/* A new file takes the place of a large one. */
+static int empty_temporary(struct vfs_file *file)
+{
+    struct vfs_file other = {.side = file->side};
+    if (!dbr_leftovers_is_large(file) || create_temporary(&other) != 0) {
+        return fs_of(file)->ops->truncate(fs_of(file), file->file, 0);
+    }
+    dbr_leftovers_close(file);
+    file->file = other.file;
+    return 0;
+}
+
+/* After a failure the file stays as it is, and stays counted. */
+void dbr_vfs_trim_journals(struct dbr_spill *spill)
+{
+    struct vfs_file *next = NULL;
+    for (struct vfs_file *file = spill->files; file != NULL; file = next) {
+        next = file->next;
+        if (file->is_subjournal && file->size > DBR_SPILL_JOURNAL_KEPT &&
+            empty_temporary(file) == 0) {
+            dbr_vfs_set_size(file, 0);
+        }
+    }
+}
+
+static int open_temporary(struct vfs_file *file, int flags, int *out_flags)
+{
+    file->kind = VFS_TEMPORARY;
+    file->is_metered = (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
+    file->is_subjournal = (flags & SQLITE_OPEN_SUBJOURNAL) != 0;
+    int err = create_temporary(file);
     if (err != 0) {
         return dbr_vfs_failure(file->side, err, SQLITE_CANTOPEN);
     }
@@ -378,6 +414,9 @@ int dbr_vfs_open_file(sqlite3_vfs *base, const char *name, sqlite3_file *out, in
             fs_of(file)->ops->close(fs_of(file), file->file);
             return rc;
         }
+    }
+    if (file->kind == VFS_DATABASE) {
+        file->size = dbr_leftovers_size(file->node, file->size);
     }
     if (file->kind == VFS_WAL && file->side->applier) {
         int err = dbr_vfs_renew_wal(file);

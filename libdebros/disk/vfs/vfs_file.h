@@ -52,6 +52,11 @@ struct vfs_node {
     atomic_bool is_locked_aside; /* a step has the write lock */
     _Atomic uint64_t n_tails;    /* tail.h: each one ends the moves before it */
     atomic_bool had_no_tail;     /* the database file was as long as its page 1 says */
+    /* leftovers.h */
+    atomic_bool has_leftovers; /* no move is planned for them yet */
+    atomic_bool has_dropped_pages;
+    _Atomic uint64_t dropped_from; /* if so: where they begin in the database file */
+    pthread_mutex_t cutting;       /* held while they are cut */
     /* wal_waiting.h */
     struct dbr_waiting waiting;
     atomic_bool has_new_frames; /* see dbr_wal_catch_up() */

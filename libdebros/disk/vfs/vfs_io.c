@@ -1,27 +1,8 @@
 /* The bottom of the VFS: writes bytes, and keeps count of sizes and errors. */
-#include "base/check.h"
 #include "vfs/frozen.h"
 #include "vfs/internal.h"
+#include "vfs/leftovers.h"
 #include "vfs/meter.h"
-
-/* SQLite does not say which connection opens a temporary file, or asks for the time. */
-static _Thread_local struct dbr_vfs_thread *entered;
-
-void dbr_vfs_enter(struct dbr_vfs_thread *state)
-{
-    dbr_assert(entered == NULL);
-    entered = state;
-}
-
-void dbr_vfs_leave(void)
-{
-    entered = NULL;
-}
-
-struct dbr_vfs_thread *dbr_vfs_state(struct dbr_vfs *vfs)
-{
-    return entered != NULL ? entered : &vfs->state;
-}
 
 int dbr_vfs_failure(struct vfs_side *side, int err, int code)
 {
@@ -46,23 +27,12 @@ void dbr_vfs_set_size(struct vfs_file *file, uint64_t size)
     file->size = size;
 }
 
-/* After a failure the file stays as it is, and stays counted. */
-void dbr_vfs_trim_journals(struct dbr_spill *spill)
-{
-    struct dbr_fs *fs = spill->vfs->fs;
-    struct vfs_file *next = NULL;
-    for (struct vfs_file *file = spill->files; file != NULL; file = next) {
-        next = file->next;
-        if (file->is_subjournal && file->size > DBR_SPILL_JOURNAL_KEPT &&
-            fs->ops->truncate(fs, file->file, 0) == 0) {
-            dbr_vfs_set_size(file, 0);
-        }
-    }
-}
-
 int dbr_vfs_write_bytes(struct vfs_file *file, const void *data, size_t len,
                         uint64_t offset)
 {
+    if (file->kind == VFS_DATABASE) {
+        (void)dbr_leftovers_cut_pages(file, UINT64_MAX);
+    }
     int err = dbr_frozen_write(file, data, len, offset);
     uint64_t end = offset + len;
     if (err == 0 && end > file->size) {

@@ -70,6 +70,7 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
         }
         dbr_path_format(node->path, "%s", path);
         (void)pthread_mutex_init(&node->moving, NULL);
+        (void)pthread_mutex_init(&node->cutting, NULL);
         dbr_waiting_init(&node->waiting, &vfs->waiting);
         node->next = vfs->nodes;
         vfs->nodes = node;
@@ -108,6 +109,7 @@ void dbr_vfs_node_release(struct vfs_file *file)
         free_regions(node);
         dbr_waiting_finish(&node->waiting);
         (void)pthread_mutex_destroy(&node->moving);
+        (void)pthread_mutex_destroy(&node->cutting);
         dbr_free(node->frames);
         dbr_free(node);
     }

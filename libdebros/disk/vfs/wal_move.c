@@ -11,6 +11,7 @@
 #include "base/failpoint.h"
 #include "vfs/frozen.h"
 #include "vfs/internal.h"
+#include "vfs/leftovers.h"
 #include "vfs/wal_waiting.h"
 
 #define PAGE_SHIFT 32u /* in an item of the list */
@@ -72,6 +73,13 @@ void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
 const char *dbr_wal_move_path(const struct dbr_wal_move *move)
 {
     return move->node->path;
+}
+
+void dbr_wal_move_leftovers(struct dbr_wal_move *move, struct dbr_wal *wal)
+{
+    dbr_wal_move_tidy(move, wal, 0);
+    move->is_for_leftovers = true;
+    atomic_store(&move->node->has_leftovers, false);
 }
 
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move)
@@ -290,7 +298,8 @@ static int tidy_locked(struct step *s, uint64_t step_bytes)
     }
     uint32_t n_frames = dbr_wal_count_frames(&s->wal);
     uint64_t used = end_of_frames(n_frames);
-    uint64_t wanted = n_frames > 0 ? DBR_WAL_KEPT : move->keep_bytes;
+    uint64_t wanted =
+        n_frames > 0 && !move->is_for_leftovers ? DBR_WAL_KEPT : move->keep_bytes;
     uint64_t end = used > wanted ? used : wanted;
     move->is_done = s->file.size <= end + step_bytes;
     if (s->file.size <= end) {
@@ -327,6 +336,13 @@ static int run_step(struct step *s, size_t n_pages)
     struct dbr_wal_move *move = s->move;
     if (is_overtaken(move)) {
         move->is_done = true;
+        return 0;
+    }
+    uint64_t kept = dbr_leftovers_size(move->node, s->database.size);
+    if (move->kind != DBR_WAL_FLUSH &&
+        dbr_leftovers_cut_pages(&s->database,
+                                (uint64_t)(n_pages / CUT_SHARE + 1) * DBR_PAGE_SIZE)) {
+        move->database_size = kept;
         return 0;
     }
     if (move->kind == DBR_WAL_TIDY) {

@@ -44,6 +44,7 @@ struct dbr_wal_move {
     size_t at;
     /* TIDY */
     uint64_t keep_bytes;
+    bool is_for_leftovers;
 };
 
 /* Applier thread. From now on, only moves cut the WALs that begin anew. */
@@ -54,6 +55,8 @@ void dbr_wal_move_pages(struct dbr_wal_move *move, struct dbr_wal *wal,
 /* The file keeps its frames, and `keep_bytes`. */
 void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
                        uint64_t keep_bytes);
+/* A TIDY that gives back all room of a dropped stage: leftovers.h. */
+void dbr_wal_move_leftovers(struct dbr_wal_move *move, struct dbr_wal *wal);
 /* A FLUSH for these WALs of the applier. They need no finish, and the caller
  * frees the array. 0 or ENOMEM. */
 int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs,
