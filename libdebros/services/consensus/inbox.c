@@ -172,7 +172,7 @@ static void deliver_install(struct dbr_consensus *c, const struct dbr_message *m
         return;
     }
     c->inbox.delivered = m;
-    dbr_step_install(c, m);
+    dbr_step_receive(c, m, false);
     c->inbox.delivered = NULL;
 }
 

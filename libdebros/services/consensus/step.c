@@ -469,22 +469,6 @@ void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message
     }
 }
 
-/* libraft takes an entry of a later term at the index of the snapshot as proof that it
- * has all of it. But such an entry was never committed. So it is shown a term that is
- * later still, and gets the true one back. */
-void dbr_step_install(struct dbr_consensus *c, const struct dbr_message *message)
-{
-    struct dbr_message shown = *message;
-    uint64_t own = dbr_consensus_term_of(c, message->install.last_index);
-    bool is_stale =
-        own > message->install.last_term && !c->config.bare && !c->view.installing;
-    shown.install.last_term = is_stale ? own + 1 : message->install.last_term;
-    dbr_step_receive(c, &shown, false);
-    if (is_stale && c->view.installing) {
-        c->step->raft.trail.snapshot.term = message->install.last_term;
-    }
-}
-
 bool dbr_step_is_due(const struct dbr_consensus *c)
 {
     return c->now >= raft_timeout(&c->step->raft);

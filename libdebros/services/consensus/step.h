@@ -33,7 +33,6 @@ void dbr_step_destroy(struct dbr_consensus *c);
 /* `as_voter`: as if this server were one by its own configuration; not when it leads. */
 void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message,
                       bool as_voter);
-void dbr_step_install(struct dbr_consensus *c, const struct dbr_message *message);
 /* Has its clock run out? */
 bool dbr_step_is_due(const struct dbr_consensus *c);
 void dbr_step_timeout(struct dbr_consensus *c, bool as_voter);
