@@ -2,7 +2,7 @@
 #include "consensus/stamp.h"
 #include "world.h"
 
-#define CRASH_ODDS 1500 /* at a step of a transfer */
+#define CRASH_ODDS 400 /* at a step of a transfer */
 
 static bool has_pages(const struct sim_node *node, struct dbr_stage_id id)
 {
@@ -26,7 +26,7 @@ void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
         sim_seen(w, SIM_SEEN_STAMP);
         if (!has_pages(&w->nodes[i], (struct dbr_stage_id){entry->term, stamp.number})) {
             sim_fail(w, "node %d accepts the stamp %llu without its pages", i,
-                     (unsigned long long)(op->index + k));
+                     (unsigned long long)op->index + k);
         }
     }
 }
