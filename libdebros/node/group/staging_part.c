@@ -95,16 +95,6 @@ bool dbr_staging_part_owns(const struct dbr_bulk_job *job)
     return job->staged.id.term != 0;
 }
 
-/* The log needs no snapshot when the machine begins a stage. But that of a former leader
- * may still be arriving, and would take the place of the stage. */
-static void give_applier(struct dbr_group *group, struct dbr_apply_job *job, dbr_time now)
-{
-    if (job->type == DBR_APPLY_STAGE) {
-        dbr_transfer_abandon(group->transfer, now);
-    }
-    dbr_applier_submit(group, job);
-}
-
 bool dbr_staging_part_step(struct dbr_group *group, struct dbr_group_event *out,
                            dbr_time now)
 {
@@ -116,7 +106,7 @@ bool dbr_staging_part_step(struct dbr_group *group, struct dbr_group_event *out,
         }
     }
     if (event.type == DBR_STAGING_APPLY) {
-        give_applier(group, event.apply, now);
+        dbr_applier_submit(group, event.apply);
     } else if (event.type == DBR_STAGING_BULK) {
         event.bulk->group = group->config.id;
         *out = (struct dbr_group_event){.type = DBR_GROUP_BULK, .job = event.bulk};
