@@ -64,7 +64,7 @@
     X(LONG_LOST, "  whose namespace the applier took back", 0)                           \
     X(PARTS, "times that databases waited for the rest of an entry", 1)                  \
     X(STAMP, "stamps that a log has accepted", 1)                                        \
-    X(STAGED_LATE, "  reads of their pages in a later term", 2)                          \
+    X(STAGED_LATE, "  reads of their pages in a later term", 0)                          \
     X(UNSTAGED, "  sealed pages that were dropped without one", 1)                       \
     X(CRASH_STAGING, "  crashes in the middle of their transfer", 1)                     \
     X(UPGRADED, "logs that went over from statements to pages", 1)                       \
