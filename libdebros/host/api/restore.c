@@ -7,6 +7,7 @@
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
+#include "db/backup_file.h"
 #include "db/script.h"
 #include "db/unload.h"
 #include "runtime/handle.h"
@@ -29,6 +30,13 @@ struct writes {
 static debros_msec write_timeout(const struct dbr_talk *t)
 {
     return t->backup->timeout != 0 ? t->backup->timeout : DEBROS_NO_DEADLINE;
+}
+
+/* The caller's timeout is for one step. By rows, each MiB would be a step. */
+static debros_msec pages_timeout(const struct dbr_talk *t)
+{
+    uint64_t ms = write_timeout(t) * (1 + t->progress->total / DBR_BACKUP_PART);
+    return ms < DEBROS_NO_DEADLINE ? (debros_msec)ms : DEBROS_NO_DEADLINE;
 }
 
 /* The caller can stop a long write. Frees the results. */
@@ -100,7 +108,8 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
 static int write_now(const struct dbr_talk *t, const debros_statement *statements,
                      size_t n)
 {
-    debros_sql req = {.base.timeout = write_timeout(t),
+    bool is_pages = dbr_command_is(statements, DBR_CMD_RESTORE);
+    debros_sql req = {.base.timeout = is_pages ? pages_timeout(t) : write_timeout(t),
                       .ns = t->ns,
                       .statements = statements,
                       .n_statements = n};
