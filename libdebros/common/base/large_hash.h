@@ -9,4 +9,12 @@
 #undef HASH_BKT_CAPACITY_THRESH
 #define HASH_BKT_CAPACITY_THRESH 5u
 
+/* After each successful HASH_ADD*. Where keys come and go, a chain of five happens by
+ * chance again and again, and uthash never shrinks a table. So a table with two buckets
+ * for each element does not grow. */
+static inline void dbr_large_hash_limit(const UT_hash_handle *added)
+{
+    added->tbl->noexpand = added->tbl->num_buckets / 2 >= added->tbl->num_items;
+}
+
 #endif

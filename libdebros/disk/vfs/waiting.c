@@ -241,6 +241,7 @@ bool dbr_waiting_prepare(struct dbr_waiting *w, const struct dbr_version *list)
             dbr_free(page);
             return false;
         }
+        dbr_large_hash_limit(&page->hh);
     }
     return true;
 }

@@ -76,6 +76,7 @@ static void add(struct dbr_watch_log *log, struct dbr_change *change)
         begin_at(log, at);
         return;
     }
+    dbr_large_hash_limit(&change->hh);
     dbr_list_push_back(&log->order, &change->link);
     log->size += change->size;
     while (log->size > DBR_WATCH_SIZE_MAX ||
