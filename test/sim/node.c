@@ -248,11 +248,11 @@ static void start_other(struct sim_world *w, int i)
 static void look_into(struct sim_world *w, int i)
 {
     char wrong[160];
-    if ((w->now + (dbr_time)i) % LOOK_EACH != 0 || !w->nodes[i].has_cluster) {
+    if ((w->now + (dbr_time)i) % LOOK_EACH != 0 || !w->nodes[i].has_cluster ||
+        !sim_stamps_may_lose(w, i)) {
         return;
     }
     sim_seen(w, SIM_SEEN_LOOK);
-    sim_stamps_may_lose(w, i); /* that SQLite drops staged pages */
     if (look_at_all(w->nodes[i].disk, wrong)[0] != '\0') {
         sim_fail(w, "node %d: another SQLite finds %s", i, wrong);
     }

@@ -31,12 +31,20 @@ void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
     }
 }
 
-void sim_stamps_may_lose(struct sim_world *w, int i)
+/* Like a lost disk, this must not happen to a majority. */
+bool sim_stamps_may_lose(struct sim_world *w, int i)
 {
     size_t len = 0;
-    if (sim_disk_data(w->nodes[i].disk, "db/default.staged", &len) != NULL) {
-        w->nodes[i].may_lack_pages = true;
+    if (sim_disk_data(w->nodes[i].disk, "db/default.staged", &len) == NULL) {
+        return true;
     }
+    for (int k = 0; k < w->n_nodes; k++) {
+        if (k != i && w->nodes[k].may_lack_pages) {
+            return false;
+        }
+    }
+    w->nodes[i].may_lack_pages = w->config.n_nodes >= 3;
+    return w->nodes[i].may_lack_pages;
 }
 
 /* A replica differs if it has dropped the pages of a stamp too early. */

@@ -404,7 +404,8 @@ void sim_bulk_crash(struct sim_world *w, int i);
 /* stamps.c: before an operation of the log, and after a job. */
 void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op);
 void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *job);
-void sim_stamps_may_lose(struct sim_world *w, int i);
+/* Whether another SQLite may open its databases, and so drop staged pages. */
+bool sim_stamps_may_lose(struct sim_world *w, int i);
 void sim_stamps_bulk(struct sim_world *w, int i, const struct dbr_bulk_job *job);
 
 /* network.c */
