@@ -110,6 +110,7 @@ static void assert_state(struct fixture *one, long n)
 
 static const struct dbr_fs_ops *real;
 static unsigned n_ops;
+static unsigned n_syncs;
 static bool fails_next_write;
 
 static int64_t count_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
@@ -128,6 +129,12 @@ static int count_write(struct dbr_fs *fs, struct dbr_file *file, const void *dat
     return fails ? DEBROS_ENOSPC : real->write(fs, file, data, len, offset);
 }
 
+static int count_sync(struct dbr_fs *fs, struct dbr_file *file)
+{
+    n_syncs++;
+    return real->sync(fs, file);
+}
+
 static void count_ops(struct fixture *one)
 {
     static struct dbr_fs_ops counting;
@@ -135,8 +142,9 @@ static void count_ops(struct fixture *one)
     counting = *real;
     counting.read = count_read;
     counting.write = count_write;
+    counting.sync = count_sync;
     one->config.fs->ops = &counting;
-    n_ops = 0;
+    n_ops = n_syncs = 0;
 }
 
 /* ---- Commits ---- */
@@ -209,8 +217,49 @@ static void an_idle_namespace_writes_its_pages(void **state)
     assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
     assert_false(f.job->has_more);
     assert_null(dbr_vfs_waiting_pool(f.store->vfs)->free);
-    fixture_crash(&f);
-    assert_state(&f, 4);
+    assert_true(wal_size() > FRAME);
+}
+
+static void shrink(void)
+{
+    assert_int_equal(fixture_job(&f, DBR_APPLY_SHRINK, 0), 0);
+    assert_int_equal(run_thread(&f), 0);
+}
+
+static void a_namespace_that_is_never_idle_writes_its_pages_too(void **state)
+{
+    (void)state;
+    change(1, 3000, NULL);
+    fixture_reopen(&f);
+    for (unsigned i = 1; i <= 3 * (DBR_WAL_OLD_LOOKS + 1); i++) {
+        change(1, 3000, NULL);
+        shrink();
+        assert_int_equal(n_used() == 0, i % (DBR_WAL_OLD_LOOKS + 1) == 0);
+    }
+}
+
+/* Else each write to one of many quiet namespaces would cost a second flush. */
+static void only_a_checkpoint_flushes_the_pages_that_were_written(void **state)
+{
+    (void)state;
+    change(1, 3000, NULL);
+    f.config.move_pages = 1000;
+    fixture_reopen(&f);
+    count_ops(&f);
+    for (int round = 0; round < 2; round++) { /* with the thread, and without */
+        for (int i = 0; i < 4; i++) {
+            n_syncs = i == 1 ? 0 : n_syncs; /* the WAL has its header */
+            change(1, 3000, NULL);
+            shrink();
+            shrink();
+            assert_int_equal(n_used(), 0);
+        }
+        assert_int_equal(n_syncs, 0);
+        assert_int_equal(checkpoint(&f), 0);
+        f.config.move_pages = 0;
+        fixture_crash(&f);
+        assert_state(&f, n_written);
+    }
 }
 
 static void a_checkpoint_writes_a_namespace_that_is_held(void **state)
@@ -467,6 +516,8 @@ int main(void)
         TEST(a_checkpoint_writes_each_page_once),
         TEST(memory_is_bounded_if_the_thread_never_has_a_turn),
         TEST(an_idle_namespace_writes_its_pages),
+        TEST(a_namespace_that_is_never_idle_writes_its_pages_too),
+        TEST(only_a_checkpoint_flushes_the_pages_that_were_written),
         TEST(a_checkpoint_writes_a_namespace_that_is_held),
         TEST(a_move_gives_the_database_the_size_of_what_is_written),
         TEST(the_disk_owes_them_room),

@@ -13,7 +13,7 @@
 /* What the applier has noted for db/checkpoint, and what must be durable before. */
 struct checkpoint {
     struct dbr_move move;
-    bool is_write; /* it is no checkpoint: it has only flushes, and may skip some */
+    bool is_write; /* it is no checkpoint: it has only writes, and may skip some */
     struct dbr_wal_move *flushes;
     size_t n_flushes;
     size_t at;

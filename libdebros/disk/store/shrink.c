@@ -103,7 +103,7 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
         job->has_more = job->has_more || is_oversized(ns) || has_long_wal(ns);
     }
     if (job->status == 0) {
-        job->status = dbr_write_back_start(store, DBR_WAL_IDLE, &job->detail);
+        job->status = dbr_write_back_start(store, DBR_WAL_OLD, &job->detail);
     }
     job->has_more = job->has_more || atomic_load(&pool->n_used) > 0;
     dbr_waiting_pool_trim(pool);

@@ -101,7 +101,7 @@ int dbr_write_back_all(struct dbr_store *store, debros_detail *detail)
             return err;
         }
     }
-    return run_flushes(store, DBR_WAL_WAITING, detail);
+    return run_flushes(store, DBR_WAL_UNFLUSHED, detail);
 }
 
 /* ---- For the checkpoint thread ---- */
@@ -129,7 +129,7 @@ int dbr_write_back_start(struct dbr_store *store, enum dbr_wal_choice which,
     dbr_write_back_prepare(store);
     if (store->config.move_pages != 0) {
         dbr_moves_add_write(store, which);
-    } else if (which == DBR_WAL_IDLE) {
+    } else if (which == DBR_WAL_OLD) {
         err = run_flushes(store, which, &why);
     } else {
         err = dbr_write_back_all(store, &why);

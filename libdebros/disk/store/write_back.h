@@ -2,7 +2,11 @@
  *
  *   - at a checkpoint of the log, and when the store is closed;
  *   - when four fifths of their memory are in use;
- *   - when their namespace has had no write between two jobs SHRINK.
+ *   - when their namespace has had no write between two jobs SHRINK;
+ *   - after a few such jobs in any case: a member that has crashed serves reads of the
+ *     level none from its files, until it hears from a leader.
+ *
+ * Only a checkpoint flushes the WALs too.
  *
  * The checkpoint thread writes them, while the applier goes on. If their memory is full
  * in spite of that, the applier writes those of the namespace that needs more.
@@ -24,7 +28,7 @@ struct dbr_store;
 /* Whether they have much of their memory, and no write is under way. */
 bool dbr_write_back_is_due(const struct dbr_store *store);
 /* Plans their write, or does it if there is no checkpoint thread. A shortage only puts it
- * off. `which` is not DBR_WAL_ALL. */
+ * off. `which` is DBR_WAL_WAITING or DBR_WAL_OLD. */
 int dbr_write_back_start(struct dbr_store *store, enum dbr_wal_choice which,
                          debros_detail *detail);
 /* Before a write of the checkpoint thread: WALs that are moved begin anew. */

@@ -70,6 +70,8 @@ struct vfs_node {
     bool may_wait;
     uint64_t n_waited;   /* pages */
     uint64_t idle_since; /* the newest commit at the last look for idle databases */
+    uint64_t oldest;     /* a commit that has waited */
+    unsigned n_looks;    /* for so many of these looks */
     struct dbr_proposal *proposals; /* the newest first */
     struct dbr_incoming *incoming;  /* pages/incoming.h; NULL: nothing */
     struct dbr_stage *stage;        /* pages/stage.h; NULL: none */

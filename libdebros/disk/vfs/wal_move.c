@@ -42,7 +42,8 @@ static struct dbr_wal_move plan(enum dbr_wal_move_kind kind,
                                 const struct vfs_file *database)
 {
     const struct dbr_waiting *w = &database->node->waiting;
-    uint64_t commit = atomic_load(kind == DBR_WAL_FLUSH ? &w->newest : &w->written);
+    bool writes = kind == DBR_WAL_WRITE || kind == DBR_WAL_FLUSH;
+    uint64_t commit = atomic_load(writes ? &w->newest : &w->written);
     return (struct dbr_wal_move){.kind = kind,
                                  .vfs = database->side->vfs,
                                  .node = database->node,
@@ -84,24 +85,38 @@ void dbr_wal_move_leftovers(struct dbr_wal_move *move, struct dbr_wal *wal)
 
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move)
 {
+    if (move->kind == DBR_WAL_WRITE) {
+        return atomic_load(&move->node->waiting.written) < move->commit;
+    }
     return atomic_load(&move->node->n_flushed) <= move->commit ||
            atomic_load(&move->node->is_broken);
 }
 
+static bool is_old(struct vfs_node *node)
+{
+    uint64_t newest = atomic_load(&node->waiting.newest);
+    bool is_idle = node->idle_since == newest;
+    node->idle_since = newest;
+    node->n_looks++;
+    if (atomic_load(&node->waiting.written) >= node->oldest) {
+        node->oldest = newest;
+        node->n_looks = 0;
+    }
+    return is_idle || node->n_looks >= DBR_WAL_OLD_LOOKS;
+}
+
 static bool is_chosen(struct vfs_node *node, enum dbr_wal_choice which)
 {
-    bool is_chosen = which == DBR_WAL_ALL || dbr_waiting_has_pages(&node->waiting) ||
-                     atomic_load(&node->is_unflushed);
-    if (which == DBR_WAL_IDLE) {
-        is_chosen = is_chosen && node->idle_since == atomic_load(&node->waiting.newest);
-        node->idle_since = atomic_load(&node->waiting.newest);
+    if (which == DBR_WAL_UNFLUSHED) {
+        return dbr_waiting_has_pages(&node->waiting) || atomic_load(&node->is_unflushed);
     }
-    return is_chosen;
+    return which != DBR_WAL_OLD || is_old(node);
 }
 
 int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs,
                          enum dbr_wal_choice which)
 {
+    bool flushes = which == DBR_WAL_ALL || which == DBR_WAL_UNFLUSHED;
     size_t n_files = 0;
     for (const struct vfs_file *file = vfs->files; file != NULL; file = file->next) {
         n_files += file->kind == VFS_DATABASE;
@@ -111,7 +126,7 @@ int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *v
     for (const struct vfs_file *file = vfs->files; file != NULL && *out != NULL;
          file = file->next) {
         if (file->kind == VFS_DATABASE && is_chosen(file->node, which)) {
-            (*out)[*n] = plan(DBR_WAL_FLUSH, file);
+            (*out)[*n] = plan(flushes ? DBR_WAL_FLUSH : DBR_WAL_WRITE, file);
             *n += dbr_wal_move_needs_flush(&(*out)[*n]);
         }
     }
@@ -337,6 +352,10 @@ static int run_step(struct step *s, size_t n_pages)
     if (is_overtaken(move)) {
         move->is_done = true;
         return 0;
+    }
+    if (move->kind == DBR_WAL_WRITE) {
+        move->is_done = true;
+        return dbr_wal_write_waiting_aside(&s->wal, move->commit);
     }
     uint64_t kept = dbr_leftovers_size(move->node, s->database.size);
     if (move->kind != DBR_WAL_FLUSH &&

@@ -13,15 +13,23 @@ struct dbr_vfs;
 struct vfs_node;
 
 enum dbr_wal_move_kind {
-    DBR_WAL_FLUSH, /* writes the pages that wait in memory, and flushes the WAL */
+    DBR_WAL_WRITE, /* writes the pages that wait in memory to the WAL */
+    DBR_WAL_FLUSH, /* does the same, and flushes the WAL */
     DBR_WAL_PAGES, /* flushes the WAL, copies its pages to the database, flushes that */
     DBR_WAL_TIDY   /* writes the header of an empty WAL, and cuts the unused end */
 };
 
+/* So many choices DBR_WAL_OLD pass over the pages of a database that is never idle. */
+#define DBR_WAL_OLD_LOOKS 3u
+
 enum dbr_wal_choice {
-    DBR_WAL_ALL,     /* each WAL that is not durable */
-    DBR_WAL_WAITING, /* those whose pages wait in memory, or for the flush of a step */
-    DBR_WAL_IDLE     /* of these, those without a commit since the last such choice */
+    /* A FLUSH for */
+    DBR_WAL_ALL,       /* each WAL that is not durable */
+    DBR_WAL_UNFLUSHED, /* those whose pages wait in memory, or were written by a step */
+    /* A WRITE for */
+    DBR_WAL_WAITING, /* those whose pages wait in memory */
+    DBR_WAL_OLD      /* of these, those without a commit since the last such choice, and
+                        those whose pages have waited for long */
 };
 
 struct dbr_wal_move {
@@ -57,7 +65,7 @@ void dbr_wal_move_tidy(struct dbr_wal_move *move, struct dbr_wal *wal,
                        uint64_t keep_bytes);
 /* A TIDY that gives back all room of a dropped stage: leftovers.h. */
 void dbr_wal_move_leftovers(struct dbr_wal_move *move, struct dbr_wal *wal);
-/* A FLUSH for these WALs of the applier. They need no finish, and the caller
+/* A FLUSH or a WRITE for these WALs of the applier. They need no finish, and the caller
  * frees the array. 0 or ENOMEM. */
 int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *vfs,
                          enum dbr_wal_choice which);
@@ -67,7 +75,7 @@ int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *v
  * files must not be trusted any more. */
 int dbr_wal_move_step(struct dbr_wal_move *move, size_t n_pages);
 const char *dbr_wal_move_path(const struct dbr_wal_move *move); /* of its database */
-/* Whether a step of this FLUSH would wait for the disk. */
+/* Whether a step of this FLUSH or WRITE has work. */
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move);
 
 /* Applier thread, also if the move is not done. Its files learn what has changed. */
