@@ -1,4 +1,4 @@
-/* A cluster that begins anew from one folder. */
+/* A cluster that begins anew from one folder, or goes on after a crash. */
 #include "with_folder.h"
 
 #include <stdio.h>
@@ -60,6 +60,50 @@ static void a_folder_without_a_cluster_is_refused(void **state)
     assert_int_equal(debros_recover(&config, &found, &detail), DEBROS_ENOTFOUND);
 }
 
+static void stop(debros_node *node)
+{
+    assert_int_equal(harness_stop(node), 0);
+    debros_node_destroy(node);
+}
+
+static void the_only_voter_has_all_writes_when_its_start_is_complete(void **state)
+{
+    (void)state;
+    static char old[1 << 18];
+    debros_config config = harness_config(&folder);
+    debros_node *node = harness_lead(&folder);
+    assert_int_equal(harness_exec(node, "CREATE TABLE t(a)"), 0);
+    stop(node);
+    FILE *file = fopen(harness_path(&folder, "db/default.db"), "rb");
+    assert_non_null(file);
+    size_t len = fread(old, 1, sizeof(old), file);
+    assert_in_range(len, 1, sizeof(old) - 1);
+    assert_int_equal(fclose(file), 0);
+
+    node = harness_create(&config);
+    assert_int_equal(harness_start(node), 0);
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(harness_exec(node, "INSERT INTO t VALUES(randomblob(350000))"),
+                         0);
+    }
+    stop(node);
+    /* As if the pages had never left the memory. */
+    file = fopen(harness_path(&folder, "db/default.db"), "wb");
+    assert_non_null(file);
+    assert_int_equal(fwrite(old, 1, len, file), len);
+    assert_int_equal(fclose(file), 0);
+
+    debros_statement select = {.sql = "SELECT count(*) FROM t"};
+    debros_sql read = {.statements = &select, .n_statements = 1, .level = DEBROS_NONE};
+    node = harness_create(&config);
+    assert_int_equal(harness_start(node), 0);
+    assert_int_equal(debros_sql_query(node, &read, NULL), 0);
+    assert_int_equal(debros_wait(node, &read.base), 0);
+    assert_int_equal(read.results[0].cells[0].as.integer, 20);
+    debros_release(node, &read.base);
+    stop(node);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -67,6 +111,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_folder_without_a_cluster_is_refused, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(
+            the_only_voter_has_all_writes_when_its_start_is_complete, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

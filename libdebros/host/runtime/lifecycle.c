@@ -291,9 +291,10 @@ static dbr_time work(debros_node *node, dbr_time now)
         dbr_start_as_member(node);
         again = true;
     }
+    dbr_time start_at = node->ending ? DBR_TIME_NEVER : dbr_start_go_on(node, now);
     dbr_local_reads_open(&node->local_reads, node->phase == DBR_PHASE_RUNNING &&
                                                  dbr_core_has_replica(node->core));
-    return again ? now : next_turn(node);
+    return again ? now : dbr_time_min(start_at, next_turn(node));
 }
 
 static dbr_time tick_once(debros_node *node, dbr_time now)

@@ -116,6 +116,8 @@ struct debros_node {
     struct dbr_call *stop_call;
     dbr_time start_deadline; /* limit for JOINING and WAITING */
     dbr_time stop_deadline;  /* limit for LEAVING */
+    uint64_t replay_end;     /* WAITING lasts until this entry is applied (0: none), */
+    dbr_time replay_until;   /* but not longer than this; 0: the core is not ready */
     bool joined;             /* the next core will be a MEMBER */
     int end_status;          /* for requests that the end of the node cancels */
     debros_detail end_detail;

@@ -7,6 +7,7 @@
 
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "core/replay.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
 #include "driver/udp.h"
@@ -263,6 +264,8 @@ static int open_member(debros_node *node, debros_detail *detail)
                    : dbr_detail_set(detail, err, "start: out of memory");
     dbr_staged_list_destroy(stages);
     if (err == 0) {
+        node->replay_end =
+            config.committed > 0 ? dbr_core_replay_end(node->core, config.log_state) : 0;
         dbr_log_forget_state(node->log);
         dbr_peer_cache_batch_finish(&node->peer_cache.found);
         dbr_core_full(node->core, dbr_store_full(node->store));
@@ -386,11 +389,8 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
     return err != 0 ? err : open_multicast(node);
 }
 
-void dbr_start_ready(debros_node *node)
+static void complete(debros_node *node)
 {
-    if (node->phase != DBR_PHASE_WAITING) {
-        return;
-    }
     node->phase = DBR_PHASE_RUNNING;
     atomic_store(&node->n_addr_texts, node->n_texts);
     pthread_mutex_lock(&node->completion.lock);
@@ -402,6 +402,29 @@ void dbr_start_ready(debros_node *node)
     dbr_node_complete(node, node->start_call);
     node->start_call = NULL;
     dbr_backup_schedule_update(node);
+}
+
+void dbr_start_ready(debros_node *node)
+{
+    dbr_time now = dbr_loop_now();
+    if (node->phase == DBR_PHASE_WAITING) {
+        node->replay_until = dbr_time_add(now, DBR_START_REPLAY_MS);
+        (void)dbr_start_go_on(node, now);
+    }
+}
+
+/* The last entry may be a part of a change that is not whole, or may lack room. */
+dbr_time dbr_start_go_on(debros_node *node, dbr_time now)
+{
+    if (node->phase != DBR_PHASE_WAITING || node->replay_until == 0) {
+        return DBR_TIME_NEVER;
+    }
+    if (node->replay_end != 0 && !dbr_core_has_applied(node->core, node->replay_end) &&
+        now < node->replay_until && dbr_node_short_of(node) == 0) {
+        return node->replay_until;
+    }
+    complete(node);
+    return now;
 }
 
 /* ---- Joining --------------------------------------------------------------------- */

@@ -14,6 +14,7 @@ core_sources = files(
   'parts.c',
   'pump.c',
   'remote_requests.c',
+  'replay.c',
   'request_kinds.c',
   'requests.c',
   'sql_answers.c',
