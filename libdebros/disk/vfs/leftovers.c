@@ -3,6 +3,8 @@
 #include "base/alloc.h"
 #include "vfs/internal.h"
 
+#define SHORT_DISK 16u /* times the room that is kept free: two reserves */
+
 struct vfs_leftover {
     struct vfs_leftover *next;
     struct dbr_file *file;
@@ -41,12 +43,19 @@ static bool holds_up_applier(struct dbr_vfs *vfs)
            (thread->is_awaited != NULL && atomic_load(thread->is_awaited));
 }
 
+/* Then the next writes would be refused, until the checkpoint thread has made room. */
+static bool is_short(struct dbr_vfs *vfs)
+{
+    return !dbr_vfs_has_room(vfs, SHORT_DISK * atomic_load(&vfs->kept_free));
+}
+
 /* False: the rest is for the checkpoint thread. */
 static bool cut_here(const struct vfs_file *file, uint64_t size)
 {
     struct dbr_vfs *vfs = file->side->vfs;
+    bool must = is_large(file, size) && is_short(vfs);
     while (is_large(file, size)) {
-        if (holds_up_applier(vfs)) {
+        if (!must && holds_up_applier(vfs)) {
             return false;
         }
         if (cut_piece(vfs->fs, file->file, size, vfs->piece_bytes)) {

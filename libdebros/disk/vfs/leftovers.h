@@ -1,7 +1,8 @@
 /* Bytes that nobody needs any more: the pages of a dropped stage (tail.h), and temporary
  * files. A file system needs about a second to free a GB. So the applier frees only one
  * *piece* of a file, and leaves a longer one to the checkpoint thread. A writer thread
- * frees piece after piece, until the applier waits for it.
+ * frees piece after piece, until the applier waits for it. On a disk that is short of
+ * room, each thread frees all at once.
  *
  * Dropped pages do not count for the size of their database file. They are cut before
  * the file is written again. */
