@@ -7,13 +7,14 @@
  *   kv_bench [--nodes N] [--flight F] [--seconds S] [--json]
  *
  * Without --flight: with 1 and 64. --json prints one line for each figure, for
- * bench/compare, which runs etcd and redis beside. */
+ * bench/compare, which runs etcd and redis beside. The variable KEY_COUNT sets another
+ * number of keys. */
 #include "load.h"
 
-#define KEYS     100000u
 #define LISTED   100u
 #define BATCH    128u
-#define KEY_SIZE 16
+#define KEY_SIZE 17 /* with a NUL; as in peers/kv_load.c */
+#define OFFSETS  65536u
 #define SEALED   "sealed" /* a namespace, and its seal */
 
 enum work { PUT, GET, LIST, SEALED_PUT, SEALED_GET, WORKS };
@@ -35,13 +36,20 @@ struct slot {
 };
 
 static struct slot slots[MAX_FLIGHT];
-static char value[CLUSTER_VALUE];
+static uint8_t noise[OFFSETS + CLUSTER_VALUE];
+static uint32_t n_keys = 100000;
 static enum work work; /* of the present run */
 
 static debros_bytes key_of(char out[KEY_SIZE], uint32_t number)
 {
-    int len = snprintf(out, KEY_SIZE, "key/%08u", number);
+    int len = snprintf(out, KEY_SIZE, "key:%012u", number);
     return (debros_bytes){(const uint8_t *)out, (size_t)len};
+}
+
+/* A value that stays the same would cost less: the log has only what a put changes. */
+static debros_bytes new_value(void)
+{
+    return (debros_bytes){noise + draw() % OFFSETS, CLUSTER_VALUE};
 }
 
 static void answered(debros_kv *req, int status)
@@ -53,11 +61,11 @@ static void answered(debros_kv *req, int status)
 static void submit(int number)
 {
     struct slot *slot = &slots[number];
-    debros_bytes key = key_of(slot->key, draw() % KEYS);
+    debros_bytes key = key_of(slot->key, draw() % n_keys);
     const char *seal = work >= SEALED_PUT ? SEALED : NULL;
     slot->kv = (debros_kv){.ns = seal, .seal = seal, .key = key};
     if (work == PUT || work == SEALED_PUT) {
-        slot->kv.value = (debros_bytes){(const uint8_t *)value, sizeof(value)};
+        slot->kv.value = new_value();
     } else if (work == LIST) {
         slot->kv.key = (debros_bytes){key.data, 4};
         slot->kv.after = key;
@@ -80,13 +88,12 @@ static void fill(debros_node *client, const char *seal)
 {
     static char keys[BATCH][KEY_SIZE];
     static debros_kv_op ops[BATCH];
-    for (uint32_t i = 0; i < KEYS;) {
+    for (uint32_t i = 0; i < n_keys;) {
         debros_kv commit = {.ns = seal, .seal = seal, .ops = ops};
-        for (; commit.n_ops < BATCH && i < KEYS; i++, commit.n_ops++) {
-            ops[commit.n_ops] =
-                (debros_kv_op){.type = DEBROS_KV_PUT,
-                               .key = key_of(keys[commit.n_ops], i),
-                               .value = {(const uint8_t *)value, sizeof(value)}};
+        for (; commit.n_ops < BATCH && i < n_keys; i++, commit.n_ops++) {
+            ops[commit.n_ops] = (debros_kv_op){.type = DEBROS_KV_PUT,
+                                               .key = key_of(keys[commit.n_ops], i),
+                                               .value = new_value()};
         }
         must(debros_kv_commit(client, &commit, NULL), client, &commit.base, "fill");
         debros_release(client, &commit.base);
@@ -97,7 +104,12 @@ int main(int argc, char **argv)
 {
     static const int flights[] = {1, 64};
     int flight = load_arguments(argc, argv, "kv_bench");
-    memset(value, 'v', sizeof(value));
+    const char *count = getenv("KEY_COUNT");
+    n_keys = count == NULL ? n_keys : (uint32_t)strtoul(count, NULL, 10);
+    dbr_assert(n_keys > 0);
+    for (size_t i = 0; i < sizeof(noise); i++) {
+        noise[i] = (uint8_t)(draw() >> 8);
+    }
     dbr_assert(mkdtemp(folder) != NULL);
     if (!as_json) {
         printf("fdatasync of 256 B %.0f us, loopback round trip of 256 B %.0f us\n",

@@ -1,6 +1,6 @@
 /* Load for redis (RESP2) and etcd (gRPC), for bench/compare. One thread keeps FLIGHT
  * requests in flight, for random ones of 10,000 keys. It checks each answer, and prints
- * one line of JSON.
+ * one line of JSON. The variable KEY_COUNT sets another number of keys.
  *
  *   kv_load redis|etcd PORT WORK FLIGHT CONNECTIONS BYTES SECONDS [SERVER PID]...
  *
@@ -14,7 +14,6 @@
 
 #include "measure.h"
 
-#define KEYS       10000
 #define KEY_SIZE   16
 #define MAX_FLIGHT 1024
 #define MAX_VALUE  16000 /* a request is one frame of HTTP/2 */
@@ -54,6 +53,7 @@ struct connection {
 static struct {
     bool is_etcd;
     enum work work;
+    uint32_t n_keys;
     size_t value_size;
     char value[MAX_VALUE];
     int epoll;
@@ -168,8 +168,9 @@ static void send_request(struct connection *c)
 {
     char key[KEY_SIZE + 1];
     load.random = load.random * 1664525 + 1013904223;
-    uint32_t number = load.work == FILL ? load.n_sent++ % KEYS
-                                        : (uint32_t)((uint64_t)load.random * KEYS >> 32);
+    uint32_t number = load.work == FILL
+                          ? load.n_sent++ % load.n_keys
+                          : (uint32_t)((uint64_t)load.random * load.n_keys >> 32);
     snprintf(key, sizeof(key), "key:%012u", number);
     c->requests[c->n_sent % SLOTS] = (struct request){.sent_ns = now_ns()};
     if (load.is_etcd) {
@@ -327,13 +328,15 @@ int main(int argc, char **argv)
     while (strcmp(argv[3], works[load.work]) != 0) {
         require(++load.work < WORKS, "unknown work");
     }
+    const char *count = getenv("KEY_COUNT");
+    load.n_keys = count == NULL ? 10000 : (uint32_t)parse_count(count, 1, INT32_MAX);
     size_t flight = parse_count(argv[4], 1, MAX_FLIGHT);
     load.value_size = parse_count(argv[6], 1, MAX_VALUE);
     memset(load.value, 'v', load.value_size);
     start(argv[2], flight, parse_count(argv[5], 1, flight));
     if (load.work == FILL) {
-        run(FILL_S, KEYS + flight);
-        require(load.latencies.n >= KEYS + flight, "the server is too slow");
+        run(FILL_S, load.n_keys + flight);
+        require(load.latencies.n >= load.n_keys + flight, "the server is too slow");
         return 0;
     }
     char **pids = argv + 8;
