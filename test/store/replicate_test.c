@@ -303,7 +303,8 @@ static void a_large_key_is_told_in_parts(void **state)
 
 #define N_PUTS 24u
 
-/* One entry with a put for each length. Returns the bytes of its parts. */
+/* One entry with a put for each length. Returns the bytes of its parts. Without `rng`,
+ * the values are those of the last call. */
 static size_t put_and_compare(struct two *two, uint32_t feature_level,
                               struct dbr_rng *rng, const size_t lengths[N_PUTS],
                               size_t key_len, size_t n_keys)
@@ -314,7 +315,9 @@ static size_t put_and_compare(struct two *two, uint32_t feature_level,
     debros_statement puts[N_PUTS];
     for (size_t i = 0; i < N_PUTS; i++) {
         keys[i][0] = (uint8_t)(i % n_keys);
-        dbr_rng_fill(rng, bytes[i], lengths[i] / 2); /* the other half may stay */
+        if (rng != NULL) {
+            dbr_rng_fill(rng, bytes[i], lengths[i] / 2); /* the other half may stay */
+        }
         params[i][0] = (debros_value){DEBROS_BLOB, .as.bytes = {keys[i], key_len}};
         params[i][1] = (debros_value){DEBROS_BLOB, .as.bytes = {bytes[i], lengths[i]}};
         puts[i] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT), params[i], 2};
@@ -367,6 +370,24 @@ static void a_value_is_in_the_log_once(void **state)
                     all * 3 / 4);
         finish_two(&two);
     }
+}
+
+/* A follower limits its work and its memory by the bytes of the entries. */
+static void a_small_entry_brings_no_large_values(void **state)
+{
+    (void)state;
+    struct dbr_rng rng;
+    struct two two;
+    size_t lengths[N_PUTS];
+    for (size_t k = 0; k < N_PUTS; k++) {
+        lengths[k] = 14000;
+    }
+    dbr_rng_seed(&rng, 3);
+    open_two(&two, 1u << 20);
+    (void)put_and_compare(&two, DBR_FEATURE_STAGED, &rng, lengths, 8, N_PUTS);
+    size_t size = put_and_compare(&two, DBR_FEATURE_STAGED, NULL, lengths, 8, N_PUTS);
+    assert_true(size > N_PUTS * lengths[0] / 2);
+    finish_two(&two);
 }
 
 /* Also with long keys, and with keys that an entry writes several times. */
@@ -447,6 +468,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_only_delays),
         cmocka_unit_test(changes_of_keys_are_told),
         cmocka_unit_test(a_value_is_in_the_log_once),
+        cmocka_unit_test(a_small_entry_brings_no_large_values),
         cmocka_unit_test(a_follower_finds_each_value),
         cmocka_unit_test(a_large_key_is_told_in_parts),
         cmocka_unit_test(the_databases_of_a_change_share_its_end),

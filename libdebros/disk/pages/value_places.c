@@ -18,6 +18,7 @@
 #define OVERFLOW_DATA  (DBR_PAGE_BODY - POINTER)
 #define LOCAL_MAX      ((DBR_PAGE_BODY - 12) * 64 / 255 - 23)
 #define LOCAL_MIN      ((DBR_PAGE_BODY - 12) * 32 / 255 - 23)
+#define NUMBER_MAX     4u  /* bytes of a varint that are read */
 #define BLOB_TYPE      12u /* and twice the length */
 
 /* ---- The bytes at a place --------------------------------------------------------- */
@@ -26,7 +27,8 @@
 struct source {
     struct dbr_pages *pages;
     struct dbr_page_set *set;
-    uint64_t below; /* for the pages that `set` does not have */
+    uint64_t below;    /* for the pages that `set` does not have */
+    uint32_t n_others; /* so many of these may still be read */
     uint32_t n_pages;
     uint8_t copy[DBR_PAGE_SIZE];
 };
@@ -41,6 +43,10 @@ static int get_page(const uint8_t **out, struct source *s, uint32_t number)
     if (*out != NULL) {
         return SQLITE_OK;
     }
+    if (page == NULL && s->n_others == 0) {
+        return SQLITE_MISMATCH;
+    }
+    s->n_others -= page == NULL;
     *out = s->copy;
     return page != NULL ? dbr_page_set_read(s->set, page, s->copy, 0, DBR_PAGE_SIZE)
                         : dbr_pages_get(s->pages, s->below, number, s->copy);
@@ -112,6 +118,7 @@ static void source_init(struct source *s, struct dbr_pages *pages,
     s->pages = pages;
     s->set = set;
     s->below = below;
+    s->n_others = UINT32_MAX;
     s->n_pages = n_pages;
 }
 
@@ -138,19 +145,16 @@ struct search {
     struct source source;
 };
 
-/* SQLite's varint, up to 28 bits. */
-static size_t read_number(struct dbr_reader *r)
+/* SQLite's varint. One of more than 28 bits gives a wrong number. */
+static size_t read_number(const uint8_t **at)
 {
     size_t value = 0;
-    for (int i = 0; i < 4; i++) {
-        uint8_t byte = dbr_reader_u8(r);
+    uint8_t byte = 0x80;
+    for (size_t i = 0; i < NUMBER_MAX && byte >= 0x80; i++) {
+        byte = *(*at)++;
         value = value << 7 | (byte & 0x7f);
-        if (byte < 0x80) {
-            return value;
-        }
     }
-    dbr_reader_fail(r);
-    return 0;
+    return value;
 }
 
 /* The bytes of a record that are in its cell. */
@@ -168,7 +172,7 @@ static struct dbr_change *find_wanted(const struct search *s, debros_bytes versi
     struct dbr_moment at;
     size_t from = 0;
     size_t to = s->n_wanted;
-    if (version.len == 0 || memcmp(version.data, s->version, sizeof(at.index)) != 0 ||
+    if (memcmp(version.data, s->version, sizeof(at.index)) != 0 ||
         !dbr_moment_read(&at, version)) {
         return NULL;
     }
@@ -187,21 +191,22 @@ static struct dbr_change *find_wanted(const struct search *s, debros_bytes versi
 static void search_cell(struct search *s, uint32_t number, const uint8_t *page,
                         size_t offset)
 {
-    struct dbr_reader r;
-    dbr_reader_init(&r, dbr_bytes(page, DBR_PAGE_BODY));
-    (void)dbr_reader_bytes(&r, offset);
-    size_t size = read_number(&r);
-    size_t begin = DBR_PAGE_BODY - dbr_reader_left(&r);
+    if (offset + 3 * (size_t)NUMBER_MAX > DBR_PAGE_BODY) {
+        return; /* too short for a value */
+    }
+    const uint8_t *at = page + offset;
+    size_t size = read_number(&at);
+    size_t begin = (size_t)(at - page);
     size_t local = local_size(size);
-    dbr_reader_init(&r, dbr_reader_bytes(&r, local));
-    struct dbr_reader head = r;
-    size_t head_size = read_number(&head);
-    size_t key_type = read_number(&head);
-    if (key_type < BLOB_TYPE) {
+    size_t head_size = read_number(&at);
+    size_t key_type = read_number(&at);
+    size_t version = head_size + (key_type - BLOB_TYPE) / 2;
+    if (key_type < BLOB_TYPE || begin + local > DBR_PAGE_BODY ||
+        version + DBR_KV_VERSION_SIZE > local) {
         return;
     }
-    (void)dbr_reader_bytes(&r, head_size + (key_type - BLOB_TYPE) / 2);
-    struct dbr_change *c = find_wanted(s, dbr_reader_bytes(&r, DBR_KV_VERSION_SIZE));
+    struct dbr_change *c =
+        find_wanted(s, dbr_bytes(page + begin + version, DBR_KV_VERSION_SIZE));
     if (c == NULL || c->place.page != 0 || c->value.len > size ||
         size - c->value.len > local) {
         return;
@@ -227,8 +232,10 @@ static void search_page(struct search *s, uint32_t number, const uint8_t *page)
     (void)dbr_reader_be16(&r);
     uint16_t n_cells = dbr_reader_be16(&r);
     (void)dbr_reader_bytes(&r, 3 + child);
-    for (uint16_t i = 0; i < n_cells && !r.bad; i++) {
-        search_cell(s, number, page, dbr_reader_be16(&r) + child);
+    debros_bytes cells = dbr_reader_bytes(&r, 2 * (size_t)n_cells);
+    for (size_t i = 0; i < cells.len; i += 2) {
+        size_t offset = (size_t)cells.data[i] << 8 | cells.data[i + 1];
+        search_cell(s, number, page, offset + child);
     }
 }
 
@@ -265,6 +272,7 @@ void dbr_value_places_find(struct dbr_changes *changes, const char *ns,
     s.n_wanted = s.n_missing = list_wanted(s.wanted, changes, ns);
     (void)dbr_moment_write((struct dbr_moment){.index = index}, s.version);
     source_init(&s.source, pages, &p->pages, index, p->n_pages);
+    s.source.n_others = p->pages.n;
     const struct dbr_set_page *page = NULL;
     while (s.n_missing > 0 && (page = dbr_page_set_next(&p->pages, page)) != NULL) {
         const uint8_t *bytes = dbr_page_set_peek(&p->pages, page);

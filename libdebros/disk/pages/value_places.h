@@ -4,7 +4,11 @@
  *
  * The leader looks for the versions of the entry in the cells of the changed pages. It
  * names a place only after it has compared the bytes there with the value. A value
- * without a place travels beside its key. */
+ * without a place travels beside its key.
+ *
+ * A put of the same large value changes only one page. A follower would have to read and
+ * keep megabytes for a tiny entry. So the places of an entry have at most as many
+ * unchanged pages as the entry has changed. */
 #ifndef DBR_PAGES_VALUE_PLACES_H
 #define DBR_PAGES_VALUE_PLACES_H
 
