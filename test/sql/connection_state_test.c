@@ -102,6 +102,7 @@ static void who_asks_before_any_write_is_told(void **state)
         "UPDATE a SET b = /* of it */ last_insert_rowid() WHERE c = 1",
         "WITH x AS (SELECT last_insert_rowid()) INSERT INTO a SELECT * FROM x",
         "SELECT changes()",
+        "INSERT INTO a(b, c) VALUES(?, changes(/* none */))",
         "INSERT INTO log VALUES (total_changes())",
     };
     each(all, DBR_COUNT(all), DEBROS_ESQL, 1);

@@ -311,13 +311,16 @@ static bool needs_savepoint(const struct dbr_apply *a,
         transaction->expect != NULL) {
         return true;
     }
+    if (dbr_command_is_kv(dbr_command_type(transaction->statements->sql))) {
+        return false;
+    }
     const char *word = dbr_sql_skip_blanks(transaction->statements[0].sql);
     for (size_t i = 0; i < DBR_COUNT(plain); i++) {
         if (strncasecmp(word, plain[i], strlen(plain[i])) == 0) {
             return false;
         }
     }
-    return !dbr_command_is_kv(dbr_command_type(transaction->statements->sql));
+    return true;
 }
 
 /* For health: of several the last one that was seen. */

@@ -73,7 +73,8 @@ bool dbr_apply_batch_add(struct dbr_apply_batch *batch,
 {
     struct dbr_sql_entry *entry = &batch->entry;
     if (entry->n_transactions == batch->capacity) {
-        size_t capacity = 2 * batch->capacity + 1;
+        /* A write is alone, or it has many neighbours. */
+        size_t capacity = batch->capacity == 1 ? 32 : 2 * batch->capacity + 1;
         void *more =
             dbr_realloc_array(entry->transactions, capacity, sizeof(*transaction));
         if (more == NULL) {

@@ -54,6 +54,19 @@ static bool is_empty_call(struct dbr_sql_token name, const struct earlier *earli
            dbr_sql_token_is_sign(dbr_sql_token_after(open), ')');
 }
 
+/* False: each bracket has a name or a parameter behind it. This costs much less than to
+ * read the tokens, and is enough for most statements. */
+static bool may_have_empty_call(const char *text)
+{
+    for (const char *at = strchr(text, '('); at != NULL; at = strchr(at + 1, '(')) {
+        bool is_letter = (at[1] | 0x20) >= 'a' && (at[1] | 0x20) <= 'z';
+        if (!is_letter && at[1] != '?' && at[1] != ':' && at[1] != '$' && at[1] != '"') {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Rows behind the first one, and RETURNING, tell of the statement's own rows. */
 static bool asks_too_early(struct dbr_sql_token verb, const struct earlier *earlier)
 {
@@ -137,7 +150,7 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
         }
         bool runs_later = dbr_sql_token_is(verb, "CREATE"); /* a trigger or a view */
         if (!(earlier.inserts && earlier.writes) && !runs_later &&
-            asks_too_early(dbr_sql_token(text), &earlier)) {
+            may_have_empty_call(text) && asks_too_early(dbr_sql_token(text), &earlier)) {
             *err = DEBROS_ESQL;
             return DBR_SQL_NO_EARLIER_WRITE;
         }
