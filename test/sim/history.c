@@ -93,7 +93,9 @@ static int decode_run(const struct sim_world *w, uint64_t index, uint64_t term,
         uint8_t fate = k < run->fates.len ? run->fates.data[k] : SIM_RUN_DONE;
         kept[n] = entry->transactions[k];
         kept[n].n_statements = fate == SIM_RUN_REFUSED ? 0 : kept[n].n_statements;
-        n += fate != SIM_RUN_ABANDONED;
+        bool is_skipped =
+            w->entries[index].is_skipped && strcmp(kept[n].ns, "default") == 0;
+        n += fate != SIM_RUN_ABANDONED && !is_skipped;
     }
     entry->transactions = kept;
     entry->n_transactions = n;

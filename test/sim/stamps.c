@@ -1,5 +1,6 @@
 /* The rules of staging (staging/staging.h), checked against the real store. */
 #include "consensus/stamp.h"
+#include "store/internal.h"
 #include "world.h"
 
 #define CRASH_ODDS 400 /* at a step of a transfer */
@@ -31,7 +32,7 @@ void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
     }
 }
 
-/* Like a lost disk, this must not happen to a majority. */
+/* Like a lost disk, this must not happen to a majority. But the only server goes on. */
 bool sim_stamps_may_lose(struct sim_world *w, int i)
 {
     size_t len = 0;
@@ -43,8 +44,20 @@ bool sim_stamps_may_lose(struct sim_world *w, int i)
             return false;
         }
     }
-    w->nodes[i].may_lack_pages = w->config.n_nodes >= 3;
+    w->nodes[i].may_lack_pages = w->config.n_nodes != 2;
     return w->nodes[i].may_lack_pages;
+}
+
+/* The history fails if one of these writes was acknowledged. */
+static void note_skipped(struct sim_world *w, int i, uint64_t applied)
+{
+    const struct dbr_namespace *ns = dbr_namespace_find(w->nodes[i].store, "default");
+    if (ns == NULL || ns->lost != DBR_LOST_SKIPPED) {
+        return;
+    }
+    for (uint64_t k = ns->applied + 1; k <= applied && k < w->n_entries; k++) {
+        w->entries[k].is_skipped = true;
+    }
 }
 
 /* A replica differs if it has dropped the pages of a stamp too early. */
@@ -52,6 +65,9 @@ void sim_stamps_applied(struct sim_world *w, int i, const struct dbr_apply_job *
 {
     if (job->type == DBR_APPLY_UNSTAGE && job->ended_stages != NULL) {
         sim_seen(w, SIM_SEEN_UNSTAGED);
+    }
+    if (job->type == DBR_APPLY_SKIP_LOST) {
+        note_skipped(w, i, job->applied);
     }
     if (job->type == DBR_APPLY_PREPARE && job->ended_stages != NULL) {
         w->nodes[i].may_lack_pages = true;

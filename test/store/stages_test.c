@@ -541,6 +541,93 @@ static void an_image_repairs_a_replica_that_has_lost_the_pages(void **state)
     assert_equal_files();
 }
 
+static void look_at_stopped(struct fixture *f)
+{
+    struct look look;
+    char answer[64];
+    fixture_close(f);
+    look_open(&look, f->disk, STAGING_DB);
+    (void)look_ask(&look, "SELECT count(*) FROM t", answer);
+    look_close(&look, f->disk, STAGING_DB);
+    fixture_reopen(f);
+}
+
+/* As after a start: the log of the follower has the entries of `jobs` behind `index`. */
+static const char *replay(uint64_t index, struct dbr_apply_job *const *jobs, size_t count)
+{
+    follower.index = index;
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(leading_commit(&follower, jobs[i]), 0);
+    }
+    return follower.job->differs;
+}
+
+/* The follower is that server. With a state, its next write is staged. */
+static void the_only_server_goes_on_without_a_lost_change(void **state)
+{
+    struct dbr_apply_job *log[4];
+    uint64_t base = follower.index;
+    bool is_staged = *state != NULL;
+    log[0] = prepare(staging_run(&leader, STAGING_ROWS(50)));
+    assert_int_equal(leading_commit(&leader, log[0]), 0);
+    log[1] = leading_run(&leader, STAGING_ROWS(1));
+    look_at_stopped(&follower);
+    fixture_reopen(&follower); /* as after `cluster recover` */
+    for (int i = 0; i < 2; i++) {
+        fixture_crash(&follower);
+        assert_non_null(strstr(replay(base, log, 2), "debros cluster recover"));
+        assert_int_equal(fixture_job(&follower, DBR_APPLY_SKIP_LOST, 0), 0);
+        assert_string_equal(follower.job->differs, "");
+        assert_string_equal(follower.job->resync, "default");
+        assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "99");
+    }
+    follower.seq = leader.seq;
+    log[2] = is_staged ? staging_run(&follower, STAGING_ROWS(2))
+                       : leading_run(&follower, STAGING_ROWS(2));
+    if (is_staged) {
+        assert_true(log[2]->staged.is_image);
+        staging_stamp(&follower, log[2]);
+    }
+    assert_false(log[2]->has_more);
+    assert_int_equal(leading_commit(&follower, log[2]), 0);
+    assert_string_not_equal(follower.job->resync, "default");
+    log[3] = leading_run(&follower, STAGING_ROWS(3));
+    assert_true(log[3]->parts->next == NULL && log[3]->parts->data.len < 32768);
+    assert_int_equal(leading_commit(&follower, log[3]), 0);
+    assert_int_equal(staging_size(&follower, "db/default.dropped"), 0);
+    fixture_crash(&follower);
+    assert_string_equal(replay(base, log, 4), "");
+    assert_string_equal(ask(&follower, "SELECT count(*) FROM t"), "104");
+    assert_string_equal(ask(&follower, "PRAGMA integrity_check"), "ok");
+    for (size_t i = 0; i < DBR_COUNT(log); i++) {
+        dbr_apply_job_destroy(log[i]);
+    }
+}
+
+static void the_only_server_goes_on_with_a_staged_image(void **state)
+{
+    the_only_server_goes_on_without_a_lost_change(&(void *){state});
+}
+
+/* The operator may still have the WAL. */
+static void a_change_that_was_applied_is_never_skipped(void **state)
+{
+    (void)state;
+    fixture_reopen(&follower);
+    uint64_t base = follower.index;
+    struct dbr_apply_job *job = prepare(staging_run(&leader, STAGING_UPDATE));
+    assert_int_equal(leading_commit(&follower, job), 0);
+    struct sim_disk *disk = sim_disk_clone(follower.disk, 1);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    assert_int_equal(fs->ops->remove(fs, STAGING_WAL), 0);
+    staging_open_on(&follower, disk, 1);
+    sim_disk_destroy(disk);
+    assert_non_null(strstr(replay(base, &job, 1), "differs"));
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_SKIP_LOST, 0), 0);
+    assert_non_null(strstr(follower.job->differs, "differs"));
+    dbr_apply_job_destroy(job);
+}
+
 static void a_follower_refuses_what_does_not_fit(void **state)
 {
     (void)state;
@@ -720,6 +807,9 @@ int main(void)
         ONCE(another_entry_drops_the_stage),
         BOTH_WAYS(a_start_finds_the_stage_and_serves_it),
         ONCE(an_image_repairs_a_replica_that_has_lost_the_pages),
+        BOTH_WAYS(the_only_server_goes_on_without_a_lost_change),
+        ONCE(the_only_server_goes_on_with_a_staged_image),
+        ONCE(a_change_that_was_applied_is_never_skipped),
         ONCE(the_stage_of_a_snapshot_does_not_give_way),
         ONCE(a_follower_refuses_what_does_not_fit),
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),

@@ -28,8 +28,9 @@ struct dbr_stage *dbr_stage_of(const struct dbr_pages *pages);
 /* An empty stage on top of what is committed. It writes no file. */
 int dbr_stage_create(struct dbr_stage **out, struct dbr_pages *pages);
 /* At a start: reads and checks the sealed stage of the database. *out is NULL if there is
- * none, or its pages are gone; then this removes what is left of it. */
-int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages);
+ * none, or its pages are gone; then this removes what is left of it. If its base is
+ * `applied`, its record stays as db/NAME.dropped. */
+int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied);
 /* Commits a sealed stage together with `set`, which may be NULL, and syncs. The database
  * then has `n_pages`, and readers see it. The caller sets its sum (page_sum.h). The time
  * does not grow with the stage. 0: the stage is destroyed. After a shortage, call it

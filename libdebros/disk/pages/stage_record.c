@@ -119,3 +119,33 @@ void dbr_stage_record_remove(struct dbr_fs *fs, const char *database)
         (void)fs->ops->remove(fs, path);
     }
 }
+
+static void lost_path(char out[DBR_PATH_MAX], const char *database)
+{
+    char path[DBR_PATH_MAX];
+    dbr_vfs_staged_path(path, database);
+    dbr_path_format(out, "%.*s.dropped", (int)(strrchr(path, '.') - path), path);
+}
+
+int dbr_stage_record_set_lost(struct dbr_fs *fs, const char *database)
+{
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_vfs_staged_path(from, database);
+    lost_path(to, database);
+    return fs->ops->rename(fs, from, to);
+}
+
+bool dbr_stage_record_is_lost(struct dbr_fs *fs, const char *database)
+{
+    char path[DBR_PATH_MAX];
+    lost_path(path, database);
+    return fs->ops->exists(fs, path);
+}
+
+void dbr_stage_record_forget_lost(struct dbr_fs *fs, const char *database)
+{
+    char path[DBR_PATH_MAX];
+    lost_path(path, database);
+    (void)fs->ops->remove(fs, path);
+}

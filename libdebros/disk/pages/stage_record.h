@@ -30,4 +30,9 @@ int dbr_stage_record_read(struct dbr_stage_record *out, struct dbr_fs *fs,
 /* One that stays, or comes back after a crash, does no harm: a start checks the pages. */
 void dbr_stage_record_remove(struct dbr_fs *fs, const char *database);
 
+/* Its pages are gone: it becomes db/NAME.dropped. */
+int dbr_stage_record_set_lost(struct dbr_fs *fs, const char *database);
+bool dbr_stage_record_is_lost(struct dbr_fs *fs, const char *database);
+void dbr_stage_record_forget_lost(struct dbr_fs *fs, const char *database);
+
 #endif

@@ -266,13 +266,15 @@ static void cut_leftovers(struct dbr_pages *pages)
     }
 }
 
-int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages)
+int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages, uint64_t applied)
 {
     const char *path = pages->wal.database->path;
     struct dbr_stage_record record;
     struct dbr_stage *stage = NULL;
     *out = NULL;
     int err = dbr_stage_record_read(&record, fs_of(pages), path);
+    bool is_next =
+        err == 0 && record.staged.id.term != 0 && record.staged.base == applied;
     err = err == 0 ? dbr_stage_create(&stage, pages) : err;
     err = err == 0 ? find_pages(stage, &record) : err;
     if (err == 0) {
@@ -287,7 +289,10 @@ int dbr_stage_recover(struct dbr_stage **out, struct dbr_pages *pages)
     if (err != DEBROS_ENOTFOUND) {
         return err;
     }
-    dbr_stage_record_remove(fs_of(pages), path);
     cut_leftovers(pages);
+    if (is_next) {
+        return dbr_stage_record_set_lost(fs_of(pages), path);
+    }
+    dbr_stage_record_remove(fs_of(pages), path);
     return 0;
 }

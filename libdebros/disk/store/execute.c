@@ -171,6 +171,14 @@ static int admit(struct dbr_apply *a, const struct dbr_namespace *ns)
     return a->is_inline && !dbr_namespace_has_sum(ns) ? DBR_APPLY_LATER : 0;
 }
 
+/* Only the first proposal does. */
+static bool owes_image(struct dbr_namespace *ns)
+{
+    const struct dbr_pages *pages = dbr_pages_of(ns->db);
+    return ns->lost == DBR_LOST_SKIPPED && !dbr_proposals_exist(pages) &&
+           dbr_proposals_stamp(pages) == 0;
+}
+
 /* After a replay, the other replicas may hold the same rows on other pages. Then the
  * entry gets all pages. */
 static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
@@ -181,7 +189,7 @@ static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
     rc = rc == SQLITE_OK ? dbr_reindex(ns->db) : rc;
     if (rc == SQLITE_OK) {
         ns->is_paged = true;
-        ns->image_at = was_replayed ? a->proposes : ns->image_at;
+        ns->image_at = was_replayed || owes_image(ns) ? a->proposes : ns->image_at;
     }
     return rc;
 }

@@ -18,6 +18,7 @@
 #include "slots.h"
 #include "store.h"
 #include "store/moves.h"
+#include "store/lost_stage.h"
 #include "store/stage_list.h"
 #include "store/wal_plan.h"
 
@@ -54,6 +55,7 @@ struct dbr_namespace {
     uint64_t image_at;    /* the entry that has all of its pages */
     bool is_paged;        /* all replicas hold the same pages */
     bool differs;         /* this one does not; guarded by the store's lock */
+    enum dbr_lost_stage lost;
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
     struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */
     uint64_t ranges_sum;      /* at a start: of the state that `ranges` describes */

@@ -22,6 +22,7 @@ store_sources = files(
   'keep.c',
   'legacy.c',
   'long_write.c',
+  'lost_stage.c',
   'moves.c',
   'namespace.c',
   'proposed.c',

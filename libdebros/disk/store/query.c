@@ -215,7 +215,8 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
     } else if (ns->differs) {
         err = dbr_detail_set(&detail, DEBROS_ESTATE,
                              "this node's copy of the namespace '%s' differs from the "
-                             "leader's and is replaced: ask another member",
+                             "leader's and is replaced: ask another member; if all "
+                             "say so, see `debros health`",
                              job->ns);
         (void)dbr_detail_reason(&detail, DEBROS_REASON_STALE_READ, err);
     } else {

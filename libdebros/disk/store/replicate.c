@@ -34,6 +34,23 @@ static void set_differs(struct dbr_store *store, struct dbr_namespace *ns, bool 
     (void)pthread_mutex_unlock(&store->lock);
 }
 
+static void begin_to_differ(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    dbr_log(store->config.logger, DEBROS_LOG_ERROR, "store", "%s", store->differs);
+    set_differs(store, ns, true);
+    dbr_replicate_forget(ns);
+}
+
+static void lack_pages(struct dbr_store *store, struct dbr_namespace *ns, uint64_t index)
+{
+    (void)snprintf(store->differs, sizeof(store->differs),
+                   "the namespace %s differs: the pages of entry %llu are lost (if no "
+                   "member has them, run `debros cluster recover`)",
+                   ns->name, (unsigned long long)index);
+    ns->lost = DBR_LOST_STAMP;
+    begin_to_differ(store, ns);
+}
+
 void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                            uint64_t index)
 {
@@ -41,9 +58,7 @@ void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                    "the database of the namespace %s differs from the leader's since "
                    "entry %llu",
                    ns->name, (unsigned long long)index);
-    dbr_log(store->config.logger, DEBROS_LOG_ERROR, "store", "%s", store->differs);
-    set_differs(store, ns, true);
-    dbr_replicate_forget(ns);
+    begin_to_differ(store, ns);
 }
 
 /* A member that cannot read the schema must know that before it is asked to lead. The
@@ -228,7 +243,11 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     }
     int err = take_pages(a, ns, index, part);
     if (err == DEBROS_ENOTFOUND) {
-        dbr_replicate_differs(a->store, ns, index);
+        if (part->staged.number != 0 && ns->lost != DBR_LOST_NOTHING) {
+            lack_pages(a->store, ns, index);
+        } else {
+            dbr_replicate_differs(a->store, ns, index);
+        }
         if (part->staged.number != 0) { /* no stage that is here can have a later stamp */
             dbr_stage_list_drop(a->store, ns);
         }

@@ -138,6 +138,7 @@ void dbr_stage_list_keep(struct dbr_store *store, struct dbr_namespace *ns)
 
 void dbr_stage_list_before_commit(struct dbr_store *store, struct dbr_namespace *ns)
 {
+    dbr_lost_stage_forget(store, ns);
     if (dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0) {
         (void)dbr_stage_list_close(store, ns);
     } else {

@@ -8,6 +8,7 @@
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "pages/stage_record.h"
 #include "store/disk.h"
 #include "store/hold.h"
 #include "store/proposed.h"
@@ -32,7 +33,10 @@ int dbr_stages_recover(struct dbr_store *store, debros_detail *detail)
          ns = ns->hh.next) {
         struct dbr_pages *pages = dbr_pages_of(ns->db);
         struct dbr_stage *stage = NULL;
-        err = dbr_stage_recover(&stage, pages);
+        err = dbr_stage_recover(&stage, pages, ns->applied);
+        if (dbr_stage_record_is_lost(store->fs, pages->wal.database->path)) {
+            ns->lost = DBR_LOST_PAGES;
+        }
         if (stage != NULL) {
             struct dbr_staged staged = *dbr_stage_sealed(stage);
             memcpy(staged.ns, ns->name, sizeof(staged.ns));
@@ -86,6 +90,7 @@ int dbr_stages_commit(struct dbr_store *store, struct dbr_namespace *ns,
     struct dbr_pages *pages = dbr_pages_of(ns->db);
     dbr_tx_drop(ns);
     dbr_replicate_forget(ns);
+    dbr_lost_stage_forget(store, ns);
     const struct dbr_stage_item *item = dbr_stage_list_close(store, ns);
     dbr_assert(item != NULL && item->is_sealed && !dbr_proposals_exist(pages));
     int err = dbr_stage_commit(item->stage, pages, NULL, item->head.staged.n_pages);

@@ -319,6 +319,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_UNSTAGE:
         dbr_stages_apply(store, job);
         break;
+    case DBR_APPLY_SKIP_LOST:
+        dbr_lost_stage_skip(store);
+        break;
     case DBR_APPLY_CHECKPOINT:
         dbr_apply_checkpoint(store, job);
         break;
@@ -391,7 +394,8 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
     const struct dbr_namespace *other = NULL;
     job->resync[0] = job->differs[0] = '\0';
     for (; ns != NULL && !ns->differs; ns = ns->hh.next) {
-        other = ns->is_paged || !dbr_namespace_exists(store, ns) ? other : ns;
+        bool is_equal = ns->is_paged && ns->lost != DBR_LOST_SKIPPED;
+        other = is_equal || !dbr_namespace_exists(store, ns) ? other : ns;
     }
     if (ns != NULL) {
         memcpy(job->differs, store->differs, sizeof(job->differs));

@@ -2,6 +2,7 @@
 
 #include "base/failpoint.h"
 #include "consensus/consensus.h"
+#include "group/applier.h"
 #include "group/feature_level.h"
 #include "group/internal.h"
 #include "group/status.h"
@@ -38,11 +39,23 @@ dbr_time dbr_resync_deadline(const struct dbr_group *group)
                                                                   : DBR_TIME_NEVER;
 }
 
+/* The only server, whose databases get no entry of an earlier term any more. */
+static bool is_alone(const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    struct dbr_consensus_progress progress;
+    dbr_consensus_status(group->consensus, &status);
+    dbr_consensus_progress(group->consensus, &progress);
+    return status.n_servers == 1 && !status.changing && progress.term == status.term;
+}
+
 /* The right pages are the others': one of them has to lead. */
 static void hand_over(struct dbr_group *group, dbr_time now)
 {
     group->resync.ask_at = dbr_time_add(now, PAUSE_MS);
-    if (dbr_consensus_transfer(group->consensus, 0, now) == 0) {
+    if (is_alone(group)) {
+        dbr_applier_job(group, DBR_APPLY_SKIP_LOST, 0, 0);
+    } else if (dbr_consensus_transfer(group->consensus, 0, now) == 0) {
         dbr_log(group->config.logger, DEBROS_LOG_WARN, "cluster",
                 "another member leads from now on: %s", group->resync.why);
     }

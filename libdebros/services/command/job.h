@@ -80,11 +80,12 @@ enum dbr_apply_job_type {
     DBR_APPLY_RELEASE, /* take the namespace back, and forget the write of `lane` */
     DBR_APPLY_STAGE,   /* begin to receive `staged`: see staged.h */
     DBR_APPLY_UNSTAGE, /* drop it */
-    DBR_APPLY_PREPARE, /* for the snapshot by ranges `descriptor`; empty: for none */
-    DBR_APPLY_RESTORE, /* the snapshot of `index` takes the databases' place */
-    DBR_APPLY_FREEZE,  /* keep the present state of all databases readable: `freeze` */
-    DBR_APPLY_SHRINK,  /* cut files that are too long; `has_more`: do it again later */
-    DBR_APPLY_MEASURE  /* only `disk` */
+    DBR_APPLY_SKIP_LOST, /* no other server can have lost pages: store/lost_stage.h */
+    DBR_APPLY_PREPARE,   /* for the snapshot by ranges `descriptor`; empty: for none */
+    DBR_APPLY_RESTORE,   /* the snapshot of `index` takes the databases' place */
+    DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */
+    DBR_APPLY_SHRINK,    /* cut files that are too long; `has_more`: do it again later */
+    DBR_APPLY_MEASURE    /* only `disk` */
 };
 
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */

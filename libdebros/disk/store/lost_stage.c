@@ -1,0 +1,32 @@
+#include "store/lost_stage.h"
+
+#include "pages/stage_record.h"
+#include "store/internal.h"
+
+void dbr_lost_stage_skip(struct dbr_store *store)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        if (ns->lost != DBR_LOST_STAMP) {
+            continue;
+        }
+        dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+                "the namespace %s goes on from entry %llu, without the large write whose "
+                "pages are lost and without the writes behind it; this member has "
+                "acknowledged none of them",
+                ns->name, (unsigned long long)ns->applied);
+        ns->lost = DBR_LOST_SKIPPED;
+        (void)pthread_mutex_lock(&store->lock);
+        ns->differs = false;
+        (void)pthread_mutex_unlock(&store->lock);
+    }
+}
+
+void dbr_lost_stage_forget(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char path[DBR_PATH_MAX];
+    if (ns->lost != DBR_LOST_NOTHING) {
+        dbr_namespace_path(path, ns->name);
+        dbr_stage_record_forget_lost(store->fs, path);
+        ns->lost = DBR_LOST_NOTHING;
+    }
+}
