@@ -5,7 +5,7 @@ import subprocess
 import time
 import unittest
 
-from harness import DEBROS, environment
+from harness import DEBROS, environment, soak
 from nodes import NodesCase, eventually
 
 ROWS = 320  # of 64 KiB: 20 MiB
@@ -15,6 +15,9 @@ DIGEST = "SELECT count(*) AS n, group_concat(hex(substr(b, -4)), '') AS ends FRO
 
 
 class Staging(NodesCase):
+    def setUp(self) -> None:
+        """Each test waits for what it needs."""
+
     def size(self, n: int) -> int:
         return os.path.getsize(os.path.join(self.cluster.dir(n), "db", "default.db"))
 
@@ -26,7 +29,14 @@ class Staging(NodesCase):
     def has_rows(self, n: int, rows: object) -> bool:
         return self.cluster.query(n, DIGEST, "--level", "none") == rows
 
+    def test_a_large_write_is_staged(self) -> None:
+        self.cluster.query(1, "CREATE TABLE zeros AS SELECT zeroblob(20 << 20) AS b",
+                           "--timeout", "120s")
+        self.assertGreaterEqual(self.staged_bytes(2) + self.staged_bytes(3), 20 << 20)
+
+    @soak
     def test_a_follower_is_killed_in_the_transfer(self) -> None:
+        self.cluster.settle()
         leader = eventually(self.cluster.leads)
         killed, other = (n for n in self.cluster.numbers() if n != leader)
         before = self.size(killed)
