@@ -261,6 +261,29 @@ static void an_offer_that_was_lost_is_made_again(void **state)
     rig_finish(&rig);
 }
 
+/* The offer is ready only when the connection has closed. */
+static void an_offer_is_made_again_on_a_new_connection(void **state)
+{
+    (void)state;
+    struct rig rig;
+    struct dbr_buf offer = {0};
+    ask_for_offer(&rig);
+    dbr_consensus_lost(rig.c, 3, rig.now);
+    dbr_consensus_connection(rig.c, 3, false, rig.now);
+    dbr_consensus_offer(rig.c, 0, 6, &offer, rig.now);
+    rig_drain(&rig);
+    rig_forget(&rig);
+    dbr_consensus_connection(rig.c, 3, true, rig.now);
+    for (int i = 0; i < 5; i++) {
+        uint64_t last = rig_status(&rig).last_index;
+        rig_wait(&rig, 100);
+        assert_int_equal(rig_result(&rig, 2, 2, 0, last), 0);
+        assert_int_equal(rig_result(&rig, 3, 2, last, 1), 0);
+    }
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_OFFER), 1);
+    rig_finish(&rig);
+}
+
 static void an_offer_beyond_the_limit_is_not_made(void **state)
 {
     (void)state;
@@ -356,6 +379,7 @@ int main(void)
         cmocka_unit_test(an_offer_may_name_its_last_command),
         cmocka_unit_test(a_transfer_without_an_offer_is_tried_again),
         cmocka_unit_test(an_offer_that_was_lost_is_made_again),
+        cmocka_unit_test(an_offer_is_made_again_on_a_new_connection),
         cmocka_unit_test(an_offer_beyond_the_limit_is_not_made),
         cmocka_unit_test(entries_behind_a_snapshot_stay_while_it_is_fetched),
         cmocka_unit_test(an_interrupted_transfer_gets_the_same_offer),

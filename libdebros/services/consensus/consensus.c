@@ -78,6 +78,9 @@ void dbr_consensus_connection(struct dbr_consensus *c, uint64_t id, bool is_open
 {
     if (begin_turn(c, now)) {
         dbr_absence_note(c, id, is_open);
+        if (is_open) { /* an offer cannot have reached it without a connection */
+            dbr_snapshot_lost(c, id);
+        }
     }
 }
 
