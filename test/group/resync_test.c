@@ -11,6 +11,7 @@
 #include "look.h"
 #include "group/internal.h"
 #include "store/internal.h"
+#include "store/replicate.h"
 
 #define DATABASE "db/default.db"
 #define KEPT     "differed/default.db"
@@ -142,6 +143,25 @@ static void a_replica_that_differs_gets_all_pages(void **state)
     fixture_down(&f);
 }
 
+/* As a start notes it, when a stage of a snapshot is gone. */
+static void a_repair_does_not_wait_for_an_entry(void **state)
+{
+    (void)state;
+    int64_t sum = 0;
+    fixture_up(&f, 3);
+    int leader = fixture_leader(&f);
+    int node = (leader + 1) % 3;
+    assert_int_equal(exec(leader, "INSERT INTO t(id) VALUES(10)"), 0);
+    sim_step_until(&f.world, f.world.now + 5000);
+    struct dbr_store *store = f.world.nodes[node].store;
+    dbr_replicate_differs(store, dbr_namespace_find(store, "default"), 1);
+    assert_int_equal(read_here(node, &sum), DEBROS_ESTATE);
+    sim_step_until(&f.world, f.world.now + 5000);
+    assert_int_equal(read_here(node, &sum), 0);
+    assert_int_equal(sum, 10);
+    fixture_down(&f);
+}
+
 /* With two members left it may be elected, and the rows of the other one are right. */
 static void it_does_not_lead_the_others_astray(void **state)
 {
@@ -252,6 +272,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_that_differs_gets_all_pages),
+        cmocka_unit_test(a_repair_does_not_wait_for_an_entry),
         cmocka_unit_test(it_does_not_lead_the_others_astray),
         cmocka_unit_test(equal_replicas_are_left_alone),
         cmocka_unit_test(a_snapshot_between_two_parts_fits),

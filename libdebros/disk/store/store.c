@@ -465,6 +465,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     if (job->type == DBR_APPLY_MEASURE) {
         dbr_disk_measure(store, true);
         job->disk = store->disk;
+        tell_resync(store, job);
         set_applying(store, false);
         return;
     }

@@ -152,7 +152,11 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         if (job->descriptor.len > 0) {
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
         }
-    } else if (job->type != DBR_APPLY_MEASURE) {
+    } else if (job->type == DBR_APPLY_MEASURE) {
+        if (job->differs[0] != '\0') { /* the start has found it, and no entry came */
+            dbr_resync_look(group, job, now);
+        }
+    } else {
         if (job->type == DBR_APPLY_RESTORE) {
             job->system_changed = true;
         }
