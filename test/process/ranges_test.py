@@ -6,7 +6,7 @@ DEBROS_RANGES_MIB: the size of the database.
 import os
 import unittest
 
-from harness import FolderCase
+from harness import FolderCase, soak
 from nodes import Nodes, eventually
 
 MIB = int(os.environ.get("DEBROS_RANGES_MIB", "12"))
@@ -29,6 +29,7 @@ class Ranges(FolderCase):
         lines = nodes.run(n, "metrics").stdout.splitlines()
         return float(next(x for x in lines if x.startswith(name + " ")).split()[-1])
 
+    @soak
     def test_a_member_fetches_the_scattered_pages_that_it_has_missed(self) -> None:
         nodes = SmallLogs(self.folder, 3).create()
         self.addCleanup(nodes.stop)
