@@ -130,8 +130,11 @@ static void a_replica_that_differs_gets_all_pages(void **state)
     read_check(node, words);
     assert_non_null(strstr(words, "the namespace default differs from the leader's"));
 
+    uint64_t runs = f.result.seen[SIM_SEEN_RUN];
     f.world.group[node] = 0;
     sim_step_until(&f.world, f.world.now + 5000);
+    assert_int_equal(f.result.seen[SIM_SEEN_REFETCH], 1);
+    assert_int_equal(f.result.seen[SIM_SEEN_RUN], runs); /* no image */
     assert_string_equal(resync_of(node)->ns, "");
     read_check(node, words);
     assert_string_equal(words, "");
@@ -185,6 +188,77 @@ static void it_does_not_lead_the_others_astray(void **state)
             assert_int_equal(read_here(i, &sum), 0);
             assert_int_equal(sum, 330);
         }
+    }
+    fixture_down(&f);
+}
+
+/* The leader needs it for each commit. Its own clients are served too. */
+static void it_counts_for_the_majority_while_it_fetches(void **state)
+{
+    (void)state;
+    int64_t sum = 0;
+    int64_t written = 30;
+    fixture_up(&f, 3);
+    int leader = fixture_leader(&f);
+    int node = (leader + 1) % 3;
+    assert_int_equal(exec(leader, "INSERT INTO t(id, v) VALUES(10, zeroblob(300000))"),
+                     0);
+    sim_step_until(&f.world, f.world.now + 500);
+    change_behind_its_back(node, "UPDATE t SET id = 666");
+    write_until_it_differs(leader, node);
+    f.world.group[node] = 0;
+    sim_crash_node(&f.world, (leader + 2) % 3, false);
+    int n_paused = 0;
+    for (int i = 0; i < 500 && resync_of(node)->why[0] != '\0'; i++) {
+        struct dbr_consensus_progress before;
+        struct dbr_consensus_progress after;
+        char sql[64];
+        (void)snprintf(sql, sizeof(sql), "INSERT INTO t(id) VALUES(%d)", 1000 + i);
+        dbr_consensus_progress(f.world.nodes[node].core->group->consensus, &before);
+        assert_int_equal(exec(node, sql), 0);
+        written += 1000 + i;
+        assert_int_equal(fixture_number(&f, node, "SELECT sum(id) FROM t"), written);
+        dbr_consensus_progress(f.world.nodes[node].core->group->consensus, &after);
+        n_paused += before.is_restoring && after.is_restoring;
+    }
+    assert_true(n_paused > 0);
+    assert_int_equal(f.result.seen[SIM_SEEN_REFETCH], 1);
+    sim_step_until(&f.world, f.world.now + 500);
+    assert_int_equal(read_here(node, &sum), 0);
+    assert_int_equal(sum, written);
+    fixture_down(&f);
+}
+
+static int exec_in(int node, const char *ns, const char *sql)
+{
+    struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
+    op->request.ns = ns;
+    op->statements[0].sql = sql;
+    int status = sim_test_run(&f.world, op, 10000);
+    sim_op_free(op);
+    return status;
+}
+
+/* Each member differs in another namespace, so nobody can give a snapshot. */
+static void images_repair_where_no_snapshot_comes(void **state)
+{
+    static const char *const names[] = {"a", "b", "c"};
+    (void)state;
+    fixture_up(&f, 3);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, names[i]), 0);
+        assert_int_equal(exec_in(0, names[i], "CREATE TABLE t(id)"), 0);
+    }
+    sim_step_until(&f.world, f.world.now + 500);
+    for (int i = 0; i < 3; i++) {
+        struct dbr_store *store = f.world.nodes[i].store;
+        dbr_replicate_differs(store, dbr_namespace_find(store, names[i]), 1);
+    }
+    assert_int_equal(exec(0, "INSERT INTO t(id) VALUES(10)"), 0);
+    sim_step_until(&f.world, f.world.now + 60000);
+    for (int i = 0; i < 3; i++) {
+        assert_string_equal(resync_of(i)->why, "");
+        assert_int_equal(exec_in(0, names[i], "INSERT INTO t VALUES(1)"), 0);
     }
     fixture_down(&f);
 }
@@ -274,6 +348,8 @@ int main(void)
         cmocka_unit_test(a_replica_that_differs_gets_all_pages),
         cmocka_unit_test(a_repair_does_not_wait_for_an_entry),
         cmocka_unit_test(it_does_not_lead_the_others_astray),
+        cmocka_unit_test(it_counts_for_the_majority_while_it_fetches),
+        cmocka_unit_test(images_repair_where_no_snapshot_comes),
         cmocka_unit_test(equal_replicas_are_left_alone),
         cmocka_unit_test(a_snapshot_between_two_parts_fits),
         cmocka_unit_test(an_upgraded_cluster_gets_equal_pages),

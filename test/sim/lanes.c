@@ -263,7 +263,7 @@ static void queue_log(struct sim_world *w, int i, struct dbr_log_op *op)
     if (op->type == DBR_LOG_TRUNCATE) {
         sim_seen(w, SIM_SEEN_TRUNCATE);
     } else if (op->type == DBR_LOG_SNAPSHOT) {
-        sim_seen(w, SIM_SEEN_COMPACT);
+        sim_seen(w, op->descriptor.len > 0 ? SIM_SEEN_REFETCH : SIM_SEEN_COMPACT);
     } else if (op->type == DBR_LOG_INSTALL) {
         sim_seen(w, SIM_SEEN_INSTALL);
     } else if (w->faults && node->leads && has_change(op)) {

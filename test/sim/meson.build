@@ -36,6 +36,8 @@ endforeach
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
 test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--count', '1'])
 test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--first', '2', '--count', '60'])
+test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
+test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

@@ -77,7 +77,7 @@ void sim_nemesis_aim(struct sim_world *w, int node, const struct dbr_log_op *op)
     bool is_vote = op->type == DBR_LOG_TERM || op->type == DBR_LOG_VOTE;
     bool aims =
         w->config.nemesis == SIM_NEMESIS_MIXED || w->config.nemesis == SIM_NEMESIS_CRASH;
-    if (!w->faults || !aims || (!is_vote && op->type != DBR_LOG_INSTALL) ||
+    if (!w->faults || !aims || (!is_vote && op->descriptor.len == 0) ||
         dbr_rng_below(&w->aim_rng, is_vote ? 8 : 3) != 0) {
         return;
     }

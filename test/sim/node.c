@@ -50,7 +50,7 @@ static void note_crash(struct sim_world *w, const struct sim_node *node)
 {
     bool installs = node->apply_running && node->apply_head->type == DBR_APPLY_RESTORE;
     for (const struct dbr_log_op *op = node->log_batch; op != NULL; op = op->next) {
-        installs = installs || op->type == DBR_LOG_INSTALL;
+        installs = installs || op->descriptor.len > 0;
     }
     sim_seen(w, SIM_SEEN_CRASH);
     if (installs) {

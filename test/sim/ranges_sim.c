@@ -2,7 +2,10 @@
  * writes, VACUUM and crashes. No sum of a snapshot is wrong, and at the end the files of
  * all members are equal byte by byte.
  *
- *   ranges_sim [--first SEED] [--count N] [--verbose] */
+ * With --repair, another program changes a database of one or two members instead. They
+ * are repaired during staged writes to another namespace, which never differs.
+ *
+ *   ranges_sim [--repair] [--first SEED] [--count N] [--verbose] */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -14,6 +17,8 @@
 #define NODES      3
 #define ROUNDS     5
 #define MISSED     60 /* entries: more than the log keeps */
+#define FORGED     "forged"
+#define STAGED     8 /* pages, with --repair */
 #define TIMEOUT_MS 60000
 #define FILL                                                                             \
     "INSERT INTO r(b) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "   \
@@ -22,6 +27,7 @@
 static struct sim_world w;
 static struct sim_result result;
 static struct dbr_rng rng;
+static bool repairs;
 
 static bool is_good(void)
 {
@@ -34,7 +40,7 @@ static int below(int n)
 }
 
 /* At the client. With crashes, its outcome may be unknown. */
-static void run_sql(const char *format, int number)
+static void run_in(const char *ns, const char *format, int number)
 {
     char sql[200];
     if (!is_good()) {
@@ -42,6 +48,7 @@ static void run_sql(const char *format, int number)
     }
     struct sim_op *op = sim_test_op(&w, NODES, DBR_REQUEST_EXEC);
     (void)snprintf(sql, sizeof(sql), format, number);
+    op->request.ns = ns;
     op->statements[0].sql = sql;
     int status = sim_test_run(&w, op, TIMEOUT_MS);
     if (status == DEBROS_ESQL || !op->done) {
@@ -50,6 +57,11 @@ static void run_sql(const char *format, int number)
     if (op->done) {
         sim_op_free(op);
     }
+}
+
+static void run_sql(const char *format, int number)
+{
+    run_in("default", format, number);
 }
 
 static void write_some(bool may_vacuum)
@@ -123,16 +135,114 @@ static void play_round(void)
     wait_until_level();
 }
 
+/* ---- With --repair ---- */
+
 /* After a stop, the files have all pages. */
+static void stop_node(int i)
+{
+    struct sim_node *node = &w.nodes[i];
+    struct sim_disk *disk = node->disk;
+    node->disk = NULL; /* so its power stays */
+    sim_crash_node(&w, i, false);
+    node->disk = disk;
+}
+
+static void create_forged(void)
+{
+    struct sim_op *op = sim_test_op(&w, 0, DBR_REQUEST_NS_CREATE);
+    op->request.target = op->request.ns = FORGED;
+    if (sim_test_run(&w, op, TIMEOUT_MS) != 0) {
+        sim_fail(&w, "no namespace");
+    }
+    sim_op_free(op);
+    run_in(FORGED, "CREATE TABLE r(a INTEGER PRIMARY KEY, b)", 0);
+    run_in(FORGED, FILL, 150);
+    for (int i = 0; i < NODES; i++) {
+        w.nodes[i].may_lack_pages = true; /* see count_differing() */
+    }
+}
+
+static void forge(int i)
+{
+    struct dbr_vfs_clock clock = {0};
+    struct dbr_vfs *vfs = NULL;
+    struct dbr_db *db = NULL;
+    stop_node(i);
+    if (dbr_vfs_create(&vfs, sim_disk_fs(w.nodes[i].disk), &clock) != 0 ||
+        dbr_db_open(&db, vfs, DBR_DB_APPLIER, "db/" FORGED ".db", false, NULL) != 0 ||
+        dbr_builtin_exec(db, i == 0   ? "UPDATE r SET b = b || 'x'"
+                             : i == 1 ? "UPDATE r SET b = b || 'y'"
+                                      : "UPDATE r SET b = b || 'z'") != SQLITE_OK) {
+        sim_fail(&w, "the database of n%d cannot be forged", i);
+    }
+    dbr_db_close(db);
+    dbr_vfs_destroy(vfs);
+    sim_start_node(&w, i);
+}
+
+static int count_differing(void)
+{
+    int n = 0;
+    for (int i = 0; i < NODES; i++) {
+        const struct dbr_store *store = w.nodes[i].store;
+        const struct dbr_namespace *ns = store != NULL ? store->namespaces : NULL;
+        for (; ns != NULL; ns = ns->hh.next) {
+            n += ns->differs;
+            if (ns->differs && strcmp(ns->name, FORGED) != 0) {
+                sim_fail(&w, "n%d: %s", i, store->differs);
+            }
+        }
+    }
+    return n;
+}
+
+/* The writes do not end before the repair. */
+static void play_repair(void)
+{
+    int first = below(NODES);
+    int crashes = below(4);
+    wait_until_level();
+    sim_step_until(&w, w.now + 2000); /* no stage is left */
+    forge(first);
+    bool is_two = below(3) == 0;
+    if (is_two) {
+        forge((first + 1) % NODES);
+    }
+    dbr_time until = w.now + (dbr_time)3 * TIMEOUT_MS;
+    for (int quiet = 0; quiet < 10 && is_good();) {
+        write_some(true);
+        run_in(FORGED, "UPDATE r SET b = randomblob(1800) WHERE a = %d", 1 + below(150));
+        quiet = count_differing() == 0 && are_all_up() ? quiet + 1 : 0;
+        if (quiet == 0 && crashes > 0 && below(8) == 0 && are_all_up()) {
+            int node = below(2) == 0 ? first : below(NODES);
+            bool is_forged = node == first || (is_two && node == (first + 1) % NODES);
+            /* If a forged leader finds its fault, nobody has the right pages. */
+            if (!is_forged || dbr_namespace_find(w.nodes[node].store, FORGED)->differs) {
+                crashes--;
+                sim_crash_node(&w, node, true);
+                sim_restart_in(&w, node, 1 + (dbr_time)below(300));
+            }
+        }
+        if (w.now > until) {
+            sim_fail(&w, "a member is not repaired");
+        }
+    }
+    for (int i = 0; is_good() && (i == 0 || count_differing() > 0); i++) {
+        wait_until_level();
+        if (w.now > until) {
+            sim_fail(&w, "a member is not repaired after the writes");
+        }
+    }
+}
+
+/* ---- Runs ---- */
+
 static void compare_files(void)
 {
-    static const char *const paths[] = {"db/_system.db", "db/default.db"};
+    const char *const paths[] = {"db/_system.db", "db/default.db",
+                                 repairs ? "db/" FORGED ".db" : "db/default.db"};
     for (int i = 0; i < NODES; i++) {
-        struct sim_node *node = &w.nodes[i];
-        struct sim_disk *disk = node->disk;
-        node->disk = NULL; /* so its power stays */
-        sim_crash_node(&w, i, false);
-        node->disk = disk;
+        stop_node(i);
     }
     for (size_t k = 0; k < DBR_COUNT(paths) * (NODES - 1); k++) {
         const char *path = paths[k % DBR_COUNT(paths)];
@@ -148,18 +258,24 @@ static void compare_files(void)
 
 static bool run(uint64_t seed, bool verbose, uint64_t seen[SIM_SEEN_COUNT])
 {
-    const struct sim_config config = {
-        .seed = seed, .n_nodes = NODES, .max_retained_log = 1, .verbose = verbose};
+    const struct sim_config config = {.seed = seed,
+                                      .n_nodes = NODES,
+                                      .max_retained_log = repairs ? 0 : 1,
+                                      .stage_pages = repairs ? STAGED : 0,
+                                      .verbose = verbose};
     result = (struct sim_result){0};
     dbr_rng_seed(&rng, seed);
     sim_init(&w, &config, &result);
     sim_bring_up(&w);
     run_sql("CREATE TABLE r(a INTEGER PRIMARY KEY, b)", 0);
-    run_sql(FILL, 400);
-    for (int i = 0; i < ROUNDS && is_good(); i++) {
-        play_round();
+    run_sql(FILL, repairs ? 100 : 400);
+    if (repairs) {
+        create_forged();
     }
-    if (result.seen[SIM_SEEN_DAMAGED] + result.seen[SIM_SEEN_WRONG_SUM] > 0) {
+    for (int i = 0; i < (repairs ? 2 : ROUNDS) && is_good(); i++) {
+        (repairs ? play_repair : play_round)();
+    }
+    if (!repairs && result.seen[SIM_SEEN_DAMAGED] + result.seen[SIM_SEEN_WRONG_SUM] > 0) {
         sim_fail(&w, "the pages of a snapshot did not give its sum");
     }
     if (is_good()) {
@@ -187,6 +303,8 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--verbose") == 0) {
             verbose = true;
+        } else if (strcmp(argv[i], "--repair") == 0) {
+            repairs = true;
         } else if (strcmp(argv[i], "--first") == 0 && i + 1 < argc) {
             first = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--count") == 0 && i + 1 < argc) {
@@ -199,6 +317,10 @@ int main(int argc, char **argv)
     for (uint64_t seed = first; seed < first + count; seed++) {
         failed += !run(seed, verbose, seen);
     }
+    if (repairs) {
+        printf("%llu snapshots kept the log\n",
+               (unsigned long long)seen[SIM_SEEN_REFETCH]);
+    }
     printf(
         "%llu seeds: %llu snapshots, %llu with a stage; %llu pages; %llu crashes; %llu "
         "failed\n",
@@ -206,5 +328,5 @@ int main(int argc, char **argv)
         (unsigned long long)seen[SIM_SEEN_BY_RANGES],
         (unsigned long long)seen[SIM_SEEN_CHUNK],
         (unsigned long long)seen[SIM_SEEN_CRASH], (unsigned long long)failed);
-    return failed != 0 || seen[SIM_SEEN_BY_RANGES] == 0;
+    return failed != 0 || seen[repairs ? SIM_SEEN_REFETCH : SIM_SEEN_BY_RANGES] == 0;
 }

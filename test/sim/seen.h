@@ -86,6 +86,7 @@
     X(BY_RANGES, "  of these, with the changed pages of a database in a stage", 1)       \
     X(WRONG_SUM, "  stages that did not give the sum", 0)                                \
     X(INSTALL, "snapshots staged", 1)                                                    \
+    X(REFETCH, "snapshots that keep the log", 0)                                         \
     X(RESTORE, "snapshots swapped in", 1)                                                \
     X(CHANGE, "changes of the raft group under faults", 1)                               \
     X(CHANGE_PARTED, "  in a partition", 1)                                              \

@@ -190,7 +190,9 @@ void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
         if (!stays || !is_staged(store, ns, d)) {
             dbr_stages_drop(store, ns);
         }
-        if (!stays) {
+        if (!stays && ns->differs && dbr_descriptor_find(d, ns->name) < d->n_files) {
+            dbr_keep_and_remove(store, ns);
+        } else if (!stays) {
             dbr_namespace_remove(store, ns);
         }
     }

@@ -2,7 +2,9 @@
 
 #include "db/copy.h"
 #include "files/path.h"
+#include "pages/pages.h"
 #include "replicate.h"
+#include "store/disk.h"
 
 static int copy(struct dbr_store *store, const struct dbr_namespace *ns, const char *to)
 {
@@ -24,21 +26,66 @@ static int copy(struct dbr_store *store, const struct dbr_namespace *ns, const c
     return rc == SQLITE_DONE ? 0 : DEBROS_EIO;
 }
 
+/* An old WAL must never meet a new database. */
+static int make_place(struct dbr_fs *fs, const char *name)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db-wal", name);
+    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
+    return err == 0 && fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : err;
+}
+
+static void tell(struct dbr_store *store, const char *name, int err)
+{
+    dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
+            "the database of the namespace %s is replaced; %s %s/" DBR_KEPT_FOLDER
+            "/%s.db",
+            name,
+            err == 0               ? "what it was is in"
+            : err == DEBROS_ELIMIT ? "it is too large for a copy of what it was:"
+                                   : "there was no room for a copy of what it was:",
+            store->fs->root, name);
+    (void)dbr_vfs_error(store->vfs, true);
+}
+
 void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns)
 {
     char path[DBR_PATH_MAX];
     struct dbr_fs *fs = store->fs;
+    uint32_t n_pages = 0;
+    (void)dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
+    if (store->feature_level >= DBR_FEATURE_STAGED &&
+        n_pages > DBR_STORE_STAGE_BYTES / DBR_PAGE_SIZE) {
+        tell(store, ns->name, DEBROS_ELIMIT);
+        return;
+    }
     dbr_path_format(path, DBR_KEPT_FOLDER "/%s.db", ns->name);
-    int err = fs->ops->mkdir(fs, DBR_KEPT_FOLDER);
+    int err = make_place(fs, ns->name);
     err = err == 0 ? copy(store, ns, path) : err;
     if (err != 0) {
         (void)fs->ops->remove(fs, path);
     }
-    dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
-            err == 0 ? "the database of the namespace %s is replaced; what it was is in "
-                       "%s/%s"
-                     : "the database of the namespace %s is replaced; there was no room "
-                       "for a copy of what it was: %s/%s",
-            ns->name, fs->root, path);
-    (void)dbr_vfs_error(store->vfs, true);
+    tell(store, ns->name, err);
+}
+
+static int move(struct dbr_fs *fs, const char *name, const char *suffix)
+{
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_path_format(from, DBR_DB_FOLDER "/%s%s", name, suffix);
+    dbr_path_format(to, DBR_KEPT_FOLDER "/%s%s", name, suffix);
+    return fs->ops->exists(fs, from) ? fs->ops->rename(fs, from, to) : 0;
+}
+
+/* The swap removes what stays behind. */
+void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char name[sizeof(ns->name)];
+    memcpy(name, ns->name, sizeof(name));
+    dbr_namespace_remove(store, ns);
+    int err = dbr_disk_is_short(&store->config, store->log) ? DEBROS_ENOSPC
+                                                            : make_place(store->fs, name);
+    err = err == 0 ? move(store->fs, name, ".db") : err;
+    err = err == 0 ? move(store->fs, name, ".db-wal") : err;
+    tell(store, name, err);
 }

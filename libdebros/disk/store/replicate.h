@@ -16,7 +16,7 @@ int dbr_replicate_settle(struct dbr_apply *a);
 /* Forgets what entries have brought for `ns`, and readers do not see yet. */
 void dbr_replicate_forget(struct dbr_namespace *ns);
 
-/* Readers are refused, and nothing is written, until an entry brings all pages. */
+/* Readers are refused, and nothing is written, until all pages have come. */
 void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                            uint64_t index);
 /* 0, or EBUSY with the job's detail: a database differs from the leader's. No other node
@@ -24,8 +24,11 @@ void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job);
 
 /* keep.c: copies a database that differs to DBR_KEPT_FOLDER, in the place of an older
- * copy, for people who want to know why. Without room there is none. */
+ * copy, for people who want to know why. Without room there is none, nor of a database
+ * whose pages are staged: the applier would pause too long. */
 #define DBR_KEPT_FOLDER "differed"
 void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns);
+/* A snapshot replaces it: dbr_namespace_remove(), and its files move there. */
+void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns);
 
 #endif

@@ -106,6 +106,12 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     if (job->status != 0) {
         return;
     }
+    if (store->partial != 0 && job->index >= store->partial) {
+        job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
+                                     "snapshot: entry %llu is not whole yet",
+                                     (unsigned long long)store->partial);
+        return;
+    }
     size_t count = 0;
     struct dbr_snapshot_source *sources =
         dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*sources));

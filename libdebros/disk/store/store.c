@@ -279,7 +279,7 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
 {
     /* A snapshot is noted before the log says that it counts. */
     for (const struct dbr_log_op *op = ops; op != NULL; op = op->next) {
-        if (op->type == DBR_LOG_INSTALL) {
+        if (op->type == DBR_LOG_INSTALL || op->descriptor.len > 0) {
             int err = dbr_snapshot_install_note(store->snapshots, op->index,
                                                 op->descriptor, detail);
             if (err != 0) {

@@ -14,6 +14,7 @@
 
 #define VERSION_MAX 10000
 #define TELL_MS     3600000 /* between two warnings about an old program */
+#define IN_LOG_MAX  (16U << 20) /* bytes of a change that is not staged */
 
 static const struct {
     unsigned major;
@@ -116,13 +117,17 @@ static uint32_t known_by_all(const struct dbr_group *group,
     return all;
 }
 
-/* With DBR_FEATURE_PAGES, each database goes through the log once, and takes no write
- * before that. So the cluster stays with statements until the largest one fits. */
+/* With DBR_FEATURE_PAGES, each database travels once, and takes no write before that. So
+ * the cluster stays with statements until the largest one fits. It goes to the WAL, and
+ * to the log too unless it is staged. */
 static bool has_room_for_pages(struct dbr_group *group,
-                               const struct dbr_consensus_status *status, dbr_time now)
+                               const struct dbr_consensus_status *status,
+                               uint32_t feature_level, dbr_time now)
 {
     struct dbr_room_refusal refusal;
     uint64_t size = group->disk.measured.unpaged;
+    uint64_t in_log =
+        feature_level >= DBR_FEATURE_STAGED && size > IN_LOG_MAX ? IN_LOG_MAX : size;
     for (size_t i = 0; i < status->n_servers; i++) {
         uint64_t id = status->servers[i].id;
         if (id != group->server && status->servers[i].role == DBR_SERVER_VOTER &&
@@ -130,7 +135,7 @@ static bool has_room_for_pages(struct dbr_group *group,
             return false; /* it has not told its room yet */
         }
     }
-    if (dbr_sql_has_room(group->sql, &refusal, 2 * size + size / 32)) {
+    if (dbr_sql_has_room(group->sql, &refusal, size + in_log + size / 32)) {
         return true;
     }
     if (refusal.outlook == DBR_ROOM_LACKS && group->feature_level.room_told_at <= now) {
@@ -149,7 +154,7 @@ void dbr_feature_level_raise(struct dbr_group *group,
     uint32_t feature_level = known_by_all(group, status);
     if (feature_level >= DBR_FEATURE_PAGES &&
         group->feature_level.used < DBR_FEATURE_PAGES &&
-        !has_room_for_pages(group, status, now)) {
+        !has_room_for_pages(group, status, feature_level, now)) {
         feature_level = DBR_FEATURE_SCRIPTS;
     }
     if (group->feature_level.is_raising || feature_level <= group->feature_level.used) {

@@ -117,6 +117,7 @@ static void consensus_event(struct dbr_group *group,
         dbr_snapshots_fetch(group, event, now);
         break;
     case DBR_CONSENSUS_RESTORE:
+        group->resync.n_restores++;
         dbr_applier_job(group, DBR_APPLY_RESTORE, event->index, 0);
         break;
     case DBR_CONSENSUS_FAILED:

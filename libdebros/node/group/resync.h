@@ -1,7 +1,13 @@
-/* Replication by pages needs equal databases. This part asks the leader for all pages of
- * a namespace's database: a replica does where its own differs, and the leader itself
- * where the replicas still hold what each has made of older entries. A leader whose own
- * database differs gives the leadership away. */
+/* Replication by pages needs equal databases.
+ *
+ * A replica that differs fetches a snapshot (consensus/refetch.h), of which only this
+ * database comes as a whole. If it gets none, if it differs again after it, and before
+ * DBR_FEATURE_STAGED, it asks for an image: a write that sends all pages of the database
+ * to all members. That needs no room for a second file, and works although the leader
+ * differs in another namespace.
+ *
+ * The leader itself asks for an image where the replicas still hold what each has made of
+ * older entries. A leader whose own database differs gives the leadership away. */
 #ifndef DBR_GROUP_RESYNC_H
 #define DBR_GROUP_RESYNC_H
 
@@ -15,8 +21,12 @@ struct dbr_group;
 struct dbr_resync {
     char ns[DBR_SQL_MAX_NAME + 1]; /* whose pages are needed; "": nobody's */
     char why[DBR_DIFFERS];         /* "", or how this replica differs */
-    bool is_asking;
+    bool is_asking;                /* for an image */
     dbr_time ask_at;
+    uint32_t waited_ms;   /* in vain for a snapshot */
+    unsigned images_left; /* questions for an image that come before a snapshot */
+    unsigned turn;        /* among the servers: who is asked to lead next */
+    unsigned n_restores;  /* jobs RESTORE that are out */
 };
 
 /* A job of the databases is done. */

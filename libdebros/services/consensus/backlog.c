@@ -20,6 +20,12 @@ static uint64_t last_due(const struct dbr_consensus *c)
     return c->view.commit < c->view.stored ? c->view.commit : c->view.stored;
 }
 
+/* A snapshot takes the place of the entries. */
+static bool is_paused(const struct dbr_consensus *c)
+{
+    return c->view.installing || c->refetch != DBR_REFETCH_OFF;
+}
+
 static void ask_disk(struct dbr_consensus *c, uint64_t index)
 {
     struct dbr_backlog *b = &c->backlog;
@@ -83,13 +89,24 @@ static bool apply_entry(struct dbr_consensus *c, uint64_t index)
 bool dbr_backlog_settle(struct dbr_consensus *c)
 {
     uint64_t before = c->applied;
-    while (dbr_consensus_is_running(c) && !c->view.installing &&
-           c->applied < last_due(c) && apply_entry(c, c->applied + 1)) {
+    while (dbr_consensus_is_running(c) && !is_paused(c) && c->applied < last_due(c) &&
+           apply_entry(c, c->applied + 1)) {
     }
     if (c->applied + 1 >= c->backlog.first + c->backlog.n) {
         dbr_backlog_finish(&c->backlog);
     }
     return c->applied != before;
+}
+
+void dbr_backlog_skip(struct dbr_consensus *c, uint64_t index)
+{
+    dbr_assert(is_paused(c) && index <= last_due(c));
+    while (dbr_consensus_is_running(c) && c->applied < index) {
+        if (dbr_entries_at(&c->entries, ++c->applied)->type == DBR_ENTRY_CHANGE) {
+            dbr_step_committed(c, c->applied);
+        }
+    }
+    c->last_command = index;
 }
 
 void dbr_backlog_applied(struct dbr_consensus *c, size_t n, size_t bytes)
@@ -118,7 +135,7 @@ static bool exceeds(const struct dbr_consensus *c, uint64_t after, uint64_t last
 {
     uint64_t size = dbr_entries_size(&c->entries, after + 1, last);
     uint64_t least = last > after ? (last - after) * DBR_BACKLOG_ENTRY_BYTES : 0;
-    return !c->view.installing &&
+    return !is_paused(c) &&
            (size > least ? size : least) > (uint64_t)caches * c->config.cache_bytes;
 }
 

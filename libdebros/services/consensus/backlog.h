@@ -35,6 +35,8 @@ struct dbr_backlog {
 void dbr_backlog_finish(struct dbr_backlog *backlog);
 /* Hands out what it can. Returns whether there was anything. */
 bool dbr_backlog_settle(struct dbr_consensus *c);
+/* The commands up to `index` are not handed out: a snapshot has their effect. */
+void dbr_backlog_skip(struct dbr_consensus *c, uint64_t index);
 /* The databases have taken `n` entries with `bytes` of data. */
 void dbr_backlog_applied(struct dbr_consensus *c, size_t n, size_t bytes);
 /* The disk has answered a read for the backlog. */

@@ -32,6 +32,7 @@ static bool begin_turn(struct dbr_consensus *c, dbr_time now)
 void dbr_consensus_settle(struct dbr_consensus *c)
 {
     for (int i = 0; i < SETTLE_MAX && dbr_consensus_is_running(c); i++) {
+        dbr_refetch_settle(c);
         bool more = dbr_backlog_settle(c);
         more |= dbr_repair_barrier(c);
         more |= dbr_inbox_deliver_kept(c);

@@ -164,6 +164,10 @@ void dbr_consensus_fetched(struct dbr_consensus *c, int status, debros_bytes des
 /* This server cannot get the pages of the stamp that it has stopped at. The leader offers
  * a snapshot as soon as it has applied the stamp. */
 void dbr_consensus_need_snapshot(struct dbr_consensus *c);
+/* The databases of this follower are wrong. It applies nothing until a snapshot has
+ * replaced them, it leads, or `is_wanted` is false. A snapshot drops staged pages, so
+ * there must be none. */
+void dbr_consensus_refetch(struct dbr_consensus *c, bool is_wanted);
 
 /* Appends a command when this server leads and its first barrier has committed. On 0,
  * *index and *term name the entry: it is committed if and only if APPLY comes with
@@ -280,7 +284,8 @@ struct dbr_consensus_progress {
     uint64_t index;
     uint64_t term;
     struct dbr_consensus_stop stop;
-    bool is_restoring; /* a snapshot is on its way */
+    bool is_restoring; /* a snapshot is on its way, or asked for */
+    bool is_offered;   /* a leader has offered it */
 };
 void dbr_consensus_progress(const struct dbr_consensus *c,
                             struct dbr_consensus_progress *out);

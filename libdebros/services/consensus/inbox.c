@@ -28,12 +28,13 @@ static bool install_must_wait(const struct dbr_consensus *c)
     return c->events.len > 0 || c->log.changes > 0 || dbr_snapshot_is_under_way(c);
 }
 
-/* Would libraft do anything with it? Its term may be old, or the log may have it all. */
+/* Its term may be old, or the log may have it all. */
 static bool is_needed(const struct dbr_consensus *c, const struct dbr_message *m)
 {
     uint64_t index = m->install.last_index;
-    return c->snapshot.index < index &&
-           dbr_consensus_term_of(c, index) != m->install.last_term;
+    return dbr_refetch_takes(c, &m->install) ||
+           (c->snapshot.index < index &&
+            dbr_consensus_term_of(c, index) != m->install.last_term);
 }
 
 static void tell_fetch(struct dbr_consensus *c, bool needed)
@@ -87,7 +88,7 @@ static bool is_fetched(struct dbr_consensus *c, const struct dbr_message *m)
         }
     }
     /* Not before an earlier one is in its place. */
-    if (!inbox->fetched && !inbox->told && !c->view.installing) {
+    if (!inbox->fetched && !inbox->told && !dbr_snapshot_is_installing(c)) {
         tell_fetch(c, true);
     }
     return inbox->fetched;
@@ -179,13 +180,24 @@ static void deliver_install(struct dbr_consensus *c, const struct dbr_message *m
 bool dbr_inbox_deliver_kept(struct dbr_consensus *c)
 {
     struct dbr_inbox_install *install = c->inbox.install;
-    if (install == NULL || !is_fetched(c, &install->message) || install_must_wait(c)) {
+    if (install == NULL || !is_fetched(c, &install->message)) {
+        return false;
+    }
+    const struct dbr_message *m = &install->message;
+    if (c->inbox.told && m->term >= c->view.term && dbr_refetch_takes(c, &m->install)) {
+        if (!dbr_refetch_write(c, &m->install)) {
+            return false;
+        }
+        dbr_inbox_finish(&c->inbox);
+        return true;
+    }
+    if (install_must_wait(c)) {
         return false;
     }
     c->inbox.install = NULL;
     c->inbox.told = c->inbox.fetched = false;
-    if (!dbr_repair_refuses(c, &install->message)) {
-        deliver_install(c, &install->message);
+    if (!dbr_repair_refuses(c, m)) {
+        deliver_install(c, m);
     }
     if (c->inbox.is_expected && !c->view.installing) {
         dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_FETCH,
@@ -224,6 +236,9 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
     }
     if (f != NULL && dbr_consensus_leads(c) && m->append_result.needs_snapshot != 0) {
         dbr_stop_heard(c, m->server, m->append_result.needs_snapshot);
+    }
+    if (f != NULL && dbr_consensus_leads(c)) {
+        dbr_snapshot_refetches(c, m->server, m->append_result.refetches);
     }
 }
 

@@ -20,6 +20,7 @@
 #include "consensus/outbox.h"
 #include "consensus/post.h"
 #include "consensus/reads.h"
+#include "consensus/refetch.h"
 #include "consensus/repairs.h"
 #include "consensus/requests.h"
 #include "consensus/slow_disk.h"
@@ -88,6 +89,7 @@ struct dbr_consensus {
     struct dbr_position passed; /* `applied` when no event waited for its poll */
     struct dbr_backlog backlog;
     struct dbr_stop stop;
+    enum dbr_refetch refetch;
     struct dbr_retention retention;
     struct dbr_disk_room room;
 

@@ -35,7 +35,8 @@ enum dbr_log_op_type {
     DBR_LOG_APPEND,   /* `n_entries` entries, the first at `index` = last index + 1 */
     DBR_LOG_TRUNCATE, /* entries at `index` and above go */
     DBR_LOG_SNAPSHOT, /* state up to `index` is durable in the databases: entries below
-                         `keep_from` may go */
+                       * `keep_from` may go. With a `descriptor`, the state is that of a
+                       * leader's snapshot: note it first, as for INSTALL */
     DBR_LOG_INSTALL   /* the leader's snapshot, whose files are here: note `descriptor`
                          durably, then the log is empty and begins at `index` + 1 */
 };
@@ -55,7 +56,7 @@ struct dbr_log_op {
     uint64_t keep_from;
     uint64_t configuration_index;
     debros_bytes configuration; /* libraft's encoding */
-    debros_bytes descriptor;    /* INSTALL */
+    debros_bytes descriptor;    /* empty for a SNAPSHOT of the own databases */
 };
 
 /* Durable entries that are not in memory. */

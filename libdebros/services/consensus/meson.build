@@ -17,6 +17,7 @@ consensus_sources = files(
   'outbox.c',
   'post.c',
   'reads.c',
+  'refetch.c',
   'repair_append.c',
   'repair_commit.c',
   'repair_election.c',

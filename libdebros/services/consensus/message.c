@@ -112,6 +112,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.differs = m->append_result.differs;
         result.busy = m->append_result.is_busy;
         result.needs_snapshot = m->append_result.needs_snapshot;
+        result.refetches = m->append_result.refetches;
         result.free_bytes = m->append_result.room.free_bytes;
         result.owed_bytes = m->append_result.room.owed_bytes;
         result.returning_bytes = m->append_result.room.returning_bytes;
@@ -293,6 +294,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                     .differs = b->differs,
                                     .is_busy = b->busy,
                                     .needs_snapshot = b->needs_snapshot,
+                                    .refetches = b->refetches,
                                     .room = {.free_bytes = b->free_bytes,
                                              .owed_bytes = b->owed_bytes,
                                              .returning_bytes = b->returning_bytes,
@@ -301,7 +303,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                              .is_full = b->full}};
     uint64_t all = b->rejected | b->differs | b->last_index | b->free_bytes |
                    b->owed_bytes | b->returning_bytes | b->reserve_bytes |
-                   b->needs_snapshot;
+                   b->needs_snapshot | b->refetches;
     return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
 }
 

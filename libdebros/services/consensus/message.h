@@ -48,6 +48,7 @@ struct dbr_message {
             bool is_busy;     /* see backlog.h */
             struct dbr_disk_room room;
             uint64_t needs_snapshot; /* see stop.h: of this index or a later one */
+            uint64_t refetches;      /* see refetch.h: the same */
         } append_result;
         struct {
             uint64_t last_index;

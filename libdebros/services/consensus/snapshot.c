@@ -14,8 +14,8 @@ bool dbr_snapshot_is_under_way(const struct dbr_consensus *c)
 static bool is_due(const struct dbr_consensus *c)
 {
     return !dbr_snapshot_is_under_way(c) && !c->view.installing &&
-           c->now >= c->snapshots.not_before && c->applied > c->snapshot.index &&
-           c->applied > 1 &&
+           c->refetch == DBR_REFETCH_OFF && c->now >= c->snapshots.not_before &&
+           c->applied > c->snapshot.index && c->applied > 1 &&
            (c->applied - c->snapshot.index >= c->config.snapshot_threshold ||
             dbr_log_bytes_are_due(c));
 }
@@ -43,7 +43,8 @@ static bool age_entries(struct dbr_consensus *c, uint64_t index)
     return true;
 }
 
-static void write_snapshot(struct dbr_consensus *c, uint64_t index, uint64_t keep_from)
+static void write_snapshot(struct dbr_consensus *c, uint64_t index, uint64_t keep_from,
+                           debros_bytes descriptor)
 {
     const struct dbr_configuration_at *at = dbr_history_at(&c->members, index);
     struct dbr_log_item *item = dbr_log_queue_add(&c->log, DBR_LOG_SNAPSHOT);
@@ -53,13 +54,28 @@ static void write_snapshot(struct dbr_consensus *c, uint64_t index, uint64_t kee
         dbr_consensus_fail(c, DEBROS_ENOMEM);
         return;
     }
+    dbr_buf_add(&item->descriptor, descriptor.data, descriptor.len);
+    if (item->descriptor.failed) {
+        dbr_consensus_fail(c, DEBROS_ENOMEM);
+    }
     c->snapshots.writing = true;
+    item->op.descriptor = dbr_bytes(item->descriptor.data, item->descriptor.len);
     item->op.index = index;
     item->op.term = dbr_consensus_term_of(c, index);
     item->op.keep_from = keep_from;
     item->op.configuration_index = at->index;
     item->op.configuration = dbr_bytes(item->configuration.data, item->configuration.len);
     dbr_writes_tell(c, item);
+}
+
+static void write_new(struct dbr_consensus *c, debros_bytes descriptor)
+{
+    const struct dbr_snapshots *s = &c->snapshots;
+    if (!age_entries(c, s->index > s->trailing ? s->index - s->trailing + 1 : 1)) {
+        dbr_consensus_fail(c, DEBROS_ENOMEM);
+        return;
+    }
+    write_snapshot(c, s->index, dbr_retention_keep_from(c), descriptor);
 }
 
 void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t index)
@@ -83,11 +99,7 @@ void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t ind
         s->trailing = dbr_log_bytes_shorten(c, s->index, index);
         s->index = index;
     }
-    if (!age_entries(c, s->index > s->trailing ? s->index - s->trailing + 1 : 1)) {
-        dbr_consensus_fail(c, DEBROS_ENOMEM);
-        return;
-    }
-    write_snapshot(c, s->index, dbr_retention_keep_from(c));
+    write_new(c, dbr_bytes(NULL, 0));
 }
 
 /* The same snapshot is written again, with fewer entries. A server that catches up frees
@@ -101,7 +113,7 @@ void dbr_snapshot_trim(struct dbr_consensus *c)
     uint64_t freed =
         dbr_old_entries_size(&c->old, 0) - dbr_old_entries_size(&c->old, keep_from);
     if (keep_from == c->entries.first || freed >= c->config.snapshot_bytes) {
-        write_snapshot(c, c->snapshot.index, keep_from);
+        write_snapshot(c, c->snapshot.index, keep_from, dbr_bytes(NULL, 0));
     }
 }
 
@@ -112,9 +124,25 @@ void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op)
     dbr_step_snapshot(c, (unsigned)(op->index + 1 - op->keep_from));
     dbr_old_entries_drop(&c->old, op->keep_from);
     dbr_history_prune(&c->members, op->keep_from < op->index ? op->keep_from : op->index);
+    if (c->refetch == DBR_REFETCH_WRITING) {
+        dbr_refetch_restore(c, op->index);
+    }
 }
 
 /* ---- A leader's ------------------------------------------------------------- */
+
+bool dbr_snapshot_is_installing(const struct dbr_consensus *c)
+{
+    return c->view.installing || c->refetch == DBR_REFETCH_WRITING;
+}
+
+void dbr_snapshot_adopt(struct dbr_consensus *c, debros_bytes descriptor)
+{
+    dbr_assert(!dbr_snapshot_is_under_way(c) && c->applied > c->snapshot.index);
+    c->snapshots.index = c->applied;
+    c->snapshots.trailing = dbr_log_bytes_snapshot(c);
+    write_new(c, descriptor);
+}
 
 void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op)
 {
@@ -131,10 +159,7 @@ void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op
     c->snapshot = (struct dbr_position){op->index, op->term};
     c->applied = c->last_command = op->index;
     dbr_step_installed(c);
-    if (c->failed == 0) {
-        dbr_consensus_push(c, &(struct dbr_event_item){.type = DBR_CONSENSUS_RESTORE,
-                                                       .index = op->index});
-    }
+    dbr_refetch_restore(c, op->index);
 }
 
 /* ---- Offering --------------------------------------------------------------- */
@@ -159,10 +184,11 @@ static void forget(struct dbr_consensus *c, struct dbr_snapshot_transfer *transf
 static bool is_over(const struct dbr_consensus *c,
                     const struct dbr_snapshot_transfer *transfer)
 {
+    bool is_passed = transfer->refetches != 0
+                         ? transfer->refetches > transfer->index
+                         : dbr_step_match_index(c, transfer->server) >= transfer->index;
     return !transfer->waits &&
-           (c->now >= transfer->until ||
-            (transfer->index != 0 &&
-             dbr_step_match_index(c, transfer->server) >= transfer->index));
+           (c->now >= transfer->until || (transfer->index != 0 && is_passed));
 }
 
 static bool can_offer(const struct dbr_consensus *c, uint64_t index)
@@ -205,6 +231,22 @@ void dbr_snapshot_wanted_from(struct dbr_consensus *c, uint64_t id, uint64_t ind
 void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id)
 {
     dbr_snapshot_wanted_from(c, id, 0);
+}
+
+void dbr_snapshot_refetches(struct dbr_consensus *c, uint64_t id, uint64_t index)
+{
+    struct dbr_snapshot_transfer *transfer = find_transfer(c, id);
+    if (transfer != NULL && transfer->refetches != 0) {
+        transfer->refetches = index;
+    }
+    if (index == 0 || index > c->applied) {
+        return;
+    }
+    dbr_snapshot_wanted_from(c, id, index);
+    transfer = find_transfer(c, id);
+    if (transfer != NULL) {
+        transfer->refetches = index;
+    }
 }
 
 static void post_install(struct dbr_consensus *c, uint64_t to, uint64_t index,

@@ -27,6 +27,7 @@ struct dbr_snapshot_transfer {
     bool waits;     /* for an offer */
     uint64_t index; /* that it needs, or has been offered; 0: none could be */
     dbr_time until; /* it is not offered another one */
+    uint64_t refetches; /* refetch.h: the oldest one that helps it; else 0 */
 };
 
 struct dbr_snapshots {
@@ -50,6 +51,10 @@ void dbr_snapshot_settle(struct dbr_consensus *c);
 /* With each heartbeat: removes the old entries that nobody needs any more. */
 void dbr_snapshot_trim(struct dbr_consensus *c);
 bool dbr_snapshot_is_under_way(const struct dbr_consensus *c); /* an own one */
+/* The op of a leader's snapshot is out. */
+bool dbr_snapshot_is_installing(const struct dbr_consensus *c);
+/* refetch.h: writes the leader's snapshot of the entry c->applied as an own one. */
+void dbr_snapshot_adopt(struct dbr_consensus *c, debros_bytes descriptor);
 /* The op of an own snapshot, or of a leader's, is durable. */
 void dbr_snapshot_stored(struct dbr_consensus *c, const struct dbr_log_op *op);
 void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op);
@@ -57,6 +62,8 @@ void dbr_snapshot_installed(struct dbr_consensus *c, const struct dbr_log_op *op
 void dbr_snapshot_wanted(struct dbr_consensus *c, uint64_t id);
 /* It needs one of the entry `index`, which is applied, or of a later one. */
 void dbr_snapshot_wanted_from(struct dbr_consensus *c, uint64_t id, uint64_t index);
+/* With each answer of a follower: see dbr_refetch_index(). */
+void dbr_snapshot_refetches(struct dbr_consensus *c, uint64_t id, uint64_t index);
 /* The caller's answers: see consensus.h. */
 void dbr_snapshot_checkpointed(struct dbr_consensus *c, int status, uint64_t index);
 void dbr_snapshot_offer(struct dbr_consensus *c, int status, uint64_t index,

@@ -101,10 +101,12 @@ void dbr_stop_heard(struct dbr_consensus *c, uint64_t id, uint64_t index)
 void dbr_consensus_progress(const struct dbr_consensus *c,
                             struct dbr_consensus_progress *out)
 {
+    bool is_offered = c->inbox.install != NULL || dbr_snapshot_is_installing(c);
     *out = (struct dbr_consensus_progress){.index = c->passed.index,
                                            .term = c->passed.term,
-                                           .is_restoring = c->inbox.install != NULL ||
-                                                           c->view.installing};
+                                           .is_restoring = is_offered ||
+                                                           c->refetch != DBR_REFETCH_OFF,
+                                           .is_offered = is_offered};
     if (stands(c)) {
         out->stop = c->stop.at;
     }

@@ -64,6 +64,11 @@ bool dbr_staging_has(const struct dbr_staging *s, struct dbr_stage_id id)
     return change != NULL && change->state == DBR_STAGING_SEALED;
 }
 
+bool dbr_staging_is_idle(const struct dbr_staging *s)
+{
+    return s->n_changes == 0;
+}
+
 /* ---- The leader ------------------------------------------------------------------- */
 
 int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,

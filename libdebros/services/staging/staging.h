@@ -48,6 +48,9 @@ void dbr_staging_destroy(struct dbr_staging *s);
 /* Whether the pages of this change are durable here. */
 bool dbr_staging_has(const struct dbr_staging *s, struct dbr_stage_id id);
 
+/* True: no namespace has a stage, or waits for one. */
+bool dbr_staging_is_idle(const struct dbr_staging *s);
+
 /* ---- The leader ------------------------------------------------------------------- */
 
 enum dbr_offer_outcome {
