@@ -229,6 +229,15 @@ static void it_counts_for_the_majority_while_it_fetches(void **state)
     fixture_down(&f);
 }
 
+static bool has_stage(int node)
+{
+    struct dbr_staged_list *list = NULL;
+    assert_int_equal(dbr_store_stages(&list, f.world.nodes[node].store), 0);
+    bool has = list != NULL;
+    dbr_staged_list_destroy(list);
+    return has;
+}
+
 static int exec_in(int node, const char *ns, const char *sql)
 {
     struct sim_op *op = sim_test_op(&f.world, node, DBR_REQUEST_EXEC);
@@ -237,6 +246,48 @@ static int exec_in(int node, const char *ns, const char *sql)
     int status = sim_test_run(&f.world, op, 10000);
     sim_op_free(op);
     return status;
+}
+
+/* The log may count on the staged pages of another namespace. */
+static void a_repair_waits_for_a_stage(void **state)
+{
+    struct sim_config config = {.seed = 42, .n_nodes = 3, .stage_pages = 8};
+    (void)state;
+    f = (struct fixture){.client = 3};
+    sim_init(&f.world, &config, &f.result);
+    sim_bring_up(&f.world);
+    int leader = fixture_leader(&f);
+    int node = (leader + 1) % 3;
+    assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_NS_CREATE, "a"), 0);
+    assert_int_equal(exec_in(leader, "a", "CREATE TABLE t(id)"), 0);
+    struct sim_op *op = sim_test_op(&f.world, leader, DBR_REQUEST_EXEC);
+    op->statements[0].sql = "INSERT INTO t(v) VALUES(randomblob(600000))";
+    op->request.deadline = f.world.now + 60000;
+    dbr_list_push_back(&f.world.nodes[leader].ops, &op->link);
+    sim_act(&f.world, leader);
+    dbr_core_request(f.world.nodes[leader].core, &op->request, f.world.now);
+    sim_drain(&f.world, leader);
+    for (int i = 0; i < 5000 && !has_stage(node); i++) {
+        sim_step_until(&f.world, f.world.now + 1);
+    }
+    struct dbr_store *store = f.world.nodes[node].store;
+    f.world.nodes[node].may_lack_pages = true;
+    dbr_replicate_differs(store, dbr_namespace_find(store, "a"), 1);
+    int n_waits = 0;
+    for (int i = 0; i < 60000 && has_stage(node); i++) {
+        struct dbr_consensus_progress progress;
+        dbr_consensus_progress(f.world.nodes[node].core->group->consensus, &progress);
+        assert_false(progress.is_restoring);
+        n_waits += resync_of(node)->why[0] != '\0';
+        sim_step_until(&f.world, f.world.now + 1);
+    }
+    assert_true(n_waits > 0);
+    sim_step_until(&f.world, f.world.now + 10000);
+    assert_true(op->done && op->request.status == 0);
+    sim_op_free(op);
+    assert_int_equal(f.result.seen[SIM_SEEN_REFETCH], 1);
+    assert_string_equal(resync_of(node)->why, "");
+    fixture_down(&f);
 }
 
 /* Each member differs in another namespace, so nobody can give a snapshot. */
@@ -349,6 +400,7 @@ int main(void)
         cmocka_unit_test(a_repair_does_not_wait_for_an_entry),
         cmocka_unit_test(it_does_not_lead_the_others_astray),
         cmocka_unit_test(it_counts_for_the_majority_while_it_fetches),
+        cmocka_unit_test(a_repair_waits_for_a_stage),
         cmocka_unit_test(images_repair_where_no_snapshot_comes),
         cmocka_unit_test(equal_replicas_are_left_alone),
         cmocka_unit_test(a_snapshot_between_two_parts_fits),
