@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import random
 import signal
 import time
 from pathlib import Path
@@ -9,12 +10,14 @@ from pathlib import Path
 import debros
 
 from .cluster import POLL, BenchError, Cluster, again
-from .meter import OTHER
+from .meter import OTHER, Meter
 
 LARGE, COPY = "large", "copy"  # namespaces
 ROW = 1024  # bytes: a page holds four rows, or four entries of the index
 BATCH = 16_000  # rows
-STEADY_BYTES, STEADY_SECONDS = 250_000, 0.1  # one write beside a new member: 2.5 MB/s
+STEADY_MB, STEADY_SECONDS = 2, 0.1  # one write beside a new member: 20 MB/s
+MISSED_MB = 50
+LOG_KEPT = 12  # seconds, after which no member keeps a large change for an absent one
 SMALL_WAL = 2 << 20  # bytes
 REST = 30  # seconds that a member gets to cut its WALs
 
@@ -60,10 +63,10 @@ class Data:
         """Learns the sum of the random bytes."""
         self.content = (await self.cluster.client.namespace(LARGE).execute(SUMS))[0][3]
 
-    async def write(self, size: int = 1) -> None:
+    async def write(self) -> None:
         """Replaces one value beside the large table."""
         self.writes += 1
-        sql = f"UPDATE latest SET n = {self.writes}, data = randomblob({size})"
+        sql = f"UPDATE latest SET n = {self.writes}, data = randomblob(1)"
         await again(lambda: self.execute(sql))
 
     async def expect(self, namespace: str, sql: str, *wanted: int) -> None:
@@ -122,6 +125,10 @@ class Act:
         """Runs when all members have applied the work."""
         await self.data.check()
 
+    async def remark(self, meter: Meter) -> str:
+        """Returns figures that only this act has."""
+        return ""
+
     async def clean(self) -> None:
         """Removes what the act has added."""
 
@@ -178,10 +185,10 @@ class Restart(Act):
 
     async def run(self) -> None:
         nodes = self.cluster.nodes
-        leader = (await nodes[0].status()).leader
+        leader = await self.cluster.leader()
         async with asyncio.TaskGroup() as tasks:
             for node in nodes:
-                number = signal.SIGKILL if node.peer_id == leader else signal.SIGTERM
+                number = signal.SIGKILL if node is leader else signal.SIGTERM
                 tasks.create_task(node.stop(number))
         async with asyncio.TaskGroup() as tasks:
             for node in nodes:
@@ -222,19 +229,56 @@ class Vacuum(Act):
         await self.data.check()
 
 
+class Absent(Act):
+    """A follower is down while single pages change all over the file, and comes back."""
+
+    name, title = "absent", f"a member misses {MISSED_MB} MB"
+    has_goal = False
+
+    async def prepare(self) -> None:
+        leader = await self.cluster.leader()
+        self._absent = next(node for node in self.cluster.nodes[1:] if node is not leader)
+
+    async def run(self) -> None:
+        await self._absent.stop(signal.SIGTERM)
+        step = 4 * max(1, self.cluster.setup.megabytes // MISSED_MB)
+        await self.data.execute(f"UPDATE item SET data = randomblob(960) WHERE id % {step} = 0")
+        await asyncio.sleep(LOG_KEPT)
+        await self._absent.start(self.program)
+
+    async def check(self) -> None:
+        await self.data.read_content()
+        await self.data.check()
+
+    async def remark(self, meter: Meter) -> str:
+        fetched = await self._absent.metric("debros_snapshot_bytes_total", direction="received")
+        return f"it fetches {fetched / 1e6:.1f} MB"
+
+
 class Join(Act):
     """A fourth member gets all data, while the large namespace takes steady writes."""
 
-    name, title = "join", "new member, writes of 2.5 MB/s"
+    name, title = "join", "new member, writes of 20 MB/s"
+
+    async def prepare(self) -> None:
+        self._leader = await self.cluster.leader()
+        self._rate = 0.0
 
     async def run(self) -> None:
         async with asyncio.TaskGroup() as tasks:
             joining = tasks.create_task(self._join())
-            due = time.monotonic()
+            begin, writes = time.monotonic(), 0
             while not joining.done():
-                await self.data.write(STEADY_BYTES)
-                due += STEADY_SECONDS
-                await asyncio.sleep(due - time.monotonic())
+                await again(self._write)
+                writes += 1
+                await asyncio.sleep(begin + writes * STEADY_SECONDS - time.monotonic())
+            self._rate = writes * STEADY_MB / (time.monotonic() - begin)
+
+    async def _write(self) -> None:
+        rows = rows_of(STEADY_MB)
+        first = random.randrange(max(1, self.data.rows - rows))
+        where = f"id > {first} AND id <= {first + rows}"
+        await self.data.execute(f"UPDATE item SET data = randomblob(960) WHERE {where}")
 
     async def _join(self) -> None:
         node = await self.cluster.add(self.program)
@@ -244,6 +288,14 @@ class Join(Act):
             status = await node.status()
             if status.applied_index >= goal and status.role == "standby":
                 return
+
+    async def check(self) -> None:
+        await self.data.read_content()
+        await self.data.check()
+
+    async def remark(self, meter: Meter) -> str:
+        disk = meter.disk[self._leader] / 1e6
+        return f"{self._rate:.0f} MB/s were written; the leader needs {disk:.0f} MB"
 
     async def clean(self) -> None:
         await self.cluster.remove(self.cluster.nodes[-1])
@@ -288,4 +340,4 @@ class Drop(Act):
 
 
 # The restart follows the UPDATE, so that it meets a large log.
-ACTS = [Upgrade, Idle, Update, Restart, Index, Vacuum, Join, Restore, Drop]
+ACTS = [Upgrade, Idle, Update, Restart, Index, Vacuum, Absent, Join, Restore, Drop]

@@ -166,6 +166,13 @@ class Node:
                         return status
             await asyncio.sleep(POLL)
 
+    async def metric(self, name: str, **labels: str) -> float:
+        """Returns the value of one of its samples."""
+        async with self._connect() as client:
+            metrics = (await client.metrics()).metrics
+        samples = (sample for metric in metrics for sample in metric.samples)
+        return next(s.value for s in samples if (s.name, s.labels) == (name, labels))
+
     async def read(self, namespace: str, sql: str) -> list[tuple[object, ...]]:
         """Returns rows of its own replica."""
         async with self._connect() as client:
@@ -215,6 +222,15 @@ class Cluster:
         first = self.nodes[0]
         program = first.limited(self.setup.program)
         await run(*program, *words, "--node", first.folder, TMPDIR=str(self.folder))
+
+    async def leader(self) -> Node:
+        """Waits until a member leads."""
+        while True:
+            leader = (await self.nodes[0].status()).leader
+            for node in self.nodes:
+                if node.peer_id == leader:
+                    return node
+            await asyncio.sleep(POLL)
 
     async def commit_index(self) -> int:
         """Returns the highest one that a member knows."""

@@ -56,8 +56,8 @@ class Meter:
         """Seconds of all nodes."""
         self.memory = 0
         """Bytes of the largest node."""
-        self.disk = 0
-        """The most bytes that one node had above its own start."""
+        self.disk: dict[Node, int] = {}
+        """The most bytes that each node had above its own start."""
         self.pause = 0.0
         """Seconds of the longest write in the other namespace."""
         self.writes = 0
@@ -79,7 +79,8 @@ class Meter:
     def _sample_once(self) -> None:
         for node in list(self._cluster.nodes):
             self.memory = max(self.memory, peak_memory(node))
-            self.disk = max(self.disk, disk(node) - self._disk_before.get(node, 0))
+            more = disk(node) - self._disk_before.get(node, 0)
+            self.disk[node] = max(self.disk.get(node, 0), more)
 
     async def _sample(self) -> None:
         while self._is_running:
