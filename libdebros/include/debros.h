@@ -452,7 +452,8 @@ typedef struct debros_req {
     uint64_t min_index;  /* in: reads of SQL or keys wait until the node has applied this
                             log entry. The result of a write contains its entry, so the
                             read sees this write, whoever made it. ETIMEDOUT: the entry
-                            did not arrive. 0: do not wait */
+                            did not arrive. 0: do not wait. Each group has its own log:
+                            use only entries of namespaces in the same group */
 } debros_req;
 
 typedef void (*debros_req_cb)(debros_req *req, int status);
@@ -966,6 +967,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   voters          only if members differ in the setting `voters`; it stays healthy
  *   relays          only if members need a relay: relays whose loss alone would take the
  *                   majority
+ *   groups          only with several Raft groups: groups that lack a leader, a voter, or
+ *                   the newest roles
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
  *   catch_up        ms by which the databases are older than the leader's
@@ -1066,6 +1069,31 @@ typedef struct debros_ns_limit {
     uint64_t reserved[2];
 } debros_ns_limit;
 
+/* A copy of the log and the databases of a group, on one member. */
+typedef struct debros_replica {
+    uint64_t number;  /* unique in the cluster, and never used again; 0 in group 0 */
+    const char *peer; /* the peer id of the member */
+    /* What the cluster wants: "founder" or "wanted"; "leaving" while another replica
+     * takes its place; "lost" if its folder is gone. */
+    const char *state;
+    enum debros_role role; /* in its group; NONE: not known, or it has none yet */
+    uint64_t reserved[3];
+} debros_replica;
+
+/* A Raft group. It has its own log, its own leader, and some of the namespaces. Group 0
+ * also has the members and the roles. See docs/operate/groups.md. */
+typedef struct debros_group {
+    uint64_t id;
+    const char *state;  /* "new" until it has its voters, then "open" */
+    const char *leader; /* peer id; "": not known */
+    uint64_t n_namespaces;
+    const debros_replica *replicas;
+    size_t n_replicas;
+    uint64_t reserved[6];
+} debros_group;
+
+#define DEBROS_NEW_GROUP UINT64_MAX /* see debros_ns_create_in() */
+
 /* Later versions can add members at the end. */
 typedef struct debros_ns_info {
     uint64_t size; /* bytes in use */
@@ -1084,6 +1112,9 @@ typedef struct debros_ns_info {
     size_t n_dropped_namespaces;
     const debros_ns_limit *limits; /* show */
     size_t n_limits;
+    uint64_t group;             /* show, create_in: the group of the namespace */
+    const debros_group *groups; /* group_list */
+    size_t n_groups;
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -1104,13 +1135,20 @@ struct debros_ns {
     /* out */
     const debros_ns_info *info; /* show, whoami and the lists */
     const char *code;
-    uint64_t reserved[6];
+    uint64_t group; /* in: create_in */
+    uint64_t reserved[5];
 };
 
 /* Errors of these functions: ENOTFOUND, EINVAL, EACCES, those of a write, and ESTATE
  * while a member with a replica runs a version before 0.7. ESTATE with
  * DEBROS_REASON_LAST_ADMIN: no admin of "*" that does not expire would be left. */
 
+/* Like debros_ns_create(), in the Raft group `group`, or in a new one: DEBROS_NEW_GROUP.
+ * It ends when the group takes requests, and fills info->group. ENOTFOUND: there is no
+ * such group. ELIMIT: the members have no room for another one. ESTATE: an erased
+ * namespace with this name was in another group, or a member with a replica runs a
+ * version before 0.9. */
+DEBROS_API int debros_ns_create_in(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Gives `roles` to `peer`. They replace its earlier roles in this namespace, and in "*"
  * the rights of an operator.key. An HTTP token can stand for `peer`, here and in
  * debros_ns_grants(). */
@@ -1122,7 +1160,7 @@ DEBROS_API int debros_ns_grant_for(debros_node *node, debros_ns *req, debros_ns_
  * watches and streamed results in the namespace end with EACCES, and the access codes
  * that exist now do not give it a role there again. In "*" it also revokes an
  * operator.key. `peer` can also be an HTTP token. If it is an access code or its id, it
- * cancels the code. */
+ * cancels the code. ETIMEDOUT can name a group without a majority: repeat the call. */
 DEBROS_API int debros_ns_revoke(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Creates an access code. A client that has it as `invite` in its configuration finds the
  * members, and gets the roles for its own key. */
@@ -1145,7 +1183,7 @@ DEBROS_API int debros_ns_undrop(debros_node *node, debros_ns *req, debros_ns_cb 
 /* Fills info->grants with all roles of the caller. Needs no input. */
 DEBROS_API int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
-/* The next four functions do not use `ns`. */
+/* The next five functions do not use `ns`. */
 
 /* Fills info->grants with the roles of all keys in all namespaces. With `peer`: only the
  * roles that this key has, or has given. */
@@ -1156,6 +1194,8 @@ DEBROS_API int debros_ns_list_dropped(debros_node *node, debros_ns *req, debros_
 DEBROS_API int debros_invite_list(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Cancels the join token `peer`. */
 DEBROS_API int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Fills info->groups, group 0 first. */
+DEBROS_API int debros_group_list(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
 /* ---- Running requests -------------------------------------------------------------- */
 
