@@ -92,6 +92,17 @@ void dbr_group_members_changed(struct dbr_group *group, dbr_time now);
 /* The answer to NEEDS_MEMBERS. Give none while the table may be old. */
 void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *members,
                              dbr_time now);
+/* A replica that a group above 0 should have. */
+struct dbr_group_seat {
+    uint64_t number;
+    struct dbr_peer_id peer;
+    bool is_leaving; /* it loses its place when all other seats vote */
+};
+/* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each seat
+ * becomes a standby, and a voter when it has the log. A server without a seat is removed.
+ * Give none while the list may be old. */
+void dbr_group_fill_seats(struct dbr_group *group, const struct dbr_group_seat *seats,
+                          size_t n, dbr_time now);
 /* Makes `server` the leader; 0: the best voter. After 0, TRANSFERRED follows. */
 int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now);
 /* The node stops. True: another voter becomes the leader, and TRANSFERRED follows. */

@@ -48,6 +48,13 @@ struct dbr_group_stats {
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group);
 const struct dbr_staging_stats *dbr_group_staging_stats(const struct dbr_group *group);
 uint32_t dbr_group_id(const struct dbr_group *group);
+/* The id of this node in raft. In a group above 0, it is the number of the replica. */
+uint64_t dbr_group_server(const struct dbr_group *group);
+/* The same for a peer. In a group above 0, it is 0 if the group does not know one. */
+uint64_t dbr_group_server_of(const struct dbr_group *group,
+                             const struct dbr_peer_id *peer);
+/* The access table from the group's own _system. */
+const struct dbr_access *dbr_group_access(const struct dbr_group *group);
 /* For the functions of sql/ that only read. */
 const struct dbr_sql *dbr_group_sql_view(const struct dbr_group *group);
 void dbr_group_raft_status(const struct dbr_group *group,
