@@ -10,6 +10,7 @@ static struct fixture f;
 static struct dbr_schedule schedule;
 static struct dbr_task task;
 static struct dbr_task *heap[1];
+static struct dbr_group_commons commons;
 static struct dbr_group *group;
 
 /* Visits the group until it sleeps. Returns its last event. */
@@ -35,6 +36,8 @@ static int set_up(void **state)
     fixture_up(&f, 1);
     const struct dbr_core *core = f.world.nodes[0].core;
     const struct dbr_group_config config = {.id = GROUP_ID,
+                                            .replica = 41,
+                                            .commons = &commons,
                                             .self = core->self,
                                             .agent = core->config.agent,
                                             .task = &task,

@@ -199,6 +199,12 @@ static int fault_remove(struct dbr_fs *fs, const char *path)
     return err != 0 ? err : real(fs)->ops->remove(real(fs), path);
 }
 
+static int fault_remove_dir(struct dbr_fs *fs, const char *path)
+{
+    int err = strike(path, ANY);
+    return err != 0 ? err : real(fs)->ops->remove_dir(real(fs), path);
+}
+
 static int fault_rename(struct dbr_fs *fs, const char *from, const char *to)
 {
     int err = strike(from, ANY);
@@ -270,6 +276,7 @@ static const struct dbr_fs_ops ops = {
     .rename = fault_rename,
     .rename_new = fault_rename_new,
     .mkdir = fault_mkdir,
+    .remove_dir = fault_remove_dir,
     .sync_dir = fault_sync_dir,
     .exists = fault_exists,
     .is_at = fault_is_at,

@@ -334,6 +334,38 @@ static bool is_in(const char *path, const char *folder)
     return is_root ? len == 0 : len == strlen(folder) && strncmp(path, folder, len) == 0;
 }
 
+/* What follows `folder` in the path; NULL: it is not below that folder. */
+static const char *below(const char *path, const char *folder)
+{
+    size_t len = strlen(folder);
+    return strncmp(path, folder, len) == 0 && path[len] == '/' ? path + len + 1 : NULL;
+}
+
+static bool has_below(const struct name *names, const struct name *end,
+                      const char *folder)
+{
+    while (names != end && below(names->path, folder) == NULL) {
+        names = names->next;
+    }
+    return names != end;
+}
+
+/* The name of the subfolder of `folder` that has this file, if it is the first one there;
+ * else NULL. */
+static char *subfolder_of(const struct sim_disk *disk, const struct name *name,
+                          const char *folder)
+{
+    const char *rest = below(name->path, folder);
+    const char *slash = rest != NULL ? strchr(rest, '/') : NULL;
+    if (slash == NULL) {
+        return NULL;
+    }
+    char *whole = strndup(name->path, (size_t)(slash - name->path));
+    bool is_first = !has_below(disk->names, name, whole);
+    free(whole);
+    return is_first ? strndup(rest, (size_t)(slash - rest)) : NULL;
+}
+
 /* ---- Faults ---------------------------------------------------------------------- */
 
 /* Before an operation: 0, or what it fails with. */
@@ -594,6 +626,11 @@ static int sim_mkdir(struct dbr_fs *fs, const char *path)
     return disk_of(fs)->is_dead ? DEBROS_EIO : 0;
 }
 
+static int sim_remove_dir(struct dbr_fs *fs, const char *path)
+{
+    return disk_of(fs)->is_dead || fs->ops->exists(fs, path) ? DEBROS_EIO : 0;
+}
+
 static int sim_sync_dir(struct dbr_fs *fs, const char *path)
 {
     struct sim_disk *disk = disk_of(fs);
@@ -615,7 +652,7 @@ static bool sim_exists(struct dbr_fs *fs, const char *path)
 {
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
-    bool exists = *find(&disk->names, path) != NULL;
+    bool exists = *find(&disk->names, path) != NULL || has_below(disk->names, NULL, path);
     pthread_mutex_unlock(&disk->mutex);
     return exists;
 }
@@ -643,6 +680,8 @@ static int sim_list(struct dbr_fs *fs, const char *path,
         if (is_in(name->path, path)) {
             const char *slash = strrchr(name->path, '/');
             found[n++] = strdup(slash != NULL ? slash + 1 : name->path);
+        } else if ((found[n] = subfolder_of(disk, name, path)) != NULL) {
+            n++;
         }
     }
     pthread_mutex_unlock(&disk->mutex);
@@ -687,6 +726,7 @@ static const struct dbr_fs_ops ops = {
     .rename = sim_rename,
     .rename_new = sim_rename_new,
     .mkdir = sim_mkdir,
+    .remove_dir = sim_remove_dir,
     .sync_dir = sim_sync_dir,
     .exists = sim_exists,
     .is_at = sim_is_at,

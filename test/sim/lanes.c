@@ -211,6 +211,7 @@ void sim_drop_jobs(struct sim_world *w, int i)
     sim_move_drop(w, i);
     sim_bulk_drop(w, i);
     sim_network_drop(w, i);
+    sim_replicas_drop(w, i);
     node->log_head = NULL;
     node->log_batch = NULL;
     node->log_tail = &node->log_head;
@@ -308,6 +309,10 @@ static void measure(struct sim_world *w, int i)
 
 static void queue_job(struct sim_world *w, int i, enum dbr_job_kind kind, void *job)
 {
+    if (kind == DBR_JOB_REPLICA || dbr_job_group(kind, job) != 0) {
+        sim_replicas_add(w, i, kind, job);
+        return;
+    }
     switch (kind) {
     case DBR_JOB_LOG:
         queue_log(w, i, job);
@@ -337,6 +342,7 @@ static void queue_job(struct sim_world *w, int i, enum dbr_job_kind kind, void *
     case DBR_JOB_PEER_CACHE:
         sim_network_add(w, i, job);
         break;
+    case DBR_JOB_REPLICA:
     case DBR_JOB_KINDS:
         break;
     }
@@ -510,6 +516,7 @@ void sim_drain(struct sim_world *w, int i)
     }
     if (node->incarnation == incarnation && node->core != NULL && !died(w, i)) {
         look_at_role(w, i);
+        sim_replicas_look(w, i);
         look_at_route(w, node);
         start_log(w, i);
         start_apply(w, i);

@@ -1,3 +1,4 @@
+#include "runtime/replica_folders.h"
 #include "tls/tls.h"
 #include "world.h"
 
@@ -69,7 +70,9 @@ void sim_crash_node(struct sim_world *w, int i, bool torn)
     note_crash(w, node);
     sim_act(w, -1);
     if (node->disk != NULL) {
-        if (torn && node->bulk_running && dbr_rng_below(&w->aim_rng, 2) == 0) {
+        if (torn && sim_replicas_crash(w, i)) {
+            sim_seen(w, SIM_SEEN_CRASH_TORN);
+        } else if (torn && node->bulk_running && dbr_rng_below(&w->aim_rng, 2) == 0) {
             sim_seen(w, SIM_SEEN_CRASH_TORN);
             sim_bulk_crash(w, i);
         } else if (torn && node->move != NULL && !node->has_move_run) {
@@ -92,11 +95,10 @@ void sim_crash_node(struct sim_world *w, int i, bool torn)
     end_node(w, i);
 }
 
-static int open_store(struct sim_world *w, int i)
+void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     struct dbr_store_config config;
-    debros_detail detail;
     dbr_store_config_default(&config);
     config.fs = sim_disk_fs(node->disk);
     config.segment_size = 64 * 1024;
@@ -119,6 +121,15 @@ static int open_store(struct sim_world *w, int i)
     }
     config.max_database_size = w->config.max_database_size;
     config.logger = &w->logger;
+    *out = config;
+}
+
+static int open_store(struct sim_world *w, int i)
+{
+    struct sim_node *node = &w->nodes[i];
+    struct dbr_store_config config;
+    debros_detail detail;
+    sim_store_config(&config, w, i);
     int err =
         dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, &detail);
     if ((err == DEBROS_EIO || err == DEBROS_EINTERNAL) && !node->is_doomed) {
@@ -185,14 +196,31 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     return err;
 }
 
+static int find_replicas(struct dbr_replica_folders *out, struct sim_world *w, int i)
+{
+    struct sim_node *node = &w->nodes[i];
+    debros_detail detail;
+    int err = dbr_replica_folders_find(out, sim_disk_fs(node->disk), &detail);
+    if (err != 0 && err != DEBROS_ENOSPC && !node->is_doomed) {
+        sim_fail(w, "node %d: %s", i, detail.text);
+    }
+    if (err != 0) {
+        dbr_storage_close(&node->log, &node->store, &node->peer_cache);
+    }
+    return err;
+}
+
 static void start_member(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     struct dbr_core_config config = {.mode = DBR_CORE_MEMBER,
                                      .bootstrap = node->members,
                                      .n_bootstrap = node->n_members};
+    struct dbr_replica_folders folders = {0};
     int err = open_store(w, i);
+    err = err != 0 ? err : find_replicas(&folders, w, i);
     if (err != 0 || node->is_doomed) {
+        dbr_replica_folders_finish(&folders);
         if (node->is_doomed) {
             sim_crash_node(w, i, false);
         }
@@ -208,12 +236,16 @@ static void start_member(struct sim_world *w, int i)
     config.disk = dbr_store_disk(node->store);
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = &node->peer_cache.found;
+    config.replicas = folders.items;
+    config.n_replicas = folders.n;
+    config.replicas_made = folders.made;
     sim_network_opened(w, i);
     struct dbr_staged_list *stages = NULL;
     err = dbr_store_stages(&stages, node->store);
     config.stages = stages;
     err = err == 0 ? create_core(w, i, &config) : err;
     dbr_staged_list_destroy(stages);
+    dbr_replica_folders_finish(&folders);
     if (err != 0) {
         return;
     }

@@ -27,6 +27,21 @@ static void check_work(struct sim_world *w, int i, const struct dbr_part *part)
     }
 }
 
+static void check_group(struct sim_world *w, int i, size_t slot)
+{
+    struct dbr_core *core = w->nodes[i].core;
+    const struct dbr_task *task = &core->wakeups->tasks[DBR_PARTS + slot];
+    struct dbr_swarm_event event;
+    if (task->schedule == NULL || task->deadline <= w->now) {
+        return;
+    }
+    if (dbr_group_slot_pump(core, slot, w->now) || core->wakeups->schedule.n_ready > 0 ||
+        dbr_swarm_poll(core->swarm, &event) ||
+        dbr_group_slot_deadline(core, slot) < task->deadline) {
+        sim_fail(w, "node %d: nobody woke the group in slot %zu", i, slot);
+    }
+}
+
 void sim_check_wakeups(struct sim_world *w, int i)
 {
     struct dbr_core *core = w->nodes[i].core;
@@ -38,6 +53,9 @@ void sim_check_wakeups(struct sim_world *w, int i)
     dbr_group_part_route(core);
     if (wakeups->schedule.n_ready > 0) {
         sim_fail(w, "node %d: nobody told the group its new route", i);
+    }
+    for (size_t slot = 0; slot < DBR_GROUP_SLOTS; slot++) {
+        check_group(w, i, slot);
     }
     for (int id = 0; id < DBR_PARTS && w->result->why[0] == '\0'; id++) {
         const struct dbr_part *part = dbr_part((enum dbr_part_id)id);

@@ -5,6 +5,7 @@
  *   world.c     events, time, the trace
  *   node.c      a node's lives: start, join, crash
  *   lanes.c     a node's effects, and the jobs of its store
+ *   replicas.c  the same for its replicas of groups above 0
  *   wakeups.c   no part of a node was forgotten in a turn
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
@@ -138,7 +139,8 @@ enum sim_event_type {
     SIM_LOAD,
     SIM_NEMESIS, /* the next fault, number `len` */
     SIM_RELIEF,  /* the end of fault `len` */
-    SIM_DATAGRAM
+    SIM_DATAGRAM,
+    SIM_REPLICA /* a job of replicas.c; `len` says which */
 };
 
 struct sim_event {
@@ -246,6 +248,9 @@ struct sim_node {
     struct dbr_log *log;
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;
+    struct sim_replicas *replicas; /* NULL: it has had none in this life */
+    uint32_t hanging_group;        /* by a test: its log is not flushed */
+    dbr_time group_hangs_until;
     struct sim_disk *disk;
     struct dbr_rng rng;
     struct dbr_keypair key;
@@ -336,6 +341,10 @@ struct sim_world {
     int *leader_of;  /* term: node + 1, of the first SIM_TERMS_MAX terms */
     int *stood_in;   /* term: the node + 1 that stood for election first */
     int last_leader; /* node + 1 */
+    struct sim_reign {
+        uint32_t group;
+        uint64_t term, server;
+    } reigns[1024]; /* recent leaders of the groups above 0 */
     uint64_t n_acked_rows;
     uint64_t point_countdown; /* hits until one kills */
     dbr_time next_death_at;   /* of several failpoints: not earlier */
@@ -371,6 +380,19 @@ void sim_bootstrap_node(struct sim_world *w, int i);
 void sim_crash_node(struct sim_world *w, int i, bool torn);
 void sim_restart_in(struct sim_world *w, int i, dbr_time delay);
 int64_t sim_wall(const struct sim_world *w, int i);
+
+void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i);
+
+/* replicas.c */
+void sim_replicas_add(struct sim_world *w, int i, enum dbr_job_kind kind, void *job);
+void sim_replicas_event(struct sim_world *w, int i, size_t which);
+/* True: the power goes in the middle of one of their jobs. */
+bool sim_replicas_crash(struct sim_world *w, int i);
+void sim_replicas_drop(struct sim_world *w, int i);
+/* After a turn: at most one replica leads a term of its group. */
+void sim_replicas_look(struct sim_world *w, int i);
+/* NULL: it is not open. */
+struct dbr_store *sim_replica_store(struct sim_world *w, int i, uint32_t group);
 
 /* lanes.c */
 void sim_drain(struct sim_world *w, int i);

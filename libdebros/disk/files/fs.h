@@ -53,6 +53,7 @@ struct dbr_fs_ops {
     int (*rename_new)(struct dbr_fs *fs, const char *from, const char *to);
     int (*mkdir)(struct dbr_fs *fs,
                  const char *path); /* creates parents too; 0 when the folder exists */
+    int (*remove_dir)(struct dbr_fs *fs, const char *path); /* an empty one */
     int (*sync_dir)(struct dbr_fs *fs, const char *path);
     bool (*exists)(struct dbr_fs *fs, const char *path);
     /* Whether the path still leads to this open file. */

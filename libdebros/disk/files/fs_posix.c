@@ -263,6 +263,12 @@ static int posix_mkdir(struct dbr_fs *fs, const char *path)
     return number == 0 ? 0 : path_error(fs, path, number);
 }
 
+static int posix_remove_dir(struct dbr_fs *fs, const char *path)
+{
+    int root = self(fs)->root_fd;
+    return unlinkat(root, path, AT_REMOVEDIR) == 0 ? 0 : path_error(fs, path, errno);
+}
+
 static int open_folder(struct dbr_fs *fs, const char *path)
 {
     return openat(self(fs)->root_fd, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -370,6 +376,7 @@ static const struct dbr_fs_ops posix_ops = {
     .rename = posix_rename,
     .rename_new = posix_rename_new,
     .mkdir = posix_mkdir,
+    .remove_dir = posix_remove_dir,
     .sync_dir = posix_sync_dir,
     .exists = posix_exists,
     .is_at = posix_is_at,

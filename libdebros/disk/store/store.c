@@ -245,6 +245,11 @@ struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store
     return all;
 }
 
+struct dbr_access *dbr_store_access(struct dbr_store *store)
+{
+    return dbr_namespaces_access(store);
+}
+
 bool dbr_store_counts_memory(void)
 {
     return dbr_meter_counts_memory();

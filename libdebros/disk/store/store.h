@@ -94,6 +94,8 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
 struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
 struct dbr_full *dbr_store_full(struct dbr_store *store);
+/* The access table, at open; the caller's. NULL: _system is empty, or memory is short. */
+struct dbr_access *dbr_store_access(struct dbr_store *store);
 /* Whether max_memory holds in this process, once a store is open: see vfs/meter.h. */
 bool dbr_store_counts_memory(void);
 /* The sealed stages, at open: see command/staged.h. The caller's. 0 or ENOMEM. */

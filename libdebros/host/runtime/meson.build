@@ -27,6 +27,8 @@ runtime_sources = files(
   'open_transactions.c',
   'process_usage.c',
   'readers.c',
+  'replica_folders.c',
+  'replica_storage.c',
   'request_info.c',
   'results.c',
   'seal_cache.c',

@@ -188,7 +188,7 @@ int dbr_workers_start(debros_node *node)
     for (size_t i = 0; i < DBR_JOB_KINDS && err == 0; i++) {
         struct dbr_worker_config config = kinds[i];
         config.data = node;
-        if (i != DBR_JOB_QUERY) {
+        if (config.run != NULL) {
             err = dbr_worker_create(&workers->worker[i], node->loop, &config);
         }
     }
@@ -236,7 +236,7 @@ dbr_time dbr_workers_deadline(const debros_node *node)
 void dbr_workers_close(debros_node *node)
 {
     struct dbr_workers *workers = &node->workers;
-    if (workers->worker[DBR_JOB_KINDS - 1] != NULL) {
+    if (workers->worker[DBR_JOB_PEER_CACHE] != NULL) {
         dbr_workers_hand_over(node);
         (void)dbr_workers_run_inline(node);
         return;

@@ -1,5 +1,7 @@
 /* The log operations that create a cluster, or start a new one from the data of one
- * member. */
+ * member, or begin a replica of another group. */
+#include "core/bootstrap.h"
+
 #include "base/arena.h"
 #include "base/buf.h"
 #include "base/bytes.h"
@@ -11,6 +13,8 @@
 #include "consensus/consensus.h"
 #include "consensus/log_op.h"
 #include "core/core.h"
+#include "core/frame.h"
+#include "core/replica_job.h"
 #include "crypto/keypair.h"
 #include "multi/peer_id.h"
 
@@ -45,31 +49,25 @@ static int first_entries(struct dbr_log_entry entries[2], struct dbr_arena *aren
 struct beginning {
     struct dbr_arena *arena;
     const struct dbr_log_state *state;
-    const uint8_t *cluster_id;
+    const struct dbr_commands *commands; /* for _system */
+    uint64_t server;
     struct dbr_peer_id node;
-    struct dbr_peer_id operator_id;
     struct dbr_rng *rng;
     int64_t wall_ms;
 };
 
 static int build_command(struct dbr_buf *out, const struct beginning *b)
 {
-    struct dbr_commands commands;
+    const struct dbr_commands *commands = b->commands;
     struct dbr_sql_transaction transaction = {.ns = DBR_SQL_SYSTEM_NAMESPACE};
-    dbr_commands_init(&commands, b->arena);
-    if (b->state == NULL) {
-        dbr_commands_bootstrap(&commands, b->cluster_id, &b->node, &b->operator_id);
-    } else {
-        dbr_commands_recover(&commands, b->cluster_id, &b->node, &b->operator_id);
-    }
     dbr_rng_fill(b->rng, transaction.key.client, sizeof(transaction.key.client));
     transaction.key.seq = 1;
-    transaction.statements = commands.statements;
-    transaction.n_statements = commands.n;
-    transaction.expect = commands.expect;
+    transaction.statements = commands->statements;
+    transaction.n_statements = commands->n;
+    transaction.expect = commands->expect;
     dbr_sql_entry_head(out, DBR_FEATURE_KNOWN, b->wall_ms, dbr_rng_u64(b->rng));
     dbr_sql_entry_add(out, &transaction);
-    return commands.failed ? DEBROS_ENOMEM : 0;
+    return commands->failed ? DEBROS_ENOMEM : 0;
 }
 
 static uint64_t last_index(const struct dbr_log_state *state)
@@ -96,7 +94,7 @@ static int begin(struct dbr_log_op **ops, const struct beginning *b)
     append->entries = entries;
     append->n_entries = 2;
     *ops = term;
-    int err = dbr_consensus_bootstrap_entry(&configuration, dbr_server_id(&b->node),
+    int err = dbr_consensus_bootstrap_entry(&configuration, b->server,
                                             dbr_peer_id_text(&b->node, address));
     if (err == 0) {
         err = build_command(&command, b);
@@ -125,14 +123,44 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
                      const uint8_t *operator_key, struct dbr_rng *rng, int64_t wall_ms)
 {
+    struct dbr_commands commands;
+    struct dbr_peer_id operator_id = {0};
     struct beginning b = {.arena = arena,
                           .state = state,
-                          .cluster_id = cluster_id,
+                          .commands = &commands,
                           .rng = rng,
                           .wall_ms = wall_ms};
     dbr_peer_id_from_key(&b.node, node_key);
+    b.server = dbr_server_id(&b.node);
     if (operator_key != NULL) {
-        dbr_peer_id_from_key(&b.operator_id, operator_key);
+        dbr_peer_id_from_key(&operator_id, operator_key);
+    }
+    dbr_commands_init(&commands, arena);
+    if (state == NULL) {
+        dbr_commands_bootstrap(&commands, cluster_id, &b.node, &operator_id);
+    } else {
+        dbr_commands_recover(&commands, cluster_id, &b.node, &operator_id);
     }
     return begin(ops, &b);
+}
+
+/* An empty replica gets a term too, so that it differs from one that has lost its log. */
+int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *core,
+                          const struct dbr_commands *first)
+{
+    const struct beginning b = {.arena = &job->arena,
+                                .commands = first,
+                                .server = job->number,
+                                .node = core->self,
+                                .rng = core->rng,
+                                .wall_ms = core->wall_ms};
+    if (first != NULL) {
+        return begin(&job->first, &b);
+    }
+    job->first = op_create(&job->arena, DBR_LOG_TERM, 1);
+    if (job->first == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    job->first->value = 1;
+    return 0;
 }

@@ -6,6 +6,9 @@
 #include "base/ring.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/group_part.h"
+#include "core/group_table.h"
+#include "core/groups.h"
 #include "core/handles.h"
 #include "core/operations.h"
 #include "core/parts.h"
@@ -31,7 +34,11 @@
 void dbr_core_wall(struct dbr_core *core, int64_t wall_ms)
 {
     core->wall_ms = wall_ms;
-    core->access->time = wall_ms > 0 ? (uint64_t)wall_ms / 1000 : 0;
+    uint64_t seconds = wall_ms > 0 ? (uint64_t)wall_ms / 1000 : 0;
+    if (seconds != core->access->time) {
+        core->access->time = seconds;
+        dbr_groups_tell_time(core);
+    }
     dbr_swarm_wall(core->swarm, wall_ms);
     core->dht->wall_is_old = core->dht->link != NULL;
     if (core->pubsub->machine != NULL) {
@@ -229,9 +236,13 @@ void dbr_core_cancel(struct dbr_core *core, struct dbr_request *request, dbr_tim
 
 void dbr_core_crowded(struct dbr_core *core, bool is_crowded)
 {
-    if (core->group != NULL && is_crowded != core->is_crowded) {
-        core->is_crowded = is_crowded;
-        dbr_sql_set_crowded(dbr_group_sql(core->group), is_crowded);
+    if (core->group == NULL || is_crowded == core->is_crowded) {
+        return;
+    }
+    core->is_crowded = is_crowded;
+    DBR_FOREACH_GROUP(group, core)
+    {
+        dbr_sql_set_crowded(dbr_group_sql(group), is_crowded);
     }
 }
 
@@ -258,8 +269,9 @@ void dbr_core_full(struct dbr_core *core, struct dbr_full *full)
 void dbr_core_short(struct dbr_core *core, int of, dbr_time now)
 {
     core->short_of = of;
-    if (core->group != NULL) {
-        dbr_group_set_short(core->group, of, now);
+    DBR_FOREACH_GROUP(group, core)
+    {
+        dbr_group_set_short(group, of, now);
     }
 }
 
@@ -268,7 +280,7 @@ void dbr_core_stop(struct dbr_core *core, dbr_time now)
     core->is_stopping = true;
     core->stop.has_messages = core->pubsub->machine != NULL; /* until the pump knows */
     core->stop.by = dbr_time_add(now, DBR_STOP_MS);
-    bool hands_over = core->group != NULL && dbr_group_stop(core->group, now);
+    bool hands_over = dbr_group_part_stop(core, now);
     core->stop.at = hands_over ? core->stop.by : now;
     dbr_wake_all(core);
     dbr_peer_cache_stop(core, now);
@@ -278,8 +290,9 @@ void dbr_core_abort(struct dbr_core *core, int status)
 {
     struct dbr_operation *op;
     struct dbr_operation *tmp;
-    if (core->group != NULL) {
-        dbr_sql_abort(dbr_group_sql(core->group), status, core->now);
+    DBR_FOREACH_GROUP(group, core)
+    {
+        dbr_sql_abort(dbr_group_sql(group), status, core->now);
     }
     dbr_core_pump(core, core->now);
     HASH_ITER(hh, core->operations->table, op, tmp)
@@ -294,8 +307,12 @@ void dbr_core_abort(struct dbr_core *core, int status)
 
 size_t dbr_core_sql_pending(const struct dbr_core *core)
 {
-    return core->group == NULL ? 0
-                               : dbr_sql_count_pending(dbr_group_sql_view(core->group));
+    size_t n = 0;
+    DBR_FOREACH_GROUP(group, core)
+    {
+        n += dbr_sql_count_pending(dbr_group_sql_view(group));
+    }
+    return n;
 }
 
 bool dbr_core_take_effect(struct dbr_core *core, struct dbr_effect *effect)

@@ -22,6 +22,7 @@
 #include "command/job.h"
 #include "consensus/log_op.h"
 #include "core/jobs.h"
+#include "core/replicas.h"
 #include "core/request.h"
 #include "crypto/keypair.h"
 #include "dht/job.h"
@@ -98,6 +99,11 @@ struct dbr_core_config {
     struct dbr_expiry expiry; /* expiry of keys, from the databases */
     struct dbr_disk disk;
     struct dbr_unreadable_schemas unreadable; /* from the databases too */
+    /* MEMBER: the folders of groups above 0, by number; borrowed for create. The core
+     * opens those that are STARTING, and deletes those that are DELETING. */
+    const struct dbr_replica_info *replicas;
+    size_t n_replicas;
+    uint64_t replicas_made;
     const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */

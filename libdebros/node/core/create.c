@@ -10,10 +10,12 @@
 #include "cluster/members.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
+#include "core/group_table.h"
 #include "core/handles.h"
 #include "core/jobs.h"
 #include "core/operations.h"
 #include "core/parts.h"
+#include "core/replica_list.h"
 #include "core/stats.h"
 #include "core/wake.h"
 #include "dht/dht.h"
@@ -152,6 +154,8 @@ static int copy_bootstrap(struct dbr_core *core, debros_detail *detail)
 struct node {
     struct dbr_core core; /* the first member, so its address is that of the block */
     struct dbr_wakeups wakeups;
+    struct dbr_groups groups;
+    struct dbr_replicas replicas;
     struct dbr_operations operations;
     struct dbr_handles handles;
     struct dbr_core_stats stats;
@@ -180,6 +184,8 @@ static struct dbr_core *allocate(void)
     }
     struct dbr_core *core = &node->core;
     core->wakeups = &node->wakeups;
+    core->groups = &node->groups;
+    core->replicas = &node->replicas;
     core->operations = &node->operations;
     core->stats = &node->stats;
     dbr_calls_init(&core->operations->calls);

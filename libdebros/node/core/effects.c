@@ -7,6 +7,7 @@
 #include "base/event.h"
 #include "base/ring.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/jobs.h"
 #include "core/wake.h"
 #include "group/group.h"
@@ -32,8 +33,9 @@ static void end_node(struct dbr_core *core, int status, int reason, const char *
     }
     core->is_fatal = true;
     dbr_wake_all(core);
-    if (core->group != NULL) {
-        dbr_group_halt(core->group);
+    DBR_FOREACH_GROUP(group, core)
+    {
+        dbr_group_halt(group);
     }
     (void)dbr_detail_vset(&core->detail, status, format, args);
     dbr_log(core->config.logger, DEBROS_LOG_ERROR, "core", "%s", core->detail.text);

@@ -32,7 +32,9 @@ struct dbr_core {
 
     /* The machines below. */
     struct dbr_swarm *swarm;
-    struct dbr_group *group; /* not JOINER */
+    struct dbr_group *group;   /* group 0; not JOINER */
+    struct dbr_groups *groups; /* the others: see groups.h */
+    struct dbr_replicas *replicas;
 
     /* The frame's own. */
     struct dbr_ring effects;
@@ -44,6 +46,7 @@ struct dbr_core {
         dbr_time at; /* when STOPPED is due if everything is written and sent;
                         else at `by` */
         dbr_time by;
+        uint32_t handing_over; /* a bit for each group whose leader changes */
         bool has_messages; /* of pub/sub, which peers may not have received yet */
     } stop;
     bool is_stopping;

@@ -1,11 +1,16 @@
 #include "core/group_part.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "client/client.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/group_table.h"
+#include "core/groups.h"
 #include "core/handles.h"
 #include "core/parts.h"
+#include "core/replica_job.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
 #include "group/group.h"
@@ -20,6 +25,8 @@
 
 #define CLIENT_RETRY_MS 200 /* before a refused request's first repetition */
 #define LOG_SLACK       (1u << 20) /* bytes that the log grows during a checkpoint */
+/* A group above 0 has this part of the log cache and of the windows of group 0. */
+#define CACHE_DIVISOR 4
 
 /* ---- Life ------------------------------------------------------------------------ */
 
@@ -27,9 +34,7 @@ static void set_log(struct dbr_consensus_config *log,
                     const struct dbr_core_config *config)
 {
     dbr_consensus_config_default(log);
-    log->logger = config->logger;
     log->bare = config->bare;
-    log->committed = config->committed;
     size_t kept = log->trailing_bytes + LOG_SLACK;
     if (config->log_bytes > log->snapshot_bytes + kept) {
         log->checkpoint_bytes = config->log_bytes - kept;
@@ -53,18 +58,22 @@ static void set_log(struct dbr_consensus_config *log,
 }
 
 static void set_replica(struct dbr_group_replica *replica,
-                        const struct dbr_core_config *config)
+                        const struct dbr_core_config *config,
+                        const struct dbr_replica_content *content,
+                        const struct dbr_logger *logger)
 {
-    *replica = (struct dbr_group_replica){.transfer.logger = config->logger,
-                                          .log_state = config->log_state,
-                                          .stages = config->stages,
+    *replica = (struct dbr_group_replica){.transfer.logger = logger,
+                                          .log_state = content->log_state,
+                                          .stages = content->stages,
                                           .staging_chunk = config->staging_chunk,
-                                          .has_rows = config->applied > 0,
-                                          .feature_level = config->feature_level,
-                                          .expiry = config->expiry,
-                                          .disk = config->disk,
-                                          .unreadable = config->unreadable};
+                                          .has_rows = content->applied > 0,
+                                          .feature_level = content->feature_level,
+                                          .expiry = content->expiry,
+                                          .disk = content->disk,
+                                          .unreadable = content->unreadable};
     set_log(&replica->consensus, config);
+    replica->consensus.logger = logger;
+    replica->consensus.committed = content->committed;
     dbr_transfer_limits_default(&replica->transfer.limits);
     if (config->snapshot_rate != 0) {
         replica->transfer.limits.rate = config->snapshot_rate;
@@ -74,10 +83,11 @@ static void set_replica(struct dbr_group_replica *replica,
     }
 }
 
-int dbr_group_part_create(struct dbr_core *core, dbr_time now)
+/* That of group 0. */
+static struct dbr_group_config config_of(struct dbr_core *core)
 {
-    struct dbr_group_replica replica;
-    struct dbr_group_config config = {
+    return (struct dbr_group_config){
+        .commons = &core->groups->commons,
         .cluster = dbr_core_cluster(core),
         .self = core->self,
         .agent = core->config.agent,
@@ -97,8 +107,23 @@ int dbr_group_part_create(struct dbr_core *core, dbr_time now)
         .replace_ms = core->config.replace_ms,
         .voters = core->config.voters,
         .max_retained_log = core->config.max_retained_log};
-    if (core->config.mode == DBR_CORE_MEMBER) {
-        set_replica(&replica, &core->config);
+}
+
+int dbr_group_part_create(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_core_config *node = &core->config;
+    struct dbr_group_replica replica;
+    struct dbr_group_config config = config_of(core);
+    if (node->mode == DBR_CORE_MEMBER) {
+        const struct dbr_replica_content content = {.log_state = node->log_state,
+                                                    .stages = node->stages,
+                                                    .applied = node->applied,
+                                                    .committed = node->committed,
+                                                    .feature_level = node->feature_level,
+                                                    .expiry = node->expiry,
+                                                    .disk = node->disk,
+                                                    .unreadable = node->unreadable};
+        set_replica(&replica, node, &content, node->logger);
         return dbr_group_create(&core->group, &config, &replica, now);
     }
     config.sql_limits.retry_ms = CLIENT_RETRY_MS;
@@ -108,8 +133,43 @@ int dbr_group_part_create(struct dbr_core *core, dbr_time now)
     return dbr_group_create(&core->group, &config, NULL, now);
 }
 
+int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr_time now)
+{
+    struct dbr_group_slot *slot = dbr_groups_take_slot(core, job->group);
+    struct dbr_replica_content *content = &job->content;
+    struct dbr_group_replica replica;
+    struct dbr_group_config config = config_of(core);
+    config.id = job->group;
+    config.replica = job->number;
+    config.task = slot->task;
+    config.protocols.raft = DBR_PROTOCOL_RAFT_2;
+    config.protocols.snapshot = DBR_PROTOCOL_SNAPSHOT_2;
+    config.access = &slot->access;
+    config.logger = &slot->logger;
+    set_replica(&replica, &core->config, content, &slot->logger);
+    replica.consensus.cache_bytes /= CACHE_DIVISOR;
+    replica.consensus.window_bytes /= CACHE_DIVISOR;
+    int err = dbr_group_create(&slot->group, &config, &replica, now);
+    if (err != 0) {
+        dbr_groups_free_slot(slot);
+        return err;
+    }
+    if (content->access != NULL) {
+        dbr_groups_set_access(slot, content->access, now);
+    }
+    dbr_sql_set_full(dbr_group_sql(slot->group), content->full);
+    content->access = NULL;
+    content->full = NULL;
+    dbr_sql_set_crowded(dbr_group_sql(slot->group), core->is_crowded);
+    dbr_group_set_short(slot->group, core->short_of, now);
+    return 0;
+}
+
 void dbr_group_part_destroy(struct dbr_core *core)
 {
+    for (size_t i = 0; i < core->groups->n_used; i++) {
+        dbr_groups_free_slot(&core->groups->slots[i]);
+    }
     dbr_group_destroy(core->group);
     core->group = NULL;
 }
@@ -139,6 +199,18 @@ void dbr_group_part_stream(struct dbr_core *core, const struct dbr_swarm_event *
     dbr_group_stream(core->group, event, now);
 }
 
+static struct dbr_group *find_group(void *core, uint32_t id)
+{
+    return dbr_groups_find(core, id);
+}
+
+void dbr_group_slot_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
+                           dbr_time now)
+{
+    dbr_group_route_stream(&core->groups->commons, core->swarm, event, find_group, core,
+                           now);
+}
+
 void dbr_group_part_sql_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
                                dbr_time now)
 {
@@ -153,6 +225,22 @@ void dbr_group_part_sql_stream(struct dbr_core *core, const struct dbr_swarm_eve
     }
 }
 
+static uint32_t bit_of(const struct dbr_core *core, const struct dbr_group *group)
+{
+    uint32_t id = dbr_group_id(group);
+    return id == 0 ? 1U : 2U << (dbr_groups_slot(core, id) - core->groups->slots);
+}
+
+bool dbr_group_part_stop(struct dbr_core *core, dbr_time now)
+{
+    core->stop.handing_over = 0;
+    DBR_FOREACH_GROUP(group, core)
+    {
+        core->stop.handing_over |= dbr_group_stop(group, now) ? bit_of(core, group) : 0;
+    }
+    return core->stop.handing_over != 0;
+}
+
 /* ---- Out ------------------------------------------------------------------------- */
 
 static void choose_voters(struct dbr_core *core, dbr_time now)
@@ -164,10 +252,38 @@ static void choose_voters(struct dbr_core *core, dbr_time now)
     }
 }
 
-static void rare_event(struct dbr_core *core, const struct dbr_group_event *event,
-                       dbr_time now)
+/* A node that stops has waited for this. */
+static void handed_over(struct dbr_core *core, const struct dbr_group *group,
+                        dbr_time now)
+{
+    core->stop.handing_over &= ~bit_of(core, group);
+    if (core->is_stopping && core->stop.handing_over == 0) {
+        core->stop.at = now;
+    }
+}
+
+/* A group that fails ends the node, because all of them have the same disk and memory. */
+static void rare_event_of_other(struct dbr_core *core, const struct dbr_group *group,
+                                const struct dbr_group_event *event, dbr_time now)
+{
+    if (event->type == DBR_GROUP_SERVERS) {
+        dbr_membership_keep(core, now);
+    } else if (event->type == DBR_GROUP_TRANSFERRED) {
+        handed_over(core, group, now);
+    } else if (event->type == DBR_GROUP_FAILED) {
+        dbr_core_fatal(core, event->status, "group %" PRIu32 ": %s", dbr_group_id(group),
+                       event->detail);
+    }
+}
+
+static void rare_event(struct dbr_core *core, const struct dbr_group *group,
+                       const struct dbr_group_event *event, dbr_time now)
 {
     dbr_wake_all(core);
+    if (group != core->group) {
+        rare_event_of_other(core, group, event, now);
+        return;
+    }
     switch (event->type) {
     case DBR_GROUP_REDIRECT:
         dbr_client_redirected(core, &event->sql->leader, event->sql->addrs,
@@ -181,7 +297,7 @@ static void rare_event(struct dbr_core *core, const struct dbr_group_event *even
         break;
     case DBR_GROUP_TRANSFERRED:
         dbr_cluster_transferred(core, event->status, now);
-        core->stop.at = core->is_stopping ? now : core->stop.at;
+        handed_over(core, group, now);
         break;
     case DBR_GROUP_FAILED:
         dbr_core_fatal(core, event->status, "%s", event->detail);
@@ -191,8 +307,8 @@ static void rare_event(struct dbr_core *core, const struct dbr_group_event *even
     }
 }
 
-static void group_event(struct dbr_core *core, const struct dbr_group_event *event,
-                        dbr_time now)
+static void group_event(struct dbr_core *core, struct dbr_group *group,
+                        const struct dbr_group_event *event, dbr_time now)
 {
     switch (event->type) {
     case DBR_GROUP_LOG:
@@ -220,10 +336,12 @@ static void group_event(struct dbr_core *core, const struct dbr_group_event *eve
         dbr_sql_answer_take(core, event->sql, now);
         break;
     case DBR_GROUP_NEEDS_MEMBERS:
-        choose_voters(core, now);
+        if (group == core->group) {
+            choose_voters(core, now);
+        }
         break;
     default:
-        rare_event(core, event, now);
+        rare_event(core, group, event, now);
         break;
     }
 }
@@ -241,17 +359,44 @@ static void wake_observers(struct dbr_core *core)
     dbr_pubsub_rights_applied(core);
 }
 
-bool dbr_group_part_pump(struct dbr_core *core, dbr_time now)
+static bool pump(struct dbr_core *core, struct dbr_group *group, dbr_time now)
 {
     struct dbr_group_event event;
     bool busy = false;
-    dbr_group_flush(core->group, now);
-    while (dbr_group_poll(core->group, &event, now)) {
-        group_event(core, &event, now);
+    dbr_group_flush(group, now);
+    while (dbr_group_poll(group, &event, now)) {
+        group_event(core, group, &event, now);
         busy = true;
     }
+    return busy;
+}
+
+bool dbr_group_part_pump(struct dbr_core *core, dbr_time now)
+{
+    bool busy = pump(core, core->group, now);
     wake_observers(core);
     return busy;
+}
+
+/* NULL: the slot is free, or its group has ended. */
+static struct dbr_group *running_in(const struct dbr_core *core, size_t slot)
+{
+    return core->groups->slots[slot].has_ended ? NULL : core->groups->slots[slot].group;
+}
+
+bool dbr_group_slot_pump(struct dbr_core *core, size_t slot, dbr_time now)
+{
+    struct dbr_group *group = running_in(core, slot);
+    return group != NULL && pump(core, group, now);
+}
+
+void dbr_group_part_end(struct dbr_core *core, struct dbr_group_slot *slot, dbr_time now)
+{
+    slot->has_ended = true; /* first, so that no answer leads to a new request in it */
+    dbr_group_end(slot->group, now);
+    (void)pump(core, slot->group, now);
+    handed_over(core, slot->group, now);
+    dbr_membership_keep(core, now);
 }
 
 /* ---- Time ------------------------------------------------------------------------ */
@@ -264,4 +409,18 @@ dbr_time dbr_group_part_deadline(const struct dbr_core *core)
 void dbr_group_part_expire(struct dbr_core *core, dbr_time now)
 {
     dbr_group_expire(core->group, now);
+}
+
+dbr_time dbr_group_slot_deadline(const struct dbr_core *core, size_t slot)
+{
+    const struct dbr_group *group = running_in(core, slot);
+    return group != NULL ? dbr_group_deadline(group) : DBR_TIME_NEVER;
+}
+
+void dbr_group_slot_expire(struct dbr_core *core, size_t slot, dbr_time now)
+{
+    struct dbr_group *group = running_in(core, slot);
+    if (group != NULL) {
+        dbr_group_expire(group, now);
+    }
 }

@@ -1,9 +1,15 @@
 /* What becomes of each kind of job when the store is done with it. */
 #include "core/jobs.h"
 
+#include <inttypes.h>
+
 #include "base/alloc.h"
-#include "base/check.h"
+#include "core/effects.h"
 #include "core/frame.h"
+#include "core/group_table.h"
+#include "core/groups.h"
+#include "core/replica_job.h"
+#include "core/replica_part.h"
 #include "core/wake.h"
 #include "dht/job.h"
 #include "discovery/peer_cache.h"
@@ -12,16 +18,10 @@
 #include "membership/membership.h"
 #include "membership/tenants.h"
 
-static struct dbr_group *group_of(const struct dbr_core *core, uint32_t id)
-{
-    dbr_assert(id == dbr_group_id(core->group)); /* a node has one group */
-    return core->group;
-}
-
 static void log_done(struct dbr_core *core, void *job, dbr_time now)
 {
     const struct dbr_log_op *op = job;
-    dbr_group_log_done(group_of(core, op->group), op, now);
+    dbr_group_log_done(dbr_groups_find(core, op->group), op, now);
 }
 
 /* Operations are consensus's own until then. */
@@ -39,19 +39,33 @@ static void destroy_log_read(void *job)
 static void log_read_done(struct dbr_core *core, void *job, dbr_time now)
 {
     struct dbr_log_read *read = job;
-    dbr_group_log_read_done(group_of(core, read->group), read, now);
+    dbr_group_log_read_done(dbr_groups_find(core, read->group), read, now);
+}
+
+/* Only group 0 has a part that reads its table again. */
+static void take_access(struct dbr_core *core, struct dbr_apply_job *job, dbr_time now)
+{
+    if (job->group == 0) {
+        dbr_tenants_take(core, job->access, job->applied, now);
+        dbr_membership_changed(core, now);
+    } else if (job->access != NULL) {
+        dbr_groups_set_access(dbr_groups_slot(core, job->group), job->access, now);
+    } else {
+        dbr_core_fatal(core, DEBROS_ENOMEM,
+                       "group %" PRIu32 ": its roles cannot be read; restart the node",
+                       job->group);
+    }
+    job->access = NULL;
+    dbr_wake_all(core);
 }
 
 static void apply_done(struct dbr_core *core, void *data, dbr_time now)
 {
     struct dbr_apply_job *job = data;
     if (dbr_group_job_changed_system(job)) { /* before anybody hears of the new state */
-        dbr_tenants_take(core, job->access, job->applied, now);
-        job->access = NULL;
-        dbr_membership_changed(core, now);
-        dbr_wake_all(core);
+        take_access(core, job, now);
     }
-    dbr_group_apply_done(group_of(core, job->group), job, now);
+    dbr_group_apply_done(dbr_groups_find(core, job->group), job, now);
 }
 
 static void destroy_apply(void *job)
@@ -62,7 +76,7 @@ static void destroy_apply(void *job)
 static void query_done(struct dbr_core *core, void *job, dbr_time now)
 {
     struct dbr_query_job *query = job;
-    dbr_group_query_done(group_of(core, query->group), query, now);
+    dbr_group_query_done(dbr_groups_find(core, query->group), query, now);
 }
 
 static void destroy_query(void *job)
@@ -73,7 +87,7 @@ static void destroy_query(void *job)
 static void bulk_done(struct dbr_core *core, void *job, dbr_time now)
 {
     struct dbr_bulk_job *bulk = job;
-    dbr_group_bulk_done(group_of(core, bulk->group), bulk, now);
+    dbr_group_bulk_done(dbr_groups_find(core, bulk->group), bulk, now);
 }
 
 static void destroy_bulk(void *job)
@@ -92,24 +106,52 @@ static void destroy_network(void *job)
     dbr_peer_cache_job_destroy(job);
 }
 
+static void replica_done(struct dbr_core *core, void *job, dbr_time now)
+{
+    dbr_replica_part_done(core, job, now);
+}
+
+static void destroy_replica(void *job)
+{
+    dbr_replica_job_destroy(job);
+}
+
+#define GROUP_OF(type) offsetof(struct type, group)
+
 static const struct {
     void (*done)(struct dbr_core *core, void *job, dbr_time now);
     void (*destroy)(void *job);
+    size_t group_at; /* where the job has the id of its group; 0: it is the node's */
 } kinds[DBR_JOB_KINDS] = {
-    [DBR_JOB_LOG] = {log_done, forget_op},
-    [DBR_JOB_APPLY] = {apply_done, destroy_apply},
-    [DBR_JOB_QUERY] = {query_done, destroy_query},
-    [DBR_JOB_WRITER] = {apply_done, destroy_apply},
-    [DBR_JOB_CHECKPOINT] = {apply_done, destroy_apply},
-    [DBR_JOB_BULK] = {bulk_done, destroy_bulk},
-    [DBR_JOB_LOG_READ] = {log_read_done, destroy_log_read},
-    [DBR_JOB_PEER_CACHE] = {network_done, destroy_network},
+    [DBR_JOB_LOG] = {log_done, forget_op, GROUP_OF(dbr_log_op)},
+    [DBR_JOB_APPLY] = {apply_done, destroy_apply, GROUP_OF(dbr_apply_job)},
+    [DBR_JOB_QUERY] = {query_done, destroy_query, GROUP_OF(dbr_query_job)},
+    [DBR_JOB_WRITER] = {apply_done, destroy_apply, GROUP_OF(dbr_apply_job)},
+    [DBR_JOB_CHECKPOINT] = {apply_done, destroy_apply, GROUP_OF(dbr_apply_job)},
+    [DBR_JOB_BULK] = {bulk_done, destroy_bulk, GROUP_OF(dbr_bulk_job)},
+    [DBR_JOB_LOG_READ] = {log_read_done, destroy_log_read, GROUP_OF(dbr_log_read)},
+    [DBR_JOB_PEER_CACHE] = {network_done, destroy_network, 0},
+    [DBR_JOB_REPLICA] = {replica_done, destroy_replica, 0},
 };
+
+uint32_t dbr_job_group(enum dbr_job_kind kind, const void *job)
+{
+    uint32_t id = 0;
+    if (kinds[kind].group_at != 0) {
+        memcpy(&id, (const char *)job + kinds[kind].group_at, sizeof(id));
+    }
+    return id;
+}
 
 void dbr_core_job_done(struct dbr_core *core, enum dbr_job_kind kind, void *job,
                        dbr_time now)
 {
-    kinds[kind].done(core, job, now);
+    uint32_t id = dbr_job_group(kind, job);
+    if (id != 0 && dbr_groups_find(core, id) == NULL) {
+        kinds[kind].destroy(job); /* its group has ended meanwhile */
+    } else {
+        kinds[kind].done(core, job, now);
+    }
 }
 
 void dbr_job_destroy(enum dbr_job_kind kind, void *job)

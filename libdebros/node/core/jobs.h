@@ -6,6 +6,8 @@
 #ifndef DBR_CORE_JOBS_H
 #define DBR_CORE_JOBS_H
 
+#include <stdint.h>
+
 enum dbr_job_kind {
     DBR_JOB_LOG,        /* struct dbr_log_op: for the log, in order */
     DBR_JOB_APPLY,      /* struct dbr_apply_job: for the applier, in order */
@@ -15,8 +17,12 @@ enum dbr_job_kind {
     DBR_JOB_BULK,       /* struct dbr_bulk_job: in order */
     DBR_JOB_LOG_READ,   /* struct dbr_log_read: beside the log's writes */
     DBR_JOB_PEER_CACHE, /* struct dbr_peer_cache_job: one at a time, in no hurry */
+    DBR_JOB_REPLICA,    /* struct dbr_replica_job: one at a time */
     DBR_JOB_KINDS
 };
+
+/* The group whose log or store runs the job. 0 for the jobs of the node itself. */
+uint32_t dbr_job_group(enum dbr_job_kind kind, const void *job);
 
 /* One that nobody is going to run, or to hear of. */
 void dbr_job_destroy(enum dbr_job_kind kind, void *job);

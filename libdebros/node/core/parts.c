@@ -9,6 +9,7 @@
 #include "core/handles.h"
 #include "core/ns_sweep.h"
 #include "core/operations.h"
+#include "core/replica_part.h"
 #include "core/wake.h"
 #include "dht/dht.h"
 #include "dht/link.h"
@@ -61,6 +62,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                         .expire = dbr_group_part_expire,
                         .pump = dbr_group_part_pump,
                         .wakes_exactly = true},
+    [DBR_PART_REPLICAS] = {.name = "replicas",
+                           .nodes = MEMBERS,
+                           .create = dbr_replica_part_create,
+                           .destroy = dbr_replica_part_destroy,
+                           .deadline = dbr_replica_part_deadline,
+                           .pump = dbr_replica_part_pump},
     [DBR_PART_DHT] = {.name = "dht",
                       .nodes = MEMBERS,
                       .create = dbr_dht_part_create,
@@ -176,7 +183,7 @@ int dbr_parts_create(struct dbr_core *core, dbr_time now)
 {
     struct dbr_wakeups *wakeups = core->wakeups;
     int err = 0;
-    dbr_schedule_init(&wakeups->schedule, wakeups->heap, DBR_PARTS);
+    dbr_schedule_init(&wakeups->schedule, wakeups->heap, DBR_COUNT(wakeups->heap));
     wakeups->route_is_old = true;
     for (size_t i = 0; i < DBR_PARTS && err == 0; i++) {
         if (!is_among(core, parts[i].nodes)) {
@@ -202,10 +209,10 @@ void dbr_parts_destroy(struct dbr_core *core)
     }
 }
 
-static const struct dbr_part *part_of(const struct dbr_core *core,
-                                      const struct dbr_task *task)
+/* From DBR_PARTS on, the tasks are those of the groups above 0. */
+static size_t index_of(const struct dbr_core *core, const struct dbr_task *task)
 {
-    return &parts[task - core->wakeups->tasks];
+    return (size_t)(task - core->wakeups->tasks);
 }
 
 dbr_time dbr_parts_deadline(struct dbr_core *core)
@@ -213,7 +220,10 @@ dbr_time dbr_parts_deadline(struct dbr_core *core)
     struct dbr_schedule *schedule = &core->wakeups->schedule;
     struct dbr_task *task = NULL;
     while ((task = dbr_schedule_untimed(schedule)) != NULL) {
-        dbr_task_set_deadline(task, part_of(core, task)->deadline(core));
+        size_t i = index_of(core, task);
+        dbr_task_set_deadline(task, i < DBR_PARTS
+                                        ? parts[i].deadline(core)
+                                        : dbr_group_slot_deadline(core, i - DBR_PARTS));
     }
     return dbr_schedule_deadline(schedule);
 }
@@ -221,12 +231,22 @@ dbr_time dbr_parts_deadline(struct dbr_core *core)
 void dbr_parts_expire(struct dbr_core *core, dbr_time now)
 {
     bool is_due[DBR_PARTS] = {false};
+    size_t due_slots[DBR_GROUP_SLOTS];
+    size_t n_slots = 0;
     const struct dbr_task *task = NULL;
     if (dbr_parts_deadline(core) > now) {
         return;
     }
     while ((task = dbr_schedule_take_due(&core->wakeups->schedule, now)) != NULL) {
-        is_due[task - core->wakeups->tasks] = true;
+        size_t i = index_of(core, task);
+        if (i < DBR_PARTS) {
+            is_due[i] = true;
+        } else {
+            due_slots[n_slots++] = i - DBR_PARTS;
+        }
+    }
+    for (size_t i = 0; i < n_slots; i++) {
+        dbr_group_slot_expire(core, due_slots[i], now);
     }
     for (size_t i = 0; i < DBR_PARTS; i++) {
         if (is_due[i] && parts[i].expire != NULL) {
@@ -242,8 +262,10 @@ void dbr_parts_pump(struct dbr_core *core, dbr_time now)
 {
     struct dbr_schedule *schedule = &core->wakeups->schedule;
     for (size_t n = schedule->n_ready; n > 0; n--) {
-        const struct dbr_part *part = part_of(core, dbr_schedule_take_ready(schedule));
-        if (part->pump(core, now) && !part->wakes_exactly) {
+        size_t i = index_of(core, dbr_schedule_take_ready(schedule));
+        if (i >= DBR_PARTS) {
+            (void)dbr_group_slot_pump(core, i - DBR_PARTS, now);
+        } else if (parts[i].pump(core, now) && !parts[i].wakes_exactly) {
             dbr_wake_all(core);
         }
     }
@@ -258,6 +280,18 @@ void dbr_parts_pump(struct dbr_core *core, dbr_time now)
                      DBR_GOSSIP_RPC_MAX, PUBSUB_SEND_QUEUE, .splits = true}              \
     }
 
+/* A protocol of a group has two rows: for group 0, and for the others. */
+#define OF_GROUPS(index, name, max_message, send_queue)                                  \
+    [index] = {.nodes = MEMBERS,                                                         \
+               .stream = dbr_group_part_stream,                                          \
+               .wakes_exactly = true,                                                    \
+               .protocol = {name "/1.0.0", DBR_PEER_MEMBER, max_message, send_queue}},   \
+    [index##_2] = {                                                                      \
+        .nodes = MEMBERS,                                                                \
+        .stream = dbr_group_slot_stream,                                                 \
+        .wakes_exactly = true,                                                           \
+        .protocol = {name "/2.0.0", DBR_PEER_MEMBER, max_message, send_queue}}
+
 static const struct {
     unsigned nodes; /* that speak it */
     /* Gets the events of its streams: DBR_SWARM_STREAM_*. */
@@ -266,11 +300,7 @@ static const struct {
     bool wakes_exactly; /* false: the node wakes all parts for each of them */
     struct dbr_swarm_protocol protocol;
 } protocols[DBR_PROTOCOLS] = {
-    [DBR_PROTOCOL_RAFT] = {.nodes = MEMBERS,
-                           .stream = dbr_group_part_stream,
-                           .wakes_exactly = true,
-                           .protocol = {"/debros/raft/1.0.0", DBR_PEER_MEMBER,
-                                        RAFT_MESSAGE_MAX, 2 * RAFT_MESSAGE_MAX}},
+    OF_GROUPS(DBR_PROTOCOL_RAFT, "/debros/raft", RAFT_MESSAGE_MAX, 2 * RAFT_MESSAGE_MAX),
     [DBR_PROTOCOL_SQL] = {.nodes = MEMBERS | CLIENTS,
                           .stream = dbr_group_part_sql_stream,
                           .wakes_exactly = true,
@@ -281,11 +311,8 @@ static const struct {
                               .protocol = {"/debros/cluster/1.0.0", DBR_PEER_STRANGER,
                                            DBR_CLUSTER_MAX_MESSAGE,
                                            2 * DBR_CLUSTER_MAX_MESSAGE}},
-    [DBR_PROTOCOL_SNAPSHOT] = {.nodes = MEMBERS,
-                               .stream = dbr_group_part_stream,
-                               .wakes_exactly = true,
-                               .protocol = {"/debros/snapshot/1.0.0", DBR_PEER_MEMBER,
-                                            DBR_TRANSFER_MESSAGE, SNAPSHOT_SEND_QUEUE}},
+    OF_GROUPS(DBR_PROTOCOL_SNAPSHOT, "/debros/snapshot", DBR_TRANSFER_MESSAGE,
+              SNAPSHOT_SEND_QUEUE),
     /* The configuration has its protocol id. */
     [DBR_PROTOCOL_DHT] = {.nodes = MEMBERS,
                           .stream = dbr_dht_part_stream,

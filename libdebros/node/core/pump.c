@@ -6,6 +6,7 @@
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/group_part.h"
+#include "core/groups.h"
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/wake.h"
@@ -94,7 +95,7 @@ static void tell_group(struct dbr_group *group, const struct dbr_swarm_event *ev
     } else if (event->type == DBR_SWARM_DISCONNECTED) {
         dbr_group_disconnected(group, &event->peer, now);
     } else if (event->type == DBR_SWARM_IDENTIFIED) {
-        dbr_group_identified(group);
+        dbr_group_identified(group, &event->peer);
     }
 }
 
@@ -102,8 +103,9 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
                        dbr_time now)
 {
     struct dbr_operation *op;
-    if (core->group != NULL) {
-        tell_group(core->group, event, now);
+    DBR_FOREACH_GROUP(group, core)
+    {
+        tell_group(group, event, now);
     }
     switch (event->type) {
     case DBR_SWARM_CONNECTED:

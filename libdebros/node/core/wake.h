@@ -11,12 +11,16 @@
 #include <stdbool.h>
 
 #include "base/schedule.h"
+#include "core/replicas.h"
+
+#define DBR_GROUP_SLOTS (DBR_REPLICAS_MAX - 1) /* for the groups above 0 */
 
 struct dbr_core;
 
 /* The rows of parts.c. */
 enum dbr_part_id {
     DBR_PART_GROUP,
+    DBR_PART_REPLICAS,
     DBR_PART_DHT,
     DBR_PART_PUBSUB,
     DBR_PART_GOSSIP,
@@ -42,14 +46,15 @@ enum dbr_part_id {
 
 struct dbr_wakeups {
     struct dbr_schedule schedule;
-    struct dbr_task tasks[DBR_PARTS]; /* zero: this node never visits the part */
-    struct dbr_task *heap[DBR_PARTS];
+    /* The parts, and then the slots of group_table.h. Zero: the node never visits it. */
+    struct dbr_task tasks[DBR_PARTS + DBR_GROUP_SLOTS];
+    struct dbr_task *heap[DBR_PARTS + DBR_GROUP_SLOTS];
     bool route_is_old; /* the group may need another gateway */
 };
 
 /* Does nothing if this node does not have the part. */
 void dbr_wake(struct dbr_core *core, enum dbr_part_id part);
-/* All parts but the group. */
+/* All parts but the groups. */
 void dbr_wake_all(struct dbr_core *core);
 
 #endif

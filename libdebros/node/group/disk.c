@@ -40,6 +40,7 @@ void dbr_disk_part_measured(struct dbr_group *group, const struct dbr_disk *disk
     if (disk->is_full != group->disk.measured.is_full) {
         tell_operator(group, disk);
     }
+    group->config.commons->owed += disk->owed - group->disk.measured.owed;
     group->disk.measured = *disk;
     group->disk.measure_at = dbr_time_add(now, DBR_DISK_MEASURE_MS);
     dbr_disk_part_tell(group);
@@ -58,9 +59,25 @@ static uint64_t max_retained(const struct dbr_group *group)
     return databases > DBR_DISK_RETAINED_MIN ? databases : DBR_DISK_RETAINED_MIN;
 }
 
+/* The leaders of the groups do not know of each other's writes. So each replica has an
+ * equal part of the free bytes, and of those that must stay free. */
+static struct dbr_disk share_of(const struct dbr_group *group)
+{
+    const struct dbr_group_commons *commons = group->config.commons;
+    struct dbr_disk share = group->disk.measured;
+    uint32_t n = commons->n_replicas;
+    if (n > 1) {
+        share.free /= n;
+        share.owed = (commons->owed + n - 1) / n;
+        share.reserve = (share.reserve + n - 1) / n;
+    }
+    return share;
+}
+
 void dbr_disk_part_tell(struct dbr_group *group)
 {
-    const struct dbr_disk *disk = &group->disk.measured;
+    const struct dbr_disk share = share_of(group);
+    const struct dbr_disk *disk = &share;
     bool is_full = disk->is_full || group->short_of == DEBROS_ENOSPC;
     uint64_t kept = disk->owed + disk->reserve;
     uint64_t for_log = disk->free + disk->excess_log;

@@ -1,6 +1,6 @@
 /* The room on the disk of this member. Each job of the applier measures it, and a member
  * without work has it measured every second. The log reports it to the leader, and keeps
- * old entries only while there is room for them. */
+ * old entries only while there is room for them. A replica reports only its share. */
 #ifndef DBR_GROUP_DISK_H
 #define DBR_GROUP_DISK_H
 

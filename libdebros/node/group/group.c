@@ -8,10 +8,13 @@
 #include "group/applied.h"
 #include "group/internal.h"
 #include "group/raft_part.h"
+#include "group/seats.h"
 #include "group/snapshots.h"
 #include "group/sqlite_builds.h"
 #include "group/staging_part.h"
 #include "group/status.h"
+#include "group/stream_head.h"
+#include "group/streams.h"
 
 /* A group that sleeps is not told the time. So it gets the time here. */
 static void wake(struct dbr_group *group)
@@ -27,6 +30,7 @@ static int start_replica(struct dbr_group *group, const struct dbr_group_replica
 {
     int err = dbr_raft_part_create(group, replica, now);
     if (err == 0) {
+        group->config.commons->n_replicas++;
         err = dbr_staging_part_create(group, replica, now);
     }
     if (err == 0) {
@@ -58,7 +62,7 @@ int dbr_group_create(struct dbr_group **out, const struct dbr_group_config *conf
         return DEBROS_ENOMEM;
     }
     group->config = *config;
-    group->server = dbr_server_id(&config->self);
+    group->server = config->id == 0 ? dbr_server_id(&config->self) : config->replica;
     int err =
         replica != NULL ? start_replica(group, replica, now) : dbr_sql_part_create(group);
     if (err != 0) {
@@ -77,6 +81,11 @@ void dbr_group_destroy(struct dbr_group *group)
     if (group == NULL) {
         return;
     }
+    struct dbr_group_commons *commons = group->config.commons;
+    commons->n_replicas -= group->consensus != NULL;
+    commons->owed -= group->disk.measured.owed;
+    commons->n_unreadable -= group->applier.unreadable.n > 0;
+    dbr_streams_finish(group);
     dbr_transfer_destroy(group->transfer);
     dbr_sql_destroy(group->sql);
     dbr_staging_destroy(group->staging);
@@ -138,6 +147,14 @@ void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *
     dbr_voters_choose(group, members, now);
 }
 
+void dbr_group_fill_seats(struct dbr_group *group, const struct dbr_group_seat *seats,
+                          size_t n, dbr_time now)
+{
+    dbr_assert(group->config.id != 0 && group->consensus != NULL);
+    wake(group);
+    dbr_seats_fill(group, seats, n, now);
+}
+
 int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now)
 {
     wake(group);
@@ -175,6 +192,19 @@ void dbr_group_halt(struct dbr_group *group)
     group->has_failed = true;
 }
 
+void dbr_group_end(struct dbr_group *group, dbr_time now)
+{
+    const struct dbr_unreadable_schemas none = {0};
+    dbr_assert(group->config.id != 0);
+    dbr_group_halt(group);
+    group->has_ended = true;
+    group->stage = DBR_STAGE_SQL;
+    dbr_sql_abort(group->sql, DEBROS_ECANCELED, now);
+    dbr_sql_set_route(group->sql, DBR_SQL_ROUTE_NONE, NULL, now);
+    dbr_sqlite_builds_set_unreadable(group, &none, now);
+    dbr_streams_reset(group, now);
+}
+
 /* ---- In: the network ------------------------------------------------------------- */
 
 void dbr_group_stream(struct dbr_group *group, const struct dbr_swarm_event *event,
@@ -192,30 +222,69 @@ void dbr_group_stream(struct dbr_group *group, const struct dbr_swarm_event *eve
     }
 }
 
+void dbr_group_route_stream(const struct dbr_group_commons *commons,
+                            struct dbr_swarm *swarm, const struct dbr_swarm_event *event,
+                            struct dbr_group *(*find)(void *data, uint32_t id),
+                            void *data, dbr_time now)
+{
+    struct dbr_group *group = dbr_streams_owner(commons, event->stream);
+    struct dbr_stream_head head;
+    if (group != NULL) {
+        dbr_group_stream(group, event, now);
+        if (event->type == DBR_SWARM_STREAM_CLOSED) {
+            dbr_streams_closed(group, event->stream);
+        }
+        return;
+    }
+    if (event->type == DBR_SWARM_STREAM_OPENED ||
+        event->type == DBR_SWARM_STREAM_CLOSED) {
+        return;
+    }
+    if (event->type == DBR_SWARM_STREAM_MESSAGE &&
+        dbr_stream_head_decode(&head, event->message)) {
+        group = find(data, head.group);
+    }
+    if (group == NULL || !dbr_streams_accept(group, event, &head)) {
+        dbr_swarm_reset(swarm, event->stream, now);
+    }
+}
+
+/* Most peers have nothing to do with a group above 0, and do not wake it. Returns the
+ * server at the peer; 0: none. */
+static uint64_t wake_for(struct dbr_group *group, const struct dbr_peer_id *peer)
+{
+    uint64_t server = dbr_group_server_of(group, peer);
+    if (server != 0 || group->consensus == NULL) {
+        wake(group);
+    }
+    return group->consensus != NULL ? server : 0;
+}
+
 void dbr_group_connected(struct dbr_group *group, const struct dbr_peer_id *peer,
                          dbr_time now)
 {
-    wake(group);
-    dbr_raft_connection(group, peer, now);
-    if (group->consensus != NULL && group->sql != NULL) {
-        dbr_sql_server_connected(group->sql, dbr_server_id(peer));
+    uint64_t server = wake_for(group, peer);
+    if (server != 0) {
+        dbr_raft_connection(group, server, peer, now);
+        dbr_sql_server_connected(group->sql, server);
     }
 }
 
 void dbr_group_disconnected(struct dbr_group *group, const struct dbr_peer_id *peer,
                             dbr_time now)
 {
-    wake(group);
-    if (group->consensus != NULL) {
-        dbr_consensus_lost(group->consensus, dbr_server_id(peer), now);
+    uint64_t server = wake_for(group, peer);
+    if (server != 0) {
+        dbr_consensus_lost(group->consensus, server, now);
+        dbr_raft_connection(group, server, peer, now);
     }
-    dbr_raft_connection(group, peer, now);
 }
 
-void dbr_group_identified(struct dbr_group *group)
+void dbr_group_identified(struct dbr_group *group, const struct dbr_peer_id *peer)
 {
-    wake(group);
-    dbr_sqlite_builds_look(group);
+    if (wake_for(group, peer) != 0) {
+        dbr_sqlite_builds_look(group);
+    }
 }
 
 /* ---- In: jobs -------------------------------------------------------------------- */
@@ -291,7 +360,7 @@ static bool step(struct dbr_group *group, struct dbr_group_event *event, dbr_tim
     if (group->stage == DBR_STAGE_SQL) {
         return dbr_sql_part_step(group, event, now);
     }
-    if (group->consensus == NULL) {
+    if (group->consensus == NULL || group->has_ended) {
         return false;
     }
     if (group->stage == DBR_STAGE_STAGING) {

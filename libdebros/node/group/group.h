@@ -25,9 +25,19 @@ struct dbr_group;
 /* The tokens of the caller's SQL requests are below this one. */
 #define DBR_GROUP_OWN_TOKENS (UINT64_MAX - 1)
 
+/* What the groups of one node have in common. It begins zeroed, and only they use it. */
+struct dbr_group_commons {
+    struct dbr_group_stream *streams; /* see streams.h */
+    uint32_t n_replicas;              /* on the disk of the node; see disk.h */
+    uint64_t owed;                    /* the sum of their dbr_disk.owed */
+    uint32_t n_unreadable;            /* those with a schema that SQLite cannot read */
+};
+
 /* Everything behind a pointer is borrowed until dbr_group_destroy(). */
 struct dbr_group_config {
     uint32_t id; /* each job of the group has it */
+    uint64_t replica; /* its number, in a group above 0 */
+    struct dbr_group_commons *commons;
     debros_bytes cluster;
     struct dbr_peer_id self;
     const char *agent;
@@ -109,18 +119,27 @@ int dbr_group_transfer(struct dbr_group *group, uint64_t server, dbr_time now);
 bool dbr_group_stop(struct dbr_group *group, dbr_time now);
 /* The node has failed. The group sends no more requests. */
 void dbr_group_halt(struct dbr_group *group);
+/* A group above 0 ends, and the node goes on. Its streams are reset, and local requests
+ * are DONE with ECANCELED. Poll it for these, and then give it no more input. */
+void dbr_group_end(struct dbr_group *group, dbr_time now);
 
 /* ---- In: the network ------------------------------------------------------------- */
 
 /* An event of a stream of the raft, the snapshot or the staging protocol. */
 void dbr_group_stream(struct dbr_group *group, const struct dbr_swarm_event *event,
                       dbr_time now);
+/* The same for a group above 0. It finds the group of the stream. `find` is for the head
+ * of a new stream, and returns NULL for a group that does not run here. */
+void dbr_group_route_stream(const struct dbr_group_commons *commons,
+                            struct dbr_swarm *swarm, const struct dbr_swarm_event *event,
+                            struct dbr_group *(*find)(void *data, uint32_t id),
+                            void *data, dbr_time now);
 void dbr_group_connected(struct dbr_group *group, const struct dbr_peer_id *peer,
                          dbr_time now);
 void dbr_group_disconnected(struct dbr_group *group, const struct dbr_peer_id *peer,
                             dbr_time now);
 /* A peer has told its version. */
-void dbr_group_identified(struct dbr_group *group);
+void dbr_group_identified(struct dbr_group *group, const struct dbr_peer_id *peer);
 
 /* ---- In: jobs that the store has done; the group takes them ---------------------- */
 

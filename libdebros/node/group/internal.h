@@ -52,6 +52,7 @@ struct dbr_group {
     bool is_replaced;
     bool is_stopping;
     bool has_failed; /* the group or the node */
+    bool has_ended;  /* see dbr_group_end() */
     int short_of;    /* the resource that writes wait for; 0: none */
 
     enum dbr_group_stage stage;

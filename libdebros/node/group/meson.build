@@ -9,11 +9,14 @@ lib_group = static_library('dbr_group', files(
   'raft_link.c',
   'raft_part.c',
   'resync.c',
+  'seats.c',
   'snapshots.c',
   'sql_part.c',
   'sqlite_builds.c',
   'staging_part.c',
   'status.c',
+  'stream_head.c',
+  'streams.c',
   'voters.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_group

@@ -1,14 +1,15 @@
-/* Consensus messages over streams of /debros/raft/1.0.0: each node sends on streams that
- * it opened, one for each peer, and every stream begins with the cluster's id. */
+/* Consensus messages over streams of /debros/raft: each node sends on streams that it
+ * opened, one for each server. In group 0 every stream begins with the cluster's id, and
+ * in the others with the head of streams.h. */
 #include "group/raft_link.h"
 
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
 #include "cluster/duplicate_identity.h"
-#include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "group/internal.h"
+#include "group/streams.h"
 #include "swarm/swarm.h"
 
 static struct dbr_raft_link *link_get(struct dbr_group *group, uint64_t server,
@@ -36,11 +37,14 @@ static struct dbr_raft_link *link_get(struct dbr_group *group, uint64_t server,
 static int link_open(struct dbr_group *group, struct dbr_raft_link *link, dbr_time now)
 {
     DBR_FAILPOINT("core.raft_link.link_open");
-    int err = dbr_swarm_open(group->config.swarm, &link->stream, &link->peer,
-                             group->config.protocols.raft, now);
+    int err = dbr_streams_open(group, &link->stream, group->config.protocols.raft,
+                               link->server, &link->peer, now);
     if (err != 0) {
         link->stream = 0;
         return err;
+    }
+    if (group->config.id != 0) {
+        return 0;
     }
     return dbr_swarm_send(group->config.swarm, link->stream, group->config.cluster, now);
 }
@@ -64,14 +68,15 @@ void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address
     }
 }
 
-static void greet(struct dbr_group *group, const struct dbr_swarm_event *event,
-                  dbr_time now)
+/* NULL: the stream is reset. */
+static struct dbr_raft_inbound *greet(struct dbr_group *group,
+                                      const struct dbr_swarm_event *event, dbr_time now)
 {
     DBR_FAILPOINT("core.raft_link.greet");
     char peer[DBR_PEER_ID_TEXT_SIZE];
     debros_bytes ours = group->config.cluster;
     struct dbr_raft_inbound *inbound = NULL;
-    if (dbr_bytes_equal(event->message, ours)) {
+    if (group->config.id != 0 || dbr_bytes_equal(event->message, ours)) {
         inbound = dbr_calloc(1, sizeof(*inbound));
     } else {
         dbr_peer_id_text(&event->peer, peer);
@@ -80,14 +85,16 @@ static void greet(struct dbr_group *group, const struct dbr_swarm_event *event,
     }
     if (inbound != NULL) {
         inbound->stream = event->stream;
-        inbound->server = dbr_server_id(&event->peer);
+        inbound->server = dbr_streams_server(group, event);
         dbr_peer_id_text(&event->peer, inbound->peer);
         HASH_ADD(hh, group->raft.inbound, stream, sizeof(inbound->stream), inbound);
     }
     if (inbound == NULL || !dbr_hash_added(inbound)) {
         dbr_free(inbound);
         dbr_swarm_reset(group->config.swarm, event->stream, now);
+        return NULL;
     }
+    return inbound;
 }
 
 /* Contact, for the checks of health. */
@@ -119,8 +126,10 @@ static void recv(struct dbr_group *group, const struct dbr_swarm_event *event,
     struct dbr_raft_inbound *inbound;
     HASH_FIND(hh, group->raft.inbound, &event->stream, sizeof(event->stream), inbound);
     if (inbound == NULL) {
-        greet(group, event, now);
-        return;
+        inbound = greet(group, event, now);
+        if (inbound == NULL || group->config.id == 0) {
+            return;
+        }
     }
     int err = dbr_consensus_recv(group->consensus, inbound->server, event->message, now);
     heard(group, inbound->server, inbound->peer, event->stream, now);
@@ -131,13 +140,11 @@ static void recv(struct dbr_group *group, const struct dbr_swarm_event *event,
     }
 }
 
-void dbr_raft_connection(struct dbr_group *group, const struct dbr_peer_id *peer,
-                         dbr_time now)
+void dbr_raft_connection(struct dbr_group *group, uint64_t server,
+                         const struct dbr_peer_id *peer, dbr_time now)
 {
-    if (group->consensus != NULL) {
-        dbr_consensus_connection(group->consensus, dbr_server_id(peer),
-                                 dbr_swarm_is_connected(group->config.swarm, peer), now);
-    }
+    dbr_consensus_connection(group->consensus, server,
+                             dbr_swarm_is_connected(group->config.swarm, peer), now);
 }
 
 static void closed(struct dbr_group *group, uint64_t stream)

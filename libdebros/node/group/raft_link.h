@@ -1,5 +1,6 @@
-/* Consensus messages over streams of /debros/raft/1.0.0: each node sends on streams that
- * it opened, one for each peer, and every stream begins with the cluster's id. */
+/* Consensus messages over streams of /debros/raft: each node sends on streams that it
+ * opened, one for each server. In group 0 every stream begins with the cluster's id, and
+ * in the others with the head of streams.h. */
 #ifndef DBR_GROUP_RAFT_LINK_H
 #define DBR_GROUP_RAFT_LINK_H
 
@@ -45,8 +46,8 @@ void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address
 void dbr_raft_stream(struct dbr_group *group, const struct dbr_swarm_event *event,
                      dbr_time now);
 /* A connection with the peer was opened, or has closed. */
-void dbr_raft_connection(struct dbr_group *group, const struct dbr_peer_id *peer,
-                         dbr_time now);
+void dbr_raft_connection(struct dbr_group *group, uint64_t server,
+                         const struct dbr_peer_id *peer, dbr_time now);
 void dbr_raft_links_finish(struct dbr_group *group);
 
 #endif

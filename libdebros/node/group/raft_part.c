@@ -60,8 +60,8 @@ static void tell_operator(struct dbr_group *group)
     group->raft.told_leader = leader;
     group->stats.leader_changes += leader != 0;
     if (leads) {
-        dbr_log(logger, DEBROS_LOG_INFO, "raft", "leads the cluster in term %" PRIu64,
-                status.term);
+        dbr_log(logger, DEBROS_LOG_INFO, "raft", "leads %s in term %" PRIu64,
+                group->config.id == 0 ? "the cluster" : "the group", status.term);
     } else if (leader != 0) {
         dbr_log_peer(logger, DEBROS_LOG_INFO, "raft", status.leader_address,
                      "follows %s, the leader of term %" PRIu64, status.leader_address,

@@ -3,12 +3,12 @@
 #include "group/snapshots.h"
 
 #include "base/failpoint.h"
-#include "cluster/server_id.h"
 #include "command/job.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/internal.h"
 #include "group/news.h"
+#include "group/streams.h"
 #include "swarm/swarm.h"
 #include "transfer/transfer.h"
 
@@ -58,7 +58,7 @@ void dbr_snapshots_fetch(struct dbr_group *group, const struct dbr_consensus_eve
         return;
     }
     int err = dbr_peer_id_parse(&peer, event->address, strlen(event->address));
-    if (err == 0 && dbr_server_id(&peer) != event->to) {
+    if (err == 0 && dbr_group_server_of(group, &peer) != event->to) {
         err = DEBROS_EPROTO;
     }
     if (err == 0) {
@@ -76,8 +76,8 @@ static void open_stream(struct dbr_group *group, const struct dbr_peer_id *peer,
                         dbr_time now)
 {
     uint64_t stream = 0;
-    int err = dbr_swarm_open(group->config.swarm, &stream, peer,
-                             group->config.protocols.snapshot, now);
+    int err = dbr_streams_open(group, &stream, group->config.protocols.snapshot,
+                               dbr_group_server_of(group, peer), peer, now);
     dbr_transfer_opened(group->transfer, stream, err, now);
 }
 
@@ -149,10 +149,12 @@ static void transfer_event(struct dbr_group *group,
         break;
     case DBR_TRANSFER_SERVED:
         group->stats.snapshots_sent += event->is_last;
-        dbr_consensus_fetching(group->consensus, dbr_server_id(&event->peer), now);
+        dbr_consensus_fetching(group->consensus, dbr_group_server_of(group, &event->peer),
+                               now);
         break;
     case DBR_TRANSFER_LOST:
-        dbr_consensus_lost(group->consensus, dbr_server_id(&event->peer), now);
+        dbr_consensus_lost(group->consensus, dbr_group_server_of(group, &event->peer),
+                           now);
         break;
     case DBR_TRANSFER_FETCHED:
         group->stats.snapshots_received += event->status == 0;

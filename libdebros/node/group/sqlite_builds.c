@@ -142,9 +142,11 @@ void dbr_sqlite_builds_set_unreadable(struct dbr_group *group,
     if (was_unreadable == (unreadable->n > 0)) {
         return;
     }
+    uint32_t *n_groups = &group->config.commons->n_unreadable;
+    *n_groups = was_unreadable ? *n_groups - 1 : *n_groups + 1;
     (void)snprintf(agent, sizeof(agent), "%.*s schema/unreadable",
                    (int)strcspn(ours, " "), ours);
-    dbr_swarm_set_agent(group->config.swarm, was_unreadable ? ours : agent, now);
+    dbr_swarm_set_agent(group->config.swarm, *n_groups == 0 ? ours : agent, now);
     if (!was_unreadable) {
         group->voters.hand_over_at = 0;
         group->voters.look_at = now;

@@ -1,7 +1,10 @@
 #include "group/status.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "base/hash.h"
+#include "cluster/server_id.h"
 #include "group/internal.h"
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group)
@@ -18,6 +21,46 @@ const struct dbr_staging_stats *dbr_group_staging_stats(const struct dbr_group *
 uint32_t dbr_group_id(const struct dbr_group *group)
 {
     return group->config.id;
+}
+
+uint64_t dbr_group_server(const struct dbr_group *group)
+{
+    return group->server;
+}
+
+/* A member runs one replica of a group, and a newer one has a higher number. The links
+ * have the servers that the log does not list yet. */
+uint64_t dbr_group_server_of(const struct dbr_group *group,
+                             const struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status = {0};
+    char address[DBR_PEER_ID_TEXT_SIZE];
+    uint64_t found = 0;
+    if (group->config.id == 0) {
+        return dbr_server_id(peer);
+    }
+    if (group->consensus != NULL) {
+        dbr_consensus_status(group->consensus, &status);
+    }
+    dbr_peer_id_text(peer, address);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        const struct dbr_server *server = &status.servers[i];
+        if (server->id > found && strcmp(server->address, address) == 0) {
+            found = server->id;
+        }
+    }
+    for (const struct dbr_raft_link *link = group->raft.links; link != NULL;
+         link = link->hh.next) {
+        if (link->server > found && dbr_peer_id_equal(&link->peer, peer)) {
+            found = link->server;
+        }
+    }
+    return found;
+}
+
+const struct dbr_access *dbr_group_access(const struct dbr_group *group)
+{
+    return group->config.access;
 }
 
 const struct dbr_sql *dbr_group_sql_view(const struct dbr_group *group)

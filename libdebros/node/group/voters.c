@@ -18,8 +18,6 @@
 #define CANDIDATES_MAX 256
 #define LOOK_MS        500
 #define STANDSTILL_MS  2000 /* between two checks */
-/* The number of entries that a standby may lack and still become a voter at once. */
-#define LAG_MAX 1000
 /* By then a new member that needs a relay has said so: see membership/reach.h. */
 #define SETTLE_MS 20000
 
@@ -74,7 +72,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->is_lost = is_lost(group, server->id, now);
         c->is_online =
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
-        c->is_current = match + LAG_MAX >= status->last_index;
+        c->is_current = match + DBR_VOTERS_LAG_MAX >= status->last_index;
         n++;
     }
     for (size_t i = 0; i < members->n && n < CANDIDATES_MAX; i++) {
@@ -187,6 +185,13 @@ static bool may_change(struct dbr_group *group, const struct dbr_consensus_statu
     return group->applier.applied >= voters->ready_index && !status->changing;
 }
 
+/* The silence of others counts only from the first look in this term. */
+bool dbr_voters_may_change(struct dbr_group *group,
+                           const struct dbr_consensus_status *status)
+{
+    return status->term == group->voters.led_term && may_change(group, status);
+}
+
 void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *members,
                        dbr_time now)
 {
@@ -194,8 +199,7 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     struct dbr_group_member all[CANDIDATES_MAX];
     size_t which = 0;
     dbr_consensus_status(group->consensus, &status);
-    /* The silence of others counts only from the first look in this term. */
-    if (status.term != group->voters.led_term || !may_change(group, &status)) {
+    if (!dbr_voters_may_change(group, &status)) {
         return;
     }
     warn_of_settings(group, members, status.term);

@@ -2,10 +2,15 @@
 #ifndef DBR_GROUP_VOTERS_H
 #define DBR_GROUP_VOTERS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/clock.h"
 
+/* The number of entries that a standby may lack and still become a voter at once. */
+#define DBR_VOTERS_LAG_MAX 1000
+
+struct dbr_consensus_status;
 struct dbr_group;
 struct dbr_members;
 
@@ -21,6 +26,9 @@ struct dbr_voters {
     uint64_t ready_index; /* and the newest command of earlier terms */
 };
 
+/* Whether this node leads, and may begin a change of the servers now. */
+bool dbr_voters_may_change(struct dbr_group *group,
+                           const struct dbr_consensus_status *status);
 /* A leader makes the next change that these members need, if there is one. */
 void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *members,
                        dbr_time now);

@@ -9,6 +9,7 @@
 #include "consensus/consensus.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/operations.h"
 #include "dht/link.h"
 #include "discovery/dht_part.h"
@@ -156,8 +157,25 @@ static void welcome(struct dbr_core *core, const struct dbr_member *member, dbr_
     }
 }
 
-/* A hub keeps connections to all other hubs. Every member keeps those to the Raft group,
- * if it knows the group, and to the bootstrap peers; discovery.h manages the others. */
+static bool shares_group(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status;
+    DBR_FOREACH_GROUP(group, core)
+    {
+        uint64_t server = group != core->group ? dbr_group_server_of(group, peer) : 0;
+        if (server == 0) {
+            continue;
+        }
+        dbr_group_raft_status(group, &status);
+        if (dbr_group_find(&status, server) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A hub keeps connections to all other hubs. Every member keeps those to the Raft groups
+ * that it knows, and to the bootstrap peers; discovery.h manages the others. */
 static bool is_kept(const struct dbr_core *core,
                     const struct dbr_consensus_status *status,
                     const struct dbr_member *member, bool are_hubs)
@@ -165,7 +183,7 @@ static bool is_kept(const struct dbr_core *core,
     return !member->is_client &&
            (are_hubs || dbr_group_find(status, dbr_server_id(&member->peer)) != NULL ||
             dbr_group_knows_voter(core, &member->peer) ||
-            is_bootstrap(core, &member->peer));
+            is_bootstrap(core, &member->peer) || shares_group(core, &member->peer));
 }
 
 /* In an open network a bootstrap peer need not belong to the cluster. */

@@ -3,6 +3,7 @@
 #include "cluster/tenancy.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/request_kinds.h"
@@ -121,7 +122,10 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
 {
     old.time = core->tenants->acted_time;
     core->tenants->acted_time = core->access->time;
-    dbr_sql_access_changed(dbr_group_sql(core->group), now);
+    DBR_FOREACH_GROUP(group, core) /* a grant expires in all of them at once */
+    {
+        dbr_sql_access_changed(dbr_group_sql(group), now);
+    }
     dbr_transactions_access_changed(core, &old);
     dbr_watches_access_changed(core, &old, now);
     dbr_result_cursors_access_changed(core, &old, now);

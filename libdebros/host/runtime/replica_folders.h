@@ -1,0 +1,48 @@
+/* The folder groups/ of a member. It does not exist until the first replica of a group
+ * above 0 is created.
+ *
+ *   7-41/         replica 41, of group 7
+ *   7-41.partial  empty: the folder is being made or deleted, and nothing in it counts
+ *   7-41.stopped  empty: the replica does not run any more
+ *   made          the highest number of a replica that was ever whole here, as a line
+ *
+ * Only a mark lets a folder be deleted: a file that is missing never does. The caller
+ * holds the lock of the data folder. */
+#ifndef DBR_RUNTIME_REPLICA_FOLDERS_H
+#define DBR_RUNTIME_REPLICA_FOLDERS_H
+
+#include "core/replicas.h"
+#include "files/fs.h"
+#include "files/path.h"
+
+#define DBR_GROUPS_FOLDER "groups"
+#define DBR_MADE_FILE     DBR_GROUPS_FOLDER "/made"
+
+struct dbr_replica_folders {
+    struct dbr_replica_info *items; /* by number: STARTING, STOPPED or DELETING */
+    size_t n;
+    uint64_t made;
+};
+
+/* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run.
+ * After an error `out` is empty. */
+int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
+                             debros_detail *detail);
+void dbr_replica_folders_finish(struct dbr_replica_folders *folders);
+/* Reads a name in groups/. False: it belongs to no replica. */
+bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
+
+void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t number);
+
+/* The next functions take this path. Each is durable when it returns, and may be repeated
+ * after an error. */
+
+bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path);
+/* Makes an empty folder that is marked as partial. */
+int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path);
+/* Removes this mark, and raises `made`. */
+int dbr_replica_folder_complete(struct dbr_fs *fs, const char *path, uint64_t number);
+int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path);
+int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path);
+
+#endif

@@ -1,0 +1,30 @@
+/* The list behind replicas.h. replica_part.c does the work that it asks for. */
+#ifndef DBR_CORE_REPLICA_LIST_H
+#define DBR_CORE_REPLICA_LIST_H
+
+#include <stdbool.h>
+
+#include "core/replica_job.h"
+#include "core/replicas.h"
+
+struct dbr_replica {
+    struct dbr_replica_info info;
+    struct dbr_replica_job *creation; /* its CREATE, while that waits; else NULL */
+    dbr_time retry_at;                /* of a job that has failed; 0: none has */
+};
+
+struct dbr_replicas {
+    struct dbr_replica *items; /* by number */
+    size_t n;
+    uint64_t made;
+    bool has_job; /* the host has it */
+};
+
+/* NULL: none. */
+struct dbr_replica *dbr_replicas_find(const struct dbr_core *core, uint64_t number);
+/* Its number must be the highest. NULL: out of memory. */
+struct dbr_replica *dbr_replicas_append(struct dbr_core *core,
+                                        const struct dbr_replica_info *info);
+void dbr_replicas_remove(struct dbr_core *core, struct dbr_replica *replica);
+
+#endif

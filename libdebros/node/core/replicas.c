@@ -1,0 +1,127 @@
+#include "core/replicas.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "core/bootstrap.h"
+#include "core/frame.h"
+#include "core/replica_list.h"
+#include "core/wake.h"
+
+/* ---- The list -------------------------------------------------------------------- */
+
+struct dbr_replica *dbr_replicas_find(const struct dbr_core *core, uint64_t number)
+{
+    for (size_t i = 0; i < core->replicas->n; i++) {
+        if (core->replicas->items[i].info.number == number) {
+            return &core->replicas->items[i];
+        }
+    }
+    return NULL;
+}
+
+struct dbr_replica *dbr_replicas_append(struct dbr_core *core,
+                                        const struct dbr_replica_info *info)
+{
+    struct dbr_replicas *all = core->replicas;
+    dbr_assert(all->n == 0 || all->items[all->n - 1].info.number < info->number);
+    struct dbr_replica *items = dbr_realloc_array(all->items, all->n + 1, sizeof(*items));
+    if (items == NULL) {
+        return NULL;
+    }
+    all->items = items;
+    items[all->n] = (struct dbr_replica){.info = *info};
+    return &items[all->n++];
+}
+
+void dbr_replicas_remove(struct dbr_core *core, struct dbr_replica *replica)
+{
+    struct dbr_replicas *all = core->replicas;
+    size_t behind = --all->n - (size_t)(replica - all->items);
+    dbr_replica_job_destroy(replica->creation);
+    memmove(replica, replica + 1, behind * sizeof(*replica));
+}
+
+uint64_t dbr_replicas_made(const struct dbr_core *core)
+{
+    return core->replicas->made;
+}
+
+enum dbr_replica_state dbr_replicas_state(const struct dbr_core *core, uint64_t number)
+{
+    const struct dbr_replica *replica = dbr_replicas_find(core, number);
+    return replica != NULL ? replica->info.state : DBR_REPLICA_NONE;
+}
+
+const struct dbr_replica_info *dbr_replicas_at(const struct dbr_core *core, size_t i)
+{
+    return i < core->replicas->n ? &core->replicas->items[i].info : NULL;
+}
+
+/* ---- Wishes ---------------------------------------------------------------------- */
+
+/* A folder above `made` is the rest of a creation that a crash has interrupted. Its
+ * number will be created again, and no higher one may come before it. */
+static int check_room(const struct dbr_replicas *all, uint32_t group)
+{
+    size_t n_open = 1;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct dbr_replica_info *info = &all->items[i].info;
+        bool is_stopped = info->state == DBR_REPLICA_STOPPED;
+        if (info->number > all->made || (info->group == group && !is_stopped)) {
+            return DEBROS_EBUSY;
+        }
+        n_open += !is_stopped;
+    }
+    return n_open < DBR_REPLICAS_MAX ? 0 : DEBROS_ELIMIT;
+}
+
+int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
+                        const struct dbr_commands *first, dbr_time now)
+{
+    const struct dbr_replica_info info = {group, number, DBR_REPLICA_STARTING};
+    (void)now;
+    dbr_assert(core->config.mode == DBR_CORE_MEMBER && group != 0);
+    int err = core->is_stopping || core->is_fatal ? DEBROS_ECANCELED
+              : number <= core->replicas->made    ? DEBROS_EEXISTS
+                                                  : check_room(core->replicas, group);
+    if (err != 0) {
+        return err;
+    }
+    struct dbr_replica_job *job =
+        dbr_replica_job_create(DBR_REPLICA_CREATE, group, number);
+    err = job == NULL ? DEBROS_ENOMEM : dbr_bootstrap_replica(job, core, first);
+    struct dbr_replica *replica = err == 0 ? dbr_replicas_append(core, &info) : NULL;
+    if (replica == NULL) {
+        dbr_replica_job_destroy(job);
+        return DEBROS_ENOMEM;
+    }
+    replica->creation = job;
+    core->replicas->made = number;
+    dbr_wake(core, DBR_PART_REPLICAS);
+    return 0;
+}
+
+/* The states follow each other in the order of their enum. */
+static void advance(struct dbr_core *core, uint64_t number, enum dbr_replica_state state)
+{
+    struct dbr_replica *replica = dbr_replicas_find(core, number);
+    if (replica != NULL && replica->info.state < state) {
+        replica->info.state = state;
+        replica->retry_at = 0;
+        dbr_wake(core, DBR_PART_REPLICAS);
+    }
+}
+
+void dbr_replicas_stop(struct dbr_core *core, uint64_t number, dbr_time now)
+{
+    (void)now;
+    advance(core, number, DBR_REPLICA_STOPPING);
+}
+
+void dbr_replicas_delete(struct dbr_core *core, uint64_t number, dbr_time now)
+{
+    (void)now;
+    advance(core, number, DBR_REPLICA_DELETING);
+}

@@ -1,0 +1,175 @@
+#include "group/seats.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "group/internal.h"
+#include "group/quorum.h"
+
+struct view {
+    struct dbr_group *group;
+    struct dbr_consensus_status status;
+    const struct dbr_group_seat *seats;
+    size_t n;
+    dbr_time now;
+};
+
+static const struct dbr_group_seat *seat_of(const struct view *v, uint64_t server)
+{
+    for (size_t i = 0; i < v->n; i++) {
+        if (v->seats[i].number == server) {
+            return &v->seats[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns true: a step was tried. */
+static bool tell(const struct view *v, uint64_t server, const char *what, int err)
+{
+    dbr_log(v->group->config.logger, err == 0 ? DEBROS_LOG_INFO : DEBROS_LOG_WARN,
+            "cluster", "replica %" PRIu64 " %s: %s", server, what,
+            err == 0 ? "under way" : debros_strerror(err));
+    return true;
+}
+
+/* A member that has not created its replica yet is connected, but holds no entry. */
+static bool can_vote(const struct view *v, const struct dbr_server *server)
+{
+    uint64_t match = dbr_consensus_match_index(v->group->consensus, server->id);
+    return match != 0 && match + DBR_VOTERS_LAG_MAX >= v->status.last_index &&
+           dbr_quorum_reaches(v->group, &v->status, server, v->now);
+}
+
+/* Raft has one server for each address. So the older replica of a member goes first. */
+static const struct dbr_server *in_the_way(const struct view *v,
+                                           const struct dbr_group_seat *seat)
+{
+    char address[DBR_PEER_ID_TEXT_SIZE];
+    dbr_peer_id_text(&seat->peer, address);
+    for (size_t i = 0; i < v->status.n_servers; i++) {
+        const struct dbr_server *server = &v->status.servers[i];
+        if (server->id != seat->number && strcmp(server->address, address) == 0) {
+            return server;
+        }
+    }
+    return NULL;
+}
+
+static bool is_replaced_at_home(const struct view *v, const struct dbr_server *server)
+{
+    for (size_t i = 0; i < v->n; i++) {
+        if (!v->seats[i].is_leaving && in_the_way(v, &v->seats[i]) == server) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool raise_seat(const struct view *v, const struct dbr_group_seat *seat)
+{
+    struct dbr_consensus *consensus = v->group->consensus;
+    const struct dbr_server *server = dbr_group_find(&v->status, seat->number);
+    char address[DBR_PEER_ID_TEXT_SIZE];
+    if (server == NULL) {
+        return in_the_way(v, seat) == NULL &&
+               dbr_feature_level_is_supported(v->group, &seat->peer, v->now) &&
+               tell(v, seat->number, "becomes a standby",
+                    dbr_consensus_add(consensus, seat->number,
+                                      dbr_peer_id_text(&seat->peer, address), v->now));
+    }
+    if (server->role == DBR_SERVER_SPARE) {
+        return tell(
+            v, seat->number, "becomes a standby",
+            dbr_consensus_assign(consensus, seat->number, DBR_SERVER_STANDBY, v->now));
+    }
+    return server->role == DBR_SERVER_STANDBY && can_vote(v, server) &&
+           tell(v, seat->number, "becomes a voter",
+                dbr_consensus_assign(consensus, seat->number, DBR_SERVER_VOTER, v->now));
+}
+
+static bool do_all_seats_vote(const struct view *v)
+{
+    for (size_t i = 0; i < v->n; i++) {
+        const struct dbr_server *server = dbr_group_find(&v->status, v->seats[i].number);
+        if (!v->seats[i].is_leaving &&
+            (server == NULL || server->role != DBR_SERVER_VOTER)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether a majority of the other voters answers. */
+static bool can_do_without(const struct view *v, const struct dbr_server *voter)
+{
+    uint32_t reachable = 0;
+    uint32_t voters = 0;
+    dbr_quorum_count(v->group, &reachable, &voters, v->now);
+    reachable -= dbr_quorum_reaches(v->group, &v->status, voter, v->now);
+    return reachable > (voters - 1) / 2;
+}
+
+static bool must_go(const struct view *v, const struct dbr_server *server)
+{
+    const struct dbr_group_seat *seat = seat_of(v, server->id);
+    if (seat != NULL && !seat->is_leaving) {
+        return false;
+    }
+    return server->role != DBR_SERVER_VOTER ||
+           ((seat == NULL || is_replaced_at_home(v, server) || do_all_seats_vote(v)) &&
+            can_do_without(v, server));
+}
+
+/* A spare still gets the entry that takes its vote, so it starts no elections. */
+static bool lower_server(const struct view *v, const struct dbr_server *server)
+{
+    struct dbr_consensus *consensus = v->group->consensus;
+    uint64_t id = server->id; /* the change ends the view */
+    if (server->role == DBR_SERVER_VOTER) {
+        return tell(v, id, "loses its vote",
+                    dbr_consensus_assign(consensus, id, DBR_SERVER_SPARE, v->now));
+    }
+    return tell(v, id, "leaves the group", dbr_consensus_remove(consensus, id, v->now));
+}
+
+/* The leader goes last: the next one removes it. */
+static void lower_next(const struct view *v)
+{
+    bool must_hand_over = false;
+    for (size_t i = 0; i < v->status.n_servers; i++) {
+        const struct dbr_server *server = &v->status.servers[i];
+        if (!must_go(v, server)) {
+            continue;
+        }
+        if (server->id != v->group->server) {
+            (void)lower_server(v, server);
+            return;
+        }
+        must_hand_over = true;
+    }
+    if (must_hand_over) {
+        (void)tell(v, v->group->server, "hands over the leadership",
+                   dbr_consensus_transfer(v->group->consensus, 0, v->now));
+    }
+}
+
+void dbr_seats_fill(struct dbr_group *group, const struct dbr_group_seat *seats, size_t n,
+                    dbr_time now)
+{
+    struct view v = {.group = group, .seats = seats, .n = n, .now = now};
+    bool has_seat = false;
+    dbr_consensus_status(group->consensus, &v.status);
+    if (!dbr_voters_may_change(group, &v.status)) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (!seats[i].is_leaving && raise_seat(&v, &seats[i])) {
+            return;
+        }
+        has_seat = has_seat || !seats[i].is_leaving;
+    }
+    if (has_seat) { /* else the group would shrink to its leader, and never grow */
+        lower_next(&v);
+    }
+}

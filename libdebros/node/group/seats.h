@@ -1,0 +1,16 @@
+/* The leader of a group above 0 gives each of its seats a vote, and removes the other
+ * servers. It makes one change at a time. */
+#ifndef DBR_GROUP_SEATS_H
+#define DBR_GROUP_SEATS_H
+
+#include <stddef.h>
+
+#include "base/clock.h"
+
+struct dbr_group;
+struct dbr_group_seat;
+
+void dbr_seats_fill(struct dbr_group *group, const struct dbr_group_seat *seats, size_t n,
+                    dbr_time now);
+
+#endif

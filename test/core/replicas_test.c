@@ -1,0 +1,206 @@
+/* Members with several replicas. */
+#include "groups.h"
+
+#include "runtime/replica_folders.h"
+
+#define INSERT "INSERT INTO t VALUES(1)"
+
+static struct fixture f;
+
+static int set_up(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    fixture_down(&f);
+    return 0;
+}
+
+static struct dbr_core *core_of(int node)
+{
+    return f.world.nodes[node].core;
+}
+
+static bool has_path(int node, const char *path)
+{
+    struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
+    return fs->ops->exists(fs, path);
+}
+
+static void restart(int node)
+{
+    sim_crash_node(&f.world, node, true);
+    sim_start_node(&f.world, node);
+}
+
+static void insert(uint32_t id, int n)
+{
+    for (int i = 0; i < n; i++) {
+        assert_true(groups_write(&f, id, INSERT));
+        groups_pass(&f, 30);
+    }
+    groups_pass(&f, 300);
+}
+
+static void each_group_has_its_own_data_also_after_a_power_failure(void **state)
+{
+    (void)state;
+    assert_false(has_path(0, DBR_GROUPS_FOLDER));
+    groups_up(&f, 1);
+    groups_up(&f, 2);
+    insert(1, 3);
+    insert(2, 5);
+    for (int i = 0; i < 3; i++) {
+        restart(i);
+    }
+    groups_pass(&f, 4000);
+    insert(1, 1);
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(groups_rows(&f, i, 1), 4);
+        assert_int_equal(groups_rows(&f, i, 2), 5);
+        assert_int_equal(dbr_replicas_made(core_of(i)), 20 + i);
+        assert_int_equal(dbr_group_server(groups_at(&f, i, 2)), 20 + i);
+        assert_non_null(dbr_access_namespace(dbr_group_access(groups_at(&f, i, 2)),
+                                             dbr_bytes_str("default")));
+    }
+    assert_int_equal(groups_create(&f, 0, 3, 20, true), DEBROS_EEXISTS);
+    assert_int_equal(groups_create(&f, 0, 2, 30, false), DEBROS_EBUSY);
+}
+
+static void a_log_that_hangs_delays_no_other_group(void **state)
+{
+    (void)state;
+    groups_up(&f, 1);
+    groups_up(&f, 2);
+    for (int i = 0; i < 3; i++) {
+        f.world.nodes[i].hanging_group = 1;
+        f.world.nodes[i].group_hangs_until = f.world.now + 1500;
+    }
+    insert(1, 1);
+    insert(2, 1);
+    assert_int_equal(groups_rows(&f, 0, 1), 0);
+    assert_int_equal(groups_rows(&f, 0, 2), 1);
+}
+
+/* The log has moved on, so the new replica needs a snapshot. It has the same member as a
+ * server that is still in the group. */
+static void a_deleted_replica_is_replaced_by_a_snapshot(void **state)
+{
+    const struct dbr_group_seat seats[] = {{10, f.world.nodes[0].id, false},
+                                           {11, f.world.nodes[1].id, false},
+                                           {13, f.world.nodes[2].id, false}};
+    (void)state;
+    groups_up(&f, 1);
+    assert_true(groups_write(&f, 1, INSERT));
+    groups_pass(&f, 10); /* with jobs on their way */
+    dbr_replicas_delete(core_of(2), 12, f.world.now);
+    sim_drain(&f.world, 2);
+    assert_null(groups_at(&f, 2, 1));
+    insert(1, 100);
+    assert_int_equal(dbr_replicas_state(core_of(2), 12), DBR_REPLICA_NONE);
+    assert_false(has_path(2, "groups/1-12"));
+    restart(2);
+    assert_int_equal(groups_create(&f, 2, 1, 12, false), DEBROS_EEXISTS);
+    assert_int_equal(groups_create(&f, 2, 1, 13, false), 0);
+    assert_true(groups_seat(&f, 1, seats, 3, 20000));
+    groups_pass(&f, 300);
+    assert_int_equal(groups_rows(&f, 2, 1), 101);
+    assert_int_equal(dbr_group_stats(groups_at(&f, 2, 1))->snapshots_received, 1);
+}
+
+static void a_leader_that_leaves_goes_last_and_only_for_a_successor(void **state)
+{
+    const struct dbr_group_seat seats[] = {{10, f.world.nodes[0].id, true},
+                                           {11, f.world.nodes[1].id, false}};
+    struct dbr_consensus_status status;
+    (void)state;
+    assert_int_equal(groups_create(&f, 0, 1, 10, true), 0);
+    assert_false(groups_seat(&f, 1, seats, 2, 3000)); /* 11 does not exist yet */
+    dbr_group_raft_status(groups_at(&f, 0, 1), &status);
+    assert_true(status.ready);
+    assert_int_equal(dbr_group_find(&status, 11)->role, DBR_SERVER_STANDBY);
+    assert_int_equal(groups_create(&f, 1, 1, 11, false), 0);
+    assert_true(groups_seat(&f, 1, seats, 2, 10000));
+    assert_int_equal(groups_leader(&f, 1), 1);
+}
+
+static void a_stopped_replica_stays_stopped_and_keeps_its_folder(void **state)
+{
+    (void)state;
+    groups_up(&f, 1);
+    assert_true(groups_write(&f, 1, INSERT)); /* it waits in the group that ends */
+    dbr_replicas_stop(core_of(0), 10, f.world.now);
+    sim_drain(&f.world, 0);
+    groups_pass(&f, 100);
+    restart(0);
+    groups_pass(&f, 3000);
+    assert_int_equal(dbr_replicas_state(core_of(0), 10), DBR_REPLICA_STOPPED);
+    assert_null(groups_at(&f, 0, 1));
+    assert_true(has_path(0, "groups/1-10/db/default.db"));
+    assert_true(groups_leader(&f, 1) > 0);
+    assert_int_equal(groups_create(&f, 0, 1, 13, false), 0);
+    dbr_replicas_delete(core_of(0), 10, f.world.now);
+    sim_drain(&f.world, 0);
+    groups_pass(&f, 100);
+    assert_false(has_path(0, "groups/1-10") || has_path(0, "groups/1-10.stopped"));
+    assert_int_equal(dbr_group_server(groups_at(&f, 0, 1)), 13);
+}
+
+static void creations_wait_for_room_in_their_order_up_to_the_limit(void **state)
+{
+    uint32_t expected = 0;
+    (void)state;
+    sim_disk_set_full(f.world.nodes[1].disk, true);
+    for (uint32_t id = DBR_REPLICAS_MAX - 1; id > 0; id--) {
+        assert_int_equal(groups_create(&f, 1, id, 100 - id, false), 0);
+    }
+    assert_int_equal(groups_create(&f, 1, 99, 100, false), DEBROS_ELIMIT);
+    groups_pass(&f, 500);
+    assert_int_equal(dbr_replicas_state(core_of(1), 85), DBR_REPLICA_STARTING);
+    assert_false(has_path(1, "groups/14-86.partial"));
+    sim_disk_set_full(f.world.nodes[1].disk, false);
+    groups_pass(&f, 2500);
+    DBR_FOREACH_GROUP(group, core_of(1))
+    {
+        assert_int_equal(dbr_group_id(group), expected++);
+    }
+    assert_int_equal(expected, DBR_REPLICAS_MAX);
+}
+
+static void a_member_that_stops_hands_over_all_its_groups(void **state)
+{
+    (void)state;
+    groups_up(&f, 1);
+    groups_up(&f, 2);
+    uint64_t life = f.world.nodes[0].incarnation;
+    dbr_time begin = f.world.now;
+    dbr_core_stop(core_of(0), f.world.now);
+    sim_drain(&f.world, 0);
+    while (f.world.nodes[0].incarnation == life) {
+        groups_pass(&f, 5);
+    }
+    groups_pass(&f, 100);
+    assert_true(f.world.now - begin < 500); /* the election timeout */
+    assert_true(groups_leader(&f, 1) > 0 && groups_leader(&f, 2) > 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(each_group_has_its_own_data_also_after_a_power_failure),
+        TEST(a_log_that_hangs_delays_no_other_group),
+        TEST(a_deleted_replica_is_replaced_by_a_snapshot),
+        TEST(a_leader_that_leaves_goes_last_and_only_for_a_successor),
+        TEST(a_stopped_replica_stays_stopped_and_keeps_its_folder),
+        TEST(creations_wait_for_room_in_their_order_up_to_the_limit),
+        TEST(a_member_that_stops_hands_over_all_its_groups),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
