@@ -46,15 +46,14 @@ static dbr_time deadline_with(struct dbr_apply_job *first, struct dbr_apply_job 
 {
     static debros_node idle;
     idle = (debros_node){0};
-    dbr_chain_init(&idle.workers.queue[DBR_JOB_APPLY],
-                   offsetof(struct dbr_apply_job, next));
+    dbr_workers_init_replica(&idle.workers.first, &idle, &idle.gauges);
     dbr_workers_add(&idle, DBR_JOB_APPLY, first);
     if (next != NULL) {
         dbr_workers_add(&idle, DBR_JOB_APPLY, next);
     }
     dbr_time deadline = dbr_workers_deadline(&idle);
     struct dbr_apply_job *job;
-    while ((job = dbr_chain_pop(&idle.workers.queue[DBR_JOB_APPLY])) != NULL) {
+    while ((job = dbr_chain_pop(&idle.workers.first.queue[DBR_JOB_APPLY])) != NULL) {
         dbr_apply_job_destroy(job);
     }
     return deadline;

@@ -119,7 +119,7 @@ static const char *who_writes(uint32_t flush_us, const char *sql)
     for (unsigned i = 0; i < 2 * DBR_WORKERS_CALM; i++) {
         assert_int_equal(harness_exec(node, insert.sql), 0);
     }
-    atomic_store(&node->workers.flush_us, flush_us);
+    atomic_store(&node->workers.first.flush_us, flush_us);
     assert_int_equal(harness_exec(node, sql), 0);
     return writer;
 }

@@ -9,9 +9,7 @@ static void what_nobody_is_going_to_run_is_dropped(void **state)
     struct dbr_log_op op = {.type = DBR_LOG_APPEND};
     (void)state;
     dbr_workers_close(&node);
-    dbr_chain_init(&node.workers.queue[DBR_JOB_LOG], offsetof(struct dbr_log_op, next));
-    dbr_chain_init(&node.workers.queue[DBR_JOB_APPLY],
-                   offsetof(struct dbr_apply_job, next));
+    dbr_workers_init_replica(&node.workers.first, &node, &node.gauges);
     dbr_chain_init(&node.workers.queue[DBR_JOB_BULK],
                    offsetof(struct dbr_bulk_job, next));
     dbr_workers_add(&node, DBR_JOB_LOG, &op); /* the core's */
@@ -21,6 +19,7 @@ static void what_nobody_is_going_to_run_is_dropped(void **state)
     for (size_t i = 0; i < DBR_JOB_KINDS; i++) {
         assert_null(node.workers.queue[i].head);
     }
+    assert_null(node.workers.first.queue[DBR_JOB_APPLY].head);
     dbr_workers_stop(&node);
 }
 

@@ -129,7 +129,7 @@ static void count_databases(struct dbr_disk *disk, const struct dbr_store *store
 static void share_room(const struct dbr_store *store)
 {
     const struct dbr_disk *disk = &store->disk;
-    size_t n = 0;
+    size_t n = atomic_load(&store->slots->n_stores) - 1; /* each has a namespace */
     for (const struct dbr_namespace *ns = store->namespaces; ns != NULL && n < 2;
          ns = ns->hh.next) {
         n += ns->name[0] != '_';

@@ -146,7 +146,8 @@ struct dbr_store {
     _Atomic size_t n_pins; /* read transactions of snapshots and backups */
     struct dbr_backups backups;
     struct dbr_cursors cursors;
-    struct dbr_slots slots;
+    struct dbr_slots *slots; /* `own_slots`, or those of the neighbor */
+    struct dbr_slots own_slots;
     struct dbr_moves moves;
     struct dbr_stage_list stages;
 };

@@ -74,9 +74,9 @@ static int take(struct dbr_slots *slots, struct dbr_slot *slot, enum dbr_pool_ki
 int dbr_slot_take(struct dbr_store *store, struct dbr_slot *slot, enum dbr_pool_kind kind,
                   const struct dbr_query_job *job, debros_detail *why)
 {
-    (void)pthread_mutex_lock(&store->slots.lock);
-    int err = take(&store->slots, slot, kind, job, why);
-    (void)pthread_mutex_unlock(&store->slots.lock);
+    (void)pthread_mutex_lock(&store->slots->lock);
+    int err = take(store->slots, slot, kind, job, why);
+    (void)pthread_mutex_unlock(&store->slots->lock);
     return err;
 }
 
@@ -94,14 +94,14 @@ bool dbr_slot_take_or_fail(struct dbr_store *store, struct dbr_slot *slot,
 
 void dbr_slot_give_back(struct dbr_store *store, struct dbr_slot *slot)
 {
-    (void)pthread_mutex_lock(&store->slots.lock);
-    release(&store->slots, slot);
-    (void)pthread_mutex_unlock(&store->slots.lock);
+    (void)pthread_mutex_lock(&store->slots->lock);
+    release(store->slots, slot);
+    (void)pthread_mutex_unlock(&store->slots->lock);
 }
 
 bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot)
 {
-    struct dbr_slots *slots = &store->slots;
+    struct dbr_slots *slots = store->slots;
     if (!atomic_load(&slot->is_left)) {
         return false;
     }
@@ -116,7 +116,7 @@ bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot)
 
 void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
 {
-    struct dbr_slots *slots = &store->slots;
+    struct dbr_slots *slots = store->slots;
     struct dbr_list *item = NULL;
     struct dbr_list *tmp = NULL;
     int64_t now = now_ms(store);
@@ -137,9 +137,9 @@ void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
 void dbr_store_view_pools(struct dbr_pool_view out[DBR_STORE_POOLS],
                           struct dbr_store *store, const struct dbr_access *access)
 {
-    (void)pthread_mutex_lock(&store->slots.lock);
+    (void)pthread_mutex_lock(&store->slots->lock);
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
-        dbr_pool_view(&out[i], &store->slots.pools[i], access);
+        dbr_pool_view(&out[i], &store->slots->pools[i], access);
     }
-    (void)pthread_mutex_unlock(&store->slots.lock);
+    (void)pthread_mutex_unlock(&store->slots->lock);
 }

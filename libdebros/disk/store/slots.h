@@ -30,6 +30,7 @@ struct dbr_slots {
     struct dbr_pool pools[DBR_STORE_POOLS];
     size_t n_left[DBR_STORE_POOLS];
     struct dbr_list taken;
+    atomic_uint n_stores; /* that use them: all of one node */
 };
 
 int dbr_slots_init(struct dbr_slots *slots);

@@ -135,11 +135,13 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
     store->fs = config->fs;
     store->log = log;
     if (!init_lock(store) || dbr_backups_init(&store->backups) != 0 ||
-        dbr_cursors_init(&store->cursors) != 0 || dbr_slots_init(&store->slots) != 0 ||
-        dbr_moves_init(&store->moves) != 0) {
+        dbr_cursors_init(&store->cursors) != 0 ||
+        dbr_slots_init(&store->own_slots) != 0 || dbr_moves_init(&store->moves) != 0) {
         dbr_free(store);
         return dbr_detail_set(detail, DEBROS_ENOMEM, "store: out of memory");
     }
+    store->slots = config->neighbor != NULL ? config->neighbor->slots : &store->own_slots;
+    atomic_fetch_add(&store->slots->n_stores, 1);
     int err = create_parts(store, detail);
     if (err == 0) {
         uint64_t snapshot = dbr_log_state(log)->snapshot_index;
@@ -184,7 +186,8 @@ void dbr_store_close(struct dbr_store *store)
     dbr_snapshot_store_destroy(store->snapshots);
     dbr_backups_finish(store);
     dbr_cursors_finish(store);
-    dbr_slots_finish(&store->slots);
+    atomic_fetch_sub(&store->slots->n_stores, 1);
+    dbr_slots_finish(&store->own_slots);
     dbr_namespaces_close(store);
     dbr_staged_list_destroy(store->stages.ended);
     dbr_vfs_destroy(store->vfs);

@@ -32,6 +32,8 @@ struct dbr_store;
 
 struct dbr_store_config {
     struct dbr_fs *fs;        /* borrowed */
+    /* Another store of this node; borrowed, may be NULL. Both use its pools. */
+    struct dbr_store *neighbor;
     size_t segment_size;      /* bytes of one log segment, default 16 MiB */
     size_t log_bytes;         /* of the log's entries, usually; default 16 MiB */
     uint64_t disk_reserve;    /* bytes; 0, the default: by the size of the disk */

@@ -22,6 +22,7 @@ struct dbr_worker {
     /* The following fields are protected by `lock`. */
     struct dbr_chain waiting;
     struct dbr_chain done;
+    size_t n_waiting; /* counted only with several threads */
     size_t n_running;
     bool finishing; /* ends when no job waits */
     bool ending;    /* ends now */
@@ -41,6 +42,7 @@ static bool next_batch(struct dbr_worker *worker, struct dbr_chain *batch)
     }
     if (worker->config.n_threads > 1) {
         dbr_chain_push(batch, dbr_chain_pop(&worker->waiting));
+        worker->n_waiting--;
     } else {
         dbr_chain_append(batch, &worker->waiting);
     }
@@ -88,9 +90,10 @@ static void on_wake(void *data)
     }
 }
 
-static int start_threads(struct dbr_worker *worker)
+/* Until there are `n`. */
+static int start_threads(struct dbr_worker *worker, size_t n)
 {
-    for (size_t i = 0; i < worker->config.n_threads; i++) {
+    for (size_t i = worker->n_started; i < n && i < worker->config.n_threads; i++) {
         struct worker_thread *t = &worker->threads[i];
         t->worker = worker;
         t->number = i;
@@ -129,18 +132,31 @@ int dbr_worker_create(struct dbr_worker **out, struct dbr_loop *loop,
     /* From here on the loop also uses the wake object. After an error the caller gets a
      * stopped worker and frees it as usual. */
     *out = worker;
-    err = start_threads(worker);
+    err = start_threads(worker, config->n_threads - config->n_later);
     if (err != 0) {
         dbr_worker_stop(worker, false);
     }
     return err;
 }
 
+int dbr_worker_start(struct dbr_worker *worker)
+{
+    return start_threads(worker, 1);
+}
+
 void dbr_worker_add(struct dbr_worker *worker, struct dbr_chain *jobs)
 {
+    size_t n = 0;
+    for (const void *job = jobs->head; job != NULL && worker->config.n_threads > 1;
+         job = dbr_chain_next(jobs, job)) {
+        n++;
+    }
     pthread_mutex_lock(&worker->lock);
     dbr_chain_append(&worker->waiting, jobs);
+    worker->n_waiting += n;
+    size_t needed = worker->finishing ? 0 : worker->n_waiting + worker->n_running;
     pthread_mutex_unlock(&worker->lock);
+    (void)start_threads(worker, needed); /* without one, the job waits for a busy one */
     if (worker->config.n_threads > 1) {
         pthread_cond_broadcast(&worker->changed);
     } else {

@@ -19,6 +19,9 @@ struct dbr_worker;
 struct dbr_worker_config {
     const char *name;   /* thread name, at most 15 characters */
     size_t n_threads;   /* with more than 1, a batch is one job */
+    /* So many of them start only when a job finds no idle thread. If all do, call
+     * dbr_worker_start() before the first job. */
+    size_t n_later;
     size_t link_offset; /* where a job has its pointer to the next job */
     /* Runs on thread number `thread` of the worker. It must not change the links between
      * the jobs. */
@@ -33,6 +36,8 @@ struct dbr_worker_config {
  * ENOMEM; then *out is NULL, or a worker without threads that still has to be freed. */
 int dbr_worker_create(struct dbr_worker **out, struct dbr_loop *loop,
                       const struct dbr_worker_config *config);
+/* Starts the first thread, unless it runs. Errors: ENOMEM; it may be called again. */
+int dbr_worker_start(struct dbr_worker *worker);
 /* Takes all jobs of the chain, as one batch if possible. Call it on the loop's thread. */
 void dbr_worker_add(struct dbr_worker *worker, struct dbr_chain *jobs);
 /* True when no job waits, runs or is on its way back. Until the next add, the caller may

@@ -11,6 +11,7 @@
 #include "runtime/kv_answer.h"
 #include "runtime/node.h"
 #include "runtime/open_transactions.h"
+#include "runtime/replicas.h"
 #include "runtime/start.h"
 
 /* If a member has refused the query because it writes, turns `request` into a write and
@@ -88,6 +89,15 @@ static void keep_members(debros_node *node)
     dbr_buf_finish(&text);
 }
 
+static void add_job(debros_node *node, enum dbr_job_kind kind, void *job)
+{
+    if (kind == DBR_JOB_REPLICA) {
+        dbr_host_replicas_add(node, job);
+    } else {
+        dbr_workers_add(node, kind, job);
+    }
+}
+
 void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
 {
     switch (effect->type) {
@@ -105,7 +115,7 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         dbr_udp_send(node->loop, effect->datagrams);
         break;
     case DBR_CORE_JOB:
-        dbr_workers_add(node, effect->kind, effect->job);
+        add_job(node, effect->kind, effect->job);
         break;
     case DBR_CORE_DONE:
         done(node, effect->request);
@@ -158,6 +168,7 @@ bool dbr_effects_drain(debros_node *node)
         /* Write to the sockets before the log, so that followers write at the same time
          * as this node. */
         dbr_workers_hand_over(node);
+        dbr_host_replicas_hand_over(node);
         bool again = dbr_tcp_flush(node->loop);
         if (!dbr_workers_run_inline(node) && !again) {
             return false;

@@ -71,7 +71,7 @@ static bool renew(debros_node *node)
 static void end(debros_node *node)
 {
     struct dbr_completion *c = &node->completion;
-    atomic_store(&node->local_reads.is_open, false);
+    atomic_store(&node->local_reads.places, 0);
     c->feeds.in_child = true;
     c->quitting = true;
     /* The object still counts waiting threads that do not exist in the child. */

@@ -53,24 +53,43 @@ void dbr_gauges_applied(struct dbr_gauges *gauges, int status, const char *detai
     pthread_mutex_unlock(&gauges->lock);
 }
 
+void dbr_gauges_end_waits(struct dbr_gauges *gauges)
+{
+    pthread_mutex_lock(&gauges->lock);
+    gauges->short_since = gauges->apply_since = 0;
+    pthread_mutex_unlock(&gauges->lock);
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 /* At least 1, because 0 means that nothing waits. */
 static uint64_t waited(dbr_time since, dbr_time now)
 {
     return since == 0 ? 0 : now > since ? now - since : 1;
 }
 
+/* `host` keeps the worst values of all replicas. */
 static void read_gauges(struct dbr_gauges *gauges, struct dbr_host *host,
                         debros_detail *apply_detail, dbr_time now)
 {
     uint64_t now_us = dbr_loop_now_us();
     pthread_mutex_lock(&gauges->lock);
     uint64_t since = gauges->flush_since_us;
-    host->flush_p99_us = dbr_window_percentile(&gauges->flush, 99, now);
-    host->flush_running_us = since != 0 && now_us > since ? now_us - since : 0;
-    host->log_waits_ms = waited(gauges->short_since, now);
-    host->log_short_of = gauges->short_of;
-    host->apply_waits_ms = waited(gauges->apply_since, now);
-    *apply_detail = gauges->apply_detail;
+    host->flush_p99_us =
+        larger(host->flush_p99_us, dbr_window_percentile(&gauges->flush, 99, now));
+    host->flush_running_us =
+        larger(host->flush_running_us, since != 0 && now_us > since ? now_us - since : 0);
+    if (waited(gauges->short_since, now) >= host->log_waits_ms) {
+        host->log_waits_ms = waited(gauges->short_since, now);
+        host->log_short_of = gauges->short_of;
+    }
+    if (waited(gauges->apply_since, now) >= host->apply_waits_ms) {
+        host->apply_waits_ms = waited(gauges->apply_since, now);
+        *apply_detail = gauges->apply_detail;
+    }
     pthread_mutex_unlock(&gauges->lock);
     host->apply_detail = apply_detail->text;
 }
@@ -85,6 +104,9 @@ void dbr_health_measure(debros_node *node)
     host.lacks_memory_limit = node->store != NULL && !dbr_store_counts_memory();
     host.loop_lag_us = dbr_window_max(dbr_loop_lag(node->loop), now);
     read_gauges(&node->gauges, &host, &apply_detail, now);
+    for (size_t i = 1; i < dbr_workers_count(node); i++) {
+        read_gauges(dbr_workers_at(node, i)->gauges, &host, &apply_detail, now);
+    }
     dbr_backup_schedule_measure(&node->backup_schedule, &host, &backup_detail, now);
     struct dbr_fs_space space;
     bool is_known = node->fs != NULL && node->fs->ops->space(node->fs, &space) == 0;

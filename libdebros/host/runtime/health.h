@@ -10,6 +10,7 @@
 #include "command/request_stats.h"
 #include "debros.h"
 
+/* Each replica has its own. Those of group 0 also have what concerns the node. */
 struct dbr_gauges {
     pthread_mutex_t lock;
     /* Protected by `lock`: the store's threads write these, the node thread reads
@@ -39,6 +40,8 @@ void dbr_gauges_flush_begins(struct dbr_gauges *gauges);
 void dbr_gauges_flush_ended(struct dbr_gauges *gauges, int status);
 /* Call it after each batch of log entries was applied. */
 void dbr_gauges_applied(struct dbr_gauges *gauges, int status, const char *detail);
+/* Their replica has ended, and waits for nothing any more. */
+void dbr_gauges_end_waits(struct dbr_gauges *gauges);
 
 /* The effect MEASURE. Node thread only. */
 void dbr_health_measure(debros_node *node);

@@ -10,6 +10,7 @@
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
+#include "runtime/replicas.h"
 #include "runtime/start.h"
 #include "tls/tls.h"
 
@@ -236,7 +237,7 @@ static void check_deadlines(debros_node *node, dbr_time now)
     }
 }
 
-static dbr_time next_turn(const debros_node *node)
+static dbr_time next_turn(debros_node *node)
 {
     dbr_time next =
         dbr_time_min(dbr_core_deadline(node->core), dbr_log_sink_deadline(&node->sink));
@@ -260,22 +261,36 @@ static void tell_short(debros_node *node, dbr_time now)
     }
 }
 
-#define COUNT_FILES_MS 500
+#define LOOK_MS 500
 
-static void tell_crowded(debros_node *node, dbr_time now)
+/* For what changes seldom, and costs too much for each turn. */
+static void look_around(debros_node *node, dbr_time now)
 {
-    if (node->store != NULL && node->files_at <= now) {
-        size_t needed = dbr_store_files_for_another(node->store);
-        node->files_at = dbr_time_add(now, COUNT_FILES_MS);
-        dbr_core_crowded(node->core, !dbr_fs_posix_may_open(node->fs, needed));
+    size_t needed = 0;
+    if (node->store == NULL || node->look_at > now) {
+        return;
     }
+    node->look_at = dbr_time_add(now, LOOK_MS);
+    for (size_t i = 0; i < dbr_workers_count(node); i++) {
+        struct dbr_store *store = dbr_workers_at(node, i)->store;
+        needed += store != NULL ? dbr_store_files_for_another(store) : 0;
+    }
+    dbr_core_crowded(node->core, !dbr_fs_posix_may_open(node->fs, needed));
+    dbr_host_replicas_look(node);
+}
+
+static uint32_t readable_places(const debros_node *node)
+{
+    return node->phase != DBR_PHASE_RUNNING
+               ? 0
+               : node->workers.readable | dbr_core_has_replica(node->core);
 }
 
 static dbr_time work(debros_node *node, dbr_time now)
 {
     (void)dbr_node_now(node);
     tell_short(node, now);
-    tell_crowded(node, now);
+    look_around(node, now);
     if (node->keys_are_old) {
         dbr_node_renew_keys(node);
     }
@@ -292,8 +307,7 @@ static dbr_time work(debros_node *node, dbr_time now)
         again = true;
     }
     dbr_time start_at = node->ending ? DBR_TIME_NEVER : dbr_start_go_on(node, now);
-    dbr_local_reads_open(&node->local_reads, node->phase == DBR_PHASE_RUNNING &&
-                                                 dbr_core_has_replica(node->core));
+    dbr_local_reads_open(&node->local_reads, readable_places(node));
     return again ? now : dbr_time_min(start_at, next_turn(node));
 }
 

@@ -16,16 +16,22 @@ void dbr_local_reads_finish(struct dbr_local_reads *reads)
     }
 }
 
-void dbr_local_reads_open(struct dbr_local_reads *reads, bool is_open)
+void dbr_local_reads_open(struct dbr_local_reads *reads, uint32_t places)
 {
-    if (atomic_load_explicit(&reads->is_open, memory_order_relaxed) == is_open) {
+    uint32_t before = atomic_load_explicit(&reads->places, memory_order_relaxed);
+    if (before == places) {
         return;
     }
-    atomic_store(&reads->is_open, is_open);
-    for (size_t i = 0; !is_open && i < DBR_LOCAL_READERS; i++) {
+    atomic_store(&reads->places, places);
+    for (size_t i = 0; (before & ~places) != 0 && i < DBR_LOCAL_READERS; i++) {
         (void)pthread_mutex_lock(&reads->locks[i]);
         (void)pthread_mutex_unlock(&reads->locks[i]);
     }
+}
+
+void dbr_local_reads_close_one(struct dbr_local_reads *reads, size_t place)
+{
+    dbr_local_reads_open(reads, atomic_load(&reads->places) & ~(1U << place));
 }
 
 void dbr_local_reads_count(struct dbr_request_stats *out, struct dbr_local_reads *reads)
@@ -51,8 +57,12 @@ static bool read_now(debros_node *node, struct dbr_query_job *job, uint64_t min_
         if (pthread_mutex_trylock(&reads->locks[i]) != 0) {
             continue;
         }
-        if (atomic_load(&reads->is_open)) {
-            dbr_store_query_local(node->store, job, i);
+        /* A store that does not have the namespace gives no reply. */
+        uint32_t places = atomic_load(&reads->places);
+        for (size_t at = 0; places >> at != 0 && job->reply == NULL; at++) {
+            if ((places >> at & 1) != 0) {
+                dbr_store_query_local(dbr_workers_at(node, at)->store, job, i);
+            }
         }
         const struct dbr_sql_reply *reply = job->reply;
         bool is_good = reply != NULL && reply->status == 0 && reply->index >= min_index;
@@ -69,7 +79,7 @@ bool dbr_local_read(debros_node *node, debros_sql *req, const debros_statement *
 {
     /* Only the node thread knows the rights and limits of another key. */
     if (dbr_is_handle(node) || req->level != DEBROS_NONE || req->freshness != 0 ||
-        !atomic_load_explicit(&node->local_reads.is_open, memory_order_relaxed)) {
+        atomic_load_explicit(&node->local_reads.places, memory_order_relaxed) == 0) {
         return false;
     }
     struct dbr_query_job job = {.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns,

@@ -16,13 +16,15 @@
 struct dbr_local_reads {
     pthread_mutex_t locks[DBR_LOCAL_READERS];
     struct dbr_histogram answered[DBR_LOCAL_READERS]; /* each under its lock */
-    atomic_bool is_open; /* set by the node thread: the store is open and may be read */
+    /* Set by the node thread: a bit for each place (workers.h) that may be read. */
+    _Atomic uint32_t places;
 };
 
 void dbr_local_reads_init(struct dbr_local_reads *reads);
-/* Node thread: allows or forbids these reads. Forbidding waits for the reads that are
- * running. */
-void dbr_local_reads_open(struct dbr_local_reads *reads, bool is_open);
+/* Node thread: allows these reads in `places`, and forbids them in the others. Forbidding
+ * waits for the reads that are running. */
+void dbr_local_reads_open(struct dbr_local_reads *reads, uint32_t places);
+void dbr_local_reads_close_one(struct dbr_local_reads *reads, size_t place);
 /* Adds the reads that were answered in this way. */
 void dbr_local_reads_count(struct dbr_request_stats *out, struct dbr_local_reads *reads);
 void dbr_local_reads_finish(struct dbr_local_reads *reads);

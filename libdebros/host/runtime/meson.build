@@ -29,6 +29,7 @@ runtime_sources = files(
   'readers.c',
   'replica_folders.c',
   'replica_storage.c',
+  'replicas.c',
   'request_info.c',
   'results.c',
   'seal_cache.c',

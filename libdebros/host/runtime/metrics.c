@@ -5,10 +5,10 @@
 #include "runtime/process_usage.h"
 #include "store/usage.h"
 
-void dbr_host_metrics_applied(debros_node *node, const struct dbr_apply_job *job,
-                              uint64_t begin_us)
+void dbr_host_metrics_applied(struct dbr_replica_workers *replica,
+                              const struct dbr_apply_job *job, uint64_t begin_us)
 {
-    struct dbr_gauges *gauges = &node->gauges;
+    struct dbr_gauges *gauges = replica->gauges;
     uint64_t now_us = dbr_loop_now_us();
     if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_EXECUTE) {
         pthread_mutex_lock(&gauges->lock);
@@ -17,16 +17,30 @@ void dbr_host_metrics_applied(debros_node *node, const struct dbr_apply_job *job
     }
     if (now_us >= gauges->sizes_at_us && job->status == 0) {
         gauges->sizes_at_us = now_us + DBR_METRICS_SIZES_US;
-        dbr_store_note_usage(node->store);
+        dbr_store_note_usage(replica->store);
     }
+}
+
+static void read_replica(struct dbr_host_metrics *out, struct dbr_buf *sizes,
+                         struct dbr_replica_workers *replica)
+{
+    pthread_mutex_lock(&replica->gauges->lock);
+    dbr_histogram_merge(&out->log_flush, &replica->gauges->flushes);
+    dbr_histogram_merge(&out->apply, &replica->gauges->applies);
+    pthread_mutex_unlock(&replica->gauges->lock);
+    if (replica->store == NULL) {
+        return;
+    }
+    if (dbr_worker_is_idle(replica->worker[DBR_JOB_APPLY])) {
+        dbr_store_note_usage(replica->store);
+    }
+    dbr_store_list_usage(sizes, replica->store);
 }
 
 static void read_threads(struct dbr_host_metrics *out, debros_node *node)
 {
     pthread_mutex_lock(&node->gauges.lock);
     out->requests = node->gauges.refused;
-    out->log_flush = node->gauges.flushes;
-    out->apply = node->gauges.applies;
     pthread_mutex_unlock(&node->gauges.lock);
     pthread_mutex_lock(&node->completion.lock);
     out->dropped_messages = node->completion.feeds.dropped_messages;
@@ -52,10 +66,9 @@ void dbr_host_metrics_measure(debros_node *node, const struct dbr_host *host,
     struct dbr_host whole = *host;
     struct dbr_host_metrics metrics = {0};
     struct dbr_buf sizes = {0};
-    if (dbr_worker_is_idle(node->workers.worker[DBR_JOB_APPLY])) {
-        dbr_store_note_usage(node->store);
+    for (size_t i = 0; i < dbr_workers_count(node); i++) {
+        read_replica(&metrics, &sizes, dbr_workers_at(node, i));
     }
-    dbr_store_list_usage(&sizes, node->store);
     metrics.namespaces = (const void *)sizes.data;
     metrics.n_namespaces = sizes.len / sizeof(*metrics.namespaces);
     read_threads(&metrics, node);

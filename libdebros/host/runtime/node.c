@@ -117,6 +117,11 @@ void dbr_node_renew_keys(debros_node *node)
 
 int dbr_node_short_of(debros_node *node)
 {
-    int log = atomic_load(&node->workers.log_short_of);
-    return log != 0 ? log : atomic_load(&node->workers.apply_short_of);
+    int of = 0;
+    for (size_t i = 0; i < dbr_workers_count(node) && of == 0; i++) {
+        const struct dbr_replica_workers *replica = dbr_workers_at(node, i);
+        of = atomic_load(&replica->log_short_of);
+        of = of != 0 ? of : atomic_load(&replica->apply_short_of);
+    }
+    return of;
 }

@@ -80,7 +80,7 @@ struct debros_node {
     /* The rest belongs to the node thread. */
     enum dbr_node_phase phase;
     int told_short;  /* the shortage that was last reported to the core */
-    dbr_time files_at; /* when open files are counted again */
+    dbr_time look_at; /* when open files are counted again */
     bool in_turn;    /* an event of this turn has been reported */
     bool keys_are_old; /* `known_keys` could not be renewed */
     bool ending;     /* the node closes at the end of this turn, or has closed */
@@ -104,7 +104,8 @@ struct debros_node {
     size_t n_addrs;
     size_t n_texts; /* number of addr_texts */
     struct dbr_fs *fs;
-    struct dbr_log *log;
+    struct dbr_store_config store_config; /* of all its stores */
+    struct dbr_log *log;                  /* of group 0; `workers` has the others */
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;
     struct dbr_core *core;
@@ -129,6 +130,18 @@ static inline debros_node *dbr_node_behind(const debros_node *any)
 {
     debros_node *member = dbr_handle_of(any)->member;
     return member != NULL ? member : (debros_node *)any;
+}
+
+/* Any thread: the places, of which some may be empty. Place 0 is that of group 0. */
+static inline size_t dbr_workers_count(const debros_node *owner)
+{
+    return 1 + atomic_load(&owner->workers.n_others);
+}
+
+static inline struct dbr_replica_workers *dbr_workers_at(debros_node *owner, size_t place)
+{
+    return place == 0 ? &owner->workers.first
+                      : &owner->workers.others[place - 1]->workers;
 }
 
 /* Any thread: counts a request that is refused before it reaches the core. */

@@ -17,6 +17,8 @@
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
 #include "runtime/node.h"
+#include "runtime/replica_folders.h"
+#include "runtime/replicas.h"
 #include "sql/read_lanes.h"
 #include "store/disk.h"
 #include "store/usage.h"
@@ -99,6 +101,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     config.logger = &node->logger;
     config.identity = &node->identity;
+    node->store_config = config;
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
     if (err != 0) {
         return dbr_fs_posix_explain(node->fs, err, detail);
@@ -258,11 +261,18 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.unreadable = dbr_store_unreadable(node->store);
     config.network = &node->peer_cache.found;
     struct dbr_staged_list *stages = NULL;
-    int err = dbr_store_stages(&stages, node->store);
+    struct dbr_replica_folders folders;
+    int err = dbr_replica_folders_find(&folders, node->fs, detail);
+    if (err == 0 && dbr_store_stages(&stages, node->store) != 0) {
+        err = dbr_detail_set(detail, DEBROS_ENOMEM, "start: out of memory");
+    }
     config.stages = stages;
-    err = err == 0 ? create_core(node, &config, detail)
-                   : dbr_detail_set(detail, err, "start: out of memory");
+    config.replicas = folders.items;
+    config.n_replicas = folders.n;
+    config.replicas_made = folders.made;
+    err = err != 0 ? err : create_core(node, &config, detail);
     dbr_staged_list_destroy(stages);
+    dbr_replica_folders_finish(&folders);
     if (err == 0) {
         node->replay_end =
             config.committed > 0 ? dbr_core_replay_end(node->core, config.log_state) : 0;
@@ -270,6 +280,7 @@ static int open_member(debros_node *node, debros_detail *detail)
         dbr_peer_cache_batch_finish(&node->peer_cache.found);
         dbr_core_full(node->core, dbr_store_full(node->store));
         err = dbr_workers_start(node);
+        err = err != 0 ? err : dbr_host_replicas_start(node);
     }
     node->phase = DBR_PHASE_WAITING;
     node->start_deadline = DBR_TIME_NEVER;
@@ -473,7 +484,8 @@ void dbr_start_as_member(debros_node *node)
 
 void dbr_start_close_store(debros_node *node)
 {
-    dbr_local_reads_open(&node->local_reads, false);
+    dbr_local_reads_open(&node->local_reads, 0);
+    dbr_host_replicas_close(node); /* first: they use the pools of group 0 */
     dbr_storage_close(&node->log, &node->store, &node->peer_cache);
     dbr_fs_posix_destroy(node->fs);
     node->fs = NULL;

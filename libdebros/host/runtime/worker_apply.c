@@ -77,11 +77,11 @@ static bool is_wanted(const struct dbr_apply_job *job)
 
 /* ---- The thread ------------------------------------------------------------------ */
 
-static void apply_once(debros_node *node, struct dbr_apply_job *job)
+static void apply_once(struct dbr_replica_workers *replica, struct dbr_apply_job *job)
 {
-    dbr_store_apply(node->store, job);
+    dbr_store_apply(replica->store, job);
     if (job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_RESTORE) {
-        dbr_gauges_applied(&node->gauges, job->status, job->detail.text);
+        dbr_gauges_applied(replica->gauges, job->status, job->detail.text);
     }
 }
 
@@ -98,35 +98,35 @@ static uint32_t pause_after(uint64_t took_us)
 /* Repeats the job until no resource is missing; results of entries that were applied
  * stay. An entry is committed, so this member must not skip it while others apply it.
  * False: the node ends first, and the next start applies the entry. */
-static bool apply_one(debros_node *node, struct dbr_worker *worker,
+static bool apply_one(struct dbr_replica_workers *replica, struct dbr_worker *worker,
                       struct dbr_apply_job *job)
 {
-    struct dbr_workers *workers = &node->workers;
     /* The log will ask for a checkpoint again. */
     bool waits = job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_RESTORE;
     uint64_t begin = dbr_loop_now_us();
-    apply_once(node, job);
+    apply_once(replica, job);
     while (waits && dbr_is_exhaustion(job->status)) {
-        if (atomic_exchange(&workers->apply_short_of, job->status) != job->status) {
-            dbr_log(&node->logger, DEBROS_LOG_ERROR, DBR_WORKERS_MODULE,
+        if (atomic_exchange(&replica->apply_short_of, job->status) != job->status) {
+            dbr_log(&replica->node->logger, DEBROS_LOG_ERROR, DBR_WORKERS_MODULE,
                     job->status == DEBROS_ENOSPC
                         ? "%s: writes wait until there is room"
                         : "%s: writes wait, and the node tries again",
                     job->detail.text);
         }
-        if (!dbr_worker_pause(worker, pause_after(dbr_loop_now_us() - begin))) {
+        if (!dbr_worker_pause(worker, pause_after(dbr_loop_now_us() - begin)) ||
+            atomic_load(&replica->is_closing)) {
             return false;
         }
         begin = dbr_loop_now_us();
-        apply_once(node, job);
+        apply_once(replica, job);
     }
-    int was_short_of = atomic_exchange(&workers->apply_short_of, 0);
+    int was_short_of = atomic_exchange(&replica->apply_short_of, 0);
     if (was_short_of != 0) {
-        dbr_log(&node->logger, DEBROS_LOG_WARN, DBR_WORKERS_MODULE,
+        dbr_log(&replica->node->logger, DEBROS_LOG_WARN, DBR_WORKERS_MODULE,
                 was_short_of == DEBROS_ENOSPC
                     ? "there is room for the databases in '%s' again"
                     : "the databases in '%s' can be written again",
-                node->fs->root);
+                replica->node->fs->root);
     }
     return true;
 }
@@ -134,18 +134,18 @@ static bool apply_one(debros_node *node, struct dbr_worker *worker,
 void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,
                           void *jobs)
 {
-    debros_node *node = data;
+    struct dbr_replica_workers *replica = data;
     (void)thread;
     for (struct dbr_apply_job *job = jobs; job != NULL;) {
         uint64_t begin = dbr_loop_now_us();
         bool is_small = job->next == NULL && are_small_jobs(job, DBR_WORKERS_LONE_BYTES);
         struct dbr_apply_job *last = dbr_workers_merge(job);
-        if (!apply_one(node, worker, job)) {
+        if (atomic_load(&replica->is_closing) || !apply_one(replica, worker, job)) {
             return;
         }
-        dbr_host_metrics_applied(node, job, begin);
+        dbr_host_metrics_applied(replica, job, begin);
         if (is_small) {
-            dbr_workers_measure(&node->workers.apply_us, begin);
+            dbr_workers_measure(&replica->apply_us, begin);
         }
         dbr_workers_split(job, last);
         job = last->next;
@@ -157,61 +157,61 @@ void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,
 
 void dbr_worker_apply_done(void *data, void *jobs)
 {
-    dbr_workers_done(data, DBR_JOB_APPLY, jobs);
+    const struct dbr_replica_workers *replica = data;
+    dbr_workers_done(replica->node, DBR_JOB_APPLY, jobs);
 }
 
-void dbr_worker_apply_gather(debros_node *node, const struct dbr_apply_job *job)
+void dbr_worker_apply_gather(struct dbr_replica_workers *replica,
+                             const struct dbr_apply_job *job)
 {
-    struct dbr_workers *workers = &node->workers;
-    bool is_first = workers->queue[DBR_JOB_APPLY].head == job;
-    workers->gathered = (is_first ? 0 : workers->gathered) + count_bytes(job);
-    if (is_wanted(job) || workers->gathered > DBR_WORKERS_GATHER_BYTES) {
-        workers->gather_until = 0;
+    bool is_first = replica->queue[DBR_JOB_APPLY].head == job;
+    replica->gathered = (is_first ? 0 : replica->gathered) + count_bytes(job);
+    if (is_wanted(job) || replica->gathered > DBR_WORKERS_GATHER_BYTES) {
+        replica->gather_until = 0;
     } else if (is_first) {
-        workers->gather_until = dbr_time_add(dbr_loop_now(), DBR_WORKERS_GATHER_MS);
+        replica->gather_until = dbr_time_add(dbr_loop_now(), DBR_WORKERS_GATHER_MS);
     }
 }
 
 /* ---- By the node thread ---------------------------------------------------------- */
 
 /* True: waiting entries may wait for more. */
-static bool gathers(const debros_node *node)
+static bool gathers(const struct dbr_replica_workers *replica)
 {
-    return node->workers.gather_until > dbr_loop_now() &&
-           node->phase != DBR_PHASE_CLOSING;
+    return replica->gather_until > dbr_loop_now() &&
+           replica->node->phase != DBR_PHASE_CLOSING;
 }
 
-bool dbr_worker_apply_inline(debros_node *node)
+bool dbr_worker_apply_inline(struct dbr_replica_workers *replica, bool has_time)
 {
-    struct dbr_workers *workers = &node->workers;
-    struct dbr_chain *queue = &workers->queue[DBR_JOB_APPLY];
+    struct dbr_chain *queue = &replica->queue[DBR_JOB_APPLY];
     struct dbr_apply_job *job = queue->head;
     bool done = false;
-    if (job == NULL || gathers(node)) {
+    if (job == NULL || gathers(replica)) {
         return false;
     }
-    workers->gather_until = 0;
-    size_t limit = dbr_workers_inline_limit(node, DBR_WORKERS_QUICK_BYTES);
-    if (workers->calm >= DBR_WORKERS_CALM && are_small_jobs(job, limit) &&
-        dbr_workers_is_short(&workers->apply_us) &&
-        dbr_worker_is_idle(workers->worker[DBR_JOB_APPLY])) {
+    replica->gather_until = 0;
+    size_t limit = dbr_workers_inline_limit(replica->node, DBR_WORKERS_QUICK_BYTES);
+    if (has_time && replica->calm >= DBR_WORKERS_CALM && are_small_jobs(job, limit) &&
+        dbr_workers_is_short(&replica->apply_us) &&
+        dbr_worker_is_idle(replica->worker[DBR_JOB_APPLY])) {
         uint64_t begin = dbr_loop_now_us();
         struct dbr_apply_job *last = dbr_workers_merge(job);
-        done = last->next == NULL && dbr_store_apply_inline(node->store, job);
+        done = last->next == NULL && dbr_store_apply_inline(replica->store, job);
         if (done) {
             dbr_workers_split(job, last);
         }
-        dbr_workers_measure(&workers->apply_us, begin);
+        dbr_workers_measure(&replica->apply_us, begin);
         if (done) {
-            dbr_host_metrics_applied(node, job, begin);
+            dbr_host_metrics_applied(replica, job, begin);
         }
     }
     if (!done) {
-        dbr_workers_give(node, DBR_JOB_APPLY);
+        dbr_workers_give_own(replica, DBR_JOB_APPLY);
         return false;
     }
-    dbr_gauges_applied(&node->gauges, job->status, job->detail.text);
+    dbr_gauges_applied(replica->gauges, job->status, job->detail.text);
     dbr_chain_init(queue, queue->offset);
-    dbr_worker_apply_done(node, job);
+    dbr_worker_apply_done(replica, job);
     return true;
 }

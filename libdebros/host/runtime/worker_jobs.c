@@ -1,9 +1,20 @@
 /* What all kinds of jobs share: the way to a worker and back, and the measurements that
  * decide whether the node thread runs a job itself. */
+#include "base/check.h"
 #include "runtime/node.h"
 #include "runtime/workers.h"
 
 #define MEASURE_MAX_US 1000000 /* longer times are counted as this value */
+
+struct dbr_replica_workers *dbr_workers_of(debros_node *node, uint32_t group)
+{
+    size_t place = 0;
+    while (atomic_load(&dbr_workers_at(node, place)->group) != group) {
+        place++;
+        dbr_assert(place < dbr_workers_count(node));
+    }
+    return dbr_workers_at(node, place);
+}
 
 void dbr_workers_measure(_Atomic uint32_t *average, uint64_t begin)
 {
@@ -31,6 +42,7 @@ void dbr_workers_done(debros_node *node, enum dbr_job_kind kind, void *jobs)
     struct dbr_chain chain = {.head = jobs, .offset = node->workers.queue[kind].offset};
     void *job;
     while ((job = dbr_chain_pop(&chain)) != NULL) {
+        dbr_workers_of(node, dbr_job_group(kind, job))->n_jobs--;
         if (node->phase == DBR_PHASE_CLOSING) {
             dbr_job_destroy(kind, job);
         } else {
@@ -47,4 +59,15 @@ void dbr_workers_give(debros_node *node, enum dbr_job_kind kind)
     } else if (jobs->head != NULL) {
         dbr_worker_add(node->workers.worker[kind], jobs);
     }
+}
+
+void dbr_workers_give_own(struct dbr_replica_workers *replica, enum dbr_job_kind kind)
+{
+    if (replica->queue[kind].head == NULL) {
+        return;
+    }
+    if (kind == DBR_JOB_LOG) {
+        replica->node->workers.flushing |= 1U << replica->place;
+    }
+    dbr_worker_add(replica->worker[kind], &replica->queue[kind]);
 }

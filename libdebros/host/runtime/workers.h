@@ -1,7 +1,8 @@
-/* The store's threads: one writes the log, one reads it, one applies entries, a few
- * answer queries, one does bulk work, and one writes the peer cache, so that nothing else
- * waits for it. While the core's effects are carried out, jobs are collected here. Then
- * they go to their workers together, so that all writes of one turn share one sync. */
+/* The threads of the stores. Each replica has one that writes its log, and one that
+ * applies entries. All share the others: one reads logs, a few answer queries, run long
+ * writes and make checkpoints, one does bulk work, and one writes the peer cache. While
+ * the core's effects are carried out, jobs are collected here. Then they go to their
+ * workers together, so that all writes of one turn share one sync. */
 #ifndef DBR_RUNTIME_WORKERS_H
 #define DBR_RUNTIME_WORKERS_H
 
@@ -11,9 +12,12 @@
 #include "command/job.h"
 #include "consensus/log_op.h"
 #include "core/jobs.h"
+#include "core/replicas.h"
 #include "dht/job.h"
 #include "driver/worker.h"
+#include "runtime/health.h"
 #include "runtime/readers.h"
+#include "runtime/replica_storage.h"
 #include "transfer/job.h"
 
 /* Pause before a job that lacked a resource is tried again. If the last attempt took
@@ -40,22 +44,35 @@
 #define DBR_WORKERS_GATHER_MS    2u
 #define DBR_WORKERS_GATHER_BYTES (64u << 10)
 
+/* Threads for the long writes of all groups. Those above DBR_LANE_WRITERS start when they
+ * are needed. */
+#define DBR_WORKERS_WRITERS 16u
+
+/* The kinds of jobs that each replica has its own thread for: LOG and APPLY. */
+#define DBR_WORKERS_OWN_KINDS (DBR_JOB_APPLY + 1)
+
 #define DBR_WORKERS_MODULE "store" /* module name in the log */
 
-/* Each kind of job has a worker, except queries: they have `readers`. */
-struct dbr_workers {
-    struct dbr_readers *readers;
-    struct dbr_worker *worker[DBR_JOB_KINDS];
-    struct dbr_chain queue[DBR_JOB_KINDS]; /* jobs that were collected for each worker */
+/* A place for one replica: its log, its store and its own threads. */
+struct dbr_replica_workers {
+    debros_node *node;
+    size_t place;           /* see dbr_workers_at() */
+    _Atomic uint32_t group; /* above place 0, 0 means that the place is empty */
+    atomic_bool is_closing; /* its jobs come back without having run */
+    struct dbr_log *log;
+    struct dbr_store *store;
+    struct dbr_gauges *gauges;
+    struct dbr_worker *worker[DBR_WORKERS_OWN_KINDS];
+    struct dbr_chain queue[DBR_WORKERS_OWN_KINDS];
     /* Used only by the node thread. */
+    uint64_t number; /* of the replica; 0: none, or that of group 0 */
+    size_t n_jobs;   /* of all kinds, that are not back in the core */
     uint32_t calm;
     dbr_time gather_until; /* 0: the applier's queue is handed over at once */
     size_t gathered;       /* bytes in that queue */
-    /* Moving averages of the time: for any flush, for small batches of entries, for any
-     * query. */
+    /* Moving averages of the time: for any flush, and for small batches of entries. */
     _Atomic uint32_t flush_us;
     _Atomic uint32_t apply_us;
-    _Atomic uint32_t query_us;
     /* The resource that the log or the applier waits for (base/exhaustion.h); 0: none. */
     atomic_int log_short_of;
     atomic_int apply_short_of;
@@ -64,22 +81,53 @@ struct dbr_workers {
     debros_detail log_detail;
 };
 
+struct dbr_other_replica {
+    struct dbr_replica_workers workers;
+    struct dbr_replica_storage storage;
+    struct dbr_gauges gauges;
+};
+
+/* Each other kind of job has a worker, except queries: they have `readers`. */
+struct dbr_workers {
+    struct dbr_replica_workers first; /* of group 0 */
+    struct dbr_other_replica *others[DBR_REPLICAS_MAX - 1];
+    atomic_size_t n_others;
+    struct dbr_readers *readers;
+    struct dbr_worker *worker[DBR_JOB_KINDS];
+    struct dbr_chain queue[DBR_JOB_KINDS]; /* jobs that were collected for each worker */
+    _Atomic uint32_t query_us;             /* the moving average of any query */
+    /* Used only by the node thread. These three have a bit for each place. */
+    uint32_t queued;   /* it may have jobs in its own queues */
+    uint32_t flushing; /* its log may be at its thread */
+    uint32_t readable; /* above place 0: its store may answer local reads */
+    struct {
+        struct dbr_replica_job *job;         /* that waits for the other jobs */
+        struct dbr_replica_workers *replica; /* until the job is back; may be NULL */
+    } folder;                                /* see replicas.h */
+};
+
 /* Node thread; the store is open. Errors: ENOMEM; the caller must call dbr_workers_stop()
  * even then. */
 int dbr_workers_start(debros_node *node);
+void dbr_workers_init_replica(struct dbr_replica_workers *replica, debros_node *node,
+                              struct dbr_gauges *gauges);
+/* Starts its threads, unless they run. Errors: ENOMEM; it may be called again. */
+int dbr_workers_start_replica(struct dbr_replica_workers *replica);
+/* For all kinds but DBR_JOB_REPLICA. */
 void dbr_workers_add(debros_node *node, enum dbr_job_kind kind, void *job);
 /* Passes the collected jobs to the threads, except those that dbr_workers_run_inline()
  * will run. */
 void dbr_workers_hand_over(debros_node *node);
-/* Whether the log's thread is busy. Entries that arrive meanwhile share the next
+/* Whether the thread of a log is busy. Entries that arrive meanwhile share the next
  * flush. */
 bool dbr_workers_are_flushing(debros_node *node);
 /* When dbr_workers_run_inline() must be called, even if no event occurs. */
-dbr_time dbr_workers_deadline(const debros_node *node);
+dbr_time dbr_workers_deadline(debros_node *node);
 /* Call it after the sockets have been served. It runs small jobs on the node thread when
  * no other job is before them: a single short query, the flush of a small batch of the
  * log, the application of a small batch of entries. Larger jobs go to their threads.
- * True: the core was told that a job is done. */
+ * All replicas share one budget, and with several of them no log is flushed here: a slow
+ * flush would delay all groups. True: the core was told that a job is done. */
 bool dbr_workers_run_inline(debros_node *node);
 /* Passes on the core's last jobs, or drops them when a failed start has not created all
  * workers. */
@@ -95,10 +143,13 @@ void dbr_workers_split(struct dbr_apply_job *first, struct dbr_apply_job *last);
 
 /* ---- worker_jobs.c ---- */
 
+/* Any thread that has a job of this group. */
+struct dbr_replica_workers *dbr_workers_of(debros_node *node, uint32_t group);
 /* Returns finished jobs to the core, or frees them when the node is closing. */
 void dbr_workers_done(debros_node *node, enum dbr_job_kind kind, void *jobs);
 /* Passes a queue to its worker. */
 void dbr_workers_give(debros_node *node, enum dbr_job_kind kind);
+void dbr_workers_give_own(struct dbr_replica_workers *replica, enum dbr_job_kind kind);
 /* measure adds the time since `begin` to a moving average; is_short returns whether the
  * average is short enough for the node thread. */
 void dbr_workers_measure(_Atomic uint32_t *average, uint64_t begin);
@@ -109,14 +160,15 @@ size_t dbr_workers_inline_limit(const debros_node *node, size_t usual);
 /* ---- worker_log.c and worker_apply.c, for workers.c ---- */
 
 /* Reports that a job was added to the applier's queue. */
-void dbr_worker_apply_gather(debros_node *node, const struct dbr_apply_job *job);
+void dbr_worker_apply_gather(struct dbr_replica_workers *replica,
+                             const struct dbr_apply_job *job);
 void dbr_worker_log_run(void *data, struct dbr_worker *worker, size_t thread, void *jobs);
 void dbr_worker_log_done(void *data, void *jobs);
 void dbr_worker_apply_run(void *data, struct dbr_worker *worker, size_t thread,
                           void *jobs);
 void dbr_worker_apply_done(void *data, void *jobs);
 /* True: the job is done and the core was told. */
-bool dbr_worker_log_inline(debros_node *node);
-bool dbr_worker_apply_inline(debros_node *node);
+bool dbr_worker_log_inline(struct dbr_replica_workers *replica, bool may_flush);
+bool dbr_worker_apply_inline(struct dbr_replica_workers *replica, bool has_time);
 
 #endif
