@@ -235,12 +235,12 @@ int recover(const Args &args)
     debros::Config config;
     config.data_dir = node.data_dir;
     config.identity_path = node.identity_path;
-    debros_recovery found = debros::recover(config, true);
+    debros_recovery found = debros::recover(config, true, args.force);
     if (!args.force) {
         check_gone(args, found.members);
     }
     std::string copy = copy_folder(config.data_dir);
-    found = debros::recover(config, false);
+    found = debros::recover(config, false, args.force);
     write_stdout(render_record(
         format, {{"last_index", "last_write", "copy"},
                  {debros::Value(static_cast<std::int64_t>(found.index)),
@@ -252,6 +252,10 @@ int recover(const Args &args)
         << "\nAll other machines must join again, with new folders: debros invite, "
            "debros join\nTheir operator.key files end, unless no other admin key is "
            "left. Check who has a role: debros ns grants\n";
+    if (found.n_lost_groups > 0) {
+        std::cerr << "Groups without a replica in this folder: " << found.n_lost_groups
+                  << ". Their namespaces are empty now: restore them from backups\n";
+    }
     return exit_done;
 }
 
@@ -291,7 +295,8 @@ void add_commands(Command app)
         "recover",
         "create a new cluster from one folder, if a majority of the voters is lost");
     add_folder_options(command, args->folder);
-    command.flag("--force", args->force, "do it even if another member answers");
+    command.flag("--force", args->force,
+                 "do it even if another member answers, or a group is missing");
     add_format_option(command, *args);
     command.run(recover, args);
 }

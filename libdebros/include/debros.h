@@ -413,7 +413,10 @@ typedef struct debros_recovery {
     int64_t time_ms;    /* Unix time of the last write in this folder; 0: unknown. Later
                            writes are lost */
     char members[8192]; /* addresses of the other members, one in each line */
-    uint64_t reserved[8];
+    /* Raft groups with namespaces, of which the folder has no replica. */
+    uint32_t n_lost_groups;
+    bool may_lose_groups; /* in: their namespaces begin empty. False: ESTATE */
+    uint64_t reserved[7];
 } debros_recovery;
 
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no

@@ -189,6 +189,43 @@ static void a_member_that_stops_hands_over_all_its_groups(void **state)
     assert_true(groups_leader(&f, 1) > 0 && groups_leader(&f, 2) > 0);
 }
 
+/* The world fails if two replicas lead one term, or a group is not woken. */
+static void power_failures_during_the_birth_and_under_load_lose_nothing(void **state)
+{
+    struct dbr_group_seat seats[3];
+    struct dbr_rng rng;
+    int64_t seen = 0;
+    (void)state;
+    dbr_rng_seed(&rng, 7);
+    for (int i = 0; i < 3; i++) {
+        seats[i] = (struct dbr_group_seat){10 + (uint64_t)i, f.world.nodes[i].id, false};
+        for (int n = 0; dbr_replicas_made(core_of(i)) == 0; n++) {
+            assert_true(n < 100);
+            if (groups_create(&f, i, 1, seats[i].number, i == 0) != 0) {
+                groups_pass(&f, 20); /* the rest of the last attempt is being deleted */
+            }
+            restart(i);
+        }
+    }
+    assert_true(groups_seat(&f, 1, seats, 3, 20000));
+    assert_true(groups_write(&f, 1, "CREATE TABLE t(x)"));
+    groups_pass(&f, 300);
+    for (int round = 0; round < 12; round++) {
+        for (int n = 0; n < 8 && groups_write(&f, 1, INSERT); n++) {
+            groups_pass(&f, 1 + dbr_rng_below(&rng, 12));
+        }
+        int victim = (int)dbr_rng_below(&rng, 3);
+        int64_t had = groups_rows(&f, victim, 1);
+        seen = had > seen ? had : seen;
+        restart(victim);
+        groups_pass(&f, 1500);
+    }
+    groups_pass(&f, 2000);
+    assert_true(seen > 40 && groups_rows(&f, 0, 1) >= seen);
+    assert_int_equal(groups_rows(&f, 1, 1), groups_rows(&f, 0, 1));
+    assert_int_equal(groups_rows(&f, 2, 1), groups_rows(&f, 0, 1));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -201,6 +238,7 @@ int main(void)
         TEST(a_stopped_replica_stays_stopped_and_keeps_its_folder),
         TEST(creations_wait_for_room_in_their_order_up_to_the_limit),
         TEST(a_member_that_stops_hands_over_all_its_groups),
+        TEST(power_failures_during_the_birth_and_under_load_lose_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* Disks that something else fills, in a cluster of three. */
-#include "fixture.h"
+#include "groups.h"
 
 #include "core/request.h"
 
@@ -46,6 +46,28 @@ static void a_refusal_names_the_member_and_changes_nothing(void **state)
     fixture_down(&f);
 }
 
+/* The other groups may need their parts at the same moment. */
+static void a_write_gets_only_the_share_of_its_group(void **state)
+{
+    (void)state;
+    begin();
+    int small = (leader + 1) % 3;
+    for (uint32_t id = 1; id <= 5; id++) {
+        assert_int_equal(groups_create(&f, small, id, id, false), 0);
+    }
+    groups_pass(&f, 200);
+    leave_free(small, 20 * MIB);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE),
+                     DEBROS_ENOSPC);
+    for (uint64_t number = 1; number <= 5; number++) {
+        dbr_replicas_stop(f.world.nodes[small].core, number, f.world.now);
+    }
+    sim_drain(&f.world, small);
+    groups_pass(&f, 3000);
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    fixture_down(&f);
+}
+
 static void a_leader_with_a_full_disk_hands_over(void **state)
 {
     (void)state;
@@ -88,6 +110,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refusal_names_the_member_and_changes_nothing),
+        cmocka_unit_test(a_write_gets_only_the_share_of_its_group),
         cmocka_unit_test(a_leader_with_a_full_disk_hands_over),
         cmocka_unit_test(the_reserve_is_for_deletions),
     };

@@ -446,11 +446,13 @@ inline void init(const Config &config)
 
 // Starts a new cluster from the data folder of one member: see debros_recover(). Throws
 // Error.
-inline debros_recovery recover(const Config &config, bool only_look)
+inline debros_recovery recover(const Config &config, bool only_look,
+                               bool may_lose_groups = false)
 {
     debros_detail detail{};
     debros_recovery recovery{};
     recovery.only_look = only_look;
+    recovery.may_lose_groups = may_lose_groups;
     detail::ConfigView view(config, nullptr);
     if (int err = debros_recover(view.get(), &recovery, &detail)) {
         throw Error(err, detail);

@@ -15,6 +15,7 @@ lib_api = static_library('dbr_api', files(
   'ns.c',
   'pubsub.c',
   'recover.c',
+  'recover_groups.c',
   'requests.c',
   'restore.c',
   'restore_pages.c',

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/recover_groups.h"
 #include "base/detail.h"
 #include "command/codec.h"
 #include "crypto/system.h"
@@ -18,6 +19,7 @@ struct folder {
     struct dbr_log *log;
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;
+    struct dbr_recovered_groups groups;
     struct dbr_cluster_file file;
     struct dbr_keypair identity;
     struct dbr_keypair operator_key;
@@ -105,7 +107,9 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
             "%s has no replica of the databases: recover from a voter or a standby",
             f->fs->root);
     }
-    return read_members(f, out, detail);
+    int err = read_members(f, out, detail);
+    return err != 0 ? err
+                    : dbr_recovered_groups_look(&f->groups, f->fs, f->store, out, detail);
 }
 
 /* ---- The new beginning ----------------------------------------------------------- */
@@ -115,9 +119,10 @@ static int write_beginning(struct folder *f, struct dbr_rng *rng, debros_detail 
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
     dbr_arena_init(&arena, 0);
-    int err = dbr_core_recover(
-        &ops, &arena, dbr_log_state(f->log), f->file.cluster_id, f->identity.public_key,
-        f->has_operator_key ? f->operator_key.public_key : NULL, rng, dbr_loop_wall_ms());
+    int err = dbr_core_recover(&ops, &arena, dbr_log_state(f->log), f->file.cluster_id,
+                               f->identity.public_key,
+                               f->has_operator_key ? f->operator_key.public_key : NULL,
+                               (const char *)f->groups.sql.data, rng, dbr_loop_wall_ms());
     if (err == 0) {
         err = dbr_store_write_log(f->store, ops, detail);
     } else {
@@ -129,10 +134,13 @@ static int write_beginning(struct folder *f, struct dbr_rng *rng, debros_detail 
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in
- * between would claim to belong to the old cluster, but with the new log. */
+ * between would claim to belong to the old cluster, but with the new log. Group 0 is
+ * last, so that a recovery that was interrupted does not seem to be complete. */
 static int begin_anew(struct folder *f, debros_detail *detail)
 {
     struct dbr_rng rng;
+    struct dbr_peer_id self;
+    dbr_peer_id_from_key(&self, f->identity.public_key);
     dbr_rng_system(&rng);
     dbr_rng_fill(&rng, f->file.cluster_id, sizeof(f->file.cluster_id));
     f->file.n_members = 0;
@@ -143,6 +151,7 @@ static int begin_anew(struct folder *f, debros_detail *detail)
                               DBR_FOLDER_MEMBERS_FILE, debros_strerror(err));
     }
     err = dbr_cluster_file_write(&f->file, f->fs, detail);
+    err = err != 0 ? err : dbr_recovered_groups_begin(&f->groups, &self, &rng, detail);
     return err == 0 ? write_beginning(f, &rng, detail) : err;
 }
 
@@ -195,6 +204,7 @@ int debros_recover(const debros_config *from, debros_recovery *recovery,
     if (err == 0 && !recovery->only_look) {
         err = begin_anew(&folder, detail);
     }
+    dbr_recovered_groups_finish(&folder.groups);
     dbr_storage_close(&folder.log, &folder.store, &folder.peer_cache);
     dbr_fs_posix_destroy(folder.fs);
     dbr_keypair_wipe(&folder.identity);

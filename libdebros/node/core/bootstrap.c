@@ -45,18 +45,7 @@ static int first_entries(struct dbr_log_entry entries[2], struct dbr_arena *aren
     return one == NULL || two == NULL ? DEBROS_ENOMEM : 0;
 }
 
-/* `state` is NULL for a new cluster. */
-struct beginning {
-    struct dbr_arena *arena;
-    const struct dbr_log_state *state;
-    const struct dbr_commands *commands; /* for _system */
-    uint64_t server;
-    struct dbr_peer_id node;
-    struct dbr_rng *rng;
-    int64_t wall_ms;
-};
-
-static int build_command(struct dbr_buf *out, const struct beginning *b)
+static int build_command(struct dbr_buf *out, const struct dbr_beginning *b)
 {
     const struct dbr_commands *commands = b->commands;
     struct dbr_sql_transaction transaction = {.ns = DBR_SQL_SYSTEM_NAMESPACE};
@@ -76,8 +65,7 @@ static uint64_t last_index(const struct dbr_log_state *state)
                                 : state->snapshot_index;
 }
 
-/* A higher term, then this node as the only voter, then the content of the tables. */
-static int begin(struct dbr_log_op **ops, const struct beginning *b)
+int dbr_bootstrap_begin(struct dbr_log_op **ops, const struct dbr_beginning *b)
 {
     char address[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_buf configuration = {0};
@@ -113,23 +101,24 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
                        const uint8_t operator_key[DBR_PUBLIC_KEY_SIZE],
                        struct dbr_rng *rng, int64_t wall_ms)
 {
-    return dbr_core_recover(ops, arena, NULL, cluster_id, node_key, operator_key, rng,
-                            wall_ms);
+    return dbr_core_recover(ops, arena, NULL, cluster_id, node_key, operator_key, NULL,
+                            rng, wall_ms);
 }
 
 int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, struct dbr_rng *rng, int64_t wall_ms)
+                     const uint8_t *operator_key, const char *last_sql,
+                     struct dbr_rng *rng, int64_t wall_ms)
 {
     struct dbr_commands commands;
     struct dbr_peer_id operator_id = {0};
-    struct beginning b = {.arena = arena,
-                          .state = state,
-                          .commands = &commands,
-                          .rng = rng,
-                          .wall_ms = wall_ms};
+    struct dbr_beginning b = {.arena = arena,
+                              .state = state,
+                              .commands = &commands,
+                              .rng = rng,
+                              .wall_ms = wall_ms};
     dbr_peer_id_from_key(&b.node, node_key);
     b.server = dbr_server_id(&b.node);
     if (operator_key != NULL) {
@@ -141,21 +130,24 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
     } else {
         dbr_commands_recover(&commands, cluster_id, &b.node, &operator_id);
     }
-    return begin(ops, &b);
+    if (last_sql != NULL) {
+        dbr_commands_add(&commands, NULL, last_sql, NULL, 0);
+    }
+    return dbr_bootstrap_begin(ops, &b);
 }
 
 /* An empty replica gets a term too, so that it differs from one that has lost its log. */
 int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *core,
                           const struct dbr_commands *first)
 {
-    const struct beginning b = {.arena = &job->arena,
-                                .commands = first,
-                                .server = job->number,
-                                .node = core->self,
-                                .rng = core->rng,
-                                .wall_ms = core->wall_ms};
+    const struct dbr_beginning b = {.arena = &job->arena,
+                                    .commands = first,
+                                    .server = job->number,
+                                    .node = core->self,
+                                    .rng = core->rng,
+                                    .wall_ms = core->wall_ms};
     if (first != NULL) {
-        return begin(&job->first, &b);
+        return dbr_bootstrap_begin(&job->first, &b);
     }
     job->first = op_create(&job->arena, DBR_LOG_TERM, 1);
     if (job->first == NULL) {

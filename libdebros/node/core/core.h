@@ -307,11 +307,13 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
                        struct dbr_rng *rng, int64_t wall_ms);
 /* The log operations for disaster recovery, if all other voters are lost. They follow
  * after the entries in `state`, which all count as committed. Then this node is the only
- * member, and the cluster has another id. `operator_key` can be NULL. */
+ * member, and the cluster has another id. `operator_key` can be NULL, and so can
+ * `last_sql`, a further statement for _system. */
 int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, struct dbr_rng *rng, int64_t wall_ms);
+                     const uint8_t *operator_key, const char *last_sql,
+                     struct dbr_rng *rng, int64_t wall_ms);
 
 #endif

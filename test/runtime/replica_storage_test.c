@@ -1,0 +1,143 @@
+/* The folder of a replica, with a power failure at each step. */
+#include "runtime/replica_storage.h"
+
+#include "base/bytes.h"
+#include "runtime/replica_folders.h"
+#include "sim_disk.h"
+#include "test.h"
+
+#define PATH "groups/7-41"
+
+static struct sim_disk *disk;
+static struct dbr_replica_storage storage;
+static uint64_t found_term;
+
+static int run(enum dbr_replica_job_type type)
+{
+    struct dbr_log_op term = {.type = DBR_LOG_TERM, .seq = 1, .value = 3};
+    struct dbr_replica_job *job = dbr_replica_job_create(type, 7, 41);
+    struct dbr_store_config config;
+    dbr_store_config_default(&config);
+    config.fs = sim_disk_fs(disk);
+    config.segment_size = 4096;
+    job->first = &term;
+    dbr_replica_storage_run(&storage, job, &config);
+    int status = job->status;
+    found_term = job->content.log_state != NULL ? job->content.log_state->term : 0;
+    dbr_replica_job_destroy(job);
+    dbr_replica_storage_close(&storage);
+    return status;
+}
+
+static bool has(const char *path)
+{
+    return sim_disk_fs(disk)->ops->exists(sim_disk_fs(disk), path);
+}
+
+/* What the next start finds. */
+static enum dbr_replica_state restart(uint64_t *made)
+{
+    struct dbr_replica_folders folders;
+    sim_disk_crash(disk);
+    sim_disk_revive(disk);
+    assert_int_equal(dbr_replica_folders_find(&folders, sim_disk_fs(disk), NULL), 0);
+    assert_true(folders.n <= 1);
+    enum dbr_replica_state state =
+        folders.n > 0 ? folders.items[0].state : DBR_REPLICA_NONE;
+    *made = folders.made;
+    dbr_replica_folders_finish(&folders);
+    return state;
+}
+
+static void a_replica_is_whole_or_can_be_created_again(void **state)
+{
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t step = 0; status != 0; step++) {
+        assert_true(step < 1000);
+        disk = sim_disk_create(step);
+        sim_disk_crash_after(disk, step);
+        status = run(DBR_REPLICA_CREATE);
+        bool is_whole = restart(&made) == DBR_REPLICA_STARTING;
+        assert_true(is_whole || status != 0);
+        assert_int_equal(made, is_whole ? 41 : 0);
+        assert_int_equal(run(is_whole ? DBR_REPLICA_OPEN : DBR_REPLICA_CREATE), 0);
+        assert_int_equal(found_term, 3);
+        sim_disk_destroy(disk);
+    }
+}
+
+static void a_replica_is_whole_or_never_runs_again(void **state)
+{
+    struct sim_disk *whole = disk = sim_disk_create(1);
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    for (uint64_t seed = 0; status != 0; seed++) {
+        assert_true(seed < 1000);
+        disk = sim_disk_clone(whole, seed);
+        sim_disk_crash_after(disk, seed / 4);
+        status = run(DBR_REPLICA_DELETE);
+        enum dbr_replica_state found = restart(&made);
+        assert_int_equal(made, 41);
+        if (found == DBR_REPLICA_STARTING) {
+            assert_true(has(PATH "/db/_system.db") && has(PATH "/log/vote"));
+            assert_int_equal(run(DBR_REPLICA_OPEN), 0);
+        } else if (found == DBR_REPLICA_DELETING) {
+            assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        }
+        assert_true(found == DBR_REPLICA_NONE || status != 0);
+        assert_int_equal(has(PATH), found == DBR_REPLICA_STARTING);
+        sim_disk_destroy(disk);
+    }
+    sim_disk_destroy(whole);
+}
+
+static void a_shortage_at_any_step_only_delays_the_creation(void **state)
+{
+    int status = DEBROS_ENOSPC;
+    (void)state;
+    for (uint64_t step = 0; status != 0; step++) {
+        assert_true(step < 1000);
+        disk = sim_disk_create(step);
+        sim_disk_fail_after(disk, step, DEBROS_ENOSPC);
+        status = run(DBR_REPLICA_CREATE);
+        sim_disk_fail_after(disk, UINT64_MAX, 0);
+        assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+        assert_int_equal(found_term, 3);
+        sim_disk_destroy(disk);
+    }
+}
+
+static void files_that_are_missing_never_start_an_empty_replica(void **state)
+{
+    struct dbr_replica_folders folders;
+    uint64_t made = 0;
+    (void)state;
+    disk = sim_disk_create(1);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    assert_int_equal(dbr_fs_remove_tree(fs, PATH "/log"), 0);
+    assert_int_equal(dbr_fs_remove_tree(fs, DBR_MADE_FILE), 0);
+    assert_int_equal(restart(&made), DBR_REPLICA_STARTING);
+    assert_int_equal(made, 41);
+    assert_int_equal(run(DBR_REPLICA_OPEN), DEBROS_EIO);
+    assert_int_equal(dbr_fs_write_file(fs, "groups/7-42/copy", dbr_bytes_str("")), 0);
+    assert_int_equal(dbr_replica_folders_find(&folders, fs, NULL), DEBROS_ESTATE);
+    assert_int_equal(dbr_fs_write_file(fs, DBR_MADE_FILE, dbr_bytes_str("4x\n")), 0);
+    assert_int_equal(dbr_replica_folders_find(&folders, fs, NULL), DEBROS_EIO);
+    sim_disk_destroy(disk);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_replica_is_whole_or_can_be_created_again),
+        cmocka_unit_test(a_replica_is_whole_or_never_runs_again),
+        cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
+        cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
