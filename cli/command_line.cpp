@@ -27,15 +27,16 @@ namespace
 using AddCommands = void (*)(cli::Command);
 
 const AddCommands commands[] = {
-    cli::cmd_cluster::add_commands, cli::cmd_members::add_commands,
-    cli::cmd_node::add_commands,    cli::cmd_dev::add_commands,
-    cli::cmd_config::add_commands,  cli::cmd_sql::add_commands,
-    cli::cmd_load::add_commands,    cli::cmd_ns::add_commands,
-    cli::cmd_net::add_commands,     cli::cmd_dht::add_commands,
-    cli::cmd_kv::add_commands,      cli::cmd_pubsub::add_commands,
-    cli::cmd_seal::add_commands,    cli::cmd_identity::add_commands,
-    cli::cmd_backup::add_commands,  cli::cmd_schema::add_commands,
-    cli::cmd_migrate::add_commands, cli::cmd_completion::add_commands,
+    cli::cmd_cluster::add_commands,    cli::cmd_members::add_commands,
+    cli::cmd_group::add_commands,      cli::cmd_node::add_commands,
+    cli::cmd_dev::add_commands,        cli::cmd_config::add_commands,
+    cli::cmd_sql::add_commands,        cli::cmd_load::add_commands,
+    cli::cmd_ns::add_commands,         cli::cmd_net::add_commands,
+    cli::cmd_dht::add_commands,        cli::cmd_kv::add_commands,
+    cli::cmd_pubsub::add_commands,     cli::cmd_seal::add_commands,
+    cli::cmd_identity::add_commands,   cli::cmd_backup::add_commands,
+    cli::cmd_schema::add_commands,     cli::cmd_migrate::add_commands,
+    cli::cmd_completion::add_commands,
 };
 
 const char *const environment_help =

@@ -632,6 +632,25 @@ export interface Token {
   uses: number;
 }
 
+/** The copy of a Raft group on one member. */
+export interface Replica {
+  /** 0 in group 0. */
+  number: number;
+  peer: string;
+  state: 'founder' | 'wanted' | 'leaving' | 'lost';
+  role: Role;
+}
+
+/** A Raft group. It has its own log and leader, and some of the namespaces. */
+export interface Group {
+  id: number;
+  state: 'new' | 'open';
+  /** A peer id; '': not known. */
+  leader: string;
+  namespaces: number;
+  replicas: Replica[];
+}
+
 export interface DroppedNamespace {
   name: string;
   dropped: Date;
@@ -671,6 +690,8 @@ export interface NamespaceInfo extends NamespaceSettings {
   size: number;
   tables: number;
   keys: number;
+  /** Its Raft group. */
+  group: number;
   /** The last automatic backup. */
   lastBackup: Date | null;
   dropped: Date | null;
@@ -682,7 +703,10 @@ export interface NamespaceInfo extends NamespaceSettings {
 export class Connection extends Namespace {
   /** Another namespace of the same cluster. */
   ns(name: string): Namespace;
-  createNamespace(name: string, options?: CallOptions): Promise<void>;
+  /** `group` is its Raft group: a number from groups(), or 'new'. */
+  createNamespace(name: string, options?: CallOptions & { group?: number | 'new' }): Promise<void>;
+  /** Lists the Raft groups, group 0 first. */
+  groups(options?: CallOptions): Promise<Group[]>;
   namespaces(options?: CallOptions): Promise<string[]>;
   /**
    * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They

@@ -24,6 +24,7 @@ constexpr size_t max_answer = 4096;
 struct Args : Options {
     std::string name;
     std::string new_name;
+    std::string group;
     std::vector<std::string> settings;
     bool grants = false;
     bool limits = false;
@@ -40,11 +41,32 @@ int done(Format format, const std::string &did, const std::string &name,
     return exit_done;
 }
 
+std::uint64_t parse_group(const std::string &text)
+{
+    if (text == "new") {
+        return debros::new_group;
+    }
+    if (text.size() > 9 || text.find_first_not_of("0123456789") != text.npos) {
+        throw UsageError("--group cannot be " + text +
+                         ": use a number from `debros group list`, or new");
+    }
+    return text.empty() ? 0 : std::stoull(text);
+}
+
 int create(const Args &args)
 {
     Format format = parse_format(args.format);
-    Session(args).node().create_namespace(args.name).get();
-    return done(format, "created", args.name);
+    if (args.group.empty()) {
+        Session(args).node().create_namespace(args.name).get();
+        return done(format, "created", args.name);
+    }
+    std::uint64_t group = parse_group(args.group);
+    group = Session(args).node().create_namespace(args.name, group).get();
+    report_done(format,
+                "created the namespace " + args.name + " in group " +
+                    std::to_string(group),
+                {{"name", "group"}, {debros::Value(args.name), integer(group)}});
+    return exit_done;
 }
 
 int list_dropped(const Args &args)
@@ -139,6 +161,10 @@ int show(const Args &args)
                   info.read_only, time_value(info.last_backup), time_value(info.dropped),
                   integer(info.grants.size()), value_of(info, "max_time"),
                   value_of(info, "max_memory"), value_of(info, "max_temp")}};
+    if (info.group != 0) {
+        record.columns.emplace_back("group");
+        record.cells.push_back(integer(info.group));
+    }
     write_stdout(render_record(format, record));
     if (format == Format::table && !info.grants.empty()) {
         write_stdout("\n" + render(format, sheet_of(info.grants)));
@@ -269,8 +295,13 @@ void copy_through_file(debros::Node &node, const Args &args)
     if (!args.timeout.empty()) {
         file.timeout = parse_duration(args.timeout, "--timeout");
     }
+    std::uint64_t group = parse_group(args.group);
     node.backup(file);
-    node.create_namespace(args.new_name).get();
+    if (args.group.empty()) {
+        node.create_namespace(args.new_name).get();
+    } else {
+        node.create_namespace(args.new_name, group).get();
+    }
     file.ns = args.new_name;
     node.restore(file);
 }
@@ -304,7 +335,10 @@ void add_commands(Command app)
         command.run(function, args);
         return command;
     };
-    add("create", "create a namespace", create);
+    const char *group_help = "its Raft group: a number, or new (default: 0)";
+    add("create", "create a namespace", create)
+        .option("--group", args->group, group_help)
+        .type("N");
 
     Command command = group.command("list", "list the namespaces");
     command.flag("--dropped", args->dropped,
@@ -328,6 +362,7 @@ void add_commands(Command app)
 
     command = add("copy", "copy tables and keys into a new namespace", copy);
     command.option("NEW", args->new_name, "the name of the copy").required();
+    command.option("--group", args->group, group_help).type("N");
     command.footer("It does not copy roles and settings. It needs room in TMPDIR.");
     cmd_roles::add_commands(group);
 }

@@ -7,6 +7,10 @@ namespace cli
 {
 
 namespace cmd_cluster { void add_commands(Command app); }    // init, invite, join
+namespace cmd_group
+{
+void add_commands(Command app);
+} // namespace cmd_group
 namespace cmd_members { void add_commands(Command app); }    // cluster members, ...
 namespace cmd_kv { void add_commands(Command app); }         // kv put, get, list, ...
 namespace cmd_watch { void add_commands(Command kv); }       // kv watch

@@ -970,8 +970,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   voters          only if members differ in the setting `voters`; it stays healthy
  *   relays          only if members need a relay: relays whose loss alone would take the
  *                   majority
- *   groups          only with several Raft groups: groups that lack a leader, a voter, or
- *                   the newest roles
+ *   groups          only with several Raft groups: groups that are new, lack a leader
+ *                   or a voter, or move a replica
  *   hubs            only above 64 members: pub/sub hubs that the node has a stream with
  *   apply_lag       committed entries that are not in the databases yet
  *   catch_up        ms by which the databases are older than the leader's

@@ -184,7 +184,7 @@ static void a_member_that_stops_hands_over_all_its_groups(void **state)
     while (f.world.nodes[0].incarnation == life) {
         groups_pass(&f, 5);
     }
-    groups_pass(&f, 100);
+    groups_pass(&f, 250);
     assert_true(f.world.now - begin < 500); /* the election timeout */
     assert_true(groups_leader(&f, 1) > 0 && groups_leader(&f, 2) > 0);
 }

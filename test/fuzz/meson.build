@@ -18,6 +18,7 @@ fuzz_targets = [
   'dht',
   'dht_message',
   'dht_table',
+  'directory',
   'envelope',
   'folder_address',
   'frame',

@@ -101,4 +101,10 @@ test('a namespace is set, copied and dropped', async () => {
   assert.equal((await db.showNamespace('copy')).keys, 1);
   await db.dropNamespace('copy', { now: true });
   await assert.rejects(db.undropNamespace('copy'), debros.NotFoundError);
+  await db.createNamespace('apart', { group: 'new' });
+  assert.equal((await db.showNamespace('apart')).group, 1);
+  const [, group] = await db.groups();
+  assert.deepEqual(group, { ...group, id: 1, state: 'open', namespaces: 1 });
+  assert.equal(group.replicas.find(({ role }) => role === 'leader').peer, group.leader);
+  await assert.rejects(db.createNamespace('nowhere', { group: 2 }), debros.NotFoundError);
 });

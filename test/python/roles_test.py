@@ -78,6 +78,12 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             db.drop_namespace('shop')
             [dropped] = db.dropped_namespaces()
             self.assertEqual((dropped.name, dropped.expires - dropped.dropped), ('shop', 604800))
+            db.create_namespace('apart', group='new')
+            self.assertEqual(db.show_namespace('apart').group, 1)
+            self.assertEqual(db.groups()[1], (1, 'open', self.node.peer_id, 1,
+                                              [(1, self.node.peer_id, 'wanted', 'leader')]))
+            with self.assertRaises(debros.NotFoundError):
+                db.create_namespace('nowhere', group=2)
 
     async def test_requests_are_listed_and_canceled(self):
         async with debros.Node(f'{self.folder}/other', create=True, slow_request=0.001,

@@ -105,6 +105,9 @@ class Docs(ClusterCase):
     def test_tenants(self):
         self.run_page('operate/tenants.md')
 
+    def test_groups(self):
+        self.run_page('operate/groups.md')
+
     def test_network(self):
         self.run_page('use/network.md')
 

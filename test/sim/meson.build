@@ -38,6 +38,14 @@ test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--count', '1'
 test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--first', '2', '--count', '60'])
 test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
+
+# Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
+groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)
+test('sim-groups', groups_sim, suite: ['sim', 'large'], timeout: 120, args: ['--nodes', '4', '--count', '2'])
+foreach nodes : ['3', '6', '12']
+  test('sim-groups-' + nodes, groups_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '100'])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

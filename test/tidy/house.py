@@ -11,7 +11,8 @@ TIERS = {
     'net': ['multi', 'conn', 'quic', 'swarm', 'dht', 'gossip'],
     'services': ['access', 'seal', 'command', 'consensus', 'transfer', 'staging', 'sql', 'cluster',
                  'pubsub'],
-    'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery'],
+    'node': ['group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery',
+             'directory'],
     'disk': ['files', 'log', 'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'store'],
     'host': ['tls', 'driver', 'runtime', 'api'],
 }

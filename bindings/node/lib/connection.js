@@ -58,8 +58,17 @@ class Connection extends Namespace {
     return new Namespace(this.#link, name);
   }
 
-  createNamespace(name, options) {
-    return this.#link.request('createNamespace', [name], options);
+  async createNamespace(name, { group, ...options } = {}) {
+    if (group === undefined) {
+      await this.#link.request('createNamespace', [name], options);
+    } else {
+      const number = group === 'new' ? 0xffffffff : group;
+      await this.#link.request('createNamespaceIn', [name, number], options);
+    }
+  }
+
+  groups(options) {
+    return this.#link.request('groups', [], options);
   }
 
   namespaces(options) {

@@ -521,6 +521,18 @@ class Connection
     {
         return begin(node().create_namespace(name), ms);
     }
+    // UINT32_MAX: a new group.
+    std::uint32_t create_namespace_in(std::uint32_t ms, const std::string &name,
+                                      std::uint32_t group)
+    {
+        return begin(node().create_namespace(name, group == UINT32_MAX ? debros::new_group
+                                                                       : group),
+                     ms);
+    }
+    std::uint32_t groups(std::uint32_t ms)
+    {
+        return begin(node().groups(), ms);
+    }
     std::uint32_t namespaces(std::uint32_t ms)
     {
         return begin(node().namespaces(), ms);

@@ -107,6 +107,8 @@ Napi::Value to_js(Napi::Env env, const debros::RequestInfo &r);
 Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns);
 Napi::Value to_js(Napi::Env env, const debros::NamespaceLimit &limit);
 Napi::Value to_js(Napi::Env env, const debros::Lease &lease);
+Napi::Value to_js(Napi::Env env, const debros::Replica &replica);
+Napi::Value to_js(Napi::Env env, const debros::Group &group);
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
 {
@@ -348,6 +350,20 @@ inline Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns)
     return Object(env)("name", ns.name)("dropped", ns.dropped)("expires", ns.expires);
 }
 
+inline Napi::Value to_js(Napi::Env env, const debros::Replica &replica)
+{
+    Object object(env);
+    object("number", replica.number)("peer", replica.peer)("state", replica.state);
+    return object("role", debros_role_name(replica.role));
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Group &group)
+{
+    Object object(env);
+    object("id", group.id)("state", group.state)("leader", group.leader);
+    return object("namespaces", group.namespaces)("replicas", group.replicas);
+}
+
 inline Napi::Value to_js(Napi::Env env, const debros::NamespaceLimit &limit)
 {
     Object object(env);
@@ -358,7 +374,8 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceLimit &limit)
 inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
 {
     Object object(env);
-    object("size", info.size)("tables", info.tables)("keys", info.keys);
+    object("size", info.size)("tables", info.tables)("keys", info.keys)("group",
+                                                                        info.group);
     object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
     object("lastBackup", date_or_null(env, info.last_backup))("limits", info.limits);
     return object("dropped", date_or_null(env, info.dropped))("grants", info.grants);

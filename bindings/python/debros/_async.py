@@ -357,9 +357,16 @@ class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests):
         """Returns another namespace. create_namespace() creates one."""
         return AsyncNamespace(self._native, name)
 
-    def create_namespace(self, name: str) -> Reply[None]:
-        """Creates a namespace. Its name must match `[a-z0-9][a-z0-9_-]{0,62}`."""
-        return self._native.create_namespace(name)
+    def create_namespace(
+        self, name: str, *, group: int | Literal["new"] | None = None
+    ) -> Reply[None]:
+        """Creates a namespace. Its name must match `[a-z0-9][a-z0-9_-]{0,62}`.
+
+        `group` is its Raft group: a number from groups(), or "new".
+        """
+        if group is None:
+            return self._native.create_namespace(name)
+        return self._native.create_namespace_in(name, 2**64 - 1 if group == "new" else group)
 
     def namespaces(self) -> Reply[list[str]]:
         """Lists the names of all namespaces."""

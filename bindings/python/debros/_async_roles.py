@@ -10,7 +10,7 @@ from typing import Any
 
 from . import _native
 from ._reply import Reply
-from ._values import Backup, DroppedNamespace, Grant, NamespaceInfo, Token
+from ._values import Backup, DroppedNamespace, Grant, Group, NamespaceInfo, Token
 
 
 class AsyncRoles:
@@ -138,6 +138,10 @@ class AsyncRoles:
     def dropped_namespaces(self) -> Reply[list[DroppedNamespace]]:
         """Lists the namespaces that undrop_namespace() can bring back."""
         return self._native.dropped_namespaces()
+
+    def groups(self) -> Reply[list[Group]]:
+        """Lists the Raft groups, group 0 first."""
+        return self._native.groups()
 
     def undrop_namespace(self, name: str) -> Reply[None]:
         """Brings a dropped namespace back, with its roles."""

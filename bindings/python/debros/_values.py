@@ -456,6 +456,29 @@ class DroppedNamespace(NamedTuple):
     """Then it is erased."""
 
 
+class Replica(NamedTuple):
+    """The copy of a Raft group on one member."""
+
+    number: int
+    """0 in group 0."""
+    peer: str
+    state: str
+    """One of "founder", "wanted", "leaving" and "lost"."""
+    role: str
+
+
+class Group(NamedTuple):
+    """A Raft group. It has its own log and leader, and some of the namespaces."""
+
+    id: int
+    state: str
+    """It is "new" until it has its voters, then "open"."""
+    leader: str
+    """A peer id; "": not known."""
+    namespaces: int
+    replicas: list[Replica]
+
+
 class NamespaceLimit(NamedTuple):
     """A limit of a namespace. 0 means that there is no limit, or no ceiling."""
 
@@ -489,6 +512,8 @@ class NamespaceInfo(_NamespaceInfo):
 
     limits: Mapping[str, NamespaceLimit] = MappingProxyType({})
     """By name, such as "max_time". It is no item of the tuple, which programs unpack."""
+    group: int = 0
+    """Its Raft group. It is no item of the tuple either."""
 
 
 class Backup(NamedTuple):

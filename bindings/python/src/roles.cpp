@@ -63,6 +63,27 @@ py::object dropped_of(debros::Result<std::vector<debros::DroppedNamespace>> &&re
     return all;
 }
 
+py::object groups_of(debros::Result<std::vector<debros::Group>> &&result)
+{
+    py::module_ values = py::module_::import("debros._values");
+    py::list all;
+    for (const debros::Group &g : result.value()) {
+        py::list replicas;
+        for (const debros::Replica &r : g.replicas) {
+            replicas.append(values.attr("Replica")(r.number, r.peer, r.state,
+                                                   debros_role_name(r.role)));
+        }
+        all.append(values.attr("Group")(g.id, g.state, g.leader, g.namespaces, replicas));
+    }
+    return all;
+}
+
+py::object nothing_of(debros::Result<std::uint64_t> &&result)
+{
+    (void)result.value();
+    return py::none();
+}
+
 py::object limits_of(const std::vector<debros::NamespaceLimit> &limits)
 {
     py::object type = py::module_::import("debros._values").attr("NamespaceLimit");
@@ -86,6 +107,7 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
              info.read_only, seconds(info.last_backup.time_since_epoch()),
              seconds(info.dropped.time_since_epoch()), list_of_grants(info.grants));
     shown.attr("limits") = limits_of(info.limits);
+    shown.attr("group") = info.group;
     return shown;
 }
 
@@ -105,6 +127,13 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def(
         "dropped_namespaces", +[](Connection &self) {
             return self.run(self.node()->dropped_namespaces(), dropped_of);
+        });
+    c.def(
+        "groups",
+        +[](Connection &self) { return self.run(self.node()->groups(), groups_of); });
+    c.def(
+        "create_namespace_in", +[](Connection &self, Text name, std::uint64_t group) {
+            return self.run(self.node()->create_namespace(name, group), nothing_of);
         });
 }
 

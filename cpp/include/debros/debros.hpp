@@ -170,6 +170,18 @@ class Node
     {
         return net<Done, detail::read_done>(debros_ns_create, std::move(name));
     }
+    // The same in a Raft group, or in debros::new_group. Returns the group.
+    Operation<std::uint64_t> create_namespace(std::string name, std::uint64_t group)
+    {
+        detail::NsInputs inputs{std::move(name)};
+        inputs.group = group;
+        return manage<std::uint64_t, detail::read_group>(debros_ns_create_in,
+                                                         std::move(inputs));
+    }
+    Operation<std::vector<Group>> groups()
+    {
+        return manage<std::vector<Group>, detail::read_groups>(debros_group_list, {});
+    }
     Operation<std::vector<std::string>> namespaces()
     {
         return net<std::vector<std::string>, detail::read_names>(debros_ns_list);

@@ -43,8 +43,8 @@ static int prepare(struct dbr_call **out, debros_ns *req, debros_ns_cb cb,
                    enum dbr_request_type type, const char *subject, uint64_t number)
 {
     uint32_t rights = 0;
-    bool has_name =
-        dbr_request_kind(type)->is_for_namespace || type == DBR_REQUEST_NS_UNDROP;
+    bool has_name = dbr_request_kind(type)->is_for_namespace ||
+                    type == DBR_REQUEST_NS_UNDROP || type == DBR_REQUEST_NS_CREATE_IN;
     if (has_name && or_empty(req->ns)[0] == '\0') {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL,
                                "the name of the namespace is missing");
@@ -129,6 +129,11 @@ static int submit_peer(debros_node *node, debros_ns *req, debros_ns_cb cb,
                        : submit(node, req, cb, type, peer, 0);
 }
 
+int debros_ns_create_in(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_CREATE_IN, NULL, req->group);
+}
+
 int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit_peer(node, req, cb, DBR_REQUEST_NS_GRANT);
@@ -211,4 +216,9 @@ int debros_invite_list(debros_node *node, debros_ns *req, debros_ns_cb cb)
 int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_INVITE_CANCEL, req->peer, 0);
+}
+
+int debros_group_list(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_GROUP_LIST, NULL, 0);
 }

@@ -174,10 +174,11 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups, struct dbr_fs
     if (err != 0 || tables[0] == 0) {
         return err;
     }
-    /* The leader gives a new group a founder. */
+    /* The leader gives a new group a founder. A group that is here must not count as new,
+     * also if group 0 was behind: its replica would be deleted. */
     dbr_buf_printf(&groups->sql,
-                   "UPDATE groups SET state = 'new', changed = debros_index() "
-                   "WHERE " IS_LOST,
+                   "UPDATE groups SET state = iif(" IS_LOST ", 'new', 'open'), "
+                   "changed = max(changed + 1, debros_index())",
                    (const char *)groups->numbers.data);
     return text_of(&groups->sql) == NULL
                ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")

@@ -78,11 +78,9 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
     const struct {
         const char *name;
         void *field;
-    } numbers[] = {{"size", &info->size},
-                   {"tables", &info->tables},
-                   {"keys", &info->keys},
-                   {"backup", &info->backup_ms},
-                   {"last_backup", &info->last_backup},
+    } numbers[] = {{"size", &info->size},        {"tables", &info->tables},
+                   {"keys", &info->keys},        {"group", &info->group},
+                   {"backup", &info->backup_ms}, {"last_backup", &info->last_backup},
                    {"dropped", &info->dropped}};
     for (size_t i = 0; i < DBR_COUNT(numbers); i++) {
         if (dbr_bytes_equal(name, dbr_bytes_str(numbers[i].name))) {
@@ -100,9 +98,45 @@ struct lists {
     debros_grant *grants;
     debros_token *tokens;
     debros_dropped_ns *dropped;
+    debros_group *groups;
+    debros_replica *replicas;
+    size_t n_replicas;
     struct dbr_limits limits;
     bool is_shown; /* the rows are about one namespace */
 };
+
+static bool read_group(struct lists *to, struct dbr_arena *arena, struct dbr_reader *key,
+                       debros_bytes text)
+{
+    debros_group *group = &to->groups[to->info->n_groups++];
+    struct dbr_reader value;
+    dbr_reader_init(&value, text);
+    group->id = (uint64_t)number_field(key);
+    group->state = field(arena, &value, ' ');
+    group->n_namespaces = (uint64_t)number_field(&value);
+    group->leader = "";
+    group->replicas = &to->replicas[to->n_replicas];
+    return group->state != NULL;
+}
+
+/* It belongs to the last group. */
+static bool read_replica(struct lists *to, struct dbr_arena *arena,
+                         struct dbr_reader *key, debros_bytes text)
+{
+    debros_group *group = &to->groups[to->info->n_groups - 1];
+    debros_replica *replica = &to->replicas[to->n_replicas++];
+    struct dbr_reader value;
+    dbr_reader_init(&value, text);
+    replica->number = (uint64_t)number_field(key);
+    replica->state = field(arena, &value, ' ');
+    int64_t role = number_field(&value);
+    replica->role = role > 0 && role <= DEBROS_ROLE_STANDBY ? (enum debros_role)role
+                                                            : DEBROS_ROLE_NONE;
+    replica->peer = field(arena, &value, ' ');
+    group->n_replicas++;
+    group->leader = replica->role == DEBROS_ROLE_LEADER ? replica->peer : group->leader;
+    return replica->state != NULL && replica->peer != NULL;
+}
 
 static bool read_row(struct lists *to, struct dbr_arena *arena, const debros_value *row)
 {
@@ -115,6 +149,12 @@ static bool read_row(struct lists *to, struct dbr_arena *arena, const debros_val
     }
     if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("token"))) {
         return read_token(&to->tokens[info->n_tokens++], arena, &key, row[1].as.bytes);
+    }
+    if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("group"))) {
+        return read_group(to, arena, &key, row[1].as.bytes);
+    }
+    if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("replica"))) {
+        return info->n_groups == 0 || read_replica(to, arena, &key, row[1].as.bytes);
     }
     to->is_shown = to->is_shown || dbr_bytes_equal(kind, dbr_bytes_str("ns"));
     if (row[1].type != DEBROS_INTEGER) {
@@ -165,8 +205,11 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
     struct lists to = {.info = dbr_arena_calloc(arena, 1, sizeof(*to.info)),
                        .grants = dbr_arena_calloc(arena, n, sizeof(*to.grants)),
                        .tokens = dbr_arena_calloc(arena, n, sizeof(*to.tokens)),
-                       .dropped = dbr_arena_calloc(arena, n, sizeof(*to.dropped))};
-    if (to.info == NULL || to.grants == NULL || to.tokens == NULL || to.dropped == NULL) {
+                       .dropped = dbr_arena_calloc(arena, n, sizeof(*to.dropped)),
+                       .groups = dbr_arena_calloc(arena, n, sizeof(*to.groups)),
+                       .replicas = dbr_arena_calloc(arena, n, sizeof(*to.replicas))};
+    if (to.info == NULL || to.grants == NULL || to.tokens == NULL || to.dropped == NULL ||
+        to.groups == NULL || to.replicas == NULL) {
         return DEBROS_ENOMEM;
     }
     for (size_t i = 0; i < rows->n_rows; i++) {
@@ -183,6 +226,7 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
     to.info->grants = to.grants;
     to.info->tokens = to.tokens;
     to.info->dropped_namespaces = to.dropped;
+    to.info->groups = to.groups;
     *out = to.info;
     return 0;
 }

@@ -87,7 +87,7 @@ static bool tell_namespace(char line[LINE_SIZE], const struct dbr_operation *op)
         verb = r->number == DBR_DROP_KEEP ? "dropped" : "erased";
     } else if (r->type == DBR_REQUEST_NS_UNDROP) {
         verb = "brought back";
-    } else if (r->type != DBR_REQUEST_NS_CREATE) {
+    } else if (r->type != DBR_REQUEST_NS_CREATE && r->type != DBR_REQUEST_NS_CREATE_IN) {
         return false;
     }
     (void)snprintf(line, LINE_SIZE, "%s the namespace '%s'", verb, r->target);

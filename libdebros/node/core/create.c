@@ -19,6 +19,7 @@
 #include "core/stats.h"
 #include "core/wake.h"
 #include "dht/dht.h"
+#include "directory/state.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/mdns_link.h"
@@ -172,6 +173,7 @@ struct node {
     struct dbr_other_clusters others;
     struct dbr_peer_cache peer_cache;
     struct dbr_health health;
+    struct dbr_directory_state directory;
     struct dbr_pubsub_link pubsub;
     struct dbr_client client;
 };
@@ -204,6 +206,7 @@ static struct dbr_core *allocate(void)
     core->others = &node->others;
     core->peer_cache = &node->peer_cache;
     core->health = &node->health;
+    core->directory = &node->directory;
     core->pubsub = &node->pubsub;
     core->client = &node->client;
     return core;

@@ -67,6 +67,8 @@ struct dbr_core {
     struct dbr_other_clusters *others;
     struct dbr_health *health;
 
+    struct dbr_directory_state *directory;
+
     /* discovery/ */
     struct dbr_discovery *discovery;
     struct dbr_dht_part *dht;

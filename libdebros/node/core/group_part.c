@@ -13,6 +13,7 @@
 #include "core/replica_job.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
+#include "directory/copies.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
@@ -142,6 +143,7 @@ int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr
     config.id = job->group;
     config.replica = job->number;
     config.task = slot->task;
+    config.home = dbr_group_sql(core->group);
     config.protocols.raft = DBR_PROTOCOL_RAFT_2;
     config.protocols.snapshot = DBR_PROTOCOL_SNAPSHOT_2;
     config.access = &slot->access;
@@ -338,6 +340,8 @@ static void group_event(struct dbr_core *core, struct dbr_group *group,
     case DBR_GROUP_NEEDS_MEMBERS:
         if (group == core->group) {
             choose_voters(core, now);
+        } else {
+            dbr_copies_fill_seats(core, group, now);
         }
         break;
     default:
@@ -387,7 +391,12 @@ static struct dbr_group *running_in(const struct dbr_core *core, size_t slot)
 bool dbr_group_slot_pump(struct dbr_core *core, size_t slot, dbr_time now)
 {
     struct dbr_group *group = running_in(core, slot);
-    return group != NULL && pump(core, group, now);
+    if (group == NULL) {
+        return false;
+    }
+    bool busy = pump(core, group, now);
+    dbr_copies_pumped(core, group, now);
+    return busy;
 }
 
 void dbr_group_part_end(struct dbr_core *core, struct dbr_group_slot *slot, dbr_time now)

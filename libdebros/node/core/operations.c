@@ -88,6 +88,10 @@ void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op)
     if (op->audit != NULL) {
         dbr_free(op->audit);
     }
+    if (op->sync != NULL) {
+        dbr_sql_reply_destroy(op->sync->reply);
+        dbr_free(op->sync);
+    }
     dbr_free(op);
 }
 

@@ -38,6 +38,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_RIGHTS,     /* asks how new the access table must be */
     DBR_OPERATION_END_GRANTS, /* deletes the grants that have expired */
     DBR_OPERATION_SURVEY,     /* a question of requests/survey.h to one member */
+    DBR_OPERATION_DIRECTORY,  /* see directory/questions.h */
     DBR_OPERATION_WATCH,      /* checks whether a key has changed */
     DBR_OPERATION_STREAM      /* reads or closes a part of a result */
 };
@@ -56,6 +57,23 @@ enum dbr_operation_state {
     DBR_OPERATION_HELD          /* it waits for newer rights: see handles.h */
 };
 
+struct dbr_operation;
+
+/* See directory/sync.h. */
+struct dbr_sync {
+    struct dbr_sql_reply *reply;
+    void (*then)(struct dbr_core *core, struct dbr_operation *op,
+                 struct dbr_sql_reply *reply, dbr_time now);
+    dbr_time deadline; /* of the operation */
+    uint32_t n_open;
+    bool is_late;
+    uint32_t late_group; /* 0: not known */
+};
+
+/* It takes the reply, which is NULL if there was no memory. */
+typedef void (*dbr_operation_cb)(struct dbr_core *core, const struct dbr_operation *op,
+                                 struct dbr_sql_reply *reply, dbr_time now);
+
 struct dbr_operation {
     UT_hash_handle hh; /* by token */
     uint64_t token;
@@ -67,6 +85,8 @@ struct dbr_operation {
     void (*expire)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     /* The next step of a REQUEST, when sql has answered; the reply is in request->sql. */
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
+    dbr_operation_cb answered; /* DIRECTORY: the operation ends after it */
+    struct dbr_sync *sync;     /* on the heap, while it waits for groups; or NULL */
     struct dbr_request *request;
     const struct dbr_request_kind *row; /* REQUEST: the row of its kind */
     uint64_t stream; /* where the answer goes, for a request or join of a peer; 0:
@@ -81,6 +101,7 @@ struct dbr_operation {
     size_t needs_grant;        /* JOIN: this statement fails if the pool has no room */
     struct dbr_call_share share; /* REQUEST of a tenant */
     struct dbr_list held;        /* HELD */
+    uint32_t group;              /* DIRECTORY: that is asked */
     uint32_t sends;            /* how often a client has sent it */
     uint64_t leader_stream;    /* the stream to the leader, or to the member of a
                                   SURVEY, that will answer; 0: none */

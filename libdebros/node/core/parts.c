@@ -14,6 +14,8 @@
 #include "dht/dht.h"
 #include "dht/link.h"
 #include "dht/message.h"
+#include "directory/directory_part.h"
+#include "directory/forwarders.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/mdns_link.h"
@@ -116,6 +118,19 @@ static const struct dbr_part parts[DBR_PARTS] = {
                            .nodes = MEMBERS,
                            .deadline = dbr_ns_sweep_deadline,
                            .expire = dbr_ns_sweep_expire},
+    [DBR_PART_DIRECTORY] = {.name = "directory",
+                            .nodes = MEMBERS,
+                            .destroy = dbr_directory_part_destroy,
+                            .deadline = dbr_directory_part_deadline,
+                            .expire = dbr_directory_part_expire},
+    [DBR_PART_FORWARDERS] = {.name = "forwarders",
+                             .nodes = MEMBERS,
+                             .create = dbr_forwarders_create,
+                             .destroy = dbr_forwarders_destroy,
+                             .deadline = dbr_forwarders_deadline,
+                             .expire = dbr_forwarders_expire,
+                             .pump = dbr_forwarders_pump,
+                             .wakes_exactly = true},
     [DBR_PART_CLIENTS] = {.name = "clients",
                           .nodes = MEMBERS,
                           .destroy = dbr_clients_finish,

@@ -12,6 +12,7 @@
 #include "core/wake.h"
 #include "dht/link.h"
 #include "dht/message.h"
+#include "directory/forwarders.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/mdns_link.h"
@@ -111,10 +112,12 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
     case DBR_SWARM_CONNECTED:
         dbr_tenants_classify(core, &event->peer, now);
         dbr_event_log_connection(core, &event->peer, true);
+        dbr_forwarders_wake(core);
         dbr_client_connected(core, &event->peer, now);
         break;
     case DBR_SWARM_DISCONNECTED:
         dbr_event_log_connection(core, &event->peer, false);
+        dbr_forwarders_wake(core);
         dbr_client_disconnected(core, &event->peer, now);
         dbr_mdns_link_lost(core, &event->peer, now);
         dbr_tenants_classify(core, &event->peer, now);

@@ -66,6 +66,8 @@ enum dbr_request_type {
     DBR_REQUEST_ACTIVITY_LIST,
     DBR_REQUEST_ACTIVITY_SLOW,
     DBR_REQUEST_ACTIVITY_CANCEL,
+    DBR_REQUEST_NS_CREATE_IN, /* not NS_CREATE: an old member would ignore the group */
+    DBR_REQUEST_GROUP_LIST,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -126,7 +128,8 @@ struct dbr_request {
     const char *subject; /* a peer id, a token or its id, or the name of a setting */
     const char *note;
     uint32_t rights;
-    uint64_t number; /* SET: the value; CODE: its uses; DROP: enum dbr_drop */
+    uint64_t number; /* SET: the value; CODE: its uses; DROP: enum dbr_drop;
+                        CREATE_IN: the group */
     /* For the core. */
     const char *full_key; /* in `arena`, or borrowed as `key` is */
     uint8_t multihash[DBR_DHT_MULTIHASH_SIZE]; /* of a provider key */
@@ -136,6 +139,7 @@ struct dbr_request {
     uint32_t raises;       /* how often the version was raised */
     const struct dbr_refusal **refusals; /* of its commands; in `arena` */
     struct dbr_peer_id peer;             /* FIND_PEER */
+    uint32_t group;                      /* DROP: that has copied its last step */
     uint32_t step;           /* STREAM */
     struct dbr_survey *survey;          /* ACTIVITY_*; in `arena` */
     struct dbr_activity_call *activity; /* the same; it has their results too */

@@ -9,6 +9,7 @@
 #include "requests/activity_requests.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
+#include "requests/group_requests.h"
 #include "requests/listing_requests.h"
 #include "requests/metrics.h"
 #include "requests/ns_requests.h"
@@ -25,6 +26,7 @@
     .read_arguments = dbr_ns_request_read_arguments
 #define NS_CHANGE                                                                        \
     NS_CALL, .writes = true, .needs = DBR_RIGHT_ADMIN, .is_for_namespace = true
+#define COPIED .is_copied = true
 #define NS_QUERY                                                                         \
     NS_CALL, .may_repeat = true, .write_result = dbr_ns_request_write_rows,              \
              .read_result = dbr_ns_request_read_rows
@@ -61,7 +63,7 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_IDENTIFY]      = {.run = dbr_peer_request_dial},
 
     [DBR_REQUEST_NS_CREATE]     = {.run = dbr_system_request_ns_create, .is_remote = true,
-                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN, COPIED},
     [DBR_REQUEST_NS_LIST]       = {.run = dbr_system_request_ns_list, .is_remote = true,
                                    .may_repeat = true, .needs = DBR_ANY_ROLE},
     [DBR_REQUEST_INVITE]        = {.run = dbr_system_request_invite, .is_remote = true,
@@ -73,7 +75,7 @@ static const struct dbr_request_kind kinds[] = {
                                    .amend_result = dbr_cluster_request_amend_members,
                                    .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_REMOVE]        = {.run = dbr_cluster_request_remove, .is_remote = true,
-                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN, COPIED},
     [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true,
                                    .needs = DBR_RIGHT_ADMIN},
 
@@ -106,13 +108,13 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_WATCH]         = {.run = dbr_sql_request_run, FREQUENT},
     [DBR_REQUEST_STREAM]        = {.run = dbr_sql_request_run, FREQUENT},
 
-    [DBR_REQUEST_NS_GRANT]      = {.run = dbr_ns_request_grant, NS_CHANGE},
-    [DBR_REQUEST_NS_GRANT_FOR]  = {.run = dbr_ns_request_grant, NS_CHANGE},
-    [DBR_REQUEST_NS_REVOKE]     = {.run = dbr_ns_request_revoke, NS_CHANGE},
+    [DBR_REQUEST_NS_GRANT]      = {.run = dbr_ns_request_grant, NS_CHANGE, COPIED},
+    [DBR_REQUEST_NS_GRANT_FOR]  = {.run = dbr_ns_request_grant, NS_CHANGE, COPIED},
+    [DBR_REQUEST_NS_REVOKE]     = {.run = dbr_ns_request_revoke, NS_CHANGE, COPIED},
     [DBR_REQUEST_NS_CODE]       = {.run = dbr_ns_request_code, NS_CHANGE},
-    [DBR_REQUEST_NS_SET]        = {.run = dbr_ns_request_set, NS_CHANGE},
-    [DBR_REQUEST_NS_DROP]       = {.run = dbr_ns_request_drop, NS_CHANGE},
-    [DBR_REQUEST_NS_UNDROP]     = {.run = dbr_ns_request_undrop, NS_CALL,
+    [DBR_REQUEST_NS_SET]        = {.run = dbr_ns_request_set, NS_CHANGE, COPIED},
+    [DBR_REQUEST_NS_DROP]       = {.run = dbr_ns_request_drop, NS_CHANGE, COPIED},
+    [DBR_REQUEST_NS_UNDROP]     = {.run = dbr_ns_request_undrop, NS_CALL, COPIED,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_NS_SHOW]       = {.run = dbr_ns_request_show, NS_QUERY,
                                    .needs = DBR_RIGHT_READ, .is_for_namespace = true},
@@ -128,6 +130,13 @@ static const struct dbr_request_kind kinds[] = {
                                    .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_INVITE_CANCEL] = {.run = dbr_ns_request_cancel_invite, NS_CALL,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
+
+    [DBR_REQUEST_NS_CREATE_IN]  = {.run = dbr_group_request_create, NS_CALL, COPIED,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN,
+                                   .write_result = dbr_ns_request_write_rows,
+                                   .read_result = dbr_ns_request_read_rows},
+    [DBR_REQUEST_GROUP_LIST]    = {.run = dbr_group_request_list, NS_QUERY,
+                                   .needs = DBR_RIGHT_READ},
 
     [DBR_REQUEST_ACTIVITY_LIST] = {ACTIVITY, .may_repeat = true},
     [DBR_REQUEST_ACTIVITY_SLOW] = {ACTIVITY, .may_repeat = true},

@@ -30,6 +30,9 @@ struct dbr_request_kind {
     bool may_repeat;
     /* It needs a log entry: it is refused while the disk of this node is full. */
     bool writes;
+    /* Other groups copy what it changes, and its answer waits for them: see
+     * directory/sync.h. */
+    bool is_copied;
     /* It is frequent, so its code wakes the parts that it changes (wake.h). Without
      * this, the node wakes all parts when it runs, and for each answer of sql. */
     bool wakes_exactly;

@@ -4,6 +4,7 @@
 #include "core/operations.h"
 #include "core/request_kinds.h"
 #include "core/wake.h"
+#include "directory/sync.h"
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/joins.h"
@@ -21,16 +22,10 @@ static bool wakes_exactly(const struct dbr_operation *op)
                : op->kind == DBR_OPERATION_WATCH || op->kind == DBR_OPERATION_STREAM;
 }
 
-void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *event,
-                         dbr_time now)
+static void deliver(struct dbr_core *core, struct dbr_operation *op,
+                    struct dbr_sql_reply *reply, dbr_time now)
 {
-    struct dbr_operation *op = dbr_operation_find(core, event->token);
-    struct dbr_sql_reply *reply = event->reply;
     int status = reply != NULL ? reply->status : DEBROS_ENOMEM;
-    if (op == NULL) {
-        dbr_sql_reply_destroy(reply);
-        return;
-    }
     if (!wakes_exactly(op)) {
         dbr_wake_all(core);
     }
@@ -42,6 +37,10 @@ void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *even
             dbr_sql_request_done(core, op, reply, now);
         }
         return;
+    case DBR_OPERATION_DIRECTORY:
+        op->answered(core, op, reply, now);
+        reply = NULL;
+        break;
     case DBR_OPERATION_MEMBERS:
         dbr_membership_loaded(core, reply, now);
         break;
@@ -76,4 +75,17 @@ void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *even
     }
     dbr_sql_reply_destroy(reply);
     dbr_operation_destroy(core, op);
+}
+
+void dbr_sql_answer_take(struct dbr_core *core, const struct dbr_sql_event *event,
+                         dbr_time now)
+{
+    struct dbr_operation *op = dbr_operation_find(core, event->token);
+    struct dbr_sql_reply *reply = event->reply;
+    if (op == NULL) {
+        dbr_sql_reply_destroy(reply);
+    } else if (reply == NULL || !reply->has_groups ||
+               !dbr_sync_begin(core, op, reply, deliver, now)) {
+        deliver(core, op, reply, now);
+    }
 }

@@ -42,6 +42,7 @@ struct dbr_group_config {
     struct dbr_peer_id self;
     const char *agent;
     struct dbr_task *task;
+    struct dbr_sql *home; /* that of group 0 (sql/siblings.h); NULL in group 0 */
     struct dbr_swarm *swarm;
     struct {
         uint32_t raft;

@@ -18,7 +18,10 @@ int dbr_sql_part_create(struct dbr_group *group)
                                           .access = group->config.access,
                                           .now_us = group->config.now_us,
                                           .limits = group->config.sql_limits,
-                                          .logger = group->config.logger};
+                                          .logger = group->config.logger,
+                                          .group = group->config.id,
+                                          .home = group->config.home,
+                                          .task = group->config.task};
     return dbr_sql_create(&group->sql, &config);
 }
 

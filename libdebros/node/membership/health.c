@@ -14,6 +14,7 @@
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/request.h"
+#include "directory/group_health.h"
 #include "discovery/hubs.h"
 #include "group/quorum.h"
 #include "group/sqlite_builds.h"
@@ -30,7 +31,7 @@
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
-#define CHECKS       26u
+#define CHECKS       27u
 #define REASON_SIZE  320
 #define NAMES_MAX    4 /* peers named in a reason; the others are only counted */
 #define SMALL_WRITE  65536 /* bytes of the disk */
@@ -632,6 +633,14 @@ static void check_pools(struct view *v)
     }
 }
 
+static void check_groups(struct view *v)
+{
+    if (v->core->access->has_groups &&
+        !dbr_group_health(&v->checks[v->n++], v->arena, v->core, v->now)) {
+        v->failed = true;
+    }
+}
+
 static void check_hubs(struct view *v)
 {
     if (dbr_hubs_have_leaves(v->core)) {
@@ -686,6 +695,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_bootstrap(&v);
     check_replica(&v);
     check_voters(&v);
+    check_groups(&v);
     check_hubs(&v);
     debros_health *health = dbr_arena_calloc(v.arena, 1, sizeof(*health));
     debros_check *checks = dbr_arena_calloc(v.arena, v.n, sizeof(*checks));

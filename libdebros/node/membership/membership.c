@@ -12,6 +12,7 @@
 #include "core/groups.h"
 #include "core/operations.h"
 #include "dht/link.h"
+#include "directory/state.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/hubs.h"
@@ -46,6 +47,20 @@ static void keep_servers(struct dbr_core *core, const struct dbr_consensus_statu
             !dbr_peer_id_equal(&peer, &core->self)) {
             dbr_swarm_set_class(core->swarm, &peer, DBR_PEER_MEMBER, now);
             dbr_swarm_keep(core->swarm, &peer, true, now);
+        }
+    }
+}
+
+/* A member that was removed stays connected until its replicas have left their groups.
+ * These may need its vote for that. */
+static void keep_seats(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        if (dbr_seat_is_live(seat) && !dbr_peer_id_equal(&seat->peer, &core->self)) {
+            dbr_swarm_set_class(core->swarm, &seat->peer, DBR_PEER_MEMBER, now);
+            dbr_swarm_keep(core->swarm, &seat->peer, true, now);
         }
     }
 }
@@ -208,7 +223,8 @@ static bool find_removed(const struct dbr_core *core,
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info); i++) {
         if (info.cls == DBR_PEER_MEMBER &&
             dbr_members_find(&core->membership->members, &info.id) == NULL &&
-            dbr_group_find(status, dbr_server_id(&info.id)) == NULL) {
+            dbr_group_find(status, dbr_server_id(&info.id)) == NULL &&
+            !dbr_directory_has_peer(&core->directory->table, 0, &info.id)) {
             *peer = info.id;
             return true;
         }
@@ -237,6 +253,7 @@ void dbr_membership_keep(struct dbr_core *core, dbr_time now)
         dbr_swarm_keep(core->swarm, &member->peer,
                        is_kept(core, &status, member, i < n_hubs), now);
     }
+    keep_seats(core, now);
     expel_removed(core, &status, now);
     dbr_discovery_soon(core, now);
 }
@@ -260,7 +277,7 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
         const struct dbr_peer_id *peer = &old.items[i].peer;
         if (old.items[i].is_client) {
             dbr_tenants_classify(core, peer, now); /* it can have roles left */
-        } else {
+        } else if (!dbr_directory_has_peer(&core->directory->table, 0, peer)) {
             dismiss(core, peer, now);
         }
     }

@@ -4,6 +4,7 @@ requests_sources = files(
   'cluster_requests.c',
   'dht_requests.c',
   'dht_views.c',
+  'group_requests.c',
   'listing_requests.c',
   'metrics.c',
   'metrics_codec.c',

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "group/sqlite_builds.h"
 #include "requests/metrics_codec.h"
 #include "requests/metrics_values.h"
@@ -79,6 +80,52 @@ static void member_lags(struct dbr_buf *out, const struct dbr_metrics_values *v)
                          v->raft.last_index > has ? v->raft.last_index - has : 0);
         }
     }
+}
+
+typedef uint64_t (*group_value)(const struct dbr_consensus_status *raft);
+
+/* A sample for each replica of a group above 0. */
+static void write_groups(struct dbr_buf *out, const struct dbr_core *core,
+                         group_value value)
+{
+    struct dbr_consensus_status raft;
+    char id[16];
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL; group = dbr_groups_next(core, group)) {
+        dbr_group_raft_status(group, &raft);
+        (void)snprintf(id, sizeof(id), "%u", dbr_group_id(group));
+        write_number(out, "group", id, value(&raft));
+    }
+}
+
+static uint64_t has_leader(const struct dbr_consensus_status *raft)
+{
+    return raft->role == DBR_CONSENSUS_LEADER || raft->leader != 0;
+}
+
+static uint64_t is_leader(const struct dbr_consensus_status *raft)
+{
+    return raft->role == DBR_CONSENSUS_LEADER;
+}
+
+static uint64_t commit_index(const struct dbr_consensus_status *raft)
+{
+    return raft->commit_index;
+}
+
+static void groups_have_leader(struct dbr_buf *out, const struct dbr_metrics_values *v)
+{
+    write_groups(out, v->core, has_leader);
+}
+
+static void groups_led(struct dbr_buf *out, const struct dbr_metrics_values *v)
+{
+    write_groups(out, v->core, is_leader);
+}
+
+static void group_commits(struct dbr_buf *out, const struct dbr_metrics_values *v)
+{
+    write_groups(out, v->core, commit_index);
 }
 
 static void write_values(struct dbr_buf *out, const struct dbr_ranking *ranking)
@@ -269,6 +316,13 @@ static const struct row rows[] = {
      .help = "Large changes that bypass the log. Missed: the commit came first."},
     {COUNTER("debros_staged_bytes_total"), BY("direction", staged_bytes),
      .help = "Bytes of the pages of large changes, between members."},
+
+    {GAUGE("debros_group_has_leader"), .write = groups_have_leader, .needs_all = true,
+     .help = "1 if this member's replica of a group above 0 knows a leader, else 0."},
+    {GAUGE("debros_group_is_leader"), .write = groups_led, .needs_all = true,
+     .help = "1 if this member leads a group above 0, else 0."},
+    {GAUGE("debros_group_commit_index"), .write = group_commits, .needs_all = true,
+     .help = "The last committed entry in the log of a group above 0."},
 
     {COUNTER("debros_requests_total"), .write = request_counts,
      .help = "Requests of this member's program and clients that have ended."},

@@ -359,8 +359,10 @@ static void erase_database(struct dbr_core *core, struct dbr_operation *op, dbr_
     r->index = r->sql->index;
     op->then = free_name;
     op->state = DBR_OPERATION_IN_SQL;
-    int err = dbr_sql_exec(dbr_group_sql(core->group), op->token, r->target, &erase, 1,
-                           NULL, DBR_SQL_FOR_USER, op->deadline, now);
+    const struct dbr_sql_transaction transaction = {
+        .ns = r->target, .group = r->group, .statements = &erase, .n_statements = 1};
+    int err = dbr_sql_exec_in(dbr_group_sql(core->group), op->token, &transaction,
+                              op->deadline, now);
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
     }

@@ -18,15 +18,24 @@
 #define INVITE_TTL_S     3600
 #define INVITE_TTL_MAX_S 604800
 
-void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *op,
-                                  dbr_time now)
+bool dbr_system_request_has_new_name(struct dbr_core *core, struct dbr_operation *op,
+                                     dbr_time now)
 {
-    struct dbr_commands commands;
     if (!dbr_namespace_is_valid(op->request->target)) {
         dbr_operation_done(core, op, DEBROS_EINVAL,
                            "the name of a namespace has a-z, 0-9, _ and -, at most 63 "
                            "characters, and begins with a letter or digit",
                            now);
+        return false;
+    }
+    return true;
+}
+
+void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *op,
+                                  dbr_time now)
+{
+    struct dbr_commands commands;
+    if (!dbr_system_request_has_new_name(core, op, now)) {
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
@@ -146,7 +155,7 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
         const struct dbr_access_namespace *ns =
             dbr_access_namespace(core->access, dbr_bytes_str(op->request->target));
         dbr_operation_done(core, op, DEBROS_EEXISTS,
-                           ns != NULL && ns->created == 0
+                           ns != NULL && (ns->dropped != 0 || ns->erasing != 0)
                                ? "a dropped namespace has this name: bring it back "
                                  "(debros ns undrop), or erase it (debros ns drop --now)"
                                : "the namespace already exists",

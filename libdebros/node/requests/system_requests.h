@@ -2,12 +2,17 @@
 #ifndef DBR_REQUESTS_SYSTEM_REQUESTS_H
 #define DBR_REQUESTS_SYSTEM_REQUESTS_H
 
+#include <stdbool.h>
+
 #include "base/clock.h"
 
 struct dbr_core;
 struct dbr_sql_reply;
 struct dbr_operation;
 
+/* Whether `target` can name a namespace. If not, the request has ended. */
+bool dbr_system_request_has_new_name(struct dbr_core *core, struct dbr_operation *op,
+                                     dbr_time now);
 void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *op,
                                   dbr_time now);
 void dbr_system_request_ns_list(struct dbr_core *core, struct dbr_operation *op,

@@ -158,6 +158,24 @@ static bool add_number(struct dbr_access *access, debros_bytes name, debros_byte
     return true;
 }
 
+static bool add_group(struct dbr_access *access, debros_bytes name, uint64_t group)
+{
+    struct dbr_access_namespace *ns = add_namespace(access, name);
+    if (ns != NULL) {
+        ns->group = (uint32_t)group;
+    }
+    return ns != NULL;
+}
+
+static void add_mark(struct dbr_access *access, debros_bytes key, uint64_t value)
+{
+    if (is_text(key, "groups")) {
+        access->has_groups = true;
+    } else if (is_text(key, "copied")) {
+        access->copied = value;
+    }
+}
+
 static bool add_row(struct dbr_access *access, const debros_value *row)
 {
     const debros_value *value = &row[COLUMN_VALUE];
@@ -179,6 +197,11 @@ static bool add_row(struct dbr_access *access, const debros_value *row)
         return add_number(access, first, second, number);
     case DBR_ACCESS_NAMESPACE:
         return add_number(access, first, dbr_bytes_str("created"), number);
+    case DBR_ACCESS_GROUP:
+        return add_group(access, first, number);
+    case DBR_ACCESS_MARK:
+        add_mark(access, first, number);
+        return true;
     default:
         return true;
     }
@@ -229,6 +252,12 @@ const struct dbr_access_namespace *dbr_access_namespace(const struct dbr_access 
                                                         debros_bytes name)
 {
     return find_namespace(access, name);
+}
+
+uint32_t dbr_access_group(const struct dbr_access *access, debros_bytes name)
+{
+    const struct dbr_access_namespace *ns = find_namespace(access, name);
+    return ns != NULL && ns->created != 0 ? ns->group : 0;
 }
 
 uint64_t dbr_access_limit(const struct dbr_access *access, debros_bytes ns,

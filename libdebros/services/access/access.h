@@ -5,6 +5,8 @@
  * The rows of the table `cluster` (no name contains a colon):
  *   may:NAMESPACE:PEER    "ROLES SINCE BY NOTE"
  *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace
+ *   at:NAMESPACE          its group, if that is not 0; see cluster/directory.h
+ *   groups, copied        see struct dbr_access
  *
  * A grant that expires has the Unix time after each role: "reader@1790000000". A member
  * of version 0.7 would not end it, and so it must not know this role. Queries return it
@@ -24,7 +26,9 @@ enum dbr_access_row {
     DBR_ACCESS_OPERATOR = 1,
     DBR_ACCESS_GRANT,
     DBR_ACCESS_SETTING,
-    DBR_ACCESS_NAMESPACE
+    DBR_ACCESS_NAMESPACE,
+    DBR_ACCESS_GROUP,
+    DBR_ACCESS_MARK
 };
 
 /* The end of a note is cut off, so that all grants fit into one result. */
@@ -35,6 +39,8 @@ enum dbr_access_row {
     "cluster "                                                                           \
     "WHERE key GLOB 'may:*' UNION ALL "                                                  \
     "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
+    "SELECT 5, substr(key, 4), value FROM cluster WHERE key GLOB 'at:*' UNION ALL "      \
+    "SELECT 6, key, value FROM cluster WHERE key IN ('groups', 'copied') UNION ALL "     \
     "SELECT 4, name, created FROM namespaces"
 
 struct dbr_grant {
@@ -62,6 +68,7 @@ struct dbr_access_namespace {
     uint64_t read_only;
     uint64_t backup; /* ms between two automatic backups */
     uint64_t last_backup; /* Unix time */
+    uint32_t group;       /* only in the table of group 0; it outlives the namespace */
     struct dbr_limits limits;
 };
 
@@ -74,6 +81,8 @@ struct dbr_access {
     uint64_t time;   /* Unix time, set by the owner: grants that have expired by then do
                         not count */
     uint64_t first_expiry; /* of all its grants; 0: none expires */
+    bool has_groups;       /* group 0: it has the tables of the directory */
+    uint64_t copied;       /* another group: the change of group 0 that it has copied */
     struct dbr_arena arena;
 };
 
@@ -97,6 +106,9 @@ const struct dbr_grant *dbr_access_grant(const struct dbr_access *access,
                                          const struct dbr_peer_id *peer, const char *ns);
 const struct dbr_access_namespace *dbr_access_namespace(const struct dbr_access *access,
                                                         debros_bytes name);
+
+/* The group of a namespace; 0 also if it is dropped, or does not exist. */
+uint32_t dbr_access_group(const struct dbr_access *access, debros_bytes name);
 
 /* The value of a limit that counts in `ns`; 0: there is no limit. */
 uint64_t dbr_access_limit(const struct dbr_access *access, debros_bytes ns,

@@ -84,13 +84,13 @@ void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16]
                             const struct dbr_peer_id *operator_id)
 {
     static const char *const tables[] = {
-        "CREATE TABLE cluster(key TEXT PRIMARY KEY, value)",
+        CREATE_CLUSTER,
         "CREATE TABLE members(peer TEXT PRIMARY KEY, addrs TEXT NOT NULL DEFAULT '', "
         "added INTEGER NOT NULL)",
-        "CREATE TABLE clients(peer TEXT PRIMARY KEY, added INTEGER NOT NULL)",
+        CREATE_CLIENTS,
         "CREATE TABLE invites(key BLOB PRIMARY KEY, expires INTEGER NOT NULL, used_by "
         "TEXT)",
-        "CREATE TABLE namespaces(name TEXT PRIMARY KEY, created INTEGER NOT NULL)",
+        CREATE_NAMESPACES,
     };
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         dbr_commands_add(c, NULL, tables[i], NULL, 0);

@@ -6,6 +6,19 @@
 #include "cluster/commands.h"
 
 /* clang-format off */
+/* The tables that the other groups have too. */
+#define CREATE_CLUSTER "CREATE TABLE cluster(key TEXT PRIMARY KEY, value)"
+#define CREATE_CLIENTS \
+    "CREATE TABLE clients(peer TEXT PRIMARY KEY, added INTEGER NOT NULL)"
+#define CREATE_NAMESPACES \
+    "CREATE TABLE namespaces(name TEXT PRIMARY KEY, created INTEGER NOT NULL)"
+#define CREATE_REPLICAS \
+    "CREATE TABLE IF NOT EXISTS replicas(number INTEGER PRIMARY KEY AUTOINCREMENT, " \
+    "group_id INTEGER NOT NULL, peer TEXT NOT NULL, state TEXT NOT NULL)"
+/* Whether they copy the row of `cluster` with this key: see copy.h. */
+#define IS_COPIED(key) \
+    "(" key " GLOB 'may:*' OR " key " GLOB 'ns:*' AND " key " NOT GLOB '*:last_backup')"
+
 /* Changes one row if the condition that follows is true. */
 #define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
 

@@ -2,6 +2,8 @@
  * value, in the form of the table `cluster` (access/access.h), and these:
  *   token:NAMESPACE:ID  "ROLES EXPIRES USES BY"; a join token has no namespace or roles
  *   dropped:NAMESPACE:  the Unix time of the drop
+ *   group:ID            "STATE NAMESPACES"; the rows of its replicas follow it
+ *   replica:NUMBER      "STATE ROLE PEER", with the role as a number
  * runtime/ns_info.c reads them. ?1 is a namespace, and ?2 a peer. */
 #ifndef DBR_CLUSTER_LISTINGS_H
 #define DBR_CLUSTER_LISTINGS_H
@@ -24,6 +26,11 @@ extern const char dbr_listing_invites[];
 /* No rows: no code was ever made, and dbr_listing_codes would fail. */
 extern const char dbr_listing_has_codes[];
 extern const char dbr_listing_codes[];
+
+/* The group of the namespace as its setting `group`; no row: 0. It has no ?2. */
+extern const char dbr_listing_group[];
+/* Two numbers: all namespaces, and whether there is a directory. No parameters. */
+extern const char dbr_listing_has_groups[];
 
 /* Whether a reply has the form that these queries give. */
 static inline bool dbr_listing_has_rows(const struct dbr_sql_reply *reply)

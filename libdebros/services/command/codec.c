@@ -299,6 +299,8 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.lease = read->lease;
     frame.takes_notices = true;
     frame.owner = read->owner;
+    frame.group = read->group;
+    frame.min_copied = read->min_copied;
     frame.caller = id_of(&read->caller);
     frame.caller_kind = read->caller.kind;
     pack(out, statement.data == NULL ? NULL : &frame);

@@ -22,7 +22,10 @@ enum {
     LEASE,
     TAKES_NOTICES,
     NOTICE,
-    OWNER = 20
+    OWNER = 20,
+    GROUP,
+    FOLLOWS_GROUPS,
+    MIN_COPIED
 };
 enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
 enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX };
@@ -62,6 +65,15 @@ static void put_transaction(uint8_t **at, const struct dbr_sql_transaction *t)
     dbr_proto_put_length(at, EXEC, end);
 }
 
+/* For a field above 15, whose tag has two bytes. 0 is left out. */
+static void append_number(struct dbr_buf *out, unsigned field, uint64_t n)
+{
+    if (n != 0) {
+        dbr_buf_uvarint(out, DBR_PROTO_TAG(field, DBR_PROTO_VARINT));
+        dbr_buf_uvarint(out, n);
+    }
+}
+
 void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
                         uint32_t hops, const struct dbr_sql_transaction *transaction)
 {
@@ -94,6 +106,8 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
             dbr_proto_put_number(&at, field, numbers[field]);
         }
     }
+    append_number(out, GROUP, transaction->group);
+    append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */
@@ -102,7 +116,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
 
 /* The known fields of a message: the last value of each, and how often it is there. */
 struct fields {
-    uint64_t number[OWNER + 1];
+    uint64_t number[MIN_COPIED + 1];
     debros_bytes bytes[CALLER + 1];
     uint32_t count[CALLER + 1]; /* of those with bytes */
 };
@@ -117,7 +131,7 @@ static bool read_fields(struct fields *out, debros_bytes message, uint32_t numbe
     *out = (struct fields){0};
     dbr_reader_init(&r, message);
     while (next_field(&r, &f)) {
-        uint32_t bit = f.number <= OWNER ? BIT(f.number) : 0;
+        uint32_t bit = f.number <= MIN_COPIED ? BIT(f.number) : 0;
         if ((bit & numbers) != 0 && f.type == DBR_PROTO_VARINT) {
             out->number[f.number] = f.value;
         } else if ((bit & bytes) != 0 && f.type == DBR_PROTO_BYTES) {
@@ -254,12 +268,16 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->kind = DBR_SQL_FRAME_QUERY;
         out->query.lease = lease;
         out->query.owner = f->number[OWNER];
+        out->query.group = (uint32_t)f->number[GROUP];
+        out->query.min_copied = f->number[MIN_COPIED];
         return read_query(&out->query, arena, body);
     }
     out->kind = DBR_SQL_FRAME_EXEC;
     out->transaction.confirmed = f->number[CONFIRMED];
     out->transaction.for_user = f->number[FOR_USER] != 0;
     out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
+    out->transaction.group = (uint32_t)f->number[GROUP];
+    out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;
     out->transaction.lease = lease;
     return read_transaction(&out->transaction, arena, body);
 }
@@ -268,7 +286,8 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                            debros_bytes frame)
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
-    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) | BIT(OWNER);
+    const uint32_t known =
+        (BIT(NOTICE + 1) - BIT(ID)) | (BIT(MIN_COPIED + 1) - BIT(OWNER));
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;

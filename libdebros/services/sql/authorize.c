@@ -5,6 +5,7 @@
 #include "base/detail.h"
 #include "crypto/hash.h"
 #include "sql/internal.h"
+#include "sql/router.h"
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get
  * their saved answers, or make their next write look like a repeated one. */
@@ -150,5 +151,6 @@ static bool refuse_commands(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
 
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    return has_role(sql, p, now) && !refuse_commands(sql, p, now);
+    return (!dbr_sql_has_groups(sql) || dbr_router_admits(sql, p, now)) &&
+           has_role(sql, p, now) && !refuse_commands(sql, p, now);
 }

@@ -234,7 +234,7 @@ static struct found search(const struct dbr_sql *sql, const struct dbr_cancel *c
     return found;
 }
 
-int dbr_cancel_request(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time now)
+static int cancel_here(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time now)
 {
     char id[DBR_ACTIVITY_ID_SIZE];
     char caller[DBR_PEER_ID_TEXT_SIZE];
@@ -262,10 +262,23 @@ int dbr_cancel_request(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time 
     return cancel->may_have_happened ? DEBROS_ETIMEDOUT : 0;
 }
 
+int dbr_cancel_request(struct dbr_sql *sql, struct dbr_cancel *cancel, dbr_time now)
+{
+    int err = DEBROS_ENOTFOUND;
+    for (; sql != NULL && err == DEBROS_ENOTFOUND; sql = dbr_siblings_next(sql)) {
+        dbr_siblings_wake(sql);
+        err = cancel_here(sql, cancel, now);
+    }
+    return err;
+}
+
 void dbr_cancel_learn(struct dbr_sql *sql, const struct dbr_cancel *cancel, dbr_time now)
 {
-    if (remember(&sql->cancels, cancel, now)) {
-        end_all(sql, cancel, now);
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        dbr_siblings_wake(sql);
+        if (remember(&sql->cancels, cancel, now)) {
+            end_all(sql, cancel, now);
+        }
     }
 }
 

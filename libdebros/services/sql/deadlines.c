@@ -1,4 +1,6 @@
 /* Requests whose time is up, and what they are told. */
+#include <stdio.h>
+
 #include "sql/internal.h"
 #include "sql/upstream.h"
 
@@ -59,10 +61,14 @@ static bool lacks_majority(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
         p->state == DBR_PENDING_CATCHING || p->state == DBR_PENDING_QUERYING) {
         return false;
     }
+    char group[24] = "";
+    if (sql != sql->home) {
+        (void)snprintf(group, sizeof(group), " of group %u", sql->config.group);
+    }
     dbr_sql_fail_for(sql, p, now, is_written ? DEBROS_ETIMEDOUT : DEBROS_EQUORUM,
                      DEBROS_REASON_NO_MAJORITY,
-                     "%u of %u voters can be reached, and %u are needed%s",
-                     sql->reachable, sql->voters, needed,
+                     "%u of %u voters%s can be reached, and %u are needed%s",
+                     sql->reachable, sql->voters, group, needed,
                      is_written ? ": the write may have happened or may still happen"
                                 : ": start the others");
     return true;
@@ -87,6 +93,11 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                          "database is locked: a long write held the namespace %s until "
                          "the timeout; try again, or use a longer one",
                          p->transaction.ns);
+    } else if (p->is_parked) {
+        dbr_sql_fail(
+            sql, p, now, DEBROS_EQUORUM,
+            "group %u does not have the namespace %s yet: see `debros group list`",
+            sql->config.group, p->transaction.ns);
     } else if (p->state == DBR_PENDING_CATCHING && p->min_index > sql->applied) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT,
                      "the read waits for entry %llu of the log, and this node holds "
@@ -98,7 +109,7 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                      (unsigned long long)p->min_index);
     } else if (p->sent) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT, "no answer in time");
-    } else if (sql->config.consensus == NULL) {
+    } else if (dbr_sql_is_client(sql)) {
         dbr_sql_fail(sql, p, now, DEBROS_EUNREACHABLE,
                      "no member of the cluster could be reached in time");
     } else if (sql->route == DBR_SQL_ROUTE_SELF && !dbr_sql_can_execute(sql)) {
@@ -106,6 +117,10 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
             sql, p, now, DEBROS_EQUORUM,
             "the request did not run: the writes before it were not committed in "
             "time; try again, or use a longer timeout");
+    } else if (sql != sql->home) {
+        dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
+                     "no leader of group %u was found in time: see `debros group list`",
+                     sql->config.group);
     } else {
         dbr_sql_fail(sql, p, now, DEBROS_EQUORUM,
                      "no leader was found in time: do most of the voters run?");

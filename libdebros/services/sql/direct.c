@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "sql/internal.h"
 #include "sql/lease_table.h"
+#include "sql/upstream.h"
 
 #define SWEEP_MS (DBR_ROWS_KEEP_MS / 2)
 
@@ -54,6 +55,18 @@ void dbr_sql_directs_finish(struct dbr_sql *sql)
     while (!dbr_list_is_empty(&sql->directs)) {
         forget(DBR_LIST_ENTRY(sql->directs.next, struct direct, link));
     }
+}
+
+void dbr_sql_close_streams(struct dbr_sql *sql, dbr_time now)
+{
+    for (struct dbr_list *i = sql->directs.next; i != &sql->directs; i = i->next) {
+        dbr_swarm_reset(sql->config.swarm, DBR_LIST_ENTRY(i, struct direct, link)->stream,
+                        now);
+    }
+    if (sql->upstream != 0) {
+        dbr_swarm_reset(sql->config.swarm, sql->upstream, now);
+    }
+    dbr_upstream_tidy(sql, now);
 }
 
 /* There are no more of them than connections. */

@@ -111,7 +111,7 @@ void dbr_sql_expire_keys(struct dbr_sql *sql, dbr_time now)
     struct dbr_sql_transaction transaction = {
         .ns = sql->expiry.ns, .statements = &statement, .n_statements = 1};
     memcpy(transaction.key.client, sql->client, sizeof(sql->client));
-    transaction.key.seq = ++sql->next_seq;
+    transaction.key.seq = ++sql->home->next_seq;
     struct dbr_pending *p =
         dbr_sql_admit(sql, &transaction, dbr_time_add(now, TIMEOUT_MS));
     clock->is_running = p != NULL;

@@ -22,6 +22,20 @@ static void let_go(struct dbr_sql *sql, struct dbr_pending *p,
     }
 }
 
+/* For a write in group 0. Its log remembers an unknown namespace, but a late copy of the
+ * write could find the namespace in another group. */
+static void note_groups(const struct dbr_pending *p, struct dbr_sql_reply *reply)
+{
+    reply->has_groups = p->transaction.ns[0] == '_';
+    if (reply->reason == DEBROS_REASON_NO_SUCH_NAMESPACE &&
+        (p->transaction.is_repeated || p->attempts > 1)) {
+        dbr_sql_reply_fail(reply, reply->status,
+                           "%s; it was sent before, so the write may have happened",
+                           reply->detail);
+        reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+    }
+}
+
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -43,6 +57,15 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         dbr_sql_reply_destroy(reply);
         dbr_pending_destroy(p);
         return;
+    }
+    if (p->is_lookup) {
+        dbr_siblings_answered(sql, p->id, reply);
+        dbr_sql_reply_destroy(reply);
+        dbr_pending_destroy(p);
+        return;
+    }
+    if (reply != NULL && !p->is_query && sql == sql->home && dbr_sql_has_groups(sql)) {
+        note_groups(p, reply);
     }
     if (p->is_local) {
         if (reply != NULL && reply->reason == DBR_SQL_REASON_CANCELED) {

@@ -110,6 +110,16 @@ dbr_time dbr_sql_waits_since(const struct dbr_sql *sql)
     return DBR_TIME_NEVER;
 }
 
+bool dbr_sql_is_sent_back(const struct dbr_sql *sql)
+{
+    const struct dbr_list *item = sql->waiting.next;
+    while (item != &sql->waiting &&
+           DBR_LIST_ENTRY(item, struct dbr_pending, link)->attempts == 0) {
+        item = item->next;
+    }
+    return item != &sql->waiting;
+}
+
 void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
@@ -121,7 +131,7 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now)
     }
 }
 
-void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
+static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
 {
     if (dbr_upstream_closed(sql, stream, now + sql->config.limits.retry_ms)) {
         if (status == DEBROS_EPROTO) {
@@ -157,6 +167,14 @@ void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr
     }
 }
 
+void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
+{
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        dbr_siblings_wake(sql);
+        stream_closed(sql, stream, status, now);
+    }
+}
+
 static void answer_failure(struct dbr_sql *sql, uint64_t stream, uint64_t id, int err,
                            const char *text, dbr_time now)
 {
@@ -179,6 +197,7 @@ static bool answer_again(struct dbr_sql *sql, uint64_t stream,
     dbr_answers_confirm(&sql->answers, t->key.client, t->confirmed);
     struct dbr_sql_reply *reply = dbr_answers_find(&sql->answers, &t->key);
     if (reply != NULL) {
+        reply->has_groups = t->ns[0] == '_' && dbr_sql_has_groups(sql);
         dbr_sql_answer(sql, stream, frame->id, reply, now);
         dbr_sql_reply_destroy(reply);
     }
@@ -242,6 +261,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
         return;
     }
     p->internal = ns[0] == '_';
+    p->is_routed = true;
     /* Members of earlier versions do not say for whom a command is. */
     p->transaction.for_user = ns[0] != '_' || frame->transaction.for_user;
     p->stream = stream;
@@ -250,7 +270,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->takes_notices = frame->takes_notices;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
-    const struct dbr_peer_id *pinned = dbr_pins_find(&sql->pins, p);
+    const struct dbr_peer_id *pinned = dbr_pins_find(&sql->home->pins, p);
     if (pinned != NULL) {
         p->only = *pinned;
     }
@@ -259,15 +279,37 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     (void)dbr_sql_take_share(sql, p, now);
 }
 
+static void route_request(struct dbr_sql *home, uint64_t stream,
+                          const struct dbr_caller *from, struct dbr_sql_frame *frame,
+                          dbr_time now)
+{
+    bool is_query = frame->kind == DBR_SQL_FRAME_QUERY;
+    uint32_t group = is_query ? frame->query.group : frame->transaction.group;
+    if (from->kind != DBR_CALLER_MEMBER) {
+        frame->query.min_copied = group = 0;
+    }
+    struct dbr_sql *sql = dbr_siblings_choose(
+        home, group, is_query ? frame->query.ns : frame->transaction.ns);
+    if (sql != NULL) {
+        recv_request(sql, stream, from, frame, now);
+    } else {
+        answer_failure(home, stream, frame->id, DEBROS_EBUSY,
+                       "this member has no route to the group", now);
+    }
+}
+
 static void recv_cancel(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
 {
     struct dbr_pending *p;
     struct dbr_pending *tmp;
-    HASH_ITER(hh, sql->table, p, tmp)
-    {
-        if (!p->is_local && p->stream == stream && p->remote_id == id) {
-            dbr_sql_finish(sql, p, NULL, now);
-            return;
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        HASH_ITER(hh, sql->table, p, tmp)
+        {
+            if (!p->is_local && p->stream == stream && p->remote_id == id) {
+                dbr_siblings_wake(sql);
+                dbr_sql_finish(sql, p, NULL, now);
+                return;
+            }
         }
     }
 }
@@ -334,7 +376,7 @@ static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
     if (reply->reason == DEBROS_REASON_QUOTA && !waits_for_share(sql, p, now)) {
         return false;
     }
-    if (reply->leader.len > 0 && sql->config.consensus == NULL) {
+    if (reply->leader.len > 0 && dbr_sql_is_client(sql)) {
         if (p->redirects >= sql->config.limits.redirects) {
             return false;
         }
@@ -368,6 +410,10 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
                       struct dbr_sql_reply *reply, dbr_time now)
 {
     if (reply->status != 0) {
+        return;
+    }
+    if (sql != sql->home && p->internal) { /* so a forwarder finds the leader */
+        reply->leader = reply->leader.len > 0 ? reply->leader : reply->by;
         return;
     }
     if (reply->leader.len > 0 && dbr_near_has(sql, p)) {
@@ -405,7 +451,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     frame->reply->by = *asked_peer(sql, stream);
     take_hint(sql, p, frame->reply, now);
     if (!p->is_local) {
-        dbr_pins_note(&sql->pins, p, frame->reply, now);
+        dbr_pins_note(&sql->home->pins, p, frame->reply, now);
     }
     if (frame->reply->reason == 0 && frame->reply->status != 0) {
         frame->reply->reason =
@@ -446,6 +492,20 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_t
     }
 }
 
+/* The sibling that has opened the stream, which it wakes; else the home. */
+static struct dbr_sql *owner_of(struct dbr_sql *home, uint64_t stream)
+{
+    struct dbr_sql *sql = dbr_siblings_next(home);
+    while (sql != NULL && asked_peer(sql, stream) == NULL) {
+        sql = dbr_siblings_next(sql);
+    }
+    if (sql == NULL) {
+        return home;
+    }
+    dbr_siblings_wake(sql);
+    return sql;
+}
+
 void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now)
 {
@@ -453,6 +513,10 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller 
     struct dbr_sql_frame frame;
     dbr_arena_init(&arena, MESSAGE_ARENA_MAX);
     int err = dbr_sql_frame_decode(&frame, &arena, message);
+    if (err == 0 &&
+        (frame.kind == DBR_SQL_FRAME_REPLY || frame.kind == DBR_SQL_FRAME_NOTICE)) {
+        sql = owner_of(sql, stream);
+    }
     bool is_ours = asked_peer(sql, stream) != NULL;
     if (err == 0 && frame.kind == DBR_SQL_FRAME_NOTICE) {
         recv_notice(sql, stream, frame.id, now);
@@ -470,7 +534,7 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller 
     } else if (frame.kind == DBR_SQL_FRAME_CANCEL) {
         recv_cancel(sql, stream, frame.id, now);
     } else {
-        recv_request(sql, stream, from, &frame, now);
+        route_request(sql, stream, from, &frame, now);
     }
     dbr_arena_finish(&arena);
 }

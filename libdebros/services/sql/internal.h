@@ -17,6 +17,7 @@
 #include "sql/pins.h"
 #include "sql/request_log.h"
 #include "sql/sessions.h"
+#include "sql/siblings.h"
 #include "sql/slow.h"
 #include "sql/sql.h"
 #include "sql/stats.h"
@@ -84,6 +85,12 @@ struct dbr_sql_clock {
 
 struct dbr_sql {
     struct dbr_sql_config config;
+    /* Itself in group 0. Siblings use its `next_seq`, `next_id`, `own`, `pins` and
+     * `stats`. */
+    struct dbr_sql *home;
+    struct dbr_sql_siblings siblings;
+    dbr_sql_make_forwarder make_forwarder;
+    void *maker_data;
     uint8_t client[DBR_SQL_CLIENT_SIZE];
     uint64_t next_seq;
     uint64_t next_id;
@@ -141,6 +148,17 @@ struct dbr_sql {
     dbr_time sweep_at;       /* the same: for results that nobody reads; NEVER: none */
     dbr_time next_deadline;  /* no later than any pending's deadline */
 };
+
+static inline bool dbr_sql_has_groups(const struct dbr_sql *sql)
+{
+    return sql != sql->home ||
+           (sql->config.access != NULL && sql->config.access->has_groups);
+}
+
+static inline bool dbr_sql_is_client(const struct dbr_sql *sql)
+{
+    return sql->home->config.consensus == NULL;
+}
 
 /* Its first command that only members may send; NULL: there is none. */
 static inline const struct dbr_command *
@@ -357,6 +375,8 @@ const struct dbr_peer_id *dbr_sql_direct_peer(const struct dbr_sql *sql, uint64_
 /* True: it was one of them, and who waited for its answers has been told. */
 bool dbr_sql_direct_closed(struct dbr_sql *sql, uint64_t stream, dbr_time now);
 void dbr_sql_directs_finish(struct dbr_sql *sql);
+/* Resets all streams that it has opened. */
+void dbr_sql_close_streams(struct dbr_sql *sql, dbr_time now);
 /* A query has been answered here: if it was a part of a result, look after a while
  * whether the rest is still wanted. */
 void dbr_sql_note_parts(struct dbr_sql *sql, const struct dbr_query_job *job,

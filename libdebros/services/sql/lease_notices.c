@@ -103,16 +103,14 @@ static bool is_shown(const struct dbr_sql *sql, const struct dbr_lease *lease,
                             dbr_bytes_str(lease->ns), "a read", &unused) == 0;
 }
 
-int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
-                        const struct dbr_sql *sql, const struct dbr_caller *caller,
-                        dbr_time now)
+/* False: out of memory. */
+static bool add_leases(debros_status *out, debros_lease *list, struct dbr_arena *arena,
+                       const struct dbr_sql *sql, const struct dbr_caller *caller,
+                       dbr_time now)
 {
-    debros_lease *list = dbr_arena_calloc(arena, DBR_LEASE_LIST_MAX, sizeof(*list));
-    bool is_whole = list != NULL;
-    out->leases = list;
-    out->n_leases = 0;
-    out->leases_lost_idle = sql->leases.n_lost_idle;
-    out->leases_lost_disconnected = sql->leases.n_lost_disconnected;
+    bool is_whole = true;
+    out->leases_lost_idle += sql->leases.n_lost_idle;
+    out->leases_lost_disconnected += sql->leases.n_lost_disconnected;
     for (const struct dbr_lease *l = sql->leases.table;
          l != NULL && is_whole && out->n_leases < DBR_LEASE_LIST_MAX; l = l->hh.next) {
         char text[DBR_PEER_ID_TEXT_SIZE];
@@ -126,6 +124,20 @@ int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
         lease->held_ms = now - l->taken_at;
         lease->n_waiting = count_queue(l);
         is_whole = lease->ns != NULL && lease->holder != NULL;
+    }
+    return is_whole;
+}
+
+int dbr_sql_view_leases(debros_status *out, struct dbr_arena *arena,
+                        const struct dbr_sql *sql, const struct dbr_caller *caller,
+                        dbr_time now)
+{
+    debros_lease *list = dbr_arena_calloc(arena, DBR_LEASE_LIST_MAX, sizeof(*list));
+    bool is_whole = list != NULL;
+    out->leases = list;
+    out->n_leases = out->leases_lost_idle = out->leases_lost_disconnected = 0;
+    for (; sql != NULL && is_whole; sql = dbr_siblings_next(sql)) {
+        is_whole = add_leases(out, list, arena, sql, caller, now);
     }
     return is_whole ? 0 : DEBROS_ENOMEM;
 }

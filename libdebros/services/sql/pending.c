@@ -12,6 +12,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->confirmed = from->confirmed;
     to->for_user = from->for_user;
     to->is_repeated = from->is_repeated;
+    to->knows_groups = from->knows_groups;
     to->lease = from->lease;
     to->caller = from->caller;
     to->ns = dbr_arena_strdup(&p->arena, from->ns);

@@ -36,6 +36,10 @@ struct dbr_pending {
     bool is_query;
     bool internal;
     bool is_expiry;    /* expiry.c's own: nobody waits for the answer */
+    bool is_lookup;    /* router.c's own: the same */
+    bool is_routed;    /* it has come through the home, and may change the sibling */
+    bool is_homeless;  /* its group has sent it to group 0 */
+    bool is_parked;    /* until `retry_at`, or the next copy: see router.h */
     bool is_long;      /* it has passed its budget: see lane.h */
     bool is_put_off;   /* turns.c's */
     bool sent;         /* it has left at least once: the outcome may be unknown */
@@ -78,6 +82,7 @@ struct dbr_pending {
     enum debros_level level;
     uint32_t freshness_ms;
     uint64_t min_index;
+    uint64_t min_copied;
     struct dbr_peer_id only; /* nobody else may answer: see direct.c; none: anybody */
     bool may_be_near;        /* see near.h */
     struct dbr_query_job *job;              /* QUERYING: the executor's */

@@ -23,7 +23,7 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
     if (HASH_COUNT(sql->table) >= TABLE_FACTOR * sql->config.limits.pending) {
         return NULL;
     }
-    struct dbr_pending *p = dbr_pending_create(++sql->next_id, transaction);
+    struct dbr_pending *p = dbr_pending_create(++sql->home->next_id, transaction);
     if (p == NULL) {
         return NULL;
     }
@@ -53,6 +53,7 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
         p->level = read->level;
         p->freshness_ms = read->freshness_ms;
         p->min_index = read->min_index;
+        p->min_copied = read->min_copied;
     }
     return p;
 }
@@ -116,7 +117,7 @@ static uint64_t first_own(const struct dbr_sql *sql)
 
 uint64_t dbr_sql_confirmed(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
-    return p->is_local ? first_own(sql) : p->transaction.confirmed;
+    return p->is_local ? first_own(sql->home) : p->transaction.confirmed;
 }
 
 /* ---- Batches ----------------------------------------------------------------------- */

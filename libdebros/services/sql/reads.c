@@ -184,6 +184,15 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     sql->jobs_tail = &job->next;
 }
 
+/* A member that starts reads before it has the table, which may name another group. */
+static bool is_hasty(const struct dbr_sql *sql, const struct dbr_query_job *job)
+{
+    const struct dbr_sql_reply *reply = job->reply;
+    return reply != NULL && reply->reason == DEBROS_REASON_NO_SUCH_NAMESPACE &&
+           (!sql->config.access->is_current ||
+            dbr_access_group(sql->config.access, dbr_bytes_str(job->ns)) != 0);
+}
+
 void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.leader.query_done");
@@ -191,7 +200,11 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
     HASH_FIND(hh, sql->table, &job->token, sizeof(job->token), p);
     dbr_sql_note_parts(sql, job, now);
     dbr_owners_job_done(sql, job, now);
-    if (p != NULL && p->state == DBR_PENDING_QUERYING) {
+    if (p != NULL && p->state == DBR_PENDING_QUERYING && is_hasty(sql, job)) {
+        p->job = NULL;
+        p->is_parked = true;
+        dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms / 10);
+    } else if (p != NULL && p->state == DBR_PENDING_QUERYING) {
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;
         p->job = NULL;

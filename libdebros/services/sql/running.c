@@ -93,30 +93,30 @@ int dbr_running_list(struct dbr_activities *out, struct dbr_arena *arena,
                      struct dbr_sql *sql, const struct dbr_activity_filter *filter,
                      dbr_time now)
 {
-    dbr_sessions_sweep(sql, now);
-    size_t max = (size_t)HASH_COUNT(sql->table) + HASH_COUNT(sql->sessions.table) +
-                 HASH_COUNT(sql->leases.table);
+    size_t max = 0;
+    for (struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+        dbr_sessions_sweep(s, now);
+        max += (size_t)HASH_COUNT(s->table) + HASH_COUNT(s->sessions.table) +
+               HASH_COUNT(s->leases.table);
+    }
     struct dbr_activities list = {.items = dbr_calloc(max + 1, sizeof(*list.items))};
     if (list.items == NULL) {
         return DEBROS_ENOMEM;
     }
-    add_requests(&list, sql, filter, now);
-    add_sessions(&list, sql, filter, now);
-    add_holders(&list, sql, filter, now);
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        add_requests(&list, sql, filter, now);
+        add_sessions(&list, sql, filter, now);
+        add_holders(&list, sql, filter, now);
+    }
     dbr_activities_order_running(&list);
     int err = keep(out, arena, &list);
     dbr_free(list.items);
     return err;
 }
 
-int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
-                          const struct dbr_sql *sql,
-                          const struct dbr_activity_filter *filter)
+static void add_slow(struct dbr_activities *list, const struct dbr_sql *sql,
+                     const struct dbr_activity_filter *filter)
 {
-    struct dbr_activities list = {.items = dbr_calloc(DBR_SLOW_MAX, sizeof(*list.items))};
-    if (list.items == NULL) {
-        return DEBROS_ENOMEM;
-    }
     for (size_t i = 0; i < DBR_SLOW_MAX && i < sql->slow.n; i++) {
         const struct dbr_activity *a = &sql->slow.ring[i].activity;
         /* Of an earlier namespace, it takes the role for all namespaces. */
@@ -124,8 +124,28 @@ int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
             (dbr_slow_is_of_namespace(sql, &sql->slow.ring[i]) ||
              dbr_describe_may_see(sql, &filter->viewer, &a->caller,
                                   DBR_ALL_NAMESPACES))) {
-            list.items[list.n++] = *a;
+            list->items[list->n++] = *a;
         }
+    }
+}
+
+int dbr_running_list_slow(struct dbr_activities *out, struct dbr_arena *arena,
+                          const struct dbr_sql *sql,
+                          const struct dbr_activity_filter *filter)
+{
+    size_t max = 0;
+    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+        max += s->slow.n < DBR_SLOW_MAX ? s->slow.n : DBR_SLOW_MAX;
+    }
+    struct dbr_activities list = {.items = dbr_calloc(max + 1, sizeof(*list.items))};
+    if (list.items == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+        add_slow(&list, s, filter);
+    }
+    if (dbr_siblings_next(sql) != NULL) {
+        dbr_activities_order_slow(&list);
     }
     int err = keep(out, arena, &list);
     dbr_free(list.items);
@@ -136,11 +156,14 @@ bool dbr_running_oldest(struct dbr_activity *out, const struct dbr_sql *sql,
                         const struct dbr_caller *viewer, dbr_time now)
 {
     const struct dbr_pending *oldest = NULL;
-    for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
-        if (p->began_at != 0 && (oldest == NULL || p->began_at < oldest->began_at) &&
-            dbr_describe_is_shown(p) &&
-            dbr_activity_is_at_work(dbr_describe_state(sql, p))) {
-            oldest = p;
+    for (const struct dbr_sql *s = sql; s != NULL; s = dbr_siblings_next(s)) {
+        for (const struct dbr_pending *p = s->table; p != NULL; p = p->hh.next) {
+            if (p->began_at != 0 && (oldest == NULL || p->began_at < oldest->began_at) &&
+                dbr_describe_is_shown(p) &&
+                dbr_activity_is_at_work(dbr_describe_state(s, p))) {
+                oldest = p;
+                sql = s;
+            }
         }
     }
     *out = oldest != NULL ? dbr_describe(sql, oldest, now) : (struct dbr_activity){0};

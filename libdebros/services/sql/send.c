@@ -31,10 +31,13 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .level = p->level,
                                     .freshness_ms = p->freshness_ms,
                                     .min_index = p->min_index,
+                                    .group = sql->config.group,
+                                    .min_copied = p->min_copied,
                                     .lease = t.lease};
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
+        t.group = sql->config.group;
         t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }

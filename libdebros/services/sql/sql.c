@@ -6,6 +6,7 @@
 #include "sql/internal.h"
 #include "sql/abandon.h"
 #include "sql/lease_notices.h"
+#include "sql/router.h"
 #include "sql/upstream.h"
 
 static void limits_default(struct dbr_sql_limits *limits)
@@ -28,7 +29,14 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
     }
     sql->config = *config;
     limits_default(&sql->config.limits);
-    dbr_rng_fill(config->rng, sql->client, sizeof(sql->client));
+    sql->home = config->home != NULL ? config->home : sql;
+    dbr_list_init(&sql->siblings.ring);
+    if (sql == sql->home) {
+        dbr_rng_fill(config->rng, sql->client, sizeof(sql->client));
+    } else {
+        memcpy(sql->client, sql->home->client, sizeof(sql->client));
+        dbr_list_push_back(&sql->home->siblings.ring, &sql->siblings.ring);
+    }
     dbr_list_init(&sql->waiting);
     dbr_list_init(&sql->busy);
     dbr_list_init(&sql->done);
@@ -78,6 +86,8 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     if (sql == NULL) {
         return;
     }
+    dbr_list_remove(&sql->siblings.ring);
+    dbr_list_remove(&sql->own); /* the home may go before its siblings */
     HASH_CLEAR(hh, sql->table);
     destroy_pendings(&sql->waiting);
     destroy_pendings(&sql->busy);
@@ -188,12 +198,18 @@ static void make_local(struct dbr_sql *sql, struct dbr_pending *p, uint64_t toke
     }
 }
 
+/* `is_routed`: the home chooses the sibling. */
 static int submit(struct dbr_sql *sql, uint64_t token,
-                  struct dbr_sql_transaction transaction, bool internal,
+                  struct dbr_sql_transaction transaction, bool internal, bool is_routed,
                   dbr_time deadline, dbr_time now)
 {
+    sql = is_routed ? dbr_siblings_choose(sql, transaction.group, transaction.ns) : sql;
+    if (sql == NULL) {
+        return DEBROS_ENOMEM;
+    }
     memcpy(transaction.key.client, sql->client, sizeof(sql->client));
-    transaction.key.seq = ++sql->next_seq;
+    transaction.key.seq = ++sql->home->next_seq;
+    transaction.knows_groups = internal && transaction.for_user;
     bool fits = dbr_sql_entry_fits(&transaction);
     transaction.n_statements = fits ? transaction.n_statements : 0; /* no copy */
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
@@ -202,7 +218,8 @@ static int submit(struct dbr_sql *sql, uint64_t token,
     }
     make_local(sql, p, token, &transaction.caller, now);
     p->internal = internal;
-    dbr_list_push_back(&sql->own, &p->own);
+    p->is_routed = is_routed;
+    dbr_list_push_back(&sql->home->own, &p->own);
     if (!refuse(sql, p, internal, now) && !fits) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE,
                          DBR_SQL_TOO_LARGE, DBR_SQL_MAX_REQUEST);
@@ -220,7 +237,17 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                                               .n_statements = n_statements,
                                               .expect = expect,
                                               .for_user = origin != DBR_SQL_OF_NODE};
-    return submit(sql, token, transaction, origin != DBR_SQL_OF_USER, deadline, now);
+    return submit(sql, token, transaction, origin != DBR_SQL_OF_USER, false, deadline,
+                  now);
+}
+
+int dbr_sql_exec_in(struct dbr_sql *sql, uint64_t token,
+                    const struct dbr_sql_transaction *transaction, dbr_time deadline,
+                    dbr_time now)
+{
+    struct dbr_sql_transaction for_user = *transaction;
+    for_user.for_user = true;
+    return submit(sql, token, for_user, true, true, deadline, now);
 }
 
 int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
@@ -230,20 +257,34 @@ int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
     struct dbr_sql_transaction of_user = *transaction;
     dbr_assert(!dbr_peer_id_is_none(&transaction->caller.peer));
     of_user.for_user = true;
-    return submit(sql, token, of_user, false, deadline, now);
+    return submit(sql, token, of_user, false, true, deadline, now);
+}
+
+/* Takes a read in. `*sql` becomes the sibling that has it. NULL: there is no room. */
+static struct dbr_pending *admit_read(struct dbr_sql **sql,
+                                      const struct dbr_sql_read *read, dbr_time deadline)
+{
+    bool is_routed = *sql == (*sql)->home;
+    *sql = dbr_siblings_choose(*sql, read->group, read->ns);
+    struct dbr_pending *p =
+        *sql != NULL ? dbr_sql_admit_read(*sql, read, deadline) : NULL;
+    if (p != NULL) {
+        p->is_routed = is_routed;
+    }
+    return p;
 }
 
 int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read *read,
                   bool internal, dbr_time deadline, dbr_time now)
 {
     dbr_assert(internal || !dbr_peer_id_is_none(&read->caller.peer));
-    struct dbr_pending *p = dbr_sql_admit_read(sql, read, deadline);
+    struct dbr_pending *p = admit_read(&sql, read, deadline);
     if (p == NULL) {
         return DEBROS_EBUSY;
     }
     make_local(sql, p, token, &read->caller, now);
     p->internal = internal;
-    p->may_be_near = read->may_be_near && sql->config.consensus == NULL;
+    p->may_be_near = read->may_be_near && dbr_sql_is_client(sql);
     refuse(sql, p, internal, now);
     return 0;
 }
@@ -251,13 +292,14 @@ int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read
 int dbr_sql_query_at(struct dbr_sql *sql, uint64_t token, const struct dbr_peer_id *peer,
                      const struct dbr_sql_read *read, dbr_time deadline, dbr_time now)
 {
-    struct dbr_pending *p = dbr_sql_admit_read(sql, read, deadline);
+    struct dbr_pending *p = admit_read(&sql, read, deadline);
     if (p == NULL) {
         return DEBROS_EBUSY;
     }
     make_local(sql, p, token, &read->caller, now);
     p->only = *peer;
-    refuse(sql, p, false, now);
+    p->internal = read->group != 0;
+    refuse(sql, p, p->internal, now);
     return 0;
 }
 
@@ -271,12 +313,15 @@ void dbr_sql_cancel(struct dbr_sql *sql, uint64_t token, dbr_time now)
 {
     struct dbr_pending *p;
     struct dbr_pending *tmp;
-    HASH_ITER(hh, sql->table, p, tmp)
-    {
-        if (p->is_local && p->token == token) {
-            dbr_sql_fail_for(sql, p, now, DEBROS_ECANCELED, outcome(p), "canceled%s",
-                             outcome(p) != 0 ? "; the write may still happen" : "");
-            return;
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        HASH_ITER(hh, sql->table, p, tmp)
+        {
+            if (p->is_local && p->token == token) {
+                dbr_siblings_wake(sql);
+                dbr_sql_fail_for(sql, p, now, DEBROS_ECANCELED, outcome(p), "canceled%s",
+                                 outcome(p) != 0 ? "; the write may still happen" : "");
+                return;
+            }
         }
     }
 }
@@ -293,7 +338,7 @@ void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time n
     }
 }
 
-void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now)
+static void abort_all(struct dbr_sql *sql, int status, dbr_time now)
 {
     struct dbr_pending *p;
     struct dbr_pending *tmp;
@@ -306,6 +351,20 @@ void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now)
         } else if (p->is_query) {
             dbr_sql_finish(sql, p, NULL, now);
         }
+    }
+}
+
+void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now)
+{
+    if (sql != sql->home) {
+        dbr_router_evacuate(sql, now);
+        abort_all(sql, status, now);
+        dbr_sql_close_streams(sql, now);
+        return;
+    }
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        dbr_siblings_wake(sql);
+        abort_all(sql, status, now);
     }
 }
 
@@ -343,6 +402,13 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
 
 void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
 {
+    if (has_replica && !sql->has_replica && sql != sql->home) {
+        for (struct dbr_sql *s = sql->home; s != NULL; s = dbr_siblings_next(s)) {
+            if (s->config.group == sql->config.group) {
+                dbr_siblings_wake(s); /* the forwarder gives it what waits */
+            }
+        }
+    }
     sql->has_replica = has_replica;
     sql->votes = votes;
 }
@@ -392,6 +458,7 @@ void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
         }
     }
     dbr_lanes_access_changed(sql, now);
+    dbr_siblings_unpark(sql);
 }
 
 void dbr_sql_wall(struct dbr_sql *sql, int64_t wall_ms)
@@ -413,12 +480,16 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
+    bool has_groups = dbr_sql_has_groups(sql);
     dbr_sql_expire_keys(sql, now);
     dbr_owners_flush(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        bool is_new = p->began_at == 0 && sql->config.consensus != NULL;
+        if ((has_groups || p->is_parked) && !dbr_router_keeps(sql, p, now)) {
+            continue;
+        }
+        bool is_new = p->began_at == 0 && !dbr_sql_is_client(sql);
         if (is_new) {
             dbr_slow_begin(sql, p, now);
         }
@@ -428,7 +499,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         }
         settle_auto(sql, p);
         /* Our own look at our own file is always possible. */
-        bool may_be_here = sql->has_replica || (p->is_local && p->internal);
+        bool may_be_here = sql->has_replica ||
+                           (p->is_local && p->internal && sql->config.consensus != NULL);
         if (p->only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
         } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {

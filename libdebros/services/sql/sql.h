@@ -27,6 +27,7 @@
 
 struct dbr_sql;
 struct dbr_staging;
+struct dbr_task;
 
 enum dbr_sql_route {
     DBR_SQL_ROUTE_NONE, /* wait */
@@ -66,6 +67,10 @@ struct dbr_sql_config {
     struct dbr_sql_limits limits;    /* zero fields: defaults */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
     const uint64_t *now_us;          /* the same; see dbr_time_us() */
+    /* See siblings.h. */
+    uint32_t group;
+    struct dbr_sql *home;  /* borrowed; NULL in group 0 */
+    struct dbr_task *task; /* the same; it is woken when a sibling gives input */
 };
 
 int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config);
@@ -134,6 +139,11 @@ int dbr_sql_exec(struct dbr_sql *sql, uint64_t token, const char *ns,
                  const debros_statement *statements, size_t n_statements,
                  const int32_t *expect, enum dbr_sql_origin origin, dbr_time deadline,
                  dbr_time now);
+/* The same for a command of the cluster in `transaction->group`, which a user waits for.
+ */
+int dbr_sql_exec_in(struct dbr_sql *sql, uint64_t token,
+                    const struct dbr_sql_transaction *transaction, dbr_time deadline,
+                    dbr_time now);
 /* The same for a request of the application. It names its `caller`: this node, or the key
  * that a member acts for. It can have a `lease` (tx.h). */
 int dbr_sql_exec_for(struct dbr_sql *sql, uint64_t token,
@@ -152,7 +162,9 @@ void dbr_sql_cancel(struct dbr_sql *sql, uint64_t token, dbr_time now);
 /* No peer takes our requests any more: DONE with `status` for those that were not sent,
  * and for reads. What became of a write that was sent is not known: it waits. */
 void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time now);
-/* DONE with `status` for every local request; reads of others end without an answer. */
+/* DONE with `status` for every local request; reads of others end without an answer.
+ * The home does this in all siblings. Another replica first passes on what the home has
+ * given it. */
 void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
 
 /* ---- In: the network ------------------------------------------------------------ */
@@ -214,6 +226,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now);
 /* When the oldest request that the route's peer has not answered was sent to it, of those
  * that may be sent again; NEVER: none. */
 dbr_time dbr_sql_waits_since(const struct dbr_sql *sql);
+/* Whether a request waits for its next attempt: the route's peer could not take it. */
+bool dbr_sql_is_sent_back(const struct dbr_sql *sql);
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql);
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now);
 

@@ -10,8 +10,10 @@ const struct dbr_sql_stats *dbr_sql_stats(const struct dbr_sql *sql)
 size_t dbr_sql_stats_pending(const struct dbr_sql *sql)
 {
     size_t n = 0;
-    for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
-        n += p->stats_kind != DBR_STATS_NONE;
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
+            n += p->stats_kind != DBR_STATS_NONE;
+        }
     }
     return n;
 }
@@ -45,9 +47,9 @@ static void count_transaction(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     enum dbr_tx_step step = dbr_sql_tx_step(p);
     if (status == DEBROS_ECONFLICT && (step == DBR_TX_TRY || step == DBR_TX_COMMIT)) {
-        sql->stats.transactions[DBR_TX_CONFLICT]++;
+        sql->home->stats.transactions[DBR_TX_CONFLICT]++;
     } else if (step == DBR_TX_COMMIT) {
-        sql->stats.transactions[status == 0 ? DBR_TX_COMMITTED : DBR_TX_FAILED]++;
+        sql->home->stats.transactions[status == 0 ? DBR_TX_COMMITTED : DBR_TX_FAILED]++;
     }
 }
 
@@ -64,7 +66,7 @@ void dbr_sql_stats_end(struct dbr_sql *sql, const struct dbr_pending *p,
         count_transaction(sql, p, status);
     }
     if (p->from_client) {
-        dbr_request_stats_add(&sql->stats.clients, p->stats_kind, status,
+        dbr_request_stats_add(&sql->home->stats.clients, p->stats_kind, status,
                               dbr_time_since_us(p->began_us, sql->config.now_us, now));
     }
 }
@@ -76,6 +78,6 @@ void dbr_sql_stats_refused(struct dbr_sql *sql, const struct dbr_caller *from,
         enum dbr_stats_kind kind = frame->kind == DBR_SQL_FRAME_QUERY
                                        ? dbr_stats_kind_of(&frame->query.statement, true)
                                        : kind_of(&frame->transaction, false);
-        dbr_request_stats_add(&sql->stats.clients, kind, status, 0);
+        dbr_request_stats_add(&sql->home->stats.clients, kind, status, 0);
     }
 }

@@ -52,7 +52,27 @@ struct NamespaceInfo {
     UnixTime dropped{};     // 0: it is not dropped
     std::vector<Grant> grants;
     std::vector<NamespaceLimit> limits{};
+    std::uint64_t group = 0;
 };
+
+// See debros_replica.
+struct Replica {
+    std::uint64_t number = 0;
+    std::string peer;
+    std::string state; // "founder", "wanted", "leaving" or "lost"
+    debros_role role = DEBROS_ROLE_NONE;
+};
+
+// A Raft group. See docs/operate/groups.md.
+struct Group {
+    std::uint64_t id = 0;
+    std::string state;  // "new" or "open"
+    std::string leader; // a peer id; "": not known
+    std::uint64_t namespaces = 0;
+    std::vector<Replica> replicas;
+};
+
+inline constexpr std::uint64_t new_group = DEBROS_NEW_GROUP;
 
 // Creates a key file, and returns its peer id. It never replaces a file. Throws Error.
 inline std::string new_identity(const std::string &path)
@@ -78,6 +98,7 @@ struct NsInputs {
     std::uint32_t uses = 0;
     std::chrono::seconds ttl{0};
     bool now = false;
+    std::uint64_t group = 0;
 
     void fill(debros_ns &req) const
     {
@@ -92,6 +113,7 @@ struct NsInputs {
         req.uses = uses;
         req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
         req.now = now;
+        req.group = group;
     }
 };
 
@@ -167,7 +189,28 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             from_unix_seconds(info.last_backup),
             from_unix_seconds(info.dropped),
             read_grants(req),
-            read_limits(info)};
+            read_limits(info),
+            info.group};
+}
+
+inline std::uint64_t read_group(const debros_ns &req)
+{
+    return req.info->group;
+}
+
+inline std::vector<Group> read_groups(const debros_ns &req)
+{
+    std::vector<Group> all;
+    for (std::size_t i = 0; i < req.info->n_groups; i++) {
+        const debros_group &g = req.info->groups[i];
+        all.push_back({g.id, text(g.state), text(g.leader), g.n_namespaces, {}});
+        for (std::size_t k = 0; k < g.n_replicas; k++) {
+            const debros_replica &r = g.replicas[k];
+            all.back().replicas.push_back(
+                {r.number, text(r.peer), text(r.state), r.role});
+        }
+    }
+    return all;
 }
 
 } // namespace detail

@@ -1,0 +1,332 @@
+#include "directory/copies.h"
+
+#include "base/alloc.h"
+#include "cluster/copy.h"
+#include "cluster/groups.h"
+#include "core/frame.h"
+#include "core/groups.h"
+#include "directory/questions.h"
+#include "directory/state.h"
+#include "group/group.h"
+#include "group/status.h"
+#include "sql/siblings.h"
+
+#define AGAIN_MS 50 /* after a step that has failed, or has found nothing new */
+
+/* Of a replica that leads. */
+struct dbr_copier {
+    UT_hash_handle hh;
+    uint64_t replica;
+    uint32_t group;
+    struct dbr_sql_reply *own_rows; /* NULL: `own` is not read yet */
+    struct dbr_copy own;
+    bool is_copying; /* one of the three steps is on its way */
+    bool is_reporting;
+    bool is_wanted; /* by a request, before this member's directory may know why */
+    dbr_time again_at;
+};
+
+static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now);
+
+static struct dbr_copier *find(const struct dbr_core *core, uint64_t replica)
+{
+    struct dbr_copier *copier = NULL;
+    HASH_FIND(hh, core->directory->copiers, &replica, sizeof(replica), copier);
+    return copier;
+}
+
+static void destroy(struct dbr_core *core, struct dbr_copier *copier)
+{
+    HASH_DELETE(hh, core->directory->copiers, copier);
+    dbr_sql_reply_destroy(copier->own_rows);
+    dbr_free(copier);
+}
+
+void dbr_copies_finish(struct dbr_core *core)
+{
+    while (core->directory->copiers != NULL) {
+        destroy(core, core->directory->copiers);
+    }
+}
+
+/* NULL: this node does not lead the group, or is out of memory. */
+static struct dbr_copier *copier_of(struct dbr_core *core, const struct dbr_group *group)
+{
+    if (dbr_group_id(group) == 0 || !dbr_group_leads(group)) {
+        return NULL;
+    }
+    struct dbr_copier *copier = find(core, dbr_group_server(group));
+    if (copier != NULL || (copier = dbr_calloc(1, sizeof(*copier))) == NULL) {
+        return copier;
+    }
+    copier->replica = dbr_group_server(group);
+    copier->group = dbr_group_id(group);
+    HASH_ADD(hh, core->directory->copiers, replica, sizeof(copier->replica), copier);
+    if (!dbr_hash_added(copier)) {
+        dbr_free(copier);
+        return NULL;
+    }
+    return copier;
+}
+
+/* NULL: its replica leads no longer. */
+static struct dbr_group *group_of(const struct dbr_core *core,
+                                  const struct dbr_copier *copier)
+{
+    struct dbr_group *group = dbr_groups_find(core, copier->group);
+    return group != NULL && dbr_group_server(group) == copier->replica &&
+                   dbr_group_leads(group)
+               ? group
+               : NULL;
+}
+
+static bool knows_own(const struct dbr_copier *copier, const struct dbr_group *group)
+{
+    const struct dbr_access *access = dbr_group_access(group);
+    return copier->own_rows != NULL && access->is_current &&
+           copier->own.copied >= access->copied;
+}
+
+/* ---- The copy: read our rows, read those of group 0, commit the difference --------- */
+
+/* A copier stays while one of its steps is on its way. */
+static struct dbr_copier *end_step(struct dbr_core *core, const struct dbr_operation *op,
+                                   bool is_done, dbr_time now)
+{
+    struct dbr_copier *copier = find(core, op->id);
+    copier->is_copying = false;
+    copier->again_at = is_done ? now : dbr_time_add(now, AGAIN_MS);
+    return copier;
+}
+
+static void own_read(struct dbr_core *core, const struct dbr_operation *op,
+                     struct dbr_sql_reply *reply, dbr_time now)
+{
+    const debros_result *rows = dbr_question_rows(reply);
+    struct dbr_copy own;
+    bool is_good = rows != NULL && dbr_copy_read(&own, rows);
+    struct dbr_copier *copier = end_step(core, op, is_good, now);
+    struct dbr_group *group = group_of(core, copier);
+    if (!is_good || group == NULL) {
+        dbr_sql_reply_destroy(reply);
+        return;
+    }
+    dbr_sql_reply_destroy(copier->own_rows);
+    copier->own_rows = reply;
+    copier->own = own;
+    dbr_group_members_changed(group, now);
+    step(core, copier, now);
+}
+
+static void committed(struct dbr_core *core, const struct dbr_operation *op,
+                      struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_copier *copier =
+        end_step(core, op, reply != NULL && reply->status == 0, now);
+    if (reply != NULL && reply->status != 0 && group_of(core, copier) != NULL) {
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups",
+                "group %u could not copy the roles, and tries again: %s", copier->group,
+                reply->detail);
+    }
+    dbr_sql_reply_destroy(reply);
+    dbr_sql_reply_destroy(copier->own_rows);
+    copier->own_rows = NULL;
+    step(core, copier, now);
+}
+
+static void commit(struct dbr_core *core, struct dbr_copier *copier,
+                   struct dbr_group *group, const struct dbr_copy *source, dbr_time now)
+{
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_DIRECTORY, DBR_TIME_NEVER);
+    struct dbr_sql_transaction t;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    copier->is_copying =
+        op != NULL &&
+        dbr_copy_difference(&t, &arena, copier->group, &copier->own, source) &&
+        dbr_sql_exec(dbr_group_sql(group), op->token, t.ns, t.statements, t.n_statements,
+                     t.expect, DBR_SQL_OF_NODE,
+                     dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now) == 0;
+    dbr_arena_finish(&arena);
+    if (copier->is_copying) {
+        op->id = copier->replica;
+        op->answered = committed;
+    } else {
+        dbr_operation_destroy(core, op);
+    }
+}
+
+static bool has_seat(const struct dbr_copy *copy, uint64_t replica)
+{
+    for (size_t i = 0; i < copy->n_seats; i++) {
+        if (copy->seats[i].number == replica) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A group that is not open can begin again with other replicas. The earlier ones must not
+ * copy anything then, or two logs would serve one namespace. */
+static void source_read(struct dbr_core *core, const struct dbr_operation *op,
+                        struct dbr_sql_reply *reply, dbr_time now)
+{
+    const debros_result *rows = dbr_question_rows(reply);
+    struct dbr_copier *copier = end_step(core, op, false, now);
+    struct dbr_group *group = group_of(core, copier);
+    struct dbr_copy source;
+    if (group != NULL && rows != NULL && dbr_copy_read(&source, rows) &&
+        source.copied > copier->own.copied &&
+        (copier->own.is_open || has_seat(&source, copier->replica))) {
+        commit(core, copier, group, &source, now);
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
+{
+    struct dbr_group *group = group_of(core, copier);
+    const struct dbr_directory_group *row =
+        dbr_directory_find(&core->directory->table, copier->group);
+    const debros_value id = dbr_sql_integer(copier->group);
+    dbr_time deadline = dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
+    if (group == NULL || copier->is_copying || copier->again_at > now ||
+        core->is_stopping) {
+        return;
+    }
+    if (!knows_own(copier, group)) {
+        const struct dbr_sql_read read = {.statement.sql = dbr_copy_own_query};
+        copier->is_copying = dbr_question_ask(core, dbr_group_sql(group), read,
+                                              copier->replica, deadline, own_read, now);
+    } else if (copier->is_wanted || (row != NULL && row->changed > copier->own.copied)) {
+        const struct dbr_sql_read read = {.statement = {dbr_copy_source_query, &id, 1}};
+        copier->is_wanted = false;
+        copier->is_copying =
+            dbr_question_ask(core, dbr_group_sql(core->group), read, copier->replica,
+                             deadline, source_read, now);
+    }
+}
+
+/* ---- Reports ----------------------------------------------------------------------- */
+
+static void reported(struct dbr_core *core, const struct dbr_operation *op,
+                     struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_copier *copier = find(core, op->id);
+    copier->is_reporting = false;
+    if (reply != NULL && (reply->status == 0 || reply->status == DEBROS_ECONFLICT)) {
+        copier->is_wanted = true;
+        step(core, copier, now);
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+/* All seats that can be reached vote, and they are a majority. */
+static bool may_open(const struct dbr_core *core, const struct dbr_copy *own,
+                     const struct dbr_consensus_status *status)
+{
+    size_t n_wanted = 0;
+    size_t n_voters = 0;
+    for (size_t i = 0; i < own->n_seats; i++) {
+        const struct dbr_seat *seat = &own->seats[i];
+        const struct dbr_server *server = dbr_group_find(status, seat->number);
+        if (seat->state == DBR_SEAT_LEAVING) {
+            continue;
+        }
+        n_wanted++;
+        if (server != NULL && server->role == DBR_SERVER_VOTER) {
+            n_voters++;
+        } else if (dbr_swarm_is_connected(core->swarm, &seat->peer)) {
+            return false;
+        }
+    }
+    return 2 * n_voters > n_wanted;
+}
+
+/* It fails if group 0 has changed the seats since this copy. */
+static void report(struct dbr_core *core, struct dbr_copier *copier,
+                   const struct dbr_group *group, dbr_time now)
+{
+    const struct dbr_copy *own = &copier->own;
+    struct dbr_consensus_status status;
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    dbr_group_raft_status(group, &status);
+    if (copier->is_reporting || status.changing) {
+        return;
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    dbr_groups_begin(&commands, copier->group, own->copied);
+    if (!own->is_open && may_open(core, own, &status)) {
+        dbr_groups_open(&commands, copier->group);
+    }
+    for (size_t i = 0; i < own->n_seats && commands.n < DBR_COMMANDS_MAX; i++) {
+        const struct dbr_seat *seat = &own->seats[i];
+        if (seat->state == DBR_SEAT_LEAVING &&
+            dbr_group_find(&status, seat->number) == NULL) {
+            dbr_groups_set_seat(&commands, seat->number, DBR_SEAT_LEFT);
+        }
+    }
+    if (commands.n > 1) {
+        copier->is_reporting =
+            dbr_question_propose(core, &commands, copier->replica, reported, now);
+    }
+    dbr_arena_finish(&arena);
+}
+
+/* ---- In ---------------------------------------------------------------------------- */
+
+void dbr_copies_fill_seats(struct dbr_core *core, struct dbr_group *group, dbr_time now)
+{
+    struct dbr_group_seat seats[DBR_COPY_SEATS_MAX];
+    struct dbr_copier *copier = copier_of(core, group);
+    if (copier == NULL) {
+        return;
+    }
+    step(core, copier, now);
+    if (!knows_own(copier, group) || copier->own.copied == 0) {
+        return;
+    }
+    for (size_t i = 0; i < copier->own.n_seats; i++) {
+        const struct dbr_seat *seat = &copier->own.seats[i];
+        seats[i] = (struct dbr_group_seat){seat->number, seat->peer,
+                                           seat->state == DBR_SEAT_LEAVING};
+    }
+    report(core, copier, group, now);
+    dbr_group_fill_seats(group, seats, copier->own.n_seats, now);
+}
+
+void dbr_copies_pumped(struct dbr_core *core, struct dbr_group *group, dbr_time now)
+{
+    if (!dbr_siblings_has_wish(dbr_group_sql_view(group))) {
+        return;
+    }
+    dbr_siblings_forget_wish(dbr_group_sql(group));
+    struct dbr_copier *copier = copier_of(core, group);
+    if (copier != NULL) {
+        copier->is_wanted = true;
+        step(core, copier, now);
+    }
+}
+
+void dbr_copies_look(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_copier *copier = NULL;
+    struct dbr_copier *tmp = NULL;
+    HASH_ITER(hh, core->directory->copiers, copier, tmp)
+    {
+        if (!copier->is_copying && !copier->is_reporting &&
+            group_of(core, copier) == NULL) {
+            destroy(core, copier);
+        }
+    }
+    DBR_FOREACH_GROUP(group, core)
+    {
+        copier = copier_of(core, group);
+        if (copier != NULL) {
+            step(core, copier, now);
+        }
+    }
+}

@@ -1,0 +1,14 @@
+/* The directory as a part of the node. Each member reads it, and has the replicas that it
+ * lists. The leader of group 0 places them (cluster/placement.h). */
+#ifndef DBR_DIRECTORY_DIRECTORY_PART_H
+#define DBR_DIRECTORY_DIRECTORY_PART_H
+
+#include "base/clock.h"
+
+struct dbr_core;
+
+void dbr_directory_part_destroy(struct dbr_core *core);
+dbr_time dbr_directory_part_deadline(const struct dbr_core *core);
+void dbr_directory_part_expire(struct dbr_core *core, dbr_time now);
+
+#endif

@@ -1,0 +1,10 @@
+lib_directory = static_library('dbr_directory', files(
+  'copies.c',
+  'directory_part.c',
+  'forwarders.c',
+  'group_health.c',
+  'own_replicas.c',
+  'questions.c',
+  'sync.c',
+), include_directories: inc, dependencies: [dep_proto], pic: true)
+layers += lib_directory

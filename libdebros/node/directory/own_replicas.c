@@ -1,0 +1,93 @@
+#include "directory/own_replicas.h"
+
+#include <inttypes.h>
+
+#include "cluster/copy.h"
+#include "cluster/groups.h"
+#include "core/frame.h"
+#include "core/groups.h"
+#include "core/replicas.h"
+#include "directory/questions.h"
+#include "directory/state.h"
+#include "group/status.h"
+
+static void reported(struct dbr_core *core, const struct dbr_operation *op,
+                     struct dbr_sql_reply *reply, dbr_time now)
+{
+    (void)op;
+    (void)now;
+    core->directory->is_reporting = false;
+    dbr_sql_reply_destroy(reply);
+}
+
+/* The seat has no replica here, and will never have one. */
+static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+{
+    struct dbr_directory_state *state = core->directory;
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&state->table, seat->group);
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    if (state->is_reporting || group == NULL) {
+        return;
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    if (seat->state == DBR_SEAT_LEFT) {
+        dbr_groups_forget_seat(&commands, seat->number);
+    } else {
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups",
+                "replica %" PRIu64 " of group %u is gone: this member asks for a new one",
+                seat->number, seat->group);
+        dbr_groups_begin(&commands, group->id, group->changed);
+        dbr_groups_set_seat(&commands, seat->number, DBR_SEAT_LOST);
+    }
+    state->is_reporting = dbr_question_propose(core, &commands, 0, reported, now);
+    dbr_arena_finish(&arena);
+}
+
+/* False: not now. Then no higher number may be created either. */
+static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+{
+    const struct dbr_group *older = dbr_groups_find(core, seat->group);
+    struct dbr_commands first;
+    struct dbr_arena arena;
+    if (older != NULL) { /* a member gets a new seat only when its last one has ended */
+        dbr_replicas_stop(core, dbr_group_server(older), now);
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&first, &arena);
+    dbr_copy_found(&first);
+    int err =
+        first.failed
+            ? DEBROS_ENOMEM
+            : dbr_replicas_create(core, seat->group, seat->number,
+                                  seat->state == DBR_SEAT_FOUNDER ? &first : NULL, now);
+    dbr_arena_finish(&arena);
+    return err == 0;
+}
+
+void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    bool may_create = true;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        if (!dbr_peer_id_equal(&seat->peer, &core->self)) {
+            continue;
+        }
+        enum dbr_replica_state state = dbr_replicas_state(core, seat->number);
+        if (seat->state == DBR_SEAT_LEFT && state != DBR_REPLICA_NONE) {
+            dbr_replicas_delete(core, seat->number, now);
+        } else if (seat->state == DBR_SEAT_LEFT) {
+            report(core, seat, now);
+        } else if (seat->state == DBR_SEAT_LOST) {
+            dbr_replicas_stop(core, seat->number, now);
+        } else if (seat->number > dbr_replicas_made(core)) {
+            may_create = may_create &&
+                         (seat->state == DBR_SEAT_LEAVING || create(core, seat, now));
+        } else if (state == DBR_REPLICA_NONE || state == DBR_REPLICA_STOPPED) {
+            report(core, seat, now);
+        }
+    }
+}

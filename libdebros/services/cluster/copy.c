@@ -1,0 +1,186 @@
+#include "cluster/copy.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/reader.h"
+#include "cluster/internal.h"
+
+enum { TABLE, KEY, VALUE, N_COLUMNS };
+enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES };
+
+/* clang-format off */
+#define IS_OPEN_GROUP "EXISTS(SELECT 1 FROM groups WHERE id = ?1 AND state <> 'new')"
+#define SEATS \
+    "SELECT 3, CAST(number AS TEXT), state || ' ' || peer FROM replicas WHERE "
+#define UNDER_NAME(kind) \
+    " FROM names CROSS JOIN cluster ON key > '" kind ":' || name || ':' " \
+    "AND key < '" kind ":' || name || ';' WHERE " IS_COPIED("key")
+
+/* Of a grant only the roles count. */
+const char dbr_copy_source_query[] =
+    "WITH names(name) AS (SELECT '*' UNION ALL SELECT substr(key, 4) FROM cluster "
+    "WHERE key GLOB 'at:*' AND value = ?1 AND " IS_OPEN_GROUP ") "
+    "SELECT 0, key, " ROLES UNDER_NAME("may") " UNION ALL "
+    "SELECT 0, key, value" UNDER_NAME("ns") " UNION ALL "
+    "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
+    "SELECT 1, name, 0 FROM names WHERE name IN (SELECT name FROM namespaces) UNION ALL "
+    "SELECT 2, peer, 0 FROM clients UNION ALL "
+    SEATS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
+    "SELECT 4, '', changed FROM groups WHERE id = ?1 ORDER BY 1, 2";
+
+const char dbr_copy_own_query[] =
+    "SELECT 0, key, value FROM cluster WHERE key = 'open' OR " IS_COPIED("key")
+    " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
+    "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
+    "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";
+
+/* ?1 is the key, ?2 the value, and ?3 the group. */
+static const struct {
+    const char *put;
+    size_t n_params;
+    const char *delete;
+} tables[] = {
+    [OF_CLUSTER] = {"REPLACE INTO cluster VALUES(?1, ?2)", 2,
+                    "DELETE FROM cluster WHERE key = ?1"},
+    [OF_NAMESPACES] = {"INSERT INTO namespaces VALUES(?1, debros_index())", 1,
+                       "DELETE FROM namespaces WHERE name = ?1"},
+    [OF_CLIENTS] = {"INSERT INTO clients VALUES(?1, 0)", 1,
+                    "DELETE FROM clients WHERE peer = ?1"},
+    [OF_REPLICAS] = {"REPLACE INTO replicas VALUES(?1, ?3, "
+                     "substr(?2, instr(?2, ' ') + 1), "
+                     "substr(?2, 1, instr(?2, ' ') - 1))", 3,
+                     "DELETE FROM replicas WHERE number = ?1"}};
+/* clang-format on */
+
+void dbr_copy_found(struct dbr_commands *c)
+{
+    static const char *const statements[] = {CREATE_CLUSTER, CREATE_CLIENTS,
+                                             CREATE_NAMESPACES, CREATE_REPLICAS,
+                                             "INSERT INTO cluster VALUES('copied', 0)"};
+    for (size_t i = 0; i < DBR_COUNT(statements); i++) {
+        dbr_commands_add(c, NULL, statements[i], NULL, 0);
+    }
+    dbr_commands_feature_level(c, DBR_FEATURE_GROUPS);
+}
+
+/* ---- Reading ----------------------------------------------------------------------- */
+
+static bool read_seat(struct dbr_copy *out, const debros_value *row)
+{
+    char digits[24] = "";
+    debros_bytes key = row[KEY].as.bytes;
+    if (out->n_seats == DBR_COPY_SEATS_MAX || row[VALUE].type != DEBROS_TEXT ||
+        key.len == 0 || key.len >= sizeof(digits)) {
+        return false;
+    }
+    struct dbr_seat *seat = &out->seats[out->n_seats++];
+    memcpy(digits, key.data, key.len);
+    seat->number = strtoull(digits, NULL, 10);
+    return seat->number != 0 && dbr_seat_parse(seat, row[VALUE].as.bytes);
+}
+
+/* The row of `copied` is the last one, and no other is. */
+static bool read_row(struct dbr_copy *out, const debros_value *row, bool is_last)
+{
+    if (row[TABLE].type != DEBROS_INTEGER || row[KEY].type != DEBROS_TEXT ||
+        (row[VALUE].type != DEBROS_INTEGER && row[VALUE].type != DEBROS_TEXT)) {
+        return false;
+    }
+    int64_t table = row[TABLE].as.integer;
+    if (is_last) {
+        out->copied = (uint64_t)row[VALUE].as.integer;
+        return table == OF_COPIED && row[VALUE].type == DEBROS_INTEGER;
+    }
+    if (table == OF_CLUSTER &&
+        dbr_bytes_equal(row[KEY].as.bytes, dbr_bytes_str("open"))) {
+        out->is_open = true;
+    }
+    return table == OF_REPLICAS ? read_seat(out, row) : table >= 0 && table < OF_COPIED;
+}
+
+bool dbr_copy_read(struct dbr_copy *out, const debros_result *rows)
+{
+    bool is_good = rows->n_columns == N_COLUMNS && rows->n_rows > 0;
+    *out = (struct dbr_copy){.rows = rows};
+    for (size_t i = 0; is_good && i < rows->n_rows; i++) {
+        is_good = read_row(out, &rows->cells[i * N_COLUMNS], i + 1 == rows->n_rows);
+    }
+    return is_good;
+}
+
+/* ---- The difference ---------------------------------------------------------------- */
+
+/* As ORDER BY sorts them. */
+static int compare(const debros_value *a, const debros_value *b)
+{
+    debros_bytes x = a[KEY].as.bytes;
+    debros_bytes y = b[KEY].as.bytes;
+    size_t len = x.len < y.len ? x.len : y.len;
+    if (a[TABLE].as.integer != b[TABLE].as.integer) {
+        return a[TABLE].as.integer < b[TABLE].as.integer ? -1 : 1;
+    }
+    int order = len > 0 ? memcmp(x.data, y.data, len) : 0;
+    return order != 0 ? order : (x.len > y.len) - (x.len < y.len);
+}
+
+static bool is_same(const debros_value *a, const debros_value *b)
+{
+    return a->type == b->type &&
+           (a->type == DEBROS_INTEGER ? a->as.integer == b->as.integer
+                                      : dbr_bytes_equal(a->as.bytes, b->as.bytes));
+}
+
+/* `params` is NULL if there was no memory. */
+static debros_statement put(struct dbr_arena *arena, const debros_value *row,
+                            uint32_t group)
+{
+    const debros_value params[] = {row[KEY], row[VALUE], dbr_sql_integer(group)};
+    size_t n = tables[row[TABLE].as.integer].n_params;
+    return (debros_statement){tables[row[TABLE].as.integer].put,
+                              dbr_arena_memdup(arena, params, n * sizeof(*params)), n};
+}
+
+bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                         uint32_t group, const struct dbr_copy *own,
+                         const struct dbr_copy *source)
+{
+    const debros_value numbers[] = {dbr_sql_integer(own->copied),
+                                    dbr_sql_integer(source->copied)};
+    size_t max = own->rows->n_rows + source->rows->n_rows;
+    debros_statement *all = dbr_arena_calloc(arena, max, sizeof(*all));
+    int32_t *expect = dbr_arena_calloc(arena, max, sizeof(*expect));
+    if (all == NULL || expect == NULL) {
+        return false;
+    }
+    size_t n = 0;
+    all[n++] = (debros_statement){
+        "UPDATE cluster SET value = ?2 WHERE key = 'copied' AND value = ?1",
+        dbr_arena_memdup(arena, numbers, sizeof(numbers)), 2};
+    const debros_value *a = own->rows->cells;
+    const debros_value *b = source->rows->cells;
+    while (a[TABLE].as.integer != OF_COPIED || b[TABLE].as.integer != OF_COPIED) {
+        int order = compare(a, b);
+        if (order < 0) {
+            all[n++] = (debros_statement){tables[a[TABLE].as.integer].delete, &a[KEY], 1};
+        } else if (order > 0 || !is_same(&a[VALUE], &b[VALUE])) {
+            all[n++] = put(arena, b, group);
+        }
+        a += order <= 0 ? N_COLUMNS : 0;
+        b += order >= 0 ? N_COLUMNS : 0;
+    }
+    /* A leader that is short of files refuses a transaction that ends with a new
+     * namespace. A revocation must not fail with it. */
+    all[n++] = (debros_statement){"UPDATE cluster SET value = ?2 WHERE key = 'copied'",
+                                  all[0].params, 2};
+    bool has_memory = true;
+    for (size_t i = 0; i < n; i++) {
+        expect[i] = 1;
+        has_memory = has_memory && all[i].params != NULL;
+    }
+    *out = (struct dbr_sql_transaction){.ns = DBR_SQL_SYSTEM_NAMESPACE,
+                                        .statements = all,
+                                        .n_statements = n,
+                                        .expect = expect};
+    return has_memory;
+}

@@ -1,0 +1,42 @@
+/* What a group above 0 keeps of group 0, in the same tables of its own _system: its
+ * namespaces with their settings and grants, all grants for `*`, the admin keys, and its
+ * live seats. `copied` is the `changed` of this copy. So its access table is exactly as
+ * new as its data, and no request needs group 0.
+ *
+ * The leader of the group reads both sides as sorted rows, and commits the difference. A
+ * group that is not open gets no namespaces. */
+#ifndef DBR_CLUSTER_COPY_H
+#define DBR_CLUSTER_COPY_H
+
+#include "cluster/commands.h"
+#include "cluster/directory.h"
+
+#define DBR_COPY_SEATS_MAX 32
+
+/* For group 0, with the group as ?1; and for the group itself. */
+extern const char dbr_copy_source_query[];
+extern const char dbr_copy_own_query[];
+
+/* The rows of one of them. */
+struct dbr_copy {
+    const debros_result *rows; /* borrowed */
+    uint64_t copied;
+    bool is_open;
+    struct dbr_seat seats[DBR_COPY_SEATS_MAX];
+    size_t n_seats;
+};
+
+/* False: the rows are malformed, or there is no such group. */
+bool dbr_copy_read(struct dbr_copy *out, const debros_result *rows);
+
+/* Fills the statements of the transaction that makes `own` like `source`. It fails unless
+ * the group still has `own`. They point into the rows and `arena`. False: out of memory.
+ */
+bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                         uint32_t group, const struct dbr_copy *own,
+                         const struct dbr_copy *source);
+
+/* The first transaction of a group: its tables, with the empty copy 0. */
+void dbr_copy_found(struct dbr_commands *c);
+
+#endif

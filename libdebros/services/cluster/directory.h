@@ -1,0 +1,68 @@
+/* The directory: the groups above 0, and which member has a replica of which. It is in
+ * _system of group 0, and appears with the first group:
+ *
+ *   groups(id, state, leader, changed)       `changed` rises with each change of its copy
+ *   replicas(number, group_id, peer, state)  a number is never used again
+ *
+ * The table `cluster` then has the row `groups`, and `at:NAME` for each namespace that is
+ * not in group 0. groups.h has the transactions, and copy.h what each group keeps. */
+#ifndef DBR_CLUSTER_DIRECTORY_H
+#define DBR_CLUSTER_DIRECTORY_H
+
+#include "multi/peer_id.h"
+
+enum dbr_seat_state {
+    DBR_SEAT_FOUNDER, /* the first voter of a group that is not open yet */
+    DBR_SEAT_WANTED,
+    DBR_SEAT_LEAVING, /* its group is to remove it */
+    DBR_SEAT_LEFT,    /* its member deletes the folder */
+    DBR_SEAT_LOST     /* it stops, and keeps its folder if it has one */
+};
+
+/* A row of `replicas`. */
+struct dbr_seat {
+    uint64_t number;
+    uint32_t group;
+    enum dbr_seat_state state;
+    struct dbr_peer_id peer;
+};
+
+struct dbr_directory_group {
+    uint32_t id;
+    bool is_open;
+    uint64_t leader; /* the replica that should lead; 0: none */
+    uint64_t changed;
+    uint64_t n_namespaces; /* only if the query has counted them */
+};
+
+/* Zeroed: empty. */
+struct dbr_directory {
+    struct dbr_directory_group *groups; /* on the heap, by id */
+    size_t n_groups;
+    struct dbr_seat *seats; /* on the heap, by number */
+    size_t n_seats;
+};
+
+/* ?1: whether to count the namespaces. */
+extern const char dbr_directory_query[];
+/* Replaces the content by the rows. 0, EPROTO or ENOMEM; then the old content stays. */
+int dbr_directory_take(struct dbr_directory *directory, const debros_result *rows);
+void dbr_directory_finish(struct dbr_directory *directory);
+/* NULL: there is none. */
+const struct dbr_directory_group *
+dbr_directory_find(const struct dbr_directory *directory, uint32_t id);
+/* Whether the peer has a live seat. With `group` 0: in any group. */
+bool dbr_directory_has_peer(const struct dbr_directory *directory, uint32_t group,
+                            const struct dbr_peer_id *peer);
+
+/* Its replica runs, or should. */
+static inline bool dbr_seat_is_live(const struct dbr_seat *seat)
+{
+    return seat->state <= DBR_SEAT_LEAVING;
+}
+
+const char *dbr_seat_state_name(enum dbr_seat_state state);
+/* Reads the state and the peer from "STATE PEER". False: it is malformed. */
+bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text);
+
+#endif

@@ -1,0 +1,182 @@
+#include "cluster/groups.h"
+
+#include "base/check.h"
+#include "cluster/internal.h"
+
+/* clang-format off */
+#define RAISE "UPDATE groups SET changed = max(changed + 1, debros_index())"
+#define GROUP_OF(ns) "(SELECT value FROM cluster WHERE key = 'at:' || " ns ")"
+#define CONCERNS(ns) "(" ns " = '*' OR id = " GROUP_OF(ns) ")"
+
+#define AFTER_COLON(key) "substr(" key ", instr(" key ", ':') + 1)"
+#define NS_OF(key) "substr(" AFTER_COLON(key) ", 1, instr(" AFTER_COLON(key) ", ':') - 1)"
+#define TRIGGER(name, event, when, ns) \
+    "CREATE TRIGGER IF NOT EXISTS " name " AFTER " event " WHEN " when \
+    " BEGIN " RAISE " WHERE " CONCERNS(ns) "; END"
+#define ON_ROW(name, event, key) \
+    TRIGGER(name, event " ON cluster", IS_COPIED(key), NS_OF(key))
+
+/* Triggers raise `changed`, so that no transaction can forget it. */
+static const char *const schema[] = {
+    "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, "
+    "state TEXT NOT NULL, leader INTEGER, changed INTEGER NOT NULL)",
+    CREATE_REPLICAS,
+    ON_ROW("row_added", "INSERT", "NEW.key"),
+    ON_ROW("row_changed", "UPDATE", "NEW.key"),
+    ON_ROW("row_deleted", "DELETE", "OLD.key"),
+    TRIGGER("client_added", "INSERT ON clients", "1", "'*'"),
+    TRIGGER("client_deleted", "DELETE ON clients", "1", "'*'"),
+    TRIGGER("namespace_added", "INSERT ON namespaces", "1", "NEW.name"),
+    TRIGGER("namespace_deleted", "DELETE ON namespaces", "1", "OLD.name"),
+    "INSERT OR IGNORE INTO cluster VALUES('groups', 1)"};
+
+#define IS_TAKEN(ns) \
+    "(" ns " IN (SELECT name FROM namespaces) OR EXISTS(SELECT 1 FROM cluster AS state " \
+    "WHERE state.key IN ('ns:' || " ns " || ':dropped', 'ns:' || " ns " || ':erasing')))"
+#define EMPTY_GROUPS \
+    "SELECT id FROM groups WHERE id NOT IN (SELECT value FROM cluster AS at " \
+    "WHERE at.key GLOB 'at:*' AND " IS_TAKEN("substr(at.key, 4)") ")"
+
+static const char add_group[] =
+    "INSERT INTO groups(state, changed) SELECT 'new', debros_index() "
+    "WHERE NOT EXISTS(" EMPTY_GROUPS ") AND " GROUP_OF("?1") " IS NULL";
+static const char take_empty_group[] =
+    "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, id FROM (" EMPTY_GROUPS ") "
+    "ORDER BY id LIMIT 1";
+
+const char dbr_groups_concerned[] =
+    "SELECT id, changed FROM groups WHERE state <> 'new' AND " CONCERNS("?1");
+/* clang-format on */
+
+/* Its versions and lock numbers are indexes of that log, and must go on rising. */
+static const struct dbr_refusal was_elsewhere = {
+    DEBROS_ESTATE, 0,
+    "an erased namespace with this name was in another group, and the name stays there: "
+    "leave out the group, or use another name"};
+
+static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
+                               uint32_t max_groups)
+{
+    static const struct dbr_refusal too_old = {
+        DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
+        "the cluster cannot have groups yet: update all members with a replica to "
+        "libdebros 0.9 or later"};
+    static const struct dbr_refusal too_many = {
+        DEBROS_ELIMIT, 0,
+        "the members have no room for another group: choose one from `debros group "
+        "list`"};
+    debros_value level = dbr_sql_integer(DBR_FEATURE_GROUPS);
+    debros_value max = dbr_sql_integer(max_groups);
+    dbr_commands_add(c, &too_old,
+                     REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
+                     &level, 1);
+    for (size_t i = 0; i < DBR_COUNT(schema); i++) {
+        dbr_commands_add(c, NULL, schema[i], NULL, 0);
+    }
+    dbr_commands_add(c, NULL, add_group, ns, 1);
+    dbr_commands_add(c, &too_many, REQUIRE "(SELECT count(*) FROM groups) <= ?1", &max,
+                     1);
+    dbr_commands_add(c, NULL, take_empty_group, ns, 1);
+    dbr_commands_add(c, &was_elsewhere, REQUIRE GROUP_OF("?1") " IN (" EMPTY_GROUPS ")",
+                     ns, 1);
+}
+
+static void place_in_group(struct dbr_commands *c, const debros_value *ns, uint64_t group)
+{
+    static const struct dbr_refusal no_group = {
+        DEBROS_ENOTFOUND, 0,
+        "there is no such group: `debros group list` shows them, and `--group new` makes "
+        "one"};
+    debros_value params[] = {*ns, dbr_sql_integer(group)};
+    if (group != 0) {
+        dbr_commands_add(c, &no_group,
+                         REQUIRE "EXISTS(SELECT 1 FROM cluster WHERE key = 'groups')",
+                         NULL, 0);
+        dbr_commands_add(c, &no_group, REQUIRE "?2 IN (SELECT id FROM groups)", params,
+                         2);
+        dbr_commands_add(c, NULL, "INSERT OR IGNORE INTO cluster VALUES('at:' || ?1, ?2)",
+                         params, 2);
+    }
+    dbr_commands_add(c, &was_elsewhere, REQUIRE "ifnull(" GROUP_OF("?1") ", 0) = ?2",
+                     params, 2);
+}
+
+void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
+                                 uint32_t max_groups)
+{
+    static const struct dbr_refusal exists = {DEBROS_EEXISTS, 0,
+                                              "the namespace already exists"};
+    static const struct dbr_refusal is_dropped = {
+        DEBROS_EEXISTS, 0,
+        "a dropped namespace has this name: bring it back (debros ns undrop), or erase "
+        "it "
+        "(debros ns drop --now)"};
+    debros_value name = dbr_sql_text(ns);
+    dbr_commands_add(c, &exists, REQUIRE "NOT " IS_LISTED, &name, 1);
+    dbr_commands_add(c, &is_dropped, REQUIRE "NOT " IS_TAKEN("?1"), &name, 1);
+    if (group == DEBROS_NEW_GROUP) {
+        place_in_new_group(c, &name, max_groups);
+    } else {
+        place_in_group(c, &name, group);
+    }
+    dbr_commands_ns_create(c, ns);
+}
+
+/* ---- Seats ------------------------------------------------------------------------- */
+
+void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed)
+{
+    debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(changed)};
+    dbr_commands_expect(c, 1, RAISE " WHERE id = ?1 AND changed = ?2", params, 2);
+}
+
+void dbr_groups_open(struct dbr_commands *c, uint32_t group)
+{
+    debros_value id = dbr_sql_integer(group);
+    dbr_commands_add(c, NULL, "UPDATE groups SET state = 'open' WHERE id = ?1", &id, 1);
+    dbr_commands_add(
+        c, NULL,
+        "UPDATE replicas SET state = 'wanted' WHERE group_id = ?1 AND state = 'founder'",
+        &id, 1);
+}
+
+void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
+                         const struct dbr_peer_id *peer, enum dbr_seat_state state)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_value params[] = {dbr_sql_integer(group),
+                             dbr_sql_text(dbr_peer_id_text(peer, id)),
+                             dbr_sql_text(dbr_seat_state_name(state))};
+    if (state == DBR_SEAT_FOUNDER) { /* only a group without data may begin again */
+        dbr_commands_expect(
+            c, 1, REQUIRE "(SELECT state FROM groups WHERE id = ?1) = 'new'", params, 1);
+        dbr_commands_add(
+            c, NULL, "UPDATE replicas SET state = 'left' WHERE group_id = ?1", params, 1);
+    }
+    dbr_commands_add(c, NULL,
+                     "INSERT INTO replicas(group_id, peer, state) VALUES(?1, ?2, ?3)",
+                     params, 3);
+    if (state == DBR_SEAT_FOUNDER) {
+        dbr_commands_add(c, NULL,
+                         "UPDATE groups SET leader = (SELECT max(number) FROM replicas) "
+                         "WHERE id = ?1",
+                         params, 1);
+    }
+}
+
+void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
+                         enum dbr_seat_state state)
+{
+    debros_value params[] = {dbr_sql_integer(number),
+                             dbr_sql_text(dbr_seat_state_name(state))};
+    dbr_commands_add(c, NULL, "UPDATE replicas SET state = ?2 WHERE number = ?1", params,
+                     2);
+}
+
+void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number)
+{
+    debros_value param = dbr_sql_integer(number);
+    dbr_commands_add(
+        c, NULL, "DELETE FROM replicas WHERE number = ?1 AND state IN ('left', 'lost')",
+        &param, 1);
+}

@@ -1,0 +1,28 @@
+/* The transactions that change the directory (directory.h). */
+#ifndef DBR_CLUSTER_GROUPS_H
+#define DBR_CLUSTER_GROUPS_H
+
+#include "cluster/commands.h"
+#include "cluster/directory.h"
+
+/* Creates the namespace in `group`. With DEBROS_NEW_GROUP that is a group without
+ * namespaces; one is added if there is none, up to `max_groups` above group 0. */
+void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
+                                 uint32_t max_groups);
+
+/* Comes before each change of the rows of a group, and raises its `changed`. It fails
+ * unless that is still `changed`: the change was decided with these rows. */
+void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed);
+void dbr_groups_open(struct dbr_commands *c, uint32_t group);
+/* A founder also becomes the `leader`. All earlier seats of its group are left. */
+void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
+                         const struct dbr_peer_id *peer, enum dbr_seat_state state);
+void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
+                         enum dbr_seat_state state);
+/* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
+void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
+
+/* The id and `changed` of the open groups that copy the rows of the namespace ?1. */
+extern const char dbr_groups_concerned[];
+
+#endif

@@ -1,0 +1,60 @@
+/* Members without a replica of the group: 3 and 4 are standbys, and 5 has no log. */
+#include "shop.h"
+
+#define LEARNER 5
+
+static int up(void **state)
+{
+    (void)state;
+    return shop_up_with(6);
+}
+
+static void every_member_takes_requests(void **state)
+{
+    (void)state;
+    assert_false(dbr_group_is_in_group(groups_at(&f, LEARNER, 0)));
+    for (int round = 0; round < 2; round++) { /* first with an old directory */
+        assert_int_equal(shop_exec(0, "DELETE FROM t"), 0);
+        for (int node = LEARNER; node >= 3; node--) {
+            assert_null(groups_at(&f, node, 1));
+            assert_int_equal(shop_exec(node, INSERT), 0);
+            assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), LEARNER - node + 1);
+            assert_true(shop_rows(node, DEBROS_NONE) >= 0);
+        }
+        groups_pass(&f, 61000);
+    }
+    assert_non_null(f.world.nodes[LEARNER].core->directory->forwarders);
+    assert_int_equal(tenant_run(&f, tenant_op(&f, LEARNER, DBR_REQUEST_GROUP_LIST, "")),
+                     0);
+    /* Its directory is old again. */
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_KEEP), 0);
+    struct sim_op *op = tenant_op(&f, LEARNER, DBR_REQUEST_EXEC, "shop");
+    op->statements[0].sql = INSERT;
+    assert_int_equal(sim_test_run(&f.world, op, 10000), DEBROS_ENOTFOUND);
+    assert_int_equal(op->request.reason, DEBROS_REASON_NO_SUCH_NAMESPACE);
+    sim_op_free(op);
+    assert_int_equal(create_in(LEARNER, "next", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(tenant_drop(&f, LEARNER, "next", DBR_DROP_ERASE), 0);
+}
+
+static void a_member_gets_past_a_leader_that_is_cut_off(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    groups_pass(&f, 1000);
+    int leader = groups_leader(&f, 1);
+    for (int i = 0; i < 3; i++) {
+        f.world.blocked[leader][i] = f.world.blocked[i][leader] = i != leader;
+    }
+    assert_int_equal(shop_exec(3, INSERT), 0);
+    assert_int_equal(shop_rows(3, DEBROS_LINEARIZABLE), 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(every_member_takes_requests, up, shop_down),
+        cmocka_unit_test_setup_teardown(a_member_gets_past_a_leader_that_is_cut_off, up,
+                                        shop_down)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
