@@ -70,6 +70,7 @@ static void open_shop(struct shop *shop, bool (*step)(struct bench *bench),
     shop->bench.data = shop;
     struct dbr_worker_config config = {.name = "worker",
                                        .n_threads = n_threads,
+                                       .n_later = n_threads - 1,
                                        .link_offset = offsetof(struct job, next),
                                        .run = run,
                                        .done = on_done,

@@ -10,7 +10,7 @@ test_programs += {'runtime_tests': {
   'dependencies': dep_api_test, 'run': runtime_tests_run,
   'run_otherwise': {'kv_parts': {'suite': ['api', 'large']}}}}
 # A log that fails on demand, each in its own way.
-foreach name : ['health', 'worker_log']
+foreach name : ['health', 'replicas', 'worker_log']
   test_programs += {'runtime_' + name + '_tests': {'files': [name], 'dependencies': dep_api_test,
     'link_args': '-Wl,--wrap=dbr_store_write_log', 'run': runtime_tests_run}}
 endforeach

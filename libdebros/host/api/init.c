@@ -10,6 +10,7 @@
 #include "runtime/config.h"
 #include "runtime/failpoints.h"
 #include "runtime/identity.h"
+#include "runtime/replica_folders.h"
 #include "runtime/storage.h"
 
 static int check_empty(struct dbr_fs *fs, debros_detail *detail)
@@ -83,6 +84,9 @@ static int make_cluster(struct dbr_fs *fs, const struct dbr_log *log,
     dbr_rng_system(&rng);
     dbr_rng_fill(&rng, file.cluster_id, sizeof(file.cluster_id));
     int err = check_log(dbr_log_state(log), fs->root, detail);
+    if (err == 0) {
+        err = dbr_replica_folders_check_none(fs, detail);
+    }
     if (err == 0) {
         err = make_keys(&identity, &operator_key, config, &rng, detail);
     }

@@ -204,6 +204,17 @@ void dbr_replica_folders_finish(struct dbr_replica_folders *folders)
     *folders = (struct dbr_replica_folders){0};
 }
 
+int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail)
+{
+    if (!fs->ops->exists(fs, DBR_GROUPS_FOLDER)) {
+        return 0;
+    }
+    return dbr_detail_set(detail, DEBROS_EEXISTS,
+                          "%s/" DBR_GROUPS_FOLDER " has the replicas of an earlier "
+                          "member: move it away, or use a new folder",
+                          fs->root);
+}
+
 /* ---- One folder ------------------------------------------------------------------ */
 
 /* A mark has no content, so that a full disk still takes it. */

@@ -29,6 +29,9 @@ struct dbr_replica_folders {
 int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
                              debros_detail *detail);
 void dbr_replica_folders_finish(struct dbr_replica_folders *folders);
+/* For init and join. EEXISTS: replicas of an earlier member are here. They would take the
+ * place of the groups with the same ids. */
+int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail);
 /* Reads a name in groups/. False: it belongs to no replica. */
 bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
 

@@ -382,7 +382,9 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
         err = open_store(node, detail); /* from here on the folder is locked for this
                                            node */
     }
-    if (err == 0 && c->invite == NULL) {
+    if (err == 0 && c->invite != NULL) {
+        err = dbr_replica_folders_check_none(node->fs, detail);
+    } else if (err == 0) {
         err = dbr_cluster_file_read(&node->cluster, node->fs, detail);
         err = dbr_fs_posix_explain(node->fs, err, detail);
     }
