@@ -36,6 +36,13 @@ static void note_groups(const struct dbr_pending *p, struct dbr_sql_reply *reply
     }
 }
 
+void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
+{
+    dbr_pool_remove(&sql->home->requests, p->share, 1);
+    dbr_pool_remove(&sql->home->request_bytes, p->bytes, p->n_bytes);
+    p->share = p->bytes = NULL;
+}
+
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -47,8 +54,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         dbr_sql_reply_destroy(p->reply);
     }
     HASH_DELETE(hh, sql->table, p);
-    dbr_pool_remove(&sql->requests, p->share, 1);
-    dbr_pool_remove(&sql->request_bytes, p->bytes, p->n_bytes);
+    dbr_sql_give_share(sql, p);
     dbr_list_remove(&p->batch);
     dbr_list_remove(&p->link);
     dbr_list_remove(&p->own);

@@ -226,6 +226,8 @@ void dbr_sql_answer(struct dbr_sql *sql, uint64_t stream, uint64_t id,
 /* Ends `p` with `reply` (taken; NULL: out of memory). */
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now);
+/* Frees what dbr_sql_take_share() has taken. */
+void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p);
 #ifdef __GNUC__
 __attribute__((format(printf, 5, 6)))
 #endif

@@ -1,5 +1,6 @@
 /* The shares of namespaces in the table of pending requests, and in the watches that wait
- * (access/pools.h). The cluster's own requests need no share. */
+ * (access/pools.h). The cluster's own requests need no share. All groups of a node have
+ * the same pools of requests. */
 #include "base/detail.h"
 #include "sql/internal.h"
 
@@ -18,7 +19,7 @@ static void refuse(struct dbr_sql *sql, struct dbr_pending *p, struct dbr_pool *
 static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes ns,
                        dbr_time now)
 {
-    struct dbr_pool *pool = &sql->request_bytes;
+    struct dbr_pool *pool = &sql->home->request_bytes;
     debros_detail why;
     if (p->arena.used <= DBR_SMALL_REQUEST ||
         p->transaction.caller.kind != DBR_CALLER_TENANT) {
@@ -39,7 +40,7 @@ static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes 
 bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
-    struct dbr_pool *pool = &sql->requests;
+    struct dbr_pool *pool = &sql->home->requests;
     debros_detail why;
     if (p->internal) {
         return true;
@@ -74,8 +75,8 @@ bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 
 void dbr_sql_view_pools(struct dbr_pool_view out[DBR_POOLS], const struct dbr_sql *sql)
 {
-    dbr_pool_view(&out[DBR_POOL_REQUESTS], &sql->requests, sql->config.access);
-    dbr_pool_view(&out[DBR_POOL_REQUEST_BYTES], &sql->request_bytes, NULL);
+    dbr_pool_view(&out[DBR_POOL_REQUESTS], &sql->home->requests, sql->config.access);
+    dbr_pool_view(&out[DBR_POOL_REQUEST_BYTES], &sql->home->request_bytes, NULL);
     dbr_pool_view(&out[DBR_POOL_WATCHES], &sql->changes.waiting, sql->config.access);
     for (size_t i = 0; i < DBR_STORE_POOLS; i++) {
         out[i].log = sql->owners.logs[i];

@@ -88,6 +88,9 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     }
     dbr_list_remove(&sql->siblings.ring);
     dbr_list_remove(&sql->own); /* the home may go before its siblings */
+    for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
+        dbr_sql_give_share(sql, p); /* the home may live longer */
+    }
     HASH_CLEAR(hh, sql->table);
     destroy_pendings(&sql->waiting);
     destroy_pendings(&sql->busy);
