@@ -21,7 +21,7 @@ static void every_member_takes_requests(void **state)
             assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), LEARNER - node + 1);
             assert_true(shop_rows(node, DEBROS_NONE) >= 0);
         }
-        groups_pass(&f, 61000);
+        groups_pass(&f, round == 0 ? 61000 : 0);
     }
     assert_non_null(f.world.nodes[LEARNER].core->directory->forwarders);
     assert_int_equal(tenant_run(&f, tenant_op(&f, LEARNER, DBR_REQUEST_GROUP_LIST, "")),

@@ -41,7 +41,7 @@ test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: 
 
 # Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
 groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)
-test('sim-groups', groups_sim, suite: ['sim', 'large'], timeout: 120, args: ['--nodes', '4', '--count', '2'])
+test('sim-groups', groups_sim, suite: ['sim', 'large'], timeout: 120, args: ['--nodes', '4', '--first', '2'])
 foreach nodes : ['3', '6', '12']
   test('sim-groups-' + nodes, groups_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '100'])

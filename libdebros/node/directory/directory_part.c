@@ -53,15 +53,21 @@ static size_t list_places(struct dbr_place *out, const struct dbr_core *core,
     return n;
 }
 
-/* A node that starts may hold an old table, in which newer members are missing. */
-static bool may_place(const struct dbr_core *core,
-                      const struct dbr_consensus_status *status)
+/* A new leader may hold old tables, in which newer members are missing. */
+static bool may_place(struct dbr_core *core, const struct dbr_consensus_status *status)
 {
     const struct dbr_membership *membership = core->membership;
-    return status->role == DBR_CONSENSUS_LEADER && status->ready && !status->changing &&
-           dbr_group_applied(core->group) >= status->last_command &&
+    struct dbr_directory_state *state = core->directory;
+    if (status->role != DBR_CONSENSUS_LEADER || !status->ready) {
+        return false;
+    }
+    if (state->ready_term != status->term) {
+        state->ready_term = status->term;
+        state->ready_index = status->last_command;
+    }
+    return dbr_group_applied(core->group) >= state->ready_index && !status->changing &&
            membership->is_known && !membership->is_looking &&
-           membership->look_at == DBR_TIME_NEVER && !core->directory->is_placing;
+           membership->look_at == DBR_TIME_NEVER && !state->is_placing;
 }
 
 static void place(struct dbr_core *core, dbr_time now)

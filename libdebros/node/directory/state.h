@@ -13,6 +13,8 @@ struct dbr_directory_state {
     dbr_time read_at;      /* when the last read began; 0: none has */
     bool is_reading;
     bool is_doubted; /* a forwarder has found no replica */
+    uint64_t ready_term;  /* in which this node leads group 0, */
+    uint64_t ready_index; /* and the last command of the leaders before it */
     bool is_placing;
     bool is_reporting; /* about a replica of this member */
     dbr_time look_at;

@@ -51,20 +51,6 @@ static void keep_servers(struct dbr_core *core, const struct dbr_consensus_statu
     }
 }
 
-/* A member that was removed stays connected until its replicas have left their groups.
- * These may need its vote for that. */
-static void keep_seats(struct dbr_core *core, dbr_time now)
-{
-    const struct dbr_directory *table = &core->directory->table;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_seat *seat = &table->seats[i];
-        if (dbr_seat_is_live(seat) && !dbr_peer_id_equal(&seat->peer, &core->self)) {
-            dbr_swarm_set_class(core->swarm, &seat->peer, DBR_PEER_MEMBER, now);
-            dbr_swarm_keep(core->swarm, &seat->peer, true, now);
-        }
-    }
-}
-
 /* Whether the i-th bootstrap address belongs to this peer. */
 static bool is_bootstrap_of(const struct dbr_core *core, size_t i,
                             const struct dbr_peer_id *peer)
@@ -189,6 +175,43 @@ static bool shares_group(const struct dbr_core *core, const struct dbr_peer_id *
     return false;
 }
 
+/* A replica here waits for its place in a group in which the peer has a seat. */
+static bool may_get_log_from(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    DBR_FOREACH_GROUP(group, core)
+    {
+        if (group != core->group && !dbr_group_has_replica(group) &&
+            dbr_directory_has_peer(&core->directory->table, dbr_group_id(group), peer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that was removed stays connected until its replicas have left their groups.
+ * These may need its vote for that, and it may lead them. */
+static bool is_leaving(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    return dbr_directory_has_peer(&core->directory->table, 0, peer) &&
+           (shares_group(core, peer) || may_get_log_from(core, peer));
+}
+
+/* Any member may have to forward a request to any replica. */
+static void keep_seats(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_peer_id *peer = &table->seats[i].peer;
+        const struct dbr_member *member =
+            dbr_members_find(&core->membership->members, peer);
+        if (dbr_seat_is_live(&table->seats[i]) && !dbr_peer_id_equal(peer, &core->self) &&
+            ((member != NULL && !member->is_client) || is_leaving(core, peer))) {
+            dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);
+            dbr_swarm_keep(core->swarm, peer, true, now);
+        }
+    }
+}
+
 /* A hub keeps connections to all other hubs. Every member keeps those to the Raft groups
  * that it knows, and to the bootstrap peers; discovery.h manages the others. */
 static bool is_kept(const struct dbr_core *core,
@@ -224,7 +247,7 @@ static bool find_removed(const struct dbr_core *core,
         if (info.cls == DBR_PEER_MEMBER &&
             dbr_members_find(&core->membership->members, &info.id) == NULL &&
             dbr_group_find(status, dbr_server_id(&info.id)) == NULL &&
-            !dbr_directory_has_peer(&core->directory->table, 0, &info.id)) {
+            !is_leaving(core, &info.id)) {
             *peer = info.id;
             return true;
         }
@@ -277,7 +300,7 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
         const struct dbr_peer_id *peer = &old.items[i].peer;
         if (old.items[i].is_client) {
             dbr_tenants_classify(core, peer, now); /* it can have roles left */
-        } else if (!dbr_directory_has_peer(&core->directory->table, 0, peer)) {
+        } else if (!is_leaving(core, peer)) {
             dismiss(core, peer, now);
         }
     }
