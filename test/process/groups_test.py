@@ -23,16 +23,17 @@ class Groups(ClusterCase):
         self.ok("sql", "-n", "shop", stdin="BEGIN;\nINSERT INTO t VALUES(1);\nCOMMIT;\n")
         self.ok("kv", "put", "short", "v", "--ttl", "1ms", "-n", "shop", node=2)
         self.ok("kv", "lock", "turn", "-n", "shop", "--", "true", node=3)
-        eventually(lambda: self.cluster.run(1, "kv", "get", "short", "-n", "shop").returncode == 4)
+        get = ("kv", "get", "short", "-n", "shop")
+        eventually(lambda: self.cluster.run(1, *get).returncode == 4)
         self.ok("ns", "copy", "shop", "copy", "--group", "0")
         self.assertEqual(self.cluster.query(2, "SELECT id FROM t", "-n", "copy"), [{"id": 1}])
 
     def test_a_group_has_its_own_leader_and_survives_its_loss(self) -> None:
-        self.fails(self.cluster.run(1, "ns", "create", "shop", "--group", "x"), 2, "--group")
-        self.fails(self.cluster.run(1, "ns", "create", "shop", "--group", "1"), 4, "no such group")
+        create = ("ns", "create", "shop", "--group")
+        self.fails(self.cluster.run(1, *create, "x"), 2, "--group")
+        self.fails(self.cluster.run(1, *create, "1"), 4, "no such group")
         self.assertFalse(os.path.exists(os.path.join(self.cluster.dir(1), "groups")))
-        self.assertEqual(self.cluster.json(1, "ns", "create", "shop", "--group", "new"),
-                         {"name": "shop", "group": 1})
+        self.assertEqual(self.cluster.json(1, *create, "new"), {"name": "shop", "group": 1})
         self.assertEqual(self.cluster.json(2, "ns", "show", "shop")["group"], 1)
         self.use_everything()
         self.assertFalse(os.path.exists(os.path.join(self.cluster.dir(1), "db", "shop.db")))
@@ -43,8 +44,12 @@ class Groups(ClusterCase):
         watch = Process("kv", "watch", "k", "--node", self.cluster.dir(left), "-n", "shop")
         self.addCleanup(watch.kill)
         os.kill(self.cluster.pid(lost), signal.SIGKILL)
-        eventually(lambda: self.ok("kv", "put", "k", "after", "-n", "shop", node=left) is not None
-                   and any("after" in line for line in watch.stdout))
+
+        def is_seen() -> bool:
+            self.ok("kv", "put", "k", "after", "-n", "shop", node=left)
+            return any("after" in line for line in watch.stdout)
+
+        eventually(is_seen)
         self.ok("ns", "drop", "shop", "--now", "--yes", node=left)
         self.ok("ns", "create", "shop", node=left)
         self.fails(self.cluster.run(left, "kv", "get", "k", "-n", "shop"), 4)

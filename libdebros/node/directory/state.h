@@ -12,7 +12,7 @@ struct dbr_directory_state {
     uint64_t access_index; /* of the access table, when the last read began */
     dbr_time read_at;      /* when the last read began; 0: none has */
     bool is_reading;
-    bool is_doubted; /* a forwarder has found no replica */
+    bool is_doubted;      /* a forwarder has found no replica */
     uint64_t ready_term;  /* in which this node leads group 0, */
     uint64_t ready_index; /* and the last command of the leaders before it */
     bool is_placing;
