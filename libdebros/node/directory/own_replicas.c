@@ -79,11 +79,9 @@ void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
         enum dbr_replica_state state = dbr_replicas_state(core, seat->number);
         if (seat->state == DBR_SEAT_LEFT && state != DBR_REPLICA_NONE) {
             dbr_replicas_delete(core, seat->number, now);
-        } else if (seat->state == DBR_SEAT_LEFT) {
-            report(core, seat, now);
         } else if (seat->state == DBR_SEAT_LOST) {
             dbr_replicas_stop(core, seat->number, now);
-        } else if (seat->number > dbr_replicas_made(core)) {
+        } else if (dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core)) {
             may_create = may_create &&
                          (seat->state == DBR_SEAT_LEAVING || create(core, seat, now));
         } else if (state == DBR_REPLICA_NONE || state == DBR_REPLICA_STOPPED) {

@@ -56,11 +56,12 @@ static const struct {
 void dbr_copy_found(struct dbr_commands *c)
 {
     static const char *const statements[] = {CREATE_CLUSTER, CREATE_CLIENTS,
-                                             CREATE_NAMESPACES, CREATE_REPLICAS,
-                                             "INSERT INTO cluster VALUES('copied', 0)"};
+                                             CREATE_NAMESPACES};
     for (size_t i = 0; i < DBR_COUNT(statements); i++) {
         dbr_commands_add(c, NULL, statements[i], NULL, 0);
     }
+    dbr_commands_add(c, NULL, CREATE_REPLICAS, NULL, 0);
+    dbr_commands_add(c, NULL, "INSERT INTO cluster VALUES('copied', 0)", NULL, 0);
     dbr_commands_feature_level(c, DBR_FEATURE_GROUPS);
 }
 
