@@ -137,6 +137,8 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .confirmed = 700,
                                     .for_user = true,
                                     .is_repeated = true,
+                                    .knows_groups = true,
+                                    .group = 300,
                                     .lease = DBR_LEASE_ANNOUNCED,
                                     .caller = {.kind = DBR_CALLER_TENANT}};
     t.caller.peer.len = 34;
@@ -151,6 +153,8 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     frame.hops = 1;
     frame.confirmed = t.confirmed;
     frame.for_user = frame.repeated_write = frame.takes_notices = true;
+    frame.follows_groups = true;
+    frame.group = t.group;
     frame.lease = t.lease;
     frame.caller = (ProtobufCBinaryData){t.caller.peer.len, t.caller.peer.bytes};
     frame.caller_kind = t.caller.kind;

@@ -148,9 +148,12 @@ static void a_query_travels(void **state)
     struct dbr_arena arena;
     struct dbr_sql_frame frame;
     struct dbr_sql_read read = {"ns", statements[0], DEBROS_AUTO, 250, UINT64_MAX};
+    read.group = 300;
+    read.min_copied = UINT64_MAX - 1;
     dbr_sql_frame_query(&buf, 78, 1, 0, &read);
     assert_int_equal(decode_frame(&buf, &frame, &arena), 0);
     assert_int_equal(frame.kind, DBR_SQL_FRAME_QUERY);
+    assert_true(frame.query.group == 300 && frame.query.min_copied == UINT64_MAX - 1);
     assert_string_equal(frame.query.ns, "ns");
     assert_int_equal(frame.query.level, DEBROS_AUTO);
     assert_int_equal(frame.query.freshness_ms, 250);

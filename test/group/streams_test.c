@@ -24,7 +24,8 @@ static bool is_taken(struct dbr_stream_head head, uint32_t protocol)
 
 static void only_the_named_replica_of_this_cluster_takes_it(void **state)
 {
-    static const uint32_t protocols[] = {DBR_PROTOCOL_RAFT_2, DBR_PROTOCOL_SNAPSHOT_2};
+    static const uint32_t protocols[] = {DBR_PROTOCOL_RAFT_2, DBR_PROTOCOL_SNAPSHOT_2,
+                                         DBR_PROTOCOL_STAGING_2};
     static const uint8_t other[DBR_CLUSTER_ID_SIZE] = {1};
     (void)state;
     fixture_up(&f, 3);

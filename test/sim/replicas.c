@@ -120,6 +120,7 @@ static struct sim_replica *run_folder_job(struct sim_world *w, int i)
     }
     drop_jobs(replica);
     sim_store_config(&config, w, i);
+    config.neighbor = node->store;
     dbr_replica_storage_run(&replica->storage, job, &config);
     replica->group = replica->storage.store != NULL ? job->group : 0;
     replica->number = job->number;

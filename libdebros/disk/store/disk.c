@@ -138,13 +138,15 @@ static void share_room(const struct dbr_store *store)
                        at_most(disk->reserve, DBR_DISK_SMALL_TEMP));
 }
 
-/* The pages that wait in memory need their room later, when others may have taken it. */
+/* The pages that wait in memory need their room later, when others may have taken it.
+ * Each store of the node has an equal part of the memory and of the room. */
 static void limit_waiting(const struct dbr_store *store)
 {
     struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
     uint64_t room = less(store->disk.free, store->disk.reserve + store->disk.owed);
-    pool->max = store->config.waiting_pages;
-    pool->allowed = (size_t)at_most(room / WAITING_SHARE / DBR_PAGE_SIZE, pool->max);
+    size_t n = atomic_load(&store->slots->n_stores);
+    pool->max = store->config.waiting_pages / n;
+    pool->allowed = (size_t)at_most(room / n / WAITING_SHARE / DBR_PAGE_SIZE, pool->max);
 }
 
 void dbr_disk_measure(struct dbr_store *store, bool must)

@@ -12,32 +12,46 @@ static const char is_accepted[] =
     "SELECT 1 FROM members, cluster WHERE peer = ?1 AND key = 'rules' AND "
     "CAST(value AS INTEGER) >= ?2";
 
-static int check_signer(const struct dbr_upload *u, debros_detail *detail)
+/* For group 0, whose _system has the members. */
+static int find_member(bool *is_member, const struct dbr_upload *u, const char *name,
+                       debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
-    char name[DBR_PEER_ID_TEXT_SIZE];
-    struct dbr_peer_id signer;
     struct dbr_db *system = NULL;
     sqlite3_stmt *stmt = NULL;
-    dbr_peer_id_from_key(&signer, u->trailer.signer);
-    (void)dbr_peer_id_text(&signer, name);
     dbr_namespace_path(path, DBR_SQL_SYSTEM_NAMESPACE);
     int err = dbr_db_open(&system, u->store->vfs, DBR_DB_READER, path, true, detail);
     if (err != 0) {
         return err;
     }
-    bool is_member =
+    *is_member =
         sqlite3_prepare_v2(system->sql, is_accepted, -1, &stmt, NULL) == SQLITE_OK &&
         sqlite3_bind_text(stmt, 1, name, -1, SQLITE_STATIC) == SQLITE_OK &&
         sqlite3_bind_int(stmt, 2, DBR_FEATURE_STAGED) == SQLITE_OK &&
         sqlite3_step(stmt) == SQLITE_ROW;
     (void)sqlite3_finalize(stmt);
     dbr_db_close(system);
-    return is_member ? 0
-                     : dbr_detail_set(detail, DEBROS_EINVAL,
-                                      "%s, which has signed the backup, is not a member, "
-                                      "or a member is older than 0.9: send its rows",
-                                      name);
+    return 0;
+}
+
+static int check_signer(const struct dbr_upload *u, const struct dbr_query_job *job,
+                        debros_detail *detail)
+{
+    char name[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_id signer;
+    bool is_member = false;
+    dbr_peer_id_from_key(&signer, u->trailer.signer);
+    (void)dbr_peer_id_text(&signer, name);
+    int err = job->group == 0 ? find_member(&is_member, u, name, detail) : 0;
+    for (size_t i = 0; i < job->n_signers; i++) {
+        is_member = is_member || dbr_peer_id_equal(&job->signers[i], &signer);
+    }
+    return err != 0 || is_member
+               ? err
+               : dbr_detail_set(detail, DEBROS_EINVAL,
+                                "%s, which has signed the backup, is not a member, "
+                                "or a member is older than 0.9: send its rows",
+                                name);
 }
 
 /* The namespace needs as much again. Only tenants have a limit for their time. */
@@ -75,7 +89,7 @@ static int begin(struct dbr_upload *u, const struct dbr_query_job *job,
         return dbr_detail_set(detail, DEBROS_EINVAL,
                               "the backup has no valid signature: send its rows");
     }
-    int err = check_signer(u, detail);
+    int err = check_signer(u, job, detail);
     if (err != 0) {
         return err;
     }

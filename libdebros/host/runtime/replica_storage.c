@@ -62,11 +62,15 @@ static int read_content(struct work *w)
 {
     struct dbr_store *store = w->storage->store;
     struct dbr_access *access = dbr_store_access(store);
-    if (access == NULL && dbr_store_feature_level(store) != 0) {
+    if ((access == NULL && dbr_store_feature_level(store) != 0) ||
+        dbr_store_stages(&w->job->stages, store) != 0) {
+        dbr_access_destroy(access);
         return explain(w, DEBROS_ENOMEM, "opened");
     }
     w->job->content =
         (struct dbr_replica_content){.log_state = dbr_log_state(w->storage->log),
+                                     .stages = w->job->stages,
+                                     .log_bytes = dbr_store_log_bytes(store),
                                      .applied = dbr_store_applied(store),
                                      .committed = dbr_store_committed(store),
                                      .feature_level = dbr_store_feature_level(store),

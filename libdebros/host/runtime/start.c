@@ -98,10 +98,10 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;
     config.disk_reserve = node->config.c.disk_reserve;
-    config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     config.logger = &node->logger;
     config.identity = &node->identity;
-    node->store_config = config;
+    node->store_config = config; /* the other groups keep the shortest log */
+    config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
     if (err != 0) {
         return dbr_fs_posix_explain(node->fs, err, detail);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "client/client.h"
+#include "command/command.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/group_table.h"
@@ -32,13 +33,13 @@
 /* ---- Life ------------------------------------------------------------------------ */
 
 static void set_log(struct dbr_consensus_config *log,
-                    const struct dbr_core_config *config)
+                    const struct dbr_core_config *config, size_t log_bytes)
 {
     dbr_consensus_config_default(log);
     log->bare = config->bare;
     size_t kept = log->trailing_bytes + LOG_SLACK;
-    if (config->log_bytes > log->snapshot_bytes + kept) {
-        log->checkpoint_bytes = config->log_bytes - kept;
+    if (log_bytes > log->snapshot_bytes + kept) {
+        log->checkpoint_bytes = log_bytes - kept;
         log->snapshot_threshold *=
             (uint32_t)(log->checkpoint_bytes / log->snapshot_bytes);
     }
@@ -72,7 +73,7 @@ static void set_replica(struct dbr_group_replica *replica,
                                           .expiry = content->expiry,
                                           .disk = content->disk,
                                           .unreadable = content->unreadable};
-    set_log(&replica->consensus, config);
+    set_log(&replica->consensus, config, content->log_bytes);
     replica->consensus.logger = logger;
     replica->consensus.committed = content->committed;
     dbr_transfer_limits_default(&replica->transfer.limits);
@@ -118,6 +119,7 @@ int dbr_group_part_create(struct dbr_core *core, dbr_time now)
     if (node->mode == DBR_CORE_MEMBER) {
         const struct dbr_replica_content content = {.log_state = node->log_state,
                                                     .stages = node->stages,
+                                                    .log_bytes = node->log_bytes,
                                                     .applied = node->applied,
                                                     .committed = node->committed,
                                                     .feature_level = node->feature_level,
@@ -146,6 +148,7 @@ int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr
     config.home = dbr_group_sql(core->group);
     config.protocols.raft = DBR_PROTOCOL_RAFT_2;
     config.protocols.snapshot = DBR_PROTOCOL_SNAPSHOT_2;
+    config.protocols.staging = DBR_PROTOCOL_STAGING_2;
     config.access = &slot->access;
     config.logger = &slot->logger;
     set_replica(&replica, &core->config, content, &slot->logger);
@@ -310,6 +313,22 @@ static void rare_event(struct dbr_core *core, const struct dbr_group *group,
     }
 }
 
+/* Only the _system of group 0 has the members. Without them, the upload is refused. */
+static void name_signers(const struct dbr_core *core, struct dbr_query_job *job)
+{
+    const struct dbr_members *members = &core->membership->members;
+    if (!dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN) || members->n == 0) {
+        return;
+    }
+    job->signers = dbr_arena_calloc(&job->arena, members->n, sizeof(*job->signers));
+    job->n_signers = 0;
+    for (size_t i = 0; job->signers != NULL && i < members->n; i++) {
+        if (!members->items[i].is_client) {
+            job->signers[job->n_signers++] = members->items[i].peer;
+        }
+    }
+}
+
 static void group_event(struct dbr_core *core, struct dbr_group *group,
                         const struct dbr_group_event *event, dbr_time now)
 {
@@ -330,6 +349,9 @@ static void group_event(struct dbr_core *core, struct dbr_group *group,
         dbr_core_job(core, DBR_JOB_CHECKPOINT, event->job);
         break;
     case DBR_GROUP_QUERY:
+        if (group != core->group) {
+            name_signers(core, event->job);
+        }
         dbr_core_job(core, DBR_JOB_QUERY, event->job);
         break;
     case DBR_GROUP_BULK:
@@ -402,7 +424,8 @@ bool dbr_group_slot_pump(struct dbr_core *core, size_t slot, dbr_time now)
 
 void dbr_group_part_end(struct dbr_core *core, struct dbr_group_slot *slot, dbr_time now)
 {
-    slot->has_ended = true; /* first, so that no answer leads to a new request in it */
+    /* First, so that no answer leads to a new request in it. */
+    dbr_groups_end_slot(core, slot);
     dbr_group_end(slot->group, now);
     (void)pump(core, slot->group, now);
     handed_over(core, slot->group, now);

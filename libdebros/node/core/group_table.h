@@ -6,6 +6,7 @@
 #include "base/logger.h"
 #include "core/wake.h"
 #include "group/group.h"
+#include "group/status.h"
 
 /* A group above 0. Slot `i` has the task DBR_PARTS + i. */
 struct dbr_group_slot {
@@ -24,10 +25,14 @@ struct dbr_groups {
     struct dbr_group_slot slots[DBR_GROUP_SLOTS];
     size_t n_used; /* the slots behind these were never taken */
     struct dbr_group_commons commons;
+    struct dbr_group_stats ended; /* these two: of the groups that have ended */
+    struct dbr_staging_stats ended_staging;
 };
 
 /* Takes a slot without a group. One must be free. */
 struct dbr_group_slot *dbr_groups_take_slot(struct dbr_core *core, uint32_t id);
+/* From now on nobody finds its group. */
+void dbr_groups_end_slot(struct dbr_core *core, struct dbr_group_slot *slot);
 /* Destroys its group. */
 void dbr_groups_free_slot(struct dbr_group_slot *slot);
 /* Also of a group that has ended. NULL: none. */

@@ -59,6 +59,36 @@ struct dbr_group *dbr_groups_next(const struct dbr_core *core,
     return next != NULL ? next->group : NULL;
 }
 
+/* ---- Counters -------------------------------------------------------------------- */
+
+static void add_transfers(struct dbr_group_stats *stats,
+                          struct dbr_staging_stats *staging,
+                          const struct dbr_group_stats *more,
+                          const struct dbr_staging_stats *more_staging)
+{
+    stats->snapshots_sent += more->snapshots_sent;
+    stats->snapshots_received += more->snapshots_received;
+    stats->snapshot_bytes_sent += more->snapshot_bytes_sent;
+    stats->snapshot_bytes_received += more->snapshot_bytes_received;
+    staging->offered += more_staging->offered;
+    staging->received += more_staging->received;
+    staging->missed += more_staging->missed;
+    staging->sent_bytes += more_staging->sent_bytes;
+    staging->received_bytes += more_staging->received_bytes;
+}
+
+void dbr_groups_count_transfers(const struct dbr_core *core,
+                                struct dbr_group_stats *stats,
+                                struct dbr_staging_stats *staging)
+{
+    add_transfers(stats, staging, &core->groups->ended, &core->groups->ended_staging);
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL; group = dbr_groups_next(core, group)) {
+        add_transfers(stats, staging, dbr_group_stats(group),
+                      dbr_group_staging_stats(group));
+    }
+}
+
 /* ---- Slots ----------------------------------------------------------------------- */
 
 static void name_group(void *data, const debros_log_record *record, const char *site)
@@ -95,6 +125,13 @@ struct dbr_group_slot *dbr_groups_take_slot(struct dbr_core *core, uint32_t id)
         dbr_schedule_add(&core->wakeups->schedule, slot->task, false);
     }
     return slot;
+}
+
+void dbr_groups_end_slot(struct dbr_core *core, struct dbr_group_slot *slot)
+{
+    slot->has_ended = true;
+    add_transfers(&core->groups->ended, &core->groups->ended_staging,
+                  dbr_group_stats(slot->group), dbr_group_staging_stats(slot->group));
 }
 
 void dbr_groups_free_slot(struct dbr_group_slot *slot)

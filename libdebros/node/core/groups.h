@@ -7,6 +7,8 @@
 
 struct dbr_core;
 struct dbr_group;
+struct dbr_group_stats;
+struct dbr_staging_stats;
 
 /* NULL: it does not run here. A group can end between two inputs of the node, so keep its
  * id, and not the result. */
@@ -14,6 +16,12 @@ struct dbr_group *dbr_groups_find(const struct dbr_core *core, uint32_t id);
 /* The running group with the next higher id. `after` NULL: group 0. NULL: none. */
 struct dbr_group *dbr_groups_next(const struct dbr_core *core,
                                   const struct dbr_group *after);
+
+/* Adds the snapshots and staged changes of the groups above 0, also of those that have
+ * ended. */
+void dbr_groups_count_transfers(const struct dbr_core *core,
+                                struct dbr_group_stats *stats,
+                                struct dbr_staging_stats *staging);
 
 #define DBR_FOREACH_GROUP(group, core)                                                   \
     for (struct dbr_group *group = dbr_groups_next(core, NULL); (group) != NULL;         \

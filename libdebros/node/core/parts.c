@@ -341,11 +341,8 @@ static const struct {
     [DBR_PROTOCOL_MESHSUB_1_0] = MESHSUB(0),
     [DBR_PROTOCOL_MESHSUB_1_1] = MESHSUB(1),
     [DBR_PROTOCOL_MESHSUB_1_2] = MESHSUB(2),
-    [DBR_PROTOCOL_STAGING] = {.nodes = MEMBERS,
-                              .stream = dbr_group_part_stream,
-                              .wakes_exactly = true,
-                              .protocol = {"/debros/staging/1.0.0", DBR_PEER_MEMBER,
-                                           DBR_STAGING_MESSAGE, STAGING_SEND_QUEUE}},
+    OF_GROUPS(DBR_PROTOCOL_STAGING, "/debros/staging", DBR_STAGING_MESSAGE,
+              STAGING_SEND_QUEUE),
 };
 
 void dbr_parts_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

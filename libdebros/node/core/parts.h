@@ -29,6 +29,7 @@ enum {
     DBR_PROTOCOL_STAGING,
     DBR_PROTOCOL_RAFT_2, /* of the groups above 0 */
     DBR_PROTOCOL_SNAPSHOT_2,
+    DBR_PROTOCOL_STAGING_2,
     DBR_PROTOCOLS
 };
 

@@ -18,6 +18,7 @@ struct dbr_replica_job *dbr_replica_job_create(enum dbr_replica_job_type type,
 void dbr_replica_job_destroy(struct dbr_replica_job *job)
 {
     if (job != NULL) {
+        dbr_staged_list_destroy(job->stages);
         dbr_full_destroy(job->content.full);
         dbr_access_destroy(job->content.access);
         dbr_arena_finish(&job->arena);

@@ -21,7 +21,8 @@ enum dbr_replica_job_type {
 /* What an open log and its store hold. */
 struct dbr_replica_content {
     const struct dbr_log_state *log_state; /* valid until the job is back */
-    const struct dbr_staged_list *stages;  /* that the store has found */
+    const struct dbr_staged_list *stages;  /* the same */
+    size_t log_bytes;                      /* see dbr_core_config */
     uint64_t applied;
     uint64_t committed; /* the newest entry that any database holds */
     uint32_t feature_level;
@@ -43,6 +44,7 @@ struct dbr_replica_job {
     int status; /* a shortage: nothing is open, and the same job may be given again */
     debros_detail detail;
     struct dbr_replica_content content; /* CREATE, OPEN */
+    struct dbr_staged_list *stages;     /* those of `content` */
 };
 
 /* NULL: out of memory. */

@@ -1,7 +1,7 @@
 #include "group/staging_part.h"
 
-#include "cluster/server_id.h"
 #include "group/internal.h"
+#include "group/streams.h"
 
 bool dbr_staging_part_has(void *group, uint64_t term, uint64_t number)
 {
@@ -38,8 +38,8 @@ static int send_on(struct dbr_group *group, struct dbr_raft_link *link,
         return DEBROS_EUNREACHABLE;
     }
     if (link->staging_stream == 0 &&
-        dbr_swarm_open(swarm, &link->staging_stream, &link->peer,
-                       group->config.protocols.staging, now) != 0) {
+        dbr_streams_open(group, &link->staging_stream, group->config.protocols.staging,
+                         link->server, &link->peer, now) != 0) {
         link->staging_stream = 0;
         return DEBROS_EUNREACHABLE;
     }
@@ -50,7 +50,7 @@ void dbr_staging_part_stream(struct dbr_group *group, const struct dbr_swarm_eve
                              dbr_time now)
 {
     if (event->type == DBR_SWARM_STREAM_MESSAGE) {
-        uint64_t server = dbr_server_id(&event->peer);
+        uint64_t server = dbr_streams_server(group, event);
         if (dbr_staging_recv(group->staging, server, event->message, now) != 0) {
             char peer[DBR_PEER_ID_TEXT_SIZE];
             dbr_log(group->config.logger, DEBROS_LOG_WARN, "staging",
@@ -61,7 +61,7 @@ void dbr_staging_part_stream(struct dbr_group *group, const struct dbr_swarm_eve
     } else if (event->type == DBR_SWARM_STREAM_FINISHED) {
         dbr_swarm_finish(group->config.swarm, event->stream, now);
     } else if (event->type == DBR_SWARM_STREAM_CLOSED) {
-        uint64_t server = dbr_server_id(&event->peer);
+        uint64_t server = dbr_streams_server(group, event);
         struct dbr_raft_link *link = find_link(group, server);
         if (link != NULL && link->staging_stream == event->stream) {
             link->staging_stream = 0;

@@ -1,5 +1,5 @@
 /* The staging machine of a group: its jobs, and its messages on streams of
- * /debros/staging/1.0.0. Each member sends on streams that it has opened, one for each
+ * /debros/staging. Each member sends on streams that it has opened, one for each
  * peer. They are not those of Raft, whose messages must not wait behind the pages. */
 #ifndef DBR_GROUP_STAGING_PART_H
 #define DBR_GROUP_STAGING_PART_H

@@ -1,6 +1,7 @@
 #include "requests/metrics_values.h"
 
 #include "core/frame.h"
+#include "core/groups.h"
 #include "group/quorum.h"
 #include "messaging/pubsub_link.h"
 
@@ -49,6 +50,7 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
         out->host = *host->metrics;
     }
     collect_group(out, core->group, now);
+    dbr_groups_count_transfers(core, &out->group, &out->staging);
     collect_requests(out, core);
     out->connections = dbr_swarm_connected_count(core->swarm);
     dbr_swarm_get_stats(core->swarm, &out->swarm);

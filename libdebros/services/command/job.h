@@ -220,13 +220,15 @@ struct dbr_query_job {
     uint64_t owner;      /* owns the slot that it takes (store/slots.h); 0: nobody */
     uint64_t slot_limit; /* of its namespace in the pool of this slot; 0: none */
     bool internal;       /* the cluster's own read: _system is allowed */
+    struct dbr_peer_id *signers; /* @upload.begin in a group above 0: the members */
+    size_t n_signers;
     /* Nobody waits for it any more: whoever runs it ends soon, without a reply or with
      * any. The one field that is written while the executor has the job. */
     atomic_bool canceled;
     struct dbr_query_lane lane;  /* the executor's */
     uint8_t n_evictions;         /* the executor's: it has lost its only slot so often */
     struct dbr_sql_reply *reply; /* out */
-    struct dbr_arena arena;      /* owns ns and statement */
+    struct dbr_arena arena;      /* owns ns, statement and signers */
 };
 
 #define DBR_ROWS_KEEP_MS 60000u /* a result in parts stays so long without a question */
