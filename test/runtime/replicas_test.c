@@ -163,6 +163,49 @@ static void the_thread_that_asks_reads_in_any_group(void **state)
     }
 }
 
+static void the_only_voter_has_all_writes_when_its_start_is_complete(void **state)
+{
+    static char old[1 << 18];
+    (void)state;
+    stop();
+    FILE *file = fopen(harness_path(&folder, "groups/2-2/db/two.db"), "rb");
+    assert_non_null(file);
+    size_t len = fread(old, 1, sizeof(old), file);
+    assert_in_range(len, 1, sizeof(old) - 1);
+    assert_int_equal(fclose(file), 0);
+    start(harness_config(&folder));
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(exec_in("two", "INSERT INTO t VALUES(randomblob(350000))"), 0);
+    }
+    stop();
+    /* As if the pages had never left the memory. */
+    file = fopen(harness_path(&folder, "groups/2-2/db/two.db"), "wb");
+    assert_non_null(file);
+    assert_int_equal(fwrite(old, 1, len, file), len);
+    assert_int_equal(fclose(file), 0);
+    start(harness_config(&folder));
+    assert_int_equal(count_in("two", "SELECT count(*) FROM t", DEBROS_NONE), 21);
+}
+
+/* Only pages bring the statistics of ANALYZE with them. */
+static void another_group_takes_the_pages_of_a_backup(void **state)
+{
+    debros_ns req = {.ns = "copy", .group = 2};
+    debros_backup backup = {.ns = "one", .path = harness_path(&folder, "one.db")};
+    debros_detail detail;
+    (void)state;
+    assert_int_equal(exec_in("one", "CREATE INDEX i ON t(x)"), 0);
+    assert_int_equal(exec_in("one", "ANALYZE"), 0);
+    assert_int_equal(debros_backup_make(member, &backup, &detail), 0);
+    assert_int_equal(debros_ns_create_in(member, &req, NULL), 0);
+    assert_int_equal(debros_wait(member, &req.base), 0);
+    debros_release(member, &req.base);
+    backup.ns = "copy";
+    assert_int_equal(debros_backup_restore(member, &backup, &detail), 0);
+    assert_int_equal(rows_in("copy"), 1);
+    assert_true(count_in("copy", "SELECT count(*) FROM sqlite_stat1", DEBROS_WEAK) > 0);
+}
+
 static void backups_and_a_recovery_cover_all_groups(void **state)
 {
     debros_config config = harness_config(&folder);
@@ -276,6 +319,8 @@ int main(void)
         TEST(a_flush_that_hangs_delays_only_its_group),
         TEST(a_broken_disk_of_one_group_stops_the_node),
         TEST(the_thread_that_asks_reads_in_any_group),
+        TEST(the_only_voter_has_all_writes_when_its_start_is_complete),
+        TEST(another_group_takes_the_pages_of_a_backup),
         TEST(backups_and_a_recovery_cover_all_groups),
         TEST(a_recovery_loses_a_group_only_if_it_may),
         TEST(a_replica_whose_log_waits_for_room_can_be_deleted),

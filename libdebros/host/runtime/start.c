@@ -432,8 +432,10 @@ dbr_time dbr_start_go_on(debros_node *node, dbr_time now)
     if (node->phase != DBR_PHASE_WAITING || node->replay_until == 0) {
         return DBR_TIME_NEVER;
     }
-    if (node->replay_end != 0 && !dbr_core_has_applied(node->core, node->replay_end) &&
-        now < node->replay_until && dbr_node_short_of(node) == 0) {
+    bool has_all =
+        (node->replay_end == 0 || dbr_core_has_applied(node->core, node->replay_end)) &&
+        dbr_core_are_replicas_ready(node->core);
+    if (!has_all && now < node->replay_until && dbr_node_short_of(node) == 0) {
         return node->replay_until;
     }
     complete(node);

@@ -11,6 +11,7 @@
 #include "core/groups.h"
 #include "core/handles.h"
 #include "core/parts.h"
+#include "core/replay.h"
 #include "core/replica_job.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
@@ -159,6 +160,8 @@ int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr
         dbr_groups_free_slot(slot);
         return err;
     }
+    slot->replay_end =
+        content->committed > 0 ? dbr_replay_end(slot->group, content->log_state) : 0;
     if (content->access != NULL) {
         dbr_groups_set_access(slot, content->access, now);
     }

@@ -15,6 +15,7 @@ struct dbr_group_slot {
     /* Nobody finds or visits it. It stays until the host has given up its jobs, because
      * these point into it. */
     bool has_ended;
+    uint64_t replay_end; /* see replay.h */
     struct dbr_task *task;
     struct dbr_access access;
     struct dbr_logger logger; /* names the group in each line */
