@@ -113,6 +113,46 @@ static void a_deleted_replica_is_replaced_by_a_snapshot(void **state)
     assert_int_equal(dbr_group_stats(groups_at(&f, 2, 1))->snapshots_received, 1);
 }
 
+#define FILL                                                                             \
+    "INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n "      \
+    "LIMIT 300) SELECT randomblob(4000) FROM n"
+#define FILL_BYTES (300 * 4000)
+
+static void await_rows(int node, int64_t rows)
+{
+    for (int n = 0; groups_rows(&f, node, 1) != rows; n++) {
+        assert_true(n < 200);
+        groups_pass(&f, 100);
+    }
+}
+
+static void a_large_change_is_staged_and_a_snapshot_skips_it(void **state)
+{
+    (void)state;
+    f.world.config.stage_pages = 32;
+    groups_up(&f, 1);
+    assert_true(groups_write(&f, 1, FILL));
+    for (int i = 1; i < 3; i++) {
+        await_rows(i, 300);
+        assert_int_equal(dbr_group_staging_stats(groups_at(&f, i, 1))->received, 1);
+    }
+    sim_crash_node(&f.world, 2, false);
+    insert(1, 150);
+    sim_start_node(&f.world, 2);
+    groups_pass(&f, 100);
+    await_rows(2, 450);
+    const struct dbr_group_stats *stats = dbr_group_stats(groups_at(&f, 2, 1));
+    assert_int_equal(stats->snapshots_received, 1);
+    assert_in_range(stats->snapshot_bytes_received, 1, FILL_BYTES / 3);
+
+    struct dbr_group_stats all = {0};
+    struct dbr_staging_stats staged = {0};
+    dbr_replicas_stop(core_of(1), 11, f.world.now);
+    sim_drain(&f.world, 1);
+    dbr_groups_count_transfers(core_of(1), &all, &staged);
+    assert_true(staged.received == 1 && staged.received_bytes >= FILL_BYTES);
+}
+
 static void a_leader_that_leaves_goes_last_and_only_for_a_successor(void **state)
 {
     const struct dbr_group_seat seats[] = {{10, f.world.nodes[0].id, true},
@@ -234,6 +274,7 @@ int main(void)
         TEST(each_group_has_its_own_data_also_after_a_power_failure),
         TEST(a_log_that_hangs_delays_no_other_group),
         TEST(a_deleted_replica_is_replaced_by_a_snapshot),
+        TEST(a_large_change_is_staged_and_a_snapshot_skips_it),
         TEST(a_leader_that_leaves_goes_last_and_only_for_a_successor),
         TEST(a_stopped_replica_stays_stopped_and_keeps_its_folder),
         TEST(creations_wait_for_room_in_their_order_up_to_the_limit),

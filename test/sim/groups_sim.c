@@ -18,6 +18,7 @@
 #define OPEN_MAX   256
 #define TICK_MS    10
 #define OP_MS      3000
+#define LARGE_EACH 16 /* of the writes, in a run with staged changes */
 
 static const char *const names[N_SPACES] = {"a", "b", "c"};
 static const uint64_t places[N_SPACES] = {DEBROS_NEW_GROUP, DEBROS_NEW_GROUP, 1};
@@ -91,6 +92,9 @@ static void fill_write(struct run *r, struct call *call, struct sim_op *op)
     r->writes[call->id] = (struct write){.space = call->space, .key = key};
     op->params[0] = dbr_sql_integer((uint64_t)call->id);
     op->statements[0] = (debros_statement){"INSERT INTO t(id) VALUES(?)", op->params, 1};
+    if (r->w.config.stage_pages != 0 && call->id % LARGE_EACH == 0) {
+        op->statements[0].sql = "INSERT INTO t(id, pad) VALUES(?, randomblob(40000))";
+    }
 }
 
 static void fill(struct run *r, struct call *call, struct sim_op *op)
@@ -110,7 +114,7 @@ static void fill(struct run *r, struct call *call, struct sim_op *op)
         request->number = places[call->space];
     } else if (call->job == TABLE) {
         op->statements[0].sql =
-            "CREATE TABLE IF NOT EXISTS t(row INTEGER PRIMARY KEY, id)";
+            "CREATE TABLE IF NOT EXISTS t(row INTEGER PRIMARY KEY, id, pad)";
     } else if (call->job == REMOVE) {
         request->target = dbr_peer_id_text(&r->w.nodes[r->removed].id, removed);
     }
@@ -420,6 +424,7 @@ int main(int argc, char **argv)
     bool is_good = true;
     for (uint64_t i = 0; i < option(argc, argv, "--count", 1); i++) {
         config.seed = first + i;
+        config.stage_pages = config.seed % 5 < 3 ? 6 : 0;
         is_good = run_seed(&config) && is_good;
     }
     return is_good ? 0 : 1;
