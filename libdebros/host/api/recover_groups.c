@@ -1,9 +1,11 @@
 #include "api/recover_groups.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/detail.h"
 #include "cluster/commands.h"
+#include "cluster/groups.h"
 #include "core/bootstrap.h"
 #include "driver/loop.h"
 #include "runtime/replica_storage.h"
@@ -159,6 +161,50 @@ static int count_lost(const struct dbr_recovered_groups *groups, struct dbr_stor
         groups->fs->root, lost[1], lost[0]);
 }
 
+/* The next row of `table` gets a number above `used`. */
+static void skip_numbers(struct dbr_buf *sql, const char *table, uint64_t used)
+{
+    dbr_buf_printf(sql,
+                   "INSERT INTO sqlite_sequence SELECT '%s', 0 WHERE '%s' NOT IN "
+                   "(SELECT name FROM sqlite_sequence)",
+                   table, table);
+    dbr_buf_u8(sql, 0);
+    dbr_buf_printf(
+        sql, "UPDATE sqlite_sequence SET seq = max(seq, %" PRIu64 ") WHERE name = '%s'",
+        used, table);
+    dbr_buf_u8(sql, 0);
+}
+
+/* Group 0 in this folder may be behind the other groups, and may even lack the directory.
+ * No row that it writes later may lead to the deletion of a folder that is here now. */
+static void write_statements(struct dbr_recovered_groups *groups)
+{
+    const struct dbr_replica_folders *folders = &groups->folders;
+    struct dbr_buf *sql = &groups->sql;
+    uint32_t last_group = 0;
+    for (size_t i = 0; i < DBR_COUNT(dbr_groups_tables); i++) {
+        dbr_buf_add(sql, dbr_groups_tables[i], strlen(dbr_groups_tables[i]) + 1);
+    }
+    dbr_buf_printf(sql, "UPDATE replicas SET state = 'lost' WHERE state <> 'left' AND "
+                        "number IN (0");
+    for (size_t i = 0; i < folders->n; i++) {
+        const struct dbr_replica_info *info = &folders->items[i];
+        last_group = info->group > last_group ? info->group : last_group;
+        if (info->state == DBR_REPLICA_STOPPED) {
+            dbr_buf_printf(sql, ", %" PRIu64, info->number);
+        }
+    }
+    dbr_buf_add(sql, ")", sizeof(")"));
+    skip_numbers(sql, "groups", last_group);
+    skip_numbers(sql, "replicas", folders->made);
+    /* The leader gives a new group a founder. So a group that is here is not new. */
+    dbr_buf_printf(sql,
+                   "UPDATE groups SET state = iif(" IS_LOST ", 'new', 'open'), "
+                   "changed = max(changed + 1, debros_index())",
+                   (const char *)groups->numbers.data);
+    dbr_buf_u8(sql, 0);
+}
+
 int dbr_recovered_groups_look(struct dbr_recovered_groups *groups, struct dbr_fs *fs,
                               struct dbr_store *store, debros_recovery *recovery,
                               debros_detail *detail)
@@ -171,18 +217,14 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups, struct dbr_fs
         err = ask(tables, store, "SELECT count(*), 0 FROM cluster WHERE key = 'groups'",
                   detail);
     }
-    if (err != 0 || tables[0] == 0) {
+    if (err != 0 || (tables[0] == 0 && groups->folders.made == 0)) {
         return err;
     }
-    /* The leader gives a new group a founder. A group that is here must not count as new,
-     * also if group 0 was behind: its replica would be deleted. */
-    dbr_buf_printf(&groups->sql,
-                   "UPDATE groups SET state = iif(" IS_LOST ", 'new', 'open'), "
-                   "changed = max(changed + 1, debros_index())",
-                   (const char *)groups->numbers.data);
-    return text_of(&groups->sql) == NULL
-               ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
-               : count_lost(groups, store, recovery, detail);
+    write_statements(groups);
+    if (text_of(&groups->sql) == NULL) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
+    }
+    return tables[0] != 0 ? count_lost(groups, store, recovery, detail) : 0;
 }
 
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups)

@@ -13,7 +13,7 @@ struct dbr_recovered_groups {
     struct dbr_fs *fs;
     struct dbr_replica_folders folders; /* those without entries are NONE */
     struct dbr_buf numbers;             /* of the others, as a list for SQL */
-    struct dbr_buf sql; /* the last statement of the recovery of group 0; may be empty */
+    struct dbr_buf sql; /* `last_sql` of dbr_core_recover(); may be empty */
 };
 
 /* Changes no log. `store` is that of group 0. Fills `n_lost_groups` of `recovery`, and

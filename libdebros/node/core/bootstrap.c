@@ -130,7 +130,7 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
     } else {
         dbr_commands_recover(&commands, cluster_id, &b.node, &operator_id);
     }
-    if (last_sql != NULL) {
+    for (; last_sql != NULL && *last_sql != '\0'; last_sql += strlen(last_sql) + 1) {
         dbr_commands_add(&commands, NULL, last_sql, NULL, 0);
     }
     return dbr_bootstrap_begin(ops, &b);

@@ -308,7 +308,7 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
 /* The log operations for disaster recovery, if all other voters are lost. They follow
  * after the entries in `state`, which all count as committed. Then this node is the only
  * member, and the cluster has another id. `operator_key` can be NULL, and so can
- * `last_sql`, a further statement for _system. */
+ * `last_sql`: further statements for _system, each with its NUL, up to an empty one. */
 int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],

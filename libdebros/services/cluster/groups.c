@@ -16,10 +16,15 @@
 #define ON_ROW(name, event, key) \
     TRIGGER(name, event " ON cluster", IS_COPIED(key), NS_OF(key))
 
+#define CREATE_GROUPS \
+    "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, " \
+    "state TEXT NOT NULL, leader INTEGER, changed INTEGER NOT NULL)"
+
+const char *const dbr_groups_tables[2] = {CREATE_GROUPS, CREATE_REPLICAS};
+
 /* Triggers raise `changed`, so that no transaction can forget it. */
 static const char *const schema[] = {
-    "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, "
-    "state TEXT NOT NULL, leader INTEGER, changed INTEGER NOT NULL)",
+    CREATE_GROUPS,
     CREATE_REPLICAS,
     ON_ROW("row_added", "INSERT", "NEW.key"),
     ON_ROW("row_changed", "UPDATE", "NEW.key"),
@@ -151,7 +156,9 @@ void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
         dbr_commands_expect(
             c, 1, REQUIRE "(SELECT state FROM groups WHERE id = ?1) = 'new'", params, 1);
         dbr_commands_add(
-            c, NULL, "UPDATE replicas SET state = 'left' WHERE group_id = ?1", params, 1);
+            c, NULL,
+            "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND state <> 'lost'",
+            params, 1);
     }
     dbr_commands_add(c, NULL,
                      "INSERT INTO replicas(group_id, peer, state) VALUES(?1, ?2, ?3)",

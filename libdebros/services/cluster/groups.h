@@ -14,7 +14,8 @@ void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_
  * unless that is still `changed`: the change was decided with these rows. */
 void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed);
 void dbr_groups_open(struct dbr_commands *c, uint32_t group);
-/* A founder also becomes the `leader`. All earlier seats of its group are left. */
+/* A founder also becomes the `leader`. All earlier seats of its group are left, unless
+ * they are lost: those keep their folders. */
 void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
                          const struct dbr_peer_id *peer, enum dbr_seat_state state);
 void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
@@ -22,6 +23,8 @@ void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
 /* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
 void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
 
+/* They create the tables `groups` and `replicas`, unless these exist. */
+extern const char *const dbr_groups_tables[2];
 /* The id and `changed` of the open groups that copy the rows of the namespace ?1. */
 extern const char dbr_groups_concerned[];
 
