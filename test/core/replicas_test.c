@@ -2,6 +2,7 @@
 #include "groups.h"
 
 #include "runtime/replica_folders.h"
+#include "sample.h"
 
 #define INSERT "INSERT INTO t VALUES(1)"
 
@@ -272,14 +273,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_group_has_its_own_data_also_after_a_power_failure),
-        TEST(a_log_that_hangs_delays_no_other_group),
+        TEST_SOAK(TEST(a_log_that_hangs_delays_no_other_group)),
         TEST(a_deleted_replica_is_replaced_by_a_snapshot),
         TEST(a_large_change_is_staged_and_a_snapshot_skips_it),
         TEST(a_leader_that_leaves_goes_last_and_only_for_a_successor),
         TEST(a_stopped_replica_stays_stopped_and_keeps_its_folder),
         TEST(creations_wait_for_room_in_their_order_up_to_the_limit),
         TEST(a_member_that_stops_hands_over_all_its_groups),
-        TEST(power_failures_during_the_birth_and_under_load_lose_nothing),
+        TEST_SOAK(TEST(power_failures_during_the_birth_and_under_load_lose_nothing)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* The life of a namespace in a group. */
 #include "shop.h"
+#include "sample.h"
 
 #include "runtime/ns_info.h"
 
@@ -232,14 +233,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(a_group_opens_with_all_voters_and_has_its_own_log),
-        SHOP_TEST(a_namespace_goes_where_it_is_told),
+        TEST_SOAK(SHOP_TEST(a_namespace_goes_where_it_is_told)),
         cmocka_unit_test(a_cluster_that_asks_for_no_group_has_no_directory),
-        SHOP_TEST(settings_count_at_once),
+        TEST_SOAK(SHOP_TEST(settings_count_at_once)),
         SHOP_TEST(it_is_dropped_comes_back_and_is_erased),
-        SHOP_TEST(a_write_waits_while_its_group_is_new),
+        TEST_SOAK(SHOP_TEST(a_write_waits_while_its_group_is_new)),
         SHOP_TEST(a_write_waits_for_the_copy_of_its_new_namespace),
         SHOP_TEST(a_grant_expires_in_the_group),
-        SHOP_TEST(a_group_works_while_group_0_has_no_leader),
+        TEST_SOAK(SHOP_TEST(a_group_works_while_group_0_has_no_leader)),
         SHOP_TEST(health_shows_the_groups)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* Members without a replica of the group: 3 and 4 are standbys, and 5 has no log. */
 #include "shop.h"
+#include "sample.h"
 
 #define LEARNER 5
 
@@ -53,7 +54,8 @@ static void a_member_gets_past_a_leader_that_is_cut_off(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_member_takes_requests, up, shop_down),
+        TEST_SOAK(
+            cmocka_unit_test_setup_teardown(every_member_takes_requests, up, shop_down)),
         cmocka_unit_test_setup_teardown(a_member_gets_past_a_leader_that_is_cut_off, up,
                                         shop_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -192,11 +192,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_silent_voter_is_replaced_and_deletes_its_folder_later),
-        SHOP_TEST(a_cluster_shrinks_to_one_member),
+        TEST_SOAK(SHOP_TEST(a_cluster_shrinks_to_one_member)),
         SHOP_TEST(a_replica_whose_folder_is_gone_gets_a_new_number),
         SHOP_TEST(a_missing_row_deletes_no_folder),
-        SHOP_TEST(a_group_opens_while_one_voter_is_down),
-        SHOP_TEST(a_founder_that_was_replaced_never_serves),
-        cmocka_unit_test(a_birth_and_an_erasure_survive_power_failures)};
+        TEST_SOAK(SHOP_TEST(a_group_opens_while_one_voter_is_down)),
+        TEST_SOAK(SHOP_TEST(a_founder_that_was_replaced_never_serves)),
+        TEST_SOAK(cmocka_unit_test(a_birth_and_an_erasure_survive_power_failures))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

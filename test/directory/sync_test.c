@@ -1,5 +1,6 @@
 /* After a revocation has answered, no group takes a write of the key. */
 #include "shop.h"
+#include "sample.h"
 
 static void hang_group(dbr_time ms)
 {
@@ -133,11 +134,12 @@ static void an_old_member_cannot_change_roles(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {SHOP_TEST(a_revocation_waits_for_the_group),
-                                       SHOP_TEST(a_repeated_revocation_waits_too),
-                                       SHOP_TEST(the_next_leader_finishes_the_copy),
-                                       SHOP_TEST(an_admin_key_ends_in_all_groups),
-                                       SHOP_TEST(a_canceled_command_waits_no_longer),
-                                       SHOP_TEST(an_old_member_cannot_change_roles)};
+    const struct CMUnitTest tests[] = {
+        SHOP_TEST(a_revocation_waits_for_the_group),
+        SHOP_TEST(a_repeated_revocation_waits_too),
+        TEST_SOAK(SHOP_TEST(the_next_leader_finishes_the_copy)),
+        SHOP_TEST(an_admin_key_ends_in_all_groups),
+        TEST_SOAK(SHOP_TEST(a_canceled_command_waits_no_longer)),
+        SHOP_TEST(an_old_member_cannot_change_roles)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,4 +27,8 @@ static inline unsigned test_stride(unsigned brief)
     return TEST_SANITIZED ? 3 * brief : brief;
 }
 
+/* For an entry of a cmocka group that only the soak runs. cmocka skips an empty one. */
+#define TEST_SOAK(...)                                                                   \
+    (test_is_brief() ? (struct CMUnitTest){0} : (struct CMUnitTest)__VA_ARGS__)
+
 #endif

@@ -2,10 +2,11 @@
 import os
 import signal
 
-from harness import ClusterCase, Process
+from harness import ClusterCase, Process, soak
 from nodes import eventually, main
 
 
+@soak
 class Groups(ClusterCase):
 
     def ok(self, *args: str, node: int = 1, stdin: str | None = None) -> str:

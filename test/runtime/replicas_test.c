@@ -1,5 +1,6 @@
 /* Real nodes with several replicas. dbr_store_write_log() is wrapped at link time: the
  * disk of group 1 does what the test says. */
+#include <fcntl.h>
 #include <glob.h>
 #include <poll.h>
 #include <stdatomic.h>
@@ -10,6 +11,7 @@
 
 #include "api/harness.h"
 #include "runtime/node.h"
+#include "sample.h"
 
 #define HANGS 1
 
@@ -250,6 +252,32 @@ static void a_recovery_loses_a_group_only_if_it_may(void **state)
     assert_int_equal(exec_in("one", "CREATE TABLE t(x)"), 0);
 }
 
+static bool has_path(const char *name)
+{
+    return access(harness_path(&folder, name), F_OK) == 0;
+}
+
+/* One folder is stopped. The other one is of a group that group 0 has not heard of. */
+static void a_recovery_keeps_the_folders_that_it_cannot_use(void **state)
+{
+    debros_config config = harness_config(&folder);
+    debros_recovery found = {.may_lose_groups = true};
+    debros_detail detail;
+    char unknown[HARNESS_PATH + 16];
+    (void)state;
+    stop();
+    assert_int_equal(close(creat(harness_path(&folder, "groups/1-1.stopped"), 0600)), 0);
+    snprintf(unknown, sizeof(unknown), "%s/groups/3-3", folder.path);
+    assert_int_equal(rename(harness_path(&folder, "groups/2-2"), unknown), 0);
+    assert_int_equal(debros_recover(&config, &found, &detail), 0);
+    start(config);
+    assert_int_equal(exec_in("one", "CREATE TABLE t(x)"), 0);
+    assert_int_equal(exec_in("two", "CREATE TABLE t(x)"), 0);
+    create("four");
+    assert_true(has_path("groups/4-6/db/four.db"));
+    assert_true(has_path("groups/1-1/db/one.db") && has_path("groups/3-3/db/two.db"));
+}
+
 /* With inline callbacks, this is the node thread. */
 static void delete_first(debros_net *req, int status)
 {
@@ -261,11 +289,6 @@ static void delete_first(debros_net *req, int status)
 static void on_written(debros_sql *req, int status)
 {
     *(atomic_int *)req->base.data = status;
-}
-
-static bool has_path(const char *name)
-{
-    return access(harness_path(&folder, name), F_OK) == 0;
 }
 
 /* A deletion makes room, so it must not wait for room. */
@@ -317,14 +340,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_flush_that_hangs_delays_only_its_group),
-        TEST(a_broken_disk_of_one_group_stops_the_node),
+        TEST_SOAK(TEST(a_broken_disk_of_one_group_stops_the_node)),
         TEST(the_thread_that_asks_reads_in_any_group),
-        TEST(the_only_voter_has_all_writes_when_its_start_is_complete),
+        TEST_SOAK(TEST(the_only_voter_has_all_writes_when_its_start_is_complete)),
         TEST(another_group_takes_the_pages_of_a_backup),
         TEST(backups_and_a_recovery_cover_all_groups),
-        TEST(a_recovery_loses_a_group_only_if_it_may),
-        TEST(a_replica_whose_log_waits_for_room_can_be_deleted),
-        TEST(a_new_cluster_does_not_inherit_replicas),
+        TEST_SOAK(TEST(a_recovery_loses_a_group_only_if_it_may)),
+        TEST(a_recovery_keeps_the_folders_that_it_cannot_use),
+        TEST_SOAK(TEST(a_replica_whose_log_waits_for_room_can_be_deleted)),
+        cmocka_unit_test(a_new_cluster_does_not_inherit_replicas),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
