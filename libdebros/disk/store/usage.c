@@ -11,8 +11,10 @@ void dbr_store_note_usage(struct dbr_store *store)
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         uint64_t size = ns->noted.size;
         uint64_t limit = dbr_namespace_limit(store, ns);
-        /* Without `db`, another thread has the namespace. */
-        if (ns->db != NULL && (size == 0 || ns->noted.applied != ns->applied)) {
+        if (ns->created == 0 && ns != store->system) {
+            size = 0; /* it is dropped, and another group may have the name by now */
+        } else if (ns->db != NULL && (size == 0 || ns->noted.applied != ns->applied)) {
+            /* Without `db`, another thread has the namespace. */
             if (dbr_pages_used(dbr_pages_of(ns->db), &size) != SQLITE_OK) {
                 continue; /* the next call tries again */
             }
