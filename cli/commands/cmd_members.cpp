@@ -86,13 +86,28 @@ bool has_key_of(debros::Node &client, const std::string &member)
            });
 }
 
+// Whether `member` has a replica of a group above 0. An old member lists no groups.
+bool is_in_other_group(debros::Node &client, const std::string &member)
+{
+    auto groups = client.groups().wait();
+    auto is_its = [&](const debros::Replica &replica) {
+        return replica.number != 0 && member.find(replica.peer) != member.npos;
+    };
+    return groups && std::any_of(groups->begin(), groups->end(), [&](auto &group) {
+               return std::any_of(group.replicas.begin(), group.replicas.end(), is_its);
+           });
+}
+
 int remove(const Args &args)
 {
     Session session(args);
     bool key_stays = has_key_of(session.node(), args.peer);
+    bool is_needed = is_in_other_group(session.node(), args.peer);
     session.node().remove_member(args.peer).get();
     std::cerr << "removed " << args.peer
-              << ": stop its node now; its folder does not change\n";
+              << (is_needed ? ": stop its node when `debros group list` no longer shows "
+                              "it, because its groups may need its vote until then\n"
+                            : ": stop its node now; its folder does not change\n");
     if (key_stays) {
         std::cerr << "Its operator.key is still an admin, because this command used it. "
                      "To end it, run with another admin key: debros ns revoke '*' "

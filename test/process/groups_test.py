@@ -39,8 +39,15 @@ class Groups(ClusterCase):
         self.use_everything()
         self.assertFalse(os.path.exists(os.path.join(self.cluster.dir(1), "db", "shop.db")))
 
+        self.ok("ns", "drop", "copy", "--now", "--yes")
+        self.ok("ns", "create", "copy", "--group", "1")
+        size = 'debros_database_size_bytes{namespace="copy"}'
+        self.ok("query", "-n", "copy", "CREATE TABLE t(id)")
+        eventually(lambda: self.ok("metrics").count(size) == 1, timeout=30)
+
         lost = self.leader(1)
         left = lost % 3 + 1
+        gone = self.cluster.status(lost)["node_id"]
         self.assertIn('debros_group_has_leader{group="1"} 1', self.ok("metrics", node=left))
         watch = Process("kv", "watch", "k", "--node", self.cluster.dir(left), "-n", "shop")
         self.addCleanup(watch.kill)
@@ -54,6 +61,7 @@ class Groups(ClusterCase):
         self.ok("ns", "drop", "shop", "--now", "--yes", node=left)
         self.ok("ns", "create", "shop", node=left)
         self.fails(self.cluster.run(left, "kv", "get", "k", "-n", "shop"), 4)
+        self.assertIn("group list", self.cluster.run(left, "cluster", "remove", gone).stderr)
 
 
 if __name__ == "__main__":
