@@ -76,6 +76,39 @@ static void a_cluster_shrinks_to_one_member(void **state)
         info.cls == DBR_PEER_MEMBER);
 }
 
+/* Its successor may need hours for the data. Until then it even leads the group. */
+static void a_removed_member_has_no_rights_while_its_replica_leaves(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4), 0);
+    int gone = groups_leader(&f, 1);
+    assert_int_not_equal(gone, 0);
+    f.world.nodes[3].hanging_group = 1;
+    f.world.nodes[3].group_hangs_until = f.world.now + 20000;
+    assert_int_equal(remove_member(0, gone), 0);
+    groups_pass(&f, 5000);
+    assert_int_equal(groups_leader(&f, 1), gone);
+
+    struct sim_op *ops[] = {tenant_op(&f, gone, DBR_REQUEST_NS_CREATE, "mine"),
+                            tenant_op(&f, gone, DBR_REQUEST_EXEC, "default"),
+                            tenant_op(&f, gone, DBR_REQUEST_QUERY, "default"),
+                            tenant_op(&f, gone, DBR_REQUEST_TRANSFER, "")};
+    for (size_t i = 0; i < DBR_COUNT(ops); i++) {
+        ops[i]->statements[0].sql = "SELECT 1";
+        assert_int_not_equal(sim_test_run(&f.world, ops[i], 1000), 0);
+        sim_op_free(ops[i]);
+    }
+    assert_int_equal(create_in(0, "mine", 1), 0);
+    assert_int_equal(shop_exec(0, INSERT), 0);
+    assert_int_equal(groups_leader(&f, 1), gone);
+
+    groups_pass(&f, 20000);
+    assert_int_equal(count_voters(1), 3);
+    assert_int_equal(directory_at(0)->n_seats, 3);
+    assert_int_equal(shop_rows(3, DEBROS_NONE), 1);
+    fixture_down(&f);
+}
+
 static void a_replica_whose_folder_is_gone_gets_a_new_number(void **state)
 {
     (void)state;
@@ -193,6 +226,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_silent_voter_is_replaced_and_deletes_its_folder_later),
         TEST_SOAK(SHOP_TEST(a_cluster_shrinks_to_one_member)),
+        cmocka_unit_test(a_removed_member_has_no_rights_while_its_replica_leaves),
         SHOP_TEST(a_replica_whose_folder_is_gone_gets_a_new_number),
         SHOP_TEST(a_missing_row_deletes_no_folder),
         TEST_SOAK(SHOP_TEST(a_group_opens_while_one_voter_is_down)),

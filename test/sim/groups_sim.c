@@ -1,7 +1,7 @@
 /* Groups under faults. Namespaces are created in groups, written and read at all nodes,
  * keys get a role and lose it, and a voter is removed, so that its replicas move.
  *
- *   groups_sim --nodes N --first SEED --count COUNT [--ms MS] [--verbose 1] */
+ *   groups_sim --nodes N --first SEED --count COUNT [--ms MS] [--poor 1] [--verbose 1] */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -419,6 +419,7 @@ int main(int argc, char **argv)
 {
     struct sim_config config = {.n_nodes = (int)option(argc, argv, "--nodes", 3),
                                 .fault_ms = (uint32_t)option(argc, argv, "--ms", 15000),
+                                .poor = option(argc, argv, "--poor", 0) != 0,
                                 .verbose = option(argc, argv, "--verbose", 0) != 0};
     uint64_t first = option(argc, argv, "--first", 1);
     bool is_good = true;

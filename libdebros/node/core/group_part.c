@@ -230,7 +230,12 @@ void dbr_group_part_sql_stream(struct dbr_core *core, const struct dbr_swarm_eve
     } else if (event->type == DBR_SWARM_STREAM_MESSAGE &&
                dbr_swarm_peer_info(core->swarm, &event->peer, &info)) {
         struct dbr_caller from = dbr_tenants_caller(core, &event->peer, info.cls);
-        dbr_sql_recv(sql, event->stream, &from, event->message, now);
+        if (info.cls == DBR_PEER_MEMBER && from.kind != DBR_CALLER_MEMBER) {
+            dbr_sql_recv_of_removed(sql, event->stream, &event->peer, event->message,
+                                    now);
+        } else {
+            dbr_sql_recv(sql, event->stream, &from, event->message, now);
+        }
     }
 }
 

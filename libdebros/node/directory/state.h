@@ -17,6 +17,7 @@ struct dbr_directory_state {
     uint64_t ready_index; /* and the last command of the leaders before it */
     bool is_placing;
     bool is_reporting; /* about a replica of this member */
+    bool has_removed;  /* a live seat is that of a removed member */
     dbr_time look_at;
 
     struct dbr_copier *copiers;       /* by replica: see copies.h */

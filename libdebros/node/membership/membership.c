@@ -200,6 +200,7 @@ static bool is_leaving(const struct dbr_core *core, const struct dbr_peer_id *pe
 static void keep_seats(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
+    core->directory->has_removed = false;
     for (size_t i = 0; i < table->n_seats; i++) {
         const struct dbr_peer_id *peer = &table->seats[i].peer;
         const struct dbr_member *member =
@@ -208,6 +209,7 @@ static void keep_seats(struct dbr_core *core, dbr_time now)
             ((member != NULL && !member->is_client) || is_leaving(core, peer))) {
             dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);
             dbr_swarm_keep(core->swarm, peer, true, now);
+            core->directory->has_removed |= member == NULL;
         }
     }
 }

@@ -1,5 +1,6 @@
 #include "membership/tenants.h"
 
+#include "cluster/server_id.h"
 #include "cluster/tenancy.h"
 #include "core/effects.h"
 #include "core/frame.h"
@@ -7,6 +8,7 @@
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/request_kinds.h"
+#include "directory/state.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/clients.h"
@@ -44,12 +46,24 @@ static bool is_tenant(const struct dbr_core *core, const struct dbr_peer_id *pee
     return key != NULL && !key->is_operator;
 }
 
+/* It was removed, and is connected only until its replicas have left their groups. */
+static bool only_leaves(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status;
+    if (!core->directory->has_removed || !core->membership->is_known ||
+        dbr_members_find(&core->membership->members, peer) != NULL) {
+        return false;
+    }
+    dbr_group_raft_status(core->group, &status);
+    return dbr_group_find(&status, dbr_server_id(peer)) == NULL;
+}
+
 struct dbr_caller dbr_tenants_caller(const struct dbr_core *core,
                                      const struct dbr_peer_id *peer,
                                      enum dbr_peer_class cls)
 {
     struct dbr_caller caller = {.peer = *peer, .kind = DBR_CALLER_TENANT};
-    if (cls == DBR_PEER_MEMBER) {
+    if (cls == DBR_PEER_MEMBER && !only_leaves(core, peer)) {
         caller.kind = DBR_CALLER_MEMBER;
     } else if (cls == DBR_PEER_CLIENT && !is_tenant(core, peer)) {
         caller.kind = DBR_CALLER_OPERATOR;

@@ -506,8 +506,15 @@ static struct dbr_sql *owner_of(struct dbr_sql *home, uint64_t stream)
     return sql;
 }
 
-void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
-                  debros_bytes message, dbr_time now)
+static bool reads_system(const struct dbr_sql_frame *frame)
+{
+    return frame->kind == DBR_SQL_FRAME_QUERY &&
+           strcmp(frame->query.ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+}
+
+static void recv_frame(struct dbr_sql *sql, uint64_t stream,
+                       const struct dbr_caller *from, bool is_removed,
+                       debros_bytes message, dbr_time now)
 {
     struct dbr_arena arena;
     struct dbr_sql_frame frame;
@@ -533,8 +540,26 @@ void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller 
         dbr_upstream_tidy(sql, now);
     } else if (frame.kind == DBR_SQL_FRAME_CANCEL) {
         recv_cancel(sql, stream, frame.id, now);
+    } else if (is_removed && !reads_system(&frame)) {
+        /* Not EACCES: it may pass on the request of a client, which can ask others. */
+        answer_failure(sql, stream, frame.id, DEBROS_EUNREACHABLE,
+                       "this member was removed from the cluster: use another one", now);
     } else {
         route_request(sql, stream, from, &frame, now);
     }
     dbr_arena_finish(&arena);
+}
+
+void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
+                  debros_bytes message, dbr_time now)
+{
+    recv_frame(sql, stream, from, false, message, now);
+}
+
+void dbr_sql_recv_of_removed(struct dbr_sql *sql, uint64_t stream,
+                             const struct dbr_peer_id *peer, debros_bytes message,
+                             dbr_time now)
+{
+    const struct dbr_caller from = {.peer = *peer, .kind = DBR_CALLER_MEMBER};
+    recv_frame(sql, stream, &from, true, message, now);
 }

@@ -172,6 +172,11 @@ void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
 /* A frame on a stream of /debros/sql/1.0.0, ours or the peer's. */
 void dbr_sql_recv(struct dbr_sql *sql, uint64_t stream, const struct dbr_caller *from,
                   debros_bytes message, dbr_time now);
+/* The same from a removed member whose replicas have not left yet. It may answer, and
+ * read _system: as the leader of a group it must copy the roles and the seats. */
+void dbr_sql_recv_of_removed(struct dbr_sql *sql, uint64_t stream,
+                             const struct dbr_peer_id *peer, debros_bytes message,
+                             dbr_time now);
 void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status,
                            dbr_time now);
 
