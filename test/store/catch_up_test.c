@@ -4,11 +4,11 @@
 
 #include <stdio.h>
 
-#include "leading.h"
 #include "lib/look.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "snapshot/snapshot_file.h"
+#include "staging.h"
 #include "store/internal.h"
 #include "transfer/want.h"
 
@@ -29,6 +29,8 @@ static uint64_t view;
 static uint64_t n_fetched; /* pages */
 static uint64_t total;
 static uint64_t offset;
+static struct dbr_buf stamp; /* the last one */
+static bool has_accepted_stamp;
 
 static void open_one(struct fixture *f)
 {
@@ -46,6 +48,7 @@ static int open_both(void **state)
     open_one(&follower);
     leading_write(&leader, &follower, FILL);
     n_fetched = 0;
+    has_accepted_stamp = false;
     return 0;
 }
 
@@ -53,6 +56,7 @@ static int finish_both(void **state)
 {
     (void)state;
     dbr_buf_finish(&descriptor);
+    dbr_buf_finish(&stamp);
     fixture_finish(&leader);
     fixture_finish(&follower);
     return 0;
@@ -91,6 +95,7 @@ static int begin(void)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
     dbr_buf_add(&job->descriptor, descriptor.data, descriptor.len);
+    job->is_staged = has_accepted_stamp;
     dbr_store_apply(follower.store, job);
     int err = job->status;
     dbr_apply_job_destroy(job);
@@ -449,6 +454,118 @@ static void the_stages_of_a_snapshot_stay(void **state)
     assert_caught_up();
 }
 
+/* The leader commits CHANGE_SOME as a staged change. `to` gets only its pages. */
+static void write_staged(struct fixture *to)
+{
+    leader.config.stage_pages = STAGING_LIMIT;
+    leader.config.budget_ms = staging_clock;
+    leader.feature_level = DBR_FEATURE_KNOWN;
+    checkpoint(&leader);
+    fixture_reopen(&leader);
+    struct dbr_apply_job *job = staging_run(&leader, CHANGE_SOME);
+    assert_true(job->is_staged);
+    assert_int_equal(to == NULL ? 0 : staging_send(&leader, to, &job->staged), 0);
+    staging_stamp(&leader, job);
+    dbr_buf_clear(&stamp);
+    dbr_buf_add(&stamp, job->parts->data.data, job->parts->data.len);
+    assert_int_equal(leading_commit(&leader, job), 0);
+    dbr_apply_job_destroy(job);
+}
+
+/* The follower's log ends with the last stamp, and it starts again. */
+static void crash_with_stamp(void)
+{
+    for (uint64_t index = 1; index <= follower.index + 1; index++) {
+        struct dbr_log_entry entry = {.term = 1, .type = DBR_ENTRY_BARRIER};
+        struct dbr_log_op op = {
+            .type = DBR_LOG_APPEND, .index = index, .entries = &entry, .n_entries = 1};
+        if (index > follower.index) {
+            entry.type = DBR_ENTRY_COMMAND;
+            entry.data = test_view(stamp);
+        }
+        assert_int_equal(dbr_store_write_log(follower.store, &op, NULL), 0);
+    }
+    fixture_crash(&follower);
+    assert_int_equal(staging_count(&follower), 1);
+}
+
+static void a_stage_without_a_stamp_makes_way(void **state)
+{
+    (void)state;
+    write_staged(&follower);
+    write_staged(NULL);
+    crash_with_stamp();
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, N_FILLED / 15, N_SYSTEM + N_SOME);
+    install();
+    assert_caught_up();
+}
+
+static void assert_stage_stays_until_the_install(void)
+{
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_int_equal(staging_count(&follower), 1);
+    install();
+    assert_caught_up();
+}
+
+static void a_stage_stays_for_its_stamp(void **state)
+{
+    (void)state;
+    write_staged(&follower);
+    crash_with_stamp();
+    assert_stage_stays_until_the_install();
+}
+
+static void a_stage_stays_for_a_stamp_that_came_after_the_start(void **state)
+{
+    (void)state;
+    write_staged(&follower);
+    fixture_crash(&follower);
+    has_accepted_stamp = true;
+    assert_stage_stays_until_the_install();
+}
+
+static void the_notes_of_a_stamp_survive_the_process(void **state)
+{
+    (void)state;
+    write_staged(NULL);
+    fixture_reopen(&leader); /* without a checkpoint of the log */
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, N_FILLED / 15, N_SYSTEM + N_SOME);
+    install();
+    assert_caught_up();
+}
+
+static void fill_disk_of_leader(void)
+{
+    sim_disk_set_size(leader.disk, sim_disk_used(leader.disk));
+    assert_int_equal(fixture_job(&leader, DBR_APPLY_MEASURE, 0), 0);
+    assert_true(leader.job->disk.is_full);
+    sim_disk_set_size(leader.disk, 0);
+}
+
+static void a_full_disk_ends_only_a_view_that_takes_room(void **state)
+{
+    (void)state;
+    leading_write(&leader, NULL, CHANGE_SOME);
+    checkpoint(&leader);
+    freeze();
+    assert_int_equal(begin(), 0);
+    fill_disk_of_leader();
+    assert_int_equal(fetch(1), 0);
+    leading_write(&leader, NULL, CHANGE_SOME);
+    checkpoint(&leader);
+    assert_int_equal(fetch(1), 0);
+    uint64_t used = sim_disk_used(leader.disk);
+    fill_disk_of_leader();
+    assert_true(sim_disk_used(leader.disk) < used);
+    assert_int_equal(fetch(1), DEBROS_ECANCELED);
+}
+
 /* _system comes as a whole, and "default" has a stage. */
 static void the_power_fails_at_each_step(void **state)
 {
@@ -499,6 +616,11 @@ int main(void)
         TEST(wrong_plans_and_pages_are_refused),
         TEST(a_stage_that_another_program_has_dropped_is_repaired),
         TEST(the_stages_of_a_snapshot_stay),
+        TEST(a_stage_without_a_stamp_makes_way),
+        TEST(a_stage_stays_for_its_stamp),
+        TEST(a_stage_stays_for_a_stamp_that_came_after_the_start),
+        TEST(the_notes_of_a_stamp_survive_the_process),
+        TEST(a_full_disk_ends_only_a_view_that_takes_room),
         TEST(the_power_fails_at_each_step),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,6 +50,19 @@ static void a_lost_stream_goes_on_with_the_same_plan(void **state)
     }
 }
 
+static void a_full_disk_leaves_it_to_the_store(void **state)
+{
+    (void)state;
+    struct rig rig;
+    begin(&rig);
+    dbr_transfer_drop_copies(rig.from.t);
+    rig_wait(&rig, 2000);
+    assert_int_equal(rig.from.n_bulk[DBR_BULK_DROP], 0);
+    assert_int_equal(rig.to.n_bulk[DBR_BULK_WRITE_PAGES], 4);
+    assert_int_equal(rig.to.status, 0);
+    rig_finish(&rig);
+}
+
 static void changed_databases_are_prepared_again(void **state)
 {
     (void)state;
@@ -87,6 +100,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wants_are_read_as_they_were_written),
         cmocka_unit_test(a_lost_stream_goes_on_with_the_same_plan),
+        cmocka_unit_test(a_full_disk_leaves_it_to_the_store),
         cmocka_unit_test(changed_databases_are_prepared_again),
         cmocka_unit_test(a_snapshot_that_lacks_pages_is_not_offered_again),
     };

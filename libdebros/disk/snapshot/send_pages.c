@@ -168,6 +168,15 @@ void dbr_snapshot_view_cancel(struct dbr_snapshot_store *store)
     (void)pthread_mutex_unlock(&store->lock);
 }
 
+void dbr_snapshot_view_give_room(struct dbr_snapshot_store *store)
+{
+    (void)pthread_mutex_lock(&store->lock);
+    for (struct dbr_snapshot_view *v = store->views; v != NULL; v = v->next) {
+        dbr_frozen_give_room(v->frozen);
+    }
+    (void)pthread_mutex_unlock(&store->lock);
+}
+
 /* ---- The bulk thread's part ---- */
 
 static int lost(struct dbr_snapshot_view *view, debros_detail *detail)

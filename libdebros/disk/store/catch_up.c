@@ -68,6 +68,18 @@ static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespac
                                                             : DBR_SNAPSHOT_STAGED;
 }
 
+/* This member has promised these pages to no log. They would only keep the snapshot from
+ * having a stage. */
+static void drop_stages_without_stamp(struct dbr_store *store)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
+        if (item != NULL && item->had_no_stamp) {
+            dbr_stages_drop(store, ns);
+        }
+    }
+}
+
 /* The INSTALL deletes the log. So what stays of a database must be in its files. */
 static int write_bases(struct dbr_store *store, debros_detail *detail)
 {
@@ -165,6 +177,9 @@ void dbr_catch_up_prepare(struct dbr_store *store, struct dbr_apply_job *job)
         return;
     }
     dbr_catch_up_cancel(store);
+    if (!job->is_staged) {
+        drop_stages_without_stamp(store);
+    }
     job->status = prepare_all(store, descriptor, &job->detail);
 }
 

@@ -7,6 +7,7 @@
 #include "pages/proposals.h"
 #include "pages/stage.h"
 #include "store/encode.h"
+#include "store/sums.h"
 
 /* ---- What was run ----------------------------------------------------------------- */
 
@@ -104,6 +105,9 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             dbr_stage_list_after_commit(a->store, ns);
         }
         ns->applied = ns->reached = p->index;
+        if (is_stamp) {
+            dbr_sums_save_stamped(a->store, ns);
+        }
         ns->is_replaced = ns->is_replaced || ns->image_at == p->index;
     }
     return 0;

@@ -10,6 +10,7 @@
 #include "deferred.h"
 #include "tx_trial.h"
 #include "pages/proposals.h"
+#include "store/sums.h"
 
 /* ---- One database ----------------------------------------------------------------- */
 
@@ -94,6 +95,9 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         dbr_stage_list_after_commit(a->store, ns);
     }
     ns->applied = ns->reached = in->number;
+    if (is_stamp) {
+        dbr_sums_save_stamped(a->store, ns);
+    }
     ns->is_stale = ns->is_paged = true;
     ns->is_replaced = ns->is_replaced || in->has_image;
     if (ns->differs) {

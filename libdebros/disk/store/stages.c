@@ -15,7 +15,9 @@
 #include "store/replicate.h"
 #include "vfs/leftovers.h"
 
-#define LONG_WAL 4u /* times config.stage_pages */
+#define LONG_WAL   4u         /* times config.stage_pages */
+#define READ_BYTES (4u << 20) /* of the log, at a time */
+#define READ_COUNT 4096u
 
 static int explain(struct dbr_store *store, const struct dbr_namespace *ns, int err,
                    debros_detail *detail)
@@ -49,6 +51,54 @@ int dbr_stages_recover(struct dbr_store *store, debros_detail *detail)
     }
     (void)dbr_vfs_error(store->vfs, true);
     return err;
+}
+
+static bool may_be_stamp(const struct dbr_log_entry *entry, struct dbr_stage_id id)
+{
+    struct dbr_arena arena;
+    struct dbr_sql_entry decoded;
+    if (entry->type != DBR_ENTRY_COMMAND || entry->term != id.term) {
+        return false;
+    }
+    dbr_arena_init(&arena, 0);
+    bool may_be = dbr_sql_entry_decode(&decoded, &arena, entry->data) != 0;
+    for (size_t i = 0; !may_be && i < decoded.n_pages; i++) {
+        may_be = decoded.pages[i].staged.number == id.number;
+    }
+    dbr_arena_finish(&arena);
+    return may_be;
+}
+
+/* Also true if the log cannot be read. */
+static bool may_have_stamp(struct dbr_log *log, const struct dbr_staged *staged)
+{
+    const struct dbr_log_state *state = dbr_log_state(log);
+    uint64_t end = state->first_index + state->n_entries;
+    uint64_t at = staged->base > state->snapshot_index ? staged->base + 1
+                                                       : state->snapshot_index + 1;
+    bool may_have = false;
+    while (!may_have && at < end) {
+        struct dbr_log_read read = {
+            .range = {.first = at,
+                      .last = (end - at < READ_COUNT ? end : at + READ_COUNT) - 1,
+                      .max_bytes = READ_BYTES}};
+        dbr_log_read(log, &read);
+        may_have = read.status != 0 || read.n_entries == 0;
+        for (size_t i = 0; !may_have && i < read.n_entries; i++) {
+            may_have = may_be_stamp(&read.entries[i], staged->id);
+        }
+        at += read.n_entries;
+        dbr_log_read_finish(&read);
+    }
+    return may_have;
+}
+
+void dbr_stages_look_for_stamps(struct dbr_store *store)
+{
+    for (struct dbr_staged_list *i = store->stages.items; i != NULL; i = i->next) {
+        dbr_stage_list_find(store, i->staged.ns)->had_no_stamp =
+            i->staged.id.term != 0 && !may_have_stamp(store->log, &i->staged);
+    }
 }
 
 void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns)

@@ -10,6 +10,7 @@
 #include "db/changes.h"
 #include "disk.h"
 #include "snapshot/install.h"
+#include "snapshot/send_pages.h"
 #include "store/catch_up.h"
 #include "store/long_write.h"
 #include "store/proposed.h"
@@ -162,6 +163,7 @@ int dbr_store_start(struct dbr_store *store, debros_detail *detail)
 {
     dbr_assert(store->ready);
     dbr_sums_load(store);
+    dbr_stages_look_for_stamps(store);
     /* What a checkpoint has made durable may be gone from the log. */
     uint64_t snapshot = dbr_log_state(store->log)->snapshot_index;
     uint64_t applied = dbr_namespaces_applied(store);
@@ -295,7 +297,11 @@ int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
             }
         }
     }
-    return dbr_log_write(store->log, ops, detail);
+    int err = dbr_log_write(store->log, ops, detail);
+    if (err == DEBROS_ENOSPC) {
+        dbr_snapshot_view_give_room(store->snapshots);
+    }
+    return err;
 }
 
 static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
@@ -414,6 +420,15 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
     }
 }
 
+/* On a full disk, committed entries need the room of the pages that views have saved. */
+static void tell_disk(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    job->disk = store->disk;
+    if (store->disk.is_full || (job->status == DEBROS_ENOSPC && first_index(job) != 0)) {
+        dbr_snapshot_view_give_room(store->snapshots);
+    }
+}
+
 /* What every job tells. */
 static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
 {
@@ -434,7 +449,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->database_size = dbr_vfs_size(store->vfs);
     dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
                                 job->type != DBR_APPLY_EXECUTE && job->lane == 0);
-    job->disk = store->disk;
+    tell_disk(store, job);
     dbr_full_destroy(job->full); /* of an attempt before */
     job->full = dbr_store_full(store);
     job->tells_full = true;
@@ -472,7 +487,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     job->detail.text[0] = '\0';
     if (job->type == DBR_APPLY_MEASURE) {
         dbr_disk_measure(store, true);
-        job->disk = store->disk;
+        tell_disk(store, job);
         tell_resync(store, job);
         set_applying(store, false);
         return;

@@ -48,39 +48,85 @@ bool dbr_sums_next(struct dbr_reader *items, struct dbr_sums_item *out)
     return true;
 }
 
+static void encode_item(struct dbr_buf *out, const struct dbr_sums_item *item)
+{
+    dbr_buf_le32(out, (uint32_t)strlen(item->name) | HAS_RANGES);
+    dbr_buf_str(out, item->name);
+    dbr_buf_le64(out, item->applied);
+    dbr_buf_le64(out, item->sum);
+    dbr_buf_le32(out, (uint32_t)item->ranges.len);
+    dbr_buf_add(out, item->ranges.data, item->ranges.len);
+}
+
+static void encode_namespace(struct dbr_buf *out, struct dbr_namespace *ns)
+{
+    struct dbr_buf ranges = {0};
+    struct dbr_sums_item item = {.applied = ns->applied,
+                                 .sum = ns->hold != NULL ? ns->hold->sum : 0};
+    if (ns->hold != NULL ? ns->hold->has_sum
+                         : dbr_page_sum_get(dbr_pages_of(ns->db), &item.sum)) {
+        memcpy(item.name, ns->name, sizeof(item.name));
+        dbr_ranges_check(&ns->ranges, ns->applied);
+        dbr_ranges_encode(&ranges, &ns->ranges);
+        item.ranges = dbr_bytes(ranges.data, ranges.failed ? 0 : ranges.len);
+        encode_item(out, &item);
+        dbr_buf_finish(&ranges);
+    }
+}
+
 void dbr_sums_encode(struct dbr_buf *out, struct dbr_store *store)
 {
     struct dbr_buf buf = {0};
-    struct dbr_buf ranges = {0};
     dbr_buf_add(&buf, MAGIC, MAGIC_SIZE);
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        uint64_t sum = ns->hold != NULL ? ns->hold->sum : 0;
-        if (ns->hold != NULL ? ns->hold->has_sum
-                             : dbr_page_sum_get(dbr_pages_of(ns->db), &sum)) {
-            dbr_buf_le32(&buf, (uint32_t)strlen(ns->name) | HAS_RANGES);
-            dbr_buf_str(&buf, ns->name);
-            dbr_buf_le64(&buf, ns->applied);
-            dbr_buf_le64(&buf, sum);
-            ranges.len = 0;
-            dbr_ranges_check(&ns->ranges, ns->applied);
-            dbr_ranges_encode(&ranges, &ns->ranges);
-            dbr_buf_le32(&buf, ranges.failed ? 0 : (uint32_t)ranges.len);
-            dbr_buf_add(&buf, ranges.data, ranges.failed ? 0 : ranges.len);
-        }
+        encode_namespace(&buf, ns);
     }
-    dbr_buf_finish(&ranges);
     dbr_buf_le32(&buf, dbr_crc32c(0, buf.data, buf.len));
     *out = buf;
 }
 
-void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content)
+static void write_file(struct dbr_fs *fs, const char *path, const struct dbr_buf *content)
 {
     struct dbr_file *file = NULL;
-    if (!content->failed && fs->ops->open(fs, &file, DBR_SUMS_PATH, DBR_FS_CREATE) == 0) {
+    if (!content->failed && fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
         (void)fs->ops->write(fs, file, content->data, content->len, 0);
         (void)fs->ops->truncate(fs, file, content->len);
         fs->ops->close(fs, file);
     }
+}
+
+void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content)
+{
+    write_file(fs, DBR_SUMS_PATH, content);
+}
+
+static bool read_stamped(struct dbr_reader *items, struct dbr_buf *file,
+                         struct dbr_fs *fs)
+{
+    return fs->ops->exists(fs, DBR_SUMS_STAMPED_PATH) &&
+           dbr_fs_read_file(fs, DBR_SUMS_STAMPED_PATH, file, DBR_SUMS_MAX) == 0 &&
+           dbr_sums_decode(items, dbr_bytes(file->data, file->len));
+}
+
+void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    struct dbr_buf old = {0};
+    struct dbr_buf buf = {0};
+    struct dbr_reader items;
+    struct dbr_sums_item item;
+    bool has_items = read_stamped(&items, &old, store->fs);
+    dbr_buf_add(&buf, MAGIC, MAGIC_SIZE);
+    while (has_items && dbr_sums_next(&items, &item)) {
+        if (item.applied > atomic_load(&store->checkpointed) &&
+            strcmp(item.name, ns->name) != 0) {
+            encode_item(&buf, &item);
+        }
+    }
+    encode_namespace(&buf, ns);
+    dbr_buf_le32(&buf, dbr_crc32c(0, buf.data, buf.len));
+    write_file(store->fs, DBR_SUMS_STAMPED_PATH, &buf);
+    dbr_buf_finish(&buf);
+    dbr_buf_finish(&old);
 }
 
 void dbr_sums_save(struct dbr_store *store)
@@ -136,6 +182,22 @@ static bool load_file(struct dbr_store *store)
     }
     dbr_buf_finish(&buf);
     return is_good;
+}
+
+static void load_stamped(struct dbr_store *store)
+{
+    struct dbr_buf file = {0};
+    struct dbr_reader items;
+    struct dbr_sums_item item;
+    bool has_items = read_stamped(&items, &file, store->fs);
+    while (has_items && dbr_sums_next(&items, &item)) {
+        const struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
+        if (ns != NULL && item.applied > ns->ranges.index) {
+            take(store, item.name, item.applied, item.sum);
+            take_ranges(store, &item);
+        }
+    }
+    dbr_buf_finish(&file);
 }
 
 /* If the sums do not follow each other, the log lacks a change, or it was staged. */
@@ -205,9 +267,13 @@ void dbr_sums_load(struct dbr_store *store)
 {
     const struct dbr_log_state *log = dbr_log_state(store->log);
     if (!load_file(store)) {
+        if (store->fs->ops->exists(store->fs, DBR_SUMS_STAMPED_PATH)) {
+            (void)store->fs->ops->remove(store->fs, DBR_SUMS_STAMPED_PATH);
+        }
         dbr_sums_save(store);
         return; /* so an operator can have all pages counted */
     }
+    load_stamped(store);
     bool must_read = newest_missing(store) > log->snapshot_index;
     for (size_t i = 0; i < log->n_entries;) {
         const struct dbr_log_entry *entry = &log->entries[i];

@@ -7,6 +7,9 @@
  *   "DBSUMS01", for each database (le32 length, name, le64 entry, le64 sum), le32 CRC-32C
  *
  * If 65,536 is added to the length, le32 length and ranges follow the sum.
+ *
+ * The log does not name the pages of a staged change. So a second file of this format has
+ * each database as its last stamp has left it, until a checkpoint has passed that.
  */
 #ifndef DBR_STORE_SUMS_H
 #define DBR_STORE_SUMS_H
@@ -15,10 +18,12 @@
 #include "command/types.h"
 
 #define DBR_SUMS_PATH "db/sums"
+#define DBR_SUMS_STAMPED_PATH "db/sums-stamped"
 #define DBR_SUMS_MAX  (1u << 30) /* bytes of the file */
 
 struct dbr_buf;
 struct dbr_fs;
+struct dbr_namespace;
 struct dbr_store;
 
 struct dbr_sums_item {
@@ -37,6 +42,8 @@ void dbr_sums_encode(struct dbr_buf *out, struct dbr_store *store); /* applier t
 void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content); /* any thread */
 /* These two together. */
 void dbr_sums_save(struct dbr_store *store);
+/* Applier thread: `ns` has just committed a stamp, which is durable. */
+void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns);
 void dbr_sums_load(struct dbr_store *store); /* at open, while the log has its state */
 
 #endif

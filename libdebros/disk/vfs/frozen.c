@@ -209,6 +209,15 @@ void dbr_frozen_cancel(struct dbr_frozen *frozen)
     dbr_frozen_unlock(frozen);
 }
 
+void dbr_frozen_give_room(struct dbr_frozen *frozen)
+{
+    dbr_frozen_lock(frozen);
+    if (frozen->saved != NULL) {
+        end(frozen, DEBROS_ENOSPC);
+    }
+    dbr_frozen_unlock(frozen);
+}
+
 void dbr_frozen_destroy(struct dbr_frozen *frozen)
 {
     if (frozen == NULL) {

@@ -33,6 +33,8 @@ int dbr_frozen_add(struct dbr_frozen *frozen, const struct dbr_wal_frames *frame
 
 /* Before the databases are closed: all later calls return ECANCELED. */
 void dbr_frozen_cancel(struct dbr_frozen *frozen);
+/* The disk is full: it ends with ENOSPC if it has saved pages. */
+void dbr_frozen_give_room(struct dbr_frozen *frozen);
 void dbr_frozen_destroy(struct dbr_frozen *frozen); /* NULL is allowed */
 /* 0, or why it has ended: ELIMIT for `max_saved`, ENOSPC, ENOMEM, EIO, ECANCELED. */
 int dbr_frozen_status(struct dbr_frozen *frozen);

@@ -114,6 +114,7 @@ static void prepare(struct dbr_group *group, debros_bytes descriptor)
         dbr_group_fail(group, DEBROS_ENOMEM, "out of memory for a job of the databases");
         return;
     }
+    job->is_staged = group->has_accepted_stamp;
     dbr_applier_submit(group, job);
 }
 

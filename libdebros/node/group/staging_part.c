@@ -5,9 +5,11 @@
 
 bool dbr_staging_part_has(void *group, uint64_t term, uint64_t number)
 {
-    const struct dbr_staging *staging = ((struct dbr_group *)group)->staging;
-    return staging != NULL &&
-           dbr_staging_has(staging, (struct dbr_stage_id){term, number});
+    struct dbr_group *g = group;
+    bool has = g->staging != NULL &&
+               dbr_staging_has(g->staging, (struct dbr_stage_id){term, number});
+    g->has_accepted_stamp = g->has_accepted_stamp || has;
+    return has;
 }
 
 int dbr_staging_part_create(struct dbr_group *group,

@@ -142,7 +142,9 @@ void dbr_transfer_drop_copies(struct dbr_transfer *t)
         if (copy->state == DBR_COPY_COPYING) {
             offer(t, DEBROS_ENOSPC, NULL);
         }
-        if (copy->state == DBR_COPY_COPYING || copy->state == DBR_COPY_READY) {
+        /* The store itself ends a snapshot by ranges if that takes room. */
+        if (copy->state == DBR_COPY_COPYING ||
+            (copy->state == DBR_COPY_READY && !copy->by_ranges)) {
             drop(t, copy);
         }
     }
