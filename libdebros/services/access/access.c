@@ -6,19 +6,11 @@
 
 enum { COLUMN_KIND, COLUMN_NAME, COLUMN_VALUE, N_COLUMNS };
 
-/* Each request looks its key up several times. An id ends with a public key or its
- * digest, so its last bytes are hash enough. */
-static unsigned hash_of(const struct dbr_peer_id *peer)
-{
-    return dbr_hash_number(peer->bytes + (peer->len < 8 ? 0 : peer->len - 8), 8);
-}
-
 static struct dbr_access_key *find_key(const struct dbr_access *access,
                                        const struct dbr_peer_id *peer)
 {
     struct dbr_access_key *key;
-    unsigned hash = hash_of(peer);
-    HASH_FIND_BYHASHVALUE(hh, access->keys, peer, sizeof(*peer), hash, key);
+    HASH_FIND(hh, access->keys, peer, sizeof(*peer), key);
     return key;
 }
 
@@ -57,8 +49,7 @@ static struct dbr_access_key *add_key(struct dbr_access *access,
         return NULL;
     }
     key->peer = *peer;
-    unsigned hash = hash_of(peer);
-    HASH_ADD_BYHASHVALUE(hh, access->keys, peer, sizeof(key->peer), hash, key);
+    HASH_ADD(hh, access->keys, peer, sizeof(key->peer), key);
     return dbr_hash_added(key) ? key : NULL;
 }
 
