@@ -42,7 +42,8 @@ class Seals(ClusterCase):
         index = max(self.cluster.status(n)["applied_index"] for n in self.cluster.numbers())
         for n in self.cluster.numbers():
             self.cluster.wait_applied(n, index)
-            self.assertTrue(files_with(self.cluster.dir(n), b"VISIBLE"))
+            # The log is masked, and the pages reach the other files after some seconds.
+            eventually(files_with, self.cluster.dir(n), b"VISIBLE")
             self.assertEqual(files_with(self.cluster.dir(n), b"PLANTED"), [])
         self.fails(self.at(3, "kv", "get", "p/1", *seal), 3, "is not a reader")
         self.fails(self.at(2, "kv", "get", "control", *seal), 3, "it is not sealed")

@@ -34,8 +34,8 @@ foreach nodes : ['1', '3']
 endforeach
 # Snapshots by ranges. `ranges_sim --first S --verbose` replays one run.
 ranges_sim = executable('ranges_sim', 'ranges_sim.c', dependencies: dep_sim)
-test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--count', '1'])
-test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--first', '2', '--count', '60'])
+test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--first', '2', '--count', '1'])
+test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', '60'])
 test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
 

@@ -44,8 +44,10 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_ANSWER_PRUNE] = "DELETE FROM _debros_answers WHERE rowid <= ?1",
     [DBR_BUILTIN_ANSWER_FIND] =
         "SELECT reply FROM _debros_answers WHERE client = ?1 AND seq = ?2",
-    [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces WHERE NOT EXISTS("
-                               "SELECT 1 FROM cluster WHERE key = 'at:' || name)",
+    [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces",
+    [DBR_BUILTIN_OWN_NAMESPACES] =
+        "SELECT name, created FROM namespaces WHERE NOT EXISTS("
+        "SELECT 1 FROM cluster WHERE key = 'at:' || name)",
     [DBR_BUILTIN_FEATURE_LEVEL] = "SELECT value FROM cluster WHERE key = 'rules'",
     [DBR_BUILTIN_SIZE_LIMITS] =
         "SELECT name, min(value) FROM namespaces CROSS JOIN cluster ON key IN "

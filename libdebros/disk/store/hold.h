@@ -41,7 +41,7 @@ struct dbr_hold {
     bool commits_trial;      /* the write is the COMMIT of the trial that was open */
     bool has_run;
     bool is_staged; /* its change is a sealed stage, which has no stamp yet */
-    int status; /* of the job that has run it */
+    int status;     /* of the job that has run it */
     debros_detail detail;
     struct dbr_hold_result result;
     struct dbr_sql_reply *reply;

@@ -371,7 +371,10 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     if (err != 0) {
         return err;
     }
-    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_NAMESPACES, &stmt);
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_OWN_NAMESPACES, &stmt);
+    if (rc == SQLITE_ERROR) { /* without the table `cluster` there is no other group */
+        rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_NAMESPACES, &stmt);
+    }
     if (rc == SQLITE_ERROR) {
         store->registry_stale = false; /* the table does not exist yet */
         return 0;

@@ -14,7 +14,7 @@ struct dbr_stage_item {
      * stage is to become, until it is closed. */
     struct dbr_staged_list head;
     struct dbr_stage *stage;
-    bool is_sealed; /* when it was closed */
+    bool is_sealed;    /* when it was closed */
     bool had_no_stamp; /* the start has found it, and no stamp of it in the log */
     bool is_borrowed;
     bool is_closed; /* nobody can borrow it any more */

@@ -17,9 +17,9 @@
 #include "base/reader.h"
 #include "command/types.h"
 
-#define DBR_SUMS_PATH "db/sums"
+#define DBR_SUMS_PATH         "db/sums"
 #define DBR_SUMS_STAMPED_PATH "db/sums-stamped"
-#define DBR_SUMS_MAX  (1u << 30) /* bytes of the file */
+#define DBR_SUMS_MAX          (1u << 30) /* bytes of the file */
 
 struct dbr_buf;
 struct dbr_fs;

@@ -26,7 +26,7 @@
 #include "messaging/pubsub_rights.h"
 #include "requests/cluster_requests.h"
 
-#define CLIENT_RETRY_MS 200 /* before a refused request's first repetition */
+#define CLIENT_RETRY_MS 200        /* before a refused request's first repetition */
 #define LOG_SLACK       (1u << 20) /* bytes that the log grows during a checkpoint */
 /* A group above 0 has this part of the log cache and of the windows of group 0. */
 #define CACHE_DIVISOR 4
@@ -89,27 +89,27 @@ static void set_replica(struct dbr_group_replica *replica,
 /* That of group 0. */
 static struct dbr_group_config config_of(struct dbr_core *core)
 {
-    return (struct dbr_group_config){
-        .commons = &core->groups->commons,
-        .cluster = dbr_core_cluster(core),
-        .self = core->self,
-        .agent = core->config.agent,
-        .task = &core->wakeups->tasks[DBR_PART_GROUP],
-        .swarm = core->swarm,
-        .protocols = {DBR_PROTOCOL_RAFT, DBR_PROTOCOL_SQL, DBR_PROTOCOL_SNAPSHOT,
-                      DBR_PROTOCOL_STAGING},
-        .rng = core->rng,
-        .wall_ms = &core->wall_ms,
-        .now_us = &core->now_us,
-        .access = core->access,
-        .logger = core->config.logger,
-        .sql_limits.no_leader_ms = core->config.no_leader_ms,
-        .sql_limits.pending_bytes = core->config.max_memory,
-        .sql_limits.slow_ms = core->config.slow_ms,
-        .election_ms = core->config.election_ms,
-        .replace_ms = core->config.replace_ms,
-        .voters = core->config.voters,
-        .max_retained_log = core->config.max_retained_log};
+    return (struct dbr_group_config){.commons = &core->groups->commons,
+                                     .cluster = dbr_core_cluster(core),
+                                     .self = core->self,
+                                     .agent = core->config.agent,
+                                     .task = &core->wakeups->tasks[DBR_PART_GROUP],
+                                     .swarm = core->swarm,
+                                     .protocols = {DBR_PROTOCOL_RAFT, DBR_PROTOCOL_SQL,
+                                                   DBR_PROTOCOL_SNAPSHOT,
+                                                   DBR_PROTOCOL_STAGING},
+                                     .rng = core->rng,
+                                     .wall_ms = &core->wall_ms,
+                                     .now_us = &core->now_us,
+                                     .access = core->access,
+                                     .logger = core->config.logger,
+                                     .sql_limits.no_leader_ms = core->config.no_leader_ms,
+                                     .sql_limits.pending_bytes = core->config.max_memory,
+                                     .sql_limits.slow_ms = core->config.slow_ms,
+                                     .election_ms = core->config.election_ms,
+                                     .replace_ms = core->config.replace_ms,
+                                     .voters = core->config.voters,
+                                     .max_retained_log = core->config.max_retained_log};
 }
 
 int dbr_group_part_create(struct dbr_core *core, dbr_time now)

@@ -24,7 +24,7 @@ void dbr_groups_count_transfers(const struct dbr_core *core,
                                 struct dbr_staging_stats *staging);
 
 #define DBR_FOREACH_GROUP(group, core)                                                   \
-    for (struct dbr_group *group = dbr_groups_next(core, NULL); (group) != NULL;         \
+    for (struct dbr_group * (group) = dbr_groups_next(core, NULL); (group) != NULL;      \
          (group) = dbr_groups_next(core, group))
 
 #endif

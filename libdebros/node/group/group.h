@@ -35,7 +35,7 @@ struct dbr_group_commons {
 
 /* Everything behind a pointer is borrowed until dbr_group_destroy(). */
 struct dbr_group_config {
-    uint32_t id; /* each job of the group has it */
+    uint32_t id;      /* each job of the group has it */
     uint64_t replica; /* its number, in a group above 0 */
     struct dbr_group_commons *commons;
     debros_bytes cluster;
@@ -69,7 +69,7 @@ struct dbr_group_replica {
     const struct dbr_log_state *log_state;
     const struct dbr_staged_list *stages;
     uint32_t staging_chunk; /* pages; 0: default */
-    bool has_rows; /* the databases have applied an entry */
+    bool has_rows;          /* the databases have applied an entry */
     uint32_t feature_level;
     struct dbr_expiry expiry;
     struct dbr_disk disk;

@@ -48,7 +48,7 @@ struct dbr_group {
     struct dbr_voters voters;
     struct dbr_group_stats stats;
 
-    bool had_rows; /* at the start */
+    bool had_rows;           /* at the start */
     bool has_accepted_stamp; /* the log may have, since the start */
     bool is_replaced;
     bool is_stopping;

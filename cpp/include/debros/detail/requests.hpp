@@ -11,10 +11,10 @@ struct RequestInfo {
     std::string member; // the peer id of the member that has it
     std::string caller; // a peer id
     std::string ns;
-    std::string kind;  // "read", "write", "transaction", "stream" or "backup"
+    std::string kind; // "read", "write", "transaction", "stream" or "backup"
     // "running", "waiting", "staging", "committing", "forwarded", "idle", "ended"
     std::string state;
-    std::string sql;   // its beginning, with ? for each literal
+    std::string sql;                  // its beginning, with ? for each literal
     std::chrono::milliseconds age{0}; // of a slow request: the time that it has taken
     // Only of a slow request:
     std::uint64_t rows = 0; // that it has returned or changed
