@@ -28,6 +28,8 @@ static void double_quotes_stay_only_around_names(void **state)
     expect("SELECT \"t\".\"a\" from \"t\" WHERE b = \"sec\"\"ret\"",
            "SELECT \"t\".\"a\" from \"t\" WHERE b = ?");
     expect("SELECT a IS DISTINCT FROM \"secret\"", "SELECT a IS DISTINCT FROM ?");
+    expect("update \"t\" set a = 1", "update \"t\" set a = ?");
+    expect("\"secret\"", "?");
 }
 
 static void it_is_one_line_of_text(void **state)

@@ -87,7 +87,7 @@ static void skip_number(struct dbr_reader *in)
 static bool is_keyword(debros_bytes token, const char *word)
 {
     struct dbr_sql_token t = {DBR_TOKEN_WORD, (const char *)token.data, token.len};
-    return dbr_sql_token_is(t, word);
+    return token.len > 0 && dbr_sql_token_is(t, word);
 }
 
 /* Of the word in double quotes that was just read. */
