@@ -360,6 +360,7 @@ static void a_stop_that_cannot_write_leaves_an_older_commit(void **state)
     size_t size = 0;
     size_t size_after = 0;
     (void)sim_disk_data(f.disk, "db/default.db", &size);
+    dbr_moves_cancel(f.store); /* as dbr_store_close() does */
     count_ops(&f);
     fails_next_write = true;
     dbr_namespaces_close(f.store);
