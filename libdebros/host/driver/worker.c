@@ -97,7 +97,10 @@ static int start_threads(struct dbr_worker *worker, size_t n)
         struct worker_thread *t = &worker->threads[i];
         t->worker = worker;
         t->number = i;
-        int err = dbr_thread_start(&t->thread, worker->config.name, thread_main, t);
+        const char *name = worker->config.name;
+        int err = worker->config.has_small_stacks
+                      ? dbr_thread_start_small(&t->thread, name, thread_main, t)
+                      : dbr_thread_start(&t->thread, name, thread_main, t);
         if (err != 0) {
             return err;
         }

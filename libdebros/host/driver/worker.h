@@ -17,12 +17,13 @@ struct dbr_worker;
 #define DBR_WORKER_MAX_THREADS 16
 
 struct dbr_worker_config {
-    const char *name;   /* thread name, at most 15 characters */
-    size_t n_threads;   /* with more than 1, a batch is one job */
+    const char *name; /* thread name, at most 15 characters */
+    size_t n_threads; /* with more than 1, a batch is one job */
     /* So many of them start only when a job finds no idle thread. If all do, call
      * dbr_worker_start() before the first job. */
     size_t n_later;
-    size_t link_offset; /* where a job has its pointer to the next job */
+    bool has_small_stacks; /* see thread.h */
+    size_t link_offset;    /* where a job has its pointer to the next job */
     /* Runs on thread number `thread` of the worker. It must not change the links between
      * the jobs. */
     void (*run)(void *data, struct dbr_worker *worker, size_t thread, void *jobs);
