@@ -27,8 +27,9 @@ static void a_quick_disk_gets_several_batches(void **state)
     struct leader l = {0};
     assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), MAX); /* nobody knows */
     run(&l, 1, 200, false);
-    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), DBR_BATCH_MIN);
-    assert_int_equal(dbr_batch_size_get(&l.size, 300, MAX), 100);
+    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), 32);
+    assert_int_equal(dbr_batch_size_get(&l.size, 300, MAX), 150);
+    assert_int_equal(dbr_batch_size_get(&l.size, 30, MAX), DBR_BATCH_MIN);
     assert_int_equal(dbr_batch_size_get(&l.size, 3000, MAX), MAX);
     assert_int_equal(dbr_batch_size_get(&l.size, 64, 1), 1);
 }
@@ -40,7 +41,7 @@ static void a_slow_disk_gets_one(void **state)
     run(&l, 1, 5000, false);
     assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), MAX);
     assert_int_equal(dbr_batch_size_get(&l.size, 300, MAX),
-                     100); /* more work than that */
+                     150); /* more work than that */
 }
 
 /* Also if each entry is behind another one, as it is with several batches. */
@@ -50,11 +51,11 @@ static void it_follows_the_disk(void **state)
     struct leader l = {0};
     run(&l, 10, 200, false);
     run(&l, 1, 100000, false);
-    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), DBR_BATCH_MIN);
+    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), 32);
     run(&l, 20, 10000, true);
     assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), MAX);
     run(&l, 20, 200, false);
-    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), DBR_BATCH_MIN);
+    assert_int_equal(dbr_batch_size_get(&l.size, 64, MAX), 32);
 }
 
 int main(void)

@@ -2,7 +2,7 @@
  *
  * If it took all, the writes of a busy client would stay together: the node thread, the
  * applier, the disk and the client would work one after the other, and each would wait
- * most of the time. So the leader divides them into a few batches, which pass these
+ * most of the time. So the leader divides them into two batches, which pass these
  * stages at the same time.
  *
  * But each batch needs its own flush. If a commit takes longer than the work on all
@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DBR_BATCH_PARTS 3u
+#define DBR_BATCH_PARTS 2u
 #define DBR_BATCH_MIN   24u /* a batch itself costs as much as several writes */
 
 /* All zeroes: nothing is measured yet. Times are in microseconds. */
