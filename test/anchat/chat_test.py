@@ -4,6 +4,7 @@ import unittest
 import base58
 from harness import run, soak
 from nacl.signing import SigningKey
+from nodes import eventually
 from seal_test import files_with
 from terminal import ChatCase
 
@@ -45,7 +46,7 @@ class Commands(ChatCase):
         cat.sees(r"\[@dan 1\]")
         cat.type("/msg dan PLANTED three", r"dan . \| PLANTED two")
         dan.sees(r"cat . \| PLANTED three")
-        self.assertTrue(files_with(self.cluster.folder, b"VISIBLE"))
+        eventually(files_with, self.cluster.folder, b"VISIBLE")  # its page waits in memory
         self.assertEqual(files_with(self.cluster.folder, b"PLANTED"), [])
 
     def test_a_wallet_proves_a_name(self):
