@@ -865,6 +865,8 @@ export const Reason: {
   readonly MAX_TEMP: 1000026;
   /** The namespace holds its whole share of a pool, such as that of snapshots. */
   readonly QUOTA: 1000027;
+  readonly SEVERAL_PARTITIONS: 1000028;
+  readonly MOVING: 1000029;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

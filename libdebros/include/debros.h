@@ -175,7 +175,11 @@ enum debros_reason_code {
     /* ELIMIT: its temporary files would be larger than max_temp of its namespace. */
     DEBROS_REASON_MAX_TEMP = 1000026,
     /* The namespace holds its whole share of a pool, such as that of snapshots. */
-    DEBROS_REASON_QUOTA = 1000027
+    DEBROS_REASON_QUOTA = 1000027,
+    /* EINVAL: the request needs one partition, and its keys can be in several. */
+    DEBROS_REASON_SEVERAL_PARTITIONS = 1000028,
+    /* EBUSY: the time ran out while the namespace moved to another group. */
+    DEBROS_REASON_MOVING = 1000029
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and
@@ -416,7 +420,10 @@ typedef struct debros_recovery {
     /* Raft groups with namespaces, of which the folder has no replica. */
     uint32_t n_lost_groups;
     bool may_lose_groups; /* in: their namespaces begin empty. False: ESTATE */
-    uint64_t reserved[7];
+    /* in: above 0, only this group has lost its majority. Its replica in the folder
+     * founds a new group, and the member stays in its cluster. */
+    uint64_t group;
+    uint64_t reserved[6];
 } debros_recovery;
 
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no
@@ -429,6 +436,12 @@ typedef struct debros_recovery {
  * EINVAL. */
 DEBROS_API int debros_recover(const debros_config *config, debros_recovery *recovery,
                               debros_detail *detail);
+
+/* Prepares the stopped member in config->data_dir to join the cluster that
+ * debros_recover() has made on another member. It keeps its key and its replicas of the
+ * groups above 0. Then start it with a join token as `invite`. Synchronous. Errors: EBUSY
+ * the node runs; ENOTFOUND no cluster; EIO; EINVAL. */
+DEBROS_API int debros_keep_groups(const debros_config *config, debros_detail *detail);
 
 /* ---- Start and stop of a node ---------------------------------------------- */
 
@@ -1080,6 +1093,7 @@ typedef struct debros_replica {
      * takes its place; "lost" if its folder is gone. */
     const char *state;
     enum debros_role role; /* in its group; NONE: not known, or it has none yet */
+    bool should_lead;      /* the cluster wants it as the leader */
     uint64_t reserved[3];
 } debros_replica;
 
@@ -1092,10 +1106,13 @@ typedef struct debros_group {
     uint64_t n_namespaces;
     const debros_replica *replicas;
     size_t n_replicas;
-    uint64_t reserved[6];
+    const char *waits; /* for people: why a move or a repair waits; "": none does */
+    uint64_t reserved[5];
 } debros_group;
 
-#define DEBROS_NEW_GROUP UINT64_MAX /* see debros_ns_create_in() */
+/* See debros_ns_create_in(). */
+#define DEBROS_NEW_GROUP UINT64_MAX
+#define DEBROS_ANY_GROUP (UINT64_MAX - 1)
 
 /* Later versions can add members at the end. */
 typedef struct debros_ns_info {
@@ -1118,6 +1135,10 @@ typedef struct debros_ns_info {
     uint64_t group;             /* show, create_in: the group of the namespace */
     const debros_group *groups; /* group_list */
     size_t n_groups;
+    const uint64_t *partition_groups; /* show: the group of each partition */
+    size_t n_partitions;              /* 0: its keys are in the namespace itself */
+    uint64_t moves_to;                /* show: the group to which it moves now; 0: none */
+    bool auto_groups;                 /* show of "*", group_list: the setting "groups" */
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -1130,7 +1151,8 @@ struct debros_ns {
     const char *roles;   /* grant, code, token: "writer", "reader,publisher" */
     const char *note;    /* grant, token: at most 200 bytes; can be NULL */
     const char *setting; /* set: "backup" (ms), "read_only" (1), the name of a
-                            debros_ns_limit, or that name and ".ceiling" */
+                            debros_ns_limit, or that name and ".ceiling". For "*" also
+                            "groups" (1: auto) and "replace_after" (ms) */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
     uint32_t ttl_s;      /* grant_for, token; code: 0: 7 days; at most 365 days */
@@ -1138,20 +1160,32 @@ struct debros_ns {
     /* out */
     const debros_ns_info *info; /* show, whoami and the lists */
     const char *code;
-    uint64_t group; /* in: create_in */
-    uint64_t reserved[5];
+    /* in */
+    uint64_t group;           /* create_in, group_move */
+    uint64_t partitions;      /* create_in: 0, or a power of two from 2 to 256 */
+    const char *to_peer;      /* group_move */
+    const char *const *names; /* move: more namespaces than `ns`; NULL, or ends with NULL */
+    uint64_t reserved[2];
 };
 
 /* Errors of these functions: ENOTFOUND, EINVAL, EACCES, those of a write, and ESTATE
  * while a member with a replica runs a version before 0.7. ESTATE with
  * DEBROS_REASON_LAST_ADMIN: no admin of "*" that does not expire would be left. */
 
-/* Like debros_ns_create(), in the Raft group `group`, or in a new one: DEBROS_NEW_GROUP.
- * It ends when the group takes requests, and fills info->group. ENOTFOUND: there is no
- * such group. ELIMIT: the members have no room for another one. ESTATE: an erased
- * namespace with this name was in another group, or a member with a replica runs a
- * version before 0.9. */
+/* Like debros_ns_create(), in the Raft group `group`, in a new one (DEBROS_NEW_GROUP), or
+ * where debros_ns_create() would put it (DEBROS_ANY_GROUP). With `partitions`, its keys
+ * are spread over the groups; see docs/use/partitions.md. It ends when the groups take
+ * requests, and fills info->group. ENOTFOUND: there is no such group. ELIMIT: the members
+ * have no room for another one. ESTATE: an erased namespace with this name was in another
+ * group above 0, or a member with a replica runs a version before 0.9. */
 DEBROS_API int debros_ns_create_in(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Moves `ns` and `names`, which are in one group, to a new group, and fills info->group.
+ * A name can be that of a partition. Their writes wait meanwhile. After ETIMEDOUT the
+ * move goes on; the same call waits for it again. EBUSY: another move has one of them.
+ * ELIMIT and ESTATE as above. */
+DEBROS_API int debros_ns_move(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Cancels the move that has `ns`. ESTATE: there is none, or it is too far. */
+DEBROS_API int debros_ns_move_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Gives `roles` to `peer`. They replace its earlier roles in this namespace, and in "*"
  * the rights of an operator.key. An HTTP token can stand for `peer`, here and in
  * debros_ns_grants(). */
@@ -1186,7 +1220,7 @@ DEBROS_API int debros_ns_undrop(debros_node *node, debros_ns *req, debros_ns_cb 
 /* Fills info->grants with all roles of the caller. Needs no input. */
 DEBROS_API int debros_whoami(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
-/* The next five functions do not use `ns`. */
+/* The next six functions do not use `ns`. */
 
 /* Fills info->grants with the roles of all keys in all namespaces. With `peer`: only the
  * roles that this key has, or has given. */
@@ -1199,6 +1233,11 @@ DEBROS_API int debros_invite_list(debros_node *node, debros_ns *req, debros_ns_c
 DEBROS_API int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb);
 /* Fills info->groups, group 0 first. */
 DEBROS_API int debros_group_list(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Begins to move the replica of `group` from the member `peer` to the member `to_peer`.
+ * Requests go on meanwhile, and debros_group_list() shows the progress. ENOTFOUND: there
+ * is no such group, member or replica. EEXISTS: `to_peer` has a replica of the group.
+ * ELIMIT: it has no room for another one. EINVAL: group 0. */
+DEBROS_API int debros_group_move(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
 /* ---- Running requests -------------------------------------------------------------- */
 

@@ -32,6 +32,8 @@ const Reason = Object.freeze({
   MAX_MEMORY: 1000025,
   MAX_TEMP: 1000026,
   QUOTA: 1000027,
+  SEVERAL_PARTITIONS: 1000028,
+  MOVING: 1000029,
 });
 
 const SQLITE_BUSY = 5;

@@ -62,6 +62,8 @@ class Reason(enum.IntEnum):
     MAX_TEMP = 1000026
     """Its temporary files would be larger than max_temp of its namespace."""
     QUOTA = 1000027
+    SEVERAL_PARTITIONS = 1000028
+    MOVING = 1000029
     """The namespace holds its whole share of a pool, such as that of snapshots."""
 
 
