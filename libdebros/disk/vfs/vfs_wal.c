@@ -32,7 +32,9 @@ static int read_bytes(struct vfs_file *file, void *out, size_t len, uint64_t off
  * recover must reach the disk with the next sync, before a checkpoint relies on it. */
 int dbr_vfs_renew_wal(struct vfs_file *file)
 {
+    (void)pthread_mutex_lock(&file->side->vfs->lock);
     bool is_known = file->node->n_frames > 0; /* to this process */
+    (void)pthread_mutex_unlock(&file->side->vfs->lock);
     return is_known ? 0 : dbr_fs_write_again(fs_of(file), file->file, 0, file->size);
 }
 
