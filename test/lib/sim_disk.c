@@ -65,6 +65,7 @@ struct sim_disk {
     uint64_t fail_in, fail_sync_in, crash_in; /* UINT64_MAX: never */
     int fail_err;
     bool is_dead, is_full, is_locked;
+    uint64_t n_syncs;
     bool ends_at_sync, is_gone;
     bool counts_reads;
 };
@@ -542,6 +543,7 @@ static int sim_sync(struct dbr_fs *fs, struct dbr_file *file)
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     int err = change_allowed(disk);
+    disk->n_syncs++;
     if (err == 0 && disk->fail_sync_in != UINT64_MAX && disk->fail_sync_in-- == 0) {
         disk->fail_sync_in = UINT64_MAX;
         disk->is_gone = disk->ends_at_sync;
@@ -636,6 +638,7 @@ static int sim_sync_dir(struct dbr_fs *fs, const char *path)
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     int err = change_allowed(disk);
+    disk->n_syncs++;
     struct change **at = &disk->changes;
     while (err == 0 && *at != NULL) {
         if (is_in((*at)->path, path)) {
@@ -791,6 +794,11 @@ void sim_disk_fail_after(struct sim_disk *disk, uint64_t n, int err)
 {
     disk->fail_in = n;
     disk->fail_err = err;
+}
+
+uint64_t sim_disk_syncs(const struct sim_disk *disk)
+{
+    return disk->n_syncs;
 }
 
 void sim_disk_fail_sync_after(struct sim_disk *disk, uint64_t n, int err, bool is_last)

@@ -32,6 +32,8 @@ void sim_disk_count_reads(struct sim_disk *disk);
 void sim_disk_set_full(struct sim_disk *disk, bool is_full);
 /* The disk has so many bytes; 0, as at first: it has room for anything. */
 void sim_disk_set_size(struct sim_disk *disk, uint64_t bytes);
+/* Syncs of files and folders, so far. */
+uint64_t sim_disk_syncs(const struct sim_disk *disk);
 /* Bytes of all files, also of open ones without a name. */
 uint64_t sim_disk_used(struct sim_disk *disk);
 /* The fewest bytes that were free since the size was set. */

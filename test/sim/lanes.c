@@ -507,11 +507,12 @@ void sim_drain(struct sim_world *w, int i)
             drop_effect(&effect);
             continue;
         }
-        sim_trace(w, "n%d effect %d conn %llu", i, (int)effect.type,
-                  (unsigned long long)effect.conn);
+        SIM_TRACE_TURN(w, "n%d effect %d conn %llu", i, (int)effect.type,
+                       (unsigned long long)effect.conn);
         run_effect(w, i, &effect);
     }
-    if (node->incarnation == incarnation && node->core != NULL && !node->is_doomed) {
+    if (node->incarnation == incarnation && node->core != NULL && !node->is_doomed &&
+        !w->config.is_lean) {
         sim_check_wakeups(w, i);
     }
     if (node->incarnation == incarnation && node->core != NULL && !died(w, i)) {

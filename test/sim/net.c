@@ -93,7 +93,7 @@ static void link_free(struct sim_link *link)
 
 static dbr_time arrival(struct sim_world *w, struct sim_link *link, int side)
 {
-    uint64_t jitter = dbr_rng_below(&w->net_rng, 20) == 0
+    uint64_t jitter = dbr_rng_below(&w->net_rng, 20) == 0 && !w->config.is_shipped
                           ? dbr_rng_below(&w->net_rng, 200)
                           : dbr_rng_below(&w->net_rng, 5);
     dbr_time at = w->now + link->delay_ms + jitter;

@@ -116,6 +116,16 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
     if (w->config.seed % 4 == 0) {
         config.part_size = 600; /* most entries with pages come in parts */
     }
+    if (w->config.is_shipped) { /* but for the segments, which are in memory here */
+        dbr_store_config_default(&config);
+        config.fs = sim_disk_fs(node->disk);
+        config.segment_size = 256 * 1024;
+        config.n_readers = 1;
+        config.move_pages = DBR_STORE_MOVE_PAGES;
+        config.waiting_pages = DBR_STORE_WAITING_PAGES;
+        config.budget_ms = sim_budget_ms;
+        config.clock_data = w;
+    }
     if (w->config.stage_pages != 0) {
         config.stage_pages = w->config.stage_pages;
     }
@@ -156,18 +166,8 @@ void sim_bootstrap_node(struct sim_world *w, int i)
     node->has_cluster = true;
 }
 
-static int create_core(struct sim_world *w, int i, struct dbr_core_config *config)
+static void set_small_limits(const struct sim_world *w, struct dbr_core_config *config)
 {
-    struct sim_node *node = &w->nodes[i];
-    debros_detail detail = {{0}};
-    if (w->config.quic && node->quic == NULL) {
-        node->quic = dbr_tls_quic_create(&node->key);
-    }
-    config->quic = node->quic;
-    config->identity = &node->key;
-    config->agent = node->agent;
-    config->http_url = node->http_url;
-    config->voters = (uint32_t)(node->voters != 0 ? node->voters : w->config.voters);
     config->election_ms = 500;
     config->snapshot_threshold = 40;
     config->snapshot_trailing = 10;
@@ -183,6 +183,23 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
         config->snapshot_chunk = 1024;
         config->staging_chunk = w->config.seed % 2 == 0 ? 4 : 16;
         config->snapshot_rate = 400 * 1024;
+    }
+}
+
+static int create_core(struct sim_world *w, int i, struct dbr_core_config *config)
+{
+    struct sim_node *node = &w->nodes[i];
+    debros_detail detail = {{0}};
+    if (w->config.quic && node->quic == NULL) {
+        node->quic = dbr_tls_quic_create(&node->key);
+    }
+    config->quic = node->quic;
+    config->identity = &node->key;
+    config->agent = node->agent;
+    config->http_url = node->http_url;
+    config->voters = (uint32_t)(node->voters != 0 ? node->voters : w->config.voters);
+    if (!w->config.is_shipped) {
+        set_small_limits(w, config);
     }
     config->logger = &w->logger;
     config->bare = w->config.bare;
@@ -293,6 +310,9 @@ static void look_into(struct sim_world *w, int i)
 void sim_start_node(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
+    if (node->is_lost) {
+        return;
+    }
     if (node->core != NULL) {
         end_node(w, i);
     }

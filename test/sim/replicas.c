@@ -189,8 +189,8 @@ static void store_event(struct sim_world *w, int i, struct sim_replica *replica,
     struct sim_node *node = &w->nodes[i];
     struct dbr_chain *queue = &replica->queue[kind];
     int err = run(w, replica, kind);
-    sim_trace(w, "n%d group %u, job %zu: %s", i, replica->group, kind,
-              debros_err_name(err));
+    SIM_TRACE_TURN(w, "n%d group %u, job %zu: %s", i, replica->group, kind,
+                   debros_err_name(err));
     if (node->is_doomed) {
         sim_crash_and_return(w, i);
     } else if (dbr_is_exhaustion(err)) {

@@ -14,6 +14,7 @@
 
 #define BRING_UP_MS 60000
 #define CONVERGE_MS 90000
+#define JOINS_AT_ONCE 4
 
 void sim_step_until(struct sim_world *w, dbr_time until)
 {
@@ -148,7 +149,9 @@ static bool is_up(struct sim_world *w, int n)
     for (int i = 0; i < n; i++) {
         sim_submit(w, i, SIM_OP_STATUS, 1000);
         if (w->nodes[i].phase != SIM_MEMBER) {
-            sim_submit(w, 0, SIM_OP_INVITE, 1000);
+            for (int k = 0; k < (w->config.is_lean ? JOINS_AT_ONCE : 1); k++) {
+                sim_submit(w, 0, SIM_OP_INVITE, 1000);
+            }
             return false;
         }
     }

@@ -189,7 +189,7 @@ bool sim_step(struct sim_world *w, dbr_time until)
             sim_push(w, event);
             return true;
         }
-        sim_trace(w, "event %d n%d", (int)event.type, event.node);
+        SIM_TRACE_TURN(w, "event %d n%d", (int)event.type, event.node);
         run_event(w, &event);
     }
     sim_act(w, -1);

@@ -18,7 +18,9 @@
  *   nemesis.c   faults
  *   memory.c    and a heap that fails
  *   points.c    nodes that die at a failpoint
- *   run.c       one run: bring up, torment, heal, check */
+ *   run.c       one run: bring up, torment, heal, check
+ *
+ * groups_cluster.h and trial.h stand on it, for clusters with several groups. */
 #ifndef DBR_TEST_SIM_WORLD_H
 #define DBR_TEST_SIM_WORLD_H
 
@@ -91,6 +93,10 @@ struct sim_config {
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
     bool verbose;               /* print the trace */
+    /* For many nodes: the trace has no single events, nobody looks for forgotten
+     * wake-ups, and several members join at once. */
+    bool is_lean;
+    bool is_shipped; /* default timers and limits, and a network without hiccups */
     /* Faults by number that do not happen, to find those that matter. [0]: crashes at
      * votes. NULL: all happen. */
     const bool *skip;
@@ -262,6 +268,8 @@ struct sim_node {
     bool has_cluster;
     bool is_at_home; /* behind a router: nobody can dial it */
     bool is_apart; /* in a cluster of its own, by a test */
+    bool is_removed; /* a test removes it from the cluster, and asks it nothing */
+    bool is_lost;    /* by a test: it never starts again */
     bool is_stopping;
     bool stopped_as_leader;
     bool restart_planned;
@@ -364,6 +372,8 @@ void sim_fail(struct sim_world *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void sim_trace(struct sim_world *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* For what happens in each turn. */
+#define SIM_TRACE_TURN(w, ...) ((w)->config.is_lean ? (void)0 : sim_trace(w, __VA_ARGS__))
 void sim_seen(struct sim_world *w, enum sim_seen what);
 void sim_push(struct sim_world *w, struct sim_event event);
 bool sim_step(struct sim_world *w, dbr_time until); /* false: nothing before `until` */
