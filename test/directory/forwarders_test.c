@@ -1,13 +1,14 @@
-/* Members without a replica of the group: 3 and 4 are standbys, and 5 has no log. */
+/* Members without a replica of the group: it is on 5 to 7. 3 and 4 are standbys of
+ * group 0, and 8 has no log. */
 #include "shop.h"
 #include "sample.h"
 
-#define LEARNER 5
+#define LEARNER 8
 
 static int up(void **state)
 {
     (void)state;
-    return shop_up_with(6);
+    return shop_up_with(9);
 }
 
 static void every_member_takes_requests(void **state)
@@ -16,10 +17,11 @@ static void every_member_takes_requests(void **state)
     assert_false(dbr_group_is_in_group(groups_at(&f, LEARNER, 0)));
     for (int round = 0; round < 2; round++) { /* first with an old directory */
         assert_int_equal(shop_exec(0, "DELETE FROM t"), 0);
-        for (int node = LEARNER; node >= 3; node--) {
+        for (int n = 1; n <= 3; n++) {
+            int node = n == 1 ? LEARNER : 6 - n;
             assert_null(groups_at(&f, node, 1));
             assert_int_equal(shop_exec(node, INSERT), 0);
-            assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), LEARNER - node + 1);
+            assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), n);
             assert_true(shop_rows(node, DEBROS_NONE) >= 0);
         }
         groups_pass(&f, round == 0 ? 61000 : 0);
@@ -44,7 +46,7 @@ static void a_member_gets_past_a_leader_that_is_cut_off(void **state)
     assert_int_equal(shop_exec(3, INSERT), 0);
     groups_pass(&f, 1000);
     int leader = groups_leader(&f, 1);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 5; i < LEARNER; i++) {
         f.world.blocked[leader][i] = f.world.blocked[i][leader] = i != leader;
     }
     assert_int_equal(shop_exec(3, INSERT), 0);

@@ -1,4 +1,4 @@
-/* Replicas follow the voters of group 0. */
+/* Replicas follow the directory. */
 #include "shop.h"
 
 #include "runtime/replica_folders.h"
@@ -35,29 +35,6 @@ static int remove_member(int by, int node)
     char id[DBR_PEER_ID_TEXT_SIZE];
     return fixture_status(&f, by, DBR_REQUEST_REMOVE,
                           dbr_peer_id_text(&f.world.nodes[node].id, id));
-}
-
-static void a_silent_voter_is_replaced_and_deletes_its_folder_later(void **state)
-{
-    (void)state;
-    char path[DBR_PATH_MAX];
-    assert_int_equal(shop_up_with(4), 0);
-    assert_int_equal(shop_exec(0, INSERT), 0);
-    int lost = groups_leader(&f, 1);
-    path_of(path, lost);
-    sim_crash_node(&f.world, lost, true);
-    groups_pass(&f, 45000);
-    assert_int_equal(count_voters(1), 3);
-    assert_non_null(groups_at(&f, 3, 1));
-    assert_int_equal(shop_rows(3, DEBROS_NONE), 1);
-    assert_true(has_path(lost, path));
-    sim_start_node(&f.world, lost);
-    assert_int_equal(shop_exec(lost, INSERT), 0);
-    groups_pass(&f, 10000);
-    assert_false(has_path(lost, path));
-    assert_int_equal(directory_at(3)->n_seats, 3);
-    assert_int_equal(shop_rows(lost, DEBROS_LINEARIZABLE), 2);
-    fixture_down(&f);
 }
 
 /* The last step needs the vote of the member that goes. */
@@ -224,7 +201,6 @@ static void a_birth_and_an_erasure_survive_power_failures(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silent_voter_is_replaced_and_deletes_its_folder_later),
         TEST_SOAK(SHOP_TEST(a_cluster_shrinks_to_one_member)),
         cmocka_unit_test(a_removed_member_has_no_rights_while_its_replica_leaves),
         SHOP_TEST(a_replica_whose_folder_is_gone_gets_a_new_number),

@@ -47,7 +47,7 @@ static size_t list_places(struct dbr_place *out, const struct dbr_core *core,
         const struct dbr_server *server = dbr_group_find(status, dbr_server_id(peer));
         out[n++] = (struct dbr_place){
             .peer = *peer,
-            .votes = server != NULL && server->role == DBR_SERVER_VOTER,
+            .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
             .is_online = dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS)};
     }
     return n;
@@ -83,8 +83,9 @@ static void place(struct dbr_core *core, dbr_time now)
         dbr_calloc(core->membership->members.n + 1, sizeof(*places));
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    if (places != NULL && dbr_placement_next(&commands, &core->directory->table, places,
-                                             list_places(places, core, &status))) {
+    if (places != NULL &&
+        dbr_placement_next(&commands, &core->directory->table, places,
+                           list_places(places, core, &status), core->config.voters)) {
         core->directory->is_placing =
             dbr_question_propose(core, &commands, 0, placed, now);
     }

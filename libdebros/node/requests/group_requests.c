@@ -8,10 +8,10 @@
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/operations.h"
-#include "core/replicas.h"
 #include "core/request.h"
 #include "directory/questions.h"
 #include "group/status.h"
+#include "membership/membership.h"
 #include "requests/ask_leader.h"
 #include "requests/system_requests.h"
 
@@ -55,8 +55,9 @@ void dbr_group_request_create(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_groups_create_namespace(&commands, op->request->target, op->request->number,
-                                DBR_REPLICAS_MAX - 1);
+    dbr_groups_create_namespace(
+        &commands, op->request->target, op->request->number,
+        dbr_groups_max(&core->membership->members, core->config.voters));
     op->then = wait_for_group;
     (void)dbr_operation_propose(core, op, &commands, now);
 }

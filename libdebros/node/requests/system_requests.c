@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "cluster/commands.h"
+#include "cluster/groups.h"
 #include "cluster/invite.h"
 #include "cluster/members.h"
 #include "command/types.h"
@@ -39,6 +40,7 @@ void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *o
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_groups_place_anywhere(&commands, op->request->target);
     dbr_commands_ns_create(&commands, op->request->target);
     (void)dbr_operation_propose(core, op, &commands, now);
 }

@@ -11,6 +11,8 @@
 
 #include "multi/peer_id.h"
 
+#define DBR_SEATS_MAX 15 /* live ones of a member */
+
 enum dbr_seat_state {
     DBR_SEAT_FOUNDER, /* the first voter of a group that is not open yet */
     DBR_SEAT_WANTED,

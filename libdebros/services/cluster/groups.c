@@ -33,6 +33,11 @@ static const char *const schema[] = {
     TRIGGER("client_deleted", "DELETE ON clients", "1", "'*'"),
     TRIGGER("namespace_added", "INSERT ON namespaces", "1", "NEW.name"),
     TRIGGER("namespace_deleted", "DELETE ON namespaces", "1", "OLD.name"),
+    /* A statement that names `groups` would fail in a cluster without the table. */
+    "CREATE TRIGGER IF NOT EXISTS any_group AFTER INSERT ON cluster "
+    "WHEN NEW.key GLOB 'at:*' AND NEW.value = 'any' BEGIN UPDATE cluster "
+    "SET value = (" GROUPS_BY_LOAD " LIMIT 1) WHERE key = NEW.key; "
+    "DELETE FROM cluster WHERE key = NEW.key AND value IS NULL; END",
     "INSERT OR IGNORE INTO cluster VALUES('groups', 1)"};
 
 #define IS_TAKEN(ns) \
@@ -106,6 +111,23 @@ static void place_in_group(struct dbr_commands *c, const debros_value *ns, uint6
                      params, 2);
 }
 
+uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
+{
+    uint32_t n = 0;
+    for (size_t i = 0; i < members->n; i++) {
+        n += !members->items[i].is_client;
+    }
+    return n > voters ? n * DBR_SEATS_MAX / voters : DBR_SEATS_MAX;
+}
+
+void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns)
+{
+    debros_value name = dbr_sql_text(ns);
+    dbr_commands_add(
+        c, NULL, "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, 'any' WHERE " IS_AUTO,
+        &name, 1);
+}
+
 void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
                                  uint32_t max_groups)
 {
@@ -121,6 +143,8 @@ void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_
     dbr_commands_add(c, &is_dropped, REQUIRE "NOT " IS_TAKEN("?1"), &name, 1);
     if (group == DEBROS_NEW_GROUP) {
         place_in_new_group(c, &name, max_groups);
+    } else if (group == DEBROS_ANY_GROUP) {
+        dbr_groups_place_anywhere(c, ns);
     } else {
         place_in_group(c, &name, group);
     }

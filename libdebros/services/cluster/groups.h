@@ -5,6 +5,11 @@
 #include "cluster/commands.h"
 #include "cluster/directory.h"
 
+/* How many groups above 0 these members have room for. */
+uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
+/* Comes before the creation of a namespace. If the setting `groups` is auto, its name gets
+ * the group with the fewest namespaces, unless it has a group. */
+void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
 /* Creates the namespace in `group`. With DEBROS_NEW_GROUP that is a group without
  * namespaces; one is added if there is none, up to `max_groups` above group 0. */
 void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,

@@ -19,6 +19,15 @@
 #define IS_COPIED(key) \
     "(" key " GLOB 'may:*' OR " key " GLOB 'ns:*' AND " key " NOT GLOB '*:last_backup')"
 
+/* Whether the setting `groups` is auto. */
+#define IS_AUTO "EXISTS(SELECT 1 FROM cluster WHERE key = 'placement:groups')"
+/* The column `id` of the groups above 0 that take new namespaces, those with the fewest
+ * first. Requests for a group that is still new wait until it opens. */
+#define GROUPS_BY_LOAD \
+    "SELECT id FROM groups LEFT JOIN (SELECT value AS used, count(*) AS n FROM cluster " \
+    "JOIN namespaces ON name = substr(key, 4) WHERE key GLOB 'at:*' GROUP BY value) " \
+    "ON used = id WHERE state IN ('new', 'open') ORDER BY ifnull(n, 0), state = 'new', id"
+
 /* Changes one row if the condition that follows is true. */
 #define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
 

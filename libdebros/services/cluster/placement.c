@@ -7,6 +7,7 @@ struct view {
     const struct dbr_directory *directory;
     const struct dbr_place *places;
     size_t n_places;
+    size_t voters;
 };
 
 /* NULL: it is not a member. */
@@ -22,7 +23,45 @@ static const struct dbr_place *place_of(const struct view *v, const struct dbr_s
 
 static bool is_usable(const struct dbr_place *place)
 {
-    return place != NULL && place->votes && place->is_online;
+    return place != NULL && place->is_online;
+}
+
+/* Of the group; with 0, of the member. */
+static size_t count_seats(const struct view *v, uint32_t group,
+                          const struct dbr_place *place)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < v->directory->n_seats; i++) {
+        const struct dbr_seat *seat = &v->directory->seats[i];
+        n += group != 0
+                 ? seat->group == group && seat->state < DBR_SEAT_LEAVING
+                 : dbr_seat_is_live(seat) && dbr_peer_id_equal(&seat->peer, &place->peer);
+    }
+    return n;
+}
+
+/* The member with the fewest replicas, but none of the `n` in `taken`. NULL: none. */
+static const struct dbr_place *choose(const struct view *v, uint32_t group,
+                                      const struct dbr_place *const *taken, size_t n)
+{
+    const struct dbr_place *best = NULL;
+    size_t least = SIZE_MAX;
+    for (size_t i = 0; i < v->n_places; i++) {
+        const struct dbr_place *place = &v->places[i];
+        size_t seats = count_seats(v, 0, place);
+        size_t cost = 2 * seats + place->has_group_0;
+        bool is_free = is_usable(place) && seats < DBR_SEATS_MAX &&
+                       (n > 0 || group == 0 ||
+                        !dbr_directory_has_peer(v->directory, group, &place->peer));
+        for (size_t k = 0; k < n; k++) {
+            is_free = is_free && taken[k] != place;
+        }
+        if (is_free && cost < least) {
+            best = place;
+            least = cost;
+        }
+    }
+    return best;
 }
 
 /* ---- A new group ------------------------------------------------------------------- */
@@ -52,69 +91,58 @@ static size_t count_led(const struct view *v, const struct dbr_place *place)
     return n;
 }
 
-/* The founder leads first. The oldest member is the last choice: it often leads group 0.
- */
-static const struct dbr_place *choose_founder(const struct view *v)
-{
-    const struct dbr_place *best = NULL;
-    for (size_t i = 0; i < v->n_places; i++) {
-        const struct dbr_place *place = &v->places[i];
-        if (is_usable(place) &&
-            (best == NULL || count_led(v, place) <= count_led(v, best))) {
-            best = place;
-        }
-    }
-    return best;
-}
-
 /* All seats come at once, or the founder would open the group alone. A group that is not
  * open has no data, so it begins again if its founder is away. */
 static bool found(const struct view *v, const struct dbr_directory_group *group)
 {
-    const struct dbr_place *founder = choose_founder(v);
+    const struct dbr_place *all[DBR_VOTERS_MAX];
+    const struct dbr_place *founder = NULL;
+    size_t n = 0;
+    while (n < v->voters && (all[n] = choose(v, 0, all, n)) != NULL) {
+        if (founder == NULL || count_led(v, all[n]) <= count_led(v, founder)) {
+            founder = all[n];
+        }
+        n++;
+    }
     if (founder == NULL) {
         return false;
     }
     dbr_groups_begin(v->c, group->id, group->changed);
     dbr_groups_add_seat(v->c, group->id, &founder->peer, DBR_SEAT_FOUNDER);
-    for (size_t i = 0; i < v->n_places; i++) {
-        if (v->places[i].votes && &v->places[i] != founder) {
-            dbr_groups_add_seat(v->c, group->id, &v->places[i].peer, DBR_SEAT_WANTED);
+    for (size_t i = 0; i < n; i++) {
+        if (all[i] != founder) {
+            dbr_groups_add_seat(v->c, group->id, &all[i]->peer, DBR_SEAT_WANTED);
         }
     }
     return true;
 }
 
-/* ---- Following the voters ---------------------------------------------------------- */
+/* ---- Repairs ----------------------------------------------------------------------- */
 
 static bool add_missing(const struct view *v, const struct dbr_directory_group *group)
 {
-    for (size_t i = 0; i < v->n_places; i++) {
-        const struct dbr_place *place = &v->places[i];
-        if (place->votes &&
-            !dbr_directory_has_peer(v->directory, group->id, &place->peer)) {
-            dbr_groups_begin(v->c, group->id, group->changed);
-            dbr_groups_add_seat(v->c, group->id, &place->peer, DBR_SEAT_WANTED);
-            return true;
-        }
+    const struct dbr_place *place = count_seats(v, group->id, NULL) < v->voters
+                                        ? choose(v, group->id, NULL, 0)
+                                        : NULL;
+    if (place != NULL) {
+        dbr_groups_begin(v->c, group->id, group->changed);
+        dbr_groups_add_seat(v->c, group->id, &place->peer, DBR_SEAT_WANTED);
     }
-    return false;
+    return place != NULL;
 }
 
-/* A seat that has not left yet is wanted again if its member votes again. */
 static bool turn_seat(const struct view *v, const struct dbr_directory_group *group)
 {
     for (size_t i = 0; i < v->directory->n_seats; i++) {
         const struct dbr_seat *seat = &v->directory->seats[i];
-        if (seat->group != group->id || !dbr_seat_is_live(seat)) {
-            continue;
-        }
-        const struct dbr_place *place = place_of(v, seat);
-        bool votes = place != NULL && place->votes;
-        if (votes == (seat->state == DBR_SEAT_LEAVING)) {
+        if (seat->group == group->id && seat->state < DBR_SEAT_LEAVING &&
+            place_of(v, seat) == NULL) {
+            const struct dbr_place *next = choose(v, group->id, NULL, 0);
             dbr_groups_begin(v->c, group->id, group->changed);
-            dbr_groups_set_seat(v->c, seat->number,
-                                votes ? DBR_SEAT_WANTED : DBR_SEAT_LEAVING);
+            dbr_groups_set_seat(v->c, seat->number, DBR_SEAT_LEAVING);
+            if (next != NULL) {
+                dbr_groups_add_seat(v->c, group->id, &next->peer, DBR_SEAT_WANTED);
+            }
             return true;
         }
     }
@@ -137,9 +165,9 @@ static bool forget_seat(const struct view *v)
 }
 
 bool dbr_placement_next(struct dbr_commands *c, const struct dbr_directory *directory,
-                        const struct dbr_place *places, size_t n_places)
+                        const struct dbr_place *places, size_t n_places, size_t voters)
 {
-    const struct view v = {c, directory, places, n_places};
+    const struct view v = {c, directory, places, n_places, voters};
     for (size_t i = 0; i < directory->n_groups; i++) {
         const struct dbr_directory_group *group = &directory->groups[i];
         bool has_step = group->is_open || has_founder(&v, group->id)

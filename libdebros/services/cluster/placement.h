@@ -1,5 +1,5 @@
 /* Decides which members have the replicas of the groups above 0. The leader of group 0
- * calls it, and commits one step at a time. Each group lives on the voters of group 0. */
+ * calls it, and commits one step at a time. */
 #ifndef DBR_CLUSTER_PLACEMENT_H
 #define DBR_CLUSTER_PLACEMENT_H
 
@@ -9,12 +9,12 @@
 /* A member of the cluster, as the leader of group 0 sees it. */
 struct dbr_place {
     struct dbr_peer_id peer;
-    bool votes; /* in group 0 */
+    bool has_group_0;
     bool is_online;
 };
 
 /* Adds the next step to `c`. False: there is none. */
 bool dbr_placement_next(struct dbr_commands *c, const struct dbr_directory *directory,
-                        const struct dbr_place *places, size_t n_places);
+                        const struct dbr_place *places, size_t n_places, size_t voters);
 
 #endif
