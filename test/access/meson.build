@@ -1,1 +1,1 @@
-test_programs += {'access_tests': {'files': ['access', 'limits', 'pools', 'roles'], 'dependencies': [dep_inside, dep_test]}}
+test_programs += {'access_tests': {'files': ['access', 'limits', 'partitions', 'pools', 'roles'], 'dependencies': [dep_inside, dep_test]}}

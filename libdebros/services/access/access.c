@@ -1,5 +1,6 @@
 #include "access/access.h"
 
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "base/reader.h"
@@ -143,6 +144,9 @@ static bool add_number(struct dbr_access *access, debros_bytes name, debros_byte
         ns->backup = value;
     } else if (is_text(setting, "last_backup")) {
         ns->last_backup = value;
+    } else if (is_text(setting, "partitions") && dbr_partitions_are_valid(value)) {
+        ns->partitions = (uint32_t)value;
+        access->has_partitions = true;
     } else {
         (void)dbr_limits_put(&ns->limits, setting, value);
     }
@@ -198,6 +202,21 @@ static bool add_row(struct dbr_access *access, const debros_value *row)
     }
 }
 
+static void pass_on_settings(struct dbr_access *access)
+{
+    for (struct dbr_access_namespace *ns = access->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        const struct dbr_access_namespace *parent =
+            find_namespace(access, dbr_partition_parent(dbr_bytes_str(ns->name)));
+        ns->is_partition = parent != ns;
+        if (ns->is_partition && parent != NULL) {
+            ns->partitions = parent->partitions;
+            ns->read_only = parent->read_only;
+            ns->limits = parent->limits;
+        }
+    }
+}
+
 struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
 {
     struct dbr_access *access = dbr_calloc(1, sizeof(*access));
@@ -212,6 +231,9 @@ struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
             dbr_access_destroy(access);
             return NULL;
         }
+    }
+    if (access->has_partitions) {
+        pass_on_settings(access);
     }
     return access;
 }
@@ -292,6 +314,7 @@ uint32_t dbr_access_rights(const struct dbr_access *access,
         return 0;
     }
     uint32_t rights = key->is_operator ? DBR_RIGHTS_ALL : 0;
+    ns = dbr_partition_parent(ns);
     for (const struct dbr_grant *g = key->grants; g != NULL; g = g->next) {
         if (is_text(ns, g->ns) || strcmp(g->ns, DBR_ALL_NAMESPACES) == 0) {
             rights |= rights_of(access, g);
@@ -313,8 +336,8 @@ int dbr_access_check(const struct dbr_access *access, const struct dbr_caller *c
             "the cluster has removed the key of this client: use another admin key");
         return dbr_detail_reason(why, DEBROS_REASON_UNKNOWN_KEY, DEBROS_EACCES);
     }
-    return dbr_roles_check(dbr_access_rights(access, &caller->peer, ns), needs, ns, what,
-                           why);
+    return dbr_roles_check(dbr_access_rights(access, &caller->peer, ns), needs,
+                           dbr_partition_parent(ns), what, why);
 }
 
 bool dbr_access_has_lost(const struct dbr_access *before, const struct dbr_access *after,

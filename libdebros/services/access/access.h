@@ -69,6 +69,10 @@ struct dbr_access_namespace {
     uint64_t backup; /* ms between two automatic backups */
     uint64_t last_backup; /* Unix time */
     uint32_t group;       /* only in the table of group 0; it outlives the namespace */
+    /* See partitions.h. A partition has `partitions`, `read_only` and `limits` of its
+     * parent. The parent is not `created` in a group that has only partitions of it. */
+    uint32_t partitions;
+    bool is_partition;
     struct dbr_limits limits;
 };
 
@@ -82,6 +86,7 @@ struct dbr_access {
                         not count */
     uint64_t first_expiry; /* of all its grants; 0: none expires */
     bool has_groups;       /* group 0: it has the tables of the directory */
+    bool has_partitions;   /* of any namespace */
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
     struct dbr_arena arena;
 };
@@ -116,7 +121,8 @@ uint64_t dbr_access_limit(const struct dbr_access *access, debros_bytes ns,
 
 /* Whether the client has a right anywhere. */
 bool dbr_access_admits(const struct dbr_access *access, const struct dbr_peer_id *client);
-/* The rights of a client in `ns`, including its roles for all namespaces. */
+/* The rights of a client in `ns`, including its roles for all namespaces. In a
+ * partition it has those of the parent. */
 uint32_t dbr_access_rights(const struct dbr_access *access,
                            const struct dbr_peer_id *client, debros_bytes ns);
 /* Like dbr_roles_check(), with the rights of `caller`. */

@@ -3,6 +3,7 @@ access_sources = files(
   'http_token.c',
   'limits.c',
   'losses.c',
+  'partitions.c',
   'pools.c',
   'roles.c',
 )
