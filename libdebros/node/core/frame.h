@@ -81,6 +81,8 @@ struct dbr_core {
     struct dbr_transaction *transactions; /* by id */
     struct dbr_watch *watches;            /* by feed */
     struct dbr_pool watch_bytes;          /* in their queues */
+    struct dbr_partition_count *partition_counts; /* by name */
+    size_t n_fanned_out;                          /* see fan_out.h */
     struct dbr_result_cursor *cursors; /* by feed */
 
     struct dbr_client *client; /* CLIENT, JOINER */

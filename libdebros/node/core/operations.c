@@ -77,6 +77,9 @@ void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op)
     } else if (op->state == DBR_OPERATION_HELD) {
         dbr_list_remove(&op->held);
     }
+    if (op->finish != NULL) {
+        op->finish(core, op);
+    }
     if (op->leader_stream != 0) { /* nobody waits for the leader's answer any more */
         dbr_swarm_reset(core->swarm, op->leader_stream, core->now);
     }

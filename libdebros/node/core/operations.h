@@ -39,6 +39,7 @@ enum dbr_operation_kind {
     DBR_OPERATION_END_GRANTS, /* deletes the grants that have expired */
     DBR_OPERATION_SURVEY,     /* a question of requests/survey.h to one member */
     DBR_OPERATION_DIRECTORY,  /* see directory/questions.h */
+    DBR_OPERATION_PARTITION,  /* one of the requests of requests/fan_out.h */
     DBR_OPERATION_WATCH,      /* checks whether a key has changed */
     DBR_OPERATION_STREAM      /* reads or closes a part of a result */
 };
@@ -87,6 +88,9 @@ struct dbr_operation {
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     dbr_operation_cb answered; /* DIRECTORY: the operation ends after it */
     struct dbr_sync *sync;     /* on the heap, while it waits for groups; or NULL */
+    /* What a REQUEST keeps between its steps. `finish` frees it when the operation ends. */
+    void *work;
+    void (*finish)(struct dbr_core *core, struct dbr_operation *op);
     struct dbr_request *request;
     const struct dbr_request_kind *row; /* REQUEST: the row of its kind */
     uint64_t stream; /* where the answer goes, for a request or join of a peer; 0:
@@ -102,6 +106,9 @@ struct dbr_operation {
     struct dbr_call_share share; /* REQUEST of a tenant */
     struct dbr_list held;        /* HELD */
     uint32_t group;              /* DIRECTORY: that is asked */
+    uint32_t partitions;         /* REQUEST: see requests/partitions.h */
+    uint32_t missing_partitions; /* the same */
+    uint32_t reroutes;           /* the same */
     uint32_t sends;            /* how often a client has sent it */
     uint64_t leader_stream;    /* the stream to the leader, or to the member of a
                                   SURVEY, that will answer; 0: none */

@@ -130,6 +130,7 @@ struct dbr_request {
     uint32_t rights;
     uint64_t number; /* SET: the value; CODE: its uses; DROP: enum dbr_drop;
                         CREATE_IN: the group */
+    uint32_t partitions; /* CREATE_IN */
     /* For the core. */
     const char *full_key; /* in `arena`, or borrowed as `key` is */
     uint8_t multihash[DBR_DHT_MULTIHASH_SIZE]; /* of a provider key */
@@ -149,6 +150,7 @@ struct dbr_request {
                                   SQLite, or 0 */
     const char *detail;        /* NULL: none */
     struct dbr_sql_reply *sql; /* EXEC, QUERY; NULL when there is none */
+    bool has_more; /* a list or clear over several partitions is not complete */
     debros_status *node_status;
     debros_health *health;
     const struct dbr_metrics *metrics; /* requests/metrics_codec.h */

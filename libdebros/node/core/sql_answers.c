@@ -19,7 +19,8 @@ static bool wakes_exactly(const struct dbr_operation *op)
 {
     return op->row != NULL
                ? op->row->wakes_exactly
-               : op->kind == DBR_OPERATION_WATCH || op->kind == DBR_OPERATION_STREAM;
+               : op->kind == DBR_OPERATION_WATCH || op->kind == DBR_OPERATION_STREAM ||
+                     op->kind == DBR_OPERATION_PARTITION;
 }
 
 static void deliver(struct dbr_core *core, struct dbr_operation *op,
@@ -38,6 +39,7 @@ static void deliver(struct dbr_core *core, struct dbr_operation *op,
         }
         return;
     case DBR_OPERATION_DIRECTORY:
+    case DBR_OPERATION_PARTITION:
         op->answered(core, op, reply, now);
         reply = NULL;
         break;

@@ -8,7 +8,7 @@
 #include "command/types.h"
 #include "multi/multiaddr.h"
 
-#define DBR_COMMANDS_MAX 24
+#define DBR_COMMANDS_MAX 48
 #define DBR_INVITES_MAX  16384 /* join tokens that can be used */
 
 /* What it means when a statement does not change the expected number of rows. */

@@ -8,7 +8,7 @@
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };
 enum { STATUS = 1, DETAIL, FAILED, INDEX, RESULTS, LEADER, LEADER_ADDRS, REASON };
-enum { HAS_GROUPS = 15 };
+enum { PARTITIONS = 14, HAS_GROUPS };
 enum { COLUMNS = 1, TYPES, CELLS, ROWS_AFFECTED, LAST_INSERT_ID, N_ROWS };
 
 /* ---- Sizes ------------------------------------------------------------------------- */
@@ -37,6 +37,7 @@ static size_t reply_size(const struct dbr_sql_reply *reply)
                   dbr_proto_number_size(reply->failed) +
                   dbr_proto_number_size(reply->index) +
                   dbr_proto_number_size((uint64_t)reply->reason) +
+                  dbr_proto_number_size(reply->partitions) +
                   dbr_proto_number_size(reply->has_groups) +
                   (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
     for (size_t i = 0; i < reply->n_results; i++) {
@@ -74,6 +75,7 @@ static void put_reply(uint8_t **at, const struct dbr_sql_reply *reply)
 {
     const uint8_t *end = *at;
     dbr_proto_put_number(at, HAS_GROUPS, reply->has_groups);
+    dbr_proto_put_number(at, PARTITIONS, reply->partitions);
     dbr_proto_put_number(at, REASON, (uint64_t)reply->reason);
     for (size_t i = reply->n_leader_addrs; i > 0; i--) {
         const struct dbr_multiaddr *addr = &reply->leader_addrs[i - 1];
@@ -206,6 +208,8 @@ static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
         out->index = f->value;
     } else if (is(f, REASON, DBR_PROTO_VARINT)) {
         out->reason = f->value <= INT32_MAX ? (int)f->value : 0;
+    } else if (is(f, PARTITIONS, DBR_PROTO_VARINT)) {
+        out->partitions = (uint32_t)f->value;
     } else if (is(f, HAS_GROUPS, DBR_PROTO_VARINT)) {
         out->has_groups = f->value != 0;
     }

@@ -25,7 +25,8 @@ enum {
     OWNER = 20,
     GROUP,
     FOLLOWS_GROUPS,
-    MIN_COPIED
+    MIN_COPIED,
+    PARTITIONS = 30
 };
 enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
 enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX };
@@ -108,6 +109,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     }
     append_number(out, GROUP, transaction->group);
     append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
+    append_number(out, PARTITIONS, transaction->partitions);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */
@@ -116,7 +118,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
 
 /* The known fields of a message: the last value of each, and how often it is there. */
 struct fields {
-    uint64_t number[MIN_COPIED + 1];
+    uint64_t number[PARTITIONS + 1];
     debros_bytes bytes[CALLER + 1];
     uint32_t count[CALLER + 1]; /* of those with bytes */
 };
@@ -131,7 +133,7 @@ static bool read_fields(struct fields *out, debros_bytes message, uint32_t numbe
     *out = (struct fields){0};
     dbr_reader_init(&r, message);
     while (next_field(&r, &f)) {
-        uint32_t bit = f.number <= MIN_COPIED ? BIT(f.number) : 0;
+        uint32_t bit = f.number <= PARTITIONS ? BIT(f.number) : 0;
         if ((bit & numbers) != 0 && f.type == DBR_PROTO_VARINT) {
             out->number[f.number] = f.value;
         } else if ((bit & bytes) != 0 && f.type == DBR_PROTO_BYTES) {
@@ -269,6 +271,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->query.lease = lease;
         out->query.owner = f->number[OWNER];
         out->query.group = (uint32_t)f->number[GROUP];
+        out->query.partitions = (uint32_t)f->number[PARTITIONS];
         out->query.min_copied = f->number[MIN_COPIED];
         return read_query(&out->query, arena, body);
     }
@@ -278,6 +281,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
     out->transaction.group = (uint32_t)f->number[GROUP];
     out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;
+    out->transaction.partitions = (uint32_t)f->number[PARTITIONS];
     out->transaction.lease = lease;
     return read_transaction(&out->transaction, arena, body);
 }
@@ -286,8 +290,8 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                            debros_bytes frame)
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
-    const uint32_t known =
-        (BIT(NOTICE + 1) - BIT(ID)) | (BIT(MIN_COPIED + 1) - BIT(OWNER));
+    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) |
+                           (BIT(MIN_COPIED + 1) - BIT(OWNER)) | BIT(PARTITIONS);
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;

@@ -93,7 +93,7 @@ enum dbr_param {
 /* The least that a caller must be. */
 enum dbr_command_right { DBR_FOR_READER, DBR_FOR_WRITER, DBR_FOR_ADMIN, DBR_FOR_MEMBER };
 
-#define DBR_COMMAND_PARAMS 5u
+#define DBR_COMMAND_PARAMS 6u
 
 struct dbr_command {
     char name[16]; /* on the wire */

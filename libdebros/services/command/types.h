@@ -75,6 +75,7 @@ struct dbr_sql_transaction {
     bool is_repeated;   /* it was sent before: there may be copies of it */
     bool knows_groups;  /* its member waits for the copies of a change of _system */
     uint32_t group;     /* see dbr_sql_read */
+    uint32_t partitions; /* the same */
     enum dbr_lease_wish lease;
     struct dbr_caller caller;
     bool is_restricted; /* the leader has found that the caller is not an admin */
@@ -165,6 +166,7 @@ struct dbr_sql_read {
     enum dbr_lease_wish lease;
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
+    uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */
     uint64_t min_copied; /* SYNC: the group answers when it has copied this change */
 };
 
@@ -182,6 +184,7 @@ struct dbr_sql_reply {
     size_t failed;      /* number of the failed statement from 1, or 0 */
     bool is_recalled;   /* the write was done before: rows are missing. Not on the wire */
     bool has_groups;    /* of a write to _system: other groups may have to copy it */
+    uint32_t partitions; /* of a refusal, because the request has another count */
     uint64_t index;     /* log index of the write, or applied index that a read saw */
     debros_result *results;
     size_t n_results;

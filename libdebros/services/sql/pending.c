@@ -13,6 +13,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->for_user = from->for_user;
     to->is_repeated = from->is_repeated;
     to->knows_groups = from->knows_groups;
+    to->partitions = from->partitions;
     to->lease = from->lease;
     to->caller = from->caller;
     to->ns = dbr_arena_strdup(&p->arena, from->ns);

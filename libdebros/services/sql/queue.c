@@ -46,6 +46,7 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
     struct dbr_sql_transaction transaction = {.ns = read->ns,
                                               .statements = &read->statement,
                                               .n_statements = 1,
+                                              .partitions = read->partitions,
                                               .lease = read->lease};
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
     if (p != NULL) {

@@ -32,6 +32,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .freshness_ms = p->freshness_ms,
                                     .min_index = p->min_index,
                                     .group = sql->config.group,
+                                    .partitions = t.partitions,
                                     .min_copied = p->min_copied,
                                     .lease = t.lease};
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
