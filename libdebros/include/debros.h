@@ -1408,7 +1408,9 @@ struct debros_kv {
     int64_t number; /* out: add: the sum; clear: number of deleted keys; commit: number of
                        the operation that failed, from 1 */
     const char *seal; /* in: encrypt and decrypt the values: see "Seals"; NULL: do not */
-    void *reserved[2];
+    /* out: as in debros_sql; with partitions only for the keys of one prefix */
+    uint64_t index;
+    void *reserved[1];
 };
 
 /* All these functions can also return EINVAL and ELIMIT, with detail, and the errors of
