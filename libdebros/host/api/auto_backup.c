@@ -190,8 +190,8 @@ static void back_up(struct round *r, const char *ns)
                              "room, or choose another backup_dir",
                              KEEP_FREE >> 20, r->lacks);
         fail(r, ns, detail.text);
-    } else {
-        fail(r, ns, detail.text);
+    } else if (dbr_backup_schedule_interval(r->node, ns) != 0) {
+        fail(r, ns, detail.text); /* else it has moved away meanwhile */
     }
 }
 
@@ -228,8 +228,31 @@ static void back_up_all(struct round *r)
     debros_release(r->node, &names.base);
 }
 
+/* A namespace of other members that has no recent backup, and since when. */
+struct forgotten {
+    struct dbr_backup_plan plan;
+    dbr_time since;
+};
+
+/* Its members get some time: the namespace may be new, or they may have just started. */
+static void look_for_forgotten(struct round *r, struct forgotten *known)
+{
+    struct dbr_backup_plan plan;
+    uint64_t interval = r->node->config.c.backup_interval;
+    if (!dbr_backup_schedule_find_forgotten(&plan, r->node, dbr_loop_wall_ms())) {
+        *known = (struct forgotten){0};
+    } else if (strcmp(plan.ns, known->plan.ns) != 0) {
+        *known = (struct forgotten){plan, dbr_loop_now()};
+    } else if (dbr_loop_now() - known->since >=
+               2 * (interval < RETRY_MS ? interval : RETRY_MS)) {
+        fail(r, plan.ns,
+             "only other members hold it, and they make no backups of it: give all "
+             "members the same backup_interval, or the namespace an interval of its own");
+    }
+}
+
 /* Makes the backups that are due. False: at least one is missing. */
-static bool make_round(debros_node *node)
+static bool make_round(debros_node *node, struct forgotten *forgotten)
 {
     struct round r = {.node = node};
     const debros_config *c = &node->config.c;
@@ -239,6 +262,7 @@ static bool make_round(debros_node *node)
         fail(&r, "all namespaces", why.text);
     } else {
         back_up_all(&r);
+        look_for_forgotten(&r, forgotten);
     }
     dbr_fs_posix_destroy(r.to);
     dbr_fs_posix_destroy(r.home);
@@ -269,8 +293,9 @@ static void *run(void *data)
 {
     debros_node *node = data;
     int64_t due = dbr_loop_wall_ms();
+    struct forgotten forgotten = {0};
     while (wait_until(node, due)) {
-        int64_t pause = make_round(node) ? LOOK_MS : RETRY_MS;
+        int64_t pause = make_round(node, &forgotten) ? LOOK_MS : RETRY_MS;
         int64_t shortest = dbr_backup_schedule_interval(node, NULL);
         due = dbr_loop_wall_ms() + (shortest != 0 && shortest < pause ? shortest : pause);
     }

@@ -8,13 +8,22 @@
 #include <stdbool.h>
 
 #include "base/clock.h"
+#include "core/replicas.h"
 #include "debros.h"
 
 struct dbr_host;
 
 struct dbr_backup_plan {
     char ns[64];
-    uint64_t interval_ms;
+    uint64_t interval_ms; /* 0: that of the node */
+    uint64_t group;
+    uint64_t last_s; /* its `last_backup` */
+};
+
+/* The groups of which the member has a replica, in ascending order. */
+struct dbr_backup_groups {
+    uint32_t n;
+    uint32_t ids[DBR_REPLICAS_MAX];
 };
 
 struct dbr_backup_schedule {
@@ -24,8 +33,11 @@ struct dbr_backup_schedule {
     pthread_cond_t changed;
     bool is_active; /* the node has run with an interval */
     bool quitting;
-    struct dbr_backup_plan *plans; /* the namespaces with an interval of their own */
+    /* By name. Without groups, only the namespaces with an interval of their own. */
+    struct dbr_backup_plan *plans;
     size_t n_plans;
+    bool has_groups; /* the cluster */
+    struct dbr_backup_groups held;
     bool has_new_plans;
     dbr_time failed_since; /* 0: the latest backups exist */
     debros_detail why;
@@ -36,13 +48,20 @@ void dbr_backup_schedule_finish(struct dbr_backup_schedule *b);
 /* While `quitting` is true, no thread waits here. */
 void dbr_backup_schedule_set_quitting(struct dbr_backup_schedule *b, bool quitting);
 bool dbr_backup_schedule_is_quitting(struct dbr_backup_schedule *b);
-/* The interval of `ns`, or for NULL the shortest one; 0: no backups. */
+/* The interval of `ns`, or for NULL the shortest one; 0: this member makes no backups of
+ * it. In a cluster with groups, a member makes backups only of what it holds. */
 int64_t dbr_backup_schedule_interval(debros_node *node, const char *ns);
+/* Finds the first namespace that only other members hold, and whose last backup is much
+ * older than the interval of this node. False: there is none. */
+bool dbr_backup_schedule_find_forgotten(struct dbr_backup_plan *out, debros_node *node,
+                                        int64_t wall_ms);
 
 /* ---- Node thread ---- */
 
 /* Call it when the node runs, and when the settings of namespaces change. */
 void dbr_backup_schedule_update(debros_node *node);
+/* Call it from time to time: replicas come and go. */
+void dbr_backup_schedule_look(debros_node *node);
 /* Reports to the node's health; `why` receives the text. */
 void dbr_backup_schedule_measure(struct dbr_backup_schedule *b, struct dbr_host *host,
                                  debros_detail *why, dbr_time now);

@@ -277,6 +277,7 @@ static void look_around(debros_node *node, dbr_time now)
     }
     dbr_core_crowded(node->core, !dbr_fs_posix_may_open(node->fs, needed));
     dbr_host_replicas_look(node);
+    dbr_backup_schedule_look(node);
 }
 
 static uint32_t readable_places(const debros_node *node)

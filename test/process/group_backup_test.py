@@ -1,0 +1,72 @@
+"""Backups of a namespace whose group is not on every member."""
+import glob
+import os
+
+from harness import Process, run, soak
+from nodes import Nodes, NodesCase, eventually, main
+
+
+@soak
+class GroupBackups(NodesCase):
+    nodes = 4
+    cluster: Nodes
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        cls.cluster.json(1, "ns", "create", "shop", "--group", "new")
+        for sql in ("CREATE TABLE t(id PRIMARY KEY)", "INSERT INTO t VALUES(1)", "ANALYZE"):
+            cls.cluster.query(1, sql, "-n", "shop")
+        cls.holders = [n for n in cls.cluster.numbers()
+                       if glob.glob(os.path.join(cls.cluster.dir(n), "groups", "1-*"))]
+        cls.other, = set(cls.cluster.numbers()) - set(cls.holders)
+
+    def backups(self, n: int, ns: str = "shop") -> list[str]:
+        return glob.glob(os.path.join(self.cluster.dir(n), "backups", f"{ns}-*.db"))
+
+    def check_of(self, n: int) -> str:
+        lines = self.cluster.run(n, "health").stdout.splitlines()
+        return next((line for line in lines if line.startswith("backup")), "")
+
+    def restart(self, n: int, interval: str) -> None:
+        self.cluster.processes[n].stop()
+        self.cluster.processes[n] = Process(
+            "node", "--data-dir", self.cluster.dir(n), "--listen", self.cluster.listen(n),
+            DEBROS_DATABASE_BACKUP_INTERVAL=interval).wait_ready()
+
+    def test_any_member_makes_and_takes_a_backup(self) -> None:
+        for n in (self.other, self.holders[0]):
+            file = os.path.join(self.folder, f"shop{n}.db")
+            self.cluster.json(n, "backup", "-n", "shop", file)
+            for way, code in (("pages", 0), ("rows", 1)):
+                ns = f"{way}{n}"
+                self.cluster.json(n, "ns", "create", ns, "--group", "1")
+                self.cluster.json(n, "restore", "-n", ns, file)
+                self.assertEqual(self.cluster.query(n, "SELECT id FROM t", "-n", ns), [{"id": 1}])
+                # Only pages bring the statistics, and only a signed file comes by pages.
+                done = self.cluster.run(n, "query", "-n", ns, "SELECT * FROM sqlite_stat1")
+                self.assertEqual(done.returncode, code, done.stderr)
+                os.truncate(file, os.path.getsize(file) - 4096)
+            self.cluster.json(n, "ns", "copy", "shop", f"copy{n}", "--group", "1")
+            dump = run("dump", "--node", self.cluster.dir(n), "-n", f"copy{n}")
+            self.assertIn("VALUES(1,1)", dump.stdout, dump.stderr)
+
+    def test_only_the_members_with_a_replica_make_automatic_backups(self) -> None:
+        self.restart(self.other, "1s")
+        eventually(lambda: "only other members hold it" in self.check_of(self.other))
+        self.assertTrue(self.backups(self.other, "default"))
+
+        self.restart(self.holders[0], "1s")
+        eventually(self.backups, self.holders[0])
+        eventually(lambda: self.check_of(self.other).split()[1:2] == ["healthy"])
+        self.assertFalse(self.backups(self.holders[1]))
+
+        self.cluster.json(1, "ns", "set", "shop", "backup=1h")
+        for n in self.holders:
+            eventually(self.backups, n)
+        self.assertTrue(self.cluster.json(self.other, "ns", "show", "shop")["last_backup"])
+        self.assertFalse(self.backups(self.other))
+
+
+if __name__ == "__main__":
+    main()
