@@ -249,6 +249,8 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
                    const struct dbr_group *group, dbr_time now)
 {
     const struct dbr_copy *own = &copier->own;
+    const struct dbr_directory_group *row =
+        dbr_directory_find(&core->directory->table, copier->group);
     struct dbr_consensus_status status;
     struct dbr_commands commands;
     struct dbr_arena arena;
@@ -259,7 +261,8 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     dbr_groups_begin(&commands, copier->group, own->copied);
-    if (!own->is_open && may_open(core, own, &status)) {
+    if (!own->is_open && (row == NULL || !row->is_ready) &&
+        may_open(core, own, &status)) {
         dbr_groups_open(&commands, copier->group);
     }
     for (size_t i = 0; i < own->n_seats && commands.n < DBR_COMMANDS_MAX; i++) {

@@ -28,7 +28,7 @@ static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
         dbr_directory_find(&state->table, seat->group);
     struct dbr_commands commands;
     struct dbr_arena arena;
-    if (state->is_reporting || group == NULL) {
+    if (state->is_reporting || (group == NULL && seat->state != DBR_SEAT_LEFT)) {
         return;
     }
     dbr_arena_init(&arena, 0);
@@ -50,10 +50,15 @@ static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
 static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
 {
     const struct dbr_group *older = dbr_groups_find(core, seat->group);
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&core->directory->table, seat->group);
     struct dbr_commands first;
     struct dbr_arena arena;
     if (older != NULL) { /* a member gets a new seat only when its last one has ended */
         dbr_replicas_stop(core, dbr_group_server(older), now);
+    }
+    if (seat->state == DBR_SEAT_FOUNDER && (group == NULL || group->is_seeded)) {
+        return false; /* it must not begin empty */
     }
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);

@@ -144,6 +144,13 @@ static bool add_number(struct dbr_access *access, debros_bytes name, debros_byte
         ns->backup = value;
     } else if (is_text(setting, "last_backup")) {
         ns->last_backup = value;
+    } else if (is_text(setting, "moves_to")) {
+        ns->moves_to = (uint32_t)value;
+        access->has_moves = true;
+    } else if (is_text(setting, "moving")) {
+        ns->moving = value;
+    } else if (is_text(setting, "moved")) {
+        ns->moved = access->has_moves = true;
     } else if (is_text(setting, "partitions") && dbr_partitions_are_valid(value)) {
         ns->partitions = (uint32_t)value;
         access->has_partitions = true;
@@ -168,6 +175,12 @@ static void add_mark(struct dbr_access *access, debros_bytes key, uint64_t value
         access->has_groups = true;
     } else if (is_text(key, "copied")) {
         access->copied = value;
+    } else if (is_text(key, "open")) {
+        access->is_open = true;
+    } else if (is_text(key, "clock")) {
+        access->clock_ms = value;
+    } else if (is_text(key, "gone")) {
+        access->has_moves = true;
     }
 }
 

@@ -6,7 +6,7 @@
  *   may:NAMESPACE:PEER    "ROLES SINCE BY NOTE"
  *   ns:NAMESPACE:SETTING  a number; see struct dbr_access_namespace
  *   at:NAMESPACE          its group, if that is not 0; see cluster/directory.h
- *   groups, copied        see struct dbr_access
+ *   groups, copied, open, clock, gone:*   see struct dbr_access
  *
  * A grant that expires has the Unix time after each role: "reader@1790000000". A member
  * of version 0.7 would not end it, and so it must not know this role. Queries return it
@@ -40,7 +40,9 @@ enum dbr_access_row {
     "WHERE key GLOB 'may:*' UNION ALL "                                                  \
     "SELECT 3, substr(key, 4), value FROM cluster WHERE key GLOB 'ns:*' UNION ALL "      \
     "SELECT 5, substr(key, 4), value FROM cluster WHERE key GLOB 'at:*' UNION ALL "      \
-    "SELECT 6, key, value FROM cluster WHERE key IN ('groups', 'copied') UNION ALL "     \
+    "SELECT 6, key, value FROM cluster "                                                 \
+    "WHERE key IN ('groups', 'copied', 'open', 'clock') UNION ALL "                      \
+    "SELECT 6, key, value FROM cluster WHERE key GLOB 'gone:*' UNION ALL "               \
     "SELECT 4, name, created FROM namespaces"
 
 struct dbr_grant {
@@ -69,6 +71,10 @@ struct dbr_access_namespace {
     uint64_t backup; /* ms between two automatic backups */
     uint64_t last_backup; /* Unix time */
     uint32_t group;       /* only in the table of group 0; it outlives the namespace */
+    /* See cluster/moves.h. */
+    uint32_t moves_to;
+    uint64_t moving; /* the log index behind which its writes wait */
+    bool moved;      /* its reads wait too */
     /* See partitions.h. A partition has `partitions`, `read_only` and `limits` of its
      * parent. The parent is not `created` in a group that has only partitions of it. */
     uint32_t partitions;
@@ -87,6 +93,9 @@ struct dbr_access {
     uint64_t first_expiry; /* of all its grants; 0: none expires */
     bool has_groups;       /* group 0: it has the tables of the directory */
     bool has_partitions;   /* of any namespace */
+    bool has_moves;        /* a row belongs to a move that has not ended */
+    bool is_open;          /* another group: as its copy says */
+    uint64_t clock_ms;     /* the target of a move: its clock begins here */
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
     struct dbr_arena arena;
 };

@@ -10,7 +10,7 @@ enum { TABLE, KEY, VALUE, N_COLUMNS };
 enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES };
 
 /* clang-format off */
-#define IS_OPEN_GROUP "EXISTS(SELECT 1 FROM groups WHERE id = ?1 AND state <> 'new')"
+#define IS_OPEN_GROUP "EXISTS(SELECT 1 FROM groups WHERE id = ?1 AND state = 'open')"
 #define SEATS \
     "SELECT 3, CAST(number AS TEXT), state || ' ' || peer FROM replicas WHERE "
 #define UNDER_NAME(kind) \

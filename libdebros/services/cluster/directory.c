@@ -51,6 +51,11 @@ static bool is_valid(const debros_value *row)
            group <= UINT32_MAX;
 }
 
+static bool has_state(const debros_value *row, const char *state)
+{
+    return dbr_bytes_equal(row[STATE].as.bytes, dbr_bytes_str(state));
+}
+
 static bool take_row(struct dbr_directory *to, const debros_value *row)
 {
     if (!is_valid(row)) {
@@ -62,12 +67,16 @@ static bool take_row(struct dbr_directory *to, const debros_value *row)
         seat->group = (uint32_t)row[NUMBER].as.integer;
         return dbr_seat_parse(seat, row[STATE].as.bytes);
     }
-    to->groups[to->n_groups++] = (struct dbr_directory_group){
-        .id = (uint32_t)row[ID].as.integer,
-        .is_open = !dbr_bytes_equal(row[STATE].as.bytes, dbr_bytes_str("new")),
-        .leader = (uint64_t)row[NUMBER].as.integer,
-        .changed = (uint64_t)row[CHANGED].as.integer,
-        .n_namespaces = (uint64_t)row[COUNT].as.integer};
+    bool is_seeded =
+        has_state(row, "seeded") || has_state(row, "moving") || has_state(row, "ready");
+    to->groups[to->n_groups++] =
+        (struct dbr_directory_group){.id = (uint32_t)row[ID].as.integer,
+                                     .is_open = !is_seeded && !has_state(row, "new"),
+                                     .is_seeded = is_seeded,
+                                     .is_ready = has_state(row, "ready"),
+                                     .leader = (uint64_t)row[NUMBER].as.integer,
+                                     .changed = (uint64_t)row[CHANGED].as.integer,
+                                     .n_namespaces = (uint64_t)row[COUNT].as.integer};
     return true;
 }
 

@@ -5,7 +5,17 @@
  *   replicas(number, group_id, peer, state)  a number is never used again
  *
  * The table `cluster` then has the row `groups`, and `at:NAME` for each namespace that is
- * not in group 0. groups.h has the transactions, and copy.h what each group keeps. */
+ * not in group 0. groups.h has the transactions, and copy.h what each group keeps.
+ *
+ * The state of a group:
+ *
+ *   new     it has no data. Placement founds it, and again if its founder is away
+ *   seeded  its founder begins with data, so placement never founds it. Whoever has made
+ *           the row adds the founder's seat and makes its folder. Placement adds the
+ *           other seats, and the group's leader opens it as usual
+ *   moving  the same for the target of a move (moves.h). With its voters it becomes
+ *   ready   and only the move opens it
+ *   open    it copies its namespaces, and takes requests */
 #ifndef DBR_CLUSTER_DIRECTORY_H
 #define DBR_CLUSTER_DIRECTORY_H
 
@@ -32,6 +42,8 @@ struct dbr_seat {
 struct dbr_directory_group {
     uint32_t id;
     bool is_open;
+    bool is_seeded; /* seeded, moving or ready */
+    bool is_ready;
     uint64_t leader; /* the replica that should lead; 0: none */
     uint64_t changed;
     uint64_t n_namespaces; /* only if the query has counted them */

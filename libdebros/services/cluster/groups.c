@@ -43,8 +43,9 @@ static const char *const schema[] = {
 #define IS_TAKEN(ns) \
     "(" ns " IN (SELECT name FROM namespaces) OR EXISTS(SELECT 1 FROM cluster AS state " \
     "WHERE state.key IN ('ns:' || " ns " || ':dropped', 'ns:' || " ns " || ':erasing')))"
+#define USABLE_GROUPS "SELECT id FROM groups WHERE state IN ('new', 'open')"
 #define EMPTY_GROUPS \
-    "SELECT id FROM groups WHERE id NOT IN (SELECT value FROM cluster AS at " \
+    USABLE_GROUPS " AND id NOT IN (SELECT value FROM cluster AS at " \
     "WHERE at.key GLOB 'at:*' AND " IS_TAKEN("substr(at.key, 4)") ")"
 
 static const char add_group[] =
@@ -55,7 +56,7 @@ static const char take_empty_group[] =
     "ORDER BY id LIMIT 1";
 
 const char dbr_groups_concerned[] =
-    "SELECT id, changed FROM groups WHERE state <> 'new' AND " CONCERNS("?1");
+    "SELECT id, changed FROM groups WHERE state = 'open' AND " CONCERNS("?1");
 /* clang-format on */
 
 /* Its versions and lock numbers are indexes of that log, and must go on rising. */
@@ -102,8 +103,7 @@ static void place_in_group(struct dbr_commands *c, const debros_value *ns, uint6
         dbr_commands_add(c, &no_group,
                          REQUIRE "EXISTS(SELECT 1 FROM cluster WHERE key = 'groups')",
                          NULL, 0);
-        dbr_commands_add(c, &no_group, REQUIRE "?2 IN (SELECT id FROM groups)", params,
-                         2);
+        dbr_commands_add(c, &no_group, REQUIRE "?2 IN (" USABLE_GROUPS ")", params, 2);
         dbr_commands_add(c, NULL, "INSERT OR IGNORE INTO cluster VALUES('at:' || ?1, ?2)",
                          params, 2);
     }
@@ -162,7 +162,10 @@ void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed)
 void dbr_groups_open(struct dbr_commands *c, uint32_t group)
 {
     debros_value id = dbr_sql_integer(group);
-    dbr_commands_add(c, NULL, "UPDATE groups SET state = 'open' WHERE id = ?1", &id, 1);
+    dbr_commands_add(c, NULL,
+                     "UPDATE groups SET state = iif(state IN ('moving', 'ready'), "
+                     "'ready', 'open') WHERE id = ?1",
+                     &id, 1);
     dbr_commands_add(
         c, NULL,
         "UPDATE replicas SET state = 'wanted' WHERE group_id = ?1 AND state = 'founder'",
@@ -176,9 +179,13 @@ void dbr_groups_add_seat(struct dbr_commands *c, uint32_t group,
     debros_value params[] = {dbr_sql_integer(group),
                              dbr_sql_text(dbr_peer_id_text(peer, id)),
                              dbr_sql_text(dbr_seat_state_name(state))};
-    if (state == DBR_SEAT_FOUNDER) { /* only a group without data may begin again */
-        dbr_commands_expect(
-            c, 1, REQUIRE "(SELECT state FROM groups WHERE id = ?1) = 'new'", params, 1);
+    if (state ==
+        DBR_SEAT_FOUNDER) { /* only a group with no data of its own begins again */
+        dbr_commands_expect(c, 1,
+                            REQUIRE
+                            "(SELECT state IN ('new', 'moving') OR state = "
+                            "'seeded' AND leader IS NULL FROM groups WHERE id = ?1)",
+                            params, 1);
         dbr_commands_add(
             c, NULL,
             "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND state <> 'lost'",

@@ -18,6 +18,7 @@ void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_
 /* Comes before each change of the rows of a group, and raises its `changed`. It fails
  * unless that is still `changed`: the change was decided with these rows. */
 void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed);
+/* It has its voters. The target of a move becomes `ready` instead. */
 void dbr_groups_open(struct dbr_commands *c, uint32_t group);
 /* A founder also becomes the `leader`. All earlier seats of its group are left, unless
  * they are lost: those keep their folders. */

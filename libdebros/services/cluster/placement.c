@@ -117,6 +117,27 @@ static bool found(const struct view *v, const struct dbr_directory_group *group)
     return true;
 }
 
+bool dbr_placement_seed(struct dbr_commands *c, const struct dbr_directory *directory,
+                        const struct dbr_place *places, size_t n_places, size_t voters,
+                        uint32_t group, const struct dbr_place *founder)
+{
+    const struct view v = {c, directory, places, n_places, voters};
+    const struct dbr_place *all[DBR_VOTERS_MAX] = {founder};
+    size_t n = 1;
+    while (n < voters && (all[n] = choose(&v, 0, all, n)) != NULL) {
+        n++;
+    }
+    if (count_seats(&v, 0, founder) >= DBR_SEATS_MAX ||
+        2 * n <= (voters < n_places ? voters : n_places)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        dbr_groups_add_seat(c, group, &all[i]->peer,
+                            i == 0 ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED);
+    }
+    return true;
+}
+
 /* ---- Repairs ----------------------------------------------------------------------- */
 
 static bool add_missing(const struct view *v, const struct dbr_directory_group *group)
@@ -170,7 +191,10 @@ bool dbr_placement_next(struct dbr_commands *c, const struct dbr_directory *dire
     const struct view v = {c, directory, places, n_places, voters};
     for (size_t i = 0; i < directory->n_groups; i++) {
         const struct dbr_directory_group *group = &directory->groups[i];
-        bool has_step = group->is_open || has_founder(&v, group->id)
+        if (group->is_seeded && count_seats(&v, group->id, NULL) == 0) {
+            continue; /* its founder comes first */
+        }
+        bool has_step = group->is_open || group->is_seeded || has_founder(&v, group->id)
                             ? add_missing(&v, group) || turn_seat(&v, group)
                             : found(&v, group);
         if (has_step) {

@@ -16,5 +16,10 @@ struct dbr_place {
 /* Adds the next step to `c`. False: there is none. */
 bool dbr_placement_next(struct dbr_commands *c, const struct dbr_directory *directory,
                         const struct dbr_place *places, size_t n_places, size_t voters);
+/* Adds all seats of a group whose founder, one of `places`, begins with data. False: the
+ * founder has no room, or the seats would be no majority of the usual voters. */
+bool dbr_placement_seed(struct dbr_commands *c, const struct dbr_directory *directory,
+                        const struct dbr_place *places, size_t n_places, size_t voters,
+                        uint32_t group, const struct dbr_place *founder);
 
 #endif

@@ -84,8 +84,10 @@ enum dbr_apply_job_type {
     DBR_APPLY_PREPARE,   /* for the snapshot by ranges `descriptor`; empty: for none */
     DBR_APPLY_RESTORE,   /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */
-    DBR_APPLY_SHRINK,    /* cut files that are too long; `has_more`: do it again later */
-    DBR_APPLY_MEASURE    /* only `disk` */
+    /* The same for the namespaces in `descriptor`, which move: see store/export.h. */
+    DBR_APPLY_EXPORT,
+    DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
+    DBR_APPLY_MEASURE /* only `disk` */
 };
 
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */
@@ -135,8 +137,8 @@ struct dbr_apply_job {
     struct dbr_apply_entry *entries; /* ENTRIES; owned by the job */
     struct dbr_apply_batch batch;    /* EXECUTE */
     uint64_t index;
-    uint64_t freeze; /* FREEZE */
-    struct dbr_buf descriptor; /* PREPARE */
+    uint64_t freeze;           /* FREEZE, EXPORT */
+    struct dbr_buf descriptor; /* PREPARE, EXPORT */
     bool is_trial;   /* EXECUTE: steps TRY of tx.h; `outcomes` come at once, no `parts`
                     */
     uint64_t term; /* EXECUTE: of the leadership, and */

@@ -38,7 +38,9 @@ enum dbr_bulk_job_type {
     DBR_BULK_WANT,        /* `data` is the descriptor, and then the want */
     DBR_BULK_ROOM,        /* takes the plan in `data` and `offset`, if it fits the disk */
     DBR_BULK_WRITE_PAGES, /* as WRITE */
-    DBR_BULK_SEAL         /* as VERIFY, with the sums */
+    DBR_BULK_SEAL,        /* as VERIFY, with the sums */
+    /* Copies more of what DBR_APPLY_EXPORT has frozen. `offset` counts the bytes. */
+    DBR_BULK_EXPORT
 };
 
 struct dbr_bulk_job {
