@@ -6,6 +6,7 @@
 #include "core/group_part.h"
 #include "core/parts.h"
 #include "core/wake.h"
+#include "swarm/internal.h"
 
 static void check_deadline(struct sim_world *w, int i, const struct dbr_part *part,
                            dbr_time known)
@@ -42,6 +43,21 @@ static void check_group(struct sim_world *w, int i, size_t slot)
     }
 }
 
+/* The swarm remembers its earliest deadlines too. */
+static void check_swarm(struct sim_world *w, int i)
+{
+    struct dbr_swarm *swarm = w->nodes[i].core->swarm;
+    dbr_time known = dbr_timers_deadline(swarm);
+    dbr_time at = dbr_dialer_deadline(swarm);
+    for (struct dbr_conn *conn = swarm->conns; conn != NULL; conn = conn->hh.next) {
+        at = dbr_time_min(at, dbr_conn_deadline(swarm, conn));
+    }
+    if (at != known) {
+        sim_fail(w, "node %d: the deadline of the swarm is %llu, not %llu", i,
+                 (unsigned long long)at, (unsigned long long)known);
+    }
+}
+
 void sim_check_wakeups(struct sim_world *w, int i)
 {
     struct dbr_core *core = w->nodes[i].core;
@@ -49,6 +65,7 @@ void sim_check_wakeups(struct sim_world *w, int i)
     if (wakeups->schedule.n_ready > 0 || wakeups->route_is_old) {
         return; /* the turn is not over: it has reached its limit, or mDNS came last */
     }
+    check_swarm(w, i);
     (void)dbr_parts_deadline(core);
     dbr_group_part_route(core);
     if (wakeups->schedule.n_ready > 0) {

@@ -70,7 +70,7 @@ struct dbr_conn *dbr_conn_create(struct dbr_swarm *swarm, uint64_t id, bool inbo
     conn->unread_at = DBR_TIME_NEVER;
     conn->answer_by = DBR_TIME_NEVER;
     conn->setup_at = dbr_time_add(swarm->now, swarm->limits.setup_ms);
-    conn->stale = true;
+    dbr_list_init(&conn->in_stale);
     dbr_list_init(&conn->requests);
     dbr_list_init(&conn->in_peer);
     dbr_list_init(&conn->in_ready);
@@ -88,6 +88,7 @@ struct dbr_conn *dbr_conn_create(struct dbr_swarm *swarm, uint64_t id, bool inbo
         return NULL;
     }
     (*counter_of(swarm, conn))++;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     return conn;
 }
 
@@ -104,6 +105,7 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn)
     }
     dbr_circuit_release(swarm, conn);
     HASH_DEL(swarm->conns, conn);
+    dbr_timers_conn_destroyed(&swarm->timers, conn);
     dbr_list_remove(&conn->in_peer);
     dbr_list_remove(&conn->in_ready);
     dbr_list_remove(&conn->in_dirty);
@@ -121,7 +123,7 @@ void dbr_conn_destroy(struct dbr_swarm *swarm, struct dbr_conn *conn)
 
 void dbr_conn_touch(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
-    conn->stale = true;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     if (dbr_list_is_empty(&conn->in_ready)) {
         dbr_list_push_back(&swarm->ready, &conn->in_ready);
     }
@@ -232,6 +234,7 @@ static void leave_peer(struct dbr_swarm *swarm, struct dbr_conn *conn)
     struct dbr_peer *peer = conn->peer;
     dbr_list_remove(&conn->in_peer);
     conn->peer = NULL;
+    dbr_timers_peer_changed(&swarm->timers);
     if (dbr_peer_is_connected(peer)) {
         dbr_conn_choose(swarm, peer);
         if (!dbr_conn_is_circuit(conn) && !dbr_conn_is_direct_with(peer)) {

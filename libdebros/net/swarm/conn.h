@@ -109,6 +109,7 @@ struct dbr_conn {
     struct dbr_pending_event close;
     struct dbr_list in_peer;
     struct dbr_list in_ready; /* the session may have events */
+    struct dbr_list in_stale; /* see timers.h */
     struct dbr_list in_dirty; /* the session may have output */
     UT_hash_handle hh;
 };

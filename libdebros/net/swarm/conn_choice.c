@@ -60,6 +60,7 @@ void dbr_conn_choose(struct dbr_swarm *swarm, struct dbr_peer *peer)
     if (best == NULL) {
         return;
     }
+    dbr_timers_peer_changed(&swarm->timers);
     dbr_list_remove(&best->in_peer);
     dbr_list_push_back(peer->conns.next, &best->in_peer);
     peer->inbound = best->inbound;

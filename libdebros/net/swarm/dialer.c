@@ -23,6 +23,7 @@ static void back_off(struct dbr_swarm *swarm, struct dbr_peer *peer)
 {
     dbr_redial_back_off(&peer->redial, swarm->limits.redial_min_ms,
                         swarm->limits.redial_max_ms, swarm->rng, swarm->now);
+    dbr_timers_peer_changed(&swarm->timers);
     /* A firewall can have old state for one pair of ports, and drop all its packets. */
     peer->redial.avoids_listen_port =
         !peer->redial.avoids_listen_port &&
@@ -156,6 +157,7 @@ static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *
     if (peer != NULL) {
         conn->expected = peer->id;
         peer->attempt = conn;
+        dbr_timers_peer_changed(&swarm->timers);
     }
     swarm->stats.dialed++;
     dbr_pending_event_push(&swarm->pending_events, &conn->dial);
@@ -301,6 +303,7 @@ void dbr_dialer_succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn,
     }
     if (peer->attempt == conn) {
         peer->attempt = NULL;
+        dbr_timers_peer_changed(&swarm->timers);
     }
     if (!dbr_conn_is_circuit(conn)) {
         end_round(peer);
@@ -381,6 +384,7 @@ void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int statu
     struct dbr_peer *peer = dbr_peers_find(&swarm->peers, &conn->expected);
     dbr_assert(peer != NULL && peer->attempt == conn);
     peer->attempt = NULL;
+    dbr_timers_peer_changed(&swarm->timers);
     if (is_its_fault(status)) {
         dbr_peer_store_failed(&swarm->peer_store, &peer->id, &conn->remote);
     }
@@ -427,6 +431,7 @@ void dbr_dialer_keep(struct dbr_swarm *swarm, struct dbr_peer *peer, bool keep)
         return;
     }
     peer->keep = keep;
+    dbr_timers_peer_changed(&swarm->timers);
     dbr_list_remove(&peer->in_kept);
     (void)dbr_peer_store_protect(&swarm->peer_store, &peer->id, keep);
     if (keep) {
@@ -444,6 +449,7 @@ void dbr_dialer_found(struct dbr_swarm *swarm, const struct dbr_peer_id *id)
     struct dbr_peer *peer = dbr_peers_find(&swarm->peers, id);
     if (peer != NULL && peer->keep && peer->redial.at == DBR_TIME_NEVER) {
         peer->redial.at = swarm->now;
+        dbr_timers_peer_changed(&swarm->timers);
     }
 }
 
@@ -489,6 +495,7 @@ static void dial_next(struct dbr_swarm *swarm, struct dbr_peer *peer)
             dbr_peer_store_find(&swarm->peer_store, &peer->id);
         if (entry == NULL || entry->addrs.n == 0) {
             peer->redial.at = DBR_TIME_NEVER;
+            dbr_timers_peer_changed(&swarm->timers);
         } else {
             back_off(swarm, peer); /* memory is short, or the addresses are used up */
         }

@@ -152,7 +152,7 @@ static bool flush(struct dbr_swarm *swarm)
         return false;
     }
     struct dbr_conn *conn = DBR_LIST_ENTRY(item, struct dbr_conn, in_dirty);
-    conn->stale = true;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     dbr_conn_flush(swarm, conn);
     return true;
 }

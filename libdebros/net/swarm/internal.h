@@ -20,6 +20,7 @@
 #include "relay.h"
 #include "stream.h"
 #include "swarm.h"
+#include "timers.h"
 
 #define DBR_SWARM_MODULE          "swarm"
 #define DBR_SWARM_PROTOCOL_ID_MAX 80 /* short enough that all of them fit into an identify
@@ -63,6 +64,7 @@ struct dbr_swarm {
     struct dbr_peers peers;
     struct dbr_peer_store peer_store;
     struct dbr_list kept;
+    struct dbr_timers timers;
     struct dbr_list searches; /* peers for which this node looks for a circuit */
     struct dbr_relay relay;
     struct dbr_conn *fed; /* the circuit that has just received bytes, or NULL */

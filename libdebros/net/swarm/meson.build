@@ -36,6 +36,7 @@ swarm_sources = files(
   'stream_messages.c',
   'stream_move.c',
   'swarm.c',
+  'timers.c',
   'transport.c',
 )
 swarm_generated = proto_gen.process('dcutr.proto', 'peer_store.proto', 'identify.proto', 'peer_record.proto',

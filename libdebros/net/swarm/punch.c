@@ -136,7 +136,7 @@ bool dbr_punch_dialed(struct dbr_swarm *swarm, struct dbr_conn *conn)
     }
     conn->punch_role = DBR_PUNCH_WAITING;
     conn->dial_at = dbr_time_add(swarm->now, DBR_PUNCH_ROLE_MS);
-    conn->stale = true;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     return true;
 }
 

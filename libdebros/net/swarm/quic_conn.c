@@ -143,7 +143,7 @@ static void dial_next_address(struct dbr_swarm *swarm, struct dbr_conn *conn)
     dbr_conn_set_state(swarm, conn, DBR_CONN_DIALING);
     dbr_list_remove(&conn->in_ready);
     dbr_list_remove(&conn->in_dirty);
-    conn->stale = true;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     dbr_pending_event_push(&swarm->pending_events, &conn->dial);
 }
 
@@ -254,7 +254,7 @@ static void knock_on_all(struct dbr_swarm *swarm, const struct dbr_peer *peer)
         struct dbr_conn *conn = DBR_LIST_ENTRY(item, struct dbr_conn, in_peer);
         if (conn->quic != NULL) {
             conn->quic->knock_at = swarm->now;
-            conn->stale = true;
+            dbr_timers_conn_changed(&swarm->timers, conn);
         }
     }
 }
@@ -314,7 +314,7 @@ static void rest(struct dbr_swarm *swarm, struct dbr_conn *conn)
     /* As in stream_memory.c, the snapshots of members do not count. */
     bool is_counted = conn->peer == NULL || conn->peer->cls != DBR_PEER_MEMBER;
     hold(swarm, conn->quic, is_counted ? swarm->quic->memory(conn->session) : 0);
-    conn->stale = true;
+    dbr_timers_conn_changed(&swarm->timers, conn);
     if (conn->state == DBR_CONN_CLOSING &&
         (conn->quic->has_failed || swarm->quic->is_closed(conn->session))) {
         conn->quic->lost = "";

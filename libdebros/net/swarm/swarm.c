@@ -127,6 +127,7 @@ int dbr_swarm_create(struct dbr_swarm **out, const struct dbr_swarm_config *conf
     dbr_peers_init(&swarm->peers);
     init_peer_store(swarm);
     dbr_list_init(&swarm->kept);
+    dbr_timers_init(&swarm->timers);
     dbr_list_init(&swarm->searches);
     dbr_list_init(&swarm->relay.circuits);
     dbr_list_init(&swarm->pending_events);
@@ -374,22 +375,15 @@ bool dbr_swarm_route(const struct dbr_swarm *swarm, const struct dbr_peer_id *id
 
 /* ---- Time ------------------------------------------------------------------ */
 
-dbr_time dbr_swarm_deadline(const struct dbr_swarm *swarm)
+dbr_time dbr_swarm_deadline(struct dbr_swarm *swarm)
 {
-    dbr_time deadline =
-        dbr_time_min(dbr_dialer_deadline(swarm), dbr_identify_server_deadline(swarm));
-    deadline = dbr_time_min(deadline, dbr_peer_store_deadline(&swarm->peer_store));
-    deadline = dbr_time_min(deadline, dbr_relay_search_deadline(swarm));
     if (dbr_swarm_must_poll(swarm)) {
         return swarm->now;
     }
-    struct dbr_conn *conn;
-    struct dbr_conn *tmp;
-    HASH_ITER(hh, swarm->conns, conn, tmp)
-    {
-        deadline = dbr_time_min(deadline, dbr_conn_deadline(swarm, conn));
-    }
-    return deadline;
+    dbr_time deadline =
+        dbr_time_min(dbr_timers_deadline(swarm), dbr_identify_server_deadline(swarm));
+    deadline = dbr_time_min(deadline, dbr_peer_store_deadline(&swarm->peer_store));
+    return dbr_time_min(deadline, dbr_relay_search_deadline(swarm));
 }
 
 void dbr_swarm_expire(struct dbr_swarm *swarm, dbr_time now)

@@ -418,7 +418,7 @@ uint64_t dbr_swarm_peer_store_changes(const struct dbr_swarm *swarm);
 
 /* ---- Time ------------------------------------------------------------------ */
 
-dbr_time dbr_swarm_deadline(const struct dbr_swarm *swarm);
+dbr_time dbr_swarm_deadline(struct dbr_swarm *swarm);
 void dbr_swarm_expire(struct dbr_swarm *swarm, dbr_time now);
 
 #endif
