@@ -48,6 +48,12 @@ foreach nodes : ['3', '6', '12']
 endforeach
 test('sim-groups-poor', groups_sim, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
   args: ['--nodes', '4', '--count', '50', '--poor', '1'])
+# The routes of a client. It takes the same arguments.
+routes_sim = executable('routes_sim', 'routes_sim.c', dependencies: dep_sim)
+foreach nodes : ['4', '8']
+  test('sim-routes-' + nodes, routes_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '50'])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

@@ -31,7 +31,8 @@ int sim_trial_node(const struct sim_trial *t)
 struct sim_call *sim_trial_call(struct sim_trial *t, enum dbr_request_type type,
                                 int space)
 {
-    int node = sim_trial_pick(t, t->w.n_nodes);
+    bool is_clients = t->client_percent > 0 && sim_trial_pick(t, 100) < t->client_percent;
+    int node = is_clients ? t->w.n_nodes - 1 : sim_trial_pick(t, t->w.n_nodes);
     for (size_t i = 0; i < SIM_TRIAL_CALLS && takes_calls(t, node); i++) {
         if (t->calls[i].op == NULL) {
             t->calls[i] = (struct sim_call){

@@ -183,6 +183,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .attempts = c->retry_attempts + 1,
         .retry_delay_ms = c->retry_delay,
         .pool = c->client_connections,
+        .max_pending = c->max_pending,
         .dht_protocol = c->kad_protocol,
         .http_url = c->http_url,
         .mdns = c->mdns,

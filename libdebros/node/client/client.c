@@ -10,6 +10,7 @@
 #include "client/client_requests.h"
 #include "client/client_route.h"
 #include "client/contacts.h"
+#include "client/leaders.h"
 #include "cluster/message.h"
 #include "core/effects.h"
 #include "core/frame.h"
@@ -18,6 +19,7 @@
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "requests/result_cursor.h"
+#include "sql/route_streams.h"
 #include "sql/sql.h"
 #include "sql/upstream.h"
 #include "swarm/swarm.h"
@@ -262,8 +264,12 @@ static struct dbr_contact *lost_near(const struct dbr_core *core)
 
 static bool is_crowded(const struct dbr_core *core)
 {
-    return dbr_contacts_count(&core->client->contacts, DBR_CONTACT_READY) >
-           pool_size(core);
+    size_t n = 0;
+    for (size_t i = 0; i < core->client->contacts.n; i++) {
+        const struct dbr_contact *contact = &core->client->contacts.items[i];
+        n += contact->state == DBR_CONTACT_READY && !contact->lead.has_place;
+    }
+    return n > pool_size(core);
 }
 
 /* The member has a call, a request or the rest of a result to answer, or it sends pub/sub
@@ -278,6 +284,7 @@ static bool is_at_work(const struct dbr_core *core, const struct dbr_contact *co
         }
     }
     return dbr_upstream_is_busy(dbr_group_sql_view(core->group), &contact->peer) ||
+           dbr_route_streams_is_busy(dbr_group_sql_view(core->group), &contact->peer) ||
            dbr_result_cursor_reads_from(core, &contact->peer) ||
            dbr_pubsub_has(core->pubsub->machine, &contact->peer);
 }
@@ -293,6 +300,7 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
     for (size_t i = 0; i < contacts->n && reserve == NULL; i++) {
         struct dbr_contact *contact = &contacts->items[i];
         if (contact->state == DBR_CONTACT_READY && contact != near &&
+            !contact->lead.has_place &&
             !dbr_peer_id_equal(&contact->peer, &core->client->leader) &&
             !dbr_peer_id_equal(&contact->peer, &core->client->route) &&
             !is_at_work(core, contact)) {
@@ -307,6 +315,17 @@ static void drop_reserve(struct dbr_core *core, dbr_time now)
     reserve->stream = 0;
     reserve->until = dbr_time_add(now, core->config.retry_delay_ms);
     dbr_swarm_disconnect(core->swarm, &reserve->peer, now);
+    dbr_leaders_choose(core, now);
+}
+
+static void dial_leaders(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_peer_id peers[DBR_LEADERS_MAX];
+    dbr_client_choose_route(core, now);
+    size_t n = dbr_leaders_look(peers, core, now);
+    for (size_t i = 0; i < n; i++) {
+        dial(core, dbr_contacts_find(&core->client->contacts, &peers[i]), now);
+    }
 }
 
 static void drop_silent(struct dbr_core *core, dbr_time now)
@@ -348,6 +367,7 @@ dbr_time dbr_client_deadline(const struct dbr_core *core)
     const struct dbr_contact *near = lost_near(core);
     at = near != NULL ? dbr_time_min(at, near->until) : at;
     at = is_crowded(core) ? dbr_time_min(at, core->client->grow_at) : at;
+    at = dbr_time_min(at, dbr_leaders_deadline(core));
     return dbr_time_min(at, stall_at(core));
 }
 
@@ -378,6 +398,9 @@ static void act(struct dbr_core *core, dbr_time now)
     drop_silent(core, now);
     if (stall_at(core) <= now) {
         turn_from_the_slow(core, now);
+    }
+    if (dbr_leaders_deadline(core) <= now && !core->is_stopping) {
+        dial_leaders(core, now);
     }
     struct dbr_contact *next = lost_leader(core);
     if (next != NULL && later(next->until, core->client->grow_at) <= now) {

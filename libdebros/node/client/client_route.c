@@ -8,6 +8,7 @@
 #include "client/client.h"
 #include "client/client_requests.h"
 #include "client/contacts.h"
+#include "client/leaders.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "discovery/mdns_link.h"
@@ -45,6 +46,7 @@ void dbr_client_choose_route(struct dbr_core *core, dbr_time now)
     if (best == NULL) {
         core->client->grow_at = now;
     }
+    dbr_leaders_choose(core, now);
 }
 
 const char dbr_client_refusal[] =
@@ -117,6 +119,8 @@ void dbr_client_failed(struct dbr_core *core, struct dbr_contact *contact, int s
     if (was_ready) {
         dbr_client_choose_route(core, now);
         dbr_client_send_waiting(core, now);
+    } else if (contact->lead.has_place) {
+        dbr_leaders_choose(core, now); /* it may have another address */
     }
     /* The others would refuse this key too. */
     if (!core->client->is_ready && core->client->fallback_at != DBR_TIME_NEVER &&

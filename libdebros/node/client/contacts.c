@@ -148,8 +148,8 @@ static void forget(struct dbr_contacts *contacts, const struct dbr_listed_member
     size_t kept = 0;
     for (size_t i = 0; i < contacts->n; i++) {
         const struct dbr_contact *contact = &contacts->items[i];
-        if (contact->given || contact->state != DBR_CONTACT_IDLE ||
-            is_listed(contact, listed, n)) {
+        if (contact->given || contact->lead.is_named ||
+            contact->state != DBR_CONTACT_IDLE || is_listed(contact, listed, n)) {
             contacts->items[kept++] = *contact;
         }
     }

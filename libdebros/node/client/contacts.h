@@ -8,7 +8,7 @@
 #include "cluster/members.h"
 #include "cluster/message.h"
 
-#define DBR_CONTACTS_MAX  DBR_CLUSTER_MAX_LISTED
+#define DBR_CONTACTS_MAX  192 /* those that a member lists, and leaders of groups */
 #define DBR_CONTACTS_TEXT 400 /* bytes for the errors of one round of dials */
 #define DBR_CONTACT_HINTS 3   /* unconfirmed addresses of one member */
 #define DBR_CONTACT_HINT_MS 1000 /* how long a hint waits at most for a pause or an
@@ -20,6 +20,16 @@ enum dbr_contact_state {
     DBR_CONTACT_DIALING,
     DBR_CONTACT_GREETING, /* connected, must answer hello by `until` */
     DBR_CONTACT_READY     /* can serve requests */
+};
+
+/* A member as the leader of groups above 0: see leaders.h. */
+struct dbr_contact_lead {
+    bool is_named;  /* by a group: it is not deleted */
+    bool has_place; /* among the connections with leaders */
+    bool is_dialed; /* and it has not answered yet */
+    dbr_time used_at;
+    dbr_time dial_at; /* not before */
+    uint32_t pause_ms;
 };
 
 struct dbr_contact {
@@ -42,6 +52,7 @@ struct dbr_contact {
     uint32_t delay_ms;      /* the last pause, without jitter */
     int status;             /* the last error; 0: none since it was ready */
     int reason;             /* its reason: DEBROS_REASON_*, or 0 */
+    struct dbr_contact_lead lead;
     char why[DBR_CONTACTS_TEXT];
 };
 

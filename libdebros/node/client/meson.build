@@ -4,6 +4,7 @@ client_sources = files(
   'client_requests.c',
   'client_route.c',
   'contacts.c',
+  'leaders.c',
 )
 lib_client = static_library('dbr_client', client_sources, include_directories: inc,
   dependencies: [dep_proto], pic: true)

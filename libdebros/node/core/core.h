@@ -77,6 +77,7 @@ struct dbr_core_config {
     uint32_t retry_delay_ms; /* longest pause between two attempts; after this time of
                                 silence another member gets the request too; 5,000 */
     uint32_t pool;           /* connections to members; 3 */
+    uint32_t max_pending;    /* calls of the application; 0: any number */
     uint32_t election_ms;    /* 0: 1,000 */
     uint32_t replace_ms; /* after this time of silence, another member replaces a voter or
                             standby; 20,000 */

@@ -105,6 +105,7 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                      .logger = core->config.logger,
                                      .sql_limits.no_leader_ms = core->config.no_leader_ms,
                                      .sql_limits.pending_bytes = core->config.max_memory,
+                                     .sql_limits.calls = core->config.max_pending,
                                      .sql_limits.slow_ms = core->config.slow_ms,
                                      .election_ms = core->config.election_ms,
                                      .replace_ms = core->config.replace_ms,

@@ -330,6 +330,8 @@ static const struct row rows[] = {
      .help = "Time from the arrival of a request at this member to its answer."},
     {GAUGE("debros_requests_pending"), .at = AT(pending),
      .help = "Requests that wait for their answer."},
+    {COUNTER("debros_requests_forwarded_total"), .at = AT(sql.forwards),
+     .help = "Requests of clients that this member has passed on to another one."},
     {COUNTER("debros_transactions_total"), BY("outcome", outcomes),
      .help = "Interactive transactions with writes that have ended, except by a "
              "rollback."},

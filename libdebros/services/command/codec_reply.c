@@ -8,7 +8,7 @@
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };
 enum { STATUS = 1, DETAIL, FAILED, INDEX, RESULTS, LEADER, LEADER_ADDRS, REASON };
-enum { PARTITIONS = 14, HAS_GROUPS };
+enum { STAMP = 9, GROUP, REPLICAS, PARTITIONS = 14, HAS_GROUPS };
 enum { COLUMNS = 1, TYPES, CELLS, ROWS_AFFECTED, LAST_INSERT_ID, N_ROWS };
 
 /* ---- Sizes ------------------------------------------------------------------------- */
@@ -32,19 +32,23 @@ static size_t result_size(const debros_result *result)
 static size_t reply_size(const struct dbr_sql_reply *reply)
 {
     size_t len = strlen(reply->detail);
-    size_t size = dbr_proto_number_size(zigzag(reply->status)) +
-                  (len > 0 ? dbr_proto_bytes_size(len) : 0) +
-                  dbr_proto_number_size(reply->failed) +
-                  dbr_proto_number_size(reply->index) +
-                  dbr_proto_number_size((uint64_t)reply->reason) +
-                  dbr_proto_number_size(reply->partitions) +
-                  dbr_proto_number_size(reply->has_groups) +
-                  (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
+    size_t size =
+        dbr_proto_number_size(zigzag(reply->status)) +
+        (len > 0 ? dbr_proto_bytes_size(len) : 0) + dbr_proto_number_size(reply->failed) +
+        dbr_proto_number_size(reply->index) +
+        dbr_proto_number_size((uint64_t)reply->reason) +
+        dbr_proto_number_size(reply->partitions) +
+        dbr_proto_number_size(reply->has_groups) + dbr_proto_number_size(reply->stamp) +
+        dbr_proto_number_size(reply->group) +
+        (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
     for (size_t i = 0; i < reply->n_results; i++) {
         size += dbr_proto_bytes_size(result_size(&reply->results[i]));
     }
     for (size_t i = 0; i < reply->n_leader_addrs; i++) {
         size += dbr_proto_bytes_size(reply->leader_addrs[i].len);
+    }
+    for (size_t i = 0; i < reply->n_replicas; i++) {
+        size += dbr_proto_bytes_size(reply->replicas[i].len);
     }
     return size;
 }
@@ -76,6 +80,12 @@ static void put_reply(uint8_t **at, const struct dbr_sql_reply *reply)
     const uint8_t *end = *at;
     dbr_proto_put_number(at, HAS_GROUPS, reply->has_groups);
     dbr_proto_put_number(at, PARTITIONS, reply->partitions);
+    for (size_t i = reply->n_replicas; i > 0; i--) {
+        const struct dbr_peer_id *peer = &reply->replicas[i - 1];
+        dbr_proto_put_bytes(at, REPLICAS, peer->bytes, peer->len);
+    }
+    dbr_proto_put_number(at, GROUP, reply->group);
+    dbr_proto_put_number(at, STAMP, reply->stamp);
     dbr_proto_put_number(at, REASON, (uint64_t)reply->reason);
     for (size_t i = reply->n_leader_addrs; i > 0; i--) {
         const struct dbr_multiaddr *addr = &reply->leader_addrs[i - 1];
@@ -186,6 +196,22 @@ static void read_addr(struct dbr_sql_reply *out, struct dbr_multiaddr *addrs,
         dbr_multiaddr_from_bytes(&addrs[out->n_leader_addrs], bytes) == 0;
 }
 
+/* A later version may name more of them. */
+static int read_replica(struct dbr_sql_reply *out, debros_bytes bytes)
+{
+    struct dbr_peer_id *replicas = (struct dbr_peer_id *)(uintptr_t)out->replicas;
+    if (replicas == NULL) {
+        replicas = dbr_arena_calloc(&out->arena, DBR_SQL_MAX_REPLICAS, sizeof(*replicas));
+        out->replicas = replicas;
+    }
+    if (replicas == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    bool is_good = out->n_replicas == DBR_SQL_MAX_REPLICAS ||
+                   dbr_peer_id_from_bytes(&replicas[out->n_replicas++], bytes) == 0;
+    return is_good ? 0 : DEBROS_EPROTO;
+}
+
 static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
                             struct dbr_multiaddr *addrs, const struct field *f)
 {
@@ -197,6 +223,9 @@ static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
     }
     if (is(f, LEADER, DBR_PROTO_BYTES) && f->bytes.len > 0) {
         return dbr_peer_id_from_bytes(&out->leader, f->bytes) == 0 ? 0 : DEBROS_EPROTO;
+    }
+    if (is(f, REPLICAS, DBR_PROTO_BYTES)) {
+        return read_replica(out, f->bytes);
     }
     if (is(f, LEADER_ADDRS, DBR_PROTO_BYTES)) {
         read_addr(out, addrs, f->bytes);
@@ -210,6 +239,10 @@ static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
         out->reason = f->value <= INT32_MAX ? (int)f->value : 0;
     } else if (is(f, PARTITIONS, DBR_PROTO_VARINT)) {
         out->partitions = (uint32_t)f->value;
+    } else if (is(f, STAMP, DBR_PROTO_VARINT)) {
+        out->stamp = (uint32_t)f->value;
+    } else if (is(f, GROUP, DBR_PROTO_VARINT)) {
+        out->group = (uint32_t)f->value;
     } else if (is(f, HAS_GROUPS, DBR_PROTO_VARINT)) {
         out->has_groups = f->value != 0;
     }

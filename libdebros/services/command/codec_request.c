@@ -22,7 +22,8 @@ enum {
     LEASE,
     TAKES_NOTICES,
     NOTICE,
-    OWNER = 20,
+    STAMP = 19,
+    OWNER,
     GROUP,
     FOLLOWS_GROUPS,
     MIN_COPIED,
@@ -107,6 +108,7 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
             dbr_proto_put_number(&at, field, numbers[field]);
         }
     }
+    append_number(out, STAMP, transaction->stamp);
     append_number(out, GROUP, transaction->group);
     append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
     append_number(out, PARTITIONS, transaction->partitions);
@@ -270,6 +272,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
         out->kind = DBR_SQL_FRAME_QUERY;
         out->query.lease = lease;
         out->query.owner = f->number[OWNER];
+        out->query.stamp = (uint32_t)f->number[STAMP];
         out->query.group = (uint32_t)f->number[GROUP];
         out->query.partitions = (uint32_t)f->number[PARTITIONS];
         out->query.min_copied = f->number[MIN_COPIED];
@@ -279,6 +282,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     out->transaction.confirmed = f->number[CONFIRMED];
     out->transaction.for_user = f->number[FOR_USER] != 0;
     out->transaction.is_repeated = f->number[REPEATED_WRITE] != 0;
+    out->transaction.stamp = (uint32_t)f->number[STAMP];
     out->transaction.group = (uint32_t)f->number[GROUP];
     out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;
     out->transaction.partitions = (uint32_t)f->number[PARTITIONS];
@@ -291,7 +295,7 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
     const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) |
-                           (BIT(MIN_COPIED + 1) - BIT(OWNER)) | BIT(PARTITIONS);
+                           (BIT(MIN_COPIED + 1) - BIT(STAMP)) | BIT(PARTITIONS);
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;

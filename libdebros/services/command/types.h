@@ -75,6 +75,7 @@ struct dbr_sql_transaction {
     bool is_repeated;   /* it was sent before: there may be copies of it */
     bool knows_groups;  /* its member waits for the copies of a change of _system */
     uint32_t group;     /* see dbr_sql_read */
+    uint32_t stamp;     /* the same */
     uint32_t partitions; /* the same */
     enum dbr_lease_wish lease;
     struct dbr_caller caller;
@@ -167,6 +168,7 @@ struct dbr_sql_read {
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
     uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */
+    uint32_t stamp;      /* what its client knows of the group: see sql/route_hints.h */
     uint64_t min_copied; /* SYNC: the group answers when it has copied this change */
 };
 
@@ -192,6 +194,10 @@ struct dbr_sql_reply {
     struct dbr_peer_id leader; /* a hint whom to ask instead (sql.proto); or none */
     const struct dbr_multiaddr *leader_addrs; /* with /p2p */
     size_t n_leader_addrs;
+    uint32_t stamp; /* 0: the next three say nothing. See sql/route_hints.h */
+    uint32_t group;
+    const struct dbr_peer_id *replicas;
+    size_t n_replicas;
     struct dbr_arena arena; /* everything above lives here */
 };
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "sql/internal.h"
+#include "sql/route_streams.h"
 #include "sql/upstream.h"
 
 /* What happens next ends its wait, and no time does. */
@@ -23,6 +24,9 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     at = dbr_time_min(at, dbr_lanes_deadline(sql));
     if (sql->table != NULL) {
         at = dbr_time_min(at, sql->slow.look_at);
+    }
+    if (sql->routes.groups != NULL) {
+        at = dbr_time_min(at, sql->routes.stall_at);
     }
     if (sql->log.budgets != NULL) {
         at = dbr_time_min(at, dbr_request_log_deadline(&sql->log));
@@ -109,6 +113,11 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                      (unsigned long long)p->min_index);
     } else if (p->sent) {
         dbr_sql_fail(sql, p, now, DEBROS_ETIMEDOUT, "no answer in time");
+    } else if (dbr_sql_is_client(sql) && p->retry_at == DBR_TIME_NEVER) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         "the write was not sent: earlier writes to the namespace %s had "
+                         "no answer until the timeout; try again, or use a longer one",
+                         p->transaction.ns);
     } else if (dbr_sql_is_client(sql)) {
         dbr_sql_fail(sql, p, now, DEBROS_EUNREACHABLE,
                      "no member of the cluster could be reached in time");
@@ -144,6 +153,9 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
 {
     dbr_sql_sweep(sql, now);
     dbr_upstream_expire(sql, now);
+    if (sql->routes.groups != NULL && sql->routes.stall_at <= now) {
+        dbr_route_streams_expire(sql, now);
+    }
     dbr_sql_expire_log(sql, now);
     if (sql->log.budgets != NULL) {
         dbr_request_log_expire(sql, now);

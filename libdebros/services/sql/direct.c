@@ -1,6 +1,6 @@
 /* Questions that one certain peer alone can answer: the next part of a result whose first
  * one it gave. They have streams of their own, which outlive the route. The reads of
- * near.c use these streams too. */
+ * near.c and the requests of route_streams.c use these streams too. */
 #include "base/alloc.h"
 #include "sql/internal.h"
 #include "sql/lease_table.h"
@@ -70,8 +70,8 @@ void dbr_sql_close_streams(struct dbr_sql *sql, dbr_time now)
 }
 
 /* There are no more of them than connections. */
-static int open_stream(struct dbr_sql *sql, const struct dbr_peer_id *peer,
-                       uint64_t *stream, dbr_time now)
+int dbr_sql_direct_open(struct dbr_sql *sql, const struct dbr_peer_id *peer,
+                        uint64_t *stream, dbr_time now)
 {
     struct direct *direct = find(sql, peer);
     if (direct != NULL) {
@@ -103,7 +103,7 @@ int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
                           const struct dbr_peer_id *peer, dbr_time now)
 {
     uint64_t stream = 0;
-    int err = open_stream(sql, peer, &stream, now);
+    int err = dbr_sql_direct_open(sql, peer, &stream, now);
     if (err == 0) {
         err = dbr_sql_send_request(sql, stream, p, now);
     }

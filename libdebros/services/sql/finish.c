@@ -4,6 +4,7 @@
 
 #include "sql/abandon.h"
 #include "sql/internal.h"
+#include "sql/route_hints.h"
 
 /* Whoever still works on a request that has ended, here or elsewhere, is told. A write
  * that is in the log cannot be called back. */
@@ -41,6 +42,27 @@ void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
     dbr_pool_remove(&sql->home->requests, p->share, 1);
     dbr_pool_remove(&sql->home->request_bytes, p->bytes, p->n_bytes);
     p->share = p->bytes = NULL;
+    if (p->load != NULL) {
+        p->load->n_all--;
+        p->load->n_calls -= p->is_call;
+        sql->home->n_calls -= p->is_call;
+        p->load = NULL;
+    }
+}
+
+static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
+                        struct dbr_sql_reply *reply, dbr_time now)
+{
+    /* A client before 0.8 would keep these reasons for a write that it has sent
+         * twice. */
+    if (!p->takes_notices && (reply->reason == DEBROS_REASON_LOCKED ||
+                              (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
+        reply->reason = 0;
+    }
+    if (dbr_sql_has_groups(sql)) {
+        dbr_route_hints_add(sql, p, reply);
+    }
+    dbr_sql_answer(sql, p->stream, p->remote_id, reply, now);
 }
 
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
@@ -49,6 +71,9 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     dbr_sql_stats_end(sql, p, reply, now);
     dbr_slow_end(sql, p, reply, now);
     let_go(sql, p, reply, now);
+    if (sql->routes.groups != NULL) {
+        dbr_routes_end(sql, p, reply, now);
+    }
     dbr_lease_request_ends(sql, p, reply, now);
     if (p->reply != reply) {
         dbr_sql_reply_destroy(p->reply);
@@ -86,14 +111,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         return;
     }
     if (reply != NULL) {
-        /* A client before 0.8 would keep these reasons for a write that it has sent
-         * twice. */
-        if (!p->takes_notices &&
-            (reply->reason == DEBROS_REASON_LOCKED ||
-             (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
-            reply->reason = 0;
-        }
-        dbr_sql_answer(sql, p->stream, p->remote_id, reply, now);
+        answer_peer(sql, p, reply, now);
         dbr_sql_reply_destroy(reply);
     }
     dbr_pending_destroy(p);

@@ -8,6 +8,7 @@
 #include "command/reason.h"
 #include "sql/abandon.h"
 #include "sql/internal.h"
+#include "sql/route_streams.h"
 #include "sql/upstream.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
@@ -51,9 +52,16 @@ static void give_up(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
 }
 
-static bool has_attempts(const struct dbr_sql *sql, const struct dbr_pending *p)
+/* EAGAIN: `p` waits for earlier writes. */
+static int open_stream(struct dbr_sql *sql, struct dbr_pending *p, uint64_t *stream,
+                       dbr_time now)
 {
-    return sql->config.limits.attempts == 0 || p->attempts < sql->config.limits.attempts;
+    if (sql->routes.groups != NULL) {
+        return dbr_route_streams_open(sql, p, stream, now);
+    }
+    int err = dbr_upstream_open(sql, now);
+    *stream = sql->upstream;
+    return err;
 }
 
 void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
@@ -70,16 +78,20 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         }
         return;
     }
-    if (!has_attempts(sql, p)) {
+    if (!dbr_sql_has_attempts(sql, p)) {
         give_up(sql, p, now);
         return;
     }
-    err = dbr_upstream_open(sql, now);
+    uint64_t stream = 0;
+    err = open_stream(sql, p, &stream, now);
+    if (err == DEBROS_EAGAIN) {
+        return;
+    }
     if (err != 0) { /* the connection is about to end, or has as many as it may */
         p->retry_at = now + sql->config.limits.retry_ms;
         return;
     }
-    err = dbr_sql_send_request(sql, sql->upstream, p, now);
+    err = dbr_sql_send_request(sql, stream, p, now);
     if (err == DEBROS_ELIMIT) {
         dbr_sql_fail(sql, p, now, DEBROS_ELIMIT,
                      "the read and its parameters are larger than %u bytes",
@@ -87,11 +99,12 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     } else if (err != 0) {
         p->retry_at = now + sql->config.limits.retry_ms;
     } else {
+        sql->home->stats.forwards += p->from_client;
         p->sent = true;
         p->lost = false;
         p->attempts++;
         p->sent_at = now;
-        p->upstream = sql->upstream;
+        p->upstream = stream;
         p->leave_at = DBR_TIME_NEVER;
         dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     }
@@ -103,7 +116,7 @@ dbr_time dbr_sql_waits_since(const struct dbr_sql *sql)
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED && p->upstream == sql->upstream &&
-            has_attempts(sql, p)) {
+            dbr_sql_has_attempts(sql, p)) {
             return p->sent_at;
         }
     }
@@ -141,6 +154,7 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
         return;
     }
     if (dbr_sql_direct_closed(sql, stream, now)) {
+        dbr_route_streams_closed(sql, stream, now);
         dbr_near_stream_closed(sql, stream, now);
         return;
     }
@@ -268,6 +282,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->remote_id = frame->id;
     p->hops = frame->hops;
     p->takes_notices = frame->takes_notices;
+    p->route.stamp = is_query ? frame->query.stamp : frame->transaction.stamp;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
     const struct dbr_peer_id *pinned = dbr_pins_find(&sql->home->pins, p);
@@ -383,7 +398,7 @@ static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
         follow_redirect(sql, p, reply, now);
         return true;
     }
-    if (!has_attempts(sql, p)) {
+    if (!dbr_sql_has_attempts(sql, p)) {
         return false;
     }
     dbr_sql_reply_destroy(reply);
@@ -416,7 +431,7 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
         reply->leader = reply->leader.len > 0 ? reply->leader : reply->by;
         return;
     }
-    if (reply->leader.len > 0 && dbr_near_has(sql, p)) {
+    if (reply->leader.len > 0 && reply->group == 0 && dbr_near_has(sql, p)) {
         dbr_near_pause(sql, now);
     }
     bool is_hint = p->from_client && p->is_query && !sql->has_replica;
@@ -432,6 +447,9 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     if (p == NULL || p->state != DBR_PENDING_FORWARDED || stream != p->upstream) {
         dbr_sql_reply_destroy(frame->reply); /* late: it was sent again or gave up */
         return;
+    }
+    if (dbr_sql_is_client(sql)) {
+        dbr_routes_learn(sql, p, asked_peer(sql, stream), frame->reply, now);
     }
     if (is_retriable(frame->reply->status) && dbr_near_has(sql, p)) {
         dbr_sql_reply_destroy(frame->reply);

@@ -16,6 +16,7 @@
 #include "sql/pending.h"
 #include "sql/pins.h"
 #include "sql/request_log.h"
+#include "sql/routes.h"
 #include "sql/sessions.h"
 #include "sql/siblings.h"
 #include "sql/slow.h"
@@ -136,6 +137,9 @@ struct dbr_sql {
     struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
     struct dbr_near near;
+    struct dbr_routes routes;
+    struct dbr_group_load load;
+    size_t n_calls; /* the home's: of all loads */
     struct dbr_pins pins;
     struct dbr_sql_stats stats;
     struct dbr_leases leases;
@@ -158,6 +162,12 @@ static inline bool dbr_sql_has_groups(const struct dbr_sql *sql)
 static inline bool dbr_sql_is_client(const struct dbr_sql *sql)
 {
     return sql->home->config.consensus == NULL;
+}
+
+static inline bool dbr_sql_has_attempts(const struct dbr_sql *sql,
+                                        const struct dbr_pending *p)
+{
+    return sql->config.limits.attempts == 0 || p->attempts < sql->config.limits.attempts;
 }
 
 /* Its first command that only members may send; NULL: there is none. */
@@ -364,10 +374,11 @@ void dbr_sql_watch_ends(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 
 /* forward.c */
 void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
-/* There is a new upstream: what was lost with the old one need not wait any longer. */
-void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
 
 /* direct.c */
+/* 0 and our stream to `peer`, or what the swarm says. */
+int dbr_sql_direct_open(struct dbr_sql *sql, const struct dbr_peer_id *peer,
+                        uint64_t *stream, dbr_time now);
 void dbr_sql_ask_directly(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* 0, or what the swarm says: then `p` still waits. */
 int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,

@@ -25,6 +25,10 @@ bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     near->is_wanted = true;
+    if (dbr_routes_group(&sql->routes, p) != NULL) {
+        return false; /* that has its own near member */
+    }
+    p->route = (struct dbr_pending_route){0};
     /* A voter would pass AUTO on to the leader. */
     return !dbr_peer_id_is_none(&near->peer) && near->paused_until <= now &&
            !(p->level == DEBROS_AUTO && near->votes) &&
@@ -35,7 +39,7 @@ bool dbr_near_ask(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 bool dbr_near_has(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
     return p->may_be_near && p->state == DBR_PENDING_FORWARDED &&
-           dbr_sql_direct_peer(sql, p->upstream) != NULL;
+           p->route.group == NULL && dbr_sql_direct_peer(sql, p->upstream) != NULL;
 }
 
 void dbr_near_pause(struct dbr_sql *sql, dbr_time now)

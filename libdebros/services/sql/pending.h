@@ -25,6 +25,20 @@ enum dbr_pending_state {
 
 struct dbr_lease;
 
+/* The requests of one group at this node: see shares.c. */
+struct dbr_group_load {
+    size_t n_all;
+    size_t n_calls; /* of the application; they count in max_pending */
+};
+
+/* See routes.h. */
+struct dbr_pending_route {
+    uint32_t stamp;                 /* also at a member: see route_hints.h */
+    bool is_near;                   /* it was last sent to `near` */
+    struct dbr_routed_group *group; /* on whose route it was last sent; or NULL */
+    struct dbr_routed_namespace *counted_in; /* a write that was sent; or NULL */
+};
+
 struct dbr_pending {
     struct dbr_list link;  /* in the machine's waiting, busy or done list */
     struct dbr_list batch; /* in the list of its batch or lane; else unlinked */
@@ -59,6 +73,9 @@ struct dbr_pending {
     uint64_t remote_id;
     uint64_t owner;                /* see owners.h; 0: none */
     struct dbr_pool_holder *share; /* its slot among the requests; or NULL */
+    struct dbr_group_load *load;   /* in which it counts; or NULL */
+    bool is_call;                  /* there */
+    struct dbr_pending_route route;
     struct dbr_pool_holder *bytes; /* has `n_bytes` of request_bytes; or NULL */
     size_t n_bytes;
     struct dbr_pool_holder *watch; /* WATCHING: its slot among the watches */

@@ -34,6 +34,7 @@ static void hand_over(struct dbr_pending *to, struct dbr_pending *from)
     to->min_index = from->min_index;
     to->min_copied = from->min_copied;
     to->only = from->only;
+    to->route.stamp = from->route.stamp;
     if (!dbr_list_is_empty(&from->own)) {
         dbr_list_push_back(&from->own, &to->own); /* at its place */
     }

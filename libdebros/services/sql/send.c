@@ -33,12 +33,14 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .min_index = p->min_index,
                                     .group = sql->config.group,
                                     .partitions = t.partitions,
+                                    .stamp = p->route.stamp,
                                     .min_copied = p->min_copied,
                                     .lease = t.lease};
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
     } else {
         t.confirmed = dbr_sql_confirmed(sql, p);
         t.group = sql->config.group;
+        t.stamp = p->route.stamp;
         t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }

@@ -1,6 +1,7 @@
 /* The shares of namespaces in the table of pending requests, and in the watches that wait
  * (access/pools.h). The cluster's own requests need no share. All groups of a node have
- * the same pools of requests. */
+ * the same pools of requests. A group has a share too, by the same rule: else one without
+ * a leader could fill the pools with its many namespaces. */
 #include "base/detail.h"
 #include "sql/internal.h"
 
@@ -37,6 +38,37 @@ static bool take_bytes(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes 
     return err == 0;
 }
 
+/* A watch waits even in a sound group, and does not count in max_pending. */
+static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes ns,
+                      dbr_time now)
+{
+    struct dbr_sql *home = sql->home;
+    struct dbr_routed_group *group = dbr_routes_group(&sql->routes, p);
+    struct dbr_group_load *load = group != NULL ? &group->load : &sql->load;
+    uint32_t max_calls = home->config.limits.calls;
+    debros_detail why;
+    p->is_call = p->is_local && !(p->is_query && dbr_command_is(p->transaction.statements,
+                                                                DBR_CMD_KV_WATCH));
+    /* It has its slot in the pool already. */
+    if (!dbr_pool_allows(load->n_all, home->requests.used - 1, home->requests.size) ||
+        (p->is_call && max_calls != 0 &&
+         !dbr_pool_allows(load->n_calls, home->n_calls, max_calls))) {
+        dbr_detail_set(
+            &why, DEBROS_EBUSY,
+            "the group of the namespace '%s' has its whole share of the pending "
+            "requests: send fewer at a time, and see `debros group list`",
+            p->transaction.ns);
+        (void)dbr_detail_reason(&why, DEBROS_REASON_QUOTA, DEBROS_EBUSY);
+        refuse(sql, p, &home->requests, ns, DEBROS_EBUSY, &why, now);
+        return false;
+    }
+    p->load = load;
+    load->n_all++;
+    load->n_calls += p->is_call;
+    home->n_calls += p->is_call;
+    return true;
+}
+
 bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -53,7 +85,9 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     if (err != 0) {
         refuse(sql, p, pool, ns, err, &why, now);
     }
-    return err == 0 && take_bytes(sql, p, ns, now);
+    bool has_groups = dbr_sql_has_groups(sql) || sql->routes.groups != NULL;
+    return err == 0 && (!has_groups || take_load(sql, p, ns, now)) &&
+           take_bytes(sql, p, ns, now);
 }
 
 bool dbr_sql_take_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

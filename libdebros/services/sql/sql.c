@@ -109,6 +109,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     dbr_answers_finish(&sql->answers);
     dbr_owners_finish(&sql->owners);
     dbr_pins_finish(&sql->pins);
+    dbr_routes_finish(&sql->routes);
     dbr_pool_finish(&sql->requests);
     dbr_pool_finish(&sql->request_bytes);
     dbr_sql_reply_destroy(sql->redirect);

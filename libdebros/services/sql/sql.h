@@ -41,6 +41,7 @@ enum dbr_sql_route {
 struct dbr_sql_limits {
     size_t pending_bytes; /* the pool for the large requests of tenants */
     uint32_t pending;  /* requests of one namespace: half of their pool; default 8,192 */
+    uint32_t calls;    /* max_pending of the application; 0: it has no limit */
     uint32_t retry_ms; /* pause before a refused request is sent again; default 50 */
     uint32_t batch;    /* transactions in one entry; default 1,024 */
     uint32_t hops;     /* forwards of one request; default 3 */
@@ -81,6 +82,8 @@ void dbr_sql_destroy(struct dbr_sql *sql);
 /* `peer` for ROUTE_PEER. Requests that were on their way elsewhere start again. */
 void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
                        const struct dbr_peer_id *peer, dbr_time now);
+/* There is a new route: what was lost with an old one need not wait any longer. */
+void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now);
 /* A client's: the member for reads that need no leader (near.h); NULL: none. */
 void dbr_sql_set_near(struct dbr_sql *sql, const struct dbr_peer_id *peer, bool votes);
 bool dbr_sql_wants_near(const struct dbr_sql *sql); /* there was such a read */

@@ -19,6 +19,7 @@ enum dbr_tx_end { DBR_TX_COMMITTED, DBR_TX_CONFLICT, DBR_TX_FAILED, DBR_TX_ENDS 
 struct dbr_sql_stats {
     struct dbr_request_stats clients;   /* the node counts the requests of its program */
     uint64_t transactions[DBR_TX_ENDS]; /* of both */
+    uint64_t forwards;                  /* requests of clients that went to a peer */
 };
 
 const struct dbr_sql_stats *dbr_sql_stats(const struct dbr_sql *sql);
