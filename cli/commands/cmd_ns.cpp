@@ -25,6 +25,7 @@ struct Args : Options {
     std::string name;
     std::string new_name;
     std::string group;
+    std::string partitions;
     std::vector<std::string> settings;
     bool grants = false;
     bool limits = false;
@@ -53,9 +54,32 @@ std::uint64_t parse_group(const std::string &text)
     return text.empty() ? 0 : std::stoull(text);
 }
 
+int create_with_partitions(const Args &args, Format format)
+{
+    const std::string &text = args.partitions;
+    if (text.size() > 9 || text.find_first_not_of("0123456789") != text.npos ||
+        std::stoull(text) == 0) {
+        throw UsageError("--partitions cannot be " + text +
+                         ": use a power of two from 2 to 256");
+    }
+    std::uint64_t count = std::stoull(text);
+    std::uint64_t group =
+        args.group.empty() ? debros::any_group : parse_group(args.group);
+    group = Session(args).node().create_namespace(args.name, group, count).get();
+    report_done(format,
+                "created the namespace " + args.name + " with " + std::to_string(count) +
+                    " partitions",
+                {{"name", "group", "partitions"},
+                 {debros::Value(args.name), integer(group), integer(count)}});
+    return exit_done;
+}
+
 int create(const Args &args)
 {
     Format format = parse_format(args.format);
+    if (!args.partitions.empty()) {
+        return create_with_partitions(args, format);
+    }
     if (args.group.empty()) {
         Session(args).node().create_namespace(args.name).get();
         return done(format, "created", args.name);
@@ -164,6 +188,15 @@ int show(const Args &args)
     if (info.group != 0) {
         record.columns.emplace_back("group");
         record.cells.push_back(integer(info.group));
+    }
+    if (!info.partition_groups.empty()) {
+        std::string groups;
+        for (std::uint64_t group : info.partition_groups) {
+            groups += (groups.empty() ? "" : " ") + std::to_string(group);
+        }
+        record.columns.insert(record.columns.end(), {"partitions", "partition_groups"});
+        record.cells.insert(record.cells.end(), {integer(info.partition_groups.size()),
+                                                 debros::Value(groups)});
     }
     write_stdout(render_record(format, record));
     if (format == Format::table && !info.grants.empty()) {
@@ -336,11 +369,14 @@ void add_commands(Command app)
         return command;
     };
     const char *group_help = "its Raft group: a number, or new (default: 0)";
-    add("create", "create a namespace", create)
-        .option("--group", args->group, group_help)
+    Command command = add("create", "create a namespace", create);
+    command.option("--group", args->group, group_help).type("N");
+    command
+        .option("--partitions", args->partitions,
+                "spread its keys over the groups: a power of two from 2 to 256")
         .type("N");
 
-    Command command = group.command("list", "list the namespaces");
+    command = group.command("list", "list the namespaces");
     command.flag("--dropped", args->dropped,
                  "list those that `ns undrop` can bring back");
     add_client_options(command, *args);

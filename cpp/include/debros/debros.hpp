@@ -173,8 +173,16 @@ class Node
     // The same in a Raft group, or in debros::new_group. Returns the group.
     Operation<std::uint64_t> create_namespace(std::string name, std::uint64_t group)
     {
+        return create_namespace(std::move(name), group, 0);
+    }
+    // The same with partitions: see docs/use/partitions.md. In debros::any_group they are
+    // spread over the groups.
+    Operation<std::uint64_t> create_namespace(std::string name, std::uint64_t group,
+                                              std::uint64_t partitions)
+    {
         detail::NsInputs inputs{std::move(name)};
         inputs.group = group;
+        inputs.partitions = partitions;
         return manage<std::uint64_t, detail::read_group>(debros_ns_create_in,
                                                          std::move(inputs));
     }

@@ -54,7 +54,8 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         "('ns:' || name || ':max_size', 'ns:' || name || ':max_size" DBR_CEILING_SUFFIX
         "') GROUP BY name",
     [DBR_BUILTIN_IS_ERASING] =
-        "SELECT 1 FROM cluster WHERE key = 'ns:' || ?1 || ':erasing'",
+        "SELECT 1 FROM cluster WHERE key = "
+        "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing'",
     [DBR_BUILTIN_ACCESS] = DBR_ACCESS_QUERY,
     [DBR_BUILTIN_SCHEMA_VERSION] = "PRAGMA schema_version",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",

@@ -21,6 +21,10 @@
     "FROM _debros_kv WHERE key >= max(?1, ?2) AND +key > ?2 AND key < ?3 ORDER BY key "  \
     "LIMIT ?4"
 
+#define VALUE_OR_SIZE                                                                    \
+    "CASE WHEN NOT ?5 THEN NULL WHEN ?5 > 0 OR length(value) <= -?5 THEN value "         \
+    "ELSE length(value) END"
+
 #define USAGE                                                                            \
     "SELECT (page_count - freelist_count) * page_size, (SELECT count(*) FROM "           \
     "sqlite_schema WHERE type = 'table' AND name NOT GLOB '_debros_*' AND name NOT "     \
@@ -50,9 +54,9 @@ static const struct {
         {"SELECT key, value, version, debros_left(deadline) FROM _debros_kv "
          "WHERE key = ?1",
          "SELECT key, value, version FROM _debros_kv WHERE key = ?1"},
-    [DBR_CMD_KV_LIST] =
-        {"SELECT key, CASE WHEN ?5 THEN value END, version, debros_left(deadline) " RANGE,
-         "SELECT key, CASE WHEN ?5 THEN value END, version " RANGE},
+    [DBR_CMD_KV_LIST] = {"SELECT key, " VALUE_OR_SIZE
+                         ", version, debros_left(deadline) " RANGE,
+                         "SELECT key, CASE WHEN ?5 THEN value END, version " RANGE},
     /* 128 keys, those that are not needed NULL. */
     [DBR_CMD_KV_MANY] =
         {"SELECT key, value, version, debros_left(deadline) FROM _debros_kv WHERE key IN "

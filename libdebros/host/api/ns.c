@@ -131,7 +131,15 @@ static int submit_peer(debros_node *node, debros_ns *req, debros_ns_cb cb,
 
 int debros_ns_create_in(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_CREATE_IN, NULL, req->group);
+    struct dbr_call *call = NULL;
+    dbr_assert(node != NULL);
+    int err = prepare(&call, req, cb, DBR_REQUEST_NS_CREATE_IN, NULL, req->group);
+    if (call == NULL) {
+        return err;
+    }
+    call->request.partitions =
+        req->partitions < UINT32_MAX ? (uint32_t)req->partitions : UINT32_MAX;
+    return dbr_call_submit(node, call);
 }
 
 int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb)

@@ -205,9 +205,10 @@ void dbr_kv_show(struct dbr_call *call)
     out->pairs = call->pairs;
     out->more = call->kv->shape == DBR_KV_LIST && call->n_pairs > call->limit;
     out->n_pairs = out->more ? call->limit : call->n_pairs;
+    out->more = out->more || (call->status == 0 && call->request.has_more);
     out->number = call->number;
     out->index = call->request.sql != NULL ? call->request.sql->index : 0;
     if (call->kv->shape == DBR_KV_CLEAR && call->status == 0) {
-        out->more = call->number >= (int64_t)call->limit;
+        out->more = out->more || call->number >= (int64_t)call->limit;
     }
 }

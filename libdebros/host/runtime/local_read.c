@@ -1,5 +1,6 @@
 #include "runtime/local_read.h"
 
+#include "access/partitions.h"
 #include "runtime/node.h"
 
 void dbr_local_reads_init(struct dbr_local_reads *reads)
@@ -85,7 +86,8 @@ bool dbr_local_read(debros_node *node, debros_sql *req, const debros_statement *
     struct dbr_query_job job = {.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns,
                                 .statement = *statement};
     struct dbr_call *call = NULL;
-    if (read_now(node, &job, req->base.min_index)) {
+    if (strchr(job.ns, DBR_PARTITION_MARK) == NULL &&
+        read_now(node, &job, req->base.min_index)) {
         call = dbr_call_begin(DBR_CALL_SQL, &req->base, DBR_REQUEST_QUERY, false);
     }
     if (call == NULL) {

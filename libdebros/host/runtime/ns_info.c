@@ -101,6 +101,7 @@ struct lists {
     debros_group *groups;
     debros_replica *replicas;
     size_t n_replicas;
+    uint64_t *partition_groups; /* their rows come in order */
     struct dbr_limits limits;
     bool is_shown; /* the rows are about one namespace */
 };
@@ -160,6 +161,10 @@ static bool read_row(struct lists *to, struct dbr_arena *arena, const debros_val
     if (row[1].type != DEBROS_INTEGER) {
         return true;
     }
+    if (dbr_bytes_equal(kind, dbr_bytes_str("partition"))) {
+        to->partition_groups[info->n_partitions++] = (uint64_t)row[1].as.integer;
+        return true;
+    }
     if (dbr_bytes_equal(kind, dbr_bytes_str("dropped"))) {
         return read_dropped(&to->dropped[info->n_dropped_namespaces++], arena, &key,
                             row[1].as.integer);
@@ -208,8 +213,10 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
                        .dropped = dbr_arena_calloc(arena, n, sizeof(*to.dropped)),
                        .groups = dbr_arena_calloc(arena, n, sizeof(*to.groups)),
                        .replicas = dbr_arena_calloc(arena, n, sizeof(*to.replicas))};
-    if (to.info == NULL || to.grants == NULL || to.tokens == NULL || to.dropped == NULL ||
-        to.groups == NULL || to.replicas == NULL) {
+    to.partition_groups = dbr_arena_calloc(arena, n, sizeof(*to.partition_groups));
+    if (to.partition_groups == NULL || to.info == NULL || to.grants == NULL ||
+        to.tokens == NULL || to.dropped == NULL || to.groups == NULL ||
+        to.replicas == NULL) {
         return DEBROS_ENOMEM;
     }
     for (size_t i = 0; i < rows->n_rows; i++) {
@@ -227,6 +234,7 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
     to.info->tokens = to.tokens;
     to.info->dropped_namespaces = to.dropped;
     to.info->groups = to.groups;
+    to.info->partition_groups = to.partition_groups;
     *out = to.info;
     return 0;
 }

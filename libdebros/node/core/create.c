@@ -36,6 +36,7 @@
 #include "messaging/pubsub_link.h"
 #include "swarm/identify.h"
 #include "swarm/ping.h"
+#include "requests/partition_counts.h"
 #include "swarm/swarm.h"
 
 #define EFFECTS_MAX            (1u << 20)
@@ -307,6 +308,7 @@ void dbr_core_destroy(struct dbr_core *core)
         return;
     }
     dbr_parts_destroy(core);
+    dbr_partition_counts_finish(core);
     dbr_swarm_destroy(core->swarm);
     dbr_members_finish(&core->membership->members);
     struct dbr_effect effect;

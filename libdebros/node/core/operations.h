@@ -88,7 +88,7 @@ struct dbr_operation {
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     dbr_operation_cb answered; /* DIRECTORY: the operation ends after it */
     struct dbr_sync *sync;     /* on the heap, while it waits for groups; or NULL */
-    /* What a REQUEST keeps between its steps. `finish` frees it when the operation ends. */
+    /* What a REQUEST keeps between its steps. `finish` frees it at the end. */
     void *work;
     void (*finish)(struct dbr_core *core, struct dbr_operation *op);
     struct dbr_request *request;

@@ -12,6 +12,7 @@
 #include "requests/group_requests.h"
 #include "requests/listing_requests.h"
 #include "requests/metrics.h"
+#include "requests/ns_partitions.h"
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/sql_requests.h"
@@ -131,7 +132,10 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_INVITE_CANCEL] = {.run = dbr_ns_request_cancel_invite, NS_CALL,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
 
-    [DBR_REQUEST_NS_CREATE_IN]  = {.run = dbr_group_request_create, NS_CALL, COPIED,
+    [DBR_REQUEST_NS_CREATE_IN]  = {.run = dbr_group_request_create, .is_remote = true,
+                                   .write_arguments = dbr_ns_partitions_write_arguments,
+                                   .read_arguments = dbr_ns_partitions_read_arguments,
+                                   COPIED,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN,
                                    .write_result = dbr_ns_request_write_rows,
                                    .read_result = dbr_ns_request_read_rows},

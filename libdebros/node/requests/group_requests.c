@@ -5,6 +5,7 @@
 
 #include "cluster/groups.h"
 #include "cluster/listings.h"
+#include "cluster/partitions.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/operations.h"
@@ -13,6 +14,7 @@
 #include "group/status.h"
 #include "membership/membership.h"
 #include "requests/ask_leader.h"
+#include "requests/ns_partitions.h"
 #include "requests/system_requests.h"
 
 #define TEXT_SIZE 128
@@ -35,6 +37,17 @@ static void tell_group(struct dbr_core *core, struct dbr_operation *op, dbr_time
                         (debros_statement){dbr_listing_group, &ns, 1}, now);
 }
 
+static void wait_for_partitions(struct dbr_core *core, struct dbr_operation *op,
+                                dbr_time now)
+{
+    if (op->request->sql->status != 0 || op->request->partitions == 0) {
+        tell_group(core, op, now);
+        return;
+    }
+    op->then = tell_group;
+    dbr_ns_partitions_wait(core, op, now);
+}
+
 /* A read of the namespace waits until its group is open. */
 static void wait_for_group(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
@@ -42,7 +55,7 @@ static void wait_for_group(struct dbr_core *core, struct dbr_operation *op, dbr_
         dbr_operation_sql_done(core, op, now);
         return;
     }
-    op->then = tell_group;
+    op->then = wait_for_partitions;
     dbr_operation_query(core, op, op->request->target,
                         (debros_statement){.sql = "SELECT 1"}, now);
 }
@@ -51,13 +64,18 @@ void dbr_group_request_create(struct dbr_core *core, struct dbr_operation *op,
                               dbr_time now)
 {
     struct dbr_commands commands;
-    if (!dbr_system_request_has_new_name(core, op, now)) {
+    const struct dbr_request *r = op->request;
+    uint32_t max = dbr_groups_max(&core->membership->members, core->config.voters);
+    if (!dbr_system_request_has_new_name(core, op, now) ||
+        !dbr_ns_partitions_are_possible(core, op, now)) {
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_groups_create_namespace(
-        &commands, op->request->target, op->request->number,
-        dbr_groups_max(&core->membership->members, core->config.voters));
+    if (r->partitions != 0) {
+        dbr_partitions_create(&commands, r->target, r->partitions, r->number, max);
+    } else {
+        dbr_groups_create_namespace(&commands, r->target, r->number, max);
+    }
     op->then = wait_for_group;
     (void)dbr_operation_propose(core, op, &commands, now);
 }

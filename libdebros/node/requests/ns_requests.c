@@ -9,12 +9,14 @@
 #include "cluster/invite.h"
 #include "cluster/listings.h"
 #include "cluster/message.h"
+#include "cluster/partitions.h"
 #include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "crypto/hash.h"
 #include "group/group.h"
 #include "membership/advertised.h"
+#include "requests/ns_partitions.h"
 #include "sql/sql.h"
 
 #define CODE_TTL_S      604800u
@@ -266,7 +268,7 @@ static void shown(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
                            op->request->target);
         reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
     }
-    dbr_operation_sql_done(core, op, now);
+    dbr_ns_partitions_show(core, op, now);
 }
 
 /* A dropped namespace, and `*`, have settings and grants but no database. */
@@ -353,10 +355,9 @@ static void erase_database(struct dbr_core *core, struct dbr_operation *op, dbr_
     static const debros_statement erase = {.sql = DBR_COMMAND(DBR_CMD_ERASE)};
     struct dbr_request *r = op->request;
     if (r->sql->status != 0) {
-        dbr_operation_sql_done(core, op, now);
+        free_name(core, op, now);
         return;
     }
-    r->index = r->sql->index;
     op->then = free_name;
     op->state = DBR_OPERATION_IN_SQL;
     const struct dbr_sql_transaction transaction = {
@@ -365,6 +366,33 @@ static void erase_database(struct dbr_core *core, struct dbr_operation *op, dbr_
                               op->deadline, now);
     if (err != 0) {
         dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
+}
+
+static void erase_partitions(struct dbr_core *core, struct dbr_operation *op,
+                             dbr_time now)
+{
+    if (op->request->sql->status != 0) {
+        dbr_operation_sql_done(core, op, now);
+        return;
+    }
+    op->then = erase_database;
+    dbr_ns_partitions_erase(core, op, now);
+}
+
+static void find_databases(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_request *r = op->request;
+    debros_value ns = dbr_sql_text(r->target);
+    r->index = r->sql->index;
+    if (r->sql->status != 0) {
+        dbr_operation_sql_done(core, op, now);
+    } else if (!r->sql->has_groups) {
+        erase_database(core, op, now);
+    } else {
+        op->then = erase_partitions;
+        dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE,
+                            (debros_statement){dbr_partitions_groups, &ns, 1}, now);
     }
 }
 
@@ -380,7 +408,7 @@ void dbr_ns_request_drop(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         dbr_tenancy_drop(&commands, r->target);
     } else {
         dbr_tenancy_begin_erase(&commands, r->target, r->number != DBR_DROP_ERASE);
-        op->then = erase_database;
+        op->then = find_databases;
     }
     (void)dbr_operation_propose(core, op, &commands, now);
 }

@@ -9,16 +9,65 @@
 #include "core/operations.h"
 #include "core/request.h"
 #include "group/group.h"
+#include "requests/merge.h"
+#include "requests/partition_counts.h"
+#include "requests/partitions.h"
 #include "requests/result_cursor.h"
 #include "requests/system_requests.h"
 #include "requests/watch.h"
 #include "sql/sql.h"
 
+/* Sends it by op->partitions. */
+static void send(struct dbr_core *core, struct dbr_operation *op,
+                 const debros_statement *statement, dbr_time now)
+{
+    struct dbr_request *request = op->request;
+    char name[DBR_PARTITION_NAME_SIZE];
+    const char *ns = op->partitions == 0
+                         ? request->ns
+                         : dbr_partitions_choose(name, request, op->partitions);
+    int err;
+    if (ns == NULL) {
+        dbr_merge_begin(core, op, dbr_sql_request_done, now);
+        return;
+    }
+    op->state = DBR_OPERATION_IN_SQL;
+    if (request->type == DBR_REQUEST_STREAM) {
+        err = dbr_result_cursor_look(core, op, now);
+    } else if (request->type == DBR_REQUEST_EXEC) {
+        const struct dbr_sql_transaction write = {.caller = op->caller,
+                                                  .ns = ns,
+                                                  .partitions = op->partitions,
+                                                  .statements = request->statements,
+                                                  .n_statements = request->n_statements,
+                                                  .expect = request->expect};
+        err = dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &write,
+                               request->deadline, now);
+    } else {
+        struct dbr_sql_read read = {.ns = ns,
+                                    .partitions = op->partitions,
+                                    .caller = op->caller,
+                                    .statement = *statement,
+                                    .level = request->level,
+                                    .freshness_ms = request->freshness_ms,
+                                    .min_index = request->min_index};
+        if (op->partitions != 0) {
+            read.level = dbr_partitions_level(request);
+            read.min_index = 0;
+        }
+        read.may_be_near = dbr_sql_level_is_local(read.level);
+        err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
+                            request->deadline, now);
+    }
+    if (err != 0) {
+        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
+    }
+}
+
 void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
-    int err;
-    if (!dbr_namespace_is_valid(request->ns)) {
+    if (!dbr_partitions_allow_name(request)) {
         debros_detail detail;
         dbr_detail_set(&detail, DEBROS_EINVAL,
                        "\"%.64s\" is not the name of a namespace: use a-z, 0-9, _ and -, "
@@ -39,35 +88,18 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
         return;
     }
-    op->state = DBR_OPERATION_IN_SQL;
-    if (request->type == DBR_REQUEST_STREAM) {
-        err = dbr_result_cursor_look(core, op, now);
-    } else if (request->type == DBR_REQUEST_EXEC) {
-        const struct dbr_sql_transaction write = {.caller = op->caller,
-                                                  .ns = request->ns,
-                                                  .statements = request->statements,
-                                                  .n_statements = request->n_statements,
-                                                  .expect = request->expect};
-        err = dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &write,
-                               request->deadline, now);
-    } else {
-        struct dbr_sql_read read = {.ns = request->ns,
-                                    .caller = op->caller,
-                                    .statement = *statement,
-                                    .level = request->level,
-                                    .freshness_ms = request->freshness_ms,
-                                    .min_index = request->min_index};
-        read.may_be_near = dbr_sql_level_is_local(request->level);
-        err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,
-                            request->deadline, now);
+    if ((core->partition_counts != NULL || core->access->has_partitions) &&
+        dbr_partitions_concern(request)) {
+        op->partitions = dbr_partition_count(core, op);
+        if (request->type == DBR_REQUEST_EXEC && dbr_partition_count_holds(core, op)) {
+            return;
+        }
     }
-    if (err != 0) {
-        dbr_operation_done(core, op, err, DBR_OPERATION_TOO_MANY, now);
-    }
+    send(core, op, statement, now);
 }
 
-void dbr_sql_request_done(struct dbr_core *core, struct dbr_operation *op,
-                          struct dbr_sql_reply *reply, dbr_time now)
+static void end(struct dbr_core *core, struct dbr_operation *op,
+                struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_request *request = op->request;
     if (reply == NULL) {
@@ -87,5 +119,31 @@ void dbr_sql_request_done(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_explain(core, op, reply, now);
         dbr_system_request_done(core, op, reply, now);
         dbr_sql_reply_destroy(reply);
+    }
+}
+
+void dbr_sql_request_done(struct dbr_core *core, struct dbr_operation *op,
+                          struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_list released;
+    bool may_differ =
+        core->partition_counts != NULL || (reply != NULL && reply->status != 0);
+    if (!may_differ || !dbr_partitions_concern(op->request)) {
+        end(core, op, reply, now);
+        return;
+    }
+    bool goes_on = reply != NULL && dbr_partitions_reroute(core, op, reply);
+    dbr_list_init(&released);
+    dbr_partition_count_release(&released, core, op);
+    if (goes_on) {
+        dbr_sql_reply_destroy(reply);
+        send(core, op, op->request->statements, now);
+    } else {
+        end(core, op, reply, now);
+    }
+    while (!dbr_list_is_empty(&released)) {
+        op = DBR_LIST_ENTRY(dbr_list_pop_front(&released), struct dbr_operation, held);
+        op->partitions = dbr_partition_count(core, op);
+        send(core, op, op->request->statements, now);
     }
 }

@@ -6,12 +6,16 @@
  *
  * Each watch has its own copy of a value. So the watches of handles (debros_node_as)
  * share a pool of bytes. One that finds no room for a large change stays before it, and
- * asks again when there is room. */
+ * asks again when there is room.
+ *
+ * A watch over all partitions has one such query, a *leg*, for each group. It begins with
+ * one leg for all. The partitions that an answer does not serve get a new leg. */
 #include "requests/watch.h"
 
 #include <stdio.h>
 
 #include "access/losses.h"
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/event.h"
 #include "base/hash.h"
@@ -24,6 +28,7 @@
 #include "core/wake.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "requests/partitions.h"
 #include "sql/sql.h"
 #include "sql/watch.h"
 
@@ -33,26 +38,41 @@
 #define RETRY_MS         100u
 #define RETRY_MAX_MS     5000u
 #define ROOM_MS          10u /* between two looks for room in the pool */
+#define LEG_EVENTS_MIN   8u
+#define EVENT_SIZE_MAX   (DBR_KV_VALUE_MAX + (4u << 10))
+
+struct leg {
+    struct leg *next;
+    uint64_t token; /* of the query that is running; 0: none */
+    struct dbr_moment after;
+    dbr_time ask_at; /* NEVER: the feed has no room, or a query is running */
+    uint32_t failures;
+    bool is_behind;  /* the next answer may be large, and come at once */
+    size_t reserved; /* for that answer, while its query runs */
+    dbr_time waits_until;
+    /* Only with `starts`. */
+    uint8_t set[DBR_PARTITION_SET_SIZE];
+    uint32_t asked; /* the partition to which the query goes; `after` is of its group */
+};
 
 struct dbr_watch {
     UT_hash_handle hh; /* by id of the feed */
     debros_feed feed;
     struct dbr_caller caller;
-    uint64_t token; /* of the query that is running; 0: none */
     char ns[DBR_SQL_MAX_NAME + 1];
+    uint32_t partitions;
+    uint64_t *starts; /* the first index of each partition, on the heap; NULL: it has only
+                         the keys of `ns` */
     struct dbr_buf key;
     bool is_exact;
-    struct dbr_moment after;
     size_t events; /* number and total size of the events in the feed's queue */
     size_t size;
-    dbr_time ask_at; /* NEVER: the feed has no room, or a query is running */
-    uint32_t failures;
     bool has_waited; /* a member has answered it, so it has had a slot */
-    bool is_behind;  /* the next answer may be large, and come at once */
-    size_t reserved; /* for that answer, while its query runs */
+    size_t reserved; /* by all legs */
     size_t pooled;   /* what it holds of core->watch_bytes */
     struct dbr_pool_holder *holder;
-    dbr_time waits_until;
+    struct leg legs; /* the others are on the heap */
+    size_t n_legs;
 };
 
 static bool is_pooled(const struct dbr_watch *watch)
@@ -91,6 +111,12 @@ static void destroy(struct dbr_core *core, struct dbr_watch *watch)
     watch->size = watch->reserved = 0;
     count_bytes(core, watch);
     HASH_DELETE(hh, core->watches, watch);
+    for (struct leg *leg = watch->legs.next; leg != NULL;) {
+        struct leg *next = leg->next;
+        dbr_free(leg);
+        leg = next;
+    }
+    dbr_free(watch->starts);
     dbr_buf_finish(&watch->key);
     dbr_free(watch);
 }
@@ -122,57 +148,87 @@ static uint32_t wait_ms(const struct dbr_core *core)
                                               : core->config.retry_delay_ms / 2 + 1;
 }
 
-static void plan_ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time at)
+static void plan_ask(struct dbr_core *core, struct leg *leg, dbr_time at)
 {
-    watch->ask_at = at;
+    leg->ask_at = at;
     dbr_wake(core, DBR_PART_WATCHES);
 }
 
-static void ask(struct dbr_core *core, struct dbr_watch *watch, dbr_time now)
+static void reserve(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
+                    size_t size)
 {
-    if (watch->is_behind && !pool_has_room(core, watch)) {
-        plan_ask(core, watch, dbr_time_add(now, ROOM_MS));
-        return;
-    }
-    uint8_t version[DBR_MOMENT_SIZE];
-    uint32_t wait = watch->is_behind ? 1 : wait_ms(core);
-    size_t room = DBR_WATCH_QUEUE_EVENTS - watch->events;
-    debros_value params[DBR_WATCH_PARAMS] = {
-        {.type = DEBROS_BLOB, .as.bytes = dbr_bytes(watch->key.data, watch->key.len)},
-        {.type = DEBROS_INTEGER, .as.integer = watch->is_exact},
-        {.type = DEBROS_BLOB, .as.bytes = dbr_moment_write(watch->after, version)},
-        {.type = DEBROS_INTEGER, .as.integer = (int64_t)room},
-        {.type = DEBROS_INTEGER, .as.integer = wait}};
-    struct dbr_sql_read read = {
-        .ns = watch->ns,
-        .caller = watch->caller,
-        .statement = {DBR_COMMAND(DBR_CMD_KV_WATCH), params, DBR_WATCH_PARAMS},
-        .level = DEBROS_NONE};
-    struct dbr_operation *op =
-        dbr_operation_create(core, DBR_OPERATION_WATCH, DBR_TIME_NEVER);
-    int err = op == NULL ? DEBROS_ENOMEM
-                         : dbr_sql_query(dbr_group_sql(core->group), op->token, &read,
-                                         false, dbr_time_add(now, wait + ANSWER_MS), now);
-    if (err != 0) {
-        dbr_operation_destroy(core, op);
-        plan_ask(core, watch, dbr_time_add(now, RETRY_MS));
-        return;
-    }
-    op->id = watch->feed;
-    watch->token = op->token;
-    watch->ask_at = DBR_TIME_NEVER;
-    watch->waits_until = dbr_time_add(now, wait);
-    watch->reserved = watch->is_behind ? DBR_WATCH_ANSWER_SIZE : 0;
+    watch->reserved = watch->reserved - leg->reserved + size;
+    leg->reserved = size;
     count_bytes(core, watch);
 }
 
-/* Asks again when half of the queue is free. */
+/* Whether half of the queue is free. */
+static bool feed_has_room(const struct dbr_watch *watch)
+{
+    return watch->events <= DBR_WATCH_QUEUE_EVENTS / 2 &&
+           watch->size <= DBR_WATCH_QUEUE_SIZE / 2;
+}
+
+static int send(struct dbr_core *core, const struct dbr_watch *watch,
+                const struct leg *leg, uint64_t token, uint32_t wait, dbr_time now)
+{
+    uint8_t version[DBR_MOMENT_SIZE];
+    char name[DBR_PARTITION_NAME_SIZE];
+    size_t room = (DBR_WATCH_QUEUE_EVENTS - watch->events) / watch->n_legs;
+    const debros_value params[DBR_WATCH_PARAMS + 1] = {
+        dbr_sql_blob(watch->key.data, watch->key.len),
+        dbr_sql_integer(watch->is_exact),
+        {.type = DEBROS_BLOB, .as.bytes = dbr_moment_write(leg->after, version)},
+        dbr_sql_integer(room > LEG_EVENTS_MIN ? room : LEG_EVENTS_MIN),
+        dbr_sql_integer(wait),
+        dbr_sql_blob(leg->set, sizeof(leg->set))};
+    struct dbr_sql_read read = {
+        .ns = watch->ns,
+        .partitions = watch->partitions,
+        .caller = watch->caller,
+        .statement = {DBR_COMMAND(DBR_CMD_KV_WATCH), params, DBR_WATCH_PARAMS},
+        .level = DEBROS_NONE};
+    if (watch->starts != NULL) {
+        read.ns = dbr_partition_name(name, dbr_bytes_str(watch->ns), leg->asked);
+        read.statement.n_params++;
+    }
+    return dbr_sql_query(dbr_group_sql(core->group), token, &read, false,
+                         dbr_time_add(now, wait + ANSWER_MS), now);
+}
+
+static void ask(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
+                dbr_time now)
+{
+    if (!feed_has_room(watch)) { /* another leg has filled it */
+        leg->ask_at = DBR_TIME_NEVER;
+        return;
+    }
+    if (leg->is_behind && !pool_has_room(core, watch)) {
+        plan_ask(core, leg, dbr_time_add(now, ROOM_MS));
+        return;
+    }
+    uint32_t wait = leg->is_behind ? 1 : wait_ms(core);
+    struct dbr_operation *op =
+        dbr_operation_create(core, DBR_OPERATION_WATCH, DBR_TIME_NEVER);
+    if (op == NULL || send(core, watch, leg, op->token, wait, now) != 0) {
+        dbr_operation_destroy(core, op);
+        plan_ask(core, leg, dbr_time_add(now, RETRY_MS));
+        return;
+    }
+    op->id = watch->feed;
+    leg->token = op->token;
+    leg->ask_at = DBR_TIME_NEVER;
+    leg->waits_until = dbr_time_add(now, wait);
+    reserve(core, watch, leg, leg->is_behind ? DBR_WATCH_ANSWER_SIZE : 0);
+}
+
 static void ask_again(struct dbr_core *core, struct dbr_watch *watch, dbr_time now)
 {
-    bool has_room = watch->events <= DBR_WATCH_QUEUE_EVENTS / 2 &&
-                    watch->size <= DBR_WATCH_QUEUE_SIZE / 2;
-    if (has_room && watch->token == 0 && watch->ask_at == DBR_TIME_NEVER) {
-        plan_ask(core, watch, now);
+    for (struct leg *leg = &watch->legs; leg != NULL && feed_has_room(watch);
+         leg = leg->next) {
+        if (leg->token == 0 && leg->ask_at == DBR_TIME_NEVER) {
+            plan_ask(core, leg, now);
+        }
     }
 }
 
@@ -183,7 +239,9 @@ dbr_time dbr_watches_deadline(const struct dbr_core *core)
         return at;
     }
     for (struct dbr_watch *watch = core->watches; watch != NULL; watch = watch->hh.next) {
-        at = dbr_time_min(at, watch->ask_at);
+        for (const struct leg *leg = &watch->legs; leg != NULL; leg = leg->next) {
+            at = dbr_time_min(at, leg->ask_at);
+        }
     }
     return at;
 }
@@ -195,12 +253,64 @@ bool dbr_watches_pump(struct dbr_core *core, dbr_time now)
         return false;
     }
     for (struct dbr_watch *watch = core->watches; watch != NULL; watch = watch->hh.next) {
-        if (watch->ask_at <= now) {
-            ask(core, watch, now);
-            busy = true;
+        for (struct leg *leg = &watch->legs; leg != NULL; leg = leg->next) {
+            if (leg->ask_at <= now) {
+                ask(core, watch, leg, now);
+                busy = true;
+            }
         }
     }
     return busy;
+}
+
+/* ---- Legs ------------------------------------------------------------------------ */
+
+/* The leg begins with the lowest start of its set. So it is early enough for all that
+ * turn out to be in the same group. */
+static void aim(const struct dbr_watch *watch, struct leg *leg)
+{
+    uint64_t start = UINT64_MAX;
+    for (uint32_t i = 0; i < watch->partitions; i++) {
+        if (dbr_partition_set_has(leg->set, i) && watch->starts[i] <= start) {
+            start = watch->starts[i];
+            leg->asked = i;
+        }
+    }
+    leg->after = dbr_moment_after(start);
+}
+
+/* A partition that was served has the start 0. If it leaves its leg later, it has moved,
+ * and its new group says that the keys must be listed again. False: out of memory. */
+static bool split(struct dbr_watch *watch, struct leg *leg, const uint8_t *served)
+{
+    struct leg rest = {.next = leg->next, .ask_at = DBR_TIME_NEVER};
+    bool has_rest = false;
+    if (!dbr_partition_set_has(served, leg->asked)) {
+        return true; /* the replica is behind */
+    }
+    for (uint32_t i = 0; i < watch->partitions; i++) {
+        if (dbr_partition_set_has(leg->set, i) && dbr_partition_set_has(served, i)) {
+            watch->starts[i] = 0;
+        } else if (dbr_partition_set_has(leg->set, i)) {
+            dbr_partition_set_put(rest.set, i, true);
+            has_rest = true;
+        }
+    }
+    if (!has_rest) {
+        return true;
+    }
+    struct leg *added = dbr_calloc(1, sizeof(*added));
+    if (added == NULL) {
+        return false;
+    }
+    aim(watch, &rest);
+    *added = rest;
+    leg->next = added;
+    watch->n_legs++;
+    for (size_t i = 0; i < sizeof(leg->set); i++) {
+        leg->set[i] &= (uint8_t)~rest.set[i];
+    }
+    return true;
 }
 
 /* ---- Answers --------------------------------------------------------------------- */
@@ -252,12 +362,21 @@ static bool tell(struct dbr_core *core, struct dbr_watch *watch, const debros_va
     return true;
 }
 
-static bool is_sound(const struct dbr_sql_reply *reply)
+static bool has_set(const struct dbr_sql_reply *reply)
+{
+    const debros_result *set = reply->n_results == 2 ? &reply->results[1] : NULL;
+    return set != NULL && set->n_columns == 1 && set->n_rows == 1 &&
+           set->cells->type == DEBROS_BLOB &&
+           set->cells->as.bytes.len == DBR_PARTITION_SET_SIZE;
+}
+
+static bool is_sound(const struct dbr_watch *watch, const struct dbr_sql_reply *reply)
 {
     const debros_result *rows = reply->results;
     struct dbr_moment at;
-    if (reply->n_results != 1 || rows->n_columns != DBR_WATCH_COLUMNS ||
-        rows->n_rows == 0 || rows->n_rows > DBR_WATCH_ANSWER_MAX + 1) {
+    if (!(watch->starts != NULL ? has_set(reply) : reply->n_results == 1) ||
+        rows->n_columns != DBR_WATCH_COLUMNS || rows->n_rows == 0 ||
+        rows->n_rows > DBR_WATCH_ANSWER_MAX + 1) {
         return false;
     }
     for (size_t i = 0; i < rows->n_rows; i++) {
@@ -281,14 +400,14 @@ static size_t size_of(const debros_result *rows)
     return size;
 }
 
-static void take(struct dbr_core *core, struct dbr_watch *watch,
+static void take(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
                  const debros_result *rows, dbr_time now)
 {
     if (is_pooled(watch)) {
-        bool had_room = watch->is_behind;
+        bool had_room = leg->is_behind;
         bool is_large = size_of(rows) > DBR_WATCH_SMALL_SIZE;
-        bool is_put_off = !had_room && rows->n_rows == 1 && now < watch->waits_until;
-        watch->is_behind = is_large || is_put_off;
+        bool is_put_off = !had_room && rows->n_rows == 1 && now < leg->waits_until;
+        leg->is_behind = is_large || is_put_off;
         if (is_large && !had_room && !pool_has_room(core, watch)) {
             return;
         }
@@ -297,10 +416,13 @@ static void take(struct dbr_core *core, struct dbr_watch *watch,
         const debros_value *row = &rows->cells[i * DBR_WATCH_COLUMNS];
         bool is_last = i + 1 == rows->n_rows;
         bool is_event = !is_last || row[1].as.integer != 0;
-        if (is_event && !tell(core, watch, row)) {
+        /* The answers of several legs may not fit together. */
+        bool is_full = watch->events >= DBR_WATCH_QUEUE_EVENTS ||
+                       watch->size > DBR_WATCH_QUEUE_SIZE - EVENT_SIZE_MAX;
+        if (is_event && (is_full || !tell(core, watch, row))) {
             break;
         }
-        (void)dbr_moment_read(&watch->after, row[2].as.bytes);
+        (void)dbr_moment_read(&leg->after, row[2].as.bytes);
     }
     count_bytes(core, watch);
 }
@@ -312,10 +434,23 @@ static bool is_final(int err)
            err == DEBROS_ESQL || err == DEBROS_EPROTO;
 }
 
+static void cancel_legs(struct dbr_core *core, const struct dbr_watch *watch,
+                        dbr_time now)
+{
+    for (const struct leg *leg = &watch->legs; leg != NULL; leg = leg->next) {
+        if (leg->token != 0) {
+            dbr_sql_cancel(dbr_group_sql(core->group), leg->token, now);
+        }
+    }
+}
+
 static void end(struct dbr_core *core, struct dbr_watch *watch, int err, int reason,
                 const char *detail)
 {
     if (dbr_core_end_feed(core, watch->feed, err, reason, detail)) {
+        if (watch->n_legs > 1) {
+            cancel_legs(core, watch, core->now);
+        }
         destroy(core, watch); /* otherwise the next answer ends it */
     }
 }
@@ -330,38 +465,69 @@ void dbr_watches_end(struct dbr_core *core, int status, const char *detail)
     }
 }
 
+static struct leg *leg_of(struct dbr_watch *watch, uint64_t token)
+{
+    struct leg *leg = watch != NULL ? &watch->legs : NULL;
+    while (leg != NULL && leg->token != token) {
+        leg = leg->next;
+    }
+    return leg;
+}
+
 void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
                         const struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_watch *watch = find(core, op->id);
-    if (watch == NULL || watch->token != op->token) {
+    struct leg *leg = leg_of(watch, op->token);
+    if (leg == NULL) {
         return;
     }
     int err = reply == NULL ? DEBROS_ENOMEM : reply->status;
-    watch->token = 0;
-    watch->reserved = 0;
-    count_bytes(core, watch);
-    if (err == 0 && !is_sound(reply)) {
+    leg->token = 0;
+    reserve(core, watch, leg, 0);
+    if (err == 0 && !is_sound(watch, reply)) {
         end(core, watch, DEBROS_EPROTO, 0, "the member's answer is malformed");
+    } else if (err == DEBROS_ESTATE && reply->partitions != 0) {
+        end(core, watch, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
+            "the namespace was erased, and a new one has its name");
     } else if (is_final(err) || (err == DEBROS_ELIMIT && !watch->has_waited)) {
         end(core, watch, err, reply->reason, reply->detail);
-    } else if (err != 0) {
-        uint32_t pause = RETRY_MS << (watch->failures < 6 ? watch->failures : 6);
-        watch->failures++;
-        plan_ask(core, watch,
+    } else if (err != 0 || (watch->starts != NULL &&
+                            !split(watch, leg, reply->results[1].cells->as.bytes.data))) {
+        uint32_t pause = RETRY_MS << (leg->failures < 6 ? leg->failures : 6);
+        leg->failures++;
+        plan_ask(core, leg,
                  dbr_time_add(now, pause < RETRY_MAX_MS ? pause : RETRY_MAX_MS));
     } else {
-        watch->failures = 0;
+        leg->failures = 0;
         watch->has_waited = true;
-        take(core, watch, &reply->results[0], now);
+        take(core, watch, leg, &reply->results[0], now);
         ask_again(core, watch, now);
     }
 }
 
 /* ---- Life ------------------------------------------------------------------------ */
 
-static struct dbr_watch *create(struct dbr_core *core, const struct dbr_request *request)
+/* `starts`: see dbr_merge_begin(). False: out of memory. */
+static bool cover_partitions(struct dbr_watch *watch, const debros_result *starts)
 {
+    watch->starts = dbr_calloc(watch->partitions, sizeof(*watch->starts));
+    if (watch->starts == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < watch->partitions; i++) {
+        watch->starts[i] = (uint64_t)starts->cells[i].as.integer;
+        dbr_partition_set_put(watch->legs.set, i, true);
+    }
+    aim(watch, &watch->legs);
+    return true;
+}
+
+/* `ns` is NULL for a watch over all partitions. */
+static struct dbr_watch *create(struct dbr_core *core, const struct dbr_operation *op,
+                                const char *ns, const struct dbr_sql_reply *reply)
+{
+    const struct dbr_request *request = op->request;
     debros_bytes key = request->watch->key;
     struct dbr_watch *watch = dbr_calloc(1, sizeof(*watch));
     if (watch == NULL) {
@@ -369,7 +535,15 @@ static struct dbr_watch *create(struct dbr_core *core, const struct dbr_request 
     }
     watch->feed = request->feed;
     watch->is_exact = request->watch->exact;
-    snprintf(watch->ns, sizeof(watch->ns), "%s", request->ns);
+    snprintf(watch->ns, sizeof(watch->ns), "%s", ns != NULL ? ns : request->ns);
+    watch->partitions = op->partitions;
+    watch->caller = op->caller;
+    watch->n_legs = 1;
+    watch->legs.is_behind = is_pooled(watch) && request->watch->after.len > 0;
+    if (request->watch->after.len == 0 ||
+        !dbr_moment_read(&watch->legs.after, request->watch->after)) {
+        watch->legs.after = dbr_moment_after(reply->index);
+    }
     dbr_buf_add(&watch->key, key.data, key.len);
     HASH_ADD(hh, core->watches, feed, sizeof(watch->feed), watch);
     if (!dbr_hash_added(watch)) {
@@ -377,7 +551,7 @@ static struct dbr_watch *create(struct dbr_core *core, const struct dbr_request 
         dbr_free(watch);
         return NULL;
     }
-    if (watch->key.failed) {
+    if (watch->key.failed || (ns == NULL && !cover_partitions(watch, reply->results))) {
         destroy(core, watch);
         return NULL;
     }
@@ -413,6 +587,18 @@ void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op,
                            now);
         return;
     }
+    char name[DBR_PARTITION_NAME_SIZE];
+    const char *ns = dbr_partitions_choose(name, request, op->partitions);
+    if (ns == NULL && request->watch->after.len > 0) {
+        op->request->reason = DEBROS_REASON_SEVERAL_PARTITIONS;
+        dbr_operation_done(
+            core, op, DEBROS_EINVAL,
+            "the namespace has partitions, so a watch can continue after a "
+            "version only for one key, or for a prefix with two '/': watch "
+            "from now on, and then list the keys",
+            now);
+        return;
+    }
     if (HASH_COUNT(core->watches) >= WATCHES_MAX) {
         dbr_operation_done(core, op, DEBROS_ELIMIT,
                            "this node has reached the limit of 4,096 watches", now);
@@ -425,18 +611,12 @@ void dbr_watch_begin(struct dbr_core *core, struct dbr_operation *op,
                            now);
         return;
     }
-    struct dbr_watch *watch = create(core, request);
+    struct dbr_watch *watch = create(core, op, ns, reply);
     if (watch == NULL) {
         dbr_operation_done(core, op, DEBROS_ENOMEM, NULL, now);
         return;
     }
-    watch->caller = op->caller;
-    watch->is_behind = is_pooled(watch) && request->watch->after.len > 0;
-    if (request->watch->after.len == 0 ||
-        !dbr_moment_read(&watch->after, request->watch->after)) {
-        watch->after = dbr_moment_after(reply->index);
-    }
-    plan_ask(core, watch, now);
+    plan_ask(core, &watch->legs, now);
     dbr_operation_done(core, op, 0, NULL, now);
 }
 
@@ -444,11 +624,8 @@ void dbr_watch_close(struct dbr_core *core, debros_feed feed, dbr_time now)
 {
     struct dbr_watch *watch = find(core, feed);
     if (watch != NULL) {
-        uint64_t token = watch->token;
+        cancel_legs(core, watch, now);
         destroy(core, watch);
-        if (token != 0) {
-            dbr_sql_cancel(dbr_group_sql(core->group), token, now);
-        }
     }
 }
 

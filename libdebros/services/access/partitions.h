@@ -40,4 +40,18 @@ bool dbr_partition_has_one_prefix(debros_bytes start);
 /* The first bits of SHA-256 of the key's prefix. `count` is valid. */
 uint32_t dbr_partition_of(debros_bytes key, uint32_t count);
 
+/* A set of partitions has one bit for each: number i is bit i % 8 of byte i / 8. */
+#define DBR_PARTITION_SET_SIZE (DBR_PARTITIONS_MAX / 8)
+
+static inline bool dbr_partition_set_has(const uint8_t *set, uint32_t number)
+{
+    return (set[number / 8] >> number % 8 & 1) != 0;
+}
+
+static inline void dbr_partition_set_put(uint8_t *set, uint32_t number, bool is_in)
+{
+    unsigned bit = 1U << number % 8;
+    set[number / 8] = (uint8_t)(is_in ? set[number / 8] | bit : set[number / 8] & ~bit);
+}
+
 #endif

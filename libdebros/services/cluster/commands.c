@@ -4,9 +4,10 @@
 #include "cluster/internal.h"
 
 const char dbr_commands_ns_list[] =
-    "SELECT name FROM namespaces WHERE ?1 IS NULL OR EXISTS(SELECT 1 FROM cluster WHERE "
+    "SELECT name FROM namespaces WHERE NOT instr(name, '~') AND "
+    "(?1 IS NULL OR EXISTS(SELECT 1 FROM cluster WHERE "
     "key IN ('may:' || name || ':' || ?1, 'may:*:' || ?1) AND NOT " HAS_EXPIRED
-    ") ORDER BY name";
+    ")) ORDER BY name";
 
 /* clang-format off */
 /* The admin keys that came with the node ?1, and with the other nodes. */

@@ -14,13 +14,15 @@ enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES }
 #define SEATS \
     "SELECT 3, CAST(number AS TEXT), state || ' ' || peer FROM replicas WHERE "
 #define UNDER_NAME(kind) \
-    " FROM names CROSS JOIN cluster ON key > '" kind ":' || name || ':' " \
+    " FROM scopes CROSS JOIN cluster ON key > '" kind ":' || name || ':' " \
     "AND key < '" kind ":' || name || ';' WHERE " IS_COPIED("key")
 
 /* Of a grant only the roles count. */
 const char dbr_copy_source_query[] =
     "WITH names(name) AS (SELECT '*' UNION ALL SELECT substr(key, 4) FROM cluster "
-    "WHERE key GLOB 'at:*' AND value = ?1 AND " IS_OPEN_GROUP ") "
+    "WHERE key GLOB 'at:*' AND value = ?1 AND " IS_OPEN_GROUP "), "
+    "scopes(name) AS (SELECT name FROM names UNION "
+    "SELECT " PARENT_OF("name") " FROM names) "
     "SELECT 0, key, " ROLES UNDER_NAME("may") " UNION ALL "
     "SELECT 0, key, value" UNDER_NAME("ns") " UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "

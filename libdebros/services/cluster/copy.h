@@ -1,7 +1,7 @@
 /* What a group above 0 keeps of group 0, in the same tables of its own _system: its
- * namespaces with their settings and grants, all grants for `*`, the admin keys, and its
- * live seats. `copied` is the `changed` of this copy. So its access table is exactly as
- * new as its data, and no request needs group 0.
+ * namespaces with their settings and grants (for a partition those of its parent), all
+ * grants for `*`, the admin keys, and its live seats. `copied` is the `changed` of this
+ * copy. So its access table is exactly as new as its data, and no request needs group 0.
  *
  * The leader of the group reads both sides as sorted rows, and commits the difference. A
  * group that is not open gets no namespaces. */

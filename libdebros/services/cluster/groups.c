@@ -5,7 +5,6 @@
 
 /* clang-format off */
 #define RAISE "UPDATE groups SET changed = max(changed + 1, debros_index())"
-#define GROUP_OF(ns) "(SELECT value FROM cluster WHERE key = 'at:' || " ns ")"
 #define CONCERNS(ns) "(" ns " = '*' OR id = " GROUP_OF(ns) ")"
 
 #define AFTER_COLON(key) "substr(" key ", instr(" key ", ':') + 1)"
@@ -15,6 +14,12 @@
     " BEGIN " RAISE " WHERE " CONCERNS(ns) "; END"
 #define ON_ROW(name, event, key) \
     TRIGGER(name, event " ON cluster", IS_COPIED(key), NS_OF(key))
+
+#define HAS_PARTITION_OF(ns) \
+    "id IN (SELECT value FROM cluster WHERE " IS_PARTITION_OF("key", "'at:' || " ns) ")"
+#define ON_PARENT(name, event, key) \
+    "CREATE TRIGGER IF NOT EXISTS " name " AFTER " event " ON cluster WHEN " \
+    IS_COPIED(key) " BEGIN " RAISE " WHERE " HAS_PARTITION_OF(NS_OF(key)) "; END"
 
 #define CREATE_GROUPS \
     "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, " \
@@ -40,9 +45,15 @@ static const char *const schema[] = {
     "DELETE FROM cluster WHERE key = NEW.key AND value IS NULL; END",
     "INSERT OR IGNORE INTO cluster VALUES('groups', 1)"};
 
+static const char *const for_partitions[] = {
+    ON_PARENT("parent_row_added", "INSERT", "NEW.key"),
+    ON_PARENT("parent_row_changed", "UPDATE", "NEW.key"),
+    ON_PARENT("parent_row_deleted", "DELETE", "OLD.key")};
+
 #define IS_TAKEN(ns) \
     "(" ns " IN (SELECT name FROM namespaces) OR EXISTS(SELECT 1 FROM cluster AS state " \
-    "WHERE state.key IN ('ns:' || " ns " || ':dropped', 'ns:' || " ns " || ':erasing')))"
+    "WHERE state.key IN ('ns:' || " PARENT_OF(ns) " || ':dropped', " \
+    "'ns:' || " PARENT_OF(ns) " || ':erasing')))"
 #define USABLE_GROUPS "SELECT id FROM groups WHERE state IN ('new', 'open')"
 #define EMPTY_GROUPS \
     USABLE_GROUPS " AND id NOT IN (SELECT value FROM cluster AS at " \
@@ -56,7 +67,8 @@ static const char take_empty_group[] =
     "ORDER BY id LIMIT 1";
 
 const char dbr_groups_concerned[] =
-    "SELECT id, changed FROM groups WHERE state = 'open' AND " CONCERNS("?1");
+    "SELECT id, changed FROM groups WHERE state = 'open' "
+    "AND (" CONCERNS("?1") " OR " HAS_PARTITION_OF("?1") ")";
 /* clang-format on */
 
 /* Its versions and lock numbers are indexes of that log, and must go on rising. */
@@ -65,25 +77,38 @@ static const struct dbr_refusal was_elsewhere = {
     "an erased namespace with this name was in another group, and the name stays there: "
     "leave out the group, or use another name"};
 
-static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
-                               uint32_t max_groups)
+static void make_tables(struct dbr_commands *c)
 {
     static const struct dbr_refusal too_old = {
         DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
-        "the cluster cannot have groups yet: update all members with a replica to "
-        "libdebros 0.9 or later"};
-    static const struct dbr_refusal too_many = {
-        DEBROS_ELIMIT, 0,
-        "the members have no room for another group: choose one from `debros group "
-        "list`"};
+        "the cluster cannot have groups or partitions yet: update all members with a "
+        "replica to libdebros 0.9 or later"};
     debros_value level = dbr_sql_integer(DBR_FEATURE_GROUPS);
-    debros_value max = dbr_sql_integer(max_groups);
     dbr_commands_add(c, &too_old,
                      REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
                      &level, 1);
     for (size_t i = 0; i < DBR_COUNT(schema); i++) {
         dbr_commands_add(c, NULL, schema[i], NULL, 0);
     }
+}
+
+void dbr_groups_allow_partitions(struct dbr_commands *c)
+{
+    make_tables(c);
+    for (size_t i = 0; i < DBR_COUNT(for_partitions); i++) {
+        dbr_commands_add(c, NULL, for_partitions[i], NULL, 0);
+    }
+}
+
+static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
+                               uint32_t max_groups)
+{
+    static const struct dbr_refusal too_many = {
+        DEBROS_ELIMIT, 0,
+        "the members have no room for another group: choose one from `debros group "
+        "list`"};
+    debros_value max = dbr_sql_integer(max_groups);
+    make_tables(c);
     dbr_commands_add(c, NULL, add_group, ns, 1);
     dbr_commands_add(c, &too_many, REQUIRE "(SELECT count(*) FROM groups) <= ?1", &max,
                      1);
@@ -128,8 +153,8 @@ void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns)
         &name, 1);
 }
 
-void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
-                                 uint32_t max_groups)
+void dbr_groups_place_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
+                                uint32_t max_groups)
 {
     static const struct dbr_refusal exists = {DEBROS_EEXISTS, 0,
                                               "the namespace already exists"};
@@ -148,6 +173,12 @@ void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_
     } else {
         place_in_group(c, &name, group);
     }
+}
+
+void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
+                                 uint32_t max_groups)
+{
+    dbr_groups_place_namespace(c, ns, group, max_groups);
     dbr_commands_ns_create(c, ns);
 }
 

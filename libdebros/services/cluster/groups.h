@@ -14,6 +14,12 @@ void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
  * namespaces; one is added if there is none, up to `max_groups` above group 0. */
 void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
                                  uint32_t max_groups);
+/* The same without its row in `namespaces`. */
+void dbr_groups_place_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
+                                uint32_t max_groups);
+/* Makes the directory, so that old members no longer change namespaces. A change of a
+ * parent then raises `changed` of the groups with its partitions. */
+void dbr_groups_allow_partitions(struct dbr_commands *c);
 
 /* Comes before each change of the rows of a group, and raises its `changed`. It fails
  * unless that is still `changed`: the change was decided with these rows. */

@@ -38,7 +38,19 @@
 #define UNDER(kind)   "'" kind ":' || ?1 || "
 #define ALL_OF(kind)  "(key > " UNDER(kind) "':' AND key < " UNDER(kind) "';')"
 #define IS_BUILT_IN   "?1 IN ('*', '" DEBROS_RAW_TOPICS "')"
+#define GROUP_OF(ns)  "(SELECT value FROM cluster WHERE key = 'at:' || " ns ")"
 #define GRANT_KEY     "'may:' || ?1 || ':' || ?2"
+
+/* See access/partitions.h. PARTITIONS has the columns i and name, for those of ?1. */
+#define PARENT_OF(ns) "substr(" ns ", 1, instr(" ns " || '~', '~') - 1)"
+#define IS_PARTITION_OF(name, ns) \
+    "(" name " > " ns " || '~' AND " name " < " ns " || '~:')"
+#define PARTITIONS \
+    "(WITH RECURSIVE numbers(i, n) AS (SELECT 0, value FROM cluster WHERE key = " \
+    SETTING("partitions") " UNION ALL SELECT i + 1, n FROM numbers WHERE i + 1 < n) " \
+    "SELECT i, printf('%s~%02d', ?1, i) AS name FROM numbers)"
+#define LIST_PARTITIONS \
+    DBR_SQL_ADD_NAMESPACE " SELECT name, debros_index() FROM " PARTITIONS
 
 /* About a row of `cluster` that is a grant. */
 #define GRANT_NS   "substr(key, 5, instr(substr(key, 5), ':') - 1)"

@@ -15,9 +15,11 @@
     "LEFT JOIN (SELECT value, min(substr(key, 10)) AS member FROM cluster " \
     "WHERE key GLOB 'operator:*' GROUP BY value) ON value = peer"
 
-#define GROUP_ROW "SELECT 'ns::group', value FROM cluster WHERE key = 'at:' || ?1"
+#define GROUP_ROWS \
+    "SELECT 'ns::group', value FROM cluster WHERE key = 'at:' || ?1 " \
+    "UNION ALL SELECT 'partition:' || i, ifnull(" GROUP_OF("name") ", 0) FROM " PARTITIONS
 
-const char dbr_listing_group[] = GROUP_ROW;
+const char dbr_listing_group[] = GROUP_ROWS;
 
 const char dbr_listing_has_groups[] =
     "SELECT count(*), EXISTS(SELECT 1 FROM cluster WHERE key = 'groups') FROM namespaces";
@@ -32,7 +34,7 @@ const char dbr_listing_show[] =
     "SELECT * FROM (SELECT key, value FROM cluster WHERE " ALL_OF("ns") " UNION ALL "
     ADMIN_KEYS " WHERE ?1 = '*' AND " IS_ADMIN("?1", "?2") " UNION ALL "
     GRANTS ALL_OF("may") " AND (key = " GRANT_KEY " OR " IS_ADMIN("?1", "?2") ") "
-    "UNION ALL " GROUP_ROW " "
+    "UNION ALL " GROUP_ROWS " "
     "UNION ALL VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
     "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
 

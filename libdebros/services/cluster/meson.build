@@ -12,6 +12,7 @@ cluster_sources = files(
   'member_list.c',
   'members.c',
   'message.c',
+  'partitions.c',
   'placement.c',
   'revocation.c',
   'route_text.c',

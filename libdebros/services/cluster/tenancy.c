@@ -92,6 +92,12 @@ static const char grant_by_code[] =
 static const char require_due[] =
     REQUIRE "(" HAS("erasing") " OR unixepoch('now') >= "
     "?2 + (SELECT value FROM cluster WHERE key = " SETTING("dropped") "))";
+static const char delete_rights[] =
+    "DELETE FROM cluster WHERE " ALL_OF("may") " OR " ALL_OF("ns") " "
+    "AND key NOT IN (" SETTING("erasing") ", " SETTING("partitions") ")";
+static const char free_name[] =
+    "DELETE FROM cluster WHERE key IN (" SETTING("erasing") ", " SETTING("partitions")
+    ") AND (SELECT value FROM cluster WHERE key = " SETTING("erasing") ") <= ?2";
 /* clang-format on */
 
 /* A trigger, so that it also stops the statement that an old member sends. */
@@ -347,7 +353,10 @@ void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting
 static void unlist(struct dbr_commands *c, const debros_value *ns)
 {
     dbr_commands_add(c, NULL, keep_name, NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE FROM namespaces WHERE name = ?1", ns, 1);
+    dbr_commands_add(
+        c, NULL,
+        "DELETE FROM namespaces WHERE name = ?1 OR " IS_PARTITION_OF("name", "?1"), ns,
+        1);
 }
 
 void dbr_tenancy_drop(struct dbr_commands *c, const char *ns)
@@ -368,6 +377,7 @@ void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns)
     debros_value name = dbr_sql_text(ns);
     dbr_commands_add(c, &not_dropped,
                      "DELETE FROM cluster WHERE key = " SETTING("dropped"), &name, 1);
+    dbr_commands_add(c, NULL, LIST_PARTITIONS, &name, 1);
     dbr_commands_ns_create(c, ns);
 }
 
@@ -386,10 +396,7 @@ void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_i
     unlist(c, params);
     dbr_revocation_tables(c);
     dbr_commands_add(c, NULL, "DELETE FROM codes WHERE ns = ?1", params, 1);
-    dbr_commands_add(c, NULL,
-                     "DELETE FROM cluster WHERE " ALL_OF("may") " OR " ALL_OF(
-                         "ns") " AND key <> " SETTING("erasing"),
-                     params, 1);
+    dbr_commands_add(c, NULL, delete_rights, params, 1);
     dbr_commands_add(
         c, NULL,
         "INSERT OR IGNORE INTO cluster VALUES(" SETTING("erasing") ", debros_index())",
@@ -399,7 +406,5 @@ void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_i
 void dbr_tenancy_end_erase(struct dbr_commands *c, const char *ns, uint64_t index)
 {
     debros_value params[] = {dbr_sql_text(ns), dbr_sql_integer(index)};
-    dbr_commands_add(
-        c, NULL, "DELETE FROM cluster WHERE value <= ?2 AND key = " SETTING("erasing"),
-        params, 2);
+    dbr_commands_add(c, NULL, free_name, params, 2);
 }

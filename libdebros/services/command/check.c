@@ -211,3 +211,15 @@ int dbr_command_check_request(size_t *failed, debros_detail *why,
                ? check_keys_of_tenant(why, request)
                : 0;
 }
+
+bool dbr_command_has_keys(enum dbr_command_type type)
+{
+    return dbr_command_is_kv(type) && type != DBR_CMD_KV_USAGE &&
+           dbr_commands[type].right != DBR_FOR_MEMBER;
+}
+
+bool dbr_command_has_sql(enum dbr_command_type type)
+{
+    return type == DBR_CMD_SQL || type == DBR_CMD_UNKNOWN ||
+           dbr_command_place(&dbr_commands[type], DBR_PARAM_SQL) != SIZE_MAX;
+}

@@ -21,4 +21,9 @@ int dbr_command_check_request(size_t *failed, debros_detail *why,
 /* Whether its statements need no index of the log: SQL, or one deletion of many keys. */
 bool dbr_sql_may_be_long(const struct dbr_sql_transaction *transaction);
 
+/* Whether it reads or changes the keys of a user. */
+bool dbr_command_has_keys(enum dbr_command_type type);
+/* Whether it is SQL, or runs some. */
+bool dbr_command_has_sql(enum dbr_command_type type);
+
 #endif

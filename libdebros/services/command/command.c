@@ -57,12 +57,13 @@ const struct dbr_command dbr_commands[DBR_COMMANDS] = {
     [DBR_CMD_KV_DELETE] = {"@kv.delete", WRITE, .params = {KEY}},
     [DBR_CMD_KV_GET] = {"@kv.get", READ, .in_write = true, .params = {KEY}},
     /* The prefix, the key before the first, the end, how many, and whether with values.
-     */
+     * A negative number there gives the size instead of a value that is longer. */
     [DBR_CMD_KV_LIST] = {"@kv.list", READ,
                          .params = {BOUND, BOUND, BOUND, COUNT, NUMBER}},
     [DBR_CMD_KV_MANY] = {"@kv.many", READ, .params = {KEYS}},
     [DBR_CMD_KV_WATCH] = {"@kv.watch", READ,
-                          .params = {BOUND, NUMBER, BYTES, NUMBER, NUMBER}},
+                          .params = {BOUND, NUMBER, BYTES, NUMBER, NUMBER, BYTES},
+                          .may_end = 1u << 5},
     [DBR_CMD_KV_USAGE] = {"@kv.usage", READ},
     [DBR_CMD_KV_GET_PLAIN] = {"@kv-get", DBR_FOR_MEMBER},
     [DBR_CMD_KV_LIST_PLAIN] = {"@kv-list", DBR_FOR_MEMBER},

@@ -2,9 +2,11 @@
  * the answering replica for a read. The table changes together with the databases, so it
  * is exactly as new as the data. A member that only passes a request on does not ask: its
  * table can be behind, and it would refuse a role that was just granted. */
+#include "access/partitions.h"
 #include "base/detail.h"
 #include "crypto/hash.h"
 #include "sql/internal.h"
+#include "sql/partition_check.h"
 #include "sql/router.h"
 
 /* A backup shows the request keys of other clients. With such a key, a tenant could get
@@ -34,7 +36,10 @@ void dbr_sql_doubt_refusal(struct dbr_sql_reply *reply)
     bool is_refusal = reply->reason == DEBROS_REASON_MISSING_ROLE ||
                       reply->reason == DEBROS_REASON_READ_ONLY ||
                       reply->reason == DEBROS_REASON_UNKNOWN_KEY;
-    if (is_refusal && reply->failed == 0) {
+    /* An old member on the way has lost the count, which an earlier copy may have had. */
+    bool lacks_count = reply->status == DEBROS_ESTATE && reply->partitions == 0 &&
+                       reply->reason == DEBROS_REASON_SEVERAL_PARTITIONS;
+    if ((is_refusal || lacks_count) && reply->failed == 0) {
         dbr_sql_reply_fail(reply, reply->status,
                            "%s; it was sent before, so the write may have happened",
                            reply->detail);
@@ -57,10 +62,11 @@ static int check(const struct dbr_access *access, struct dbr_pending *p,
     if (err != 0 || ns == NULL || ns->read_only == 0 || ns->created == 0) {
         return err;
     }
+    int len = (int)dbr_partition_parent(name).len;
     dbr_detail_set(why, DEBROS_EACCES,
-                   "the namespace '%s' is read-only: an admin can change this (debros ns "
-                   "set %s read_only=false)",
-                   t->ns, t->ns);
+                   "the namespace '%.*s' is read-only: an admin can change this (debros "
+                   "ns set %.*s read_only=false)",
+                   len, t->ns, len, t->ns);
     return dbr_detail_reason(why, DEBROS_REASON_READ_ONLY, DEBROS_EACCES);
 }
 
@@ -152,5 +158,7 @@ static bool refuse_commands(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     return (!dbr_sql_has_groups(sql) || dbr_router_admits(sql, p, now)) &&
-           has_role(sql, p, now) && !refuse_commands(sql, p, now);
+           has_role(sql, p, now) && !refuse_commands(sql, p, now) &&
+           !(sql->config.access->has_partitions &&
+             dbr_partition_check_refuses(sql, p, now));
 }

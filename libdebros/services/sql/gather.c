@@ -1,6 +1,7 @@
 /* Which of the waiting writes go into the next batch of the leader. */
 #include "base/check.h"
 #include "sql/internal.h"
+#include "sql/partition_check.h"
 
 void dbr_sql_batch_head(struct dbr_sql *sql, struct dbr_sql_entry *head, dbr_time now)
 {
@@ -67,6 +68,9 @@ bool dbr_sql_gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         if (batch->is_trial != (dbr_sql_tx_step(p) == DBR_TX_TRY) ||
             !dbr_sql_may_join(sql, p, entry->clock_ms, now)) {
             continue;
+        }
+        if (batch->writes_system && dbr_partition_check_is_blind(sql, p)) {
+            break;
         }
         if (dbr_lane_is_wanted(&sql->lanes, p, now)) {
             break; /* it gets its lane when those before it have run */

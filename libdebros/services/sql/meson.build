@@ -26,6 +26,7 @@ sql_sources = files(
   'near.c',
   'outcomes.c',
   'owners.c',
+  'partition_check.c',
   'pending.c',
   'pins.c',
   'queue.c',

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/failpoint.h"
 #include "base/large_hash.h"
@@ -131,6 +132,7 @@ struct wish {
     uint64_t created; /* the log index of the namespace; 0: it does not exist here */
     size_t max;
     int64_t wait_ms;
+    const uint8_t *set; /* of partitions; NULL: only `ns` */
 };
 
 bool dbr_sql_is_watch(const struct dbr_pending *p)
@@ -143,8 +145,10 @@ static bool read_wish(struct wish *out, const struct dbr_sql *sql,
                       const struct dbr_pending *p)
 {
     const debros_value *params = p->transaction.statements->params;
-    dbr_assert(p->transaction.statements->n_params == DBR_WATCH_PARAMS);
-    if (!dbr_moment_read(&out->after, params[2].as.bytes) || params[3].as.integer < 1 ||
+    bool has_set = p->transaction.statements->n_params > DBR_WATCH_PARAMS;
+    out->set = has_set ? params[DBR_WATCH_PARAMS].as.bytes.data : NULL;
+    if ((has_set && params[DBR_WATCH_PARAMS].as.bytes.len != DBR_PARTITION_SET_SIZE) ||
+        !dbr_moment_read(&out->after, params[2].as.bytes) || params[3].as.integer < 1 ||
         params[4].as.integer < 0) {
         return false;
     }
@@ -161,6 +165,47 @@ static bool read_wish(struct wish *out, const struct dbr_sql *sql,
     return true;
 }
 
+static bool is_wanted(const struct wish *wish, const char *ns)
+{
+    uint32_t number = 0;
+    if (wish->set == NULL) {
+        return strcmp(ns, wish->ns) == 0;
+    }
+    debros_bytes name = dbr_bytes_str(ns);
+    return dbr_partition_number(&number, name) &&
+           dbr_partition_set_has(wish->set, number) &&
+           dbr_bytes_equal(dbr_partition_parent(name),
+                           dbr_partition_parent(dbr_bytes_str(wish->ns)));
+}
+
+static bool is_here(const struct dbr_sql *sql, const char *name)
+{
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(name));
+    return ns != NULL && ns->is_partition && ns->created != 0 && ns->group == 0 &&
+           !ns->moved;
+}
+
+/* Those of the set whose changes are in this log. False: this replica is behind the
+ * watch, and serves none yet. */
+static bool find_served(uint8_t out[DBR_PARTITION_SET_SIZE], const struct dbr_sql *sql,
+                        const struct wish *wish)
+{
+    char name[DBR_PARTITION_NAME_SIZE];
+    debros_bytes parent = dbr_partition_parent(dbr_bytes_str(wish->ns));
+    memset(out, 0, DBR_PARTITION_SET_SIZE);
+    if (!is_here(sql, wish->ns) || parent.len > DBR_PARENT_NAME_MAX) {
+        return false;
+    }
+    for (uint32_t i = 0; i < DBR_PARTITIONS_MAX; i++) {
+        if (dbr_partition_set_has(wish->set, i) &&
+            is_here(sql, dbr_partition_name(name, parent, i))) {
+            dbr_partition_set_put(out, i, true);
+        }
+    }
+    return true;
+}
+
 static bool fits(const struct wish *wish, const struct dbr_change *change)
 {
     debros_bytes key = change->key;
@@ -168,7 +213,7 @@ static bool fits(const struct wish *wish, const struct dbr_change *change)
         return false;
     }
     return (wish->key.len == 0 || memcmp(key.data, wish->key.data, wish->key.len) == 0) &&
-           strcmp(change->ns, wish->ns) == 0 && change->at.index >= wish->created;
+           is_wanted(wish, change->ns) && change->at.index >= wish->created;
 }
 
 /* The first one behind `moment`; those are few, mostly. */
@@ -259,7 +304,7 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
     struct dbr_moment upto = log->upto;
     size_t size;
     size_t n = late ? 0 : measure(log, wish, &upto, &size);
-    debros_result *result = dbr_arena_calloc(&reply->arena, 1, sizeof(*result));
+    debros_result *result = dbr_arena_calloc(&reply->arena, 2, sizeof(*result));
     debros_value *cells =
         dbr_arena_calloc(&reply->arena, (n + 1) * DBR_WATCH_COLUMNS, sizeof(*cells));
     bool ok = result != NULL && cells != NULL;
@@ -286,11 +331,30 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
     return ok;
 }
 
+static bool add_served(const struct dbr_sql *sql, const struct wish *wish,
+                       struct dbr_sql_reply *reply)
+{
+    static const char *const names[] = {"partitions"};
+    static const char *const types[] = {"BLOB"};
+    uint8_t served[DBR_PARTITION_SET_SIZE];
+    bool ok = true;
+    (void)find_served(served, sql, wish);
+    debros_value cell = blob_of(&reply->arena, dbr_bytes(served, sizeof(served)), &ok);
+    reply->results[reply->n_results++] =
+        (debros_result){.columns = names,
+                        .types = types,
+                        .cells = dbr_arena_memdup(&reply->arena, &cell, sizeof(cell)),
+                        .n_columns = 1,
+                        .n_rows = 1};
+    return ok && reply->results[1].cells != NULL;
+}
+
 static void answer(struct dbr_sql *sql, struct dbr_pending *p, const struct wish *wish,
                    dbr_time now)
 {
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
-    if (reply != NULL && !fill(&sql->changes, wish, reply)) {
+    if (reply != NULL && (!fill(&sql->changes, wish, reply) ||
+                          (wish->set != NULL && !add_served(sql, wish, reply)))) {
         dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory");
     }
     dbr_sql_finish(sql, p, reply, now);
@@ -302,14 +366,27 @@ static bool has_news(const struct dbr_watch_log *log, const struct wish *wish)
            next_fit(log, wish, find(log, wish->after)) != &log->order;
 }
 
+static bool lacks_partitions(const struct dbr_sql *sql, const struct wish *wish)
+{
+    uint8_t served[DBR_PARTITION_SET_SIZE];
+    return find_served(served, sql, wish) &&
+           memcmp(served, wish->set, sizeof(served)) != 0;
+}
+
 bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
     struct wish wish;
     uint64_t known = access->index > sql->applied ? access->index : sql->applied;
+    if (!access->is_current || !read_wish(&wish, sql, p)) {
+        return false;
+    }
+    if (wish.set != NULL && lacks_partitions(sql, &wish)) {
+        answer(sql, p, &wish, now); /* it must ask their group */
+        return true;
+    }
     /* A replica that is behind the watch may not have the namespace yet. */
-    if (!access->is_current || !read_wish(&wish, sql, p) || wish.created != 0 ||
-        wish.after.index > known) {
+    if (wish.created != 0 || wish.after.index > known) {
         return false;
     }
     dbr_sql_fail_for(sql, p, now, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,

@@ -11,7 +11,12 @@
  * Answer: rows of key, value (NULL: deleted) and version. The last one has no key, but
  * the moment to go on from; its value is 1 if what was asked for is forgotten: whoever
  * wants to know the state has to list the keys. If many wait for a large change, some get
- * an early answer without it, and ask again. */
+ * an early answer without it, and ask again.
+ *
+ * A query to a partition can have one more parameter: a set of partitions of the same
+ * parent (BLOB, access/partitions.h). It then gets the changes of all of them that are in
+ * this group. A second result has one cell with these. If some are missing, the answer
+ * comes at once. */
 #ifndef DBR_SQL_WATCH_H
 #define DBR_SQL_WATCH_H
 

@@ -53,6 +53,7 @@ struct NamespaceInfo {
     std::vector<Grant> grants;
     std::vector<NamespaceLimit> limits{};
     std::uint64_t group = 0;
+    std::vector<std::uint64_t> partition_groups{}; // empty: it has no partitions
 };
 
 // See debros_replica.
@@ -73,6 +74,7 @@ struct Group {
 };
 
 inline constexpr std::uint64_t new_group = DEBROS_NEW_GROUP;
+inline constexpr std::uint64_t any_group = DEBROS_ANY_GROUP;
 
 // Creates a key file, and returns its peer id. It never replaces a file. Throws Error.
 inline std::string new_identity(const std::string &path)
@@ -99,6 +101,7 @@ struct NsInputs {
     std::chrono::seconds ttl{0};
     bool now = false;
     std::uint64_t group = 0;
+    std::uint64_t partitions = 0;
 
     void fill(debros_ns &req) const
     {
@@ -114,6 +117,7 @@ struct NsInputs {
         req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
         req.now = now;
         req.group = group;
+        req.partitions = partitions;
     }
 };
 
@@ -190,7 +194,8 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             from_unix_seconds(info.dropped),
             read_grants(req),
             read_limits(info),
-            info.group};
+            info.group,
+            {info.partition_groups, info.partition_groups + info.n_partitions}};
 }
 
 inline std::uint64_t read_group(const debros_ns &req)

@@ -1,0 +1,104 @@
+#include "sql/partition_check.h"
+
+#include "access/partitions.h"
+#include "base/detail.h"
+#include "command/check.h"
+#include "sql/internal.h"
+
+static bool has(const struct dbr_sql_transaction *t, bool (*is)(enum dbr_command_type))
+{
+    for (size_t i = 0; i < t->n_statements; i++) {
+        if (is(dbr_command_type(t->statements[i].sql))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int check_prefix(debros_detail *why, const struct dbr_sql_transaction *t,
+                        uint32_t count)
+{
+    uint32_t number = 0;
+    if (t->n_statements == 1 && dbr_command_is(t->statements, DBR_CMD_KV_CLEAR)) {
+        return 0;
+    }
+    for (size_t i = 0; i < t->n_statements; i++) {
+        const debros_statement *s = &t->statements[i];
+        if (dbr_command_of(s)->params[0] != DBR_PARAM_KEY ||
+            !dbr_bytes_equal(dbr_partition_prefix(s->params->as.bytes),
+                             dbr_partition_prefix(t->statements->params->as.bytes))) {
+            dbr_detail_set(why, DEBROS_EINVAL,
+                           "the namespace has partitions, so the keys of a transaction "
+                           "must be equal up to their second '/', and that of operation "
+                           "%zu is not: use one transaction for each prefix",
+                           i + 1);
+            return dbr_detail_reason(why, DEBROS_REASON_SEVERAL_PARTITIONS,
+                                     DEBROS_EINVAL);
+        }
+    }
+    uint32_t right = dbr_partition_of(t->statements->params->as.bytes, count);
+    if (!dbr_partition_number(&number, dbr_bytes_str(t->ns)) || number != right) {
+        return dbr_detail_set(why, DEBROS_EINVAL,
+                              "the key belongs to partition %u, not to '%s': use the "
+                              "name before the '~'",
+                              right, t->ns);
+    }
+    return 0;
+}
+
+static int check(debros_detail *why, const struct dbr_access_namespace *ns,
+                 const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    if (ns->is_partition && has(t, dbr_command_has_sql)) {
+        return dbr_detail_set(why, DEBROS_EINVAL,
+                              "'%s' is a partition, and has only keys: send SQL to the "
+                              "name before the '~'",
+                              t->ns);
+    }
+    if (!has(t, dbr_command_has_keys)) {
+        return 0;
+    }
+    if (!ns->is_partition || t->partitions != ns->partitions) {
+        debros_bytes parent = dbr_partition_parent(dbr_bytes_str(t->ns));
+        dbr_detail_set(why, DEBROS_ESTATE,
+                       "the keys of '%.*s' are in %u partitions: update this program, "
+                       "and the member that it uses, to libdebros 0.9 or later",
+                       (int)parent.len, t->ns, ns->partitions);
+        return dbr_detail_reason(why, DEBROS_REASON_SEVERAL_PARTITIONS, DEBROS_ESTATE);
+    }
+    return p->is_query ? 0 : check_prefix(why, t, ns->partitions);
+}
+
+bool dbr_partition_check_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    debros_detail why;
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
+    if (ns == NULL || ns->created == 0 || ns->partitions == 0) {
+        return false;
+    }
+    int err = check(&why, ns, p);
+    if (err == 0) {
+        return false;
+    }
+    struct dbr_sql_reply *reply = dbr_sql_reply_create();
+    if (reply != NULL) {
+        dbr_sql_reply_fail(reply, err, "%s", why.text);
+        reply->reason = debros_detail_reason(&why);
+        reply->partitions = err == DEBROS_ESTATE ? ns->partitions : 0;
+    }
+    dbr_sql_finish(sql, p, reply, now);
+    return true;
+}
+
+bool dbr_partition_check_is_blind(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    if (strchr(t->ns, DBR_PARTITION_MARK) == NULL && !has(t, dbr_command_has_keys)) {
+        return false;
+    }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(t->ns));
+    return ns == NULL || ns->created == 0;
+}
