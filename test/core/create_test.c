@@ -63,8 +63,9 @@ static void a_member_serves_every_protocol(void **state)
     (void)state;
     fixture_up(&f, 1);
     struct dbr_core *core = f.world.nodes[0].core;
-    assert_int_equal(dbr_swarm_offered(core->swarm, offered), DBR_PROTOCOLS);
-    for (size_t i = 0; i < DBR_PROTOCOLS; i++) {
+    assert_int_equal(dbr_swarm_offered(core->swarm, offered), DBR_PROTOCOLS - 1);
+    assert_false(dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_TABLES)); /* no groups */
+    for (size_t i = 0; i < DBR_PROTOCOLS - 1; i++) {
         assert_true(dbr_core_speaks(offered[i]) != (i == DBR_PROTOCOL_DHT));
     }
     fixture_down(&f);

@@ -1,6 +1,7 @@
 /* Replicas follow the directory. */
 #include "shop.h"
 
+#include "messaging/pubsub_link.h"
 #include "runtime/replica_folders.h"
 #include "sample.h"
 
@@ -53,7 +54,7 @@ static void a_cluster_shrinks_to_one_member(void **state)
         info.cls == DBR_PEER_MEMBER);
 }
 
-/* Its successor may need hours for the data. Until then it even leads the group. */
+/* Its successor may need hours for the data. Until then it votes, but does not lead. */
 static void a_removed_member_has_no_rights_while_its_replica_leaves(void **state)
 {
     (void)state;
@@ -64,12 +65,19 @@ static void a_removed_member_has_no_rights_while_its_replica_leaves(void **state
     f.world.nodes[3].group_hangs_until = f.world.now + 20000;
     assert_int_equal(remove_member(0, gone), 0);
     groups_pass(&f, 5000);
-    assert_int_equal(groups_leader(&f, 1), gone);
+    assert_int_not_equal(groups_leader(&f, 1), gone);
+    assert_non_null(groups_at(&f, gone, 1));
+    assert_true(
+        dbr_swarm_is_connected(f.world.nodes[0].core->swarm, &f.world.nodes[gone].id));
+    assert_false(
+        dbr_pubsub_has(f.world.nodes[0].core->pubsub->machine, &f.world.nodes[gone].id));
 
     struct sim_op *ops[] = {tenant_op(&f, gone, DBR_REQUEST_NS_CREATE, "mine"),
                             tenant_op(&f, gone, DBR_REQUEST_EXEC, "default"),
                             tenant_op(&f, gone, DBR_REQUEST_QUERY, "default"),
+                            tenant_op(&f, gone, DBR_REQUEST_QUERY, "shop"),
                             tenant_op(&f, gone, DBR_REQUEST_TRANSFER, "")};
+    ops[3]->request.level = DEBROS_NONE;
     for (size_t i = 0; i < DBR_COUNT(ops); i++) {
         ops[i]->statements[0].sql = "SELECT 1";
         assert_int_not_equal(sim_test_run(&f.world, ops[i], 1000), 0);
@@ -77,7 +85,6 @@ static void a_removed_member_has_no_rights_while_its_replica_leaves(void **state
     }
     assert_int_equal(create_in(0, "mine", 1), 0);
     assert_int_equal(shop_exec(0, INSERT), 0);
-    assert_int_equal(groups_leader(&f, 1), gone);
 
     groups_pass(&f, 20000);
     assert_int_equal(count_voters(1), 3);

@@ -61,6 +61,7 @@ fuzz_targets = [
   'sums',
   'supplied',
   'swarm',
+  'tables',
   'transfer',
   'tx',
   'uvarint',

@@ -232,6 +232,30 @@ static int read_peer_store(struct dbr_peer_cache_db *network,
     return err;
 }
 
+/* Only a member of a cluster with groups has this table. */
+static int read_tables(struct dbr_peer_cache_db *network,
+                       struct dbr_peer_cache_batch *out)
+{
+    sqlite3_stmt *stmt = NULL;
+    int64_t exists = 0;
+    int err = read_number(
+        network, "SELECT 1 FROM sqlite_master WHERE name = 'cluster_tables'", &exists);
+    if (err != 0 || exists == 0) {
+        return err;
+    }
+    int rc = sqlite3_prepare_v2(
+        network->sql, "SELECT bytes FROM cluster_tables WHERE id = 1", -1, &stmt, NULL);
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    if (rc == SQLITE_ROW) {
+        debros_bytes bytes = column(stmt, 0);
+        dbr_buf_add(&out->tables, bytes.data, bytes.len);
+        rc = out->tables.failed ? SQLITE_NOMEM : SQLITE_DONE;
+    }
+    err = rc == SQLITE_DONE ? 0 : dbr_peer_cache_db_failed(network, rc);
+    (void)sqlite3_finalize(stmt);
+    return err;
+}
+
 int dbr_peer_cache_db_read(struct dbr_peer_cache_db *network,
                            struct dbr_peer_cache_batch *out)
 {
@@ -241,7 +265,8 @@ int dbr_peer_cache_db_read(struct dbr_peer_cache_db *network,
         err = read_table(network, DBR_PEER_CACHE_DB_READ_PROVIDERS,
                          DBR_PEER_CACHE_PROVIDERS, out);
     }
-    return err == 0 ? read_peer_store(network, out) : err;
+    err = err == 0 ? read_peer_store(network, out) : err;
+    return err == 0 ? read_tables(network, out) : err;
 }
 
 /* ---- Writing ----------------------------------------------------------------------- */
@@ -308,6 +333,25 @@ static int change_peer_store(struct dbr_peer_cache_db *network, debros_bytes pee
     return err;
 }
 
+static int change_tables(struct dbr_peer_cache_db *network, debros_bytes tables)
+{
+    sqlite3_stmt *stmt = NULL;
+    int err = exec(network, "CREATE TABLE IF NOT EXISTS cluster_tables("
+                            "id INTEGER PRIMARY KEY, bytes BLOB NOT NULL)");
+    if (err != 0) {
+        return err;
+    }
+    int rc = sqlite3_prepare_v2(network->sql, "REPLACE INTO cluster_tables VALUES(1, ?1)",
+                                -1, &stmt, NULL);
+    if (rc == SQLITE_OK) {
+        bind_bytes(stmt, 1, tables);
+        rc = sqlite3_step(stmt);
+    }
+    err = rc == SQLITE_DONE ? 0 : dbr_peer_cache_db_failed(network, rc);
+    (void)sqlite3_finalize(stmt);
+    return err;
+}
+
 int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
                              const struct dbr_peer_cache_batch *changes)
 {
@@ -319,6 +363,10 @@ int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
     if (err == 0) {
         err = change_peer_store(
             network, dbr_bytes(changes->peer_store.data, changes->peer_store.len));
+    }
+    if (err == 0 && changes->tables.len > 0) {
+        err =
+            change_tables(network, dbr_bytes(changes->tables.data, changes->tables.len));
     }
     if (err == 0) {
         err = run_statement(network, DBR_PEER_CACHE_DB_COMMIT);

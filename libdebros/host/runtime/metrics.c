@@ -1,5 +1,7 @@
 #include "runtime/metrics.h"
 
+#include "core/groups.h"
+#include "group/status.h"
 #include "requests/metrics.h"
 #include "runtime/node.h"
 #include "runtime/process_usage.h"
@@ -19,6 +21,27 @@ void dbr_host_metrics_applied(struct dbr_replica_workers *replica,
         gauges->sizes_at_us = now_us + DBR_METRICS_SIZES_US;
         dbr_store_note_usage(replica->store);
     }
+}
+
+/* A replica can have old files: of a namespace that has moved, or from the time before it
+ * lost its place. */
+static void drop_old_sizes(struct dbr_buf *sizes, size_t from, const debros_node *node,
+                           uint32_t id)
+{
+    const struct dbr_access *access = dbr_core_access(node->core);
+    const struct dbr_group *group = dbr_groups_find(node->core, id);
+    struct dbr_ns_usage *all = (void *)sizes->data;
+    size_t n = from / sizeof(*all);
+    if (!access->has_groups) {
+        return;
+    }
+    bool serves = group != NULL && dbr_group_has_replica(group);
+    for (size_t i = n; serves && i < sizes->len / sizeof(*all); i++) {
+        if (dbr_access_group(access, dbr_bytes_str(all[i].ns)) == id) {
+            all[n++] = all[i];
+        }
+    }
+    sizes->len = n * sizeof(*all);
 }
 
 static void read_replica(struct dbr_host_metrics *out, struct dbr_buf *sizes,
@@ -67,7 +90,9 @@ void dbr_host_metrics_measure(debros_node *node, const struct dbr_host *host,
     struct dbr_host_metrics metrics = {0};
     struct dbr_buf sizes = {0};
     for (size_t i = 0; i < dbr_workers_count(node); i++) {
+        size_t from = sizes.len;
         read_replica(&metrics, &sizes, dbr_workers_at(node, i));
+        drop_old_sizes(&sizes, from, node, atomic_load(&dbr_workers_at(node, i)->group));
     }
     metrics.namespaces = (const void *)sizes.data;
     metrics.n_namespaces = sizes.len / sizeof(*metrics.namespaces);

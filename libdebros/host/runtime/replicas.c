@@ -6,6 +6,7 @@
 #include "core/groups.h"
 #include "group/status.h"
 #include "runtime/node.h"
+#include "sql/sql.h"
 #include "store/usage.h"
 
 /* ---- Places ---------------------------------------------------------------------- */
@@ -80,7 +81,8 @@ void dbr_host_replicas_look(debros_node *node)
             replica->store != NULL && !atomic_load(&replica->is_closing)
                 ? dbr_groups_find(node->core, atomic_load(&replica->group))
                 : NULL;
-        readable |= group != NULL && dbr_group_has_replica(group) ? 1U << i : 0;
+        bool serves = group != NULL && dbr_sql_has_replica(dbr_group_sql_view(group));
+        readable |= serves ? 1U << i : 0;
     }
     node->workers.readable = readable;
 }

@@ -6,6 +6,7 @@ void dbr_peer_cache_batch_finish(struct dbr_peer_cache_batch *batch)
 {
     dbr_arena_finish(&batch->arena);
     dbr_buf_finish(&batch->peer_store);
+    dbr_buf_finish(&batch->tables);
     *batch = (struct dbr_peer_cache_batch){.n = 0};
 }
 

@@ -20,6 +20,7 @@
 #include "core/wake.h"
 #include "dht/dht.h"
 #include "directory/state.h"
+#include "directory/tables_state.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/mdns_link.h"
@@ -115,7 +116,8 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
         return err;
     }
     for (uint32_t i = 0; i < DBR_PROTOCOLS; i++) {
-        if (i == DBR_PROTOCOL_DHT || core->config.mode != DBR_CORE_MEMBER) {
+        if (i == DBR_PROTOCOL_DHT || i == DBR_PROTOCOL_TABLES ||
+            core->config.mode != DBR_CORE_MEMBER) {
             dbr_swarm_offer(core->swarm, i, false); /* no part serves it, or not yet */
         }
     }
@@ -175,6 +177,7 @@ struct node {
     struct dbr_peer_cache peer_cache;
     struct dbr_health health;
     struct dbr_directory_state directory;
+    struct dbr_tables_state tables;
     struct dbr_pubsub_link pubsub;
     struct dbr_client client;
 };
@@ -208,6 +211,7 @@ static struct dbr_core *allocate(void)
     core->peer_cache = &node->peer_cache;
     core->health = &node->health;
     core->directory = &node->directory;
+    core->directory->tables = &node->tables;
     core->pubsub = &node->pubsub;
     core->client = &node->client;
     return core;

@@ -389,6 +389,11 @@ static void wake_observers(struct dbr_core *core)
     if (core->learner->stream != 0) {
         dbr_wake(core, DBR_PART_LEARNER); /* a message of the leader ends its work */
     }
+    if (core->wakeups->has_replica !=
+        dbr_sql_has_replica(dbr_group_sql_view(core->group))) {
+        core->wakeups->has_replica = !core->wakeups->has_replica;
+        dbr_wake(core, DBR_PART_TABLES);
+    }
     if (core->handles->until != 0) {
         dbr_wake(core, DBR_PART_HANDLES); /* it waits for entries to be applied */
     }
@@ -426,6 +431,7 @@ bool dbr_group_slot_pump(struct dbr_core *core, size_t slot, dbr_time now)
     if (group == NULL) {
         return false;
     }
+    core->groups->commons.level_of_cluster = core->access->feature_level;
     bool busy = pump(core, group, now);
     dbr_copies_pumped(core, group, now);
     return busy;

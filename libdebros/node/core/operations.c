@@ -93,6 +93,7 @@ void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op)
     }
     if (op->sync != NULL) {
         dbr_sql_reply_destroy(op->sync->reply);
+        dbr_sql_reply_destroy(op->sync->groups);
         dbr_free(op->sync);
     }
     dbr_free(op);

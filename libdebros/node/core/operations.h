@@ -66,6 +66,8 @@ struct dbr_sync {
     void (*then)(struct dbr_core *core, struct dbr_operation *op,
                  struct dbr_sql_reply *reply, dbr_time now);
     dbr_time deadline; /* of the operation */
+    struct dbr_sql_reply *groups; /* the rows of dbr_groups_concerned */
+    size_t n_asked;
     uint32_t n_open;
     bool is_late;
     uint32_t late_group; /* 0: not known */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "client/client.h"
 #include "cluster/message.h"
+#include "cluster/tables.h"
 #include "core/cluster_link.h"
 #include "core/frame.h"
 #include "core/group_part.h"
@@ -16,6 +17,7 @@
 #include "dht/message.h"
 #include "directory/directory_part.h"
 #include "directory/forwarders.h"
+#include "directory/tables_part.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/mdns_link.h"
@@ -123,6 +125,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                             .destroy = dbr_directory_part_destroy,
                             .deadline = dbr_directory_part_deadline,
                             .expire = dbr_directory_part_expire},
+    [DBR_PART_TABLES] = {.name = "tables",
+                         .nodes = MEMBERS,
+                         .create = dbr_tables_part_create,
+                         .destroy = dbr_tables_part_destroy,
+                         .deadline = dbr_tables_part_deadline,
+                         .expire = dbr_tables_part_expire},
     [DBR_PART_FORWARDERS] = {.name = "forwarders",
                              .nodes = MEMBERS,
                              .create = dbr_forwarders_create,
@@ -343,6 +351,10 @@ static const struct {
     [DBR_PROTOCOL_MESHSUB_1_2] = MESHSUB(2),
     OF_GROUPS(DBR_PROTOCOL_STAGING, "/debros/staging", DBR_STAGING_MESSAGE,
               STAGING_SEND_QUEUE),
+    [DBR_PROTOCOL_TABLES] = {.nodes = MEMBERS,
+                             .stream = dbr_tables_part_stream,
+                             .protocol = {DBR_PROTOCOL_TABLES_ID, DBR_PEER_MEMBER,
+                                          DBR_TABLES_MAX, 2 * (size_t)DBR_TABLES_MAX}},
 };
 
 void dbr_parts_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

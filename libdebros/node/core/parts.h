@@ -12,6 +12,7 @@
 
 #define DBR_PROTOCOL_SQL_ID    "/debros/sql/1.0.0"
 #define DBR_PROTOCOL_PUBSUB_ID "/debros/pubsub/1.0.0"
+#define DBR_PROTOCOL_TABLES_ID "/debros/tables/1.0.0"
 
 #define DBR_PROTOCOL_MESHSUB_ID(minor) "/meshsub/1." #minor ".0"
 
@@ -30,6 +31,7 @@ enum {
     DBR_PROTOCOL_RAFT_2, /* of the groups above 0 */
     DBR_PROTOCOL_SNAPSHOT_2,
     DBR_PROTOCOL_STAGING_2,
+    DBR_PROTOCOL_TABLES, /* only in a cluster with groups */
     DBR_PROTOCOLS
 };
 

@@ -24,6 +24,7 @@
 #include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
 #include "requests/peer_requests.h"
+#include "requests/survey.h"
 #include "swarm/swarm.h"
 
 #define PUMP_ROUNDS_MAX 64 /* the rest waits for the next poll */
@@ -69,6 +70,8 @@ static void connect_done(struct dbr_core *core, const struct dbr_swarm_event *ev
         dbr_client_reached(core, &peer, event, now);
     } else if (op->kind == DBR_OPERATION_DISCOVERY) {
         dbr_discovery_dialed(core, op, event, now);
+    } else if (op->kind == DBR_OPERATION_SURVEY) {
+        dbr_survey_dialed(core, op, now);
     } else if (op->kind == DBR_OPERATION_BOOTSTRAP) {
         dbr_other_clusters_dialed(core, op, event, now);
     } else {
@@ -112,12 +115,12 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
     case DBR_SWARM_CONNECTED:
         dbr_tenants_classify(core, &event->peer, now);
         dbr_event_log_connection(core, &event->peer, true);
-        dbr_forwarders_wake(core);
+        dbr_forwarders_connection(core, &event->peer);
         dbr_client_connected(core, &event->peer, now);
         break;
     case DBR_SWARM_DISCONNECTED:
         dbr_event_log_connection(core, &event->peer, false);
-        dbr_forwarders_wake(core);
+        dbr_forwarders_connection(core, &event->peer);
         dbr_client_disconnected(core, &event->peer, now);
         dbr_mdns_link_lost(core, &event->peer, now);
         dbr_tenants_classify(core, &event->peer, now);
@@ -127,7 +130,7 @@ static void peer_event(struct dbr_core *core, const struct dbr_swarm_event *even
         break;
     case DBR_SWARM_IDENTIFIED:
         dbr_peer_request_identified(core, &event->peer, now);
-        dbr_clients_changed(core, now); /* the services of a member may have changed */
+        dbr_clients_identified(core, &event->peer, now);
         dbr_pubsub_link_identified(core, &event->peer, now);
         break;
     case DBR_SWARM_CONNECT_DONE:

@@ -31,6 +31,7 @@ enum dbr_part_id {
     DBR_PART_HANDLES,
     DBR_PART_NS_SWEEP,
     DBR_PART_DIRECTORY,
+    DBR_PART_TABLES,
     DBR_PART_FORWARDERS,
     DBR_PART_CLIENTS,
     DBR_PART_LEARNER,
@@ -52,6 +53,7 @@ struct dbr_wakeups {
     struct dbr_task tasks[DBR_PARTS + DBR_GROUP_SLOTS];
     struct dbr_task *heap[DBR_PARTS + DBR_GROUP_SLOTS];
     bool route_is_old; /* the group may need another gateway */
+    bool has_replica;  /* of group 0, after its last turn */
 };
 
 /* Does nothing if this node does not have the part. */

@@ -6,6 +6,7 @@
 #include "core/frame.h"
 #include "directory/copies.h"
 #include "directory/forwarders.h"
+#include "directory/group_limits.h"
 #include "directory/own_replicas.h"
 #include "directory/questions.h"
 #include "directory/state.h"
@@ -95,6 +96,20 @@ static void place(struct dbr_core *core, dbr_time now)
 
 /* ---- Reading ----------------------------------------------------------------------- */
 
+bool dbr_directory_part_take(struct dbr_core *core, const debros_result *rows,
+                             uint64_t index, dbr_time now)
+{
+    struct dbr_directory_state *state = core->directory;
+    if (index < state->index || dbr_directory_take(&state->table, rows) != 0) {
+        return false;
+    }
+    state->index = index;
+    state->look_at = now;
+    dbr_membership_keep(core, now);
+    dbr_forwarders_wake(core);
+    return true;
+}
+
 static void take(struct dbr_core *core, const struct dbr_operation *op,
                  struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -102,13 +117,7 @@ static void take(struct dbr_core *core, const struct dbr_operation *op,
     const debros_result *rows = dbr_question_rows(reply);
     (void)op;
     state->is_reading = false;
-    if (rows != NULL && reply->index >= state->index &&
-        dbr_directory_take(&state->table, rows) == 0) {
-        state->index = reply->index;
-        state->look_at = now;
-        dbr_membership_keep(core, now);
-        dbr_forwarders_wake(core);
-    } else {
+    if (rows == NULL || !dbr_directory_part_take(core, rows, reply->index, now)) {
         state->is_doubted = true;
     }
     dbr_sql_reply_destroy(reply);
@@ -134,7 +143,7 @@ static void read_table(struct dbr_core *core, dbr_time now)
 static dbr_time read_deadline(const struct dbr_core *core)
 {
     const struct dbr_directory_state *state = core->directory;
-    if (state->is_reading) {
+    if (state->is_reading || core->membership->is_fed) {
         return DBR_TIME_NEVER;
     }
     if (state->access_index != core->access->index) {
@@ -160,14 +169,18 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
     if (dbr_directory_part_deadline(core) > now) {
         return;
     }
-    if (!dbr_group_has_replica(core->group) &&
-        dbr_time_add(state->read_at, REFRESH_MS) <= now) {
+    if (core->membership->is_fed) {
+        state->read_at = now;
+        state->is_doubted = false;
+    } else if (!dbr_group_has_replica(core->group) &&
+               dbr_time_add(state->read_at, REFRESH_MS) <= now) {
         state->is_doubted = true;
     }
     if (state->look_at <= now) {
         state->look_at = dbr_time_add(now, LOOK_MS);
         dbr_own_replicas_look(core, now);
         dbr_copies_look(core, now);
+        dbr_group_limits_look(core, now);
         if (state->access_index == core->access->index && !state->is_reading) {
             place(core, now);
         }

@@ -6,25 +6,45 @@
 #include "core/parts.h"
 #include "core/sql_answers.h"
 #include "core/wake.h"
+#include "dht/link.h"
 #include "directory/questions.h"
 #include "directory/state.h"
+#include "discovery/dht_part.h"
 #include "group/group.h"
+#include "group/status.h"
+#include "membership/tenants.h"
 #include "sql/siblings.h"
 #include "sql/sql.h"
 
-#define TRUST_MS                                                                         \
-    30000 /* for so long a leader is taken to be the same, while it answers */
+#define TRUST_MS    30000 /* without an answer of the leader, then a probe looks for it */
+#define IDLE_MS     (2 * DBR_ROWS_KEEP_MS) /* no result is open by then */
+#define DIAL_MS     250U   /* after the first dial; each pause is twice as long, */
+#define DIAL_MAX_MS 10000U /* up to this */
 
 struct dbr_forwarder {
     UT_hash_handle hh;
     uint32_t group;
     struct dbr_sql *sql;
-    struct dbr_peer_id peer; /* none: there is no route */
+    struct dbr_task task;
+    struct dbr_peer_id peer;   /* none: there is no route */
+    struct dbr_peer_id leader; /* that has answered last; none: not known */
+    bool is_active;            /* it has had a request in the last IDLE_MS */
+    bool is_lost;              /* it reaches no replica */
+    bool is_in_doubt;          /* the last probe has failed */
+    bool has_news;             /* of the directory or the connections */
     bool is_probing;
     size_t n_probes;
+    uint32_t dial_pause_ms; /* 0: it has not dialed since it had the leader */
+    dbr_time dial_at;
     dbr_time probed_at;
     dbr_time trusted_until;
-    dbr_time deadline;
+    dbr_time lost_at;
+    dbr_time used_at;
+};
+
+struct dbr_forwarder_tasks {
+    struct dbr_schedule schedule;
+    struct dbr_task *heap[DBR_FORWARDERS_MAX];
 };
 
 static struct dbr_forwarder *find(const struct dbr_core *core, uint32_t group)
@@ -34,31 +54,48 @@ static struct dbr_forwarder *find(const struct dbr_core *core, uint32_t group)
     return f;
 }
 
+/* NULL: out of memory, or there are too many. */
+static struct dbr_forwarder *allocate(struct dbr_directory_state *state)
+{
+    if (state->forwarder_tasks == NULL) {
+        struct dbr_forwarder_tasks *tasks = dbr_calloc(1, sizeof(*tasks));
+        if (tasks == NULL) {
+            return NULL;
+        }
+        dbr_schedule_init(&tasks->schedule, tasks->heap, DBR_COUNT(tasks->heap));
+        state->forwarder_tasks = tasks;
+    }
+    return HASH_COUNT(state->forwarders) < DBR_FORWARDERS_MAX
+               ? dbr_calloc(1, sizeof(struct dbr_forwarder))
+               : NULL;
+}
+
 static struct dbr_sql *make(void *data, uint32_t group)
 {
     struct dbr_core *core = data;
-    const struct dbr_sql_config config = {
-        .swarm = core->swarm,
-        .protocol = DBR_PROTOCOL_SQL,
-        .rng = core->rng,
-        .self = core->self,
-        .access = core->access,
-        .limits.no_leader_ms = core->config.no_leader_ms,
-        .limits.pending_bytes = core->config.max_memory,
-        .limits.slow_ms = core->config.slow_ms,
-        .logger = core->config.logger,
-        .now_us = &core->now_us,
-        .group = group,
-        .home = dbr_group_sql(core->group),
-        .task = &core->wakeups->tasks[DBR_PART_FORWARDERS]};
-    bool has_room = HASH_COUNT(core->directory->forwarders) < DBR_FORWARDERS_MAX;
-    struct dbr_forwarder *f = has_room ? dbr_calloc(1, sizeof(*f)) : NULL;
-    if (f == NULL || dbr_sql_create(&f->sql, &config) != 0) {
+    struct dbr_forwarder *f = allocate(core->directory);
+    if (f == NULL) {
+        return NULL;
+    }
+    const struct dbr_sql_config config = {.swarm = core->swarm,
+                                          .protocol = DBR_PROTOCOL_SQL,
+                                          .rng = core->rng,
+                                          .self = core->self,
+                                          .access = core->access,
+                                          .limits.no_leader_ms =
+                                              core->config.no_leader_ms,
+                                          .limits.pending_bytes = core->config.max_memory,
+                                          .limits.slow_ms = core->config.slow_ms,
+                                          .logger = core->config.logger,
+                                          .now_us = &core->now_us,
+                                          .group = group,
+                                          .home = dbr_group_sql(core->group),
+                                          .task = &f->task};
+    if (dbr_sql_create(&f->sql, &config) != 0) {
         dbr_free(f);
         return NULL;
     }
     f->group = group;
-    f->deadline = DBR_TIME_NEVER;
     HASH_ADD(hh, core->directory->forwarders, group, sizeof(f->group), f);
     if (!dbr_hash_added(f)) {
         dbr_sql_destroy(f->sql);
@@ -66,6 +103,8 @@ static struct dbr_sql *make(void *data, uint32_t group)
         return NULL;
     }
     dbr_sql_set_route_keeps_caller(f->sql, true);
+    dbr_schedule_add(&core->directory->forwarder_tasks->schedule, &f->task, false);
+    dbr_wake(core, DBR_PART_FORWARDERS);
     dbr_wake(core, DBR_PART_DIRECTORY);
     return f->sql;
 }
@@ -73,7 +112,8 @@ static struct dbr_sql *make(void *data, uint32_t group)
 int dbr_forwarders_create(struct dbr_core *core, dbr_time now)
 {
     (void)now;
-    dbr_siblings_set_maker(dbr_group_sql(core->group), make, core);
+    dbr_siblings_set_maker(dbr_group_sql(core->group), make, core,
+                           &core->wakeups->tasks[DBR_PART_FORWARDERS]);
     return 0;
 }
 
@@ -87,23 +127,52 @@ void dbr_forwarders_destroy(struct dbr_core *core)
         dbr_free(f);
         f = next;
     }
+    dbr_free(core->directory->forwarder_tasks);
 }
 
 void dbr_forwarders_wake(struct dbr_core *core)
 {
     for (struct dbr_forwarder *f = core->directory->forwarders; f != NULL;
          f = f->hh.next) {
-        dbr_siblings_wake(f->sql);
+        if (f->is_active) {
+            f->has_news = true;
+            dbr_siblings_wake(f->sql);
+        }
+    }
+}
+
+void dbr_forwarders_connection(struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    struct dbr_peer_info info;
+    if (core->directory->forwarders != NULL &&
+        (!dbr_swarm_peer_info(core->swarm, peer, &info) || !info.connected ||
+         info.cls == DBR_PEER_MEMBER)) {
+        for (struct dbr_forwarder *f = core->directory->forwarders; f != NULL;
+             f = f->hh.next) {
+            if (f->is_active && (f->is_lost || dbr_peer_id_equal(peer, &f->peer) ||
+                                 dbr_peer_id_equal(peer, &f->leader))) {
+                f->has_news = true;
+                dbr_siblings_wake(f->sql);
+            }
+        }
     }
 }
 
 /* ---- The route --------------------------------------------------------------------- */
 
+static bool is_other_seat(const struct dbr_core *core, const struct dbr_seat *seat,
+                          uint32_t group)
+{
+    return seat->group == group && dbr_seat_is_live(seat) &&
+           !dbr_peer_id_equal(&seat->peer, &core->self);
+}
+
 static bool serves(const struct dbr_core *core, const struct dbr_seat *seat,
                    uint32_t group)
 {
-    return seat->group == group && dbr_seat_is_live(seat) &&
-           dbr_swarm_is_connected(core->swarm, &seat->peer);
+    return is_other_seat(core, seat, group) &&
+           dbr_swarm_is_connected(core->swarm, &seat->peer) &&
+           !dbr_tenants_only_leaves(core, &seat->peer);
 }
 
 /* The connected replicas take turns, the oldest first. NULL: there is none. */
@@ -124,17 +193,121 @@ static const struct dbr_peer_id *replica_at(const struct dbr_core *core, uint32_
     return NULL;
 }
 
+/* The member that the directory wants as the leader; else none. */
+static struct dbr_peer_id planned_leader(const struct dbr_core *core, uint32_t group)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    const struct dbr_directory_group *row = dbr_directory_find(table, group);
+    for (size_t i = 0; row != NULL && i < table->n_seats; i++) {
+        if (table->seats[i].number == row->leader &&
+            is_other_seat(core, &table->seats[i], group)) {
+            return table->seats[i].peer;
+        }
+    }
+    return (struct dbr_peer_id){0};
+}
+
+static bool reaches(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
+}
+
+static void choose_peer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    const struct dbr_peer_id *peer = NULL;
+    if (!dbr_directory_has_peer(table, f->group, &f->leader)) {
+        f->leader = planned_leader(core, f->group);
+    }
+    if (reaches(core, &f->leader) && !f->is_in_doubt) {
+        peer = &f->leader;
+    } else if (reaches(core, &f->peer) &&
+               dbr_directory_has_peer(table, f->group, &f->peer)) {
+        peer = &f->peer;
+    } else {
+        peer = replica_at(core, f->group, 0);
+    }
+    f->lost_at = f->is_lost ? f->lost_at : now;
+    f->is_lost = peer == NULL;
+    f->has_news = false;
+    f->peer = peer != NULL ? *peer : (struct dbr_peer_id){0};
+    if (peer != NULL && core->dht->link != NULL) {
+        dbr_dht_link_claim(core->dht->link, &f->peer);
+    }
+}
+
+static dbr_time detour_at(const struct dbr_core *core, const struct dbr_forwarder *f)
+{
+    return dbr_time_add(f->lost_at, core->config.election_ms);
+}
+
 static void route(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
 {
-    if (dbr_peer_id_is_none(&f->peer) || !dbr_swarm_is_connected(core->swarm, &f->peer)) {
-        const struct dbr_peer_id *peer = replica_at(core, f->group, 0);
-        f->peer = peer != NULL ? *peer : (struct dbr_peer_id){0};
-        f->trusted_until = 0;
+    struct dbr_peer_id leader;
+    if (dbr_siblings_take_leader(f->sql, &leader)) {
+        f->has_news |= f->is_in_doubt || !dbr_peer_id_equal(&leader, &f->leader);
+        f->leader = leader;
+        f->is_in_doubt = false;
+        f->trusted_until = dbr_time_add(now, TRUST_MS);
+    }
+    if (f->has_news) {
+        choose_peer(core, f, now);
+    }
+    if (f->is_lost && detour_at(core, f) <= now) {
+        f->peer = *dbr_sql_route_peer(dbr_group_sql_view(core->group));
     }
     dbr_sql_set_route(
         f->sql, dbr_peer_id_is_none(&f->peer) ? DBR_SQL_ROUTE_NONE : DBR_SQL_ROUTE_PEER,
         &f->peer, now);
 }
+
+/* ---- Dials ------------------------------------------------------------------------- */
+
+static bool lacks_connection(const struct dbr_forwarder *f)
+{
+    return f->is_lost || f->is_in_doubt ||
+           (!dbr_peer_id_is_none(&f->leader) && !dbr_peer_id_equal(&f->leader, &f->peer));
+}
+
+static void connect_to(struct dbr_core *core, const struct dbr_peer_id *peer,
+                       dbr_time now)
+{
+    struct dbr_multiaddr addr = {0};
+    if (!dbr_peer_id_is_none(peer) && !dbr_swarm_is_connected(core->swarm, peer)) {
+        dbr_multiaddr_set_peer(&addr, peer);
+        dbr_swarm_connect(core->swarm, &addr, 0, now);
+    }
+}
+
+/* First only the leader, so that a group in use costs one connection. */
+static void dial(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    bool is_first = f->dial_pause_ms == 0 && !dbr_peer_id_is_none(&f->leader);
+    bool needs_any = f->is_in_doubt || (f->is_lost && !is_first);
+    connect_to(core, &f->leader, now);
+    for (size_t i = 0; needs_any && i < table->n_seats; i++) {
+        if (is_other_seat(core, &table->seats[i], f->group)) {
+            connect_to(core, &table->seats[i].peer, now);
+        }
+    }
+    uint32_t pause = f->dial_pause_ms == 0 ? DIAL_MS : 2 * f->dial_pause_ms;
+    uint32_t most = f->is_lost || f->is_in_doubt ? core->config.election_ms : DIAL_MAX_MS;
+    f->dial_pause_ms = pause < most ? pause : most;
+    f->dial_at = dbr_time_add(now, f->dial_pause_ms);
+}
+
+static dbr_time dial_deadline(const struct dbr_core *core, const struct dbr_forwarder *f)
+{
+    if (dbr_sql_count_pending(f->sql) == 0 || !lacks_connection(f) || core->is_stopping) {
+        return DBR_TIME_NEVER;
+    }
+    bool is_urgent =
+        (f->is_lost || f->is_in_doubt) && f->dial_pause_ms > core->config.election_ms;
+    return f->dial_pause_ms == 0 || is_urgent ? 0 : f->dial_at;
+}
+
+/* ---- Probes ------------------------------------------------------------------------ */
 
 static void doubt_directory(struct dbr_core *core)
 {
@@ -142,19 +315,19 @@ static void doubt_directory(struct dbr_core *core)
     dbr_wake(core, DBR_PART_DIRECTORY);
 }
 
+/* The machine has noted the leader, as for any answer. */
 static void probed(struct dbr_core *core, const struct dbr_operation *op,
                    struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_forwarder *f = find(core, (uint32_t)op->id);
     f->is_probing = false;
-    if (dbr_question_rows(reply) == NULL) {
+    f->is_in_doubt = dbr_question_rows(reply) == NULL;
+    if (f->is_in_doubt) {
         doubt_directory(core);
-    } else if (dbr_swarm_is_connected(core->swarm, &reply->leader)) {
-        f->peer = reply->leader;
-        f->trusted_until = dbr_time_add(now, TRUST_MS);
-    } else { /* this one reaches the leader */
-        f->peer = reply->by;
-        f->trusted_until = dbr_time_add(now, TRUST_MS);
+    } else {
+        f->peer = reply->by; /* this one reaches the leader */
+        f->has_news = true;
+        dbr_sql_close_directs(f->sql, now);
     }
     dbr_siblings_wake(f->sql);
     dbr_sql_reply_destroy(reply);
@@ -185,8 +358,8 @@ static void probe(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     }
 }
 
-/* While requests wait: if the route is not known to be good, or one of them waits long or
- * was sent back. */
+/* While requests wait: if the leader has not answered for long, or one of them waits long
+ * or was sent back. */
 static dbr_time probe_deadline(const struct dbr_core *core, const struct dbr_forwarder *f)
 {
     if (f->is_probing || dbr_sql_count_pending(f->sql) == 0) {
@@ -194,23 +367,66 @@ static dbr_time probe_deadline(const struct dbr_core *core, const struct dbr_for
     }
     dbr_time pause = core->config.election_ms / 2;
     dbr_time at = dbr_time_min(f->trusted_until,
-                               dbr_time_add(dbr_sql_waits_since(f->sql), 2 * pause));
-    at = dbr_sql_is_sent_back(f->sql) ? 0 : at;
+                               dbr_time_add(dbr_sql_silent_since(f->sql), 2 * pause));
+    at = f->is_lost || dbr_sql_is_sent_back(f->sql) ? 0 : at;
     dbr_time earliest = f->n_probes == 0 ? 0 : dbr_time_add(f->probed_at, pause);
     return at > earliest ? at : earliest;
 }
 
 /* ---- Turns ------------------------------------------------------------------------- */
 
+/* The first answer names the leader, so a probe can wait. */
+static void activate(const struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
+{
+    dbr_time soon = dbr_time_add(now, core->config.election_ms);
+    if (dbr_time_add(f->used_at, core->config.election_ms) < now &&
+        f->trusted_until < soon) {
+        f->trusted_until = soon;
+    }
+    f->has_news |= !f->is_active;
+    f->is_active = true;
+    f->used_at = now;
+}
+
+static void rest(struct dbr_forwarder *f, dbr_time now)
+{
+    f->is_active = f->is_lost = f->is_in_doubt = false;
+    f->peer = (struct dbr_peer_id){0};
+    f->dial_pause_ms = 0;
+    dbr_sql_set_route(f->sql, DBR_SQL_ROUTE_NONE, NULL, now);
+    dbr_sql_close_directs(f->sql, now);
+}
+
+static void steer(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
+{
+    if (dbr_sql_count_pending(f->sql) > 0) {
+        activate(core, f, now);
+    } else if (f->is_active && dbr_time_add(f->used_at, IDLE_MS) <= now) {
+        rest(f, now);
+    }
+    if (!f->is_active) {
+        return;
+    }
+    route(core, f, now);
+    if (!lacks_connection(f)) {
+        f->dial_pause_ms = 0;
+    } else if (dial_deadline(core, f) <= now) {
+        dial(core, f, now);
+    }
+    if (probe_deadline(core, f) <= now) {
+        probe(core, f, now);
+    }
+}
+
 static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
 {
     struct dbr_sql_event event;
     bool busy = false;
-    route(core, f, now);
-    if (probe_deadline(core, f) <= now) {
-        probe(core, f, now);
-    }
+    steer(core, f, now);
     dbr_sql_flush(f->sql, now);
+    if (!f->is_active && dbr_sql_count_pending(f->sql) > 0) {
+        dbr_siblings_wake(f->sql); /* the flush has made a request */
+    }
     while (dbr_sql_poll(f->sql, &event)) {
         if (event.type == DBR_SQL_DONE) {
             dbr_sql_answer_take(core, &event, now);
@@ -220,40 +436,62 @@ static bool pump(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
         }
         busy = true;
     }
-    f->deadline = dbr_time_min(dbr_sql_deadline(f->sql), probe_deadline(core, f));
     return busy;
+}
+
+static struct dbr_schedule *schedule_of(const struct dbr_core *core)
+{
+    struct dbr_forwarder_tasks *tasks = core->directory->forwarder_tasks;
+    return tasks != NULL && !core->is_fatal ? &tasks->schedule : NULL;
+}
+
+static struct dbr_forwarder *owner_of(struct dbr_task *task)
+{
+    return DBR_CONTAINER_OF(task, struct dbr_forwarder, task);
 }
 
 bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now)
 {
+    struct dbr_schedule *schedule = schedule_of(core);
     bool busy = false;
-    for (struct dbr_forwarder *f = core->directory->forwarders;
-         f != NULL && !core->is_fatal; f = f->hh.next) {
-        if (dbr_siblings_take_wake(f->sql)) {
-            busy = pump(core, f, now) || busy;
-        }
+    for (size_t n = schedule != NULL ? schedule->n_ready : 0; n > 0 && !core->is_fatal;
+         n--) {
+        busy = pump(core, owner_of(dbr_schedule_take_ready(schedule)), now) || busy;
     }
     return busy;
 }
 
-dbr_time dbr_forwarders_deadline(const struct dbr_core *core)
+static dbr_time deadline_of(const struct dbr_core *core, const struct dbr_forwarder *f)
 {
-    dbr_time at = DBR_TIME_NEVER;
-    for (const struct dbr_forwarder *f = core->directory->forwarders;
-         f != NULL && !core->is_fatal; f = f->hh.next) {
-        at = dbr_time_min(at, f->deadline);
+    dbr_time at = dbr_time_min(dbr_sql_deadline(f->sql), probe_deadline(core, f));
+    at = dbr_time_min(at, dial_deadline(core, f));
+    if (f->is_active && dbr_sql_count_pending(f->sql) == 0) {
+        at = dbr_time_min(at, dbr_time_add(f->used_at, IDLE_MS));
     }
     return at;
 }
 
+dbr_time dbr_forwarders_deadline(const struct dbr_core *core)
+{
+    struct dbr_schedule *schedule = schedule_of(core);
+    struct dbr_task *task = NULL;
+    if (schedule == NULL) {
+        return DBR_TIME_NEVER;
+    }
+    while ((task = dbr_schedule_untimed(schedule)) != NULL) {
+        dbr_task_set_deadline(task, deadline_of(core, owner_of(task)));
+    }
+    return dbr_schedule_deadline(schedule);
+}
+
 void dbr_forwarders_expire(struct dbr_core *core, dbr_time now)
 {
-    for (struct dbr_forwarder *f = core->directory->forwarders; f != NULL;
-         f = f->hh.next) {
-        if (f->deadline <= now) {
-            f->deadline = DBR_TIME_NEVER;
-            dbr_siblings_wake(f->sql);
-            dbr_sql_expire(f->sql, now);
-        }
+    struct dbr_task *task = NULL;
+    if (dbr_forwarders_deadline(core) > now) {
+        return;
+    }
+    while ((task = dbr_schedule_take_due(schedule_of(core), now)) != NULL) {
+        dbr_siblings_wake(owner_of(task)->sql);
+        dbr_sql_expire(owner_of(task)->sql, now);
     }
 }

@@ -1,7 +1,10 @@
 /* The groups in use that have no replica here. Each has a machine of sql/ without
  * consensus (sql/siblings.h), which sends its requests to a member with a replica. That
- * member passes them on to the leader. A probe finds the leader, to save this hop and to
- * get past a member that is cut off. */
+ * member passes them on to the leader, and names it in the answers, which saves this hop.
+ * If no answers come, a probe gets past a member that is cut off.
+ *
+ * A forwarder dials when it has a request. If it reaches no replica, the leader of group
+ * 0 passes its requests on. An idle one has no stream, so its connection may close. */
 #ifndef DBR_DIRECTORY_FORWARDERS_H
 #define DBR_DIRECTORY_FORWARDERS_H
 
@@ -12,11 +15,14 @@
 #define DBR_FORWARDERS_MAX 1024U
 
 struct dbr_core;
+struct dbr_peer_id;
 
 int dbr_forwarders_create(struct dbr_core *core, dbr_time now);
 void dbr_forwarders_destroy(struct dbr_core *core);
-/* The directory or the connections have changed. */
+/* The directory has changed. */
 void dbr_forwarders_wake(struct dbr_core *core);
+/* The peer has connected or left. */
+void dbr_forwarders_connection(struct dbr_core *core, const struct dbr_peer_id *peer);
 bool dbr_forwarders_pump(struct dbr_core *core, dbr_time now);
 dbr_time dbr_forwarders_deadline(const struct dbr_core *core);
 void dbr_forwarders_expire(struct dbr_core *core, dbr_time now);

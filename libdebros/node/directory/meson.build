@@ -3,8 +3,12 @@ lib_directory = static_library('dbr_directory', files(
   'directory_part.c',
   'forwarders.c',
   'group_health.c',
+  'group_limits.c',
   'own_replicas.c',
   'questions.c',
   'sync.c',
+  'tables_follower.c',
+  'tables_part.c',
+  'tables_source.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_directory

@@ -20,8 +20,10 @@ struct dbr_directory_state {
     bool has_removed;  /* a live seat is that of a removed member */
     dbr_time look_at;
 
+    struct dbr_tables_state *tables;
     struct dbr_copier *copiers;       /* by replica: see copies.h */
     struct dbr_forwarder *forwarders; /* by group: see forwarders.h */
+    struct dbr_forwarder_tasks *forwarder_tasks; /* on the heap, with the first one */
 };
 
 #endif

@@ -11,10 +11,12 @@
 
 /* A join only gives rights. So it ends well also if a group is late. */
 #define JOIN_MS 2000
+#define WINDOW  32 /* groups that one change asks at a time: each may need a dial */
 
 static void end(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_sync sync = *op->sync;
+    dbr_sql_reply_destroy(sync.groups);
     dbr_free(op->sync);
     op->sync = NULL;
     op->deadline = sync.deadline;
@@ -36,9 +38,11 @@ static void end(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 
 static void note_late(struct dbr_operation *op, uint32_t group)
 {
+    op->sync->late_group = op->sync->is_late ? op->sync->late_group : group;
     op->sync->is_late = true;
-    op->sync->late_group = group;
 }
+
+static void ask_more(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 
 static void copied(struct dbr_core *core, const struct dbr_operation *question,
                    struct dbr_sql_reply *reply, dbr_time now)
@@ -49,8 +53,9 @@ static void copied(struct dbr_core *core, const struct dbr_operation *question,
     if (op != NULL && !is_good) {
         note_late(op, question->group);
     }
-    if (op != NULL && --op->sync->n_open == 0) {
-        end(core, op, now);
+    if (op != NULL) {
+        op->sync->n_open--;
+        ask_more(core, op, now);
     }
 }
 
@@ -81,21 +86,33 @@ static void ask_group(struct dbr_core *core, struct dbr_operation *op,
     }
 }
 
+/* After a late group it asks no further one: they copy by themselves. */
+static void ask_more(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    struct dbr_sync *sync = op->sync;
+    while (!sync->is_late && sync->n_open < WINDOW &&
+           sync->n_asked < sync->groups->results->n_rows) {
+        ask_group(core, op, &sync->groups->results->cells[2 * sync->n_asked++], now);
+    }
+    if (sync->n_open == 0) {
+        end(core, op, now);
+    }
+}
+
 static void ask_groups(struct dbr_core *core, const struct dbr_operation *question,
                        struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_operation *op = dbr_operation_find(core, question->id);
     const debros_result *rows = dbr_question_rows(reply);
-    if (op != NULL && (rows == NULL || rows->n_columns != 2)) {
+    if (op == NULL) {
+        dbr_sql_reply_destroy(reply);
+        return;
+    }
+    op->sync->groups = reply;
+    if (rows == NULL || rows->n_columns != 2) {
         note_late(op, 0);
     }
-    for (size_t i = 0; op != NULL && !op->sync->is_late && i < rows->n_rows; i++) {
-        ask_group(core, op, &rows->cells[2 * i], now);
-    }
-    dbr_sql_reply_destroy(reply);
-    if (op != NULL && op->sync->n_open == 0) {
-        end(core, op, now);
-    }
+    ask_more(core, op, now);
 }
 
 /* NULL: no group copies what it changes. */

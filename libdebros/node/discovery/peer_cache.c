@@ -4,6 +4,7 @@
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/jobs.h"
+#include "core/wake.h"
 #include "dht/dht.h"
 #include "dht/job.h"
 #include "dht/row_changes.h"
@@ -151,7 +152,9 @@ static struct dbr_peer_cache_job *next_job(struct dbr_core *core, dbr_time now)
         return NULL;
     }
     gather_peer_store(core, &job->changes, now);
-    if (job->changes.n == 0 && job->changes.peer_store.len == 0) {
+    job->changes.tables = dbr_buf_take(&network->tables);
+    if (job->changes.n == 0 && job->changes.peer_store.len == 0 &&
+        job->changes.tables.len == 0) {
         dbr_peer_cache_job_destroy(job);
         network->at = DBR_TIME_NEVER;
         return NULL;
@@ -163,6 +166,16 @@ static dbr_time due_at(const struct dbr_peer_cache *network)
 {
     return network->job != NULL ? network->at
                                 : dbr_time_min(network->at, network->peer_store_at);
+}
+
+void dbr_peer_cache_save_tables(struct dbr_core *core, struct dbr_buf *tables,
+                                dbr_time now)
+{
+    struct dbr_peer_cache *network = core->peer_cache;
+    dbr_buf_finish(&network->tables);
+    network->tables = dbr_buf_take(tables);
+    network->tables_are_lost = false;
+    network->at = network->job == NULL ? now : network->at;
 }
 
 bool dbr_peer_cache_pump(struct dbr_core *core, dbr_time now)
@@ -197,6 +210,8 @@ void dbr_peer_cache_done(struct dbr_core *core, struct dbr_peer_cache_job *job,
         dbr_dht_tell_rows_again(core->dht->link->dht);
         network->peer_store_is_lost = true;
         network->peer_store_at = now;
+        network->tables_are_lost = true;
+        dbr_wake(core, DBR_PART_TABLES);
     }
     if (job->status != 0) {
         network->job = job;
@@ -209,7 +224,8 @@ void dbr_peer_cache_done(struct dbr_core *core, struct dbr_peer_cache_job *job,
                 "the peer cache is on disk again");
     }
     dbr_peer_cache_job_destroy(job);
-    network->at = DBR_TIME_NEVER; /* until the pump looks for changes */
+    /* Else until the pump looks for changes. */
+    network->at = network->tables.len > 0 ? now : DBR_TIME_NEVER;
 }
 
 dbr_time dbr_peer_cache_deadline(const struct dbr_core *core)
@@ -231,7 +247,7 @@ bool dbr_peer_cache_is_saved(const struct dbr_core *core)
 {
     const struct dbr_peer_cache *network = core->peer_cache;
     return !network->is_kept || network->has_given_up ||
-           (!network->is_writing && network->job == NULL &&
+           (!network->is_writing && network->job == NULL && network->tables.len == 0 &&
             network->peer_store_at == DBR_TIME_NEVER &&
             !dbr_dht_has_rows(core->dht->link->dht));
 }
@@ -240,4 +256,5 @@ void dbr_peer_cache_finish(struct dbr_core *core)
 {
     dbr_peer_cache_job_destroy(core->peer_cache->job);
     core->peer_cache->job = NULL;
+    dbr_buf_finish(&core->peer_cache->tables);
 }

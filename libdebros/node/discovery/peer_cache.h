@@ -35,6 +35,8 @@ struct dbr_peer_cache {
     dbr_time peer_store_given;   /* when it was last written, */
     uint64_t peer_store_changes; /* and dbr_swarm_peer_store_changes() at that time */
     bool peer_store_is_lost;     /* the disk has none, or an old one */
+    struct dbr_buf tables;       /* that wait for the next job */
+    bool tables_are_lost;        /* the disk has none: their owner gives them again */
 };
 
 struct dbr_core;
@@ -42,6 +44,9 @@ struct dbr_core;
 /* The content from the disk, which is checked again. */
 void dbr_peer_cache_start(struct dbr_core *core, const struct dbr_peer_cache_batch *found,
                           dbr_time now);
+/* Takes `tables` (directory/tables_follower.h), and writes them soon. */
+void dbr_peer_cache_save_tables(struct dbr_core *core, struct dbr_buf *tables,
+                                dbr_time now);
 bool dbr_peer_cache_pump(struct dbr_core *core, dbr_time now);
 void dbr_peer_cache_done(struct dbr_core *core, struct dbr_peer_cache_job *job,
                          dbr_time now);

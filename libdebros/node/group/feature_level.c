@@ -1,7 +1,11 @@
 /* The feature level of the cluster (command/types.h). The version of a member, which it
  * sends in identify, says which level it supports. A row of _system says which level is
  * in use. The leader raises the level when all members with a replica support a higher
- * one. After that, a member with an older program gets no replica. */
+ * one. After that, a member with an older program gets no replica.
+ *
+ * Each group has its own level. Group 0 also waits for the members with a replica of
+ * another group, and no group goes above group 0. So a member that supports the level of
+ * group 0 can take a replica of any group. */
 #include "group/feature_level.h"
 
 #include "cluster/commands.h"
@@ -103,7 +107,11 @@ bool dbr_feature_level_is_supported(struct dbr_group *group,
 static uint32_t known_by_all(const struct dbr_group *group,
                              const struct dbr_consensus_status *status)
 {
-    uint32_t all = DBR_FEATURE_KNOWN;
+    const struct dbr_group_commons *commons = group->config.commons;
+    uint32_t all = group->config.id != 0              ? commons->level_of_cluster
+                   : group->config.access->has_groups ? commons->level_of_members
+                                                      : DBR_FEATURE_KNOWN;
+    all = all < DBR_FEATURE_KNOWN ? all : DBR_FEATURE_KNOWN;
     for (size_t i = 0; i < status->n_servers; i++) {
         struct dbr_peer_id peer;
         uint32_t feature_level = 0;

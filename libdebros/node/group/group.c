@@ -38,7 +38,9 @@ static int start_replica(struct dbr_group *group, const struct dbr_group_replica
         err = dbr_sql_part_create(group);
     }
     if (err == 0) {
-        err = dbr_transfer_create(&group->transfer, &replica->transfer, now);
+        struct dbr_transfer_config transfer = replica->transfer;
+        transfer.n_senders = &group->config.commons->n_senders;
+        err = dbr_transfer_create(&group->transfer, &transfer, now);
     }
     if (err != 0) {
         return err;

@@ -25,12 +25,18 @@ struct dbr_group;
 /* The tokens of the caller's SQL requests are below this one. */
 #define DBR_GROUP_OWN_TOKENS (UINT64_MAX - 1)
 
-/* What the groups of one node have in common. It begins zeroed, and only they use it. */
+/* What the groups of one node have in common. It begins zeroed. */
 struct dbr_group_commons {
     struct dbr_group_stream *streams; /* see streams.h */
     uint32_t n_replicas;              /* on the disk of the node; see disk.h */
     uint64_t owed;                    /* the sum of their dbr_disk.owed */
     uint32_t n_unreadable;            /* those with a schema that SQLite cannot read */
+    uint32_t n_senders;               /* of snapshots: they share the rate */
+    /* The node sets these, and wakes the groups if `is_removed` changes. */
+    bool is_removed; /* from the cluster: only a replica that leads still serves */
+    /* The highest feature levels in a cluster with groups: see feature_level.c. */
+    uint32_t level_of_members;
+    uint32_t level_of_cluster;
 };
 
 /* Everything behind a pointer is borrowed until dbr_group_destroy(). */

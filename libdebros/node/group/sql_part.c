@@ -6,6 +6,7 @@
 #include "group/internal.h"
 #include "group/quorum.h"
 #include "group/status.h"
+#include "sql/router.h"
 
 int dbr_sql_part_create(struct dbr_group *group)
 {
@@ -84,13 +85,30 @@ static bool gateway_keeps_caller(const struct dbr_group *group)
            dbr_feature_level_peer_knows(group, &group->route.gateway, DBR_FEATURE_ROLES);
 }
 
+/* Above group 0, a spare gets no more entries, and may never hear that it has left. */
+static void set_replica(struct dbr_group *group,
+                        const struct dbr_consensus_status *status, dbr_time now)
+{
+    const struct dbr_server *self = dbr_group_find(status, group->server);
+    bool serves = dbr_group_place(group, status) != NULL && dbr_group_has_rows(group);
+    if (group->config.id != 0) {
+        serves =
+            serves && self->role != DBR_SERVER_SPARE &&
+            (!group->config.commons->is_removed || status->role == DBR_CONSENSUS_LEADER);
+        if (!serves && dbr_sql_has_replica(group->sql)) {
+            dbr_router_evacuate(group->sql, now);
+        }
+    }
+    dbr_sql_set_replica(group->sql, serves,
+                        self != NULL && self->role == DBR_SERVER_VOTER);
+}
+
 static void route_member(struct dbr_group *group, dbr_time now)
 {
     struct dbr_consensus_status status;
     const struct dbr_peer_id *peer = &group->route.leader_peer;
     enum dbr_sql_route route = DBR_SQL_ROUTE_NONE;
     dbr_consensus_status(group->consensus, &status);
-    const struct dbr_server *self = dbr_group_find(&status, group->server);
     bool is_in_group = dbr_group_place(group, &status) != NULL;
     notice_servers(group, &status);
     if (is_in_group) {
@@ -108,8 +126,7 @@ static void route_member(struct dbr_group *group, dbr_time now)
         route = to_gateway(group);
         peer = &group->route.gateway;
     }
-    dbr_sql_set_replica(group->sql, is_in_group && dbr_group_has_rows(group),
-                        self != NULL && self->role == DBR_SERVER_VOTER);
+    set_replica(group, &status, now);
     dbr_sql_set_route_keeps_caller(group->sql,
                                    status.leader != 0 || gateway_keeps_caller(group));
     dbr_sql_set_fresh(group->sql, status.fresh_at, status.fresh_index);

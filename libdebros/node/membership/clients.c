@@ -168,6 +168,15 @@ void dbr_clients_changed(struct dbr_core *core, dbr_time now)
         dbr_time_min(core->clients->tell_at, dbr_time_add(now, TELL_MS));
 }
 
+void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
+                            dbr_time now)
+{
+    struct dbr_peer_info info;
+    if (dbr_swarm_peer_info(core->swarm, peer, &info) && info.cls == DBR_PEER_MEMBER) {
+        dbr_clients_changed(core, now);
+    }
+}
+
 void dbr_clients_expire(struct dbr_core *core, dbr_time now)
 {
     struct dbr_client_conn *client;

@@ -47,6 +47,9 @@ void dbr_clients_removed(struct dbr_core *core, const struct dbr_peer_id *peer,
                          dbr_time now);
 /* The leader or the members have changed: clients are told soon. */
 void dbr_clients_changed(struct dbr_core *core, dbr_time now);
+/* If the peer is a member, its services may have changed. */
+void dbr_clients_identified(struct dbr_core *core, const struct dbr_peer_id *peer,
+                            dbr_time now);
 /* Unauthenticated peers that wait for an answer can be members now. */
 void dbr_clients_members_changed(struct dbr_core *core, dbr_time now);
 dbr_time dbr_clients_deadline(const struct dbr_core *core);

@@ -1,6 +1,7 @@
 #include "membership/group_view.h"
 
 #include "core/frame.h"
+#include "core/group_table.h"
 #include "membership/learner.h"
 
 #define UNLISTED_MS 5000 /* for so long others may not know a new member */
@@ -18,5 +19,6 @@ bool dbr_group_knows_voter(const struct dbr_core *core, const struct dbr_peer_id
 bool dbr_group_is_unlisted(const struct dbr_core *core)
 {
     dbr_time since = core->learner->unlisted_at;
-    return since != 0 && dbr_time_add(since, UNLISTED_MS) <= core->now;
+    return core->groups->commons.is_removed ||
+           (since != 0 && dbr_time_add(since, UNLISTED_MS) <= core->now);
 }

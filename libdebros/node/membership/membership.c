@@ -9,10 +9,8 @@
 #include "consensus/consensus.h"
 #include "core/effects.h"
 #include "core/frame.h"
-#include "core/groups.h"
 #include "core/operations.h"
 #include "dht/link.h"
-#include "directory/state.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
 #include "discovery/hubs.h"
@@ -21,6 +19,7 @@
 #include "membership/advertised.h"
 #include "membership/clients.h"
 #include "membership/event_log.h"
+#include "membership/fellows.h"
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/other_clusters.h"
@@ -158,64 +157,8 @@ static void welcome(struct dbr_core *core, const struct dbr_member *member, dbr_
     }
 }
 
-static bool shares_group(const struct dbr_core *core, const struct dbr_peer_id *peer)
-{
-    struct dbr_consensus_status status;
-    DBR_FOREACH_GROUP(group, core)
-    {
-        uint64_t server = group != core->group ? dbr_group_server_of(group, peer) : 0;
-        if (server == 0) {
-            continue;
-        }
-        dbr_group_raft_status(group, &status);
-        if (dbr_group_find(&status, server) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A replica here waits for its place in a group in which the peer has a seat. */
-static bool may_get_log_from(const struct dbr_core *core, const struct dbr_peer_id *peer)
-{
-    DBR_FOREACH_GROUP(group, core)
-    {
-        if (group != core->group && !dbr_group_has_replica(group) &&
-            dbr_directory_has_peer(&core->directory->table, dbr_group_id(group), peer)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A member that was removed stays connected until its replicas have left their groups.
- * These may need its vote for that, and it may lead them. */
-static bool is_leaving(const struct dbr_core *core, const struct dbr_peer_id *peer)
-{
-    return dbr_directory_has_peer(&core->directory->table, 0, peer) &&
-           (shares_group(core, peer) || may_get_log_from(core, peer));
-}
-
-/* Any member may have to forward a request to any replica. */
-static void keep_seats(struct dbr_core *core, dbr_time now)
-{
-    const struct dbr_directory *table = &core->directory->table;
-    core->directory->has_removed = false;
-    for (size_t i = 0; i < table->n_seats; i++) {
-        const struct dbr_peer_id *peer = &table->seats[i].peer;
-        const struct dbr_member *member =
-            dbr_members_find(&core->membership->members, peer);
-        if (dbr_seat_is_live(&table->seats[i]) && !dbr_peer_id_equal(peer, &core->self) &&
-            ((member != NULL && !member->is_client) || is_leaving(core, peer))) {
-            dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);
-            dbr_swarm_keep(core->swarm, peer, true, now);
-            core->directory->has_removed |= member == NULL;
-        }
-    }
-}
-
-/* A hub keeps connections to all other hubs. Every member keeps those to the Raft groups
- * that it knows, and to the bootstrap peers; discovery.h manages the others. */
+/* A hub keeps connections to all other hubs. Every member keeps those to group 0 and to
+ * the bootstrap peers. fellows.h has the other groups, and discovery.h the rest. */
 static bool is_kept(const struct dbr_core *core,
                     const struct dbr_consensus_status *status,
                     const struct dbr_member *member, bool are_hubs)
@@ -223,7 +166,7 @@ static bool is_kept(const struct dbr_core *core,
     return !member->is_client &&
            (are_hubs || dbr_group_find(status, dbr_server_id(&member->peer)) != NULL ||
             dbr_group_knows_voter(core, &member->peer) ||
-            is_bootstrap(core, &member->peer) || shares_group(core, &member->peer));
+            is_bootstrap(core, &member->peer));
 }
 
 /* In an open network a bootstrap peer need not belong to the cluster. */
@@ -242,14 +185,14 @@ static void dismiss(struct dbr_core *core, const struct dbr_peer_id *peer, dbr_t
 /* Whether the peer was a member and is now neither in the table nor in the Raft group. */
 static bool find_removed(const struct dbr_core *core,
                          const struct dbr_consensus_status *status,
-                         struct dbr_peer_id *peer)
+                         const struct dbr_fellows *fellows, struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info); i++) {
         if (info.cls == DBR_PEER_MEMBER &&
             dbr_members_find(&core->membership->members, &info.id) == NULL &&
             dbr_group_find(status, dbr_server_id(&info.id)) == NULL &&
-            !is_leaving(core, &info.id)) {
+            !dbr_fellows_has(fellows, &info.id)) {
             *peer = info.id;
             return true;
         }
@@ -258,10 +201,11 @@ static bool find_removed(const struct dbr_core *core,
 }
 
 static void expel_removed(struct dbr_core *core,
-                          const struct dbr_consensus_status *status, dbr_time now)
+                          const struct dbr_consensus_status *status,
+                          const struct dbr_fellows *fellows, dbr_time now)
 {
     struct dbr_peer_id peer;
-    while (core->membership->is_known && find_removed(core, status, &peer)) {
+    while (core->membership->is_known && find_removed(core, status, fellows, &peer)) {
         dismiss(core, &peer, now);
         dbr_swarm_disconnect(core->swarm, &peer, now);
     }
@@ -270,16 +214,20 @@ static void expel_removed(struct dbr_core *core,
 void dbr_membership_keep(struct dbr_core *core, dbr_time now)
 {
     struct dbr_consensus_status status;
+    struct dbr_fellows fellows;
     dbr_group_raft_status(core->group, &status);
+    dbr_fellows_list(&fellows, core);
     size_t n_hubs = dbr_hubs_is_leaf(core, &core->self) ? 0 : dbr_hubs_count(core);
     keep_servers(core, &status, now);
     for (size_t i = 0; i < core->membership->members.n; i++) {
         const struct dbr_member *member = &core->membership->members.items[i];
         dbr_swarm_keep(core->swarm, &member->peer,
-                       is_kept(core, &status, member, i < n_hubs), now);
+                       is_kept(core, &status, member, i < n_hubs) ||
+                           dbr_fellows_has(&fellows, &member->peer),
+                       now);
     }
-    keep_seats(core, now);
-    expel_removed(core, &status, now);
+    dbr_fellows_keep(core, &fellows, now);
+    expel_removed(core, &status, &fellows, now);
     dbr_discovery_soon(core, now);
 }
 
@@ -298,18 +246,22 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
     for (size_t i = 0; i < core->membership->members.n; i++) {
         welcome(core, &core->membership->members.items[i], now);
     }
+    struct dbr_fellows fellows;
+    dbr_fellows_list(&fellows, core);
     for (size_t i = 0; i < old.n; i++) {
         const struct dbr_peer_id *peer = &old.items[i].peer;
         if (old.items[i].is_client) {
             dbr_tenants_classify(core, peer, now); /* it can have roles left */
-        } else if (!is_leaving(core, peer)) {
+        } else if (!dbr_fellows_has(&fellows, peer)) {
             dismiss(core, peer, now);
         }
     }
     for (size_t i = 0; !core->membership->is_known && i < core->bootstrap.n; i++) {
         struct dbr_peer_id peer;
         dbr_multiaddr_peer(&core->bootstrap.addrs[i], &peer);
-        dismiss(core, &peer, now);
+        if (!dbr_fellows_has(&fellows, &peer)) {
+            dismiss(core, &peer, now);
+        }
     }
     dbr_membership_keep(core, now);
     for (size_t i = 0; i < core->membership->members.n; i++) {
@@ -329,20 +281,28 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
     dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_MEMBERS});
 }
 
+void dbr_membership_take(struct dbr_core *core, const debros_result *rows, uint64_t index,
+                         dbr_time now)
+{
+    dbr_tenants_take(core, dbr_access_create(rows, index), index, now);
+    take_members(core, rows, now);
+}
+
 void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *reply,
                            dbr_time now)
 {
     bool changed_meanwhile = core->membership->look_at != DBR_TIME_NEVER;
     core->membership->is_looking = false;
-    if (reply == NULL || reply->status != 0 || reply->n_results != 1) {
+    if (reply == NULL || reply->status != 0 || reply->n_results != 1 ||
+        reply->index < core->membership->fed_index) {
         core->membership->look_at = dbr_time_add(now, RETRY_MS);
         return;
     }
     if (core->membership->reads_access) {
-        dbr_tenants_take(core, dbr_access_create(&reply->results[0], reply->index),
-                         reply->index, now);
+        dbr_membership_take(core, reply->results, reply->index, now);
+    } else {
+        take_members(core, reply->results, now);
     }
-    take_members(core, &reply->results[0], now);
     if (!changed_meanwhile && !core->access->is_current) {
         core->membership->look_at = dbr_time_add(now, RETRY_MS);
     } else if (!changed_meanwhile && !dbr_group_has_replica(core->group)) {
@@ -355,7 +315,9 @@ void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *re
 
 dbr_time dbr_membership_deadline(const struct dbr_core *core)
 {
-    return core->membership->is_looking ? DBR_TIME_NEVER : core->membership->look_at;
+    const struct dbr_membership *membership = core->membership;
+    return membership->is_looking || membership->is_fed ? DBR_TIME_NEVER
+                                                        : membership->look_at;
 }
 
 void dbr_membership_expire(struct dbr_core *core, dbr_time now)

@@ -16,6 +16,10 @@ struct dbr_membership {
     bool is_known;
     bool is_looking;
     bool reads_access; /* that query reads the access table too */
+    /* The leader of group 0 sends the tables and their changes. Then `look_at` is for
+     * directory/tables_follower.h. */
+    bool is_fed;
+    uint64_t fed_index; /* of the last tables that came this way */
     dbr_time look_at; /* when to read the table again; NEVER: not needed */
 };
 
@@ -24,6 +28,9 @@ void dbr_membership_changed(struct dbr_core *core, dbr_time now); /* read the ta
                                                                      again */
 void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *reply,
                            dbr_time now);
+/* Takes the rows of dbr_members_access_query as of `index`. */
+void dbr_membership_take(struct dbr_core *core, const debros_result *rows, uint64_t index,
+                         dbr_time now);
 /* Keeps connections with the right members after a change of the group or the table. */
 void dbr_membership_keep(struct dbr_core *core, dbr_time now);
 dbr_time dbr_membership_deadline(const struct dbr_core *core);

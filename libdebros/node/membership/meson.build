@@ -3,6 +3,7 @@ membership_sources = files(
   'clients.c',
   'connection_shares.c',
   'event_log.c',
+  'fellows.c',
   'group_view.c',
   'health.c',
   'joins.c',

@@ -46,8 +46,7 @@ static bool is_tenant(const struct dbr_core *core, const struct dbr_peer_id *pee
     return key != NULL && !key->is_operator;
 }
 
-/* It was removed, and is connected only until its replicas have left their groups. */
-static bool only_leaves(const struct dbr_core *core, const struct dbr_peer_id *peer)
+bool dbr_tenants_only_leaves(const struct dbr_core *core, const struct dbr_peer_id *peer)
 {
     struct dbr_consensus_status status;
     if (!core->directory->has_removed || !core->membership->is_known ||
@@ -63,7 +62,7 @@ struct dbr_caller dbr_tenants_caller(const struct dbr_core *core,
                                      enum dbr_peer_class cls)
 {
     struct dbr_caller caller = {.peer = *peer, .kind = DBR_CALLER_TENANT};
-    if (cls == DBR_PEER_MEMBER && !only_leaves(core, peer)) {
+    if (cls == DBR_PEER_MEMBER && !dbr_tenants_only_leaves(core, peer)) {
         caller.kind = DBR_CALLER_MEMBER;
     } else if (cls == DBR_PEER_CLIENT && !is_tenant(core, peer)) {
         caller.kind = DBR_CALLER_OPERATOR;

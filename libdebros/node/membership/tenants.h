@@ -26,6 +26,8 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
  * because there can be more tenants than it has room for. */
 void dbr_tenants_classify(struct dbr_core *core, const struct dbr_peer_id *peer,
                           dbr_time now);
+/* The member was removed. It is connected only until its replicas have left. */
+bool dbr_tenants_only_leaves(const struct dbr_core *core, const struct dbr_peer_id *peer);
 /* The caller of the requests on a connection. A removed member that stays connected for
  * the groups above 0 counts as a tenant. */
 struct dbr_caller dbr_tenants_caller(const struct dbr_core *core,

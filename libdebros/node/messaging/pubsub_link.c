@@ -19,6 +19,7 @@
 #include "discovery/dht_part.h"
 #include "discovery/hubs.h"
 #include "membership/membership.h"
+#include "membership/tenants.h"
 #include "messaging/pubsub_rights.h"
 #include "pubsub/message.h"
 #include "pubsub/pubsub.h"
@@ -288,6 +289,10 @@ static void accept(struct dbr_core *core, const struct dbr_swarm_event *event,
     struct dbr_peer_info info = {0};
     dbr_swarm_peer_info(core->swarm, &event->peer, &info);
     enum dbr_pubsub_peer kind = DBR_PUBSUB_CLIENT;
+    if (info.cls == DBR_PEER_MEMBER && dbr_tenants_only_leaves(core, &event->peer)) {
+        dbr_swarm_reset(core->swarm, event->stream, now);
+        return;
+    }
     if (info.cls == DBR_PEER_MEMBER) {
         bool are_hubs = !core->pubsub->is_leaf && !dbr_hubs_is_leaf(core, &event->peer);
         kind = are_hubs ? DBR_PUBSUB_MEMBER : DBR_PUBSUB_LEAF;

@@ -58,8 +58,10 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
         out->pubsub = *dbr_pubsub_stats(pubsub);
         out->subscriptions = dbr_pubsub_count_subscriptions(pubsub);
     }
-    /* The files of a former replica are old. */
-    size_t n_sizes = dbr_group_has_replica(core->group) ? out->host.n_namespaces : 0;
+    /* The files of a former replica are old. With groups, the host leaves them out. */
+    size_t n_sizes = dbr_group_has_replica(core->group) || core->access->has_groups
+                         ? out->host.n_namespaces
+                         : 0;
     dbr_metrics_namespaces_choose(&out->namespaces, core->access, caller,
                                   out->host.namespaces, n_sizes);
 }

@@ -8,6 +8,7 @@
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/request.h"
+#include "directory/state.h"
 #include "group/quorum.h"
 #include "group/status.h"
 #include "membership/membership.h"
@@ -61,64 +62,109 @@ static void time_out(struct dbr_core *core, struct dbr_operation *question, dbr_
     end(core, question, NULL, now);
 }
 
-static bool ask(struct dbr_core *core, const struct dbr_operation *op,
-                const struct dbr_peer_id *peer, debros_bytes arguments, dbr_time now)
+/* False: it could not be sent. */
+static bool send_question(struct dbr_core *core, struct dbr_operation *question,
+                          const struct dbr_operation *op, dbr_time now)
 {
-    dbr_time left = op->deadline > now ? op->deadline - now : 0;
-    struct dbr_operation *question = dbr_operation_create(
-        core, DBR_OPERATION_SURVEY, now + dbr_time_min(left / 2, DBR_SURVEY_MS));
-    if (question == NULL) {
-        return false;
-    }
     struct dbr_cluster_frame frame = {.id = question->token,
                                       .kind = DBR_CLUSTER_REQUEST,
                                       .call = (uint32_t)op->request->type,
                                       .target = op->request->target,
-                                      .payload = arguments};
+                                      .payload = op->request->survey->arguments};
     uint64_t stream = 0;
+    if (dbr_swarm_open(core->swarm, &stream, &question->peer, DBR_PROTOCOL_CLUSTER,
+                       now) != 0) {
+        return false;
+    }
+    question->leader_stream = stream;
+    return dbr_cluster_frame_send(core->swarm, stream, &frame, now) == 0;
+}
+
+void dbr_survey_dialed(struct dbr_core *core, struct dbr_operation *question,
+                       dbr_time now)
+{
+    const struct dbr_operation *op = dbr_operation_find(core, question->id);
+    if (op == NULL || !send_question(core, question, op, now)) {
+        end(core, question, NULL, now);
+    }
+}
+
+static bool ask(struct dbr_core *core, const struct dbr_operation *op,
+                const struct dbr_peer_id *peer, bool dials, dbr_time now)
+{
+    dbr_time left = op->deadline > now ? op->deadline - now : 0;
+    struct dbr_operation *question = dbr_operation_create(
+        core, DBR_OPERATION_SURVEY,
+        now + dbr_time_min(left / 2, dials ? DBR_SURVEY_DIAL_MS : DBR_SURVEY_MS));
+    struct dbr_multiaddr addr = {0};
+    if (question == NULL) {
+        return false;
+    }
     question->id = op->token;
     question->peer = *peer;
     question->state = DBR_OPERATION_RUNNING;
     question->expire = time_out;
-    int err = dbr_swarm_open(core->swarm, &stream, peer, DBR_PROTOCOL_CLUSTER, now);
-    if (err == 0) {
-        question->leader_stream = stream;
-        err = dbr_cluster_frame_send(core->swarm, stream, &frame, now);
-    }
-    if (err != 0) {
+    if (dials) {
+        dbr_multiaddr_set_peer(&addr, peer);
+        dbr_swarm_connect(core->swarm, &addr, question->token, now);
+    } else if (!send_question(core, question, op, now)) {
         dbr_operation_destroy(core, question);
+        return false;
     }
-    return err == 0;
+    return true;
 }
 
-/* A member without a replica does not know who has one, and asks all that it reaches. */
+/* Of a group above 0 that has the namespace of the request, or a partition of it. */
+static bool has_seat(const struct dbr_core *core, const struct dbr_request *request,
+                     const struct dbr_peer_id *peer)
+{
+    const struct dbr_access_namespace *ns = dbr_access_namespace(
+        core->access, dbr_bytes_str(request->target != NULL ? request->target : ""));
+    bool is_one = ns != NULL && ns->created != 0 && ns->partitions == 0;
+    return (!is_one || ns->group != 0) &&
+           dbr_directory_has_peer(&core->directory->table, is_one ? ns->group : 0, peer);
+}
+
+static void consider(struct dbr_core *core, const struct dbr_operation *op,
+                     const struct dbr_peer_id *peer, dbr_time now)
+{
+    struct dbr_survey *survey = op->request->survey;
+    struct dbr_consensus_status raft;
+    dbr_group_raft_status(core->group, &raft);
+    /* Outside group 0 it does not know the standbys, and asks all that it reaches. */
+    bool knows_servers = dbr_group_is_in_group(core->group);
+    bool is_connected = dbr_swarm_is_connected(core->swarm, peer);
+    bool is_seated = has_seat(core, op->request, peer);
+    const struct dbr_server *server =
+        knows_servers ? dbr_group_find(&raft, dbr_server_id(peer)) : NULL;
+    if (!is_seated && (knows_servers ? server == NULL : !is_connected)) {
+        return;
+    }
+    bool is_silent = server != NULL && server->role == DBR_SERVER_VOTER &&
+                     !dbr_quorum_reaches(core->group, &raft, server, now);
+    if (!is_silent && survey->arguments.data != NULL &&
+        ask(core, op, peer, is_seated && !is_connected, now)) {
+        survey->n_open++;
+    } else {
+        miss(survey, peer);
+    }
+}
+
 void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,
                     debros_bytes arguments, dbr_time now)
 {
     const struct dbr_members *members = &core->membership->members;
     struct dbr_survey *survey = op->request->survey;
-    struct dbr_consensus_status raft;
-    bool knows_replicas = dbr_group_is_in_group(core->group);
-    dbr_group_raft_status(core->group, &raft);
     op->state = DBR_OPERATION_RUNNING;
     survey->n_missing = 0;
+    survey->arguments =
+        dbr_bytes(dbr_arena_strndup(&op->request->arena, (const char *)arguments.data,
+                                    arguments.len),
+                  arguments.len);
     for (size_t i = 0; i < members->n && survey->n_open < DBR_SURVEY_MEMBERS; i++) {
-        const struct dbr_peer_id *peer = &members->items[i].peer;
-        if (members->items[i].is_client || dbr_peer_id_equal(peer, &core->self)) {
-            continue;
-        }
-        const struct dbr_server *server =
-            knows_replicas ? dbr_group_find(&raft, dbr_server_id(peer)) : NULL;
-        if (knows_replicas ? server == NULL
-                           : !dbr_swarm_is_connected(core->swarm, peer)) {
-            continue;
-        }
-        bool is_silent = server != NULL && server->role == DBR_SERVER_VOTER &&
-                         !dbr_quorum_reaches(core->group, &raft, server, now);
-        if (!is_silent && ask(core, op, peer, arguments, now)) {
-            survey->n_open++;
-        } else {
-            miss(survey, peer);
+        const struct dbr_member *member = &members->items[i];
+        if (!member->is_client && !dbr_peer_id_equal(&member->peer, &core->self)) {
+            consider(core, op, &member->peer, now);
         }
     }
     if (survey->n_open == 0) {

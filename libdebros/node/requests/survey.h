@@ -1,5 +1,6 @@
-/* A question of one request to the other members with a replica. It needs no leader and
- * no quorum: who does not answer in time is left out. */
+/* A question of one request to the other members with a replica: of group 0, and of the
+ * groups that it concerns. It needs no leader and no quorum: who does not answer in time
+ * is left out. */
 #ifndef DBR_REQUESTS_SURVEY_H
 #define DBR_REQUESTS_SURVEY_H
 
@@ -8,7 +9,8 @@
 #include "multi/peer_id.h"
 
 #define DBR_SURVEY_MS      1000U /* for an answer */
-#define DBR_SURVEY_MEMBERS 64U
+#define DBR_SURVEY_DIAL_MS 3000U /* the same from a member that is dialed first */
+#define DBR_SURVEY_MEMBERS 1024U
 /* Each one takes a stream to every member. So many run at a time: */
 #define DBR_SURVEYS_MAX        64U
 #define DBR_SURVEYS_OF_TENANTS 32U
@@ -26,6 +28,7 @@ struct dbr_survey {
     bool (*take)(struct dbr_operation *op, const struct dbr_remote_result *result);
     /* All have answered, or their time is over. */
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
+    debros_bytes arguments;
     uint32_t n_open;
     uint32_t n_missing;
     struct dbr_peer_id missing; /* one of them */
@@ -37,6 +40,9 @@ bool dbr_survey_has_room(const struct dbr_core *core, const struct dbr_operation
 void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,
                     debros_bytes arguments, dbr_time now);
 
+/* The dial for a question has ended. */
+void dbr_survey_dialed(struct dbr_core *core, struct dbr_operation *question,
+                       dbr_time now);
 /* False: the stream is not that of a survey. */
 bool dbr_survey_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                      const struct dbr_cluster_frame *frame, dbr_time now);

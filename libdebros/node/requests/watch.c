@@ -23,6 +23,7 @@
 #include "command/types.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/operations.h"
 #include "core/request.h"
 #include "core/wake.h"
@@ -142,10 +143,18 @@ void dbr_watches_finish(struct dbr_core *core)
 /* ---- Questions ------------------------------------------------------------------- */
 
 /* The wait must be shorter than the time after which a client leaves a silent member. */
-static uint32_t wait_ms(const struct dbr_core *core)
+static uint32_t wait_ms(const struct dbr_core *core, const struct dbr_watch *watch,
+                        const struct leg *leg)
 {
-    return dbr_group_has_replica(core->group) ? WAIT_MS
-                                              : core->config.retry_delay_ms / 2 + 1;
+    char name[DBR_PARTITION_NAME_SIZE];
+    const char *ns = watch->starts != NULL
+                         ? dbr_partition_name(name, dbr_bytes_str(watch->ns), leg->asked)
+                         : watch->ns;
+    const struct dbr_group *group =
+        dbr_groups_find(core, dbr_access_group(core->access, dbr_bytes_str(ns)));
+    return group != NULL && dbr_sql_has_replica(dbr_group_sql_view(group))
+               ? WAIT_MS
+               : core->config.retry_delay_ms / 2 + 1;
 }
 
 static void plan_ask(struct dbr_core *core, struct leg *leg, dbr_time at)
@@ -207,7 +216,7 @@ static void ask(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
         plan_ask(core, leg, dbr_time_add(now, ROOM_MS));
         return;
     }
-    uint32_t wait = leg->is_behind ? 1 : wait_ms(core);
+    uint32_t wait = leg->is_behind ? 1 : wait_ms(core, watch, leg);
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_WATCH, DBR_TIME_NEVER);
     if (op == NULL || send(core, watch, leg, op->token, wait, now) != 0) {

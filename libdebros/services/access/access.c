@@ -175,6 +175,8 @@ static void add_mark(struct dbr_access *access, debros_bytes key, uint64_t value
         access->has_groups = true;
     } else if (is_text(key, "copied")) {
         access->copied = value;
+    } else if (is_text(key, "rules")) {
+        access->feature_level = (uint32_t)value;
     } else if (is_text(key, "open")) {
         access->is_open = true;
     } else if (is_text(key, "clock")) {

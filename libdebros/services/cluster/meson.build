@@ -17,6 +17,7 @@ cluster_sources = files(
   'revocation.c',
   'route_text.c',
   'server_id.c',
+  'tables.c',
   'tenancy.c',
   'voters.c',
 )

@@ -69,6 +69,24 @@ void dbr_sql_close_streams(struct dbr_sql *sql, dbr_time now)
     dbr_upstream_tidy(sql, now);
 }
 
+void dbr_sql_close_directs(struct dbr_sql *sql, dbr_time now)
+{
+    if (dbr_list_is_empty(&sql->directs)) {
+        return;
+    }
+    for (const struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
+        const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
+        if (find_stream(sql, p->upstream) != NULL) {
+            return;
+        }
+    }
+    for (struct dbr_list *i = sql->directs.next; i != &sql->directs; i = i->next) {
+        dbr_swarm_reset(sql->config.swarm, DBR_LIST_ENTRY(i, struct direct, link)->stream,
+                        now);
+    }
+    dbr_sql_directs_finish(sql);
+}
+
 /* There are no more of them than connections. */
 int dbr_sql_direct_open(struct dbr_sql *sql, const struct dbr_peer_id *peer,
                         uint64_t *stream, dbr_time now)

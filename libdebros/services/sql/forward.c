@@ -110,17 +110,27 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
 }
 
-dbr_time dbr_sql_waits_since(const struct dbr_sql *sql)
+static dbr_time waits_since(const struct dbr_sql *sql, bool counts_watches)
 {
     const struct dbr_list *item; /* the longest busy come first */
     for (item = sql->busy.next; item != &sql->busy; item = item->next) {
         const struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED && p->upstream == sql->upstream &&
-            dbr_sql_has_attempts(sql, p)) {
+            dbr_sql_has_attempts(sql, p) && (counts_watches || !dbr_sql_is_watch(p))) {
             return p->sent_at;
         }
     }
     return DBR_TIME_NEVER;
+}
+
+dbr_time dbr_sql_waits_since(const struct dbr_sql *sql)
+{
+    return waits_since(sql, true);
+}
+
+dbr_time dbr_sql_silent_since(const struct dbr_sql *sql)
+{
+    return waits_since(sql, false);
 }
 
 bool dbr_sql_is_sent_back(const struct dbr_sql *sql)
@@ -183,8 +193,12 @@ static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_
 
 void dbr_sql_stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
 {
+    dbr_siblings_forget_stream(sql, stream);
     for (; sql != NULL; sql = dbr_siblings_next(sql)) {
-        dbr_siblings_wake(sql);
+        if (sql->config.consensus != NULL || sql == sql->home || sql->table != NULL ||
+            sql->owners.table != NULL) { /* an idle forwarder gets no work from it */
+            dbr_siblings_wake(sql);
+        }
         stream_closed(sql, stream, status, now);
     }
 }
@@ -427,9 +441,16 @@ static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
     if (reply->status != 0) {
         return;
     }
-    if (sql != sql->home && p->internal) { /* so a forwarder finds the leader */
-        reply->leader = reply->leader.len > 0 ? reply->leader : reply->by;
-        return;
+    if (sql != sql->home) { /* so a forwarder finds the leader */
+        const struct dbr_peer_id last = reply->leader.len > 0 ? reply->leader : reply->by;
+        if (!p->is_query || (p->level != DEBROS_NONE && p->level != DEBROS_AUTO &&
+                             (p->only.len == 0 || p->internal))) {
+            sql->siblings.leader = last;
+        }
+        if (!p->from_client && !p->is_local) {
+            reply->leader = last;
+            return;
+        }
     }
     if (reply->leader.len > 0 && reply->group == 0 && dbr_near_has(sql, p)) {
         dbr_near_pause(sql, now);
@@ -513,12 +534,16 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_t
 /* The sibling that has opened the stream, which it wakes; else the home. */
 static struct dbr_sql *owner_of(struct dbr_sql *home, uint64_t stream)
 {
-    struct dbr_sql *sql = dbr_siblings_next(home);
-    while (sql != NULL && asked_peer(sql, stream) == NULL) {
-        sql = dbr_siblings_next(sql);
-    }
+    struct dbr_sql *sql = dbr_siblings_of_stream(home, stream);
     if (sql == NULL) {
-        return home;
+        sql = home;
+        while (sql != NULL && asked_peer(sql, stream) == NULL) {
+            sql = dbr_siblings_next(sql);
+        }
+        if (sql == NULL || sql == home) {
+            return home;
+        }
+        dbr_siblings_note_stream(sql, stream);
     }
     dbr_siblings_wake(sql);
     return sql;

@@ -155,8 +155,10 @@ struct dbr_sql {
 
 static inline bool dbr_sql_has_groups(const struct dbr_sql *sql)
 {
+    const struct dbr_access *access = sql->config.access;
     return sql != sql->home ||
-           (sql->config.access != NULL && sql->config.access->has_groups);
+           (access != NULL &&
+            (access->has_groups || (!access->is_current && sql->siblings.table != NULL)));
 }
 
 static inline bool dbr_sql_is_client(const struct dbr_sql *sql)

@@ -76,7 +76,7 @@ static void move(struct dbr_sql *sql, struct dbr_pending *p, uint32_t group, dbr
 
 static uint32_t group_of(const struct dbr_sql *home, const struct dbr_pending *p)
 {
-    return dbr_access_group(home->config.access, dbr_bytes_str(p->transaction.ns));
+    return dbr_siblings_group_of(home, p->transaction.ns);
 }
 
 bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

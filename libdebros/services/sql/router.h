@@ -20,7 +20,8 @@ struct dbr_sql;
 bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* The same when it is about to run. False: it may also have ended. */
 bool dbr_router_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
-/* The replica ends. The requests that the home has given it go on at a forwarder. */
+/* The replica ends, or serves no longer. The requests that the home has given it go on at
+ * a forwarder. */
 void dbr_router_evacuate(struct dbr_sql *sql, dbr_time now);
 
 #endif

@@ -10,10 +10,13 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/list.h"
+#include "multi/peer_id.h"
 
 struct dbr_sql;
 struct dbr_sql_reply;
+struct dbr_task;
 
 /* What group 0 has said about the requests below an id: see router.h. */
 struct dbr_sql_lookup {
@@ -25,28 +28,47 @@ struct dbr_sql_lookup {
 
 struct dbr_sql_siblings {
     struct dbr_list ring;
+    UT_hash_handle hh;
+    uint64_t key; /* in `table` of the home; 0: it is not there */
     struct dbr_sql_lookup lookup;
-    bool is_awake; /* a sibling has given it input */
+    struct dbr_peer_id leader; /* that has answered a request; none: there is no news */
     bool wants_copy;
+    /* The home's. */
+    struct dbr_sql_siblings *table;
+    struct dbr_sibling_stream *streams; /* who has opened which */
+    struct dbr_task *forwarders_task;
+    uint32_t n_replicas; /* of groups above 0 */
 };
 
 /* Makes a forwarder, which its caller owns. NULL: out of memory. */
 typedef struct dbr_sql *(*dbr_sql_make_forwarder)(void *data, uint32_t group);
-void dbr_siblings_set_maker(struct dbr_sql *home, dbr_sql_make_forwarder make,
-                            void *data);
+/* `task` is woken together with the task of any forwarder. */
+void dbr_siblings_set_maker(struct dbr_sql *home, dbr_sql_make_forwarder make, void *data,
+                            struct dbr_task *task);
 
 /* Begin with the home. NULL: `sql` is the last. */
 struct dbr_sql *dbr_siblings_next(const struct dbr_sql *sql);
 /* Before an input that the owner of `sql` does not know of. */
 void dbr_siblings_wake(struct dbr_sql *sql);
-/* Whether it was woken since the last call. */
-bool dbr_siblings_take_wake(struct dbr_sql *sql);
+/* True: since the last call, a request was answered that only the leader answers. */
+bool dbr_siblings_take_leader(struct dbr_sql *sql, struct dbr_peer_id *leader);
 /* Whether a request has asked for a newer copy of the rights. */
 bool dbr_siblings_has_wish(const struct dbr_sql *sql);
 void dbr_siblings_forget_wish(struct dbr_sql *sql);
 
 /* ---- For the files of this folder ---- */
 
+/* False: out of memory. */
+bool dbr_siblings_join(struct dbr_sql *sql);
+void dbr_siblings_leave(struct dbr_sql *sql);
+/* Remembers who has opened a stream. Without memory it does not. */
+void dbr_siblings_note_stream(struct dbr_sql *sql, uint64_t stream);
+/* NULL: it is not remembered. */
+struct dbr_sql *dbr_siblings_of_stream(const struct dbr_sql *home, uint64_t stream);
+void dbr_siblings_forget_stream(struct dbr_sql *home, uint64_t stream);
+/* The group of a namespace. Until the access table of group 0 is known, the replicas of
+ * this member answer for their own namespaces. */
+uint32_t dbr_siblings_group_of(const struct dbr_sql *home, const char *ns);
 /* The machine for the requests of a group: its replica if that has a place and rows.
  * NULL: out of memory, or there can be no such group. */
 struct dbr_sql *dbr_siblings_of_group(struct dbr_sql *sql, uint32_t group);

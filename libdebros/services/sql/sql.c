@@ -30,12 +30,14 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
     sql->config = *config;
     limits_default(&sql->config.limits);
     sql->home = config->home != NULL ? config->home : sql;
-    dbr_list_init(&sql->siblings.ring);
+    if (!dbr_siblings_join(sql)) {
+        dbr_free(sql);
+        return DEBROS_ENOMEM;
+    }
     if (sql == sql->home) {
         dbr_rng_fill(config->rng, sql->client, sizeof(sql->client));
     } else {
         memcpy(sql->client, sql->home->client, sizeof(sql->client));
-        dbr_list_push_back(&sql->home->siblings.ring, &sql->siblings.ring);
     }
     dbr_list_init(&sql->waiting);
     dbr_list_init(&sql->busy);
@@ -86,7 +88,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     if (sql == NULL) {
         return;
     }
-    dbr_list_remove(&sql->siblings.ring);
+    dbr_siblings_leave(sql);
     dbr_list_remove(&sql->own); /* the home may go before its siblings */
     for (struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
         dbr_sql_give_share(sql, p); /* the home may live longer */
@@ -408,7 +410,7 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
 {
     if (has_replica && !sql->has_replica && sql != sql->home) {
         for (struct dbr_sql *s = sql->home; s != NULL; s = dbr_siblings_next(s)) {
-            if (s->config.group == sql->config.group) {
+            if (s->config.group == sql->config.group || s == sql->home) {
                 dbr_siblings_wake(s); /* the forwarder gives it what waits */
             }
         }
@@ -420,6 +422,11 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes)
 void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller)
 {
     sql->route_keeps_caller = keeps_caller;
+}
+
+const struct dbr_peer_id *dbr_sql_route_peer(const struct dbr_sql *sql)
+{
+    return &sql->route_peer;
 }
 
 bool dbr_sql_has_replica(const struct dbr_sql *sql)

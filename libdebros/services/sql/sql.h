@@ -94,6 +94,10 @@ void dbr_sql_set_replica(struct dbr_sql *sql, bool has_replica, bool votes);
  * member before 0.7 would make it a request of its own. */
 void dbr_sql_set_route_keeps_caller(struct dbr_sql *sql, bool keeps_caller);
 bool dbr_sql_has_replica(const struct dbr_sql *sql);
+/* None, unless the route is ROUTE_PEER. */
+const struct dbr_peer_id *dbr_sql_route_peer(const struct dbr_sql *sql);
+/* Closes the streams of dbr_sql_query_at(), unless a request waits on one of them. */
+void dbr_sql_close_directs(struct dbr_sql *sql, dbr_time now);
 /* The databases, once they hold `index`, are as the leader's were at `at` or later. */
 void dbr_sql_set_fresh(struct dbr_sql *sql, dbr_time at, uint64_t index);
 /* The databases are as the leader's were at this time, or later; 0: not known. */
@@ -234,6 +238,8 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now);
 /* When the oldest request that the route's peer has not answered was sent to it, of those
  * that may be sent again; NEVER: none. */
 dbr_time dbr_sql_waits_since(const struct dbr_sql *sql);
+/* The same without watches, which wait by their nature. */
+dbr_time dbr_sql_silent_since(const struct dbr_sql *sql);
 /* Whether a request waits for its next attempt: the route's peer could not take it. */
 bool dbr_sql_is_sent_back(const struct dbr_sql *sql);
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql);

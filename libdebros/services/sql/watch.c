@@ -60,7 +60,8 @@ static bool is_ready(const struct dbr_watch_log *log)
     return dbr_moment_compare(log->from, log->upto) <= 0;
 }
 
-static void add(struct dbr_watch_log *log, struct dbr_change *change)
+/* The log may have a part of the limits: one of `n_parts`. */
+static void add(struct dbr_watch_log *log, struct dbr_change *change, size_t n_parts)
 {
     struct dbr_change *old;
     struct dbr_moment at = change->at;
@@ -80,8 +81,8 @@ static void add(struct dbr_watch_log *log, struct dbr_change *change)
     dbr_large_hash_limit(&change->hh);
     dbr_list_push_back(&log->order, &change->link);
     log->size += change->size;
-    while (log->size > DBR_WATCH_SIZE_MAX ||
-           HASH_COUNT(log->table) > DBR_WATCH_KEYS_MAX) {
+    while (log->size * n_parts > DBR_WATCH_SIZE_MAX ||
+           HASH_COUNT(log->table) * n_parts > DBR_WATCH_KEYS_MAX) {
         begin_at(log, first_of(log)->at);
     }
 }
@@ -478,7 +479,7 @@ void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time no
     }
     for (struct dbr_change *change = job->changes.first; change != NULL;) {
         struct dbr_change *next = change->next;
-        add(log, change);
+        add(log, change, 1 + sql->home->siblings.n_replicas / DBR_WATCH_FULL_LOGS);
         change = next;
     }
     job->changes = (struct dbr_changes){0};

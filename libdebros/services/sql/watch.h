@@ -28,6 +28,8 @@
 
 #define DBR_WATCH_KEYS_MAX    65536u      /* remembered, */
 #define DBR_WATCH_SIZE_MAX    (32u << 20) /* and bytes with their values */
+#define DBR_WATCH_FULL_LOGS                                                              \
+    4u /* the replicas of a node have at most so many times that */
 #define DBR_WATCH_ANSWER_MAX  1024u       /* changes in one answer, */
 #define DBR_WATCH_ANSWER_SIZE (2u << 20)  /* and bytes, after which none is added */
 #define DBR_WATCHING_MAX      8192u       /* who wait at one node: a pool */

@@ -74,6 +74,8 @@ struct dbr_sender {
     uint32_t reading;
     int64_t credit; /* bytes that may be sent */
     dbr_time refilled;
+    uint64_t rate;   /* its part of the limit, at the last refill */
+    bool is_counted; /* in config.n_senders */
 };
 
 enum dbr_receiver_state {

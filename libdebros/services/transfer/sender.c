@@ -242,10 +242,23 @@ static struct dbr_outgoing *outgoing(struct dbr_transfer *t, uint64_t stream)
     return NULL;
 }
 
+/* It counts among the senders while fetches wait. */
+static void share_rate(struct dbr_transfer *t)
+{
+    struct dbr_sender *s = &t->sender;
+    uint32_t *n = t->config.n_senders;
+    if (n != NULL) {
+        uint32_t others = *n - s->is_counted;
+        s->is_counted = s->fetches.len > 0;
+        *n = others + s->is_counted;
+        s->rate = (t->config.limits.rate + others) / (others + 1);
+    }
+}
+
 static void refill(struct dbr_transfer *t)
 {
     struct dbr_sender *s = &t->sender;
-    uint64_t rate = t->config.limits.rate;
+    uint64_t rate = s->rate;
     uint64_t most = rate / 1000 * CREDIT_MS;
     most = most < DBR_TRANSFER_CREDIT_LEAST ? DBR_TRANSFER_CREDIT_LEAST : most;
     uint64_t passed = t->now - s->refilled;
@@ -302,6 +315,7 @@ static void serve(struct dbr_transfer *t)
            dbr_ring_pop(&s->fetches, &fetch)) {
         serve_one(t, &fetch);
     }
+    share_rate(t);
 }
 
 static void damaged(struct dbr_transfer *t, struct dbr_copy *copy, const char *who)
@@ -532,7 +546,7 @@ dbr_time dbr_sender_deadline(const struct dbr_transfer *t)
     }
     if (s->fetches.len > 0 && s->reading < t->config.limits.reads) {
         uint64_t missing = s->credit > 0 ? 0 : (uint64_t)(1 - s->credit);
-        uint64_t wait = missing * 1000 / t->config.limits.rate + 1;
+        uint64_t wait = missing * 1000 / s->rate + 1;
         at = dbr_time_min(at, dbr_time_add(s->refilled, wait));
     }
     return at;

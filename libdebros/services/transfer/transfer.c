@@ -36,6 +36,7 @@ int dbr_transfer_create(struct dbr_transfer **out,
     dbr_ring_init(&t->sender.fetches, sizeof(struct dbr_fetch), DBR_TRANSFER_FETCHES_MAX);
     t->sender.next_number = 1;
     t->sender.refilled = now;
+    t->sender.rate = config->limits.rate;
     t->sender.credit = DBR_TRANSFER_CREDIT_LEAST;
     t->receiver.open_at = t->receiver.stage_at = DBR_TIME_NEVER;
     return 0;
@@ -46,6 +47,9 @@ void dbr_transfer_destroy(struct dbr_transfer *t)
     struct dbr_transfer_item item;
     if (t == NULL) {
         return;
+    }
+    if (t->sender.is_counted) {
+        --*t->config.n_senders;
     }
     while (dbr_ring_pop(&t->events, &item)) {
         dbr_bulk_job_destroy(item.event.job);

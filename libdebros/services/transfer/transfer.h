@@ -49,6 +49,9 @@ struct dbr_transfer_limits {
 void dbr_transfer_limits_default(struct dbr_transfer_limits *limits);
 
 struct dbr_transfer_config {
+    /* Borrowed, may be NULL. Machines with the same counter have equal parts of `rate`
+     * while they send. */
+    uint32_t *n_senders;
     struct dbr_transfer_limits limits;
     const struct dbr_logger *logger; /* borrowed, may be NULL */
 };

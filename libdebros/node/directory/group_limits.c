@@ -1,0 +1,80 @@
+#include "directory/group_limits.h"
+
+#include "core/frame.h"
+#include "core/group_table.h"
+#include "core/groups.h"
+#include "directory/state.h"
+#include "group/quorum.h"
+#include "membership/clients.h"
+#include "membership/membership.h"
+
+/* Only the leader of group 0 needs it, and only until the newest level is in use. */
+static uint32_t level_of_members(const struct dbr_core *core)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    uint32_t used = core->access->feature_level;
+    uint32_t level = DBR_FEATURE_KNOWN;
+    if (used >= level || core->directory->index < core->access->index ||
+        !dbr_group_leads(core->group)) {
+        return 0;
+    }
+    for (size_t i = 0; i < table->n_seats && level > used; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        while (level > used && dbr_seat_is_live(seat) &&
+               !dbr_group_peer_knows(core->group, &seat->peer, level)) {
+            level--;
+        }
+    }
+    return level;
+}
+
+static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    return dbr_members_find(&core->membership->members, peer) != NULL;
+}
+
+/* To a voter that stays, and answers. */
+static void hand_over(struct dbr_core *core, struct dbr_group *group, dbr_time now)
+{
+    struct dbr_consensus_status status;
+    uint64_t best = 0;
+    uint64_t most = 0;
+    dbr_group_raft_status(group, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        const struct dbr_server *server = &status.servers[i];
+        uint64_t match = dbr_group_server_status(group, server->id).match_index;
+        struct dbr_peer_id peer;
+        if (server->role == DBR_SERVER_VOTER && match > most &&
+            dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0 &&
+            is_listed(core, &peer) && dbr_quorum_reaches(group, &status, server, now)) {
+            best = server->id;
+            most = match;
+        }
+    }
+    if (best != 0) {
+        (void)dbr_group_transfer(group, best, now);
+    }
+}
+
+void dbr_group_limits_look(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_group_commons *commons = &core->groups->commons;
+    commons->level_of_members = level_of_members(core);
+    bool was_removed = commons->is_removed;
+    commons->is_removed =
+        core->membership->is_known && !is_listed(core, &core->self) &&
+        (was_removed || dbr_directory_has_peer(&core->directory->table, 0, &core->self));
+    if (commons->is_removed != was_removed) {
+        dbr_clients_changed(core, now);
+    }
+    for (struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL && (was_removed || commons->is_removed);
+         group = dbr_groups_next(core, group)) {
+        if (commons->is_removed != was_removed) {
+            dbr_group_members_changed(group, now);
+        }
+        if (commons->is_removed && dbr_group_leads(group)) {
+            hand_over(core, group, now);
+        }
+    }
+}

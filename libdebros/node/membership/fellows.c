@@ -1,0 +1,103 @@
+#include "membership/fellows.h"
+
+#include "core/frame.h"
+#include "core/groups.h"
+#include "core/parts.h"
+#include "directory/state.h"
+#include "group/status.h"
+#include "membership/membership.h"
+#include "membership/tenants.h"
+
+bool dbr_fellows_has(const struct dbr_fellows *fellows, const struct dbr_peer_id *peer)
+{
+    for (size_t i = 0; i < fellows->n; i++) {
+        if (dbr_peer_id_equal(&fellows->peers[i], peer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add(struct dbr_fellows *out, const struct dbr_core *core,
+                const struct dbr_peer_id *peer)
+{
+    if (out->n < DBR_FELLOWS_MAX && !dbr_peer_id_equal(peer, &core->self) &&
+        !dbr_fellows_has(out, peer)) {
+        out->peers[out->n++] = *peer;
+    }
+}
+
+static bool is_listed(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    const struct dbr_member *member = dbr_members_find(&core->membership->members, peer);
+    return member != NULL && !member->is_client;
+}
+
+static void add_seats(struct dbr_fellows *out, const struct dbr_core *core)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    bool has_group_0 = table->n_seats > 0 && dbr_group_has_replica(core->group);
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        if (!dbr_seat_is_live(seat)) {
+            continue;
+        }
+        bool is_removed = !is_listed(core, &seat->peer);
+        out->has_removed = out->has_removed || is_removed;
+        if ((is_removed && has_group_0) || dbr_groups_find(core, seat->group) != NULL) {
+            add(out, core, &seat->peer);
+        }
+    }
+}
+
+/* Without a leader of group 0, the log of a group can be newer than the tables here. */
+static bool may_be_newer(const struct dbr_core *core, uint64_t replica)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    bool has_leader = dbr_group_has_replica(core->group) ? status.leader != 0
+                                                         : core->membership->is_fed;
+    return table->n_seats == 0 ||
+           (!has_leader && replica > table->seats[table->n_seats - 1].number);
+}
+
+static void add_servers(struct dbr_fellows *out, const struct dbr_core *core,
+                        const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(group, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        const char *address = status.servers[i].address;
+        struct dbr_peer_id peer;
+        if (dbr_peer_id_parse(&peer, address, strlen(address)) == 0 &&
+            (is_listed(core, &peer) || may_be_newer(core, status.servers[i].id))) {
+            add(out, core, &peer);
+        }
+    }
+}
+
+void dbr_fellows_list(struct dbr_fellows *out, const struct dbr_core *core)
+{
+    out->n = 0;
+    out->has_removed = false;
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL; group = dbr_groups_next(core, group)) {
+        add_servers(out, core, group);
+    }
+    add_seats(out, core);
+}
+
+void dbr_fellows_keep(struct dbr_core *core, const struct dbr_fellows *fellows,
+                      dbr_time now)
+{
+    core->directory->has_removed = fellows->has_removed;
+    for (size_t i = 0; i < fellows->n; i++) {
+        const struct dbr_peer_id *peer = &fellows->peers[i];
+        dbr_swarm_set_class(core->swarm, peer, DBR_PEER_MEMBER, now);
+        dbr_swarm_keep(core->swarm, peer, true, now);
+        if (dbr_tenants_only_leaves(core, peer)) {
+            dbr_swarm_reset_all(core->swarm, peer, DBR_PROTOCOL_PUBSUB, now);
+        }
+    }
+}
