@@ -51,8 +51,9 @@ static void announce_writes_one_address_a_line(void **state)
     (void)state;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_commands_announce(&commands, &node, addrs, 2, "https://a.example",
-                          (struct dbr_member_marks){5, DBR_REACH_HIDDEN});
+    dbr_commands_announce(
+        &commands, &node, addrs, 2, "https://a.example",
+        (struct dbr_member_marks){.voters = 5, .reach = DBR_REACH_HIDDEN});
     debros_value cells[] = {
         {.type = DEBROS_INTEGER},
         {.type = DEBROS_TEXT, .as.bytes = dbr_bytes_str(dbr_peer_id_text(&node, id))},

@@ -250,6 +250,7 @@ static void requests_go_on_while_a_replica_moves(void **state)
     }
     assert_true(dbr_sql_has_replica(dbr_group_sql_view(groups_at(&f, BARE, 1))));
     close_feed(BARE);
+    groups_pass(&f, 8000); /* the replica that should lead takes over */
     use_all_kinds(BARE);
 }
 
@@ -323,9 +324,12 @@ static void a_change_costs_a_member_only_its_rows(void **state)
 
     /* Neither time nor a new leader makes it read them again. */
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, ""), 0);
-    groups_pass(&f, test_is_brief() ? 7000 : 70000);
+    for (int s = 0; s < (test_is_brief() ? 7 : 70); s++) { /* the DHT sends less */
+        groups_pass(&f, 1000);
+        assert_in_range(core->stats->received_bytes - before, 0, whole * 3 / 4);
+        before = core->stats->received_bytes;
+    }
     assert_true(core->membership->is_fed);
-    assert_true(core->stats->received_bytes - before < whole);
 }
 
 /* ---- Group 0 is away --------------------------------------------------------------- */

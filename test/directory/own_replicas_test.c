@@ -126,7 +126,7 @@ static void a_missing_row_deletes_no_folder(void **state)
                      0);
     sim_drain(&f.world, 0);
     groups_pass(&f, 10000);
-    assert_true(directory_at(1)->seats[0].number > 3);
+    assert_int_equal(directory_at(1)->n_seats, 0);
     assert_true(has_path(1, path));
 }
 

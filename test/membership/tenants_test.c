@@ -64,6 +64,7 @@ static const struct {
     [DBR_REQUEST_INVITE_CANCEL] = {"", "a"},
     [DBR_REQUEST_NS_CREATE_IN] = {"", "a"},
     [DBR_REQUEST_GROUP_LIST] = {"", "rwa"},
+    [DBR_REQUEST_GROUP_MOVE] = {"", "a"},
     [DBR_REQUEST_NS_LIST_DROPPED] = {"rpwa", "rpwa"},
     [DBR_REQUEST_ACTIVITY_LIST] = {"rpwa", "rpwa"},
     [DBR_REQUEST_ACTIVITY_SLOW] = {"rpwa", "rpwa"},

@@ -226,6 +226,22 @@ int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb)
     return submit(node, req, cb, DBR_REQUEST_INVITE_CANCEL, req->peer, 0);
 }
 
+int debros_group_move(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    struct dbr_call *call = NULL;
+    dbr_assert(node != NULL);
+    if (strlen(or_empty(req->to_peer)) > DBR_INVITE_MAX_TEXT ||
+        has_whole_token(req->to_peer)) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL, "to_peer is not a peer id");
+    }
+    int err = prepare(&call, req, cb, DBR_REQUEST_GROUP_MOVE, req->peer, req->group);
+    if (call == NULL) {
+        return err;
+    }
+    call->request.note = or_empty(req->to_peer);
+    return dbr_call_submit(node, call);
+}
+
 int debros_group_list(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_GROUP_LIST, NULL, 0);

@@ -89,6 +89,8 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
     }
     if (dbr_bytes_equal(name, dbr_bytes_str("read_only"))) {
         info->read_only = value != 0;
+    } else if (dbr_bytes_equal(name, dbr_bytes_str("groups"))) {
+        info->auto_groups = value != 0;
     }
 }
 
@@ -115,9 +117,10 @@ static bool read_group(struct lists *to, struct dbr_arena *arena, struct dbr_rea
     group->id = (uint64_t)number_field(key);
     group->state = field(arena, &value, ' ');
     group->n_namespaces = (uint64_t)number_field(&value);
+    group->waits = field(arena, &value, '\0');
     group->leader = "";
     group->replicas = &to->replicas[to->n_replicas];
-    return group->state != NULL;
+    return group->state != NULL && group->waits != NULL;
 }
 
 /* It belongs to the last group. */
@@ -134,6 +137,7 @@ static bool read_replica(struct lists *to, struct dbr_arena *arena,
     replica->role = role > 0 && role <= DEBROS_ROLE_STANDBY ? (enum debros_role)role
                                                             : DEBROS_ROLE_NONE;
     replica->peer = field(arena, &value, ' ');
+    replica->should_lead = number_field(&value) != 0;
     group->n_replicas++;
     group->leader = replica->role == DEBROS_ROLE_LEADER ? replica->peer : group->leader;
     return replica->state != NULL && replica->peer != NULL;

@@ -9,12 +9,14 @@
 #include "requests/activity_requests.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
+#include "requests/group_list.h"
 #include "requests/group_requests.h"
 #include "requests/listing_requests.h"
 #include "requests/metrics.h"
 #include "requests/ns_partitions.h"
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
+#include "requests/placement_requests.h"
 #include "requests/sql_requests.h"
 #include "requests/status.h"
 #include "requests/system_requests.h"
@@ -139,8 +141,10 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN,
                                    .write_result = dbr_ns_request_write_rows,
                                    .read_result = dbr_ns_request_read_rows},
-    [DBR_REQUEST_GROUP_LIST]    = {.run = dbr_group_request_list, NS_QUERY,
+    [DBR_REQUEST_GROUP_LIST]    = {.run = dbr_group_list_run, NS_QUERY,
                                    .needs = DBR_RIGHT_READ},
+    [DBR_REQUEST_GROUP_MOVE]    = {.run = dbr_placement_request_move, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
 
     [DBR_REQUEST_ACTIVITY_LIST] = {ACTIVITY, .may_repeat = true},
     [DBR_REQUEST_ACTIVITY_SLOW] = {ACTIVITY, .may_repeat = true},

@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "cluster/copy.h"
 #include "cluster/groups.h"
+#include "cluster/placement_rows.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "directory/questions.h"
@@ -24,6 +25,7 @@ struct dbr_copier {
     bool is_reporting;
     bool is_wanted; /* by a request, before this member's directory may know why */
     dbr_time again_at;
+    uint64_t voted; /* as in the directory, by its last report; 0: that has failed */
 };
 
 static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now);
@@ -215,6 +217,7 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
 {
     struct dbr_copier *copier = find(core, op->id);
     copier->is_reporting = false;
+    copier->voted = reply != NULL && reply->status == 0 ? copier->voted : 0;
     if (reply != NULL && (reply->status == 0 || reply->status == DEBROS_ECONFLICT)) {
         copier->is_wanted = true;
         step(core, copier, now);
@@ -242,6 +245,30 @@ static bool may_open(const struct dbr_core *core, const struct dbr_copy *own,
         }
     }
     return 2 * n_voters > n_wanted;
+}
+
+/* The highest number up to which all seats that stay vote. */
+static uint64_t find_voted(const struct dbr_copy *own,
+                           const struct dbr_consensus_status *status)
+{
+    uint64_t lacking = UINT64_MAX;
+    uint64_t voted = 0;
+    for (size_t i = 0; i < own->n_seats; i++) {
+        const struct dbr_seat *seat = &own->seats[i];
+        const struct dbr_server *server = dbr_group_find(status, seat->number);
+        if (seat->state != DBR_SEAT_LEAVING && seat->number < lacking &&
+            (server == NULL || server->role != DBR_SERVER_VOTER)) {
+            lacking = seat->number;
+        }
+    }
+    for (size_t i = 0; i < own->n_seats; i++) {
+        const struct dbr_seat *seat = &own->seats[i];
+        if (seat->state != DBR_SEAT_LEAVING && seat->number < lacking &&
+            seat->number > voted) {
+            voted = seat->number;
+        }
+    }
+    return voted;
 }
 
 /* It fails if group 0 has changed the seats since this copy. */
@@ -272,9 +299,20 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
             dbr_groups_set_seat(&commands, seat->number, DBR_SEAT_LEFT);
         }
     }
-    if (commands.n > 1) {
+    bool has_news = commands.n > 1;
+    uint64_t voted = find_voted(own, &status);
+    if (!has_news) { /* no seat changes, so no copy must */
+        dbr_commands_init(&commands, &arena);
+    }
+    if (row != NULL && voted > row->voted && voted > copier->voted &&
+        (has_news || own->is_open || row->is_ready)) {
+        dbr_placement_voted(&commands, copier->group, voted);
+        copier->voted = voted;
+    }
+    if (commands.n > 0) {
         copier->is_reporting =
             dbr_question_propose(core, &commands, copier->replica, reported, now);
+        copier->voted = copier->is_reporting ? copier->voted : 0;
     }
     dbr_arena_finish(&arena);
 }
@@ -292,10 +330,16 @@ void dbr_copies_fill_seats(struct dbr_core *core, struct dbr_group *group, dbr_t
     if (!knows_own(copier, group) || copier->own.copied == 0) {
         return;
     }
+    const struct dbr_directory_group *row =
+        dbr_directory_find(&core->directory->table, copier->group);
+    bool is_current = row != NULL && row->is_open && row->changed >= copier->own.copied;
     for (size_t i = 0; i < copier->own.n_seats; i++) {
         const struct dbr_seat *seat = &copier->own.seats[i];
-        seats[i] = (struct dbr_group_seat){seat->number, seat->peer,
-                                           seat->state == DBR_SEAT_LEAVING};
+        seats[i] = (struct dbr_group_seat){.number = seat->number,
+                                           .peer = seat->peer,
+                                           .is_leaving = seat->state == DBR_SEAT_LEAVING,
+                                           .should_lead =
+                                               is_current && row->leader == seat->number};
     }
     report(core, copier, group, now);
     dbr_group_fill_seats(group, seats, copier->own.n_seats, now);

@@ -1,8 +1,5 @@
 #include "directory/directory_part.h"
 
-#include "base/alloc.h"
-#include "cluster/placement.h"
-#include "cluster/server_id.h"
 #include "core/frame.h"
 #include "directory/copies.h"
 #include "directory/forwarders.h"
@@ -21,77 +18,8 @@
 void dbr_directory_part_destroy(struct dbr_core *core)
 {
     dbr_copies_finish(core);
+    dbr_placement_finish(&core->directory->placer.placement);
     dbr_directory_finish(&core->directory->table);
-}
-
-/* ---- Placement --------------------------------------------------------------------- */
-
-/* If it has changed the directory, the next read brings the next step. */
-static void placed(struct dbr_core *core, const struct dbr_operation *op,
-                   struct dbr_sql_reply *reply, dbr_time now)
-{
-    (void)op;
-    core->directory->is_placing = false;
-    if (reply != NULL && reply->status == 0) {
-        core->directory->look_at = now;
-    }
-    dbr_sql_reply_destroy(reply);
-}
-
-static size_t list_places(struct dbr_place *out, const struct dbr_core *core,
-                          const struct dbr_consensus_status *status)
-{
-    const struct dbr_members *members = &core->membership->members;
-    size_t n = 0;
-    for (size_t i = 0; i < members->n && !members->items[i].is_client; i++) {
-        const struct dbr_peer_id *peer = &members->items[i].peer;
-        const struct dbr_server *server = dbr_group_find(status, dbr_server_id(peer));
-        out[n++] = (struct dbr_place){
-            .peer = *peer,
-            .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
-            .is_online = dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS)};
-    }
-    return n;
-}
-
-/* A new leader may hold old tables, in which newer members are missing. */
-static bool may_place(struct dbr_core *core, const struct dbr_consensus_status *status)
-{
-    const struct dbr_membership *membership = core->membership;
-    struct dbr_directory_state *state = core->directory;
-    if (status->role != DBR_CONSENSUS_LEADER || !status->ready) {
-        return false;
-    }
-    if (state->ready_term != status->term) {
-        state->ready_term = status->term;
-        state->ready_index = status->last_command;
-    }
-    return dbr_group_applied(core->group) >= state->ready_index && !status->changing &&
-           membership->is_known && !membership->is_looking &&
-           membership->look_at == DBR_TIME_NEVER && !state->is_placing;
-}
-
-static void place(struct dbr_core *core, dbr_time now)
-{
-    struct dbr_consensus_status status;
-    struct dbr_commands commands;
-    struct dbr_arena arena;
-    dbr_group_raft_status(core->group, &status);
-    if (!may_place(core, &status)) {
-        return;
-    }
-    struct dbr_place *places =
-        dbr_calloc(core->membership->members.n + 1, sizeof(*places));
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
-    if (places != NULL &&
-        dbr_placement_next(&commands, &core->directory->table, places,
-                           list_places(places, core, &status), core->config.voters)) {
-        core->directory->is_placing =
-            dbr_question_propose(core, &commands, 0, placed, now);
-    }
-    dbr_arena_finish(&arena);
-    dbr_free(places);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */
@@ -181,9 +109,8 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
         dbr_own_replicas_look(core, now);
         dbr_copies_look(core, now);
         dbr_group_limits_look(core, now);
-        if (state->access_index == core->access->index && !state->is_reading) {
-            place(core, now);
-        }
+        dbr_own_disk_look(core, now);
+        dbr_placer_place(core, now);
     }
     if (read_deadline(core) <= now) {
         read_table(core, now);

@@ -1,5 +1,5 @@
 /* The directory as a part of the node. Each member reads it, and has the replicas that it
- * lists. The leader of group 0 places them (cluster/placement.h). */
+ * lists. The leader of group 0 places them (placer.h). */
 #ifndef DBR_DIRECTORY_DIRECTORY_PART_H
 #define DBR_DIRECTORY_DIRECTORY_PART_H
 

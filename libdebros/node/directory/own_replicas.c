@@ -72,6 +72,15 @@ static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
     return err == 0;
 }
 
+/* `made` can be lost with the folders. A replica that has voted must not begin again. */
+static bool is_new(const struct dbr_core *core, const struct dbr_seat *seat)
+{
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&core->directory->table, seat->group);
+    bool has_voted = group != NULL && seat->number <= group->voted;
+    return dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core) && !has_voted;
+}
+
 void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
 {
     const struct dbr_directory *table = &core->directory->table;
@@ -86,7 +95,7 @@ void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
             dbr_replicas_delete(core, seat->number, now);
         } else if (seat->state == DBR_SEAT_LOST) {
             dbr_replicas_stop(core, seat->number, now);
-        } else if (dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core)) {
+        } else if (is_new(core, seat)) {
             may_create = may_create &&
                          (seat->state == DBR_SEAT_LEAVING || create(core, seat, now));
         } else if (state == DBR_REPLICA_NONE || state == DBR_REPLICA_STOPPED) {

@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "cluster/directory.h"
+#include "directory/own_disk.h"
+#include "directory/placer.h"
 
 struct dbr_directory_state {
     struct dbr_directory table;
@@ -13,12 +15,11 @@ struct dbr_directory_state {
     dbr_time read_at;      /* when the last read began; 0: none has */
     bool is_reading;
     bool is_doubted;      /* a forwarder has found no replica */
-    uint64_t ready_term;  /* in which this node leads group 0, */
-    uint64_t ready_index; /* and the last command of the leaders before it */
-    bool is_placing;
     bool is_reporting; /* about a replica of this member */
     bool has_removed;  /* a live seat is that of a removed member */
     dbr_time look_at;
+    struct dbr_placer placer;
+    struct dbr_own_disk disk;
 
     struct dbr_tables_state *tables;
     struct dbr_copier *copiers;       /* by replica: see copies.h */

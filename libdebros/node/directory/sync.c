@@ -126,6 +126,10 @@ static const char *scope_of(const struct dbr_operation *op,
         (reply->status != 0 && reply->status != DEBROS_ECONFLICT)) {
         return NULL;
     }
+    if (op->request->type == DBR_REQUEST_NS_SET &&
+        strcmp(op->request->target, DBR_ALL_NAMESPACES) == 0) {
+        return NULL; /* only placement reads these settings */
+    }
     return op->request->type == DBR_REQUEST_REMOVE ? DBR_ALL_NAMESPACES
                                                    : op->request->target;
 }

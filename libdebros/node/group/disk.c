@@ -3,6 +3,7 @@
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/internal.h"
+#include "sql/room.h"
 #include "sql/sql.h"
 #include "transfer/transfer.h"
 
@@ -59,19 +60,36 @@ static uint64_t max_retained(const struct dbr_group *group)
     return databases > DBR_DISK_RETAINED_MIN ? databases : DBR_DISK_RETAINED_MIN;
 }
 
+static uint64_t less(uint64_t bytes, uint64_t taken)
+{
+    return bytes > taken ? bytes - taken : 0;
+}
+
 /* The leaders of the groups do not know of each other's writes. So each replica has an
- * equal part of the free bytes, and of those that must stay free. */
+ * equal part of the bytes that must stay free, and leaves each other one what that can
+ * take before the next measurement. On a disk that is nearly full, these are equal parts
+ * too. Larger changes are staged: they take their room, and are then checked again. */
 static struct dbr_disk share_of(const struct dbr_group *group)
 {
     const struct dbr_group_commons *commons = group->config.commons;
     struct dbr_disk share = group->disk.measured;
     uint32_t n = commons->n_replicas;
     if (n > 1) {
-        share.free /= n;
+        uint64_t each = less(share.free, commons->owed + share.reserve) / n;
+        share.free = share.free / n + (n - 1) * less(each, DBR_ROOM_SMALL_MAX);
         share.owed = (commons->owed + n - 1) / n;
         share.reserve = (share.reserve + n - 1) / n;
     }
     return share;
+}
+
+/* The writes of other groups cannot take this room back, so they keep their parts. */
+static uint64_t room_for_log(const struct dbr_group *group)
+{
+    const struct dbr_group_commons *commons = group->config.commons;
+    const struct dbr_disk *disk = &group->disk.measured;
+    return less(disk->free + disk->excess_log, commons->owed + disk->reserve) /
+           (commons->n_replicas > 1 ? commons->n_replicas : 1);
 }
 
 void dbr_disk_part_tell(struct dbr_group *group)
@@ -79,8 +97,6 @@ void dbr_disk_part_tell(struct dbr_group *group)
     const struct dbr_disk share = share_of(group);
     const struct dbr_disk *disk = &share;
     bool is_full = disk->is_full || group->short_of == DEBROS_ENOSPC;
-    uint64_t kept = disk->owed + disk->reserve;
-    uint64_t for_log = disk->free + disk->excess_log;
     /* The leader counts the changes that wait in tmp/ itself. */
     const struct dbr_disk_room room = {.free_bytes = disk->free + disk->temporary,
                                        .owed_bytes = disk->owed,
@@ -88,10 +104,10 @@ void dbr_disk_part_tell(struct dbr_group *group)
                                        .reserve_bytes = disk->reserve,
                                        .index = disk->index,
                                        .is_full = is_full};
-    const struct dbr_retention_limits limits = {
-        .max_bytes = max_retained(group),
-        .room_bytes = !is_full && for_log > kept ? for_log - kept : 0,
-        .excess_bytes = disk->excess_log};
+    const struct dbr_retention_limits limits = {.max_bytes = max_retained(group),
+                                                .room_bytes =
+                                                    !is_full ? room_for_log(group) : 0,
+                                                .excess_bytes = disk->excess_log};
     if (group->consensus != NULL) {
         dbr_consensus_set_room(group->consensus, &room, &limits);
     }

@@ -114,6 +114,7 @@ struct dbr_group_seat {
     uint64_t number;
     struct dbr_peer_id peer;
     bool is_leaving; /* it loses its place when all other seats vote */
+    bool should_lead; /* see lead.h */
 };
 /* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each seat
  * becomes a standby, and a voter when it has the log. A server without a seat is removed.

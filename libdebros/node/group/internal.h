@@ -9,6 +9,7 @@
 #include "group/disk.h"
 #include "group/feature_level.h"
 #include "group/group.h"
+#include "group/lead.h"
 #include "group/news.h"
 #include "group/raft_link.h"
 #include "group/resync.h"
@@ -46,6 +47,7 @@ struct dbr_group {
     struct dbr_resync resync;
     struct dbr_feature_level feature_level;
     struct dbr_voters voters;
+    struct dbr_lead lead;
     struct dbr_group_stats stats;
 
     bool had_rows;           /* at the start */

@@ -4,6 +4,7 @@ lib_group = static_library('dbr_group', files(
   'disk.c',
   'feature_level.c',
   'group.c',
+  'lead.c',
   'news.c',
   'quorum.c',
   'raft_link.c',

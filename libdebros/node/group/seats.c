@@ -154,6 +154,19 @@ static void lower_next(const struct view *v)
     }
 }
 
+/* NULL: there is none, or the seats still change. */
+static const struct dbr_group_seat *wanted_leader(const struct view *v)
+{
+    const struct dbr_group_seat *found = NULL;
+    for (size_t i = 0; i < v->n; i++) {
+        if (v->seats[i].is_leaving) {
+            return NULL;
+        }
+        found = v->seats[i].should_lead ? &v->seats[i] : found;
+    }
+    return v->status.n_servers == v->n && do_all_seats_vote(v) ? found : NULL;
+}
+
 void dbr_seats_fill(struct dbr_group *group, const struct dbr_group_seat *seats, size_t n,
                     dbr_time now)
 {
@@ -169,7 +182,9 @@ void dbr_seats_fill(struct dbr_group *group, const struct dbr_group_seat *seats,
         }
         has_seat = has_seat || !seats[i].is_leaving;
     }
-    if (has_seat) { /* else the group would shrink to its leader, and never grow */
+    if (wanted_leader(&v) != NULL) {
+        dbr_lead_look(group, wanted_leader(&v), now);
+    } else if (has_seat) { /* else the group would shrink to its leader, and never grow */
         lower_next(&v);
     }
 }

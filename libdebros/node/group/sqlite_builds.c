@@ -171,3 +171,12 @@ void dbr_sqlite_builds_hand_over(struct dbr_group *group,
                 group->applier.unreadable.n > 0 ? "newer" : "older");
     }
 }
+
+bool dbr_sqlite_builds_is_ours(const struct dbr_group *group,
+                               const struct dbr_peer_id *peer)
+{
+    struct dbr_peer_info info;
+    return dbr_swarm_peer_info(group->config.swarm, peer, &info) &&
+           dbr_sqlite_version_of(info.agent) ==
+               dbr_sqlite_version_of(group->config.agent);
+}

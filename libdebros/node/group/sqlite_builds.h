@@ -8,6 +8,7 @@
 
 struct dbr_consensus_status;
 struct dbr_group;
+struct dbr_peer_id;
 struct dbr_unreadable_schemas;
 
 /* 3040001 for "sqlite/3.40.1"; 0: the agent string, which may be NULL, has none. */
@@ -27,5 +28,8 @@ void dbr_sqlite_builds_set_unreadable(struct dbr_group *group,
  * What it accepts, all can read. */
 void dbr_sqlite_builds_hand_over(struct dbr_group *group,
                                  const struct dbr_consensus_status *status, dbr_time now);
+/* Whether the member has the SQLite of this one, so that it would not hand back. */
+bool dbr_sqlite_builds_is_ours(const struct dbr_group *group,
+                               const struct dbr_peer_id *peer);
 
 #endif

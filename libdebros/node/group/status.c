@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "cluster/server_id.h"
+#include "consensus/slow_disk.h"
 #include "group/internal.h"
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group)
@@ -88,7 +89,9 @@ void dbr_group_replica_status(const struct dbr_group *group,
                                        .bad_index = applier->bad_index,
                                        .differs = group->resync.why,
                                        .unreadable = &applier->unreadable,
-                                       .disk = &group->disk.measured};
+                                       .disk = &group->disk.measured,
+                                       .has_bad_disk =
+                                           dbr_slow_disk_is_bad(group->consensus)};
     dbr_transfer_progress(group->transfer, &out->snapshot);
 }
 

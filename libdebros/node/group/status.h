@@ -27,6 +27,7 @@ struct dbr_replica_status {
     const char *differs;   /* how the databases differ from the leader's; "": not */
     const struct dbr_unreadable_schemas *unreadable;
     const struct dbr_disk *disk;
+    bool has_bad_disk; /* see consensus/slow_disk.h */
     struct dbr_transfer_progress snapshot;
 };
 

@@ -17,6 +17,8 @@ struct dbr_advertised_addrs {
     bool is_announcing;
     struct dbr_duplicate_listed duplicate;
     struct dbr_own_reach reach;
+    bool lacks_room; /* see directory/own_disk.h */
+    bool has_slow_disk;
 };
 
 /* The addresses that others can dial, with /p2p. Returns their number. */

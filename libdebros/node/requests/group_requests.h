@@ -9,7 +9,5 @@ struct dbr_operation;
 
 void dbr_group_request_create(struct dbr_core *core, struct dbr_operation *op,
                               dbr_time now);
-void dbr_group_request_list(struct dbr_core *core, struct dbr_operation *op,
-                            dbr_time now);
 
 #endif

@@ -17,6 +17,7 @@
 #include "group/group.h"
 #include "membership/advertised.h"
 #include "requests/ns_partitions.h"
+#include "requests/placement_requests.h"
 #include "sql/sql.h"
 
 #define CODE_TTL_S      604800u
@@ -319,6 +320,10 @@ void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_tim
     char by[DBR_PEER_ID_TEXT_SIZE];
     bool is_ceiling = false;
     enum dbr_limit limit = dbr_limit_find(&is_ceiling, dbr_bytes_str(r->subject));
+    if (is_all(op)) {
+        dbr_placement_request_set(core, op, now);
+        return;
+    }
     if (!has_name(core, op, now) || !has_setting(core, op, limit, now)) {
         return;
     }

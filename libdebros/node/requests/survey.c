@@ -150,6 +150,15 @@ static void consider(struct dbr_core *core, const struct dbr_operation *op,
     }
 }
 
+void dbr_survey_ask_one(struct dbr_core *core, struct dbr_operation *op,
+                        const struct dbr_peer_id *peer, debros_bytes arguments,
+                        dbr_time now)
+{
+    op->request->survey->arguments = arguments;
+    op->request->survey->n_open += ask(core, op, peer, false, now);
+    op->request->survey->arguments = (debros_bytes){0};
+}
+
 void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,
                     debros_bytes arguments, dbr_time now)
 {

@@ -39,6 +39,10 @@ bool dbr_survey_has_room(const struct dbr_core *core, const struct dbr_operation
 /* Sends the request of `op` with these arguments. `then` follows, maybe at once. */
 void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,
                     debros_bytes arguments, dbr_time now);
+/* The same for one member. `then` follows only if `n_open` has risen. */
+void dbr_survey_ask_one(struct dbr_core *core, struct dbr_operation *op,
+                        const struct dbr_peer_id *peer, debros_bytes arguments,
+                        dbr_time now);
 
 /* The dial for a question has ended. */
 void dbr_survey_dialed(struct dbr_core *core, struct dbr_operation *question,

@@ -149,6 +149,14 @@ static void ns_list_done(struct dbr_core *core, struct dbr_operation *op,
     dbr_operation_done(core, op, names != NULL ? 0 : DEBROS_ENOMEM, NULL, now);
 }
 
+static void group_opened(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
+{
+    bool is_open = op->request->sql->status == 0;
+    op->request->reason = op->request->sql->reason;
+    dbr_operation_done(core, op, is_open ? 0 : DEBROS_ETIMEDOUT,
+                       is_open ? NULL : DBR_GROUP_IS_NOT_OPEN, now);
+}
+
 void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
                              const struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -171,6 +179,10 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_done(core, op, reply->status, reply->detail, now);
     } else if (type == DBR_REQUEST_INVITE || type == DBR_REQUEST_NS_CODE) {
         invite_done(core, op, now);
+    } else if (type == DBR_REQUEST_NS_CREATE && reply->has_groups) {
+        op->then = group_opened; /* a read waits for a group that is new */
+        dbr_operation_query(core, op, op->request->target,
+                            (debros_statement){.sql = "SELECT 1"}, now);
     } else if (type == DBR_REQUEST_NS_LIST && reply->n_results == 1) {
         ns_list_done(core, op, reply, now);
     } else {

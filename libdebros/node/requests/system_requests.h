@@ -6,6 +6,10 @@
 
 #include "base/clock.h"
 
+#define DBR_GROUP_IS_NOT_OPEN                                                            \
+    "the namespace is created, but its group takes no requests yet: see `debros group "  \
+    "list`"
+
 struct dbr_core;
 struct dbr_sql_reply;
 struct dbr_operation;

@@ -1,17 +1,23 @@
 #include "cluster/directory.h"
 
+#include <stdlib.h>
+
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/reader.h"
 
-enum { IS_SEAT, ID, NUMBER, CHANGED, COUNT, STATE, N_COLUMNS };
+enum { KIND, ID, NUMBER, CHANGED, COUNT, STATE, N_COLUMNS };
+enum { OF_GROUP, OF_SEAT, OF_PLACEMENT };
 
 const char dbr_directory_query[] =
     "SELECT 0, id, ifnull(leader, 0), changed, CASE WHEN ?1 THEN (SELECT count(*) FROM "
     "cluster WHERE key GLOB 'at:*' AND value = id AND substr(key, 4) IN (SELECT name "
     "FROM namespaces)) ELSE 0 END, state FROM groups UNION ALL "
-    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer FROM replicas ORDER BY 1, 2";
+    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer FROM replicas UNION ALL "
+    "SELECT 2, CAST(substr(key, 11 + instr(substr(key, 11), ':')) AS INTEGER), "
+    "CAST(value AS INTEGER), 0, 0, substr(key, 11) || ': ' || value FROM cluster "
+    "WHERE key GLOB 'placement:*' ORDER BY 1, 2";
 
 static const char *const states[] = {[DBR_SEAT_FOUNDER] = "founder",
                                      [DBR_SEAT_WANTED] = "wanted",
@@ -46,9 +52,10 @@ static bool is_valid(const debros_value *row)
             return false;
         }
     }
-    int64_t group = row[row[IS_SEAT].as.integer != 0 ? NUMBER : ID].as.integer;
-    return row[STATE].type == DEBROS_TEXT && row[ID].as.integer > 0 && group > 0 &&
-           group <= UINT32_MAX;
+    int64_t group = row[row[KIND].as.integer == OF_SEAT ? NUMBER : ID].as.integer;
+    return row[STATE].type == DEBROS_TEXT &&
+           (row[KIND].as.integer > OF_SEAT ||
+            (row[ID].as.integer > 0 && group > 0 && group <= UINT32_MAX));
 }
 
 static bool has_state(const debros_value *row, const char *state)
@@ -56,12 +63,72 @@ static bool has_state(const debros_value *row, const char *state)
     return dbr_bytes_equal(row[STATE].as.bytes, dbr_bytes_str(state));
 }
 
+static int compare_group(const void *key, const void *item)
+{
+    uint64_t a = *(const uint64_t *)key;
+    uint64_t b = ((const struct dbr_directory_group *)item)->id;
+    return (a > b) - (a < b);
+}
+
+static int compare_seat(const void *key, const void *item)
+{
+    uint64_t a = *(const uint64_t *)key;
+    uint64_t b = ((const struct dbr_seat *)item)->number;
+    return (a > b) - (a < b);
+}
+
+static struct dbr_directory_group *find_group(const struct dbr_directory *in, uint64_t id)
+{
+    return in->n_groups == 0 ? NULL
+                             : bsearch(&id, in->groups, in->n_groups, sizeof(*in->groups),
+                                       compare_group);
+}
+
+static struct dbr_seat *find_seat(const struct dbr_directory *in, uint64_t number)
+{
+    return in->n_seats == 0 ? NULL
+                            : bsearch(&number, in->seats, in->n_seats, sizeof(*in->seats),
+                                      compare_seat);
+}
+
+/* Its text is "NAME: VALUE" or "NAME:ID: VALUE". It skips the rows of later versions. */
+static void take_placement(struct dbr_directory *to, const debros_value *row)
+{
+    uint64_t id = (uint64_t)row[ID].as.integer;
+    struct dbr_directory_group *group = find_group(to, id);
+    struct dbr_seat *seat = find_seat(to, id);
+    struct dbr_reader reader;
+    dbr_reader_init(&reader, row[STATE].as.bytes);
+    debros_bytes name = dbr_reader_until(&reader, ':');
+    (void)dbr_reader_until(&reader, ' ');
+    debros_bytes value = dbr_reader_until(&reader, ' ');
+    if (dbr_bytes_equal(name, dbr_bytes_str("groups"))) {
+        to->is_auto = true;
+    } else if (dbr_bytes_equal(name, dbr_bytes_str("replace_after"))) {
+        to->replace_ms = (uint64_t)row[NUMBER].as.integer;
+    } else if (group != NULL && dbr_bytes_equal(name, dbr_bytes_str("voted"))) {
+        group->voted = (uint64_t)row[NUMBER].as.integer;
+    } else if (group != NULL && dbr_bytes_equal(name, dbr_bytes_str("pinned"))) {
+        group->is_pinned = true;
+    } else if (seat != NULL && dbr_bytes_equal(name, dbr_bytes_str("move")) &&
+               dbr_peer_id_parse(&seat->moves_to, (const char *)value.data, value.len) !=
+                   0) {
+        seat->moves_to = (struct dbr_peer_id){0};
+    }
+}
+
 static bool take_row(struct dbr_directory *to, const debros_value *row)
 {
     if (!is_valid(row)) {
         return false;
     }
-    if (row[IS_SEAT].as.integer != 0) {
+    if (row[KIND].as.integer == OF_PLACEMENT) {
+        take_placement(to, row);
+    }
+    if (row[KIND].as.integer > OF_SEAT) {
+        return true;
+    }
+    if (row[KIND].as.integer == OF_SEAT) {
         struct dbr_seat *seat = &to->seats[to->n_seats++];
         seat->number = (uint64_t)row[ID].as.integer;
         seat->group = (uint32_t)row[NUMBER].as.integer;
@@ -109,12 +176,13 @@ void dbr_directory_finish(struct dbr_directory *directory)
 const struct dbr_directory_group *
 dbr_directory_find(const struct dbr_directory *directory, uint32_t id)
 {
-    for (size_t i = 0; i < directory->n_groups; i++) {
-        if (directory->groups[i].id == id) {
-            return &directory->groups[i];
-        }
-    }
-    return NULL;
+    return find_group(directory, id);
+}
+
+const struct dbr_seat *dbr_directory_find_seat(const struct dbr_directory *directory,
+                                               uint64_t number)
+{
+    return find_seat(directory, number);
 }
 
 bool dbr_directory_has_peer(const struct dbr_directory *directory, uint32_t group,

@@ -6,6 +6,7 @@
  *
  * The table `cluster` then has the row `groups`, and `at:NAME` for each namespace that is
  * not in group 0. groups.h has the transactions, and copy.h what each group keeps.
+ * placement_rows.h has the rows `placement:*`.
  *
  * The state of a group:
  *
@@ -37,6 +38,7 @@ struct dbr_seat {
     uint32_t group;
     enum dbr_seat_state state;
     struct dbr_peer_id peer;
+    struct dbr_peer_id moves_to; /* the operator's wish; none: there is none */
 };
 
 struct dbr_directory_group {
@@ -46,6 +48,8 @@ struct dbr_directory_group {
     bool is_ready;
     uint64_t leader; /* the replica that should lead; 0: none */
     uint64_t changed;
+    uint64_t voted;        /* the seats up to this number that stay have had a vote */
+    bool is_pinned;        /* the operator has chosen its members */
     uint64_t n_namespaces; /* only if the query has counted them */
 };
 
@@ -55,6 +59,8 @@ struct dbr_directory {
     size_t n_groups;
     struct dbr_seat *seats; /* on the heap, by number */
     size_t n_seats;
+    bool is_auto;        /* the setting `groups` */
+    uint64_t replace_ms; /* the setting `replace_after`; 0: the default */
 };
 
 /* ?1: whether to count the namespaces. */
@@ -65,6 +71,8 @@ void dbr_directory_finish(struct dbr_directory *directory);
 /* NULL: there is none. */
 const struct dbr_directory_group *
 dbr_directory_find(const struct dbr_directory *directory, uint32_t id);
+const struct dbr_seat *dbr_directory_find_seat(const struct dbr_directory *directory,
+                                               uint64_t number);
 /* Whether the peer has a live seat. With `group` 0: in any group. */
 bool dbr_directory_has_peer(const struct dbr_directory *directory, uint32_t group,
                             const struct dbr_peer_id *peer);

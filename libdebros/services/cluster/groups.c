@@ -77,7 +77,7 @@ static const struct dbr_refusal was_elsewhere = {
     "an erased namespace with this name was in another group, and the name stays there: "
     "leave out the group, or use another name"};
 
-static void make_tables(struct dbr_commands *c)
+void dbr_groups_need_level(struct dbr_commands *c)
 {
     static const struct dbr_refusal too_old = {
         DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
@@ -87,6 +87,11 @@ static void make_tables(struct dbr_commands *c)
     dbr_commands_add(c, &too_old,
                      REQUIRE "(SELECT value FROM cluster WHERE key = 'rules') >= ?1",
                      &level, 1);
+}
+
+void dbr_groups_make_tables(struct dbr_commands *c)
+{
+    dbr_groups_need_level(c);
     for (size_t i = 0; i < DBR_COUNT(schema); i++) {
         dbr_commands_add(c, NULL, schema[i], NULL, 0);
     }
@@ -94,7 +99,7 @@ static void make_tables(struct dbr_commands *c)
 
 void dbr_groups_allow_partitions(struct dbr_commands *c)
 {
-    make_tables(c);
+    dbr_groups_make_tables(c);
     for (size_t i = 0; i < DBR_COUNT(for_partitions); i++) {
         dbr_commands_add(c, NULL, for_partitions[i], NULL, 0);
     }
@@ -108,7 +113,7 @@ static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
         "the members have no room for another group: choose one from `debros group "
         "list`"};
     debros_value max = dbr_sql_integer(max_groups);
-    make_tables(c);
+    dbr_groups_make_tables(c);
     dbr_commands_add(c, NULL, add_group, ns, 1);
     dbr_commands_add(c, &too_many, REQUIRE "(SELECT count(*) FROM groups) <= ?1", &max,
                      1);
@@ -248,4 +253,6 @@ void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number)
     dbr_commands_add(
         c, NULL, "DELETE FROM replicas WHERE number = ?1 AND state IN ('left', 'lost')",
         &param, 1);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'placement:move:' || ?1",
+                     &param, 1);
 }

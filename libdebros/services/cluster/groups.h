@@ -5,10 +5,18 @@
 #include "cluster/commands.h"
 #include "cluster/directory.h"
 
+/* With the setting `groups`, a small cluster has so many. Its data can then spread over
+ * three times as many members. Each of 1, 2, 3 or 6 members leads the same share. */
+#define DBR_GROUPS_AUTO_MIN 6U
+
+/* Refuses the transaction unless all members with a replica know groups. */
+void dbr_groups_need_level(struct dbr_commands *c);
+/* The same, and then the cluster has a directory. */
+void dbr_groups_make_tables(struct dbr_commands *c);
 /* How many groups above 0 these members have room for. */
 uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
-/* Comes before the creation of a namespace. If the setting `groups` is auto, its name gets
- * the group with the fewest namespaces, unless it has a group. */
+/* Comes before the creation of a namespace. If the setting `groups` is auto, its name
+ * gets the group with the fewest namespaces, unless it has a group. */
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
 /* Creates the namespace in `group`. With DEBROS_NEW_GROUP that is a group without
  * namespaces; one is added if there is none, up to `max_groups` above group 0. */

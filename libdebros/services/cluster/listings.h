@@ -2,8 +2,9 @@
  * value, in the form of the table `cluster` (access/access.h), and these:
  *   token:NAMESPACE:ID  "ROLES EXPIRES USES BY"; a join token has no namespace or roles
  *   dropped:NAMESPACE:  the Unix time of the drop
- *   group:ID            "STATE NAMESPACES"; the rows of its replicas follow it
- *   replica:NUMBER      "STATE ROLE PEER", with the role as a number
+ *   group:ID            "STATE NAMESPACES WAITS"; the rows of its replicas follow it
+ *   replica:NUMBER      "STATE ROLE PEER SHOULD_LEAD", with the role as a number
+ *   placement::groups   1 if the setting is auto
  * runtime/ns_info.c reads them. ?1 is a namespace, and ?2 a peer. */
 #ifndef DBR_CLUSTER_LISTINGS_H
 #define DBR_CLUSTER_LISTINGS_H

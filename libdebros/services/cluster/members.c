@@ -22,6 +22,8 @@ static const char *const reach_lines[] = {[DBR_REACH_PARTLY] = "relay partly",
                                           [DBR_REACH_HIDDEN] = "relay hidden"};
 static const char *const voters_lines[] = {[5] = "voters 5",
                                            [DBR_VOTERS_MAX] = "voters 7"};
+static const char *const room_lines[] = {[true] = "disk full"};
+static const char *const speed_lines[] = {[true] = "disk slow"};
 
 static void write_line(struct dbr_buf *out, const char *line)
 {
@@ -36,6 +38,8 @@ void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks)
     dbr_assert(marks.voters <= DBR_VOTERS_MAX);
     write_line(out, voters_lines[marks.voters]);
     write_line(out, reach_lines[marks.reach]);
+    write_line(out, room_lines[marks.lacks_room]);
+    write_line(out, speed_lines[marks.has_slow_disk]);
 }
 
 /* The place of `line` among `lines`, or else `otherwise`. */
@@ -55,6 +59,10 @@ static void take_mark(struct dbr_member_marks *marks, debros_bytes line)
     marks->voters = find_line(voters_lines, DBR_COUNT(voters_lines), line, marks->voters);
     marks->reach = (enum dbr_reach)find_line(reach_lines, DBR_COUNT(reach_lines), line,
                                              marks->reach);
+    marks->lacks_room =
+        find_line(room_lines, DBR_COUNT(room_lines), line, marks->lacks_room);
+    marks->has_slow_disk =
+        find_line(speed_lines, DBR_COUNT(speed_lines), line, marks->has_slow_disk);
 }
 
 /* Each line has a multiaddr, the URL or a mark. It skips others. Returns 0 or ENOMEM. */

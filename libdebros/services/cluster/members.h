@@ -22,6 +22,9 @@ enum dbr_reach {
 struct dbr_member_marks {
     uint32_t voters; /* its setting */
     enum dbr_reach reach;
+    /* Only in a cluster with groups: see directory/own_disk.h. */
+    bool lacks_room;
+    bool has_slow_disk;
 };
 
 struct dbr_member {

@@ -87,3 +87,8 @@ bool dbr_slow_disk_holds_back(struct dbr_consensus *c, bool is_due)
     return c->now - d->due_since <
            (uint64_t)DBR_DISK_WAIT_ELECTIONS * c->config.election_ms;
 }
+
+bool dbr_slow_disk_is_bad(const struct dbr_consensus *c)
+{
+    return c->slow_disk.is_bad;
+}

@@ -38,5 +38,7 @@ bool dbr_slow_disk_settle(struct dbr_consensus *c);
 /* `is_due`: the election timeout is over. True: this server lets others stand first. It
  * does not wait for ever, because it may be the only one that can win. */
 bool dbr_slow_disk_holds_back(struct dbr_consensus *c, bool is_due);
+/* It has handed over because of its disk, and no flush was quick since. */
+bool dbr_slow_disk_is_bad(const struct dbr_consensus *c);
 
 #endif

@@ -590,6 +590,11 @@ bool dbr_sql_poll(struct dbr_sql *sql, struct dbr_sql_event *event)
     return true;
 }
 
+bool dbr_sql_has_long_writes(const struct dbr_sql *sql)
+{
+    return !dbr_list_is_empty(&sql->lanes.list);
+}
+
 size_t dbr_sql_count_pending(const struct dbr_sql *sql)
 {
     return HASH_COUNT(sql->table);

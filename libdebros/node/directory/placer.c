@@ -1,0 +1,158 @@
+#include "directory/placer.h"
+
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "cluster/placement_rows.h"
+#include "cluster/server_id.h"
+#include "core/frame.h"
+#include "directory/questions.h"
+#include "directory/state.h"
+#include "group/status.h"
+#include "membership/membership.h"
+#include "swarm/swarm.h"
+
+#define STANDSTILL_MS 2000U /* between two looks */
+#define AGAIN_MS      20U   /* while the table of members is read */
+
+size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
+{
+    const struct dbr_members *members = &core->membership->members;
+    struct dbr_consensus_status status;
+    size_t n = 0;
+    dbr_group_raft_status(core->group, &status);
+    for (size_t i = 0; i < members->n && !members->items[i].is_client; i++) {
+        const struct dbr_peer_id *peer = &members->items[i].peer;
+        const struct dbr_server *server = dbr_group_find(&status, dbr_server_id(peer));
+        out[n++] = (struct dbr_place){
+            .peer = *peer,
+            .marks = members->items[i].marks,
+            .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
+            .is_online = dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS)};
+    }
+    return n;
+}
+
+static bool is_connected(const void *data, const struct dbr_peer_id *peer)
+{
+    const struct dbr_core *core = data;
+    return dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS);
+}
+
+/* A new leader has not listened before, and one that was suspended has heard nobody in
+ * that time. So their clocks begin again. */
+struct dbr_placement *dbr_placer_look(struct dbr_core *core,
+                                      const struct dbr_directory *table, dbr_time now)
+{
+    struct dbr_placer *placer = &core->directory->placer;
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    if (!status.ready || placer->ready_term != status.term ||
+        dbr_time_add(placer->looked_at, STANDSTILL_MS) < now) {
+        dbr_placement_finish(&placer->placement);
+    }
+    if (!status.ready || !core->membership->is_known) {
+        return NULL;
+    }
+    if (placer->ready_term != status.term) {
+        placer->ready_term = status.term;
+        placer->ready_index = status.last_command;
+    }
+    placer->looked_at = now;
+    struct dbr_place *places =
+        dbr_calloc(core->membership->members.n + 1, sizeof(*places));
+    const struct dbr_placement_view view = {
+        .directory = table,
+        .places = places,
+        .n_places = places != NULL ? dbr_placer_list(places, core) : 0,
+        .voters = core->config.voters,
+        .is_connected = is_connected,
+        .data = core};
+    int err = places != NULL ? dbr_placement_look(&placer->placement, &view, now)
+                             : DEBROS_ENOMEM;
+    dbr_free(places);
+    return err == 0 ? &placer->placement : NULL;
+}
+
+static bool reads_members(const struct dbr_core *core)
+{
+    return core->membership->is_looking || core->membership->look_at != DBR_TIME_NEVER;
+}
+
+/* A new leader may hold old tables, in which newer members are missing. */
+bool dbr_placer_may_decide(struct dbr_core *core)
+{
+    const struct dbr_directory_state *state = core->directory;
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    return status.ready && !status.changing && state->placer.ready_term == status.term &&
+           dbr_group_applied(core->group) >= state->placer.ready_index &&
+           core->membership->is_known && !reads_members(core) &&
+           state->access_index == core->access->index && !state->is_reading;
+}
+
+/* If it has changed the directory, the next read brings the next step. */
+static void placed(struct dbr_core *core, const struct dbr_operation *op,
+                   struct dbr_sql_reply *reply, dbr_time now)
+{
+    (void)op;
+    core->directory->placer.is_placing = false;
+    if (reply != NULL && reply->status == 0) {
+        core->directory->look_at = now;
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+static void tell(const struct dbr_core *core, const struct dbr_placement_step *step)
+{
+    static const char *const causes[] = {
+        [DBR_CAUSE_REMOVED] = "that member was removed from the cluster",
+        [DBR_CAUSE_SILENT] = "that member was silent for too long",
+        [DBR_CAUSE_NO_ROOM] = "the disk of that member has no room",
+        [DBR_CAUSE_WISH] = "an operator has moved it",
+        [DBR_CAUSE_SURPLUS] = "there are enough others (database.voters)",
+        [DBR_CAUSE_RELAY] = "that member needs a relay",
+        [DBR_CAUSE_BALANCE] = "another member has fewer replicas"};
+    const struct dbr_logger *logger = core->config.logger;
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    if (step->leaving != NULL) {
+        dbr_log(logger, DEBROS_LOG_INFO, "groups",
+                "replica %" PRIu64 " of group %u leaves %s, because %s",
+                step->leaving->number, step->group->id,
+                dbr_peer_id_text(&step->leaving->peer, peer), causes[step->cause]);
+    }
+    for (size_t i = 0; i < step->n_added; i++) {
+        dbr_log(logger, DEBROS_LOG_INFO, "groups", "%s gets a replica of group %u",
+                dbr_peer_id_text(&step->added[i], peer), step->group->id);
+    }
+    if (step->type == DBR_STEP_DROP_WISH) {
+        dbr_log(logger, DEBROS_LOG_WARN, "groups",
+                "replica %" PRIu64
+                " of group %u does not move to %s: that member is gone, "
+                "or has a replica of the group by now",
+                step->seat->number, step->group->id,
+                dbr_peer_id_text(&step->seat->moves_to, peer));
+    }
+}
+
+void dbr_placer_place(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_directory_state *state = core->directory;
+    struct dbr_placement *placement = dbr_placer_look(core, &state->table, now);
+    struct dbr_placement_step step;
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    if (placement != NULL && core->membership->is_looking) {
+        state->look_at = dbr_time_min(state->look_at, dbr_time_add(now, AGAIN_MS));
+    }
+    if (placement == NULL || state->placer.is_placing || !dbr_placer_may_decide(core) ||
+        !dbr_placement_next(&step, placement)) {
+        return;
+    }
+    tell(core, &step);
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    dbr_placement_write_step(&commands, &step);
+    state->placer.is_placing = dbr_question_propose(core, &commands, 0, placed, now);
+    dbr_arena_finish(&arena);
+}

@@ -1,0 +1,30 @@
+/* The leader of a group above 0 hands over to the replica that should lead, when that one
+ * has been current and healthy for some seconds. Other rules can take the leadership from
+ * it again. So each further try waits four times as long, and there is no loop. */
+#ifndef DBR_GROUP_LEAD_H
+#define DBR_GROUP_LEAD_H
+
+#include <stdint.h>
+
+#include "base/clock.h"
+
+#define DBR_LEAD_CALM_MS      5000U
+#define DBR_LEAD_PAUSE_MS     30000U
+#define DBR_LEAD_PAUSE_MAX_MS 3600000U
+
+struct dbr_group;
+struct dbr_group_seat;
+
+struct dbr_lead {
+    uint64_t server; /* that the times are about */
+    dbr_time fit_since;
+    dbr_time fit_at;
+    dbr_time again_at;
+    uint64_t pause_ms; /* 0: there was no try */
+};
+
+/* With each look of a leader whose seats all vote. */
+void dbr_lead_look(struct dbr_group *group, const struct dbr_group_seat *seat,
+                   dbr_time now);
+
+#endif

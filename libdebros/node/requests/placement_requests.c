@@ -1,0 +1,79 @@
+#include "requests/placement_requests.h"
+
+#include <inttypes.h>
+
+#include "base/detail.h"
+#include "cluster/placement_rows.h"
+#include "core/frame.h"
+#include "core/operations.h"
+#include "core/request.h"
+#include "requests/peer_requests.h"
+
+#define REPLACE_MIN_MS 1000U
+
+static int check_setting(const struct dbr_request *r, debros_detail *why)
+{
+    if (strcmp(r->subject, "groups") == 0) {
+        return r->number <= 1 ? 0
+                              : dbr_detail_set(why, DEBROS_EINVAL,
+                                               "groups cannot be %" PRIu64
+                                               ": use 1 for auto, or 0 for off",
+                                               r->number);
+    }
+    if (strcmp(r->subject, "replace_after") != 0) {
+        return dbr_detail_set(why, DEBROS_EINVAL,
+                              "\"%.64s\" is not a setting of the cluster: use groups or "
+                              "replace_after, or the name of a namespace",
+                              r->subject);
+    }
+    return r->number == 0 || (r->number >= REPLACE_MIN_MS && r->number <= UINT32_MAX)
+               ? 0
+               : dbr_detail_set(why, DEBROS_EINVAL,
+                                "replace_after cannot be %" PRIu64
+                                " ms: use 1 second to 49 days, or 0 for 5 minutes",
+                                r->number);
+}
+
+void dbr_placement_request_set(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    debros_detail why;
+    int err = check_setting(r, &why);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, why.text, now);
+        return;
+    }
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    if (strcmp(r->subject, "groups") == 0) {
+        dbr_placement_set_auto(&commands, r->number != 0);
+    } else {
+        dbr_placement_set_replace_after(&commands, r->number);
+    }
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+void dbr_placement_request_move(struct dbr_core *core, struct dbr_operation *op,
+                                dbr_time now)
+{
+    const struct dbr_request *r = op->request;
+    struct dbr_commands commands;
+    struct dbr_peer_id from;
+    struct dbr_peer_id to;
+    char ids[2][DBR_PEER_ID_TEXT_SIZE];
+    debros_detail why;
+    int err = r->number != 0 ? dbr_peer_request_target(&from, r->subject, &why)
+                             : dbr_detail_set(&why, DEBROS_EINVAL,
+                                              "group 0 chooses its members itself: name "
+                                              "another one from `debros group list`");
+    err = err != 0 ? err : dbr_peer_request_target(&to, r->note, &why);
+    if (err != 0) {
+        dbr_operation_done(core, op, err, why.text, now);
+        return;
+    }
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_placement_wish(&commands, r->number, dbr_peer_id_text(&from, ids[0]),
+                       dbr_peer_id_text(&to, ids[1]));
+    (void)dbr_operation_propose(core, op, &commands, now);
+}

@@ -1,0 +1,192 @@
+/* Which member gets a seat, and which seat would be better at another member. */
+#include "base/check.h"
+#include "cluster/placement_map.h"
+
+#define N_REACHES (DBR_REACH_HIDDEN + 1)
+
+struct dbr_map_team dbr_map_team(const struct dbr_map_group *group,
+                                 const struct dbr_map_seat *without)
+{
+    struct dbr_map_team team = {.group = group};
+    DBR_FOREACH_SEAT(seat, group)
+    {
+        if (seat != without && dbr_map_stays(seat) && team.n < DBR_COUNT(team.members)) {
+            team.members[team.n++] = seat->member;
+        }
+    }
+    return team;
+}
+
+/* As in voters.c: a member that others can dial is in the way only if two of the group
+ * need a relay, because they may need it for each other. */
+unsigned dbr_map_burden(const struct dbr_map_team *team, enum dbr_reach reach)
+{
+    bool has_relayed = false;
+    for (size_t i = 0; i < team->n; i++) {
+        has_relayed |= dbr_map_reach(team->members[i]) != DBR_REACH_DIRECT;
+    }
+    return 2U * (reach == DBR_REACH_HIDDEN) + (reach != DBR_REACH_DIRECT && has_relayed);
+}
+
+/* ---- One more seat ----------------------------------------------------------------- */
+
+static void mark_mate(struct dbr_map_member *mate, const struct dbr_map_group *own)
+{
+    mate->search.is_mate = true;
+    for (const struct dbr_map_seat *at = mate->seats; at != NULL;
+         at = at->next_of_member) {
+        if (at->group == own || !dbr_map_stays(at)) {
+            continue;
+        }
+        DBR_FOREACH_SEAT(seat, at->group)
+        {
+            seat->member->search.n_shared += dbr_map_stays(seat);
+        }
+    }
+}
+
+static void mark(struct dbr_placement_map *map, const struct dbr_map_team *team)
+{
+    for (size_t i = 0; i < map->n_members; i++) {
+        map->members[i].search = (struct dbr_map_search){0};
+    }
+    for (size_t i = 0; i < team->n; i++) {
+        mark_mate(team->members[i], team->group);
+    }
+    if (team->group == NULL) {
+        return;
+    }
+    DBR_FOREACH_SEAT(seat, team->group)
+    {
+        seat->member->search.is_holder |= dbr_seat_is_live(seat->row);
+        seat->member->search.has_lost_it |= seat->row->state == DBR_SEAT_LOST;
+    }
+}
+
+static bool is_candidate(const struct dbr_map_member *member,
+                         const struct dbr_map_team *team)
+{
+    if (member->search.is_holder) {
+        return team->begins_again && !member->search.is_mate && member->place.is_online &&
+               !member->place.marks.lacks_room;
+    }
+    return !member->search.is_mate && dbr_map_has_room(member);
+}
+
+/* Members that share groups share connections, and fewer pairs of lost members stop a
+ * group. The lowest rank is the best. */
+static uint64_t rank_of(const struct dbr_map_member *member,
+                        const struct dbr_map_team *team)
+{
+    const struct dbr_map_search *search = &member->search;
+    uint64_t seats = member->n_staying - (search->is_holder && member->n_staying > 0);
+    uint64_t rank = dbr_map_burden(team, dbr_map_reach(member));
+    rank = rank << 1 | !(team->heals && search->has_lost_it);
+    rank = rank << 8 | (uint8_t)seats;
+    rank = rank << 16 | (uint16_t)(UINT16_MAX - search->n_shared);
+    rank = rank << 1 | member->place.has_group_0;
+    return rank << 32 | (uint32_t)member->age;
+}
+
+struct dbr_map_member *dbr_map_choose(struct dbr_placement_map *map,
+                                      const struct dbr_map_team *team)
+{
+    struct dbr_map_member *best = NULL;
+    uint64_t lowest = UINT64_MAX;
+    mark(map, team);
+    for (size_t i = 0; i < map->n_members; i++) {
+        struct dbr_map_member *member = &map->members[i];
+        uint64_t rank = is_candidate(member, team) ? rank_of(member, team) : UINT64_MAX;
+        if (rank < lowest) {
+            lowest = rank;
+            best = member;
+        }
+    }
+    return best;
+}
+
+/* ---- A better place ---------------------------------------------------------------- */
+
+enum gain { NO_GAIN, BALANCE, RELAY };
+
+/* Of a move to a member with this reach and so many seats. */
+static enum gain gain_of(const struct dbr_placement_map *map,
+                         const struct dbr_map_seat *seat, const struct dbr_map_team *team,
+                         enum dbr_reach reach, uint32_t n_seats)
+{
+    unsigned before = dbr_map_burden(team, seat->member->lasting_reach);
+    unsigned after = dbr_map_burden(team, reach);
+    if (after != before) {
+        return after < before ? RELAY : NO_GAIN;
+    }
+    return map->directory->is_auto && n_seats + 2 <= seat->member->n_staying ? BALANCE
+                                                                             : NO_GAIN;
+}
+
+/* The replica that should lead moves last. */
+static uint32_t score_of(const struct dbr_map_seat *seat, enum gain gain)
+{
+    bool leads = seat->row->number == seat->group->row->leader;
+    return gain == NO_GAIN ? 0
+                           : (uint32_t)gain << 16 | seat->member->n_staying << 1 | !leads;
+}
+
+static bool may_improve(const struct dbr_map_seat *seat)
+{
+    const struct dbr_map_group *group = seat->group;
+    return group != NULL && dbr_map_stays(seat) && !seat->member->is_removed &&
+           group->row->is_open && !group->row->is_pinned && !group->is_moving &&
+           group->is_whole && group->n_staying == group->n_wanted;
+}
+
+/* The score if the emptiest members, with `fewest` seats, were not in its group. Few
+ * groups have these members, so few seats need a search that finds nothing. */
+static uint32_t hope_of(const struct dbr_placement_map *map,
+                        const struct dbr_map_seat *seat, const struct dbr_map_team *team,
+                        const uint32_t fewest[N_REACHES])
+{
+    enum gain best = NO_GAIN;
+    for (enum dbr_reach reach = 0; reach < N_REACHES; reach++) {
+        enum gain gain = fewest[reach] != UINT32_MAX
+                             ? gain_of(map, seat, team, reach, fewest[reach])
+                             : NO_GAIN;
+        best = gain > best ? gain : best;
+    }
+    return score_of(seat, best);
+}
+
+bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *map)
+{
+    uint32_t fewest[N_REACHES] = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
+    uint32_t best = 0;
+    for (size_t i = 0; i < map->n_members; i++) {
+        const struct dbr_map_member *member = &map->members[i];
+        if (dbr_map_has_room(member) &&
+            member->n_staying < fewest[dbr_map_reach(member)]) {
+            fewest[dbr_map_reach(member)] = member->n_staying;
+        }
+    }
+    for (size_t i = 0; i < map->n_seats && map->n_awaited == 0; i++) {
+        const struct dbr_map_seat *seat = &map->seats[i];
+        if (!may_improve(seat)) {
+            continue;
+        }
+        struct dbr_map_team team = dbr_map_team(seat->group, seat);
+        const struct dbr_map_member *to =
+            hope_of(map, seat, &team, fewest) > best ? dbr_map_choose(map, &team) : NULL;
+        enum gain gain = to != NULL
+                             ? gain_of(map, seat, &team, dbr_map_reach(to), to->n_staying)
+                             : NO_GAIN;
+        if (to != NULL && score_of(seat, gain) > best) {
+            best = score_of(seat, gain);
+            *out = (struct dbr_placement_step){.type = DBR_STEP_SEATS,
+                                               .cause = gain == RELAY ? DBR_CAUSE_RELAY
+                                                                      : DBR_CAUSE_BALANCE,
+                                               .group = seat->group->row,
+                                               .leaving = seat->row,
+                                               .added = {to->place.peer},
+                                               .n_added = 1};
+        }
+    }
+    return best > 0;
+}

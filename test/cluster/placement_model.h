@@ -1,0 +1,252 @@
+/* A cluster in memory for placement.h. Its groups follow their seats when a test says
+ * so. */
+#ifndef DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
+#define DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
+
+#include "cluster/placement.h"
+#include "test.h"
+
+#define MODEL_MEMBERS 1024
+#define MODEL_SEATS   8192
+
+static struct model {
+    struct dbr_placement placement;
+    struct dbr_directory directory;
+    struct dbr_directory_group groups[MODEL_MEMBERS];
+    struct dbr_seat seats[MODEL_SEATS];
+    struct dbr_place places[MODEL_MEMBERS];
+    size_t n_places;
+    uint32_t voters;
+    uint64_t last_seat;
+    uint32_t stuck; /* this group does nothing */
+    dbr_time now;
+    size_t n_moves;
+    size_t n_steps;
+} m;
+
+static inline struct dbr_peer_id model_peer(size_t member)
+{
+    return (struct dbr_peer_id){2, {(uint8_t)member, (uint8_t)(member >> 8)}};
+}
+
+static inline size_t model_member(const struct dbr_peer_id *peer)
+{
+    return peer->bytes[0] | (size_t)peer->bytes[1] << 8;
+}
+
+/* NULL: it was removed. */
+static inline struct dbr_place *model_place(size_t member)
+{
+    for (size_t i = member < m.n_places ? member + 1 : m.n_places; i-- > 0;) {
+        if (model_member(&m.places[i].peer) == member) {
+            return &m.places[i];
+        }
+    }
+    return NULL;
+}
+
+static inline void model_join(size_t n)
+{
+    size_t next = m.n_places > 0 ? model_member(&m.places[m.n_places - 1].peer) + 1 : 0;
+    for (size_t i = next; i < next + n; i++) {
+        m.places[m.n_places++] = (struct dbr_place){
+            .peer = model_peer(i), .has_group_0 = i < 5, .is_online = true};
+    }
+}
+
+static inline void model_remove(size_t member)
+{
+    struct dbr_place *place = model_place(member);
+    memmove(place, place + 1, (size_t)(&m.places[--m.n_places] - place) * sizeof(*place));
+}
+
+static inline void model_add_groups(size_t total)
+{
+    for (size_t *n = &m.directory.n_groups; *n < total; ++*n) {
+        m.groups[*n] = (struct dbr_directory_group){.id = (uint32_t)*n + 1};
+    }
+}
+
+static inline void model_up(size_t members, bool is_auto)
+{
+    dbr_placement_finish(&m.placement);
+    memset(&m, 0, sizeof(m));
+    m.directory =
+        (struct dbr_directory){.groups = m.groups, .seats = m.seats, .is_auto = is_auto};
+    m.voters = 3;
+    m.now = 1000;
+    model_join(members);
+}
+
+static inline int model_down(void **state)
+{
+    (void)state;
+    dbr_placement_finish(&m.placement);
+    return 0;
+}
+
+/* A removed member runs until it has no seats. */
+static inline bool model_is_up(const void *data, const struct dbr_peer_id *peer)
+{
+    const struct dbr_place *place = model_place(model_member(peer));
+    (void)data;
+    return place == NULL || place->is_online;
+}
+
+static inline void model_look(void)
+{
+    const struct dbr_placement_view view = {&m.directory, m.places,    m.n_places,
+                                            m.voters,     model_is_up, NULL};
+    assert_int_equal(dbr_placement_look(&m.placement, &view, m.now), 0);
+}
+
+static inline void model_add_seat(const struct dbr_placement_step *step, size_t i)
+{
+    const struct dbr_place *place = model_place(model_member(&step->added[i]));
+    bool founds = step->type == DBR_STEP_FOUND && i == 0;
+    size_t n_live = 0;
+    assert_true(place != NULL && place->is_online && !place->marks.lacks_room);
+    for (size_t k = 0; k < m.directory.n_seats; k++) {
+        struct dbr_seat *seat = &m.seats[k];
+        seat->state =
+            founds && seat->group == step->group->id ? DBR_SEAT_LEFT : seat->state;
+        if (dbr_seat_is_live(seat) &&
+            model_member(&seat->peer) == model_member(&place->peer)) {
+            assert_int_not_equal(seat->group, step->group->id);
+            n_live++;
+        }
+    }
+    assert_true(n_live < DBR_SEATS_MAX && m.directory.n_seats < MODEL_SEATS);
+    m.seats[m.directory.n_seats++] =
+        (struct dbr_seat){.number = ++m.last_seat,
+                          .group = step->group->id,
+                          .state = founds ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED,
+                          .peer = place->peer};
+    if (founds) {
+        m.groups[step->group->id - 1].leader = m.last_seat;
+    }
+}
+
+static inline void model_forget(size_t at)
+{
+    memmove(&m.seats[at], &m.seats[at + 1],
+            (--m.directory.n_seats - at) * sizeof(*m.seats));
+}
+
+static inline void model_apply(const struct dbr_placement_step *step)
+{
+    m.n_steps++;
+    model_add_groups(step->n_groups);
+    if (step->leaving != NULL) {
+        m.seats[step->leaving - m.seats].state = DBR_SEAT_LEAVING;
+        m.n_moves++;
+    }
+    if (step->revived != NULL) {
+        m.seats[step->revived - m.seats].state = DBR_SEAT_WANTED;
+    }
+    for (size_t i = 0; i < step->n_added; i++) {
+        model_add_seat(step, i);
+    }
+    if (step->leaving != NULL || step->type == DBR_STEP_DROP_WISH) {
+        m.seats[(step->leaving != NULL ? step->leaving : step->seat) - m.seats].moves_to =
+            (struct dbr_peer_id){0};
+    } else if (step->type == DBR_STEP_LEADER) {
+        m.groups[step->group->id - 1].leader = step->seat->number;
+    } else if (step->type == DBR_STEP_FORGET) {
+        model_forget((size_t)(step->seat - m.seats));
+    }
+}
+
+/* Takes all steps that placement has now. Returns their number. */
+static inline size_t model_decide(void)
+{
+    struct dbr_placement_step step;
+    size_t n = 0;
+    for (model_look(); dbr_placement_next(&step, &m.placement); model_look()) {
+        model_apply(&step);
+        assert_true(++n < 4 * MODEL_MEMBERS);
+    }
+    return n;
+}
+
+/* Each group with a majority, whose new seats are up, ends its move. */
+static inline void model_follow(void)
+{
+    static int lead[MODEL_MEMBERS + 1]; /* of the voters that are up over the others */
+    static bool waits[MODEL_MEMBERS + 1];
+    memset(lead, 0, sizeof(lead));
+    memset(waits, 0, sizeof(waits));
+    waits[m.stuck] = true;
+    for (size_t i = 0; i < m.directory.n_seats; i++) {
+        const struct dbr_seat *seat = &m.seats[i];
+        bool is_up = model_is_up(NULL, &seat->peer);
+        bool votes = seat->number <= m.groups[seat->group - 1].voted ||
+                     seat->state == DBR_SEAT_FOUNDER;
+        lead[seat->group] += !votes || !dbr_seat_is_live(seat) ? 0 : is_up ? 1 : -1;
+        waits[seat->group] |= !votes && !is_up && seat->state == DBR_SEAT_WANTED;
+    }
+    for (size_t i = m.directory.n_seats; i-- > 0;) {
+        struct dbr_seat *seat = &m.seats[i];
+        struct dbr_directory_group *group = &m.groups[seat->group - 1];
+        if (waits[seat->group] || lead[seat->group] <= 0 ||
+            seat->state == DBR_SEAT_LOST) {
+            continue;
+        }
+        if (seat->state >= DBR_SEAT_LEAVING) {
+            model_forget(i);
+        } else {
+            seat->state = DBR_SEAT_WANTED;
+            group->is_open = true;
+            group->voted = seat->number > group->voted ? seat->number : group->voted;
+        }
+    }
+}
+
+/* Until two rounds have no step. */
+static inline void model_settle(void)
+{
+    for (size_t calm = 0, rounds = 0; calm < 2; m.now += 1000) {
+        calm = model_decide() == 0 ? calm + 1 : 0;
+        model_follow();
+        assert_true(++rounds < 4 * MODEL_MEMBERS);
+    }
+}
+
+static inline void model_wait(dbr_time ms)
+{
+    model_look();
+    m.now += ms;
+}
+
+static inline size_t model_count(size_t member, enum dbr_seat_state state)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < m.directory.n_seats; i++) {
+        n += m.seats[i].state == state &&
+             (member == SIZE_MAX || model_member(&m.seats[i].peer) == member);
+    }
+    return n;
+}
+
+static inline struct dbr_seat *model_seat(uint32_t group, size_t nth)
+{
+    for (size_t i = 0; i < m.directory.n_seats; i++) {
+        if (m.seats[i].group == group && nth-- == 0) {
+            return &m.seats[i];
+        }
+    }
+    return NULL;
+}
+
+static inline struct dbr_place *model_holder(uint32_t group, size_t nth)
+{
+    return model_place(model_member(&model_seat(group, nth)->peer));
+}
+
+static inline enum dbr_placement_wait_type model_waits(uint32_t group)
+{
+    model_look();
+    return dbr_placement_waits(&m.placement, group).type;
+}
+
+#endif
