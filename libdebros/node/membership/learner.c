@@ -168,6 +168,7 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
         !dbr_bytes_equal(frame->cluster_id, dbr_core_cluster(core))) {
         note_unlisted(core, now); /* or the table does not list it yet; another member is
                                      asked soon */
+        learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
         return true;
     }
     learner->unlisted_at = 0;
@@ -176,7 +177,9 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
         note_replaced(core);
         dbr_membership_keep(core, now);
     }
-    if (dbr_group_knows_voter(core, &learner->host)) {
+    /* Two removed members may take each other for voters, and their groups wait. */
+    bool may_be_removed = core->access->has_groups && dbr_peer_id_is_none(&frame->leader);
+    if (dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {
         learner->ask_at = DBR_TIME_NEVER;
     }
     uint64_t look = LOOK_MS + dbr_rng_below(core->rng, LOOK_MS);
