@@ -130,6 +130,15 @@ static void the_log_has_a_rate_limit(void **state)
     assert_int_equal(log->n_told, 5);
 }
 
+static void partitions_spend_the_share_of_their_parent(void **state)
+{
+    (void)state;
+    assert_int_equal(fill("a~00", 3), 3);
+    assert_int_equal(fill("a~01", 3) + fill("a", 3), 0);
+    assert_int_equal(fill("a~255", 0), 5);
+    assert_non_null(strstr(why.text, "'a' has 8"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
@@ -137,6 +146,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_namespace_leaves_as_many_as_it_takes),
         TEST(a_limit_only_makes_the_share_smaller),
+        TEST(partitions_spend_the_share_of_their_parent),
         TEST(a_namespace_without_slots_takes_no_memory),
         TEST(a_tenant_spends_only_the_shares_of_its_namespaces),
         TEST(the_view_names_who_gets_no_more),

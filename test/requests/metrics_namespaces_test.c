@@ -73,11 +73,41 @@ static void a_tenant_gets_those_that_it_may_read(void **state)
     assert_string_equal(out.backups.items[0].ns, "n2500");
 }
 
+static void partitions_have_one_sample_that_is_as_full_as_the_fullest(void **state)
+{
+    (void)state;
+    static struct dbr_metrics_namespaces out;
+    static const struct dbr_ns_usage sizes[] = {
+        {.ns = "a", .size = 100, .limit = 4000},
+        {.ns = "a~00", .size = 200, .limit = 2000},
+        {.ns = "a~01", .size = 1000, .limit = 2000},
+        {.ns = "ab", .size = 7}};
+    struct dbr_access_namespace rows[4];
+    struct dbr_access access = {0};
+    const struct dbr_caller caller = {.kind = DBR_CALLER_OPERATOR};
+    for (unsigned i = 0; i < 4; i++) {
+        rows[i] = (struct dbr_access_namespace){.name = sizes[i].ns,
+                                                .created = 1,
+                                                .partitions = i < 3 ? 2 : 0,
+                                                .is_partition = i == 1 || i == 2};
+        HASH_ADD_KEYPTR(hh, access.namespaces, rows[i].name, strlen(rows[i].name),
+                        &rows[i]);
+    }
+    dbr_metrics_namespaces_choose(&out, &access, &caller, sizes, 4);
+    HASH_CLEAR(hh, access.namespaces);
+    assert_int_equal(out.n_readable, 2);
+    assert_int_equal(out.largest.n, 2);
+    assert_string_equal(out.largest.items[0].ns, "a");
+    assert_int_equal(out.largest.items[0].value, 1300);
+    assert_int_equal(out.largest.items[0].limit, 2600);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(of_thousands_only_the_notable_ones_are_chosen),
         cmocka_unit_test(a_tenant_gets_those_that_it_may_read),
+        cmocka_unit_test(partitions_have_one_sample_that_is_as_full_as_the_fullest),
     };
     return cmocka_run_group_tests(tests, up, down);
 }

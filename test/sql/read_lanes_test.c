@@ -376,6 +376,22 @@ static void large_results_that_wait_stop_only_their_namespace(void **state)
     assert_true(dbr_read_lanes_is_empty(&w.lanes));
 }
 
+static void partitions_share_the_slots_of_their_parent(void **state)
+{
+    (void)state;
+    add("shop~00", 1000 * MS);
+    add("shop~01", 1000 * MS);
+    struct read *third = add("shop", 1000 * MS);
+    assert_done_within(third, 2000 * MS);
+    assert_int_equal(third->n_starts, 2);
+    struct read *large = add("shop~02", MS);
+    large->result_bytes = DBR_READ_LARGE_BYTES;
+    run(10 * MS);
+    collect(dbr_read_lanes_take_large(&w.lanes));
+    assert_null(large->job);
+    assert_true(dbr_read_lanes_is_empty(&w.lanes));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -393,6 +409,7 @@ int main(void)
         TEST(parts_that_have_all_their_slots_stop_no_query),
         TEST(a_backup_does_not_wait_for_the_long_reads_of_its_namespace),
         TEST(reads_that_cannot_be_stopped_keep_only_their_readers),
+        TEST(partitions_share_the_slots_of_their_parent),
         TEST(canceled_reads_do_not_pile_up),
         TEST(large_results_that_wait_stop_only_their_namespace),
     };

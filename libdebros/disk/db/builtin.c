@@ -50,9 +50,11 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         "SELECT 1 FROM cluster WHERE key = 'at:' || name)",
     [DBR_BUILTIN_FEATURE_LEVEL] = "SELECT value FROM cluster WHERE key = 'rules'",
     [DBR_BUILTIN_SIZE_LIMITS] =
-        "SELECT name, min(value) FROM namespaces CROSS JOIN cluster ON key IN "
-        "('ns:' || name || ':max_size', 'ns:' || name || ':max_size" DBR_CEILING_SUFFIX
-        "') GROUP BY name",
+        "SELECT name, min(value), iif(name = parent, 0, (SELECT value FROM cluster WHERE "
+        "key = 'ns:' || parent || ':partitions')) FROM (SELECT name, substr(name, 1, "
+        "instr(name || '~', '~') - 1) AS parent FROM namespaces) CROSS JOIN cluster ON "
+        "key IN ('ns:' || parent || ':max_size', 'ns:' || parent || "
+        "':max_size" DBR_CEILING_SUFFIX "') GROUP BY name",
     [DBR_BUILTIN_IS_ERASING] =
         "SELECT 1 FROM cluster WHERE key = "
         "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing'",

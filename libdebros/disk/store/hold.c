@@ -41,9 +41,11 @@ void dbr_hold_lend(struct dbr_store *store, struct dbr_hold *hold)
     struct dbr_namespace *home = hold->home;
     struct dbr_namespace *ns = &hold->ns;
     memcpy(ns->name, home->name, sizeof(ns->name));
+    ns->is_partition = home->is_partition;
     ns->db = home->db;
     ns->size = home->size;
     ns->max_size = home->max_size;
+    ns->partitions = home->partitions;
     ns->reserve_from = home->reserve_from;
     ns->is_stale = home->is_stale;
     ns->db->ends = &hold->ends;

@@ -23,6 +23,9 @@
 #include "store/wal_plan.h"
 
 #define DBR_STORE_READERS_KEPT 64u /* connections of one reader, at most */
+#define DBR_STORE_PARTITION_READERS                                                      \
+    6u                                /* so many connections to partitions count as one */
+#define DBR_STORE_PARTITION_CACHE 64u /* pages of each connection to a partition */
 
 struct dbr_hold;
 
@@ -30,6 +33,7 @@ struct dbr_hold;
 struct dbr_namespace {
     UT_hash_handle hh;
     char name[DBR_SQL_MAX_NAME + 1];
+    bool is_partition;
     struct dbr_db *db;       /* the applier's; NULL while `hold` has it */
     struct dbr_hold *hold;   /* hold.h; NULL: it is not held */
     struct dbr_db **readers; /* each its own thread's; NULL until it is used, and when
@@ -41,6 +45,7 @@ struct dbr_namespace {
     uint64_t size;    /* bytes of its pages in use, committed; 0: without a limit nobody
                          counts them */
     uint64_t max_size; /* its own limit; 0: that of the node counts */
+    uint32_t partitions;   /* among which that limit was divided; 0: it was not */
     uint64_t reserve_from; /* reserve.h; 0: it has not reached its own limit */
                        /* of the batch under way */
     bool begun;
@@ -113,6 +118,7 @@ struct dbr_store {
     int64_t rested_ms;                /* when that was last */
     int64_t rest_pause_ms;            /* until it may be again */
     bool ready;                       /* the databases are open; changes while swapping */
+    _Atomic bool has_spare_files;
     _Atomic uint64_t n_queries;
     /* the applier's */
     atomic_bool is_applying; /* a thread works as the applier now */
@@ -191,6 +197,9 @@ static inline uint64_t dbr_namespace_limit(const struct dbr_store *store,
 
 /* ---- namespace.c ----------------------------------------------------------------- */
 
+/* Gives a connection to `ns` a cache of at most `pages`. */
+void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db,
+                               uint32_t pages);
 struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *name);
 /* Finds or opens; a file that is not there is created, holding everything up to
  * `applied`. */

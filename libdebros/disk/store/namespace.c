@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "access/partitions.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
@@ -12,6 +13,7 @@
 #include "pages/proposals.h"
 #include "store/hold.h"
 #include "store/proposed.h"
+#include "store/reserve.h"
 #include "vfs/leftovers.h"
 #include "vfs/wal_waiting.h"
 
@@ -54,6 +56,7 @@ static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *
         return NULL;
     }
     (void)snprintf(ns->name, sizeof(ns->name), "%s", name);
+    ns->is_partition = strchr(name, DBR_PARTITION_MARK) != NULL;
     ns->readers = dbr_calloc(dbr_store_connections(store), sizeof(struct dbr_db *));
     if (ns->readers != NULL) {
         (void)pthread_mutex_lock(&store->lock);
@@ -78,12 +81,16 @@ void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
 
 /* Pages count for the limit of staging when they leave SQLite's cache. Without memory
  * they only count later. */
-static void limit_cache(struct dbr_db *db, uint32_t stage_pages)
+void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db,
+                               uint32_t pages)
 {
     char pragma[48];
-    if (stage_pages < CACHE_PAGES) {
+    if (ns->is_partition && pages > DBR_STORE_PARTITION_CACHE) {
+        pages = DBR_STORE_PARTITION_CACHE;
+    }
+    if (pages < CACHE_PAGES) {
         (void)snprintf(pragma, sizeof(pragma), "PRAGMA main.cache_size = %u",
-                       (unsigned)stage_pages);
+                       (unsigned)pages);
         (void)dbr_builtin_exec(db, pragma);
     }
 }
@@ -100,7 +107,7 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
     if (err == 0) {
         (*out)->max_steps = store->config.max_steps;
         (*out)->ns = ns->name;
-        limit_cache(*out, store->config.stage_pages);
+        dbr_namespace_limit_cache(ns, *out, store->config.stage_pages);
         err = dbr_dedup_open(*out, applied, reached, detail);
     }
     if (err == 0 && (dbr_kv_open(*out) != SQLITE_OK ||
@@ -322,7 +329,8 @@ static int reload_limits(struct dbr_store *store)
         struct dbr_namespace *ns = name != NULL ? dbr_namespace_find(store, name) : NULL;
         rc = SQLITE_OK;
         if (ns != NULL) {
-            ns->max_size = (uint64_t)sqlite3_column_int64(stmt, 1);
+            dbr_reserve_set(ns, (uint64_t)sqlite3_column_int64(stmt, 1),
+                            (uint64_t)sqlite3_column_int64(stmt, 2));
             rc = ns->hold != NULL ? rc : dbr_pages_used(dbr_pages_of(ns->db), &ns->size);
         }
     }

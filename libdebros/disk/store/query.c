@@ -111,25 +111,38 @@ static size_t connections_kept(const struct dbr_store *store, size_t reader)
     return reader < 4 ? DBR_STORE_READERS_KEPT / 4 : DBR_STORE_READERS_KEPT / 32;
 }
 
-/* Each connection takes two files: a reader keeps those that it has used last. */
-static void close_idle(struct dbr_store *store, size_t reader)
+/* Each connection takes two files: a reader keeps those that it has used last. True:
+ * it may have to close more. */
+static bool close_idle(struct dbr_store *store, size_t reader)
 {
+    /* Requests go to all partitions alike, and their connections have small caches. */
+    const size_t whole = DBR_STORE_PARTITION_READERS;
+    size_t of_partition = atomic_load(&store->has_spare_files) ? 1 : whole;
     struct dbr_namespace *oldest = NULL;
     size_t n = 0;
     (void)pthread_mutex_lock(&store->lock);
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         const struct dbr_db *db = ns->readers[reader];
-        n += db != NULL;
-        if (db != NULL &&
-            (oldest == NULL || db->used_at < oldest->readers[reader]->used_at)) {
+        if (db == NULL) {
+            continue;
+        }
+        n += ns->is_partition ? of_partition : whole;
+        if (oldest == NULL || db->used_at < oldest->readers[reader]->used_at) {
             oldest = ns;
         }
     }
     (void)pthread_mutex_unlock(&store->lock);
-    if (n >= connections_kept(store, reader)) {
-        dbr_db_close(oldest->readers[reader]);
-        oldest->readers[reader] = NULL;
+    if (oldest == NULL || n < whole * connections_kept(store, reader)) {
+        return false;
     }
+    dbr_db_close(oldest->readers[reader]);
+    oldest->readers[reader] = NULL;
+    return n > whole * connections_kept(store, reader);
+}
+
+void dbr_store_set_spare_files(struct dbr_store *store, bool has_them)
+{
+    atomic_store(&store->has_spare_files, has_them);
 }
 
 static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t reader,
@@ -140,9 +153,14 @@ static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t
         return 0;
     }
     dbr_namespace_path(path, ns->name);
-    close_idle(store, reader);
-    return dbr_db_open(&ns->readers[reader], store->vfs, DBR_DB_READER, path, false,
-                       detail);
+    while (close_idle(store, reader)) {
+    }
+    int err =
+        dbr_db_open(&ns->readers[reader], store->vfs, DBR_DB_READER, path, false, detail);
+    if (err == 0) {
+        dbr_namespace_limit_cache(ns, ns->readers[reader], UINT32_MAX);
+    }
+    return err;
 }
 
 /* One read transaction: the index and the rows belong together. */

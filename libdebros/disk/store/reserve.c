@@ -1,9 +1,22 @@
 #include "reserve.h"
 
+#include "access/partitions.h"
 #include "batch.h"
 #include "internal.h"
 #include "pages/leader_file.h"
 #include "vfs/page.h"
+
+static uint64_t part_of(uint64_t bytes, uint32_t partitions)
+{
+    return bytes / partitions > DBR_RESERVE_PART_MIN ? bytes / partitions
+                                                     : DBR_RESERVE_PART_MIN;
+}
+
+void dbr_reserve_set(struct dbr_namespace *ns, uint64_t max_size, uint64_t partitions)
+{
+    ns->partitions = dbr_partitions_are_valid(partitions) ? (uint32_t)partitions : 0;
+    ns->max_size = ns->partitions != 0 ? part_of(max_size, ns->partitions) : max_size;
+}
 
 /* A lower limit can leave a namespace far beyond it. It needs locks then too. So the
  * reserve begins at the least size since it is full. */
@@ -37,7 +50,9 @@ static uint64_t ceiling_of(const struct dbr_namespace *ns, uint64_t limit,
     uint64_t from = ns->reserve_from != 0 ? ns->reserve_from
                     : ns->size > limit    ? ns->size
                                           : limit;
-    return from + shares[use] * tenth_of(limit, DBR_RESERVE_MIN);
+    uint64_t least =
+        ns->partitions != 0 ? part_of(DBR_RESERVE_MIN, ns->partitions) : DBR_RESERVE_MIN;
+    return from + shares[use] * tenth_of(limit, least);
 }
 
 uint64_t dbr_reserve_limit(const struct dbr_apply *a, struct dbr_namespace *ns,

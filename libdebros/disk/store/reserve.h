@@ -20,7 +20,12 @@ struct dbr_sql_transaction;
 #define DBR_RESERVE_MIN (4u << 20)
 /* The same for what statements may add above the limit before the namespace is full. */
 #define DBR_RESERVE_MARGIN_MIN (1u << 20)
+/* The least that a partition gets of the limit of its parent, and of a share. */
+#define DBR_RESERVE_PART_MIN (128u << 10)
 
+/* Gives `ns` its own limit. If it is one of `partitions`, that is an equal part of
+ * `max_size`. */
+void dbr_reserve_set(struct dbr_namespace *ns, uint64_t max_size, uint64_t partitions);
 /* Follows the size and the limit of `ns`. */
 void dbr_reserve_update(struct dbr_namespace *ns);
 /* Returns the size beyond which the transaction may not make `ns` grow; 0: there is none.

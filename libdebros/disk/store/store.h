@@ -126,6 +126,9 @@ bool dbr_store_apply_inline(struct dbr_store *store, struct dbr_apply_job *job);
 /* Any thread: files that must still be free for one more namespace: its own, and those
  * that a snapshot opens of each. */
 size_t dbr_store_files_for_another(struct dbr_store *store);
+/* While the process can open so many more files, readers keep more partitions open. */
+#define DBR_STORE_SPARE_FILES 2048u
+void dbr_store_set_spare_files(struct dbr_store *store, bool has_them);
 /* Reader thread number `reader` < n_readers: fills job->reply. */
 void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t reader);
 /* Any thread, while the readers have nothing to do: a query that was short before, done

@@ -276,6 +276,16 @@ static void look_around(debros_node *node, dbr_time now)
         needed += store != NULL ? dbr_store_files_for_another(store) : 0;
     }
     dbr_core_crowded(node->core, !dbr_fs_posix_may_open(node->fs, needed));
+    bool has_spare_files =
+        dbr_core_access(node->core)->has_partitions &&
+        dbr_fs_posix_may_open(node->fs,
+                              needed + dbr_workers_count(node) * DBR_STORE_SPARE_FILES);
+    for (size_t i = 0; i < dbr_workers_count(node); i++) {
+        struct dbr_store *store = dbr_workers_at(node, i)->store;
+        if (store != NULL) {
+            dbr_store_set_spare_files(store, has_spare_files);
+        }
+    }
     dbr_host_replicas_look(node);
     dbr_backup_schedule_look(node);
 }

@@ -38,6 +38,7 @@ struct dbr_fan *dbr_fan_create(struct dbr_core *core, struct dbr_operation *op,
     dbr_arena_init(&fan->arena, 0);
     fan->parent = parent;
     fan->count = count;
+    fan->window = DBR_FAN_WINDOW;
     fan->done = done;
     fan->deadline = op->deadline;
     op->deadline = DBR_TIME_NEVER; /* its requests have it, and tell who was late */
@@ -84,7 +85,7 @@ static void note_failure(struct dbr_core *core, struct dbr_fan *fan,
     }
     fan->has_failed = true;
     fan->failure = reply;
-    for (uint32_t i = 0; !fan->writes && i < fan->next; i++) {
+    for (uint32_t i = 0; !fan->writes && i < fan->count; i++) {
         if (fan->parts[i].token != 0) {
             dbr_sql_cancel(dbr_group_sql(core->group), fan->parts[i].token, now);
         }
@@ -142,6 +143,7 @@ static void ask(struct dbr_core *core, struct dbr_operation *op, uint32_t number
     question->partitions = number;
     question->answered = answered;
     fan->parts[number].token = question->token;
+    fan->parts[number].sent = fan->window > 1 ? fan->parts[number].statement.sql : NULL;
     fan->parts[number].statement.sql = NULL;
     fan->n_open++;
     core->n_fanned_out++;
@@ -150,7 +152,7 @@ static void ask(struct dbr_core *core, struct dbr_operation *op, uint32_t number
 static bool has_room(const struct dbr_core *core, const struct dbr_fan *fan)
 {
     return fan->n_open == 0 ||
-           (fan->n_open < DBR_FAN_WINDOW && core->n_fanned_out < DBR_FANNED_MAX);
+           (fan->n_open < fan->window && core->n_fanned_out < DBR_FANNED_MAX);
 }
 
 static void end_with_failure(struct dbr_core *core, struct dbr_operation *op,
@@ -204,6 +206,12 @@ static void answered(struct dbr_core *core, const struct dbr_operation *question
     if (reply != NULL && reply->status == 0) {
         dbr_sql_reply_destroy(part->reply);
         part->reply = reply;
+    } else if (reply != NULL && reply->reason == DEBROS_REASON_QUOTA &&
+               part->sent != NULL) {
+        dbr_sql_reply_destroy(reply);
+        part->statement.sql = part->sent;
+        fan->next = 0;
+        fan->window = fan->window > 1 ? fan->window / 2 : 1;
     } else {
         note_failure(core, fan, reply, now);
     }

@@ -27,6 +27,7 @@ struct dbr_fan_part {
     struct dbr_sql_reply *reply; /* the last one, which was a success; or NULL */
     size_t limit;                /* for the owner */
     uint64_t token;              /* of the request on its way; 0: none */
+    const char *sent;            /* its `sql`; NULL: it had no others beside it */
 };
 
 struct dbr_fan {
@@ -45,6 +46,7 @@ struct dbr_fan {
     struct dbr_sql_reply *failure; /* the first one; NULL: out of memory */
     uint32_t next;
     uint32_t n_open;
+    uint32_t window; /* it shrinks to the share of the namespace */
     uint32_t count;
     struct dbr_fan_part parts[];
 };

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/partitions.h"
 #include "base/bytes.h"
 
 #define FULL_SCORE 10000U /* of a namespace at its limit */
@@ -56,8 +57,43 @@ static void drop_doubles(struct dbr_metrics_namespaces *out)
 static bool is_shown(const struct dbr_access *access, const struct dbr_caller *caller,
                      const struct dbr_access_namespace *ns)
 {
-    return ns != NULL && ns->created != 0 &&
+    return ns != NULL && ns->created != 0 && !ns->is_partition &&
            dbr_metrics_may_read(access, caller, ns->name);
+}
+
+static void rank_size(struct dbr_metrics_namespaces *out, struct dbr_ranked item)
+{
+    item.score = item.value;
+    rank(&out->largest, &item);
+    if (item.limit != 0) {
+        item.score = item.value * FULL_SCORE / item.limit;
+        rank(&out->fullest, &item);
+    }
+}
+
+/* Adds up what this member has of `parent`. One full partition refuses writes. So the
+ * limit is the sum at which the fullest one is full, if all grow evenly. */
+static void rank_with_partitions(struct dbr_metrics_namespaces *out, const char *parent,
+                                 const struct dbr_ns_usage *usage, size_t n_usage)
+{
+    struct dbr_ranked item = {.ns = parent};
+    size_t len = strlen(parent);
+    double fullest = 0;
+    for (const struct dbr_ns_usage *u = usage; u != NULL && u < usage + n_usage; u++) {
+        if (strncmp(u->ns, parent, len) == 0 &&
+            (u->ns[len] == '\0' || u->ns[len] == DBR_PARTITION_MARK)) {
+            double share = u->limit != 0 ? (double)u->size / (double)u->limit : 0;
+            fullest = share > fullest ? share : fullest;
+            item.value += u->size;
+        }
+    }
+    if (fullest > 0) {
+        double limit = (double)item.value / fullest;
+        item.limit = limit < (double)INT64_MAX ? (uint64_t)limit : INT64_MAX;
+    }
+    if (item.value != 0) {
+        rank_size(out, item);
+    }
 }
 
 void dbr_metrics_namespaces_choose(struct dbr_metrics_namespaces *out,
@@ -71,6 +107,9 @@ void dbr_metrics_namespaces_choose(struct dbr_metrics_namespaces *out,
             continue;
         }
         out->n_readable++;
+        if (ns->partitions != 0) {
+            rank_with_partitions(out, ns->name, usage, n_usage);
+        }
         if (ns->last_backup != 0) {
             rank(&out->backups,
                  &(struct dbr_ranked){.ns = ns->name,
@@ -79,18 +118,12 @@ void dbr_metrics_namespaces_choose(struct dbr_metrics_namespaces *out,
         }
     }
     for (size_t i = 0; i < n_usage; i++) {
-        struct dbr_ranked item = {.ns = usage[i].ns,
-                                  .score = usage[i].size,
-                                  .value = usage[i].size,
-                                  .limit = usage[i].limit};
-        if (!is_shown(access, caller,
-                      dbr_access_namespace(access, dbr_bytes_str(item.ns)))) {
-            continue;
-        }
-        rank(&out->largest, &item);
-        if (item.limit != 0) {
-            item.score = item.value * FULL_SCORE / item.limit;
-            rank(&out->fullest, &item);
+        const struct dbr_access_namespace *ns =
+            dbr_access_namespace(access, dbr_bytes_str(usage[i].ns));
+        if (is_shown(access, caller, ns) && ns->partitions == 0) {
+            rank_size(out, (struct dbr_ranked){.ns = usage[i].ns,
+                                               .value = usage[i].size,
+                                               .limit = usage[i].limit});
         }
     }
     drop_doubles(out);

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/detail.h"
@@ -47,9 +48,11 @@ uint64_t dbr_pool_limit(enum dbr_pool_kind kind, const struct dbr_access *access
 
 /* ---- Slots ------------------------------------------------------------------------- */
 
-/* A longer name is that of no namespace, and its request will fail. */
+/* A partition spends the share of its parent. A longer name is that of no namespace, and
+ * its request will fail. */
 static debros_bytes cut(debros_bytes ns)
 {
+    ns = dbr_partition_parent(ns);
     return ns.len == 0                   ? dbr_bytes_str("")
            : ns.len < DBR_POOL_NAME_SIZE ? ns
                                          : dbr_bytes(ns.data, DBR_POOL_NAME_SIZE - 1);

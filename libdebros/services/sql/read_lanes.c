@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "command/command.h"
 #include "crypto/hash.h"
@@ -48,10 +49,17 @@ static struct dbr_read_space *space_of(const struct dbr_list *link)
     return DBR_LIST_ENTRY(link, struct dbr_read_space, link);
 }
 
-static struct dbr_read_space *find_space(struct dbr_read_lanes *lanes, const char *name)
+/* The partitions of a namespace share its turns and its slots. */
+static debros_bytes space_name(const char *ns)
 {
+    return dbr_partition_parent(dbr_bytes(ns, strnlen(ns, DBR_SQL_MAX_NAME)));
+}
+
+static struct dbr_read_space *find_space(struct dbr_read_lanes *lanes, const char *ns)
+{
+    debros_bytes name = space_name(ns);
     for (struct dbr_list *l = lanes->spaces.next; l != &lanes->spaces; l = l->next) {
-        if (strcmp(space_of(l)->name, name) == 0) {
+        if (dbr_bytes_equal(dbr_bytes_str(space_of(l)->name), name)) {
             return space_of(l);
         }
     }
@@ -73,7 +81,7 @@ static struct dbr_read_space *open_space(struct dbr_read_lanes *lanes, const cha
         (struct dbr_read_space){.is_system = strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) == 0,
                                 .sweep_at = SWEEP_MIN,
                                 .used_us = lanes->floor_us};
-    memcpy(space->name, name, strnlen(name, DBR_SQL_MAX_NAME));
+    memcpy(space->name, name, space_name(name).len);
     dbr_list_push_back(&lanes->spaces, &space->link);
     lanes->n_spaces++;
     return space;
@@ -518,7 +526,7 @@ void dbr_read_lanes_end(struct dbr_read_lanes *lanes, size_t reader, uint64_t no
         job->reply = NULL;
         ask_for_slot(lanes, r.space, job, now);
     } else if (job->reply != NULL && job->reply->arena.used >= DBR_READ_LARGE_BYTES &&
-               strcmp(r.space->name, job->ns) == 0) {
+               find_space(lanes, job->ns) == r.space) {
         r.space->n_large++;
         push(&lanes->large, job);
     } else {

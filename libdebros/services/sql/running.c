@@ -1,7 +1,6 @@
 #include "sql/running.h"
 
-#include <string.h>
-
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/text.h"
 #include "sql/describe.h"
@@ -10,7 +9,9 @@
 static bool passes(const struct dbr_sql *sql, const struct dbr_activity_filter *filter,
                    const struct dbr_peer_id *caller, const char *ns)
 {
-    return (filter->ns[0] == '\0' || strcmp(filter->ns, ns) == 0) &&
+    debros_bytes parent = dbr_partition_parent(dbr_bytes_str(ns));
+    return (filter->ns[0] == '\0' ||
+            dbr_bytes_equal(dbr_bytes_str(filter->ns), parent)) &&
            dbr_describe_may_see(sql, &filter->viewer, caller, ns);
 }
 
@@ -76,7 +77,8 @@ static int keep(struct dbr_activities *out, struct dbr_arena *arena,
         if (a->source != NULL) {
             dbr_describe_sql(&redacted, a->source);
         }
-        char *ns = dbr_arena_strdup(arena, a->ns);
+        char *ns = dbr_arena_strndup(arena, a->ns,
+                                     dbr_partition_parent(dbr_bytes_str(a->ns)).len);
         a->ns = ns;
         a->sql = dbr_arena_strdup(arena, a->source != NULL ? redacted.text : a->sql);
         a->source = NULL;

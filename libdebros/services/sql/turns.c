@@ -1,13 +1,18 @@
 #include "sql/turns.h"
 
-#include <string.h>
-
+#include "access/partitions.h"
 #include "sql/internal.h"
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
 
-/* All waiting writes of the namespace go behind those of the others. */
-static void send_to_end(struct dbr_sql *sql, const char *ns)
+static debros_bytes parent_of(const struct dbr_pending *p)
+{
+    return dbr_partition_parent(dbr_bytes_str(p->transaction.ns));
+}
+
+/* All waiting writes of the namespace and its partitions go behind those of the others.
+ */
+static void send_to_end(struct dbr_sql *sql, debros_bytes parent)
 {
     struct dbr_list moved;
     struct dbr_list *item = NULL;
@@ -16,7 +21,7 @@ static void send_to_end(struct dbr_sql *sql, const char *ns)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (!p->is_query && strcmp(p->transaction.ns, ns) == 0) {
+        if (!p->is_query && dbr_bytes_equal(parent_of(p), parent)) {
             p->is_put_off = false;
             dbr_list_remove(item);
             dbr_list_push_back(&moved, item);
@@ -65,6 +70,6 @@ void dbr_turns_sort_out(struct dbr_sql *sql, const struct dbr_apply_job *job,
     dbr_sql_wait_first(sql, &back, now);
     for (const struct dbr_pending *p = first_put_off(sql); p != NULL;
          p = first_put_off(sql)) {
-        send_to_end(sql, p->transaction.ns);
+        send_to_end(sql, parent_of(p));
     }
 }
