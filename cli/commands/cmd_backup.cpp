@@ -1,7 +1,9 @@
 // backup, restore: writes a namespace to a SQLite file, and restores it.
 #include "commands/commands.hpp"
 #include "errors.hpp"
+#include "files.hpp"
 #include "output/output.hpp"
+#include "partitions.hpp"
 #include "session.hpp"
 
 #include <cstdio>
@@ -17,6 +19,7 @@ namespace
 
 struct Args : Options {
     std::string file;
+    std::string partitions;
     bool replace = false;
 };
 
@@ -56,12 +59,40 @@ class Progress
     std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now();
 };
 
+void create_namespace(debros::Node &node, const Args &args)
+{
+    std::uint64_t wanted = parse_partitions(args.partitions);
+    std::uint64_t found = 0;
+    try {
+        found = node.count_partitions(args.ns);
+    } catch (const debros::Error &error) {
+        if (error.err() != DEBROS_ENOTFOUND) {
+            throw;
+        }
+        (void)read_some(args.file, 0); // a wrong name must leave no namespace
+        if (wanted == 0) {
+            node.create_namespace(args.ns).get();
+        } else {
+            node.create_namespace(args.ns, debros::any_group, wanted).get();
+        }
+        return;
+    }
+    if (found != wanted) {
+        throw Failure(exit_conflict, "the namespace " + args.ns + " exists, and has " +
+                                         (found == 0 ? "no" : std::to_string(found)) +
+                                         " partitions: use another namespace");
+    }
+}
+
 using Call = debros::BackupResult (debros::Node::*)(const debros::Backup &);
 
 int run_backup(const Args &args, Call call, const std::string &did)
 {
     Format format = parse_format(args.format);
     Session session(args);
+    if (!args.partitions.empty()) {
+        create_namespace(session.node(), args);
+    }
     debros::BackupResult done;
     {
         Progress progress;
@@ -107,6 +138,10 @@ void add_commands(Command app)
     command = app.command("restore",
                           "write the content of an SQLite file to an empty namespace");
     command.option("FILE", args->file, "a backup, or any other SQLite file").required();
+    command
+        .option("--partitions", args->partitions,
+                "of a new namespace; 0: none (default: those of the backup)")
+        .type("N");
     add_namespace_option(command, *args);
     add_client_options(command, *args);
     command.footer("If the namespace does not exist, it is created.");

@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 #include "output/output.hpp"
+#include "partitions.hpp"
 #include "process/signals.hpp"
 #include "session.hpp"
 
@@ -328,12 +329,16 @@ void copy_through_file(debros::Node &node, const Args &args)
     if (!args.timeout.empty()) {
         file.timeout = parse_duration(args.timeout, "--timeout");
     }
-    std::uint64_t group = parse_group(args.group);
+    std::uint64_t group =
+        args.group.empty() ? debros::any_group : parse_group(args.group);
+    std::uint64_t partitions = args.partitions.empty()
+                                   ? node.count_partitions(args.name)
+                                   : parse_partitions(args.partitions);
     node.backup(file);
-    if (args.group.empty()) {
+    if (args.group.empty() && partitions == 0) {
         node.create_namespace(args.new_name).get();
     } else {
-        node.create_namespace(args.new_name, group).get();
+        node.create_namespace(args.new_name, group, partitions).get();
     }
     file.ns = args.new_name;
     node.restore(file);
@@ -399,6 +404,10 @@ void add_commands(Command app)
     command = add("copy", "copy tables and keys into a new namespace", copy);
     command.option("NEW", args->new_name, "the name of the copy").required();
     command.option("--group", args->group, group_help).type("N");
+    command
+        .option("--partitions", args->partitions,
+                "of the copy; 0: none (default: the same)")
+        .type("N");
     command.footer("It does not copy roles and settings. It needs room in TMPDIR.");
     cmd_roles::add_commands(group);
 }

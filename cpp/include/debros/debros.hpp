@@ -324,9 +324,21 @@ class Node
         Backup file{temporary.path(), from};
         file.progress = progress;
         backup(file);
-        create_namespace(to).get();
+        if (std::uint64_t partitions = count_partitions(from)) {
+            create_namespace(to, any_group, partitions).get();
+        } else {
+            create_namespace(to).get();
+        }
         file.ns = to;
         return restore(file);
+    }
+    // 0: the namespace has no partitions. It blocks, and throws Error.
+    std::uint64_t count_partitions(const std::string &name)
+    {
+        auto shown = show_namespace(name).wait();
+        bool is_old = !shown && (shown.error().err() == DEBROS_EINVAL ||
+                                 shown.error().reason() == DEBROS_REASON_OLD_VERSION);
+        return is_old ? 0 : shown.value().partition_groups.size();
     }
 
     // All members of the cluster, as the leader sees them.

@@ -1,6 +1,7 @@
 lib_db = static_library('dbr_db', files(
   'authorizer.c',
   'backup_file.c',
+  'backup_keys.c',
   'build.c',
   'cached_settings.c',
   'catalog.c',

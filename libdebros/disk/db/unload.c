@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "access/partitions.h"
+#include "backup_keys.h"
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/check.h"
@@ -95,6 +97,7 @@ struct dbr_unload {
     sqlite3 *sql;
     char *path;
     enum part part;
+    uint32_t partitions;
     bool has_pages;
     bool is_checked;
     bool is_only_keys;
@@ -157,6 +160,21 @@ static int list_settings(struct dbr_unload *u)
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
+static int count_partitions(struct dbr_unload *u)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = sqlite3_prepare_v2(u->sql, "SELECT count(*) FROM " DBR_BACKUP_PARTITIONS, -1,
+                                &stmt, NULL);
+    if (rc == SQLITE_ERROR) {
+        return SQLITE_OK; /* there is no such table */
+    }
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    uint64_t n = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(stmt, 0) : 0;
+    u->partitions = dbr_partitions_are_valid(n) ? (uint32_t)n : 0;
+    (void)sqlite3_finalize(stmt);
+    return rc == SQLITE_ROW ? SQLITE_OK : rc;
+}
+
 int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail)
 {
     struct dbr_unload *u = dbr_calloc(1, sizeof(*u));
@@ -178,6 +196,7 @@ int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *de
     if (err == 0) {
         rc = sqlite3_exec(u->sql, unload_list, NULL, NULL, NULL);
         rc = rc == SQLITE_OK ? list_settings(u) : rc;
+        rc = rc == SQLITE_OK ? count_partitions(u) : rc;
         err = rc == SQLITE_OK ? 0 : trouble(u, rc, detail);
     }
     u->total = dbr_unload_pages_size(u->sql);
@@ -212,6 +231,11 @@ void dbr_unload_progress(const struct dbr_unload *u, uint64_t *done, uint64_t *t
 {
     *total = u->total;
     *done = u->part == ENDED || u->done > u->total ? u->total : u->done;
+}
+
+uint32_t dbr_unload_partitions(const struct dbr_unload *u)
+{
+    return u->partitions;
 }
 
 bool dbr_unload_has_pages(const struct dbr_unload *u)

@@ -22,6 +22,8 @@ struct dbr_unload_batch {
 /* ENOTFOUND; EINVAL: it is no whole SQLite file; ENOMEM, EIO. */
 int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail);
 void dbr_unload_close(struct dbr_unload *unload); /* NULL allowed */
+/* Of the namespace whose backup the file is (backup_keys.h); 0: none. */
+uint32_t dbr_unload_partitions(const struct dbr_unload *unload);
 /* Whether the file is a signed backup (backup_file.h) that nobody has changed, and its
  * pages are worth sending. If so, its check for damage waits for the first batch. */
 bool dbr_unload_has_pages(const struct dbr_unload *unload);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/detail.h"
 #include "db/copy.h"
@@ -19,6 +20,7 @@ struct dbr_backup {
     int64_t id;
     char ns[DBR_SQL_MAX_NAME + 1];
     uint64_t index;
+    uint64_t clock_ms;  /* of the group, at that moment */
     struct dbr_db *pin; /* its read transaction; NULL: copied */
     struct dbr_copy copy;
     uint64_t size;         /* of the file, once it is ready */
@@ -152,6 +154,7 @@ static int freeze(struct step *s, struct dbr_backup *b)
         (void)sqlite3_reset(meta);
     }
     b->index = seen > floor ? seen : floor;
+    b->clock_ms = dbr_store_clock(s->store);
     if (rc == SQLITE_OK) {
         rc = dbr_signer_init(&b->signer, s->store, b->pin);
     }
@@ -204,6 +207,21 @@ static int begin_backup(struct step *s, bool is_upload)
 
 /* ---- Copy -------------------------------------------------------------------------- */
 
+/* The file has the clock of its last write with a time to live. For one partition of
+ * many, that can be long ago. */
+static int set_clock(sqlite3 *to, uint64_t clock_ms)
+{
+    char text[80];
+    int rc = sqlite3_table_column_metadata(to, "main", "_debros_kv_clock", NULL, NULL,
+                                           NULL, NULL, NULL, NULL);
+    if (rc != SQLITE_OK) {
+        return rc == SQLITE_ERROR ? SQLITE_OK : rc; /* it has never had a key */
+    }
+    (void)snprintf(text, sizeof(text),
+                   "UPDATE _debros_kv_clock SET ms = max(ms, %" PRIu64 ")", clock_ms);
+    return sqlite3_exec(to, text, NULL, NULL, NULL);
+}
+
 /* The copy says what it is, and forgets what only a replica needs. It becomes a file that
  * needs no second one beside it. */
 static int label(const struct step *s, const struct dbr_backup *b, const char *path)
@@ -224,6 +242,9 @@ static int label(const struct step *s, const struct dbr_backup *b, const char *p
     int rc = dbr_copy_open_file(&to, s->store->vfs, path);
     if (rc == SQLITE_OK) {
         rc = sqlite3_exec(to, text, NULL, NULL, NULL);
+    }
+    if (rc == SQLITE_OK && strchr(b->ns, DBR_PARTITION_MARK) != NULL) {
+        rc = set_clock(to, b->clock_ms);
     }
     int closed = sqlite3_close(to);
     return rc == SQLITE_OK ? closed : rc;

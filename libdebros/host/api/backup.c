@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "access/partitions.h"
 #include "api/backup.h"
 #include "api/talk.h"
 #include "base/alloc.h"
@@ -17,6 +18,7 @@
 #include "files/path.h"
 #include "runtime/handle.h"
 #include "db/backup_file.h"
+#include "db/backup_keys.h"
 #include "vfs/page.h"
 
 #define TRIES 3u /* another member answers when the first one is lost */
@@ -157,30 +159,97 @@ static int make(const struct dbr_talk *t, struct dbr_atomic_file *to)
     return err;
 }
 
+/* Fills `to` with the database of t->ns, and checks it. */
+static int download(const struct dbr_talk *t, struct dbr_atomic_file *to, bool syncs)
+{
+    t->backup->index = 0;
+    int err = make(t, to);
+    for (size_t i = 1; i < TRIES && err == DEBROS_ENOTFOUND && t->backup->index > 0;
+         i++) {
+        err = make(t, to); /* another member has answered in between */
+    }
+    if (err == 0 && syncs) {
+        err = to->fs->ops->sync(to->fs, to->file);
+        err = err == 0 ? 0 : file_failed(t, to, err);
+    }
+    return err == 0 ? verify(t, to, t->backup->bytes) : err;
+}
+
+/* ---- Partitions -------------------------------------------------------------------- */
+
+static const char *path_of(char out[2 * DBR_PATH_MAX], const struct dbr_atomic_file *file)
+{
+    /* SQLite must not take it for a URI. */
+    (void)snprintf(out, 2 * DBR_PATH_MAX, "%s%s/%s", file->fs->root[0] == '/' ? "" : "./",
+                   file->fs->root, file->temporary);
+    return out;
+}
+
+/* One partition at a time goes through `part`, so the disk needs little more room. */
+static int add_partitions(const struct dbr_talk *parent, struct dbr_backup_keys *keys,
+                          struct dbr_atomic_file *part)
+{
+    char name[DBR_PARTITION_NAME_SIZE];
+    char path[2 * DBR_PATH_MAX];
+    debros_backup backup = *parent->backup;
+    struct dbr_talk t = *parent;
+    uint64_t sum = 0;
+    int err = 0;
+    t.backup = &backup;
+    for (uint32_t i = 0; err == 0 && i < t.partitions; i++) {
+        t.ns = dbr_partition_name(name, dbr_bytes_str(parent->ns), i);
+        t.before = parent->backup->bytes + sum;
+        t.after = i > 0 ? sum / i * (t.partitions - i - 1) : 0;
+        err = download(&t, part, false);
+        err = err == 0 ? dbr_backup_keys_add(keys, path_of(path, part), t.detail) : err;
+        sum += backup.bytes;
+    }
+    return err;
+}
+
+static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_file *to)
+{
+    char path[2 * DBR_PATH_MAX];
+    struct dbr_atomic_file part = {0};
+    struct dbr_backup_keys *keys = NULL;
+    int err = download(t, to, false);
+    if (err == 0) {
+        err = dbr_atomic_file_open(&part, to->fs, to->name);
+        err = err == 0 ? 0 : file_failed(t, to, err);
+    }
+    err = err == 0 ? dbr_backup_keys_open(&keys, path_of(path, to), t->detail) : err;
+    err = err == 0 ? add_partitions(t, keys, &part) : err;
+    dbr_atomic_file_abort(&part);
+    if (err == 0) {
+        err = to->fs->ops->sync(to->fs, to->file);
+        err = err == 0 ? to->fs->ops->size(to->fs, to->file, &t->backup->bytes) : err;
+        err = err == 0 ? dbr_backup_keys_check(keys, t->detail) : file_failed(t, to, err);
+    }
+    dbr_backup_keys_close(keys);
+    return err;
+}
+
+/* ---- The calls --------------------------------------------------------------------- */
+
 int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
                     debros_detail *detail)
 {
     struct dbr_talk_progress progress = {0};
     const char *ns = backup->ns == NULL ? DBR_TALK_DEFAULT_NS : backup->ns;
-    const struct dbr_talk t = {.node = node,
-                               .backup = backup,
-                               .detail = detail,
-                               .ns = ns,
-                               .is_inner = is_inner,
-                               .progress = &progress};
+    struct dbr_talk t = {.node = node,
+                         .backup = backup,
+                         .detail = detail,
+                         .ns = ns,
+                         .is_inner = is_inner,
+                         .progress = &progress};
     struct dbr_atomic_file to = {0};
     backup->index = backup->bytes = 0;
     int err = open_target(&t, &to);
-    if (err == 0) {
-        err = make(&t, &to);
-        for (size_t i = 1; i < TRIES && err == DEBROS_ENOTFOUND && backup->index > 0;
-             i++) {
-            err = make(&t, &to); /* another member has answered in between */
-        }
-    }
-    if (err == 0) {
-        err = to.fs->ops->sync(to.fs, to.file);
-        err = err == 0 ? verify(&t, &to, backup->bytes) : file_failed(&t, &to, err);
+    err = err == 0 ? download(&t, &to, true) : err;
+    /* Members refuse a backup that would lack the keys of partitions. */
+    if (err != 0 && progress.missed_partitions != 0) {
+        t.partitions = progress.missed_partitions;
+        err = download_with_partitions(&t, &to);
     }
     if (err == 0) {
         err = dbr_atomic_file_commit(&to, backup->replace);

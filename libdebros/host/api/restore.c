@@ -1,4 +1,8 @@
 /* Restores an SQLite file: by its pages if the leader takes them, else by its rows. */
+#include <string.h>
+
+#include "access/partitions.h"
+#include "api/restore_keys.h"
 #include "api/restore_pages.h"
 #include "api/sql.h"
 #include "api/talk.h"
@@ -20,9 +24,17 @@ struct writes {
     struct write {
         debros_sql req;
         struct dbr_unload_batch batch;
+        char partition[DBR_PARTITION_NAME_SIZE];
         bool asked;
     } list[WRITES];
     size_t next;
+    struct dbr_restore_keys keys;
+};
+
+/* What is known of the namespace. */
+struct target {
+    uint32_t partitions;
+    bool is_of_tenant; /* it can send only a few keys in one transaction */
 };
 
 /* An index or a check of all rows takes longer with the size of the backup, and the
@@ -51,7 +63,8 @@ static int await_write(const struct dbr_talk *t, debros_sql *req)
     if (err != 0 && !(err == DEBROS_ECANCELED && t->progress->is_stopped)) {
         return dbr_talk_complain(t, req, err);
     }
-    if (err == 0 && req->index > t->backup->index) {
+    /* A partition can have the indexes of another group. */
+    if (err == 0 && req->ns == t->ns && req->index > t->backup->index) {
         t->backup->index = req->index;
     }
     debros_release(t->node, &req->base);
@@ -81,9 +94,9 @@ static int all_done(const struct dbr_talk *t, struct writes *writes)
     return err;
 }
 
-/* Takes over the batch. */
+/* Takes over the batch. `number` is that of its partition; UINT32_MAX: it has none. */
 static int write_batch(const struct dbr_talk *t, struct writes *writes,
-                       struct dbr_unload_batch *batch)
+                       struct dbr_unload_batch *batch, uint32_t number)
 {
     struct write *w = &writes->list[writes->next++ % WRITES];
     int err = batch->alone ? all_done(t, writes) : write_done(t, w);
@@ -96,6 +109,9 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
                           .ns = t->ns,
                           .statements = w->batch.statements,
                           .n_statements = w->batch.n};
+    if (number != UINT32_MAX) {
+        w->req.ns = dbr_partition_name(w->partition, dbr_bytes_str(t->ns), number);
+    }
     err = dbr_sql_exec_as_is(t->node, &w->req);
     w->asked = err == 0;
     if (err != 0) {
@@ -103,6 +119,35 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
         return dbr_talk_complain(t, &w->req, err);
     }
     return w->batch.alone ? write_done(t, w) : 0;
+}
+
+static int write_keys(const struct dbr_talk *t, struct writes *writes, uint32_t number)
+{
+    struct dbr_unload_batch batch;
+    dbr_restore_keys_take(&batch, &writes->keys, number);
+    if (batch.n == 0) {
+        dbr_unload_batch_finish(&batch);
+        return 0;
+    }
+    return write_batch(t, writes, &batch,
+                       writes->keys.partitions != 0 ? number : UINT32_MAX);
+}
+
+/* Takes over a batch of puts. Some of them wait for more of their partition. */
+static int sort_keys(const struct dbr_talk *t, struct writes *writes,
+                     struct dbr_unload_batch *batch)
+{
+    int err = 0;
+    for (size_t i = 0; err == 0 && i < batch->n; i++) {
+        uint32_t due = 0;
+        if (dbr_restore_keys_add(&due, &writes->keys, &batch->statements[i]) != 0) {
+            err = dbr_detail_set(t->detail, DEBROS_ENOMEM, "out of memory");
+        } else if (due != UINT32_MAX) {
+            err = write_keys(t, writes, due);
+        }
+    }
+    dbr_unload_batch_finish(batch);
+    return err;
 }
 
 static int write_now(const struct dbr_talk *t, const debros_statement *statements,
@@ -126,22 +171,66 @@ static int unmark(const struct dbr_talk *t, bool has_pages)
     return has_pages ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
 }
 
-/* Creates the namespace if necessary, and checks that it is empty. */
-static int prepare(const struct dbr_talk *t)
+/* Frees the results of a request that has ended with `err`. */
+static int explain(const struct dbr_talk *t, debros_req *req, int err)
+{
+    if (err != 0) {
+        dbr_detail_set(t->detail, err, "%s",
+                       req->detail != NULL ? req->detail : debros_strerror(err));
+    }
+    debros_release(t->node, req);
+    return err;
+}
+
+static int look_at(const struct dbr_talk *t, struct target *target, bool *is_missing)
+{
+    debros_ns show = {.base.timeout = t->backup->timeout, .ns = t->ns};
+    int err = debros_ns_show(t->node, &show, NULL);
+    err = err == 0 ? debros_wait(t->node, &show.base) : err;
+    if (err == 0 && dbr_partitions_are_valid(show.info->n_partitions) &&
+        strlen(t->ns) <= DBR_PARENT_NAME_MAX) {
+        target->partitions = (uint32_t)show.info->n_partitions;
+    }
+    *is_missing = err == DEBROS_ENOTFOUND;
+    /* An old member has no partitions. The next steps tell what else is wrong. */
+    bool is_harmless = *is_missing || err == DEBROS_EINVAL || err == DEBROS_EACCES ||
+                       debros_reason(&show.base) == DEBROS_REASON_OLD_VERSION;
+    return explain(t, &show.base, is_harmless ? 0 : err);
+}
+
+static int create(const struct dbr_talk *t, struct target *target)
 {
     debros_net net = {.base.timeout = t->backup->timeout, .target = t->ns};
-    uint64_t n[2] = {0};
     int err = debros_ns_create(t->node, &net, NULL);
     err = err == 0 ? debros_wait(t->node, &net.base) : err;
     /* The admin of one namespace cannot create it, but can restore into it. */
-    if (err == DEBROS_EEXISTS || debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE) {
-        err = 0;
+    target->is_of_tenant = debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE;
+    return explain(t, &net.base, err == DEBROS_EEXISTS || target->is_of_tenant ? 0 : err);
+}
+
+static int create_with_partitions(const struct dbr_talk *t, uint32_t partitions)
+{
+    debros_ns req = {.base.timeout = t->backup->timeout,
+                     .ns = t->ns,
+                     .group = DEBROS_ANY_GROUP,
+                     .partitions = partitions};
+    int err = debros_ns_create_in(t->node, &req, NULL);
+    return explain(t, &req.base, err == 0 ? debros_wait(t->node, &req.base) : err);
+}
+
+/* Creates the namespace if necessary, with the `partitions` of the file. Checks that it
+ * is empty. */
+static int prepare(const struct dbr_talk *t, struct target *target, uint32_t partitions)
+{
+    uint64_t n[2] = {0};
+    bool is_missing = false;
+    int err = look_at(t, target, &is_missing);
+    if (err == 0 && is_missing && partitions != 0) {
+        target->partitions = partitions;
+        err = create_with_partitions(t, partitions);
+    } else if (err == 0) {
+        err = create(t, target);
     }
-    if (err != 0) {
-        dbr_detail_set(t->detail, err, "%s",
-                       net.base.detail != NULL ? net.base.detail : debros_strerror(err));
-    }
-    debros_release(t->node, &net.base);
     if (err != 0) {
         return err;
     }
@@ -163,9 +252,11 @@ static int prepare(const struct dbr_talk *t)
     return err == 0 ? write_now(t, &mark, 1) : err;
 }
 
-static int write_all(const struct dbr_talk *t, struct dbr_unload *from)
+static int write_all(const struct dbr_talk *t, const struct target *target,
+                     struct dbr_unload *from)
 {
-    struct writes writes = {0};
+    struct writes writes = {.keys.partitions = target->partitions};
+    bool sorts = target->partitions != 0 || target->is_of_tenant;
     struct dbr_unload_batch batch;
     uint64_t done = 0;
     uint64_t total = 0;
@@ -177,10 +268,16 @@ static int write_all(const struct dbr_talk *t, struct dbr_unload *from)
             dbr_unload_batch_finish(&batch);
             break;
         }
-        err = write_batch(t, &writes, &batch);
+        err = sorts && dbr_command_is_kv(dbr_command_type(batch.statements->sql))
+                  ? sort_keys(t, &writes, &batch)
+                  : write_batch(t, &writes, &batch, UINT32_MAX);
         dbr_unload_progress(from, &done, &total);
         err = err == 0 ? dbr_talk_report(t, done, total) : err;
     } while (err == 0);
+    for (uint32_t i = 0; err == 0 && i < dbr_restore_keys_count(&writes.keys); i++) {
+        err = write_keys(t, &writes, i);
+    }
+    dbr_restore_keys_finish(&writes.keys);
     struct dbr_talk last = *t;
     last.detail = err == 0 ? t->detail : NULL;
     rest = all_done(&last, &writes);
@@ -228,7 +325,8 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     dbr_unload_progress(from, &progress.bytes, &progress.total);
     backup->bytes = progress.total;
     bool has_pages = false;
-    err = prepare(&t);
+    struct target target = {0};
+    err = prepare(&t, &target, dbr_unload_partitions(from));
     if (err == 0 && dbr_unload_has_pages(from)) {
         debros_detail why = {{0}}; /* the caller does not see a refusal */
         struct dbr_talk pages = t;
@@ -239,7 +337,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
         }
     }
     if (err == 0) {
-        err = write_all(&t, from);
+        err = write_all(&t, &target, from);
     }
     dbr_unload_close(from);
     return err == 0 ? unmark(&t, has_pages) : err;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "access/partitions.h"
 #include "base/check.h"
 #include "command/codec.h"
 #include "command/writes.h"
@@ -194,6 +195,31 @@ int debros_sql_exec(debros_node *node, debros_sql *req, debros_sql_cb cb)
 int dbr_sql_exec_as_is(debros_node *node, debros_sql *req)
 {
     return submit(node, req, NULL, DBR_REQUEST_EXEC, req, MAY_WRITE | AS_IS);
+}
+
+int dbr_sql_query_with_count(debros_node *node, debros_sql *req, uint32_t partitions)
+{
+    struct dbr_call *call =
+        dbr_call_begin(DBR_CALL_SQL, &req->base, DBR_REQUEST_QUERY, false);
+    if (call == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    call->request.ns = req->ns;
+    call->request.partitions = partitions;
+    call->request.statements = req->statements;
+    call->request.n_statements = req->n_statements;
+    return dbr_call_submit(node, call);
+}
+
+uint32_t dbr_sql_missed_partitions(const debros_sql *req)
+{
+    const struct dbr_call *call = req->base.reserved[0];
+    const struct dbr_sql_reply *reply = call != NULL ? call->request.sql : NULL;
+    return reply != NULL && dbr_partitions_are_valid(reply->partitions) &&
+                   strchr(call->request.ns, DBR_PARTITION_MARK) == NULL &&
+                   strlen(call->request.ns) <= DBR_PARENT_NAME_MAX
+               ? reply->partitions
+               : 0;
 }
 
 int debros_sql_query(debros_node *node, debros_sql *req, debros_sql_cb cb)

@@ -12,5 +12,10 @@ const char *dbr_sql_check_describe(const debros_sql *req);
 int dbr_sql_submit(debros_node *node, struct dbr_call *call);
 /* debros_sql_exec() without `strict_names`, for statements from an existing schema. */
 int dbr_sql_exec_as_is(debros_node *node, debros_sql *req);
+/* A query for a step of a backup. `req->ns` is one of so many `partitions`, or their
+ * parent. The member refuses it if the namespace has another count. */
+int dbr_sql_query_with_count(debros_node *node, debros_sql *req, uint32_t partitions);
+/* After an error: the count of partitions that the request should have named, or 0. */
+uint32_t dbr_sql_missed_partitions(const debros_sql *req);
 
 #endif

@@ -1,5 +1,6 @@
 #include "api/talk.h"
 
+#include "api/sql.h"
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
@@ -8,6 +9,7 @@
 int dbr_talk_complain(const struct dbr_talk *t, debros_sql *req, int err)
 {
     int reason = debros_reason(&req->base);
+    t->progress->missed_partitions = dbr_sql_missed_partitions(req);
     if (reason == DEBROS_REASON_OLD_VERSION) {
         dbr_detail_set(
             t->detail, err,
@@ -25,8 +27,10 @@ int dbr_talk_report(const struct dbr_talk *t, uint64_t bytes, uint64_t total)
 {
     const debros_backup *b = t->backup;
     bool is_stopped = t->progress->is_stopped ||
-                      (b->progress != NULL && !b->progress(b->data, bytes, total));
-    *t->progress = (struct dbr_talk_progress){bytes, total, is_stopped};
+                      (b->progress != NULL && !b->progress(b->data, t->before + bytes,
+                                                           t->before + total + t->after));
+    *t->progress = (struct dbr_talk_progress){
+        .bytes = bytes, .total = total, .is_stopped = is_stopped};
     return is_stopped
                ? dbr_detail_set(t->detail, DEBROS_ECANCELED, "stopped by the caller")
                : 0;
@@ -44,7 +48,9 @@ int dbr_talk_send(const struct dbr_talk *t, struct dbr_talk_question *q, const c
     if (t->is_inner) {
         dbr_completion_mark_inner(&q->req.base);
     }
-    int err = debros_sql_query(t->node, &q->req, NULL);
+    int err = t->partitions != 0
+                  ? dbr_sql_query_with_count(t->node, &q->req, t->partitions)
+                  : debros_sql_query(t->node, &q->req, NULL);
     q->asked = err == 0;
     return err == 0 ? 0 : dbr_talk_complain(t, &q->req, err);
 }

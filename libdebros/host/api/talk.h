@@ -14,6 +14,7 @@ struct dbr_talk_progress {
     uint64_t bytes;
     uint64_t total;
     bool is_stopped; /* by the caller */
+    uint32_t missed_partitions; /* see dbr_sql_missed_partitions() */
 };
 
 struct dbr_talk {
@@ -21,6 +22,9 @@ struct dbr_talk {
     debros_backup *backup;
     debros_detail *detail;
     const char *ns;
+    uint32_t partitions; /* `ns` is one of so many, or their parent; 0: neither */
+    uint64_t before;     /* bytes of other partitions, for the progress: that are done, */
+    uint64_t after;      /* and that are expected */
     enum debros_level level;
     bool is_inner; /* the caller is a thread of the library */
     struct dbr_talk_progress *progress;

@@ -54,6 +54,8 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
         if (op->partitions != 0) {
             read.level = dbr_partitions_level(request);
             read.min_index = 0;
+        } else {
+            read.partitions = request->partitions; /* of a backup */
         }
         read.may_be_near = dbr_sql_level_is_local(read.level);
         err = dbr_sql_query(dbr_group_sql(core->group), op->token, &read, false,

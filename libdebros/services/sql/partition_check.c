@@ -15,6 +15,30 @@ static bool has(const struct dbr_sql_transaction *t, bool (*is)(enum dbr_command
     return false;
 }
 
+/* A restore puts keys of many prefixes at once. Unlike a commit, it expects nothing. */
+static bool fills(const struct dbr_sql_transaction *t, uint32_t count)
+{
+    uint32_t number = 0;
+    if (t->n_statements < 2 || t->expect != NULL ||
+        !dbr_partition_number(&number, dbr_bytes_str(t->ns))) {
+        return false;
+    }
+    for (size_t i = 0; i < t->n_statements; i++) {
+        const debros_statement *s = &t->statements[i];
+        if ((!dbr_command_is(s, DBR_CMD_KV_PUT) &&
+             !dbr_command_is(s, DBR_CMD_KV_PUT_TTL)) ||
+            dbr_partition_of(s->params->as.bytes, count) != number) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool begins_backup(enum dbr_command_type type)
+{
+    return type == DBR_CMD_BACKUP_BEGIN;
+}
+
 static int check_prefix(debros_detail *why, const struct dbr_sql_transaction *t,
                         uint32_t count)
 {
@@ -56,10 +80,12 @@ static int check(debros_detail *why, const struct dbr_access_namespace *ns,
                               "name before the '~'",
                               t->ns);
     }
-    if (!has(t, dbr_command_has_keys)) {
+    /* A backup by a program that does not know the count would lack keys. */
+    bool is_backup = has(t, begins_backup);
+    if (!is_backup && !has(t, dbr_command_has_keys)) {
         return 0;
     }
-    if (!ns->is_partition || t->partitions != ns->partitions) {
+    if ((!ns->is_partition && !is_backup) || t->partitions != ns->partitions) {
         debros_bytes parent = dbr_partition_parent(dbr_bytes_str(t->ns));
         dbr_detail_set(why, DEBROS_ESTATE,
                        "the keys of '%.*s' are in %u partitions: update this program, "
@@ -67,7 +93,8 @@ static int check(debros_detail *why, const struct dbr_access_namespace *ns,
                        (int)parent.len, t->ns, ns->partitions);
         return dbr_detail_reason(why, DEBROS_REASON_SEVERAL_PARTITIONS, DEBROS_ESTATE);
     }
-    return p->is_query ? 0 : check_prefix(why, t, ns->partitions);
+    return p->is_query || fills(t, ns->partitions) ? 0
+                                                   : check_prefix(why, t, ns->partitions);
 }
 
 bool dbr_partition_check_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)

@@ -1,0 +1,29 @@
+/* Makes one backup of the backups of a namespace and of its partitions.
+ *
+ * The keys of all partitions go to the table _debros_kv, one partition after the other.
+ * The table has no index: the partitions divide the keys by a hash, so each of them would
+ * change all pages of an index again. Each group has its own clock, so the column
+ * `deadline` has the time that was left, and the clock of the file is 0. */
+#ifndef DBR_DB_BACKUP_KEYS_H
+#define DBR_DB_BACKUP_KEYS_H
+
+#include <stdint.h>
+
+#include "debros.h"
+
+#define DBR_BACKUP_PARTITIONS "_debros_backup_partitions" /* a row for each one */
+
+struct dbr_backup_keys;
+
+/* `path` is the backup of the namespace itself. The caller keeps others from both files,
+ * and syncs this one. After an error, it is of no use. Errors: ENOSPC, ENOMEM, EIO. */
+int dbr_backup_keys_open(struct dbr_backup_keys **out, const char *path,
+                         debros_detail *detail);
+/* Adds the keys of the next partition, whose backup is `path`. */
+int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
+                        debros_detail *detail);
+/* Reads the whole file, and checks that it has all keys. */
+int dbr_backup_keys_check(struct dbr_backup_keys *keys, debros_detail *detail);
+void dbr_backup_keys_close(struct dbr_backup_keys *keys); /* NULL is allowed */
+
+#endif
