@@ -114,7 +114,8 @@ std::uint64_t rewrite(const debros::Kv &kv, const std::vector<std::string> &keys
         }
         return ops.empty() ? 0 : kv.commit(std::move(ops)).get().size();
     } catch (const debros::Error &error) {
-        if (error.err() != DEBROS_EAUTH && error.err() != DEBROS_ECONFLICT) {
+        if (error.err() != DEBROS_EAUTH && error.err() != DEBROS_ECONFLICT &&
+            error.reason() != DEBROS_REASON_SEVERAL_PARTITIONS) {
             throw;
         }
     }

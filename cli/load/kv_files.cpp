@@ -15,6 +15,11 @@
 #include <functional>
 #include <iostream>
 #include <memory>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include <poll.h>
 
 namespace cli
 {
@@ -82,11 +87,13 @@ class Input
     std::uint64_t size_ = 0;
 };
 
-[[noreturn]] void stop_import(const std::string &what, int code, std::uint64_t written)
+[[noreturn]] void stop_import(const std::string &what, int code, const KvWriter &writer)
 {
-    throw Failure(code, what + "; " + plural(written, "key") +
-                            " of the lines before " + (written == 1 ? "is" : "are") +
-                            " written");
+    std::uint64_t written = writer.written();
+    std::size_t later = writer.strays().size();
+    throw Failure(code, what + "; " + plural(written, "key") + " of the lines before " +
+                            (written == 1 ? "is" : "are") + " written" +
+                            (later > 0 ? ", and " + plural(later, "later key") : ""));
 }
 
 } // namespace
@@ -129,13 +136,63 @@ void KvWriter::add(debros::KvOp op)
 
 void KvWriter::flush()
 {
-    std::size_t n = ops_.size();
-    if (n > 0) {
-        kv_.commit(std::move(ops_)).get();
+    if (!ops_.empty() && !has_partitions_) {
+        auto done = kv_.commit(ops_).wait();
+        has_partitions_ =
+            !done && done.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS;
+        if (!done && !has_partitions_) {
+            throw done.error();
+        }
+        written_ += done ? ops_.size() : 0;
+    }
+    for (std::size_t i = 0; has_partitions_ && i < ops_.size();) {
+        i = write_apart(i);
     }
     ops_.clear();
     bytes_ = 0;
-    written_ += n;
+}
+
+// The writes run together, in any order. So they end before a key comes again.
+std::size_t KvWriter::write_apart(std::size_t begin)
+{
+    using Done = debros::Result<std::vector<debros::Pair>>;
+    struct Answers {
+        std::vector<std::optional<Done>> all;
+        std::size_t n = 0;
+    };
+    auto answers = std::make_shared<Answers>();
+    std::set<std::string_view> keys;
+    for (std::size_t i = begin; i < ops_.size() && keys.insert(ops_[i].key).second; i++) {
+        answers->all.emplace_back();
+        (void)kv_.commit({ops_[i]}).then([answers, at = i - begin](Done done) {
+            answers->all[at].emplace(std::move(done));
+            answers->n++;
+        });
+    }
+    pollfd ready{node_.event_fd(), POLLIN, 0};
+    while (answers->n < answers->all.size()) {
+        (void)::poll(&ready, 1, -1);
+        node_.dispatch();
+    }
+    std::optional<debros::Error> failure;
+    for (std::size_t i = 0; i < answers->all.size(); i++) {
+        std::optional<Done> &done = answers->all[i];
+        // The namespace can have a smaller share of the requests.
+        if (!*done && !failure && done->error().reason() == DEBROS_REASON_QUOTA) {
+            done.emplace(kv_.commit({ops_[begin + i]}).wait());
+        }
+        if (*done && failure) {
+            strays_.push_back(ops_[begin + i].key);
+        } else if (*done) {
+            written_++;
+        } else if (!failure) {
+            failure = done->error();
+        }
+    }
+    if (failure) {
+        throw debros::Error(*failure);
+    }
+    return begin + answers->all.size();
 }
 
 int import_pairs(const SealOptions &options, const std::string &file)
@@ -147,7 +204,7 @@ int import_pairs(const SealOptions &options, const std::string &file)
         source.rewind();
     }
     Session session(options);
-    KvWriter writer(options.kv(session));
+    KvWriter writer(session.node(), options.kv(session));
     Lines lines(source.stream(), kv_line_max);
     try {
         Progress progress("importing", source.size());
@@ -157,9 +214,9 @@ int import_pairs(const SealOptions &options, const std::string &file)
         });
         writer.flush();
     } catch (const Failure &failure) {
-        stop_import(failure.what(), failure.code(), writer.written());
+        stop_import(failure.what(), failure.code(), writer);
     } catch (const debros::Error &error) {
-        stop_import(describe(error), exit_code(error.err()), writer.written());
+        stop_import(describe(error), exit_code(error.err()), writer);
     }
     std::cerr << plural(writer.written(), "key") << " imported\n";
     return exit_done;

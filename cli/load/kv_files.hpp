@@ -31,25 +31,37 @@ class KvPages
     std::uint32_t size_ = size_max;
 };
 
-// Collects writes and sends many of them together.
+// Collects writes and sends many of them together: in one transaction, or in a namespace
+// with partitions one by one.
 class KvWriter
 {
   public:
-    explicit KvWriter(debros::Kv kv) : kv_(std::move(kv))
+    KvWriter(debros::Node &node, debros::Kv kv) : node_(node), kv_(std::move(kv))
     {
     }
     void add(debros::KvOp op);
     void flush();
+    // So many of the first writes are done.
     std::uint64_t written() const
     {
         return written_;
     }
+    // After an error: the keys of later writes that are done too.
+    const std::vector<std::string> &strays() const
+    {
+        return strays_;
+    }
 
   private:
+    std::size_t write_apart(std::size_t begin);
+
+    debros::Node &node_;
     debros::Kv kv_;
     std::vector<debros::KvOp> ops_;
     std::size_t bytes_ = 0;
     std::uint64_t written_ = 0;
+    std::vector<std::string> strays_;
+    bool has_partitions_ = false;
 };
 
 int import_pairs(const SealOptions &options, const std::string &file);

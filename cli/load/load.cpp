@@ -41,7 +41,7 @@ class Loader
           schema_(read_schema(source)), options_(options)
     {
         if (options.with_keys && count_keys(source) > 0) {
-            keys_.emplace(node.ns(ns).kv(), source);
+            keys_.emplace(node, node.ns(ns).kv(), source);
         }
     }
 

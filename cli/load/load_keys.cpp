@@ -1,7 +1,6 @@
 #include "load/load_keys.hpp"
 
 #include "errors.hpp"
-#include "load/kv_files.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
 #include "process/signals.hpp"
@@ -56,7 +55,8 @@ Cursor read_keys(Database &source, std::int64_t clock)
 std::int64_t present_clock(Database &backup, const debros::Kv &kv)
 {
     const int tries = 8;
-    if (!has_deadlines(backup)) {
+    if (!has_deadlines(backup) ||
+        has_column(backup, "_debros_backup_partitions", "keys")) {
         return 0;
     }
     Cursor cursor = backup.query("SELECT key, version, deadline FROM _debros_kv WHERE "
@@ -74,8 +74,8 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv)
     return clock;
 }
 
-KeyLoader::KeyLoader(debros::Kv target, Database &source)
-    : target_(std::move(target)), source_(source)
+KeyLoader::KeyLoader(debros::Node &node, debros::Kv target, Database &source)
+    : node_(node), target_(std::move(target)), source_(source), writer_(node, target_)
 {
 }
 
@@ -114,32 +114,34 @@ void KeyLoader::check()
 std::uint64_t KeyLoader::copy()
 {
     Progress progress("loading keys", count_keys(source_));
-    KvWriter writer(target_);
     for (Cursor cursor = read_keys(source_); cursor.next();) {
-        writer.add(debros::KvOp::create(cursor.text(0), cursor.text(1),
-                                        std::chrono::milliseconds(cursor.integer(2))));
-        written_ = writer.written();
-        progress.reach(written_);
+        writer_.add(debros::KvOp::create(cursor.text(0), cursor.text(1),
+                                         std::chrono::milliseconds(cursor.integer(2))));
+        progress.reach(writer_.written());
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: nothing was loaded");
         }
     }
-    writer.flush();
-    written_ = writer.written();
-    return written_;
+    writer_.flush();
+    return writer_.written();
 }
 
 void KeyLoader::undo()
 {
-    KvWriter writer(target_);
+    KvWriter remover(node_, target_);
     try {
         Cursor cursor = read_keys(source_);
-        for (std::uint64_t i = 0; i < written_ && cursor.next(); i++) {
-            writer.add(debros::KvOp::remove(cursor.text(0)));
+        for (std::uint64_t i = 0; i < writer_.written() && cursor.next(); i++) {
+            remover.add(debros::KvOp::remove(cursor.text(0)));
         }
-        writer.flush();
+        for (const std::string &key : writer_.strays()) {
+            remover.add(debros::KvOp::remove(key));
+        }
+        remover.flush();
     } catch (const debros::Error &) {
-        std::cerr << "debros: warning: " << plural(written_ - writer.written(), "key")
+        std::uint64_t left = writer_.written() + writer_.strays().size() -
+                             remover.written() - remover.strays().size();
+        std::cerr << "debros: warning: " << plural(left, "key")
                   << " of the file could not be deleted again\n";
     }
 }

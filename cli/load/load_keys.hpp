@@ -1,5 +1,6 @@
 // The keys and values in a SQLite database: in a backup, or in one that a dump has made.
 #pragma once
+#include "load/kv_files.hpp"
 #include "sqlite.hpp"
 
 #include <cstdint>
@@ -15,7 +16,7 @@ Cursor read_keys(Database &source, std::int64_t clock = 0);
 
 // The present time by the clock of the cluster that has just made this backup; 0: not
 // known. The backup itself has only the time at which a key with a time to live was last
-// written.
+// written. With partitions it has the times that are left, and needs no clock.
 std::int64_t present_clock(Database &backup, const debros::Kv &kv);
 
 // Copies the keys of a source that has some into a namespace, and replaces no value. The
@@ -23,7 +24,7 @@ std::int64_t present_clock(Database &backup, const debros::Kv &kv);
 class KeyLoader
 {
   public:
-    KeyLoader(debros::Kv target, Database &source);
+    KeyLoader(debros::Node &node, debros::Kv target, Database &source);
 
     // Throws Failure when one of the keys exists in the namespace.
     void check();
@@ -33,9 +34,10 @@ class KeyLoader
     void undo();
 
   private:
+    debros::Node &node_;
     debros::Kv target_;
     Database &source_;
-    std::uint64_t written_ = 0;
+    KvWriter writer_;
 };
 
 } // namespace cli

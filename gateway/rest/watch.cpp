@@ -5,6 +5,8 @@
 #include "gateway/rest/query.hpp"
 #include "gateway/rest/version.hpp"
 
+#include <utility>
+
 namespace gateway::rest
 {
 namespace
@@ -19,10 +21,16 @@ class WatchStream final : public EventStream
     {
     }
 
+    const std::string &prefix() const
+    {
+        return prefix_;
+    }
+
     // `now` is the version of the newest state.
     void begin(std::string now)
     {
         now_ = std::move(now);
+        has_position_ = !after_.empty();
         if (after_.empty()) {
             after_ = now_;
         }
@@ -32,22 +40,34 @@ class WatchStream final : public EventStream
   private:
     void open(Exchange &exchange) override
     {
-        // A version of the future is of another cluster. The watch would be silent until
-        // this cluster has reached it.
-        if (!now_.empty() && after_ > now_) {
+        if (spans_partitions_) {
+            // Their versions have no common order, so it can only begin again.
+            if (std::exchange(has_position_, true)) {
+                announce("resync", cli::hex(after_));
+            }
+        } else if (!now_.empty() && after_ > now_) {
+            // A version of the future is of another cluster. The watch would be silent
+            // until this cluster has reached it.
             after_ = now_;
             announce("resync", cli::hex(after_));
+            has_position_ = false;
         }
         now_.clear();
         debros_watch req{};
         req.ns = exchange.ns().c_str();
         req.key = bytes_of(prefix_);
-        req.after = bytes_of(after_);
-        exchange.call<debros_watch>(debros_kv_watch, req,
-                                    [this, self = shared_from_this()](
-                                        const debros_watch &done, const Error &error) {
-                                        opened(done.feed, error);
-                                    });
+        req.after = spans_partitions_ ? debros_bytes{} : bytes_of(after_);
+        exchange.call<debros_watch>(
+            debros_kv_watch, req,
+            [this, &exchange, self = shared_from_this()](const debros_watch &done,
+                                                         const Error &error) {
+                if (error.reason == DEBROS_REASON_SEVERAL_PARTITIONS &&
+                    !std::exchange(spans_partitions_, true)) {
+                    open(exchange);
+                } else {
+                    opened(done.feed, error);
+                }
+            });
     }
 
     void write(std::string &out, const debros_event &event) override
@@ -69,30 +89,30 @@ class WatchStream final : public EventStream
     std::string prefix_;
     std::string after_; // the version of the last event
     std::string now_;   // only before the first feed
+    bool has_position_ = false; // the client knows the keys up to `after_`
+    bool spans_partitions_ = false;
 };
 
 } // namespace
 
 // A watch does not tell where it begins, but a client needs an id before the first
-// change. So a read finds the position.
+// change. So a read finds the position. With partitions, it goes to that of the prefix.
 void watch(Exchange &exchange, const std::shared_ptr<Readers> &readers)
 {
-    static const debros_statement look{"SELECT 1", nullptr, 0};
     refuse_conditions(exchange);
     auto stream = std::make_shared<WatchStream>(
         exchange, readers,
         decode_watch(exchange.target(), exchange.header("Last-Event-ID").value_or("")));
-    debros_sql req{};
+    debros_kv req{};
     req.ns = exchange.ns().c_str();
-    req.statements = &look;
-    req.n_statements = 1;
-    exchange.call<debros_sql>(debros_sql_query, req,
-                              [stream](const debros_sql &done, const Error &error) {
-                                  if (error) {
-                                      throw Refusal(error);
-                                  }
-                                  stream->begin(version_after(done.index));
-                              });
+    req.key = stream->prefix().empty() ? bytes_of("/") : bytes_of(stream->prefix());
+    exchange.call<debros_kv>(debros_kv_exists, req,
+                             [stream](const debros_kv &done, const Error &error) {
+                                 if (error) {
+                                     throw Refusal(error);
+                                 }
+                                 stream->begin(version_after(done.index));
+                             });
 }
 
 } // namespace gateway::rest

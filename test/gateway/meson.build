@@ -10,6 +10,7 @@ foreach name : [
   'manual',
   'monitoring',
   'openapi',
+  'partition_keys',
   'program',
   'rest',
   'rqlite',

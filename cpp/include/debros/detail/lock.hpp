@@ -243,7 +243,7 @@ class Lock
     void watch()
     {
         auto changes =
-            kv_.watch(keys_.name(), WatchOptions{true, ""}).timeout(ttl_ / 3).wait();
+            kv_.watch(keys_.watched(), WatchOptions{true, ""}).timeout(ttl_ / 3).wait();
         std::lock_guard<std::mutex> guard(mutex_);
         if (changes && !is_over_) {
             changes_ = std::move(changes).value();

@@ -24,6 +24,9 @@ namespace detail
 // Programs of earlier versions use the key NAME itself. For these programs the holder
 // also puts a mark there if the key has no value. A value that never expires belongs to
 // somebody else: it stays, and the earlier programs wait as long as it exists.
+//
+// A namespace with partitions refuses to write both keys together. Earlier programs
+// cannot use its keys, so a lock has no mark there.
 class LockKeys
 {
   public:
@@ -40,6 +43,9 @@ class LockKeys
     // Error.
     bool take()
     {
+        if (has_partitions_) {
+            return take_alone();
+        }
         auto taken = kv_.commit({KvOp::create(key_, owner_, ttl_),
                                  KvOp::create(name_, owner_, ttl_)})
                          .wait();
@@ -48,11 +54,16 @@ class LockKeys
             mark_ = taken.value()[1].version;
             return true;
         }
+        if (taken.error().reason() == DEBROS_REASON_SEVERAL_PARTITIONS) {
+            has_partitions_ = true;
+            return take_alone();
+        }
         if (taken.error().err() != DEBROS_ECONFLICT &&
             taken.error().err() != DEBROS_ETIMEDOUT) {
             throw taken.error();
         }
-        return take_beside(kv_.get_many({key_, name_}).get());
+        return take_beside(kv_.get_many({key_, name_}).get(),
+                           taken.error().err() == DEBROS_ECONFLICT);
     }
     // The key that take() has to wait for; "": try again.
     const std::string &blocker() const
@@ -72,7 +83,8 @@ class LockKeys
             if (!renewed && renewed.error().err() != DEBROS_ECONFLICT) {
                 return State::unknown;
             }
-            State state = renewed && !mark_.empty() ? State::held : look();
+            bool is_whole = has_partitions_ || !mark_.empty();
+            State state = renewed && is_whole ? State::held : look();
             if (renewed || state != State::held) {
                 return renewed && state == State::unknown ? State::held : state;
             }
@@ -84,15 +96,20 @@ class LockKeys
     // when the key NAME has no value any more. `is_new`: it was just taken.
     State look(bool is_new = false)
     {
-        auto found = kv_.get_many({key_, name_}).timeout(ttl_ / 3).wait();
+        std::vector<std::string> keys = {key_, name_};
+        keys.resize(has_partitions_ ? 1 : 2);
+        auto found = kv_.get_many(keys).timeout(ttl_ / 3).wait();
         if (!found) {
             return State::unknown;
         }
         const auto &lock = found.value()[0];
-        const auto &plain = found.value()[1];
         if (!lock || lock->version != version_) {
             return State::lost;
         }
+        if (has_partitions_) {
+            return State::held;
+        }
+        const auto &plain = found.value()[1];
         if (plain) {
             mark_ = plain->version == mark_ ? mark_ : "";
             bool is_lock = is_new ? plain->ttl.count() != 0 : is_old_lock(*plain);
@@ -129,13 +146,19 @@ class LockKeys
         return State::unknown;
     }
 
-    // Whether a change of the key NAME may concern the lock.
+    // The key that somebody deletes to break the lock.
+    const std::string &watched() const
+    {
+        return has_partitions_ ? key_ : name_;
+    }
+    // Whether a change of that key may concern the lock.
     bool concerns(const Event &event) const
     {
+        const std::string &own = has_partitions_ ? version_ : mark_;
         return event.type == DEBROS_EVENT_DELETE ||
                event.type == DEBROS_EVENT_LIST_AGAIN ||
-               (event.type == DEBROS_EVENT_PUT && !mark_.empty() &&
-                event.pair.version != mark_);
+               (event.type == DEBROS_EVENT_PUT && !own.empty() &&
+                event.pair.version != own);
     }
 
     // Rises whenever anybody takes the lock, with any version of this library.
@@ -192,8 +215,29 @@ class LockKeys
                pair.value.find_first_not_of(digits) == std::string::npos;
     }
 
-    // At least one of the two keys exists.
-    bool take_beside(const std::vector<std::optional<Pair>> &found)
+    bool take_alone()
+    {
+        auto taken = kv_.create(key_, owner_, ttl_).wait();
+        if (taken) {
+            version_ = taken.value();
+            return true;
+        }
+        if (taken.error().err() != DEBROS_EEXISTS &&
+            taken.error().err() != DEBROS_ETIMEDOUT) {
+            throw taken.error();
+        }
+        const std::optional<Pair> lock = kv_.get_many({key_}).get()[0];
+        if (lock && lock->value == owner_) { // the answer was lost
+            version_ = lock->version;
+            return renew() == State::held;
+        }
+        blocker_ = lock ? key_ : "";
+        return false;
+    }
+
+    // At least one of the two keys exists, or the time has run out. Only a conflict shows
+    // that the namespace has no partitions.
+    bool take_beside(const std::vector<std::optional<Pair>> &found, bool had_conflict)
     {
         const auto &lock = found[0];
         const auto &plain = found[1];
@@ -204,7 +248,7 @@ class LockKeys
         }
         // A value with a time to live there may be a lock.
         blocker_ = lock ? key_ : plain && plain->ttl.count() != 0 ? name_ : "";
-        if (!blocker_.empty() || !plain) {
+        if (!blocker_.empty() || !plain || !had_conflict) {
             return false;
         }
         auto taken = kv_.create(key_, owner_, ttl_).wait();
@@ -229,6 +273,7 @@ class LockKeys
     // the version of name_; "": the value there belongs to somebody else
     std::string mark_;
     std::string blocker_;
+    bool has_partitions_ = false;
 };
 
 } // namespace detail
