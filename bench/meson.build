@@ -18,9 +18,11 @@ benchmark('functions', executable('functions_bench', 'functions_bench.c', depend
 benchmark('rows', executable('rows_bench', 'rows_bench.c', dependencies: dep_inside), timeout: 120)
 client_bench = executable('client_bench', 'client_bench.c', dependencies: dep_inside)
 kv_bench = executable('kv_bench', 'kv_bench.c', dependencies: dep_inside)
+partitions_bench = executable('partitions_bench', 'partitions_bench.c', dependencies: dep_inside)
 foreach nodes : ['1', '3']
   benchmark('client-' + nodes, client_bench, args: ['--nodes', nodes], timeout: 120)
   benchmark('kv-' + nodes, kv_bench, args: ['--nodes', nodes], timeout: 120)
+  benchmark('partitions-' + nodes, partitions_bench, args: ['--nodes', nodes], timeout: 300)
 endforeach
 benchmark('tx', executable('tx_bench', 'tx_bench.c', dependencies: dep_inside), args: ['--nodes', '3'], timeout: 120)
 benchmark('roles', executable('roles_bench', 'roles_bench.c', dependencies: dep_inside), timeout: 120)

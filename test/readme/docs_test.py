@@ -108,6 +108,9 @@ class Docs(ClusterCase):
     def test_groups(self):
         self.run_page('operate/groups.md')
 
+    def test_partition_tools(self):
+        self.run_page('operate/partitions.md')
+
     def test_network(self):
         self.run_page('use/network.md')
 
