@@ -692,6 +692,8 @@ export interface NamespaceInfo extends NamespaceSettings {
   keys: number;
   /** Its Raft group. */
   group: number;
+  /** The group of each partition; empty if it has none. */
+  partitionGroups: number[];
   /** The last automatic backup. */
   lastBackup: Date | null;
   dropped: Date | null;
@@ -703,8 +705,14 @@ export interface NamespaceInfo extends NamespaceSettings {
 export class Connection extends Namespace {
   /** Another namespace of the same cluster. */
   ns(name: string): Namespace;
-  /** `group` is its Raft group: a number from groups(), or 'new'. */
-  createNamespace(name: string, options?: CallOptions & { group?: number | 'new' }): Promise<void>;
+  /**
+   * `group` is its Raft group: a number from groups(), or 'new'. With `partitions`, a power of two
+   * from 2 to 256, its keys are spread over the groups: see docs/use/partitions.md.
+   */
+  createNamespace(
+    name: string,
+    options?: CallOptions & { group?: number | 'new', partitions?: number },
+  ): Promise<void>;
   /** Lists the Raft groups, group 0 first. */
   groups(options?: CallOptions): Promise<Group[]>;
   namespaces(options?: CallOptions): Promise<string[]>;

@@ -107,4 +107,6 @@ test('a namespace is set, copied and dropped', async () => {
   assert.deepEqual(group, { ...group, id: 1, state: 'open', namespaces: 1 });
   assert.equal(group.replicas.find(({ role }) => role === 'leader').peer, group.leader);
   await assert.rejects(db.createNamespace('nowhere', { group: 2 }), debros.NotFoundError);
+  await db.createNamespace('spread', { partitions: 4 });
+  assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [1, 1, 1, 1]);
 });

@@ -111,6 +111,9 @@ class Docs(ClusterCase):
     def test_partition_tools(self):
         self.run_page('operate/partitions.md')
 
+    def test_partitions(self):
+        self.run_page('use/partitions.md')
+
     def test_network(self):
         self.run_page('use/network.md')
 

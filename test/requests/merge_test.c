@@ -176,7 +176,7 @@ int main(void)
         KV_TEST(large_values_come_in_a_second_round),
         KV_TEST(a_clear_deletes_the_first_keys),
         KV_TEST(a_watch_has_one_query_for_each_group),
-        KV_TEST(the_legs_of_a_watch_share_its_queue),
+        TEST_SOAK(KV_TEST(the_legs_of_a_watch_share_its_queue)),
         KV_TEST(a_watch_continues_after_a_version_only_within_one_prefix),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

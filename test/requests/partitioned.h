@@ -7,6 +7,7 @@
 #include "access/access.h"
 #include "access/partitions.h"
 #include "directory/shop.h"
+#include "sample.h"
 #include "sim/keys.h"
 
 static inline int kv_create(uint32_t partitions)

@@ -52,7 +52,9 @@ static void the_member_refuses_what_does_not_belong_into_a_partition(void **stat
 
 static int commit(const char *first, const char *second, int *reason)
 {
+    static const int32_t expect[] = {1, 1}; /* as debros_kv_commit() sends it */
     struct sim_op *op = put_op(f.client, first, "v");
+    op->request.expect = expect;
     op->params[2] = keys_blob(op, dbr_bytes_str(second));
     op->params[3] = op->params[1];
     op->statements[1] =
@@ -177,7 +179,7 @@ int main(void)
         KV_TEST(writes_keep_their_order_while_the_count_is_learned),
         KV_TEST(a_client_with_an_old_count_is_corrected),
         cmocka_unit_test(a_write_right_behind_the_creation_gets_into_its_partition),
-        KV_TEST(drop_and_undrop_take_all_partitions),
+        TEST_SOAK(KV_TEST(drop_and_undrop_take_all_partitions)),
         KV_TEST(roles_and_settings_count_in_each_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,6 +54,13 @@ foreach nodes : ['4', '8']
   test('sim-routes-' + nodes, routes_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '50'])
 endforeach
+# Keys in partitions. It takes the same arguments.
+partitions_sim = executable('partitions_sim', 'partitions_sim.c', dependencies: dep_sim)
+test('sim-partitions', partitions_sim, suite: ['sim', 'large'], timeout: 120, args: ['--ms', '4000'])
+foreach nodes : ['3', '6']
+  test('sim-partitions-' + nodes, partitions_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '50'])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

@@ -58,12 +58,12 @@ class Connection extends Namespace {
     return new Namespace(this.#link, name);
   }
 
-  async createNamespace(name, { group, ...options } = {}) {
-    if (group === undefined) {
+  async createNamespace(name, { group, partitions = 0, ...options } = {}) {
+    if (group === undefined && partitions === 0) {
       await this.#link.request('createNamespace', [name], options);
     } else {
-      const number = group === 'new' ? 0xffffffff : group;
-      await this.#link.request('createNamespaceIn', [name, number], options);
+      const number = group === 'new' ? 0xffffffff : group ?? 0xfffffffe;
+      await this.#link.request('createNamespaceIn', [name, number, partitions], options);
     }
   }
 

@@ -523,11 +523,12 @@ class Connection
     }
     // UINT32_MAX: a new group.
     std::uint32_t create_namespace_in(std::uint32_t ms, const std::string &name,
-                                      std::uint32_t group)
+                                      std::uint32_t group, std::uint32_t partitions)
     {
-        return begin(node().create_namespace(name, group == UINT32_MAX ? debros::new_group
-                                                                       : group),
-                     ms);
+        std::uint64_t number = group == UINT32_MAX       ? debros::new_group
+                               : group == UINT32_MAX - 1 ? debros::any_group
+                                                         : group;
+        return begin(node().create_namespace(name, number, partitions), ms);
     }
     std::uint32_t groups(std::uint32_t ms)
     {

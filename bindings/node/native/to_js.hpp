@@ -376,6 +376,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
     Object object(env);
     object("size", info.size)("tables", info.tables)("keys", info.keys)("group",
                                                                         info.group);
+    object("partitionGroups", info.partition_groups);
     object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
     object("lastBackup", date_or_null(env, info.last_backup))("limits", info.limits);
     return object("dropped", date_or_null(env, info.dropped))("grants", info.grants);

@@ -358,15 +358,17 @@ class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests):
         return AsyncNamespace(self._native, name)
 
     def create_namespace(
-        self, name: str, *, group: int | Literal["new"] | None = None
+        self, name: str, *, group: int | Literal["new"] | None = None, partitions: int = 0
     ) -> Reply[None]:
         """Creates a namespace. Its name must match `[a-z0-9][a-z0-9_-]{0,62}`.
 
-        `group` is its Raft group: a number from groups(), or "new".
+        `group` is its Raft group: a number from groups(), or "new". With `partitions`, a power
+        of two from 2 to 256, its keys are spread over the groups: see docs/use/partitions.md.
         """
-        if group is None:
+        if group is None and partitions == 0:
             return self._native.create_namespace(name)
-        return self._native.create_namespace_in(name, 2**64 - 1 if group == "new" else group)
+        number = 2**64 - 2 if group is None else 2**64 - 1 if group == "new" else group
+        return self._native.create_namespace_in(name, number, partitions)
 
     def namespaces(self) -> Reply[list[str]]:
         """Lists the names of all namespaces."""

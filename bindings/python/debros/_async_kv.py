@@ -136,7 +136,8 @@ class AsyncKv:
         after `after`, the version of an entry or a change. If you list the keys inside the
         block, you know their state and miss no change. If a key changes fast, you may get only
         its latest state. ListAgainError: some changes are missing, so list the keys again; the
-        next loop over the same watch continues.
+        next loop over the same watch continues. With partitions, `after` needs `exact` or a
+        prefix with two "/".
         """
         return AsyncWatch(lambda: self._native.kv_watch(self._scope, prefix, exact, after))
 

@@ -514,6 +514,8 @@ class NamespaceInfo(_NamespaceInfo):
     """By name, such as "max_time". It is no item of the tuple, which programs unpack."""
     group: int = 0
     """Its Raft group. It is no item of the tuple either."""
+    partition_groups: tuple[int, ...] = ()
+    """The group of each partition; empty if it has none. It is no item of the tuple."""
 
 
 class Backup(NamedTuple):

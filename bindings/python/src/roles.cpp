@@ -108,6 +108,11 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
              seconds(info.dropped.time_since_epoch()), list_of_grants(info.grants));
     shown.attr("limits") = limits_of(info.limits);
     shown.attr("group") = info.group;
+    py::list groups;
+    for (std::uint64_t group : info.partition_groups) {
+        groups.append(group);
+    }
+    shown.attr("partition_groups") = py::tuple(groups);
     return shown;
 }
 
@@ -132,8 +137,10 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
         "groups",
         +[](Connection &self) { return self.run(self.node()->groups(), groups_of); });
     c.def(
-        "create_namespace_in", +[](Connection &self, Text name, std::uint64_t group) {
-            return self.run(self.node()->create_namespace(name, group), nothing_of);
+        "create_namespace_in",
+        +[](Connection &self, Text name, std::uint64_t group, std::uint64_t partitions) {
+            return self.run(self.node()->create_namespace(name, group, partitions),
+                            nothing_of);
         });
 }
 

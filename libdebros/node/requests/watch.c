@@ -54,6 +54,7 @@ struct leg {
     /* Only with `starts`. */
     uint8_t set[DBR_PARTITION_SET_SIZE];
     uint32_t asked; /* the partition to which the query goes; `after` is of its group */
+    bool is_settled; /* `after` counts for the whole set, in the place of `starts` */
 };
 
 struct dbr_watch {
@@ -274,8 +275,8 @@ bool dbr_watches_pump(struct dbr_core *core, dbr_time now)
 
 /* ---- Legs ------------------------------------------------------------------------ */
 
-/* The leg begins with the lowest start of its set. So it is early enough for all that
- * turn out to be in the same group. */
+/* A leg that is not settled begins with the lowest start of its set. That is early enough
+ * for all that turn out to be in the same group. */
 static void aim(const struct dbr_watch *watch, struct leg *leg)
 {
     uint64_t start = UINT64_MAX;
@@ -285,41 +286,37 @@ static void aim(const struct dbr_watch *watch, struct leg *leg)
             leg->asked = i;
         }
     }
-    leg->after = dbr_moment_after(start);
+    leg->after = leg->is_settled ? leg->after : dbr_moment_after(start);
 }
 
-/* A partition that was served has the start 0. If it leaves its leg later, it has moved,
- * and its new group says that the keys must be listed again. False: out of memory. */
-static bool split(struct dbr_watch *watch, struct leg *leg, const uint8_t *served)
+/* If a settled leg loses partitions, they move. Its moment is from before the move, and
+ * so it counts in their new group too. False: the rows of this answer do not count. */
+static bool take_served(struct dbr_watch *watch, struct leg *leg, const uint8_t *served)
 {
-    struct leg rest = {.next = leg->next, .ask_at = DBR_TIME_NEVER};
+    struct leg rest = {.next = leg->next,
+                       .after = leg->after,
+                       .ask_at = DBR_TIME_NEVER,
+                       .is_settled = leg->is_settled};
     bool has_rest = false;
     if (!dbr_partition_set_has(served, leg->asked)) {
-        return true; /* the replica is behind */
+        return false; /* the replica is behind */
     }
-    for (uint32_t i = 0; i < watch->partitions; i++) {
-        if (dbr_partition_set_has(leg->set, i) && dbr_partition_set_has(served, i)) {
-            watch->starts[i] = 0;
-        } else if (dbr_partition_set_has(leg->set, i)) {
-            dbr_partition_set_put(rest.set, i, true);
-            has_rest = true;
+    for (size_t i = 0; i < sizeof(rest.set); i++) {
+        rest.set[i] = leg->set[i] & (uint8_t)~served[i];
+        has_rest = has_rest || rest.set[i] != 0;
+    }
+    struct leg *added = has_rest ? dbr_calloc(1, sizeof(*added)) : NULL;
+    if (added != NULL) {
+        aim(watch, &rest);
+        *added = rest;
+        leg->next = added;
+        watch->n_legs++;
+        for (size_t i = 0; i < sizeof(leg->set); i++) {
+            leg->set[i] &= served[i];
         }
     }
-    if (!has_rest) {
-        return true;
-    }
-    struct leg *added = dbr_calloc(1, sizeof(*added));
-    if (added == NULL) {
-        return false;
-    }
-    aim(watch, &rest);
-    *added = rest;
-    leg->next = added;
-    watch->n_legs++;
-    for (size_t i = 0; i < sizeof(leg->set); i++) {
-        leg->set[i] &= (uint8_t)~rest.set[i];
-    }
-    return true;
+    leg->is_settled = leg->is_settled || !has_rest || added != NULL;
+    return !has_rest;
 }
 
 /* ---- Answers --------------------------------------------------------------------- */
@@ -501,8 +498,7 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
             "the namespace was erased, and a new one has its name");
     } else if (is_final(err) || (err == DEBROS_ELIMIT && !watch->has_waited)) {
         end(core, watch, err, reply->reason, reply->detail);
-    } else if (err != 0 || (watch->starts != NULL &&
-                            !split(watch, leg, reply->results[1].cells->as.bytes.data))) {
+    } else if (err != 0) {
         uint32_t pause = RETRY_MS << (leg->failures < 6 ? leg->failures : 6);
         leg->failures++;
         plan_ask(core, leg,
@@ -510,7 +506,10 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     } else {
         leg->failures = 0;
         watch->has_waited = true;
-        take(core, watch, leg, &reply->results[0], now);
+        if (watch->starts == NULL ||
+            take_served(watch, leg, reply->results[1].cells->as.bytes.data)) {
+            take(core, watch, leg, &reply->results[0], now);
+        }
         ask_again(core, watch, now);
     }
 }

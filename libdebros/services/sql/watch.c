@@ -179,30 +179,34 @@ static bool is_wanted(const struct wish *wish, const char *ns)
                            dbr_partition_parent(dbr_bytes_str(wish->ns)));
 }
 
-static bool is_here(const struct dbr_sql *sql, const char *name)
+/* NULL: its changes are not in this log. */
+static const struct dbr_access_namespace *find_partition(const struct dbr_sql *sql,
+                                                         const char *name)
 {
     const struct dbr_access_namespace *ns =
         dbr_access_namespace(sql->config.access, dbr_bytes_str(name));
-    return ns != NULL && ns->is_partition && ns->created != 0 && ns->group == 0 &&
-           !ns->moved;
+    return ns != NULL && ns->is_partition && ns->created != 0 && ns->group == 0 ? ns
+                                                                                : NULL;
 }
 
-/* Those of the set whose changes are in this log. False: this replica is behind the
- * watch, and serves none yet. */
+/* Those of the set that can go on from the same moment as `ns`: they are here, and stay
+ * or move with it. False: this replica is behind the watch, and serves none yet. */
 static bool find_served(uint8_t out[DBR_PARTITION_SET_SIZE], const struct dbr_sql *sql,
                         const struct wish *wish)
 {
     char name[DBR_PARTITION_NAME_SIZE];
     debros_bytes parent = dbr_partition_parent(dbr_bytes_str(wish->ns));
+    const struct dbr_access_namespace *asked = find_partition(sql, wish->ns);
     memset(out, 0, DBR_PARTITION_SET_SIZE);
-    if (!is_here(sql, wish->ns) || parent.len > DBR_PARENT_NAME_MAX) {
+    if (asked == NULL || parent.len > DBR_PARENT_NAME_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < DBR_PARTITIONS_MAX; i++) {
-        if (dbr_partition_set_has(wish->set, i) &&
-            is_here(sql, dbr_partition_name(name, parent, i))) {
-            dbr_partition_set_put(out, i, true);
-        }
+        const struct dbr_access_namespace *ns =
+            dbr_partition_set_has(wish->set, i)
+                ? find_partition(sql, dbr_partition_name(name, parent, i))
+                : NULL;
+        dbr_partition_set_put(out, i, ns != NULL && ns->moving == asked->moving);
     }
     return true;
 }
