@@ -59,3 +59,6 @@ if is_variable('python_package')
       timeout: 600)
   endif
 endif
+if with_cli
+  benchmark('move', python, args: [files('move_bench.py'), debros], timeout: 600)
+endif

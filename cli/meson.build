@@ -26,7 +26,7 @@ foreach group, sources : {
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
     'commands/cmd_identity.cpp', 'commands/cmd_kv.cpp', 'commands/cmd_load.cpp', 'commands/cmd_lock.cpp',
     'commands/cmd_group.cpp', 'commands/cmd_members.cpp', 'commands/cmd_metrics.cpp',
-    'commands/cmd_migrate.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',
+    'commands/cmd_migrate.cpp', 'commands/cmd_move.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',
     'commands/cmd_ns.cpp', 'commands/cmd_pubsub.cpp', 'commands/cmd_roles.cpp', 'commands/cmd_schema.cpp',
     'commands/cmd_requests.cpp', 'commands/cmd_seal.cpp', 'commands/cmd_sql.cpp', 'commands/cmd_watch.cpp'],
   'load': ['load/csv_columns.cpp', 'load/csv_dialect.cpp', 'load/csv_number.cpp', 'load/csv_reader.cpp',

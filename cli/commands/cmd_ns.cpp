@@ -190,6 +190,10 @@ int show(const Args &args)
         record.columns.emplace_back("group");
         record.cells.push_back(integer(info.group));
     }
+    if (info.moves_to != 0) {
+        record.columns.emplace_back("moves_to");
+        record.cells.push_back(integer(info.moves_to));
+    }
     if (!info.partition_groups.empty()) {
         std::string groups;
         for (std::uint64_t group : info.partition_groups) {
@@ -409,6 +413,7 @@ void add_commands(Command app)
                 "of the copy; 0: none (default: the same)")
         .type("N");
     command.footer("It does not copy roles and settings. It needs room in TMPDIR.");
+    cmd_move::add_commands(group);
     cmd_roles::add_commands(group);
 }
 

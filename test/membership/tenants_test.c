@@ -63,6 +63,8 @@ static const struct {
     [DBR_REQUEST_INVITE_LIST] = {"", "a"},
     [DBR_REQUEST_INVITE_CANCEL] = {"", "a"},
     [DBR_REQUEST_NS_CREATE_IN] = {"", "a"},
+    [DBR_REQUEST_NS_MOVE] = {"", "a"},
+    [DBR_REQUEST_NS_MOVE_CANCEL] = {"", "a"},
     [DBR_REQUEST_GROUP_LIST] = {"", "rwa"},
     [DBR_REQUEST_GROUP_MOVE] = {"", "a"},
     [DBR_REQUEST_NS_LIST_DROPPED] = {"rpwa", "rpwa"},

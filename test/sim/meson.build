@@ -48,6 +48,13 @@ foreach nodes : ['3', '6', '12']
 endforeach
 test('sim-groups-poor', groups_sim, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
   args: ['--nodes', '4', '--count', '50', '--poor', '1'])
+# Namespaces that move. It takes the same arguments.
+ns_move_sim = executable('ns_move_sim', 'ns_move_sim.c', dependencies: dep_sim)
+test('sim-ns-move', ns_move_sim, suite: ['sim', 'large'], timeout: 120, args: ['--ms', '6000'])
+foreach nodes : ['3', '6', '12']
+  test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '50'])
+endforeach
 # The routes of a client. It takes the same arguments.
 routes_sim = executable('routes_sim', 'routes_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '8']

@@ -33,9 +33,21 @@ void sim_stamps_logged(struct sim_world *w, int i, const struct dbr_log_op *op)
 }
 
 /* Like a lost disk, this must not happen to a majority. But the only server goes on. */
+/* Only the losses of `default` are followed. */
+static void see_other_stage(void *has_other, const char *name)
+{
+    *(bool *)has_other |=
+        strstr(name, ".staged") != NULL && strcmp(name, "default.staged") != 0;
+}
+
 bool sim_stamps_may_lose(struct sim_world *w, int i)
 {
+    struct dbr_fs *fs = sim_disk_fs(w->nodes[i].disk);
+    bool has_other = false;
     size_t len = 0;
+    if (fs->ops->list(fs, "db", see_other_stage, &has_other) == 0 && has_other) {
+        return false;
+    }
     if (sim_disk_data(w->nodes[i].disk, "db/default.staged", &len) == NULL) {
         return true;
     }

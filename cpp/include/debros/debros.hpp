@@ -186,6 +186,23 @@ class Node
         return manage<std::uint64_t, detail::read_group>(debros_ns_create_in,
                                                          std::move(inputs));
     }
+    // Moves namespaces of one group to a new group, and returns it. Their writes wait
+    // meanwhile. Large ones need a long timeout().
+    Operation<std::uint64_t> move_namespaces(std::vector<std::string> names)
+    {
+        detail::NsInputs inputs;
+        if (!names.empty()) {
+            inputs.ns = names.front();
+            inputs.names.assign(names.begin() + 1, names.end());
+        }
+        return manage<std::uint64_t, detail::read_group>(debros_ns_move,
+                                                         std::move(inputs));
+    }
+    // Cancels the move that has this namespace.
+    Operation<Done> cancel_move(std::string name)
+    {
+        return manage(debros_ns_move_cancel, {std::move(name)});
+    }
     Operation<std::vector<Group>> groups()
     {
         return manage<std::vector<Group>, detail::read_groups>(debros_group_list, {});

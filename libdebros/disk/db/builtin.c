@@ -56,8 +56,12 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         "key IN ('ns:' || parent || ':max_size', 'ns:' || parent || "
         "':max_size" DBR_CEILING_SUFFIX "') GROUP BY name",
     [DBR_BUILTIN_IS_ERASING] =
-        "SELECT 1 FROM cluster WHERE key = "
-        "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing'",
+        "SELECT 1 FROM cluster WHERE key IN ('gone:' || ?1, "
+        "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing')",
+    [DBR_BUILTIN_MOVING] =
+        "SELECT name, max(value) FROM namespaces CROSS JOIN cluster ON key IN "
+        "('ns:' || name || ':moving', 'ns:' || name || ':moved') WHERE EXISTS("
+        "SELECT 1 FROM cluster WHERE key IN ('groups', 'copied')) GROUP BY name",
     [DBR_BUILTIN_ACCESS] = DBR_ACCESS_QUERY,
     [DBR_BUILTIN_SCHEMA_VERSION] = "PRAGMA schema_version",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",

@@ -1,5 +1,6 @@
 lib_snapshot = static_library('dbr_snapshot', files(
   'take.c',
+  'export.c',
   'install.c',
   'snapshot_file.c',
   'snapshot_store.c',

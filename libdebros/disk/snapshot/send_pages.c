@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "pages/page_sum.h"
+#include "snapshot/export.h"
 #include "snapshot/internal.h"
 #include "snapshot/selection.h"
 #include "transfer/message.h"
@@ -37,6 +38,7 @@ struct dbr_snapshot_view {
     uint32_t *n_uncounted; /* pages of each file that its sum lacks */
     uint64_t known_sums;   /* added up, as the applier had them */
     bool has_doubts;       /* so it counts all sums itself */
+    bool has_exports;
     uint64_t n_uses;
     /* The bulk thread changes these with the lock of `frozen`, but for `sent`. */
     struct receiver receivers[RECEIVERS_MAX];
@@ -380,6 +382,9 @@ static void drop(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vie
     if (job->is_damaged) {
         atomic_store(&store->doubts_sums, true);
     }
+    if (view->has_exports) {
+        dbr_snapshot_export_remove(store, view->number, view->files, view->n_files);
+    }
     destroy(view);
 }
 
@@ -396,6 +401,12 @@ bool dbr_snapshot_view_run(struct dbr_snapshot_store *store, struct dbr_bulk_job
     }
     if (job->type == DBR_BULK_DROP) {
         drop(store, view, job);
+        return true;
+    }
+    if (job->type == DBR_BULK_EXPORT) {
+        view->has_exports = true;
+        job->status = dbr_snapshot_export_step(store, view->frozen, view->files,
+                                               view->n_files, job);
         return true;
     }
     job->status = job->type == DBR_BULK_COPY   ? describe(store, view, job)

@@ -17,7 +17,7 @@ int dbr_snapshot_view_begin(struct dbr_snapshot_store *store, uint64_t number,
 void dbr_snapshot_view_cancel(struct dbr_snapshot_store *store);
 /* Any thread, when the disk is full: ends the views that have saved pages. */
 void dbr_snapshot_view_give_room(struct dbr_snapshot_store *store);
-/* Bulk thread: COPY, PLAN, READ and DROP. False: job->freeze is not a view. */
+/* Bulk thread: COPY, PLAN, READ, EXPORT and DROP. False: job->freeze is not a view. */
 bool dbr_snapshot_view_run(struct dbr_snapshot_store *store, struct dbr_bulk_job *job);
 /* All threads have left. */
 void dbr_snapshot_view_finish(struct dbr_snapshot_store *store);

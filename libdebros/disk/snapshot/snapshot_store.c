@@ -54,6 +54,7 @@ void dbr_snapshot_store_run(struct dbr_snapshot_store *store, struct dbr_bulk_jo
     }
     switch (job->type) {
     case DBR_BULK_PLAN:
+    case DBR_BULK_EXPORT:
         job->status = dbr_detail_set(&job->detail, DEBROS_ENOTFOUND, "it does not exist");
         break;
     case DBR_BULK_WANT:

@@ -91,11 +91,11 @@ static void publish(struct dbr_store *store, struct dbr_apply_job *job)
     if (store->partial != 0 && index >= store->partial) {
         index = store->partial - 1;
     }
+    if (job->system_changed) { /* first: see floor_of() in read.c */
+        dbr_namespaces_publish(store);
+    }
     if (index > atomic_load(&store->applied)) {
         atomic_store(&store->applied, index);
-    }
-    if (job->system_changed) {
-        dbr_namespaces_publish(store);
     }
 }
 

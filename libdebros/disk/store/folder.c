@@ -5,6 +5,7 @@
 #include "base/detail.h"
 #include "db/namespace_file.h"
 #include "disk.h"
+#include "snapshot/export.h"
 #include "snapshot/snapshot_file.h"
 #include "vfs/vfs.h"
 
@@ -81,4 +82,9 @@ int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *con
     }
     *out = log;
     return 0;
+}
+
+void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_bytes ns)
+{
+    dbr_snapshot_export_path(out, number, ns);
 }

@@ -2,6 +2,7 @@
 #ifndef DBR_STORE_FOLDER_H
 #define DBR_STORE_FOLDER_H
 
+#include "files/path.h"
 #include "log/log.h"
 #include "store.h"
 
@@ -12,5 +13,7 @@ int dbr_folder_prepare(struct dbr_fs *fs, debros_detail *detail);
  * gives back its empty end. The errors are those of dbr_log_open(). */
 int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *config,
                         debros_detail *detail);
+/* Where, in the folder, the export `number` has its copy of a namespace. */
+void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_bytes ns);
 
 #endif

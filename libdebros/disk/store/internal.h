@@ -39,8 +39,10 @@ struct dbr_namespace {
     struct dbr_db **readers; /* each its own thread's; NULL until it is used, and when
                                 others were since */
     bool visible;            /* to readers; guarded by the store's lock */
+    uint64_t last_index;     /* the same: `moving`, for readers */
     /* the applier's */
     uint64_t created; /* log index that made it; 0: _system does not know it */
+    uint64_t moving;  /* it moves, and no entry behind this one changes it; or 0 */
     uint64_t applied; /* index up to which the file holds everything, committed */
     uint64_t size;    /* bytes of its pages in use, committed; 0: without a limit nobody
                          counts them */
@@ -120,6 +122,7 @@ struct dbr_store {
     bool ready;                       /* the databases are open; changes while swapping */
     _Atomic bool has_spare_files;
     _Atomic uint64_t n_queries;
+    atomic_bool has_moving; /* a namespace has a `last_index` */
     /* the applier's */
     atomic_bool is_applying; /* a thread works as the applier now */
     uint64_t failed_at; /* first entry of the job that failed last, or its snapshot; 0:

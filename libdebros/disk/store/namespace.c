@@ -338,6 +338,26 @@ static int reload_limits(struct dbr_store *store)
     return rc;
 }
 
+static int reload_moving(struct dbr_store *store)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = dbr_builtin_get(store->system->db, DBR_BUILTIN_MOVING, &stmt);
+    if (rc == SQLITE_ERROR) {
+        return SQLITE_DONE; /* the table does not exist yet */
+    }
+    while (rc == SQLITE_OK &&
+           (rc = dbr_builtin_step(store->system->db, stmt)) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(stmt, 0);
+        struct dbr_namespace *ns = name != NULL ? dbr_namespace_find(store, name) : NULL;
+        rc = name != NULL ? SQLITE_OK : SQLITE_NOMEM;
+        if (ns != NULL) {
+            ns->moving = (uint64_t)sqlite3_column_int64(stmt, 1);
+        }
+    }
+    (void)sqlite3_reset(stmt);
+    return rc;
+}
+
 struct dbr_access *dbr_namespaces_access(struct dbr_store *store)
 {
     struct dbr_access *access = NULL;
@@ -373,7 +393,7 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     struct dbr_namespace *ns = NULL;
     sqlite3_stmt *stmt = NULL;
     for (ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        ns->created = ns->max_size = 0;
+        ns->created = ns->max_size = ns->moving = 0;
     }
     int err = dbr_namespace_renew(store, store->system, detail);
     if (err != 0) {
@@ -399,6 +419,9 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     if (err == 0 && rc == SQLITE_DONE) {
         rc = reload_limits(store);
     }
+    if (err == 0 && rc == SQLITE_DONE) {
+        rc = reload_moving(store);
+    }
     if (err == 0 && rc != SQLITE_DONE) {
         char words[DBR_VFS_DAMAGE];
         err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, false));
@@ -413,10 +436,14 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
 
 void dbr_namespaces_publish(struct dbr_store *store)
 {
+    bool has_moving = false;
     (void)pthread_mutex_lock(&store->lock);
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         ns->visible = dbr_namespace_exists(store, ns);
+        ns->last_index = ns->moving;
+        has_moving = has_moving || ns->moving != 0;
     }
+    atomic_store(&store->has_moving, has_moving);
     (void)pthread_mutex_unlock(&store->lock);
 }
 

@@ -91,15 +91,25 @@ static bool enter(struct dbr_store *store, const struct dbr_query_job *job, bool
     return is_in;
 }
 
-static void leave(struct dbr_store *store)
+/* The file of a namespace that has gone meanwhile may have been erased. Then the query
+ * loses its reply. So does a local one if the namespace moves: only the node thread knows
+ * whether it may be read here. False: it has none now. */
+static bool leave(struct dbr_store *store, struct dbr_query_job *job,
+                  const struct dbr_namespace *ns, bool is_local)
 {
     (void)pthread_mutex_lock(&store->lock);
+    bool is_stale = ns != NULL && (!ns->visible || (is_local && ns->last_index != 0));
     dbr_assert(store->n_reading > 0);
     store->n_reading--;
     if (store->n_reading == 0) {
         (void)pthread_cond_broadcast(&store->changed);
     }
     (void)pthread_mutex_unlock(&store->lock);
+    if (is_stale) {
+        dbr_sql_reply_destroy(job->reply);
+        job->reply = NULL;
+    }
+    return job->reply != NULL;
 }
 
 /* The first two readers answer most queries. The others stand in for them. */
@@ -244,7 +254,11 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
         reply->reason = debros_detail_reason(&detail);
     }
-    leave(store);
+    if (!leave(store, job, ns, false) && (job->reply = dbr_sql_reply_create()) != NULL) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOTFOUND,
+                                 "there is no namespace '%s'", job->ns);
+        job->reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
+    }
 }
 
 /* The reader that found the text short when it ran it, or NULL. */
@@ -304,8 +318,7 @@ bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job)
         done = try_query(store, job, db);
         db->quick_bytes = 0;
     }
-    leave(store);
-    return done;
+    return leave(store, job, ns, false) && done;
 }
 
 void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
@@ -323,7 +336,7 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
         !dbr_db_was_slow(ns->readers[i], job->statement.sql)) {
         (void)try_query(store, job, ns->readers[i]);
     }
-    leave(store);
+    (void)leave(store, job, ns, true);
 }
 
 void dbr_store_stop_queries(struct dbr_store *store)

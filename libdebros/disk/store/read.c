@@ -51,12 +51,28 @@ static void fill_reply(struct dbr_sql_reply *reply, const struct dbr_run *run,
     }
 }
 
+/* The log of the group to which a namespace moves goes on behind `last_index`. A higher
+ * index of this log would let a watch skip changes there. */
+static uint64_t floor_of(struct dbr_store *store, const char *name)
+{
+    uint64_t floor = atomic_load(&store->applied);
+    if (atomic_load(&store->has_moving)) {
+        (void)pthread_mutex_lock(&store->lock);
+        const struct dbr_namespace *ns = dbr_namespace_find(store, name);
+        if (ns != NULL && ns->last_index != 0 && ns->last_index < floor) {
+            floor = ns->last_index;
+        }
+        (void)pthread_mutex_unlock(&store->lock);
+    }
+    return floor;
+}
+
 bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *job,
                           struct dbr_db *db, sqlite3_stmt **meta, uint64_t *index)
 {
     dbr_assert(db->kind == DBR_DB_READER);
     /* Read before: the file holds at least this much when the transaction begins. */
-    uint64_t floor = atomic_load(&store->applied);
+    uint64_t floor = floor_of(store, job->ns);
     uint64_t seen = 0;
     db->used_at = atomic_fetch_add(&store->n_queries, 1);
     dbr_rng_seed(&db->rng, store->config.seed + db->used_at);

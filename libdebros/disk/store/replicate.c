@@ -71,6 +71,20 @@ static void read_schema(struct dbr_store *store, struct dbr_namespace *ns)
     (void)dbr_vfs_error(store->vfs, true);
 }
 
+/* An image may erase a namespace that has moved, in the same job as the entry of _system
+ * that says so. The end of that job shows what _system knows. */
+static void hide_before_image(const struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    const struct dbr_namespace *system = a->store->system;
+    if (ns->incoming.has_image && ns != system &&
+        (a->job->system_changed ||
+         (system->incoming.taken != 0 && !is_partial(system)))) {
+        (void)pthread_mutex_lock(&a->store->lock);
+        ns->visible = false;
+        (void)pthread_mutex_unlock(&a->store->lock);
+    }
+}
+
 static int show(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     struct dbr_namespace_incoming *in = &ns->incoming;
@@ -84,6 +98,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         in->is_kept = true;
         dbr_keep_different(a->store, ns);
     }
+    hide_before_image(a, ns);
     dbr_incoming_note(dbr_pages_of(ns->db), &ns->ranges, ns->applied, in->number);
     bool is_stamp = dbr_proposals_stamp(dbr_pages_of(ns->db)) != 0;
     dbr_stage_list_before_commit(a->store, ns);

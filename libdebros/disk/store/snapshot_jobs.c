@@ -138,6 +138,62 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     dbr_free(sources);
 }
 
+/* Entries of the log may be missing in a file: after a start, _system can be ahead. */
+static bool holds_all_of_system(const struct dbr_store *store)
+{
+    return store->partial == 0 && atomic_load(&store->applied) >= store->system->applied;
+}
+
+static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
+                        struct dbr_snapshot_source *list, size_t *count)
+{
+    struct dbr_reader names;
+    dbr_reader_init(&names, dbr_bytes(job->descriptor.data, job->descriptor.len));
+    job->batch.entry.clock_ms = dbr_store_clock(store);
+    while (dbr_reader_left(&names) > 0 && *count < HASH_COUNT(store->namespaces)) {
+        debros_bytes name = dbr_reader_until(&names, ' ');
+        struct dbr_namespace *ns = NULL;
+        HASH_FIND(hh, store->namespaces, name.data, name.len, ns);
+        if (ns == NULL || !dbr_namespace_exists(store, ns) ||
+            !holds_all_of_system(store)) {
+            return dbr_detail_set(&job->detail, DEBROS_EAGAIN, "the replica is behind");
+        }
+        int rc = ns->differs ? SQLITE_CORRUPT : describe(&list[*count], ns);
+        if (rc != SQLITE_OK || dbr_wal_is_old(list[*count].wal)) {
+            return dbr_detail_set(&job->detail, DEBROS_EIO,
+                                  "the namespace %s cannot be copied: %s", ns->name,
+                                  rc == SQLITE_OK ? "its files have an old format"
+                                  : ns->differs   ? "it differs from the leader's"
+                                                  : sqlite3_errstr(rc));
+        }
+        job->need.bytes += (uint64_t)list[(*count)++].n_pages * DBR_PAGE_SIZE;
+        if (job->freeze == 0 && ns->moving != 0) { /* its keys stand still already */
+            job->batch.entry.clock_ms = 0;
+        }
+    }
+    return 0;
+}
+
+void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
+{
+    size_t count = 0;
+    struct dbr_snapshot_source *sources =
+        dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*sources));
+    (void)dbr_vfs_error(store->vfs, true);
+    job->status = sources != NULL
+                      ? list_exports(store, job, sources, &count)
+                      : dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory");
+    if (job->status == 0 && job->freeze != 0) {
+        job->status = write_waiting(store, &job->detail);
+    }
+    if (job->status == 0 && job->freeze != 0) {
+        job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze,
+                                              atomic_load(&store->applied), sources,
+                                              count, &job->detail);
+    }
+    dbr_free(sources);
+}
+
 /* After an error the same job comes again, and goes on where this one stopped. */
 static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *detail)
 {

@@ -221,7 +221,7 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
          ns = ns->hh.next) {
         bool is_held = ns->hold != NULL; /* its keys expire afterwards */
         uint64_t newest_ms = is_held ? ns->hold->newest_ms : ns->db->kv.newest_ms;
-        uint64_t due_ms = is_held ? 0 : ns->db->kv.due_ms;
+        uint64_t due_ms = is_held || ns->moving != 0 ? 0 : ns->db->kv.due_ms;
         if (newest_ms > expiry.clock_ms) {
             expiry.clock_ms = newest_ms;
         }
@@ -353,6 +353,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
         break;
     case DBR_APPLY_FREEZE:
         dbr_snapshot_job_take(store, job);
+        break;
+    case DBR_APPLY_EXPORT:
+        dbr_snapshot_job_export(store, job);
         break;
     default:
         dbr_unreachable();

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/secret.h"
 #include "cluster/invite.h"
+#include "cluster/ns_move.h"
 #include "cluster/tenancy.h"
 #include "core/request_kinds.h"
 #include "crypto/hash.h"
@@ -44,6 +45,7 @@ static int prepare(struct dbr_call **out, debros_ns *req, debros_ns_cb cb,
 {
     uint32_t rights = 0;
     bool has_name = dbr_request_kind(type)->is_for_namespace ||
+                    type == DBR_REQUEST_NS_MOVE || type == DBR_REQUEST_NS_MOVE_CANCEL ||
                     type == DBR_REQUEST_NS_UNDROP || type == DBR_REQUEST_NS_CREATE_IN;
     if (has_name && or_empty(req->ns)[0] == '\0') {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL,
@@ -140,6 +142,48 @@ int debros_ns_create_in(debros_node *node, debros_ns *req, debros_ns_cb cb)
     call->request.partitions =
         req->partitions < UINT32_MAX ? (uint32_t)req->partitions : UINT32_MAX;
     return dbr_call_submit(node, call);
+}
+
+/* Whether it can stand in a list with spaces. The member looks for the namespace. */
+static bool is_one_name(const char *name)
+{
+    return name[0] != '\0' && strlen(name) <= DBR_SQL_MAX_NAME &&
+           strchr(name, ' ') == NULL && !has_whole_token(name);
+}
+
+int debros_ns_move(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    struct dbr_call *call = NULL;
+    struct dbr_buf list = {0};
+    dbr_assert(node != NULL);
+    int err = prepare(&call, req, cb, DBR_REQUEST_NS_MOVE, NULL, 0);
+    if (call == NULL) {
+        return err;
+    }
+    bool is_good = is_one_name(req->ns);
+    dbr_buf_str(&list, req->ns);
+    for (size_t i = 0; is_good && req->names != NULL && req->names[i] != NULL; i++) {
+        is_good = i + 1 < DBR_NS_MOVE_NAMES_MAX && is_one_name(req->names[i]);
+        dbr_buf_printf(&list, " %.64s", req->names[i]);
+    }
+    call->request.subject =
+        list.failed
+            ? NULL
+            : dbr_arena_strndup(&call->request.arena, (const char *)list.data, list.len);
+    dbr_buf_finish(&list);
+    if (is_good && call->request.subject != NULL) {
+        return dbr_call_submit(node, call);
+    }
+    dbr_call_destroy(call);
+    return is_good ? dbr_call_refuse(&req->base, DEBROS_ENOMEM, "out of memory")
+                   : dbr_call_refuse(&req->base, DEBROS_EINVAL,
+                                     "a move takes 1 to 256 names of namespaces, each "
+                                     "with 1 to 63 bytes and no space");
+}
+
+int debros_ns_move_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_NS_MOVE_CANCEL, NULL, 0);
 }
 
 int debros_ns_grant(debros_node *node, debros_ns *req, debros_ns_cb cb)

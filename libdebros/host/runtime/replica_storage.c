@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
+#include "base/reader.h"
+#include "db/namespace_file.h"
 #include "runtime/replica_folders.h"
 #include "store/folder.h"
 
@@ -37,6 +39,30 @@ static int open_log(struct work *w)
                     : dbr_folder_open_log(&w->storage->log, &w->config, &w->job->detail);
 }
 
+/* The files are durable, and on the same disk. */
+static int take_seed(struct work *w)
+{
+    const struct dbr_replica_seed *seed = &w->job->seed;
+    char source[DBR_PATH_MAX];
+    char file[DBR_PATH_MAX];
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    struct dbr_reader names;
+    int err = 0;
+    dbr_replica_folder_path(source, seed->group, seed->number);
+    dbr_reader_init(&names, dbr_bytes_str(seed->names));
+    while (err == 0 && dbr_reader_left(&names) > 0) {
+        debros_bytes name = dbr_reader_until(&names, ' ');
+        dbr_folder_export_path(file, seed->export, name);
+        dbr_path_format(from, "%s/%s", source, file);
+        dbr_path_format(to, "%s/" DBR_DB_FOLDER "/%.*s.db", w->path, (int)name.len,
+                        (const char *)name.data);
+        err = w->home->ops->rename(w->home, seed->group != 0 ? from : file, to);
+    }
+    err = err != 0 ? err : w->config.fs->ops->sync_dir(w->config.fs, DBR_DB_FOLDER);
+    return explain(w, err, "filled");
+}
+
 static int build(struct work *w)
 {
     int err = explain(w, dbr_replica_folder_begin(w->home, w->path), "made");
@@ -44,7 +70,7 @@ static int build(struct work *w)
     err = err != 0 ? err : dbr_log_write(w->storage->log, w->job->first, &w->job->detail);
     dbr_log_close(w->storage->log);
     w->storage->log = NULL;
-    return err;
+    return err == 0 && w->job->seed.names != NULL ? take_seed(w) : err;
 }
 
 /* A whole folder is left from an attempt that has failed later. */

@@ -83,8 +83,14 @@ static bool tell_namespace(char line[LINE_SIZE], const struct dbr_operation *op)
         return op->caller.kind != DBR_CALLER_MEMBER ||
                strcmp(r->subject, "last_backup") != 0;
     }
+    if (r->type == DBR_REQUEST_NS_MOVE) {
+        (void)snprintf(line, LINE_SIZE, "moved '%.300s' to a new group", r->subject);
+        return true;
+    }
     if (r->type == DBR_REQUEST_NS_DROP) {
         verb = r->number == DBR_DROP_KEEP ? "dropped" : "erased";
+    } else if (r->type == DBR_REQUEST_NS_MOVE_CANCEL) {
+        verb = "canceled the move of";
     } else if (r->type == DBR_REQUEST_NS_UNDROP) {
         verb = "brought back";
     } else if (r->type != DBR_REQUEST_NS_CREATE && r->type != DBR_REQUEST_NS_CREATE_IN) {

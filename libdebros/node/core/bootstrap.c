@@ -136,9 +136,34 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
     return dbr_bootstrap_begin(ops, &b);
 }
 
+/* The files are the snapshot with which the log begins. So the indexes go on rising. */
+static int begin_with_seed(struct dbr_replica_job *job, struct dbr_beginning b,
+                           const struct dbr_replica_seed *seed)
+{
+    const struct dbr_log_state state = {.snapshot_index = seed->index};
+    struct dbr_log_op *install = op_create(&job->arena, DBR_LOG_INSTALL, 2);
+    job->seed = *seed;
+    job->seed.names = dbr_arena_strdup(&job->arena, seed->names);
+    b.state = &state;
+    if (install == NULL || job->seed.names == NULL ||
+        dbr_bootstrap_begin(&job->first, &b) != 0) {
+        return DEBROS_ENOMEM;
+    }
+    struct dbr_log_op *append = job->first->next;
+    install->index = install->configuration_index = seed->index;
+    install->term = job->first->value;
+    install->keep_from = append->index;
+    install->configuration = append->entries[0].data;
+    install->next = append;
+    job->first->next = install;
+    append->seq++;
+    return 0;
+}
+
 /* An empty replica gets a term too, so that it differs from one that has lost its log. */
 int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *core,
-                          const struct dbr_commands *first)
+                          const struct dbr_commands *first,
+                          const struct dbr_replica_seed *seed)
 {
     const struct dbr_beginning b = {.arena = &job->arena,
                                     .commands = first,
@@ -146,6 +171,9 @@ int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *co
                                     .node = core->self,
                                     .rng = core->rng,
                                     .wall_ms = core->wall_ms};
+    if (seed != NULL) {
+        return begin_with_seed(job, b, seed);
+    }
     if (first != NULL) {
         return dbr_bootstrap_begin(&job->first, &b);
     }

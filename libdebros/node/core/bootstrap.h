@@ -10,6 +10,7 @@
 struct dbr_commands;
 struct dbr_core;
 struct dbr_replica_job;
+struct dbr_replica_seed;
 
 struct dbr_beginning {
     struct dbr_arena *arena;             /* of the operations */
@@ -23,8 +24,10 @@ struct dbr_beginning {
 
 /* A higher term, this server as the only voter, and the commands. Errors: ENOMEM. */
 int dbr_bootstrap_begin(struct dbr_log_op **ops, const struct dbr_beginning *b);
-/* Fills job->first. `first`: see dbr_replicas_create(). Errors: ENOMEM. */
+/* Fills job->first and job->seed: see dbr_replicas_seed(). `first` and `seed` can be
+ * NULL. Errors: ENOMEM. */
 int dbr_bootstrap_replica(struct dbr_replica_job *job, const struct dbr_core *core,
-                          const struct dbr_commands *first);
+                          const struct dbr_commands *first,
+                          const struct dbr_replica_seed *seed);
 
 #endif

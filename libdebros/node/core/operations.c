@@ -55,6 +55,13 @@ struct dbr_operation *dbr_operation_create(struct dbr_core *core,
     return op;
 }
 
+void dbr_operation_set_deadline(struct dbr_core *core, struct dbr_operation *op,
+                                dbr_time deadline)
+{
+    op->deadline = deadline;
+    note_deadline(core, deadline);
+}
+
 struct dbr_operation *dbr_operation_find(const struct dbr_core *core, uint64_t token)
 {
     struct dbr_operation *op;

@@ -130,6 +130,8 @@ struct dbr_operations {
 struct dbr_operation *dbr_operation_create(struct dbr_core *core,
                                            enum dbr_operation_kind kind,
                                            dbr_time deadline);
+void dbr_operation_set_deadline(struct dbr_core *core, struct dbr_operation *op,
+                                dbr_time deadline);
 struct dbr_operation *dbr_operation_find(const struct dbr_core *core, uint64_t token);
 void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op);
 /* Ends a REQUEST: returns it to the API, or answers the peer that has sent it. */

@@ -8,6 +8,7 @@
 #include "base/arena.h"
 #include "command/job.h"
 #include "consensus/log_op.h"
+#include "core/replicas.h"
 
 enum dbr_replica_job_type {
     DBR_REPLICA_CREATE, /* make the folder unless it is whole, and open it */
@@ -39,6 +40,7 @@ struct dbr_replica_job {
     uint32_t group;
     uint64_t number;
     struct dbr_log_op *first; /* CREATE: what the log begins with; in `arena` */
+    struct dbr_replica_seed seed; /* the same */
     struct dbr_arena arena;
     /* out */
     int status; /* a shortage: nothing is open, and the same job may be given again */

@@ -183,10 +183,15 @@ static void succeeded(struct dbr_core *core, struct dbr_replica *replica,
 }
 
 /* All replicas are on one disk. If that fails, the node stops, as it does for group 0.
- * But files that nobody needs are no reason. */
+ * But files that nobody needs are no reason, and a move can begin again. */
 static void failed(struct dbr_core *core, struct dbr_replica *replica,
                    const struct dbr_replica_job *job, dbr_time now)
 {
+    if (job->seed.names != NULL) {
+        dbr_log(core->config.logger, DEBROS_LOG_ERROR, MODULE, "%s", job->detail.text);
+        replica->info.state = DBR_REPLICA_DELETING;
+        return;
+    }
     if (!dbr_is_exhaustion(job->status) && job->type != DBR_REPLICA_DELETE) {
         dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail), "%s",
                            job->detail.text);

@@ -80,6 +80,13 @@ static int check_room(const struct dbr_replicas *all, uint32_t group)
 int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
                         const struct dbr_commands *first, dbr_time now)
 {
+    return dbr_replicas_seed(core, group, number, first, NULL, now);
+}
+
+int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
+                      const struct dbr_commands *first,
+                      const struct dbr_replica_seed *seed, dbr_time now)
+{
     const struct dbr_replica_info info = {group, number, DBR_REPLICA_STARTING};
     (void)now;
     dbr_assert(core->config.mode == DBR_CORE_MEMBER && group != 0);
@@ -91,7 +98,7 @@ int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
     }
     struct dbr_replica_job *job =
         dbr_replica_job_create(DBR_REPLICA_CREATE, group, number);
-    err = job == NULL ? DEBROS_ENOMEM : dbr_bootstrap_replica(job, core, first);
+    err = job == NULL ? DEBROS_ENOMEM : dbr_bootstrap_replica(job, core, first, seed);
     struct dbr_replica *replica = err == 0 ? dbr_replicas_append(core, &info) : NULL;
     if (replica == NULL) {
         dbr_replica_job_destroy(job);

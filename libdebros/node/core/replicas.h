@@ -32,6 +32,15 @@ struct dbr_replica_info {
     enum dbr_replica_state state;
 };
 
+/* The files that the founder of a move's target begins with: see group/export.h. */
+struct dbr_replica_seed {
+    uint32_t group;  /* of the replica that has exported them */
+    uint64_t number; /* the same */
+    uint64_t export;
+    uint64_t index;    /* the log begins behind it */
+    const char *names; /* with a space between two; NULL: there is no seed */
+};
+
 /* The highest number that this member has ever created, or is creating. */
 uint64_t dbr_replicas_made(const struct dbr_core *core);
 enum dbr_replica_state dbr_replicas_state(const struct dbr_core *core, uint64_t number);
@@ -46,6 +55,10 @@ const struct dbr_replica_info *dbr_replicas_at(const struct dbr_core *core, size
  * has not stopped yet. ELIMIT: DBR_REPLICAS_MAX. ECANCELED: the node stops. ENOMEM. */
 int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
                         const struct dbr_commands *first, dbr_time now);
+/* The same for a founder with files. If they cannot be taken, the replica is deleted. */
+int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
+                      const struct dbr_commands *first,
+                      const struct dbr_replica_seed *seed, dbr_time now);
 /* Both do nothing if the replica is unknown, or that far already. Its group ends in the
  * next pump: the requests of this node in it are DONE with ECANCELED. */
 void dbr_replicas_stop(struct dbr_core *core, uint64_t number, dbr_time now);

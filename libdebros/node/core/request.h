@@ -69,6 +69,8 @@ enum dbr_request_type {
     DBR_REQUEST_NS_CREATE_IN, /* not NS_CREATE: an old member would ignore the group */
     DBR_REQUEST_GROUP_LIST,
     DBR_REQUEST_GROUP_MOVE,
+    DBR_REQUEST_NS_MOVE,
+    DBR_REQUEST_NS_MOVE_CANCEL,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 

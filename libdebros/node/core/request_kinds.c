@@ -13,6 +13,7 @@
 #include "requests/group_requests.h"
 #include "requests/listing_requests.h"
 #include "requests/metrics.h"
+#include "requests/move_requests.h"
 #include "requests/ns_partitions.h"
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
@@ -141,6 +142,12 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN,
                                    .write_result = dbr_ns_request_write_rows,
                                    .read_result = dbr_ns_request_read_rows},
+    [DBR_REQUEST_NS_MOVE]       = {.run = dbr_move_request_run, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN,
+                                   .write_result = dbr_ns_request_write_rows,
+                                   .read_result = dbr_ns_request_read_rows},
+    [DBR_REQUEST_NS_MOVE_CANCEL] = {.run = dbr_move_request_cancel, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_GROUP_LIST]    = {.run = dbr_group_list_run, NS_QUERY,
                                    .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_GROUP_MOVE]    = {.run = dbr_placement_request_move, NS_CALL,

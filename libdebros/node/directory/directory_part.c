@@ -4,6 +4,9 @@
 #include "directory/copies.h"
 #include "directory/forwarders.h"
 #include "directory/group_limits.h"
+#include "directory/move_founder.h"
+#include "directory/move_list.h"
+#include "directory/move_steps.h"
 #include "directory/own_replicas.h"
 #include "directory/questions.h"
 #include "directory/state.h"
@@ -18,6 +21,7 @@
 void dbr_directory_part_destroy(struct dbr_core *core)
 {
     dbr_copies_finish(core);
+    dbr_move_list_finish(core);
     dbr_placement_finish(&core->directory->placer.placement);
     dbr_directory_finish(&core->directory->table);
 }
@@ -88,7 +92,8 @@ dbr_time dbr_directory_part_deadline(const struct dbr_core *core)
     if (core->is_stopping || (!core->access->has_groups && state->forwarders == NULL)) {
         return DBR_TIME_NEVER;
     }
-    return dbr_time_min(state->look_at, read_deadline(core));
+    return dbr_time_min(dbr_time_min(state->look_at, dbr_move_founder_deadline(core)),
+                        read_deadline(core));
 }
 
 void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
@@ -104,13 +109,18 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
                dbr_time_add(state->read_at, REFRESH_MS) <= now) {
         state->is_doubted = true;
     }
+    if (dbr_time_min(state->look_at, dbr_move_founder_deadline(core)) <= now) {
+        dbr_move_list_look(core, now);
+        dbr_own_replicas_look(core, now);
+        dbr_move_founder_look(core, now);
+    }
     if (state->look_at <= now) {
         state->look_at = dbr_time_add(now, LOOK_MS);
-        dbr_own_replicas_look(core, now);
         dbr_copies_look(core, now);
         dbr_group_limits_look(core, now);
         dbr_own_disk_look(core, now);
         dbr_placer_place(core, now);
+        dbr_move_steps_look(core, now);
     }
     if (read_deadline(core) <= now) {
         read_table(core, now);

@@ -7,6 +7,7 @@
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"
+#include "directory/move_founder.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "group/status.h"
@@ -58,7 +59,7 @@ static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }
     if (seat->state == DBR_SEAT_FOUNDER && (group == NULL || group->is_seeded)) {
-        return false; /* it must not begin empty */
+        return dbr_move_founder_create(core, seat, now); /* it must not begin empty */
     }
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);
@@ -92,7 +93,9 @@ void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
         }
         enum dbr_replica_state state = dbr_replicas_state(core, seat->number);
         if (seat->state == DBR_SEAT_LEFT && state != DBR_REPLICA_NONE) {
-            dbr_replicas_delete(core, seat->number, now);
+            if (!dbr_move_founder_keeps(core, seat)) {
+                dbr_replicas_delete(core, seat->number, now);
+            }
         } else if (seat->state == DBR_SEAT_LOST) {
             dbr_replicas_stop(core, seat->number, now);
         } else if (is_new(core, seat)) {

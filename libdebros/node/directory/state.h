@@ -25,6 +25,7 @@ struct dbr_directory_state {
     struct dbr_copier *copiers;       /* by replica: see copies.h */
     struct dbr_forwarder *forwarders; /* by group: see forwarders.h */
     struct dbr_forwarder_tasks *forwarder_tasks; /* on the heap, with the first one */
+    struct dbr_move_list *moves; /* see move_list.h; NULL: it has seen none */
 };
 
 #endif

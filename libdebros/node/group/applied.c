@@ -49,6 +49,7 @@ static bool may_fail(const struct dbr_apply_job *job)
 {
     switch (job->type) {
     case DBR_APPLY_FREEZE:
+    case DBR_APPLY_EXPORT:
         return true;
     case DBR_APPLY_CHECKPOINT:
     case DBR_APPLY_MOVE:
@@ -148,6 +149,8 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
         dbr_applier_shrunk(group, job, now);
     } else if (job->type == DBR_APPLY_FREEZE) {
         dbr_transfer_frozen(group->transfer, job->freeze, job->status, now);
+    } else if (job->type == DBR_APPLY_EXPORT) {
+        dbr_export_frozen(group, job);
     } else if (job->type == DBR_APPLY_PREPARE) {
         if (job->descriptor.len > 0) {
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);

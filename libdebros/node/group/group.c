@@ -93,6 +93,7 @@ void dbr_group_destroy(struct dbr_group *group)
     dbr_staging_destroy(group->staging);
     dbr_raft_links_finish(group);
     dbr_applier_finish(group);
+    dbr_bulk_job_destroy(group->export.job);
     dbr_consensus_destroy(group->consensus);
     dbr_free(group);
 }
@@ -335,6 +336,8 @@ void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_
     job_is_back(group, job->group);
     if (dbr_staging_part_owns(job)) {
         dbr_staging_bulk_done(group->staging, job, now);
+    } else if (dbr_export_owns(job)) {
+        dbr_export_bulk_done(group, job);
     } else {
         dbr_transfer_job_done(group->transfer, job, now);
     }
@@ -375,7 +378,8 @@ static bool step(struct dbr_group *group, struct dbr_group_event *event, dbr_tim
 bool dbr_group_poll(struct dbr_group *group, struct dbr_group_event *event, dbr_time now)
 {
     event->type = DBR_GROUP_NOTHING;
-    while (!dbr_group_take_news(group, event) && !dbr_applier_take_job(group, event)) {
+    while (!dbr_group_take_news(group, event) && !dbr_applier_take_job(group, event) &&
+           !dbr_export_take_job(group, event)) {
         if (group->stage == DBR_STAGES) {
             return false;
         }

@@ -7,6 +7,7 @@
 
 #include "group/applier.h"
 #include "group/disk.h"
+#include "group/export.h"
 #include "group/feature_level.h"
 #include "group/group.h"
 #include "group/lead.h"
@@ -45,6 +46,7 @@ struct dbr_group {
     struct dbr_applier applier;
     struct dbr_disk_part disk;
     struct dbr_resync resync;
+    struct dbr_export export;
     struct dbr_feature_level feature_level;
     struct dbr_voters voters;
     struct dbr_lead lead;

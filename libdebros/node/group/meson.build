@@ -2,6 +2,7 @@ lib_group = static_library('dbr_group', files(
   'applied.c',
   'applier.c',
   'disk.c',
+  'export.c',
   'feature_level.c',
   'group.c',
   'lead.c',

@@ -7,6 +7,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "directory/move_list.h"
 #include "directory/placer.h"
 #include "directory/questions.h"
 #include "group/status.h"
@@ -86,6 +87,18 @@ static void explain_move(char out[WAITS_SIZE], const struct dbr_group_survey *s,
     }
 }
 
+/* For the target of `ns move`. */
+static void explain_ns_move(char out[WAITS_SIZE], const struct dbr_ns_move *move)
+{
+    const char *why = move->state == DBR_NS_MOVE_MOVED
+                          ? "its source must confirm the end of its reads"
+                      : move->note[0] != '\0' ? move->note
+                      : move->attempts == 0 ? "it waits for a founder, or for other moves"
+                                            : "its founder copies the files";
+    (void)snprintf(out, WAITS_SIZE, "takes %.63s%s from group %u: %.130s", move->names,
+                   strlen(move->names) > 63 ? "..." : "", move->source, why);
+}
+
 /* ---- The rows ---------------------------------------------------------------------- */
 
 struct rows {
@@ -132,14 +145,16 @@ static void add_replica(struct rows *rows, uint64_t number, enum dbr_seat_state 
     add_text(rows, "replica", number, value);
 }
 
-/* `placement` can be NULL. */
+/* `placement` and `move` can be NULL. */
 static void add_other(struct rows *rows, const struct dbr_group_survey *s,
                       const struct dbr_directory_group *group,
-                      struct dbr_placement *placement)
+                      struct dbr_placement *placement, const struct dbr_ns_move *move)
 {
     char waits[WAITS_SIZE] = "";
     char peer[DBR_PEER_ID_TEXT_SIZE];
-    if (placement != NULL) {
+    if (move != NULL && move->state < DBR_NS_MOVE_SWITCHED) {
+        explain_ns_move(waits, move);
+    } else if (placement != NULL) {
         struct dbr_placement_wait wait = dbr_placement_waits(placement, group->id);
         explain_placement(waits, &wait);
     }
@@ -197,7 +212,8 @@ static void answer(struct dbr_core *core, struct dbr_operation *op, dbr_time now
     }
     add_first(&rows, &status, &s->table, op->request->index);
     for (size_t i = 0; i < s->table.n_groups; i++) {
-        add_other(&rows, s, &s->table.groups[i], placement);
+        add_other(&rows, s, &s->table.groups[i], placement,
+                  dbr_move_list_find(core, s->table.groups[i].id));
     }
     *reply->results = (debros_result){.columns = columns,
                                       .types = types,

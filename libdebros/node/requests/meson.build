@@ -17,6 +17,7 @@ requests_sources = files(
   'metrics_namespaces.c',
   'metrics_table.c',
   'metrics_values.c',
+  'move_requests.c',
   'ns_partitions.c',
   'ns_requests.c',
   'partition_counts.c',

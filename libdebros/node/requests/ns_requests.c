@@ -9,6 +9,7 @@
 #include "cluster/invite.h"
 #include "cluster/listings.h"
 #include "cluster/message.h"
+#include "cluster/ns_move.h"
 #include "cluster/partitions.h"
 #include "cluster/tenancy.h"
 #include "core/frame.h"
@@ -409,6 +410,7 @@ void dbr_ns_request_drop(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         return;
     }
     dbr_operation_commands(&commands, op, r->target);
+    dbr_ns_move_need_none(&commands, r->target);
     if (r->number == DBR_DROP_KEEP) {
         dbr_tenancy_drop(&commands, r->target);
     } else {

@@ -17,6 +17,11 @@ enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES }
     " FROM scopes CROSS JOIN cluster ON key > '" kind ":' || name || ':' " \
     "AND key < '" kind ":' || name || ';' WHERE " IS_COPIED("key")
 
+/* The value of the row `moving` is an index of the group's own log: see ns_move.h. */
+#define IS_HOLD(key) key " GLOB 'ns:*:moving'"
+#define COMPARED     "iif(" IS_HOLD("key") ", 1, value)"
+#define COMING       " FROM (" MOVING_NAMES("?1") ")"
+
 /* Of a grant only the roles count. */
 const char dbr_copy_source_query[] =
     "WITH names(name) AS (SELECT '*' UNION ALL SELECT substr(key, 4) FROM cluster "
@@ -24,7 +29,11 @@ const char dbr_copy_source_query[] =
     "scopes(name) AS (SELECT name FROM names UNION "
     "SELECT " PARENT_OF("name") " FROM names) "
     "SELECT 0, key, " ROLES UNDER_NAME("may") " UNION ALL "
-    "SELECT 0, key, value" UNDER_NAME("ns") " UNION ALL "
+    "SELECT 0, key, " COMPARED UNDER_NAME("ns") " UNION ALL "
+    "SELECT 0, 'ns:' || name || ':moved', 1" COMING " UNION ALL "
+    "SELECT 1, name, 0" COMING " UNION ALL "
+    "SELECT 0, substr(key, 1, length(key) - length(':' || ?1)), value FROM cluster "
+    "WHERE key GLOB 'gone:*' AND key GLOB 'gone:*:' || ?1 UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
     "SELECT 1, name, 0 FROM names WHERE name IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL "
@@ -32,7 +41,8 @@ const char dbr_copy_source_query[] =
     "SELECT 4, '', changed FROM groups WHERE id = ?1 ORDER BY 1, 2";
 
 const char dbr_copy_own_query[] =
-    "SELECT 0, key, value FROM cluster WHERE key = 'open' OR " IS_COPIED("key")
+    "SELECT 0, key, " COMPARED " FROM cluster "
+    "WHERE key = 'open' OR key GLOB 'gone:*' OR " IS_COPIED("key")
     " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
     "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";
@@ -43,7 +53,8 @@ static const struct {
     size_t n_params;
     const char *delete;
 } tables[] = {
-    [OF_CLUSTER] = {"REPLACE INTO cluster VALUES(?1, ?2)", 2,
+    [OF_CLUSTER] = {"REPLACE INTO cluster "
+                    "VALUES(?1, iif(" IS_HOLD("?1") ", debros_index(), ?2))", 2,
                     "DELETE FROM cluster WHERE key = ?1"},
     [OF_NAMESPACES] = {"INSERT INTO namespaces VALUES(?1, debros_index())", 1,
                        "DELETE FROM namespaces WHERE name = ?1"},

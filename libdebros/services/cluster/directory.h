@@ -14,7 +14,7 @@
  *   seeded  its founder begins with data, so placement never founds it. Whoever has made
  *           the row adds the founder's seat and makes its folder. Placement adds the
  *           other seats, and the group's leader opens it as usual
- *   moving  the same for the target of a move (moves.h). With its voters it becomes
+ *   moving  the same for the target of a move (ns_move.h). With its voters it becomes
  *   ready   and only the move opens it
  *   open    it copies its namespaces, and takes requests */
 #ifndef DBR_CLUSTER_DIRECTORY_H

@@ -105,18 +105,23 @@ void dbr_groups_allow_partitions(struct dbr_commands *c)
     }
 }
 
-static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
-                               uint32_t max_groups)
+void dbr_groups_need_room(struct dbr_commands *c, uint32_t max_groups)
 {
     static const struct dbr_refusal too_many = {
         DEBROS_ELIMIT, 0,
         "the members have no room for another group: choose one from `debros group "
         "list`"};
     debros_value max = dbr_sql_integer(max_groups);
-    dbr_groups_make_tables(c);
-    dbr_commands_add(c, NULL, add_group, ns, 1);
     dbr_commands_add(c, &too_many, REQUIRE "(SELECT count(*) FROM groups) <= ?1", &max,
                      1);
+}
+
+static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
+                               uint32_t max_groups)
+{
+    dbr_groups_make_tables(c);
+    dbr_commands_add(c, NULL, add_group, ns, 1);
+    dbr_groups_need_room(c, max_groups);
     dbr_commands_add(c, NULL, take_empty_group, ns, 1);
     dbr_commands_add(c, &was_elsewhere, REQUIRE GROUP_OF("?1") " IN (" EMPTY_GROUPS ")",
                      ns, 1);
@@ -193,6 +198,12 @@ void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed)
 {
     debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(changed)};
     dbr_commands_expect(c, 1, RAISE " WHERE id = ?1 AND changed = ?2", params, 2);
+}
+
+void dbr_groups_raise(struct dbr_commands *c, uint32_t group)
+{
+    debros_value id = dbr_sql_integer(group);
+    dbr_commands_add(c, NULL, RAISE " WHERE id = ?1", &id, 1);
 }
 
 void dbr_groups_open(struct dbr_commands *c, uint32_t group)

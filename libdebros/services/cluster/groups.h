@@ -18,6 +18,8 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
 /* Comes before the creation of a namespace. If the setting `groups` is auto, its name
  * gets the group with the fewest namespaces, unless it has a group. */
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
+/* Comes after a new group. */
+void dbr_groups_need_room(struct dbr_commands *c, uint32_t max_groups);
 /* Creates the namespace in `group`. With DEBROS_NEW_GROUP that is a group without
  * namespaces; one is added if there is none, up to `max_groups` above group 0. */
 void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
@@ -32,6 +34,8 @@ void dbr_groups_allow_partitions(struct dbr_commands *c);
 /* Comes before each change of the rows of a group, and raises its `changed`. It fails
  * unless that is still `changed`: the change was decided with these rows. */
 void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed);
+/* Only raises it. */
+void dbr_groups_raise(struct dbr_commands *c, uint32_t group);
 /* It has its voters. The target of a move becomes `ready` instead. */
 void dbr_groups_open(struct dbr_commands *c, uint32_t group);
 /* A founder also becomes the `leader`. All earlier seats of its group are left, unless

@@ -28,6 +28,11 @@
     "JOIN namespaces ON name = substr(key, 4) WHERE key GLOB 'at:*' GROUP BY value) " \
     "ON used = id WHERE state IN ('new', 'open') ORDER BY ifnull(n, 0), state = 'new', id"
 
+/* The column `name` of the namespaces that move to this group: see ns_move.h. */
+#define MOVING_NAMES(target) \
+    "SELECT substr(key, 4, length(key) - length('ns::moves_to')) AS name FROM cluster " \
+    "WHERE key GLOB 'ns:*:moves_to' AND value = " target
+
 /* Changes one row if the condition that follows is true. */
 #define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
 

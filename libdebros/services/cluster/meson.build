@@ -12,6 +12,8 @@ cluster_sources = files(
   'member_list.c',
   'members.c',
   'message.c',
+  'mover.c',
+  'ns_move.c',
   'partitions.c',
   'placement.c',
   'placement_choice.c',

@@ -70,7 +70,7 @@ enum dbr_apply_job_type {
     /* Make all databases durable: everything applied so far. `has_more`: it has only
      * begun, and a MOVE ends it. */
     DBR_APPLY_CHECKPOINT,
-    DBR_APPLY_MOVE,  /* for the checkpoint thread: one step of store/moves.h */
+    DBR_APPLY_MOVE,  /* for the checkpoint thread: one step of store/ns_move.h */
     DBR_APPLY_MOVED, /* go on with the moves that have ended */
     /* Run `batch`: `parts` are the entries that the leader proposes for it. Without a
      * batch: more parts of the last one. */
@@ -84,7 +84,7 @@ enum dbr_apply_job_type {
     DBR_APPLY_PREPARE,   /* for the snapshot by ranges `descriptor`; empty: for none */
     DBR_APPLY_RESTORE,   /* the snapshot of `index` takes the databases' place */
     DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */
-    /* The same for the namespaces in `descriptor`, which move: see store/export.h. */
+    /* The same for the namespaces in `descriptor`, which move: store/snapshot_jobs.h */
     DBR_APPLY_EXPORT,
     DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
     DBR_APPLY_MEASURE /* only `disk` */

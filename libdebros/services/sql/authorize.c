@@ -157,8 +157,11 @@ static bool refuse_commands(struct dbr_sql *sql, struct dbr_pending *p, dbr_time
 
 bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    return (!dbr_sql_has_groups(sql) || dbr_router_admits(sql, p, now)) &&
+    bool has_groups = dbr_sql_has_groups(sql);
+    return (!has_groups ||
+            (dbr_router_admits(sql, p, now) && dbr_moving_admits_any(sql, p, now))) &&
            has_role(sql, p, now) && !refuse_commands(sql, p, now) &&
            !(sql->config.access->has_partitions &&
-             dbr_partition_check_refuses(sql, p, now));
+             dbr_partition_check_refuses(sql, p, now)) &&
+           (!has_groups || dbr_moving_admits_write(sql, p, now));
 }

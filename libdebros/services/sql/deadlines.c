@@ -22,6 +22,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     at = dbr_time_min(at, dbr_sql_execution_deadline(sql));
     at = dbr_time_min(at, dbr_leases_deadline(sql));
     at = dbr_time_min(at, dbr_lanes_deadline(sql));
+    at = dbr_time_min(at, dbr_moving_deadline(sql));
     if (sql->table != NULL) {
         at = dbr_time_min(at, sql->slow.look_at);
     }
@@ -78,6 +79,21 @@ static bool lacks_majority(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
     return true;
 }
 
+static void time_out_held(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (dbr_moving_concerns(sql, p)) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_MOVING,
+                         "the namespace %s is on its way to another group: try again, or "
+                         "use a longer timeout",
+                         p->transaction.ns);
+    } else {
+        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                         "database is locked: a long write held the namespace %s until "
+                         "the timeout; try again, or use a longer one",
+                         p->transaction.ns);
+    }
+}
+
 static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
@@ -93,10 +109,7 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
                          "namespace %s until the timeout; try again, or use a longer one",
                          p->transaction.ns);
     } else if (p->state == DBR_PENDING_HELD) {
-        dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
-                         "database is locked: a long write held the namespace %s until "
-                         "the timeout; try again, or use a longer one",
-                         p->transaction.ns);
+        time_out_held(sql, p, now);
     } else if (p->is_parked) {
         dbr_sql_fail(
             sql, p, now, DEBROS_EQUORUM,
@@ -157,6 +170,7 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
         dbr_route_streams_expire(sql, now);
     }
     dbr_sql_expire_log(sql, now);
+    dbr_moving_expire(sql, now);
     if (sql->log.budgets != NULL) {
         dbr_request_log_expire(sql, now);
     }

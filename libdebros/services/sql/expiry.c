@@ -51,8 +51,14 @@ uint64_t dbr_sql_clock(struct dbr_sql *sql, dbr_time now)
     if (!dbr_sql_has_caught_up(sql)) {
         return 0; /* other leaders' times may come yet */
     }
+    const struct dbr_access *access = sql->config.access;
+    uint64_t first_ms = access != NULL ? access->clock_ms : 0;
+    clock->base_ms =
+        (first_ms > sql->expiry.clock_ms ? first_ms : sql->expiry.clock_ms) + 1;
+    if (first_ms != 0 && !access->is_open) {
+        return clock->base_ms; /* the target of a move: nobody can renew its keys yet */
+    }
     clock->term = status.term;
-    clock->base_ms = sql->expiry.clock_ms + 1;
     clock->since = dbr_time_add(now, sql->expiry.due_ms == 0 ? 0 : GRACE_MS);
     clock->delays = (struct dbr_delays){0};
     return count(clock, now);

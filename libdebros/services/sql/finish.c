@@ -55,8 +55,9 @@ static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     /* A client before 0.8 would keep these reasons for a write that it has sent
          * twice. */
-    if (!p->takes_notices && (reply->reason == DEBROS_REASON_LOCKED ||
-                              (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
+    if (!p->takes_notices &&
+        (reply->reason == DEBROS_REASON_LOCKED || reply->reason == DEBROS_REASON_MOVING ||
+         (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
         reply->reason = 0;
     }
     if (dbr_sql_has_groups(sql)) {

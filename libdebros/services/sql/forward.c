@@ -352,6 +352,12 @@ static bool is_retriable(int status)
            status == DEBROS_ECANCELED || status == DEBROS_EUNREACHABLE;
 }
 
+/* It has waited at the peer for all of its time, and has not run. */
+static bool has_waited(int reason)
+{
+    return reason == DEBROS_REASON_LOCKED || reason == DEBROS_REASON_MOVING;
+}
+
 /* True of this attempt, which says nothing about those before: a member whose disk is
  * full does not know what became of them. */
 static bool is_not_sent(int status)
@@ -398,8 +404,7 @@ static bool waits_for_share(const struct dbr_sql *sql, const struct dbr_pending 
 static bool tries_again(struct dbr_sql *sql, struct dbr_pending *p,
                         struct dbr_sql_reply *reply, dbr_time now)
 {
-    if (!is_retriable(reply->status) || reply->reason == DEBROS_REASON_LOCKED ||
-        p->deadline <= now) {
+    if (!is_retriable(reply->status) || has_waited(reply->reason) || p->deadline <= now) {
         return false;
     }
     if (reply->reason == DEBROS_REASON_QUOTA && !waits_for_share(sql, p, now)) {
@@ -503,8 +508,8 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
         !is_final && p->n_quota < p->attempts) {
         int reason =
             frame->reply->reason != DEBROS_REASON_QUOTA ? frame->reply->reason : 0;
-        /* LOCKED promises that nothing has happened. That is always true of a trial. */
-        if (reason == DEBROS_REASON_LOCKED && dbr_sql_tx_step(p) != DBR_TX_TRY) {
+        /* They promise that nothing has happened. That is always true of a trial. */
+        if (has_waited(reason) && dbr_sql_tx_step(p) != DBR_TX_TRY) {
             reason = 0;
         }
         dbr_sql_reply_fail(frame->reply, DEBROS_ETIMEDOUT,

@@ -11,6 +11,7 @@
 #include "sql/delays.h"
 #include "sql/lane.h"
 #include "sql/lease_table.h"
+#include "sql/moving.h"
 #include "sql/near.h"
 #include "sql/owners.h"
 #include "sql/pending.h"
@@ -144,6 +145,7 @@ struct dbr_sql {
     struct dbr_sql_stats stats;
     struct dbr_leases leases;
     struct dbr_lanes lanes;
+    struct dbr_moving moving;
     struct dbr_sessions sessions;
     struct dbr_cancels cancels;
     struct dbr_slow slow;

@@ -75,6 +75,7 @@ void dbr_sql_leave_log(struct dbr_sql *sql, dbr_time now)
     dbr_sql_execution_leave(sql, now);
     dbr_lanes_leave(sql, now);
     dbr_leases_leave(sql, now);
+    dbr_moving_release(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->entries)
     {
         struct dbr_sql_batch *batch = DBR_LIST_ENTRY(item, struct dbr_sql_batch, link);

@@ -424,13 +424,27 @@ void dbr_leases_lead(struct dbr_sql *sql, dbr_time now)
     }
 }
 
+static void end_lease(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    detach_all(sql, &lease->ahead, now);
+    detach_all(sql, &lease->calls, now);
+    detach_all(sql, &lease->queue, now);
+    dbr_lease_release(lease);
+    dbr_list_remove(&lease->link);
+}
+
 void dbr_leases_leave(struct dbr_sql *sql, dbr_time now)
 {
     for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
-        detach_all(sql, &l->ahead, now);
-        detach_all(sql, &l->calls, now);
-        detach_all(sql, &l->queue, now);
-        dbr_lease_release(l);
-        dbr_list_remove(&l->link);
+        end_lease(sql, l, now);
+    }
+}
+
+void dbr_leases_end_moving(struct dbr_sql *sql, dbr_time now)
+{
+    for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
+        if (dbr_moving_since(sql, l->ns) != 0) {
+            end_lease(sql, l, now);
+        }
     }
 }

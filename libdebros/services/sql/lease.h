@@ -64,6 +64,8 @@ struct dbr_leases {
 /* This node leads from now on, or no longer. */
 void dbr_leases_lead(struct dbr_sql *sql, dbr_time now);
 void dbr_leases_leave(struct dbr_sql *sql, dbr_time now);
+/* The same for namespaces that move. Their requests then wait for that (moving.h). */
+void dbr_leases_end_moving(struct dbr_sql *sql, dbr_time now);
 
 /* In each flush of the leader: first for each request that waits, which may go into a
  * queue or end a lease. Then once, to give requests their turn. */

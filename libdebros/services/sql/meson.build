@@ -23,6 +23,7 @@ sql_sources = files(
   'lease_notices.c',
   'lease_table.c',
   'legacy.c',
+  'moving.c',
   'near.c',
   'outcomes.c',
   'owners.c',

@@ -14,7 +14,7 @@
 enum dbr_pending_state {
     DBR_PENDING_WAITING,   /* for a route, or for its retry time */
     DBR_PENDING_QUEUED,    /* for its turn: see lease.h */
-    DBR_PENDING_HELD,      /* for a long write of its namespace: see lane.h */
+    DBR_PENDING_HELD,      /* for a long write (lane.h) or a move (moving.h) */
     DBR_PENDING_FORWARDED, /* a peer has it */
     DBR_PENDING_PROPOSED,  /* it runs, or is in the log at (index, term) */
     DBR_PENDING_READING,   /* for its read index */

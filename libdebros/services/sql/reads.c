@@ -184,13 +184,17 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     sql->jobs_tail = &job->next;
 }
 
-/* A member that starts reads before it has the table, which may name another group. */
+/* A member that starts reads before it has the table, which may name another group. And
+ * the databases can know before the table that a namespace has moved. */
 static bool is_hasty(const struct dbr_sql *sql, const struct dbr_query_job *job)
 {
-    const struct dbr_sql_reply *reply = job->reply;
-    return reply != NULL && reply->reason == DEBROS_REASON_NO_SUCH_NAMESPACE &&
-           (!sql->config.access->is_current ||
-            dbr_access_group(sql->config.access, dbr_bytes_str(job->ns)) != 0);
+    if (job->reply == NULL || job->reply->reason != DEBROS_REASON_NO_SUCH_NAMESPACE) {
+        return false;
+    }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(job->ns));
+    return !sql->config.access->is_current ||
+           (ns != NULL && ns->created != 0 && (ns->group != 0 || sql->has_replica));
 }
 
 void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time now)
@@ -208,6 +212,10 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;
         p->job = NULL;
+        /* The index of a namespace that moves stands still, and this one is applied. */
+        if (reply != NULL && reply->status == 0 && p->min_index <= sql->applied) {
+            reply->index = at_least(reply->index, p->min_index);
+        }
         dbr_sql_finish(sql, p, reply, now);
     }
     dbr_query_job_destroy(job);

@@ -91,6 +91,8 @@ bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     if (group == 0 && !p->is_homeless) {
         group = group_of(sql, p);
+    } else if (group != 0) {
+        group = dbr_moving_group_of(sql, p);
     }
     if (dbr_siblings_of_group(sql, group) == sql) {
         return true;

@@ -51,6 +51,7 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
     dbr_answers_init(&sql->answers);
     dbr_leases_init(&sql->leases);
     dbr_lanes_init(&sql->lanes);
+    dbr_list_init(&sql->moving.held);
     dbr_sessions_init(&sql->sessions);
     sql->slow.look_at = DBR_TIME_NEVER;
     sql->requests.kind = DBR_POOL_REQUESTS;
@@ -458,6 +459,8 @@ void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
     struct dbr_list *tmp;
+    dbr_moving_access_changed(sql, now);
+    dbr_leases_end_moving(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
@@ -525,6 +528,9 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now &&
                    !dbr_near_ask(sql, p, now)) {
             dbr_sql_forward(sql, p, now);
+        } else if (sql->route == DBR_SQL_ROUTE_SELF && has_groups &&
+                   dbr_moving_concerns(sql, p)) {
+            (void)dbr_sql_authorize(sql, p, now); /* it must not get a lease */
         } else if (sql->route == DBR_SQL_ROUTE_SELF) {
             dbr_lease_admit(sql, p, now);
         }

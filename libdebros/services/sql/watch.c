@@ -131,6 +131,7 @@ struct wish {
     bool is_exact;
     struct dbr_moment after;
     uint64_t created; /* the log index of the namespace; 0: it does not exist here */
+    uint64_t last;    /* it moves, and later indexes are not its own; or 0 */
     size_t max;
     int64_t wait_ms;
     const uint8_t *set; /* of partitions; NULL: only `ns` */
@@ -156,6 +157,7 @@ static bool read_wish(struct wish *out, const struct dbr_sql *sql,
     const struct dbr_access_namespace *ns =
         dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
     out->created = ns != NULL ? ns->created : 0;
+    out->last = dbr_moving_since(sql, p->transaction.ns);
     out->ns = p->transaction.ns;
     out->key = params[0].as.bytes;
     out->is_exact = params[1].as.integer != 0;
@@ -262,6 +264,10 @@ static bool fill_row(struct dbr_arena *arena, debros_value *row,
 /* What wish->after names is forgotten, or belongs to a namespace that was dropped. */
 static bool is_late(const struct dbr_watch_log *log, const struct wish *wish)
 {
+    if (wish->last != 0 &&
+        dbr_moment_compare(wish->after, dbr_moment_after(wish->last)) >= 0) {
+        return false;
+    }
     return is_ready(log) &&
            (dbr_moment_compare(wish->after, log->from) < 0 ||
             (wish->after.index != 0 && wish->after.index < wish->created));
@@ -309,6 +315,9 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
     struct dbr_moment upto = log->upto;
     size_t size;
     size_t n = late ? 0 : measure(log, wish, &upto, &size);
+    if (wish->last != 0 && upto.index > wish->last) {
+        upto = dbr_moment_after(wish->last);
+    }
     debros_result *result = dbr_arena_calloc(&reply->arena, 2, sizeof(*result));
     debros_value *cells =
         dbr_arena_calloc(&reply->arena, (n + 1) * DBR_WATCH_COLUMNS, sizeof(*cells));

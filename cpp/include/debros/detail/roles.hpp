@@ -54,6 +54,7 @@ struct NamespaceInfo {
     std::vector<NamespaceLimit> limits{};
     std::uint64_t group = 0;
     std::vector<std::uint64_t> partition_groups{}; // empty: it has no partitions
+    std::uint64_t moves_to = 0; // the group to which it moves now; 0: none
 };
 
 // See debros_replica.
@@ -102,6 +103,8 @@ struct NsInputs {
     bool now = false;
     std::uint64_t group = 0;
     std::uint64_t partitions = 0;
+    std::vector<std::string> names{};
+    mutable std::vector<const char *> c_names{};
 
     void fill(debros_ns &req) const
     {
@@ -118,6 +121,12 @@ struct NsInputs {
         req.now = now;
         req.group = group;
         req.partitions = partitions;
+        c_names.clear();
+        for (const std::string &name : names) {
+            c_names.push_back(name.c_str());
+        }
+        c_names.push_back(nullptr);
+        req.names = c_names.data();
     }
 };
 
@@ -195,7 +204,8 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             read_grants(req),
             read_limits(info),
             info.group,
-            {info.partition_groups, info.partition_groups + info.n_partitions}};
+            {info.partition_groups, info.partition_groups + info.n_partitions},
+            info.moves_to};
 }
 
 inline std::uint64_t read_group(const debros_ns &req)

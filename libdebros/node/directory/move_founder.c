@@ -1,0 +1,457 @@
+#include "directory/move_founder.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/reader.h"
+#include "cluster/copy.h"
+#include "core/frame.h"
+#include "core/groups.h"
+#include "core/replicas.h"
+#include "directory/move_list.h"
+#include "directory/questions.h"
+#include "directory/state.h"
+#include "group/export.h"
+#include "group/group.h"
+#include "group/status.h"
+
+#define LOOK_MS    20
+#define NOTE_MS    2000 /* between two reports of the progress */
+#define CONNECT_MS 2000 /* then a majority of the seats is enough */
+#define SYNC_MS    1000
+#define MIB        (UINT64_C(1) << 20U)
+
+struct founding {
+    struct dbr_core *core;
+    const struct dbr_ns_move *move;
+    struct dbr_move_work *work;
+    struct dbr_move_seat *seat;
+    dbr_time now;
+};
+
+/* False: the move is not known yet, or is past its target's birth. */
+static bool begin(struct founding *f, struct dbr_core *core, const struct dbr_seat *seat,
+                  dbr_time now)
+{
+    const struct dbr_ns_move *move = dbr_move_list_find(core, seat->group);
+    if (move == NULL || move->state > DBR_NS_MOVE_MOVING) {
+        return false;
+    }
+    struct dbr_move_work *work = dbr_move_list_work(core, seat->group);
+    if (work->seat.number != seat->number) {
+        work->seat = (struct dbr_move_seat){
+            .number = seat->number, .began_at = now, .moved_at = now, .noted_at = now};
+    }
+    *f = (struct founding){core, move, work, &work->seat, now};
+    return true;
+}
+
+static uint64_t mib_of(uint64_t bytes)
+{
+    return (bytes + MIB - 1) / MIB;
+}
+
+static void fail(const struct founding *f, int status, const char *what)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    f->seat->status = status;
+    (void)snprintf(f->seat->why, sizeof(f->seat->why), "member %s: %.160s",
+                   dbr_peer_id_text(&f->core->self, id), what);
+    dbr_log(f->core->config.logger, DEBROS_LOG_WARN, "groups",
+            "the move to group %" PRIu32 " fails here: %s", f->move->target, what);
+}
+
+static void go_on(const struct founding *f, enum dbr_founder_phase phase,
+                  uint64_t progress)
+{
+    if (phase != f->seat->phase || progress != f->seat->progress) {
+        f->seat->phase = phase;
+        f->seat->progress = progress;
+        f->seat->moved_at = f->now;
+    }
+}
+
+/* ---- Questions, one at a time ------------------------------------------------------ */
+
+static void answered(struct dbr_core *core, const struct dbr_operation *op,
+                     struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_move_work *work = dbr_move_list_work(core, (uint32_t)op->id);
+    (void)now;
+    if (work != NULL) {
+        work->is_asking = false;
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+static void hold_answered(struct dbr_core *core, const struct dbr_operation *op,
+                          struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_move_work *work = dbr_move_list_work(core, (uint32_t)op->id);
+    if (work != NULL && work->seat.phase == DBR_FOUNDER_HOLDS && reply != NULL &&
+        reply->status == 0) {
+        work->seat.phase = DBR_FOUNDER_COPIES;
+        work->seat.moved_at = now;
+    }
+    answered(core, op, reply, now);
+}
+
+/* With `note` NULL: the hold, or the seat's failure. Another founder would find no more
+ * room. */
+static void propose(const struct founding *f, const char *note)
+{
+    const struct dbr_move_seat *seat = f->seat;
+    uint32_t target = f->move->target;
+    dbr_operation_cb then = answered;
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    if (f->work->is_asking) {
+        return;
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    if (note != NULL) {
+        dbr_ns_move_note(&commands, target, seat->number, note);
+    } else if (seat->status == DEBROS_ENOSPC) {
+        dbr_ns_move_cancel(&commands, target, seat->status, seat->why);
+    } else if (seat->status != 0) {
+        dbr_ns_move_give_up(&commands, target, seat->number, seat->status, seat->why);
+    } else {
+        dbr_ns_move_hold(&commands, target, seat->number, seat->bytes);
+        then = hold_answered;
+    }
+    f->work->is_asking = dbr_question_propose(f->core, &commands, target, then, f->now);
+    dbr_arena_finish(&arena);
+}
+
+/* The leader of the source may hear late of the new rows. */
+static void hurry_source(const struct founding *f, const struct dbr_group *source)
+{
+    const struct dbr_sql_read read = {.statement.sql = "SELECT 1",
+                                      .level = DEBROS_WEAK,
+                                      .group = f->move->source,
+                                      .min_copied = dbr_group_access(source)->copied + 1};
+    if (!f->work->is_asking && f->move->source != 0) {
+        f->work->is_asking =
+            dbr_question_ask(f->core, dbr_group_sql(f->core->group), read,
+                             f->move->target, dbr_time_add(f->now, SYNC_MS), answered,
+                             f->now) != NULL;
+    }
+}
+
+/* ---- Room -------------------------------------------------------------------------- */
+
+static void lack_room(const struct founding *f, uint64_t missing)
+{
+    char text[DBR_NS_MOVE_NOTE_SIZE];
+    (void)snprintf(text, sizeof(text),
+                   "its disk lacks %" PRIu64 " MiB for a copy of the namespaces: make "
+                   "room, or move fewer of them",
+                   mib_of(missing));
+    fail(f, DEBROS_ENOSPC, text);
+}
+
+/* Only once: later, the copy itself takes the room. */
+static void check_room(const struct founding *f, uint64_t bytes)
+{
+    struct dbr_replica_status status;
+    dbr_group_replica_status(f->core->group, &status);
+    uint64_t needed = bytes + status.disk->reserve + status.disk->owed;
+    if (!f->seat->has_room && status.disk->free < needed) {
+        lack_room(f, needed - status.disk->free);
+    }
+    f->seat->has_room = true;
+}
+
+static void look_at_room(const struct founding *f)
+{
+    const struct dbr_group *target = dbr_groups_find(f->core, f->move->target);
+    struct dbr_replica_status status = {0};
+    if (target != NULL) {
+        dbr_group_replica_status(target, &status);
+    }
+    if (status.snapshot.in_missing != 0) {
+        lack_room(f, status.snapshot.in_missing);
+    } else if (f->move->bytes != 0 && (target == NULL || !dbr_group_has_rows(target))) {
+        check_room(f, f->move->bytes);
+    }
+}
+
+/* ---- The copy ---------------------------------------------------------------------- */
+
+/* NULL: its replica has ended, and the export with it. */
+static struct dbr_group *exporter(const struct dbr_core *core)
+{
+    const struct dbr_move_list *list = core->directory->moves;
+    struct dbr_group *group = dbr_groups_find(core, list->export_group);
+    return group != NULL && dbr_group_server(group) == list->export_server ? group : NULL;
+}
+
+static void end_export(struct dbr_core *core)
+{
+    struct dbr_group *group = exporter(core);
+    if (group != NULL) {
+        dbr_export_end(group);
+    }
+    core->directory->moves->export_seat = 0;
+}
+
+/* Begins one if there is none. NULL: it has no good result yet. */
+static const struct dbr_export *export_from(const struct founding *f,
+                                            struct dbr_group *source, bool copies)
+{
+    struct dbr_move_list *list = f->core->directory->moves;
+    const struct dbr_export *export = dbr_export_of(source);
+    if (list->export_seat == 0 && export->state == DBR_EXPORT_NONE &&
+        dbr_export_begin(source, f->move->names, copies)) {
+        list->export_seat = f->seat->number;
+        list->export_group = f->move->source;
+        list->export_server = dbr_group_server(source);
+    }
+    if (list->export_seat != f->seat->number) {
+        return NULL;
+    }
+    if (exporter(f->core) != source) {
+        end_export(f->core);
+        return NULL;
+    }
+    go_on(f, f->seat->phase, export->copied);
+    if (export->state != DBR_EXPORT_DONE || export->status == 0) {
+        return export->state == DBR_EXPORT_DONE ? export : NULL;
+    }
+    if (export->status != DEBROS_EAGAIN) {
+        fail(f, export->status == DEBROS_ENOSPC ? DEBROS_ENOSPC : DEBROS_EIO,
+             export->detail.text);
+    }
+    end_export(f->core);
+    return NULL;
+}
+
+/* Whether this replica has the entry behind which none of the files changes. */
+static bool is_held(const struct founding *f, const struct dbr_group *source)
+{
+    struct dbr_reader names;
+    dbr_reader_init(&names, dbr_bytes_str(f->move->names));
+    while (dbr_reader_left(&names) > 0) {
+        const struct dbr_access_namespace *ns =
+            dbr_access_namespace(dbr_group_access(source), dbr_reader_until(&names, ' '));
+        if (ns == NULL || ns->moves_to != f->move->target || ns->moving == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The time in which writes wait does not count for keys: nobody could renew them. */
+static void measure(const struct founding *f, struct dbr_group *source)
+{
+    const struct dbr_export *export = export_from(f, source, false);
+    if (export != NULL) {
+        f->seat->bytes = export->bytes;
+        f->seat->clock_ms = export->clock_ms;
+        end_export(f->core);
+        check_room(f, f->seat->bytes);
+        go_on(f, DBR_FOUNDER_HOLDS, 0);
+    }
+}
+
+static bool reaches_seats(const struct founding *f)
+{
+    const struct dbr_directory *table = &f->core->directory->table;
+    size_t n = 0;
+    size_t n_reached = 0;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        if (seat->group == f->move->target && seat->state < DBR_SEAT_LEAVING) {
+            n++;
+            n_reached += seat->number == f->seat->number ||
+                         dbr_swarm_is_connected(f->core->swarm, &seat->peer);
+        }
+    }
+    return n_reached == n ||
+           (2 * n_reached > n && dbr_time_add(f->seat->began_at, CONNECT_MS) <= f->now);
+}
+
+static bool create(const struct founding *f, const struct dbr_group *source,
+                   const struct dbr_export *export)
+{
+    const struct dbr_replica_seed seed = {.group = f->move->source,
+                                          .number = dbr_group_server(source),
+                                          .export = export->number,
+                                          .index = export->index,
+                                          .names = f->move->names};
+    struct dbr_commands first;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&first, &arena);
+    dbr_copy_found(&first);
+    /* A new leader of the source can have set its clock back since the measurement. */
+    uint64_t clock_ms = f->seat->clock_ms;
+    dbr_ns_move_found(&first, seed.names,
+                      export->clock_ms < clock_ms ? export->clock_ms : clock_ms);
+    bool is_created =
+        !first.failed && dbr_replicas_seed(f->core, f->move->target, f->seat->number,
+                                           &first, &seed, f->now) == 0;
+    dbr_arena_finish(&arena);
+    return is_created;
+}
+
+bool dbr_move_founder_create(struct dbr_core *core, const struct dbr_seat *seat,
+                             dbr_time now)
+{
+    struct founding f;
+    if (!begin(&f, core, seat, now) || f.seat->status != 0 || f.move->names[0] == '\0') {
+        return false;
+    }
+    struct dbr_group *source = dbr_groups_find(core, f.move->source);
+    if (source == NULL || !dbr_group_has_replica(source)) {
+        return false;
+    }
+    if (f.seat->phase == DBR_FOUNDER_MEASURES) {
+        measure(&f, source);
+    }
+    if (f.seat->phase == DBR_FOUNDER_HOLDS && f.seat->status == 0 && reaches_seats(&f)) {
+        propose(&f, NULL);
+    }
+    if (f.seat->phase != DBR_FOUNDER_COPIES) {
+        return false;
+    }
+    if (!is_held(&f, source)) {
+        hurry_source(&f, source);
+        return false;
+    }
+    const struct dbr_export *export = export_from(&f, source, true);
+    return export != NULL && create(&f, source, export);
+}
+
+/* ---- Progress ---------------------------------------------------------------------- */
+
+static void grow(const struct founding *f, struct dbr_group *target)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(target, &status);
+    go_on(f, DBR_FOUNDER_GROWS, dbr_group_stats(target)->snapshot_bytes_sent);
+    if (status.ready && !status.changing) {
+        dbr_group_members_changed(target, f->now);
+    }
+}
+
+static void describe(char out[DBR_NS_MOVE_NOTE_SIZE], const struct founding *f)
+{
+    static const char *const waits[] = {
+        [DBR_FOUNDER_MEASURES] = "its founder waits for a current replica of the source",
+        [DBR_FOUNDER_HOLDS] = "its founder waits for connections with the other members",
+        [DBR_FOUNDER_COPIES] = "its founder waits for the leader of the source",
+        [DBR_FOUNDER_GROWS] = "its founder waits for the other replicas"};
+    const struct dbr_move_seat *seat = f->seat;
+    if (seat->progress == 0) {
+        (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE, "%s", waits[seat->phase]);
+    } else if (seat->phase == DBR_FOUNDER_COPIES) {
+        (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE,
+                       "its founder has copied %" PRIu64 " of %" PRIu64 " MiB",
+                       mib_of(seat->progress), mib_of(seat->bytes));
+    } else {
+        (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE,
+                       "its founder has sent %" PRIu64 " MiB, and each other replica "
+                       "needs %" PRIu64,
+                       mib_of(seat->progress), mib_of(f->move->bytes));
+    }
+}
+
+static void look_at_progress(const struct founding *f)
+{
+    struct dbr_group *target = dbr_groups_find(f->core, f->move->target);
+    struct dbr_move_seat *seat = f->seat;
+    char note[DBR_NS_MOVE_NOTE_SIZE];
+    if (target != NULL && dbr_group_server(target) == seat->number) {
+        grow(f, target);
+    }
+    describe(note, f);
+    uint64_t stall_ms = DBR_NS_MOVE_STALL_MS + f->move->bytes / (16 * MIB) * 1000;
+    if (dbr_time_add(seat->moved_at, stall_ms) <= f->now) {
+        fail(f, DEBROS_EQUORUM, note);
+    } else if (dbr_time_add(seat->noted_at, NOTE_MS) <= f->now &&
+               strcmp(note, f->move->note) != 0) {
+        seat->noted_at = f->now;
+        propose(f, note);
+    }
+}
+
+/* True: it is a founder that has work. */
+static bool look_at_seat(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+{
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&core->directory->table, seat->group);
+    struct founding f;
+    if (group == NULL || !group->is_seeded || group->is_ready ||
+        !begin(&f, core, seat, now)) {
+        return false;
+    }
+    if (f.seat->status == 0 && seat->state == DBR_SEAT_FOUNDER) {
+        look_at_progress(&f);
+    } else if (f.seat->status == 0) {
+        look_at_room(&f);
+    }
+    if (f.seat->status != 0) {
+        propose(&f, NULL);
+    }
+    return seat->state == DBR_SEAT_FOUNDER && f.seat->status == 0;
+}
+
+void dbr_move_founder_look(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    struct dbr_move_list *list = core->directory->moves;
+    bool needs_export = false;
+    if (list == NULL) {
+        return;
+    }
+    list->look_at = DBR_TIME_NEVER;
+    for (size_t i = 0; list->n > 0 && i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        if (seat->state < DBR_SEAT_LEAVING &&
+            dbr_peer_id_equal(&seat->peer, &core->self) &&
+            look_at_seat(core, seat, now)) {
+            list->look_at = dbr_time_add(now, LOOK_MS);
+            needs_export =
+                needs_export ||
+                (seat->number == list->export_seat &&
+                 (seat->number > dbr_replicas_made(core) ||
+                  dbr_replicas_state(core, seat->number) == DBR_REPLICA_STARTING));
+        }
+    }
+    if (list->export_seat != 0 && !needs_export) {
+        end_export(core);
+    }
+}
+
+dbr_time dbr_move_founder_deadline(const struct dbr_core *core)
+{
+    return core->directory->moves != NULL ? core->directory->moves->look_at
+                                          : DBR_TIME_NEVER;
+}
+
+/* ---- Groups that have ended -------------------------------------------------------- */
+
+bool dbr_move_founder_keeps(const struct dbr_core *core, const struct dbr_seat *seat)
+{
+    const struct dbr_directory_group *row =
+        dbr_directory_find(&core->directory->table, seat->group);
+    const struct dbr_group *group = dbr_groups_find(core, seat->group);
+    if (row != NULL && !row->is_seeded) {
+        return false;
+    }
+    if (group == NULL || dbr_group_server(group) != seat->number) {
+        return dbr_replicas_state(core, seat->number) == DBR_REPLICA_STARTING;
+    }
+    const struct dbr_access *access = dbr_group_access(group);
+    for (const struct dbr_access_namespace *ns = access->namespaces;
+         access->is_open && ns != NULL; ns = ns->hh.next) {
+        const struct dbr_access_namespace *at_home =
+            dbr_access_namespace(core->access, dbr_bytes_str(ns->name));
+        if (ns->created != 0 && (at_home == NULL || at_home->group <= seat->group)) {
+            return true;
+        }
+    }
+    return false;
+}

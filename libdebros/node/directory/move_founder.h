@@ -1,0 +1,25 @@
+/* What a member does for its seat in the target of a move (cluster/ns_move.h). Each one
+ * checks the room on its disk. The founder measures the files, has the source hold their
+ * writes, copies them, and begins its replica with them. It gives up after a stall. */
+#ifndef DBR_DIRECTORY_MOVE_FOUNDER_H
+#define DBR_DIRECTORY_MOVE_FOUNDER_H
+
+#include "base/clock.h"
+#include "cluster/directory.h"
+
+#define DBR_NS_MOVE_STALL_MS 20000 /* and a second more for each 16 MiB */
+
+struct dbr_core;
+
+/* One step, when it is the turn of this founder's seat. True: its replica is created. */
+bool dbr_move_founder_create(struct dbr_core *core, const struct dbr_seat *seat,
+                             dbr_time now);
+/* After those steps. */
+void dbr_move_founder_look(struct dbr_core *core, dbr_time now);
+/* When both are due again. */
+dbr_time dbr_move_founder_deadline(const struct dbr_core *core);
+/* Whether the replica of a seat that has left may be the last one with a namespace. A
+ * move ends whole groups, and a recovered group 0 may not know what they hold. */
+bool dbr_move_founder_keeps(const struct dbr_core *core, const struct dbr_seat *seat);
+
+#endif

@@ -1,0 +1,341 @@
+/* `ns move` in a simulated cluster: the steps, and what requests see of them. */
+#include "shop.h"
+
+#include "cluster/ns_move.h"
+#include "command/command.h"
+#include "core/replicas.h"
+#include "sim/groups_cluster.h"
+
+#define FILL                                                                             \
+    "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) "     \
+    "INSERT INTO t SELECT randomblob(4000) FROM n"
+
+static struct sim_op *move_op(int node, const char *names)
+{
+    struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_NS_MOVE, "");
+    op->request.subject = names;
+    return op;
+}
+
+/* Runs the world until the request has ended, and frees it. */
+static int end(struct sim_op *op)
+{
+    for (int i = 0; i < 100000 && !op->done; i++) {
+        groups_pass(&f, 1);
+    }
+    assert_true(op->done);
+    int status = op->request.status;
+    sim_op_free(op);
+    return status;
+}
+
+static int move(const char *names)
+{
+    return end(begin(move_op(f.client, names), 60000));
+}
+
+static const struct dbr_access_namespace *row_at(int node, uint32_t group, const char *ns)
+{
+    const struct dbr_group *replica = groups_at(&f, node, group);
+    return replica != NULL
+               ? dbr_access_namespace(dbr_group_access(replica), dbr_bytes_str(ns))
+               : NULL;
+}
+
+static uint32_t group_of(const char *ns)
+{
+    return row_at(groups_leader(&f, 0), 0, ns)->group;
+}
+
+static int founder_node(void)
+{
+    const struct dbr_directory *table = sim_directory(&f.world);
+    for (size_t i = 0; table != NULL && i < table->n_seats; i++) {
+        if (table->seats[i].state == DBR_SEAT_FOUNDER) {
+            return sim_node_of(&f.world, &table->seats[i].peer);
+        }
+    }
+    return -1;
+}
+
+/* Begins to move "shop", and returns when the leader of `source` holds its writes. */
+static struct sim_op *hold_shop(uint32_t source)
+{
+    struct sim_op *op = begin(move_op(f.client, "shop"), 90000);
+    for (int i = 0; row_at(groups_leader(&f, source), source, "shop")->moving == 0; i++) {
+        assert_true(i < 5000);
+        groups_pass(&f, 1);
+    }
+    return op;
+}
+
+/* The hold then lasts until the founder is missed. Returns a member that runs. */
+static int lose_founder(void)
+{
+    int founder = founder_node();
+    sim_crash_node(&f.world, founder, false);
+    groups_pass(&f, 3000);
+    return (founder + 1) % 3;
+}
+
+static struct sim_op *exec_op(int node, const char *ns, const char *sql)
+{
+    struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_EXEC, ns);
+    op->statements[0].sql = sql;
+    return op;
+}
+
+static uint64_t index_of(int node, enum dbr_request_type type, const char *sql)
+{
+    struct sim_op *op = tenant_op(&f, node, type, "shop");
+    op->statements[0].sql = sql;
+    assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
+    uint64_t index = op->request.sql->index;
+    sim_op_free(op);
+    return index;
+}
+
+static size_t file_size(int node, const char *path)
+{
+    size_t len = 0;
+    return sim_disk_data(f.world.nodes[node].disk, path, &len) != NULL ? len : 0;
+}
+
+static int up_in_group_0(void **state)
+{
+    (void)state;
+    return tenant_up(&f);
+}
+
+#define HOME_TEST(name) cmocka_unit_test_setup_teardown(name, up_in_group_0, shop_down)
+
+/* ---- The usual way ----------------------------------------------------------------- */
+
+static void a_namespace_leaves_group_0_with_its_rows_and_its_room(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_exec(f.client, FILL), 0);
+    uint64_t before = index_of(f.client, DBR_REQUEST_EXEC, INSERT);
+    assert_int_equal(move("shop default shop"), 0);
+    assert_int_equal(group_of("shop"), 1);
+    assert_int_equal(group_of("default"), 1);
+    assert_true(index_of(f.client, DBR_REQUEST_EXEC, INSERT) > before);
+    groups_pass(&f, 30000);
+    for (int node = 0; node < 3; node++) {
+        assert_int_equal(shop_rows(node, DEBROS_NONE), 102);
+        assert_true(file_size(node, "db/shop.db") + file_size(node, "db/shop.db-wal") <
+                    100000);
+        assert_false(f.world.nodes[node].core->access->has_moves);
+    }
+}
+
+static void moves_in_a_row_end_the_groups_that_they_have_emptied(void **state)
+{
+    (void)state;
+    for (uint32_t group = 2; group <= 5; group++) {
+        assert_int_equal(shop_exec(f.client, INSERT), 0);
+        assert_int_equal(move("shop"), 0);
+        assert_int_equal(group_of("shop"), group);
+    }
+    sim_settle(&f.world, 30000);
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 4);
+    assert_int_equal(sim_directory(&f.world)->n_groups, 2);
+    assert_int_equal(create_in(0, "other", DEBROS_NEW_GROUP), 0);
+    assert_int_equal(group_of("other"), 4);
+}
+
+static void an_erased_name_stays_in_its_new_group(void **state)
+{
+    (void)state;
+    assert_int_equal(move("shop"), 0);
+    uint64_t before = index_of(0, DBR_REQUEST_EXEC, INSERT);
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(move("default"), 0);
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "shop"), 0);
+    assert_true(index_of(0, DBR_REQUEST_EXEC, "CREATE TABLE t(id)") > before);
+    assert_int_equal(group_of("shop"), 1);
+}
+
+static void bad_names_are_refused(void **state)
+{
+    (void)state;
+    assert_int_equal(move("shop default"), DEBROS_EINVAL);
+    assert_int_equal(move("shop nothing"), DEBROS_ENOTFOUND);
+    assert_int_equal(move("_system"), DEBROS_ENOTFOUND);
+    assert_int_equal(move("  "), DEBROS_EINVAL);
+    assert_int_equal(tenant_run(&f, tenant_op(&f, 0, DBR_REQUEST_NS_MOVE_CANCEL, "shop")),
+                     DEBROS_ESTATE);
+    assert_int_equal(sim_directory(&f.world)->n_groups, 1);
+}
+
+/* ---- While the writes wait --------------------------------------------------------- */
+
+static void check_hold(uint32_t source)
+{
+    assert_int_equal(create_in(0, "other", source), 0);
+    struct sim_op *op = hold_shop(source);
+    int node = lose_founder();
+    struct sim_op *waits = begin(exec_op(f.client, "shop", INSERT), 60000);
+    struct sim_op *hasty = exec_op(groups_leader(&f, source), "shop", INSERT);
+    assert_int_equal(sim_test_run(&f.world, hasty, 500), DEBROS_EBUSY);
+    assert_int_equal(hasty->request.reason, DEBROS_REASON_MOVING);
+    sim_op_free(hasty);
+    assert_int_equal(end(begin(exec_op(node, "other", "CREATE TABLE t(x)"), 500)), 0);
+    assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), 0);
+    assert_int_equal(tenant_drop(&f, node, "shop", DBR_DROP_ERASE), DEBROS_EBUSY);
+    assert_int_equal(end(begin(move_op(node, "shop other"), 500)), DEBROS_EBUSY);
+    assert_int_equal(end(begin(move_op(node, "shop"), 500)), DEBROS_ETIMEDOUT);
+    assert_false(waits->done);
+    assert_int_equal(end(begin(move_op(node, "shop"), 60000)), 0);
+    assert_int_equal(end(waits), 0);
+    assert_int_equal(shop_rows(node, DEBROS_LINEARIZABLE), 1);
+    assert_int_equal(group_of("shop"), source + 1);
+    (void)end(op); /* its member may have been the founder */
+}
+
+static void writes_wait_in_group_0_and_follow_another_founder(void **state)
+{
+    (void)state;
+    check_hold(0);
+}
+
+static void writes_wait_in_another_group_and_follow_another_founder(void **state)
+{
+    (void)state;
+    check_hold(1);
+}
+
+/* A watch goes on from the index of a read. */
+static void no_read_tells_an_index_that_the_target_will_use(void **state)
+{
+    (void)state;
+    struct sim_op *op = hold_shop(0);
+    int node = lose_founder();
+    uint64_t first = index_of(node, DBR_REQUEST_QUERY, "SELECT 1");
+    assert_int_equal(first, row_at(node, 0, "shop")->moving);
+    assert_int_equal(end(begin(exec_op(node, "default", "CREATE TABLE more(x)"), 500)),
+                     0);
+    assert_int_equal(index_of(node, DBR_REQUEST_QUERY, "SELECT 1"), first);
+    (void)end(op);
+}
+
+/* Its leader cannot commit `moved`, and so it would go on with reads. */
+static void the_target_opens_only_when_the_source_has_stopped(void **state)
+{
+    (void)state;
+    struct sim_op *op = hold_shop(1);
+    for (int i = 0; i < 5000 && groups_leader(&f, 2) < 0; i++) {
+        groups_pass(&f, 1);
+    }
+    for (int node = 0; node < 3; node++) {
+        dbr_group_halt(groups_at(&f, node, 1));
+    }
+    groups_pass(&f, 4000);
+    assert_true(row_at(0, 0, "shop")->moved);
+    assert_int_equal(group_of("shop"), 1);
+    for (int node = 0; node < 3; node++) {
+        sim_crash_node(&f.world, node, true);
+        sim_start_node(&f.world, node);
+    }
+    (void)end(op);
+    assert_int_equal(end(begin(exec_op(0, "shop", INSERT), 30000)), 0);
+    assert_int_equal(group_of("shop"), 2);
+}
+
+static struct sim_op *key_op(int node, enum dbr_request_type type, const char *key,
+                             uint64_t ttl_ms)
+{
+    struct sim_op *op = tenant_op(&f, node, type, "shop");
+    op->params[0] = op->params[1] = dbr_sql_blob(key, strlen(key));
+    op->params[2] = dbr_sql_integer(ttl_ms);
+    op->statements[0] =
+        ttl_ms != 0 ? (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT_TTL), op->params, 3}
+                    : (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), op->params, 1};
+    return op;
+}
+
+static bool has_key(const char *key)
+{
+    struct sim_op *op = key_op(0, DBR_REQUEST_QUERY, key, 0);
+    assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
+    bool is_there = op->request.sql->results->n_rows > 0;
+    sim_op_free(op);
+    return is_there;
+}
+
+/* The other replicas of the target are 6 s late. */
+static void keys_stand_still_during_a_move_and_go_on_afterwards(void **state)
+{
+    (void)state;
+    assert_int_equal(tenant_run(&f, key_op(0, DBR_REQUEST_EXEC, "short", 500)), 0);
+    assert_int_equal(tenant_run(&f, key_op(0, DBR_REQUEST_EXEC, "lock", 10000)), 0);
+    groups_pass(&f, 7000);
+    struct sim_op *op = hold_shop(0);
+    int founder = founder_node();
+    for (int i = 0; i < 5000 && groups_leader(&f, 1) < 0; i++) {
+        groups_pass(&f, 1);
+    }
+    f.world.nodes[(founder + 1) % 3].paused_until = f.world.now + 6000;
+    f.world.nodes[(founder + 2) % 3].paused_until = f.world.now + 6000;
+    groups_pass(&f, 6000);
+    (void)end(op);
+    assert_int_equal(end(begin(exec_op(0, "shop", INSERT), 30000)), 0);
+    assert_int_equal(group_of("shop"), 1);
+    groups_pass(&f, 1000);
+    assert_true(has_key("lock"));
+    assert_false(has_key("short"));
+    groups_pass(&f, 5000);
+    assert_false(has_key("lock"));
+}
+
+static void a_cancel_lets_the_writes_go_on(void **state)
+{
+    (void)state;
+    struct sim_op *op = hold_shop(1);
+    int node = lose_founder();
+    struct sim_op *same = begin(move_op(node, "shop"), 60000);
+    struct sim_op *waits = begin(exec_op(node, "shop", INSERT), 60000);
+    groups_pass(&f, 100);
+    assert_int_equal(
+        tenant_run(&f, tenant_op(&f, node, DBR_REQUEST_NS_MOVE_CANCEL, "shop")), 0);
+    assert_int_equal(end(waits), 0);
+    assert_int_equal(end(same), DEBROS_ECANCELED);
+    (void)end(op);
+    sim_start_node(&f.world, (node + 2) % 3);
+    sim_settle(&f.world, 30000);
+    assert_int_equal(group_of("shop"), 1);
+    assert_int_equal(sim_directory(&f.world)->n_groups, 1);
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
+}
+
+static void a_full_disk_cancels_the_move(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_exec(f.client, FILL), 0);
+    for (int node = 0; node < 3; node++) {
+        struct sim_disk *disk = f.world.nodes[node].disk;
+        /* The reserve of such a small disk is an eighth. */
+        sim_disk_set_size(disk, (sim_disk_used(disk) + 300000) / 7 * 8);
+    }
+    groups_pass(&f, 3000);
+    assert_int_equal(move("shop"), DEBROS_ENOSPC);
+    assert_int_equal(group_of("shop"), 0);
+    assert_int_equal(row_at(0, 0, "shop")->moving, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        HOME_TEST(a_namespace_leaves_group_0_with_its_rows_and_its_room),
+        SHOP_TEST(moves_in_a_row_end_the_groups_that_they_have_emptied),
+        HOME_TEST(an_erased_name_stays_in_its_new_group),
+        SHOP_TEST(bad_names_are_refused),
+        HOME_TEST(writes_wait_in_group_0_and_follow_another_founder),
+        SHOP_TEST(writes_wait_in_another_group_and_follow_another_founder),
+        HOME_TEST(no_read_tells_an_index_that_the_target_will_use),
+        SHOP_TEST(the_target_opens_only_when_the_source_has_stopped),
+        HOME_TEST(keys_stand_still_during_a_move_and_go_on_afterwards),
+        SHOP_TEST(a_cancel_lets_the_writes_go_on),
+        HOME_TEST(a_full_disk_cancels_the_move)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
