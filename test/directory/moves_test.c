@@ -4,6 +4,7 @@
 #include "cluster/ns_move.h"
 #include "command/command.h"
 #include "core/replicas.h"
+#include "sample.h"
 #include "sim/groups_cluster.h"
 
 #define FILL                                                                             \
@@ -219,10 +220,9 @@ static void no_read_tells_an_index_that_the_target_will_use(void **state)
     (void)end(op);
 }
 
-/* Its leader cannot commit `moved`, and so it would go on with reads. */
-static void the_target_opens_only_when_the_source_has_stopped(void **state)
+/* Group 1 cannot commit `moved`, and so it would go on with reads. */
+static struct sim_op *halt_before_switch(void)
 {
-    (void)state;
     struct sim_op *op = hold_shop(1);
     for (int i = 0; i < 5000 && groups_leader(&f, 2) < 0; i++) {
         groups_pass(&f, 1);
@@ -233,13 +233,41 @@ static void the_target_opens_only_when_the_source_has_stopped(void **state)
     groups_pass(&f, 4000);
     assert_true(row_at(0, 0, "shop")->moved);
     assert_int_equal(group_of("shop"), 1);
+    return op;
+}
+
+static void restart_and_write(struct sim_op *op)
+{
     for (int node = 0; node < 3; node++) {
         sim_crash_node(&f.world, node, true);
         sim_start_node(&f.world, node);
     }
     (void)end(op);
     assert_int_equal(end(begin(exec_op(0, "shop", INSERT), 30000)), 0);
+}
+
+static void the_target_opens_only_when_the_source_has_stopped(void **state)
+{
+    (void)state;
+    restart_and_write(halt_before_switch());
     assert_int_equal(group_of("shop"), 2);
+}
+
+/* As a recovery of group 0 leaves a group of which it has no replica. */
+static void a_target_that_has_lost_its_data_gets_no_namespace(void **state)
+{
+    (void)state;
+    static const debros_statement lose = {
+        .sql = "UPDATE groups SET state = 'new', changed = changed + 1 WHERE id = 2"};
+    struct sim_op *op = halt_before_switch();
+    assert_int_equal(dbr_sql_exec(dbr_group_sql(groups_at(&f, 0, 0)), GROUPS_TOKEN,
+                                  DBR_SQL_SYSTEM_NAMESPACE, &lose, 1, NULL,
+                                  DBR_SQL_OF_NODE, f.world.now + 1000, f.world.now),
+                     0);
+    sim_drain(&f.world, 0);
+    groups_pass(&f, 300);
+    restart_and_write(op);
+    assert_int_equal(group_of("shop"), 1);
 }
 
 static struct sim_op *key_op(int node, enum dbr_request_type type, const char *key,
@@ -327,14 +355,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         HOME_TEST(a_namespace_leaves_group_0_with_its_rows_and_its_room),
-        SHOP_TEST(moves_in_a_row_end_the_groups_that_they_have_emptied),
-        HOME_TEST(an_erased_name_stays_in_its_new_group),
+        TEST_SOAK(SHOP_TEST(moves_in_a_row_end_the_groups_that_they_have_emptied)),
+        TEST_SOAK(HOME_TEST(an_erased_name_stays_in_its_new_group)),
         SHOP_TEST(bad_names_are_refused),
         HOME_TEST(writes_wait_in_group_0_and_follow_another_founder),
-        SHOP_TEST(writes_wait_in_another_group_and_follow_another_founder),
+        TEST_SOAK(SHOP_TEST(writes_wait_in_another_group_and_follow_another_founder)),
         HOME_TEST(no_read_tells_an_index_that_the_target_will_use),
         SHOP_TEST(the_target_opens_only_when_the_source_has_stopped),
         HOME_TEST(keys_stand_still_during_a_move_and_go_on_afterwards),
+        SHOP_TEST(a_target_that_has_lost_its_data_gets_no_namespace),
         SHOP_TEST(a_cancel_lets_the_writes_go_on),
         HOME_TEST(a_full_disk_cancels_the_move)};
     return cmocka_run_group_tests(tests, NULL, NULL);

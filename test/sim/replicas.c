@@ -282,6 +282,12 @@ static void note_leader(struct sim_world *w, uint32_t group, uint64_t server,
     *slot = (struct sim_reign){group, term, server};
 }
 
+/* The target of a move lists its namespaces before it opens. */
+static bool may_serve(const struct dbr_access *access)
+{
+    return access->namespaces != NULL && (access->is_open || access->clock_ms == 0);
+}
+
 void sim_replicas_look(struct sim_world *w, int i)
 {
     const struct sim_node *node = &w->nodes[i];
@@ -289,9 +295,9 @@ void sim_replicas_look(struct sim_world *w, int i)
     for (size_t k = 0; node->replicas != NULL && k < DBR_REPLICAS_MAX; k++) {
         uint32_t id = node->replicas->items[k].group;
         const struct dbr_group *group = id != 0 ? dbr_groups_find(node->core, id) : NULL;
-        /* Until it opens, a group can begin again with a new log. It has no namespace. */
+        /* Until it opens, a group can begin again with a new log. It serves no namespace. */
         if (group != NULL && !node->is_apart && dbr_group_leads(group) &&
-            dbr_group_access(group)->namespaces != NULL) {
+            may_serve(dbr_group_access(group))) {
             dbr_group_raft_status(group, &status);
             note_leader(w, id, status.id, status.term);
         }

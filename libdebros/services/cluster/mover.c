@@ -124,23 +124,6 @@ static void look_after_founder(const struct turn *t)
     }
 }
 
-static void prepare_target(const struct turn *t)
-{
-    const struct dbr_directory_group *target =
-        dbr_directory_find(t->view->directory, t->move->target);
-    if ((target != NULL ? target->changed : 0) != t->move->target_changed) {
-        return; /* one of the two was read before the other changed */
-    }
-    if (target == NULL || !target->is_seeded || t->move->names[0] == '\0') {
-        cancel(t, DEBROS_ESTATE, "the cluster was recovered meanwhile");
-    } else if (target->is_ready) {
-        dbr_ns_move_end_reads(t->c, t->move);
-        t->step->type = DBR_MOVER_COMMIT;
-    } else {
-        look_after_founder(t);
-    }
-}
-
 /* ---- The switch -------------------------------------------------------------------- */
 
 static void ask_for_copy(const struct turn *t, uint32_t group, uint64_t changed)
@@ -162,6 +145,29 @@ static bool has_source_copied(const struct turn *t)
     t->step->then.source = move->source;
     t->step->then.source_has = move->state;
     return false;
+}
+
+/* A recovery of group 0 can give the target another state, and other data. */
+static void go_on_with_target(const struct turn *t)
+{
+    const struct dbr_ns_move *move = t->move;
+    const struct dbr_directory_group *target =
+        dbr_directory_find(t->view->directory, move->target);
+    if ((target != NULL ? target->changed : 0) != move->target_changed) {
+        return; /* one of the two was read before the other changed */
+    }
+    if (target == NULL || !target->is_seeded || move->names[0] == '\0' ||
+        (move->state == DBR_NS_MOVE_MOVED && !target->is_ready)) {
+        cancel(t, DEBROS_ESTATE, "the cluster was recovered meanwhile");
+    } else if (!target->is_ready) {
+        look_after_founder(t);
+    } else if (move->state != DBR_NS_MOVE_MOVED) {
+        dbr_ns_move_end_reads(t->c, move);
+        t->step->type = DBR_MOVER_COMMIT;
+    } else if (has_source_copied(t)) {
+        dbr_ns_move_switch(t->c, move);
+        t->step->type = DBR_MOVER_COMMIT;
+    }
 }
 
 /* A source that has ended has deleted its folders. */
@@ -193,12 +199,9 @@ void dbr_mover_next(struct dbr_mover_step *out, struct dbr_commands *c,
     const struct turn t = {out, c, view, move, memory, now};
     dbr_assert(move >= view->moves && move < view->moves + view->n_moves);
     *out = (struct dbr_mover_step){.then = *memory};
-    if (move->state < DBR_NS_MOVE_MOVED) {
-        prepare_target(&t);
+    if (move->state < DBR_NS_MOVE_SWITCHED) {
+        go_on_with_target(&t);
     } else if (move->state == DBR_NS_MOVE_SWITCHED) {
         clean_up(&t);
-    } else if (move->state == DBR_NS_MOVE_MOVED && has_source_copied(&t)) {
-        dbr_ns_move_switch(c, move);
-        out->type = DBR_MOVER_COMMIT;
     }
 }

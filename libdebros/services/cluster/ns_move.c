@@ -42,6 +42,9 @@ enum {
 /* About the move with the target ?1. */
 #define STATE_IS(states)  "(SELECT state FROM moves WHERE target = ?1) IN (" states ")"
 #define TARGET_IS(states) "(SELECT state FROM groups WHERE id = ?1) IN (" states ")"
+#define MAY_CANCEL \
+    "(" STATE_IS("'planned', 'moving'") " OR " STATE_IS("'moved'") " AND NOT EXISTS(" \
+    "SELECT 1 FROM groups WHERE id = ?1 AND state = 'ready'))"
 #define SET_MOVE(columns) "UPDATE moves SET " columns " WHERE target = ?1"
 #define DELETE_ROWS \
     "DELETE FROM cluster WHERE key IN (SELECT 'ns:' || name || column1 FROM " \
@@ -284,7 +287,7 @@ void dbr_ns_move_cancel(struct dbr_commands *c, uint32_t target, int status,
         "the move is too far to be canceled: wait for its end, and move the namespace "
         "again"};
     debros_value id = dbr_sql_integer(target);
-    dbr_commands_add(c, &too_far, REQUIRE STATE_IS("'planned', 'moving'"), &id, 1);
+    dbr_commands_add(c, &too_far, REQUIRE MAY_CANCEL, &id, 1);
     dbr_commands_add(c, NULL, DELETE_ROWS, &id, 1);
     dbr_commands_add(c, NULL, LEAVE_SEATS, &id, 1);
     dbr_commands_add(c, NULL,
@@ -323,8 +326,9 @@ void dbr_ns_move_switch(struct dbr_commands *c, const struct dbr_ns_move *move)
                      params, 1);
     dbr_commands_add(c, NULL, DELETE_ROWS, params, 1);
     dbr_commands_add(c, NULL, SET_MOVE("state = 'switched', source = ?2"), params, 2);
-    dbr_commands_expect(c, 1, "UPDATE groups SET state = 'open' WHERE id = ?1", params,
-                        1);
+    dbr_commands_expect(
+        c, 1, "UPDATE groups SET state = 'open' WHERE id = ?1 AND state = 'ready'",
+        params, 1);
     dbr_groups_raise(c, move->target);
     dbr_groups_raise(c, move->source);
 }
