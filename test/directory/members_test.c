@@ -8,6 +8,7 @@
 #include "core/group_table.h"
 #include "core/operations.h"
 #include "core/stats.h"
+#include "directory/placer.h"
 #include "directory/tables_state.h"
 #include "discovery/discovery.h"
 #include "membership/membership.h"
@@ -400,6 +401,28 @@ static void a_member_without_tables_serves_its_group_and_asks_a_fellow(void **st
     assert_true(core_at(node)->access->is_current);
 }
 
+/* As in a large cluster: its first read comes late, and others wait for whole copies. */
+static void the_copy_on_disk_is_not_used_while_the_leader_is_asked(void **state)
+{
+    (void)state;
+    stop(BARE, MEMBERS); /* that flushes the copy */
+    groups_pass(&f, 3000);
+    crash(BARE, MEMBERS);
+    assert_int_equal(create_in(0, "one", 1), 0);
+    assert_int_equal(create_in(0, "two", 1), 0);
+    start(BARE, MEMBERS);
+    struct dbr_core *core = core_at(BARE);
+    dbr_time take_at = core->directory->tables->follower.take_at;
+    assert_true(take_at != DBR_TIME_NEVER);
+    core->membership->look_at = take_at;
+    core_at(sim_leader(&f.world))->directory->tables->source.whole_at = take_at + 500;
+    groups_pass(&f, (uint32_t)(take_at + 200 - f.world.now));
+    assert_true(core->membership->is_fed);
+    assert_false(core->access->is_current);
+    groups_pass(&f, 500);
+    assert_int_equal(dbr_access_group(core->access, dbr_bytes_str("two")), 1);
+}
+
 /* ---- Feature levels ---------------------------------------------------------------- */
 
 static void set_level_of_group_0(uint32_t level)
@@ -432,6 +455,27 @@ static void group_0_waits_for_the_programs_of_all_replicas(void **state)
     assert_int_equal(core_at(0)->access->feature_level, DBR_FEATURE_KNOWN);
 }
 
+static size_t count_places(const struct dbr_core *core)
+{
+    struct dbr_place places[2 * MEMBERS];
+    size_t n_online = 0;
+    assert_true(core->membership->members.n <= DBR_COUNT(places));
+    for (size_t i = dbr_placer_list(places, core); i-- > 0;) {
+        n_online += places[i].is_online;
+    }
+    return n_online;
+}
+
+static void a_program_below_the_level_of_the_cluster_gets_no_replica(void **state)
+{
+    (void)state;
+    struct dbr_core *core = core_at(sim_leader(&f.world));
+    assert_int_equal(count_places(core), MEMBERS);
+    core->access->feature_level++;
+    assert_int_equal(count_places(core), 0);
+    core->access->feature_level--;
+}
+
 #define MEMBERS_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
 
 int main(void)
@@ -445,6 +489,8 @@ int main(void)
         MEMBERS_TEST(a_change_costs_a_member_only_its_rows),
         TEST_SOAK(MEMBERS_TEST(members_restart_while_group_0_is_lost)),
         MEMBERS_TEST(a_member_without_tables_serves_its_group_and_asks_a_fellow),
+        MEMBERS_TEST(the_copy_on_disk_is_not_used_while_the_leader_is_asked),
+        TEST_SOAK(MEMBERS_TEST(a_program_below_the_level_of_the_cluster_gets_no_replica)),
         TEST_SOAK(MEMBERS_TEST(group_0_waits_for_the_programs_of_all_replicas))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

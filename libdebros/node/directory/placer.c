@@ -15,6 +15,15 @@
 #define STANDSTILL_MS 2000U /* between two looks */
 #define AGAIN_MS      20U   /* while the table of members is read */
 
+/* A group can use any feature level up to that of group 0. */
+static bool is_connected(const void *data, const struct dbr_peer_id *peer)
+{
+    const struct dbr_core *core = data;
+    uint32_t level = core->access->feature_level;
+    return dbr_group_peer_knows(core->group, peer,
+                                level > DBR_FEATURE_GROUPS ? level : DBR_FEATURE_GROUPS);
+}
+
 size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
 {
     const struct dbr_members *members = &core->membership->members;
@@ -24,19 +33,13 @@ size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
     for (size_t i = 0; i < members->n && !members->items[i].is_client; i++) {
         const struct dbr_peer_id *peer = &members->items[i].peer;
         const struct dbr_server *server = dbr_group_find(&status, dbr_server_id(peer));
-        out[n++] = (struct dbr_place){
-            .peer = *peer,
-            .marks = members->items[i].marks,
-            .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
-            .is_online = dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS)};
+        out[n++] = (struct dbr_place){.peer = *peer,
+                                      .marks = members->items[i].marks,
+                                      .has_group_0 = server != NULL &&
+                                                     server->role != DBR_SERVER_SPARE,
+                                      .is_online = is_connected(core, peer)};
     }
     return n;
-}
-
-static bool is_connected(const void *data, const struct dbr_peer_id *peer)
-{
-    const struct dbr_core *core = data;
-    return dbr_group_peer_knows(core->group, peer, DBR_FEATURE_GROUPS);
 }
 
 /* A new leader has not listened before, and one that was suspended has heard nobody in

@@ -105,6 +105,13 @@ void dbr_tables_follower_start(struct dbr_core *core, dbr_time now)
     }
 }
 
+/* They can have roles that are revoked. So it waits for a leader that it has asked. */
+static dbr_time take_deadline(const struct dbr_core *core)
+{
+    return core->membership->is_fed ? DBR_TIME_NEVER
+                                    : core->directory->tables->follower.take_at;
+}
+
 /* A replica of group 0 has newer tables, so it leaves none that could come back. */
 static void save(struct dbr_core *core, dbr_time now)
 {
@@ -330,7 +337,7 @@ dbr_time dbr_tables_follower_deadline(const struct dbr_core *core)
 {
     const struct dbr_tables_state *state = core->directory->tables;
     enum step step = STEP_CLOSE;
-    dbr_time at = dbr_time_min(state->follower.answer_by, state->follower.take_at);
+    dbr_time at = dbr_time_min(state->follower.answer_by, take_deadline(core));
     return dbr_time_min(dbr_time_min(at, save_deadline(core)), next_step(&step, core));
 }
 
@@ -342,7 +349,7 @@ void dbr_tables_follower_expire(struct dbr_core *core, dbr_time now)
     if (state->follower.answer_by <= now) {
         give_up(core, now);
     }
-    if (state->follower.take_at <= now) {
+    if (take_deadline(core) <= now) {
         state->follower.take_at = DBR_TIME_NEVER;
         if (!core->membership->is_known && !dbr_group_has_replica(core->group)) {
             (void)take(core, now);
