@@ -639,6 +639,8 @@ export interface Replica {
   peer: string;
   state: 'founder' | 'wanted' | 'leaving' | 'lost';
   role: Role;
+  /** The cluster wants it as the leader. */
+  shouldLead: boolean;
 }
 
 /** A Raft group. It has its own log and leader, and some of the namespaces. */
@@ -649,6 +651,8 @@ export interface Group {
   leader: string;
   namespaces: number;
   replicas: Replica[];
+  /** Why a move or a repair waits; '': none does. */
+  waits: string;
 }
 
 export interface DroppedNamespace {
@@ -715,6 +719,8 @@ export class Connection extends Namespace {
   ): Promise<void>;
   /** Lists the Raft groups, group 0 first. */
   groups(options?: CallOptions): Promise<Group[]>;
+  /** Begins to move the replica of a group from one member to another. groups() shows the progress. */
+  moveReplica(group: number, from: string, to: string, options?: CallOptions): Promise<void>;
   namespaces(options?: CallOptions): Promise<string[]>;
   /**
    * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They
@@ -741,8 +747,8 @@ export class Connection extends Namespace {
   /** Lists the roles of this connection's key. */
   whoami(options?: CallOptions): Promise<Grant[]>;
   showNamespace(name: string, options?: CallOptions): Promise<NamespaceInfo>;
-  /** Changes the given settings, one after the other. `ceilings` and `maxTime` need an admin of the cluster. */
-  setNamespace(name: string, settings: Partial<NamespaceSettings> & NamespaceLimits & { ceilings?: NamespaceLimits }, options?: CallOptions): Promise<void>;
+  /** Changes the given settings, one after the other. `ceilings` and `maxTime` need an admin of the cluster. `autoGroups` and `replaceAfter` (ms) are for the name '*'. */
+  setNamespace(name: string, settings: Partial<NamespaceSettings> & NamespaceLimits & { ceilings?: NamespaceLimits; autoGroups?: boolean; replaceAfter?: number }, options?: CallOptions): Promise<void>;
   /** Drops a namespace. It is erased after 7 days, or with `now` at once. */
   dropNamespace(name: string, options?: CallOptions & { now?: boolean }): Promise<void>;
   /** Lists the namespaces that undropNamespace() can bring back. */

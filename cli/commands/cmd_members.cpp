@@ -13,6 +13,8 @@
 #include <memory>
 #include <sstream>
 
+#include <thread>
+
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -26,6 +28,7 @@ struct Args : Options {
     ConfigArgs folder; // for add-admin and recover
     std::string peer;
     bool force = false;
+    bool wait = false;
 };
 
 debros::Value seconds(std::optional<std::chrono::milliseconds> time)
@@ -86,28 +89,52 @@ bool has_key_of(debros::Node &client, const std::string &member)
            });
 }
 
-// Whether `member` has a replica of a group above 0. An old member lists no groups.
-bool is_in_other_group(debros::Node &client, const std::string &member)
+// Whether `member` has a replica of a group above 0.
+bool is_in_other_group(const std::vector<debros::Group> &groups,
+                       const std::string &member)
 {
-    auto groups = client.groups().wait();
     auto is_its = [&](const debros::Replica &replica) {
         return replica.number != 0 && member.find(replica.peer) != member.npos;
     };
-    return groups && std::any_of(groups->begin(), groups->end(), [&](auto &group) {
-               return std::any_of(group.replicas.begin(), group.replicas.end(), is_its);
-           });
+    return std::any_of(groups.begin(), groups.end(), [&](auto &group) {
+        return std::any_of(group.replicas.begin(), group.replicas.end(), is_its);
+    });
+}
+
+// The removed member may have led group 0, so the list can fail for a moment.
+void wait_for_replicas(debros::Node &client, const std::string &member)
+{
+    constexpr int max_failures = 30;
+    for (int failures = 0; failures < max_failures;) {
+        auto groups = client.groups().wait();
+        if (groups && !is_in_other_group(*groups, member)) {
+            return;
+        }
+        failures = groups ? 0 : failures + 1;
+        std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    }
+    throw Failure(exit_failed, "removed " + member +
+                                   ", but its replicas are not known: stop its node when "
+                                   "`debros group list` no longer shows it");
 }
 
 int remove(const Args &args)
 {
     Session session(args);
     bool key_stays = has_key_of(session.node(), args.peer);
-    bool is_needed = is_in_other_group(session.node(), args.peer);
+    auto groups = session.node().groups().wait(); // an old member lists none
+    bool is_needed = groups && is_in_other_group(*groups, args.peer);
+    bool had_replicas = is_needed;
     session.node().remove_member(args.peer).get();
+    if (args.wait && groups) {
+        wait_for_replicas(session.node(), args.peer);
+        is_needed = false;
+    }
     std::cerr << "removed " << args.peer
               << (is_needed ? ": stop its node when `debros group list` no longer shows "
                               "it, because its groups may need its vote until then\n"
-                            : ": stop its node now; its folder does not change\n");
+                  : had_replicas ? ": its replicas have left, so stop its node now\n"
+                                 : ": stop its node now; its folder does not change\n");
     if (key_stays) {
         std::cerr << "Its operator.key is still an admin, because this command used it. "
                      "To end it, run with another admin key: debros ns revoke '*' "
@@ -288,6 +315,8 @@ void add_commands(Command app)
 
     command = group.command("remove", "remove a member from the cluster");
     command.option("PEER", args->peer, "the peer id of the member").required();
+    command.flag("--wait", args->wait,
+                 "end only when its replicas have left their groups, and it may stop");
     add_client_options(command, *args);
     command.run(remove, args);
 

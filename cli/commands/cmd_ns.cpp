@@ -175,6 +175,9 @@ int show(const Args &args)
     }
     if (args.grants || args.name == "*") {
         write_stdout(render(format, sheet_of(info.grants)));
+        if (info.auto_groups && format == Format::table) {
+            std::cerr << "The cluster has the setting groups=auto.\n";
+        }
         return exit_done;
     }
     Sheet record{{"name", "bytes", "tables", "keys", "max_size", "backup_ms", "read_only",
@@ -216,7 +219,7 @@ int show(const Args &args)
     return exit_done;
 }
 
-enum class Unit { none, time, size, number, truth };
+enum class Unit { none, time, size, number, truth, automatic };
 
 bool is_ceiling(const std::string &key)
 {
@@ -233,7 +236,8 @@ Unit unit_of(const std::string &key)
         {"max_backups", Unit::number},   {"max_requests", Unit::number},
         {"max_watches", Unit::number},   {"max_patterns", Unit::number},
         {"max_codes", Unit::number},     {"max_connections", Unit::number},
-        {"max_grants", Unit::number}};
+        {"max_grants", Unit::number},    {"groups", Unit::automatic},
+        {"replace_after", Unit::time}};
     bool is_of_limit = is_ceiling(key) && key.rfind("max_", 0) == 0;
     auto found = units.find(is_of_limit ? key.substr(0, key.find('.')) : key);
     return found != units.end() ? found->second : Unit::none;
@@ -248,7 +252,8 @@ std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
     if (at == text.npos || unit == Unit::none) {
         throw UsageError(text + " is not a setting of a namespace: use max_size=SIZE, "
                                 "backup=TIME, read_only=true, or a limit of `debros ns "
-                                "show NAME --limits`");
+                                "show NAME --limits`; for '*', groups=auto or "
+                                "replace_after=TIME");
     }
     std::string value = text.substr(at + 1);
     std::uint64_t bytes = 0;
@@ -268,10 +273,14 @@ std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
     if (unit == Unit::truth && (value == "true" || value == "1" || value == "false")) {
         return {key, value != "false"};
     }
+    if (unit == Unit::automatic && (value == "auto" || value == "off")) {
+        return {key, value == "auto"};
+    }
     throw UsageError(key + " cannot be " + value + ": use " +
-                     (unit == Unit::size     ? "a size such as 2GiB"
-                      : unit == Unit::number ? "a number"
-                                             : "true or false"));
+                     (unit == Unit::size        ? "a size such as 2GiB"
+                      : unit == Unit::number    ? "a number"
+                      : unit == Unit::automatic ? "auto or off"
+                                                : "true or false"));
 }
 
 int set(const Args &args)
@@ -287,6 +296,11 @@ int set(const Args &args)
     Session session(args);
     for (const auto &[key, value] : settings) {
         session.node().set_namespace(args.name, key, value).get();
+    }
+    if (args.name == "*") {
+        report_done(format, "changed the settings of the cluster",
+                    {{"name"}, {debros::Value(args.name)}});
+        return exit_done;
     }
     return done(format, "changed", args.name);
 }
@@ -397,7 +411,8 @@ void add_commands(Command app)
     add("set", "change settings of a namespace", set)
         .option("SETTING", args->settings,
                 "such as max_size=2GiB, max_size.ceiling=8GiB, max_time=5m, backup=6h or "
-                "read_only=true; KEY= removes one")
+                "read_only=true; for '*', groups=auto or replace_after=10m; KEY= removes "
+                "one")
         .required();
 
     command = add("drop", "drop a namespace; it is erased after 7 days", drop);

@@ -1,3 +1,3 @@
 test_programs += {'directory_tests': {
-  'files': ['copies', 'forwarders', 'members', 'moves', 'own_replicas', 'sync'],
+  'files': ['copies', 'forwarders', 'members', 'moves', 'own_replicas', 'placer', 'sync'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

@@ -2,6 +2,8 @@
 #include "groups.h"
 
 #include "core/request.h"
+#include "group/internal.h"
+#include "sql/room.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define LARGE                                                                            \
@@ -68,6 +70,25 @@ static void a_write_gets_only_the_share_of_its_group(void **state)
     fixture_down(&f);
 }
 
+/* Six replicas, so an equal part would be 100 MiB. */
+static void one_group_can_use_most_of_a_large_disk(void **state)
+{
+    (void)state;
+    begin();
+    int other = (leader + 1) % 3;
+    for (uint32_t id = 1; id <= 5; id++) {
+        assert_int_equal(groups_create(&f, other, id, id, false), 0);
+    }
+    groups_pass(&f, 200);
+    leave_free(other, 600 * MIB);
+    struct dbr_disk_room room = dbr_consensus_room_of(
+        groups_at(&f, leader, 0)->consensus, dbr_group_server(groups_at(&f, other, 0)));
+    uint64_t reserve = groups_at(&f, other, 0)->disk.measured.reserve;
+    assert_in_range(room.free_bytes - room.reserve_bytes - room.owed_bytes, 300 * MIB,
+                    600 * MIB - reserve - 5 * DBR_ROOM_SMALL_MAX);
+    fixture_down(&f);
+}
+
 static void a_leader_with_a_full_disk_hands_over(void **state)
 {
     (void)state;
@@ -111,6 +132,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_refusal_names_the_member_and_changes_nothing),
         cmocka_unit_test(a_write_gets_only_the_share_of_its_group),
+        cmocka_unit_test(one_group_can_use_most_of_a_large_disk),
         cmocka_unit_test(a_leader_with_a_full_disk_hands_over),
         cmocka_unit_test(the_reserve_is_for_deletions),
     };

@@ -30,6 +30,7 @@ HAVE = {
     'ns_create': 'Connection.create_namespace', 'ns_list': 'Connection.namespaces',
     'invite': 'Connection.invite',
     'ns_create_in': 'Connection.create_namespace', 'group_list': 'Connection.groups',
+    'group_move': 'Connection.move_replica',
     'ns_grant': 'Connection.grant', 'ns_revoke': 'Connection.revoke',
     'ns_code': 'Connection.access_code', 'ns_show': 'Connection.show_namespace',
     'ns_set': 'Connection.set_namespace', 'ns_drop': 'Connection.drop_namespace',

@@ -55,6 +55,12 @@ foreach nodes : ['3', '6', '12']
   test('sim-ns-move-' + nodes, ns_move_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '50'])
 endforeach
+# The same with groups=auto, a short replace_after, and moves.
+placement_sim = executable('placement_sim', 'placement_sim.c', dependencies: dep_sim)
+foreach nodes : ['4', '7']
+  test('sim-placement-' + nodes, placement_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '30'])
+endforeach
 # The routes of a client. It takes the same arguments.
 routes_sim = executable('routes_sim', 'routes_sim.c', dependencies: dep_sim)
 foreach nodes : ['4', '8']

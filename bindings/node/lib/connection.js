@@ -26,7 +26,13 @@ const LIMITS = {
   maxCodes: 'max_codes',
   maxGrants: 'max_grants',
 };
-const SETTINGS = { ...LIMITS, backup: 'backup', readOnly: 'read_only' };
+const SETTINGS = {
+  ...LIMITS,
+  backup: 'backup',
+  readOnly: 'read_only',
+  autoGroups: 'groups',
+  replaceAfter: 'replace_after',
+};
 
 // Returns pairs of the library's name and a number.
 function translate(settings, names, suffix = '') {
@@ -69,6 +75,10 @@ class Connection extends Namespace {
 
   groups(options) {
     return this.#link.request('groups', [], options);
+  }
+
+  moveReplica(group, from, to, options) {
+    return this.#link.request('moveReplica', [group, from, to], options);
   }
 
   namespaces(options) {

@@ -534,6 +534,11 @@ class Connection
     {
         return begin(node().groups(), ms);
     }
+    std::uint32_t move_replica(std::uint32_t ms, std::uint32_t group,
+                               const std::string &from, const std::string &to)
+    {
+        return begin(node().move_replica(group, from, to), ms);
+    }
     std::uint32_t namespaces(std::uint32_t ms)
     {
         return begin(node().namespaces(), ms);

@@ -354,6 +354,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Replica &replica)
 {
     Object object(env);
     object("number", replica.number)("peer", replica.peer)("state", replica.state);
+    object("shouldLead", replica.should_lead);
     return object("role", debros_role_name(replica.role));
 }
 
@@ -361,6 +362,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Group &group)
 {
     Object object(env);
     object("id", group.id)("state", group.state)("leader", group.leader);
+    object("waits", group.waits);
     return object("namespaces", group.namespaces)("replicas", group.replicas);
 }
 

@@ -97,12 +97,15 @@ class AsyncRoles:
         max_codes: int | None = None,
         max_grants: int | None = None,
         ceilings: Mapping[str, float] | None = None,
+        auto_groups: bool | None = None,
+        replace_after: float | None = None,
     ) -> None:
         """Changes the given settings, one after the other. 0 removes a setting.
 
         `backup` is the time between automatic backups. Times are seconds, and sizes bytes.
         `ceilings`, such as {"max_size": 2**30}, bind the admin of the namespace. They and
         `max_time` need an admin of the cluster. See docs/operate/tenants.md.
+        `auto_groups` and `replace_after` are for the name "*": see docs/operate/groups.md.
         """
         limits = {
             "max_size": max_size,
@@ -125,9 +128,10 @@ class AsyncRoles:
                 raise TypeError(f"there is no limit {limit!r}; there are: {', '.join(limits)}")
             settings[f"{limit}.ceiling"] = ceiling
         settings |= {**limits, "backup": backup, "read_only": read_only}
+        settings |= {"groups": auto_groups, "replace_after": replace_after}
         for setting, value in settings.items():
             if value is not None:
-                is_time = setting == "backup" or setting.startswith("max_time")
+                is_time = setting in ("backup", "replace_after") or setting.startswith("max_time")
                 number = _round_up(value * 1000) if is_time else value
                 await self._native.set_namespace(name, setting, number)
 
@@ -142,6 +146,10 @@ class AsyncRoles:
     def groups(self) -> Reply[list[Group]]:
         """Lists the Raft groups, group 0 first."""
         return self._native.groups()
+
+    def move_replica(self, group: int, from_peer: str, to_peer: str) -> Reply[None]:
+        """Begins to move the replica of a group to another member. groups() shows the progress."""
+        return self._native.move_replica(group, from_peer, to_peer)
 
     def undrop_namespace(self, name: str) -> Reply[None]:
         """Brings a dropped namespace back, with its roles."""

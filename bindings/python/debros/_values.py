@@ -456,9 +456,7 @@ class DroppedNamespace(NamedTuple):
     """Then it is erased."""
 
 
-class Replica(NamedTuple):
-    """The copy of a Raft group on one member."""
-
+class _Replica(NamedTuple):
     number: int
     """0 in group 0."""
     peer: str
@@ -467,9 +465,14 @@ class Replica(NamedTuple):
     role: str
 
 
-class Group(NamedTuple):
-    """A Raft group. It has its own log and leader, and some of the namespaces."""
+class Replica(_Replica):
+    """The copy of a Raft group on one member."""
 
+    should_lead: bool = False
+    """The cluster wants it as the leader. It is no item of the tuple."""
+
+
+class _Group(NamedTuple):
     id: int
     state: str
     """It is "new" until it has its voters, then "open"."""
@@ -477,6 +480,13 @@ class Group(NamedTuple):
     """A peer id; "": not known."""
     namespaces: int
     replicas: list[Replica]
+
+
+class Group(_Group):
+    """A Raft group. It has its own log and leader, and some of the namespaces."""
+
+    waits: str = ""
+    """Why a move or a repair waits; "": none does. It is no item of the tuple."""
 
 
 class NamespaceLimit(NamedTuple):

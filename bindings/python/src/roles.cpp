@@ -70,10 +70,15 @@ py::object groups_of(debros::Result<std::vector<debros::Group>> &&result)
     for (const debros::Group &g : result.value()) {
         py::list replicas;
         for (const debros::Replica &r : g.replicas) {
-            replicas.append(values.attr("Replica")(r.number, r.peer, r.state,
-                                                   debros_role_name(r.role)));
+            py::object replica = values.attr("Replica")(r.number, r.peer, r.state,
+                                                        debros_role_name(r.role));
+            replica.attr("should_lead") = r.should_lead;
+            replicas.append(replica);
         }
-        all.append(values.attr("Group")(g.id, g.state, g.leader, g.namespaces, replicas));
+        py::object group =
+            values.attr("Group")(g.id, g.state, g.leader, g.namespaces, replicas);
+        group.attr("waits") = g.waits;
+        all.append(group);
     }
     return all;
 }
@@ -132,6 +137,10 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def(
         "dropped_namespaces", +[](Connection &self) {
             return self.run(self.node()->dropped_namespaces(), dropped_of);
+        });
+    c.def(
+        "move_replica", +[](Connection &self, std::uint64_t group, Text from, Text to) {
+            return self.run(self.node()->move_replica(group, from, to));
         });
     c.def(
         "groups",

@@ -207,6 +207,14 @@ class Node
     {
         return manage<std::vector<Group>, detail::read_groups>(debros_group_list, {});
     }
+    // Begins to move the replica of a group from one member to another.
+    Operation<Done> move_replica(std::uint64_t group, std::string from, std::string to)
+    {
+        detail::NsInputs inputs{"", "", std::move(from)};
+        inputs.group = group;
+        inputs.to_peer = std::move(to);
+        return manage(debros_group_move, std::move(inputs));
+    }
     Operation<std::vector<std::string>> namespaces()
     {
         return net<std::vector<std::string>, detail::read_names>(debros_ns_list);

@@ -55,6 +55,7 @@ struct NamespaceInfo {
     std::uint64_t group = 0;
     std::vector<std::uint64_t> partition_groups{}; // empty: it has no partitions
     std::uint64_t moves_to = 0; // the group to which it moves now; 0: none
+    bool auto_groups = false;   // of "*": the setting "groups"
 };
 
 // See debros_replica.
@@ -63,6 +64,7 @@ struct Replica {
     std::string peer;
     std::string state; // "founder", "wanted", "leaving" or "lost"
     debros_role role = DEBROS_ROLE_NONE;
+    bool should_lead = false;
 };
 
 // A Raft group. See docs/operate/groups.md.
@@ -72,6 +74,7 @@ struct Group {
     std::string leader; // a peer id; "": not known
     std::uint64_t namespaces = 0;
     std::vector<Replica> replicas;
+    std::string waits{}; // why a move or a repair waits; "": none does
 };
 
 inline constexpr std::uint64_t new_group = DEBROS_NEW_GROUP;
@@ -105,6 +108,7 @@ struct NsInputs {
     std::uint64_t partitions = 0;
     std::vector<std::string> names{};
     mutable std::vector<const char *> c_names{};
+    std::string to_peer{};
 
     void fill(debros_ns &req) const
     {
@@ -120,6 +124,7 @@ struct NsInputs {
         req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
         req.now = now;
         req.group = group;
+        req.to_peer = to_peer.c_str();
         req.partitions = partitions;
         c_names.clear();
         for (const std::string &name : names) {
@@ -205,7 +210,8 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             read_limits(info),
             info.group,
             {info.partition_groups, info.partition_groups + info.n_partitions},
-            info.moves_to};
+            info.moves_to,
+            info.auto_groups};
 }
 
 inline std::uint64_t read_group(const debros_ns &req)
@@ -218,11 +224,12 @@ inline std::vector<Group> read_groups(const debros_ns &req)
     std::vector<Group> all;
     for (std::size_t i = 0; i < req.info->n_groups; i++) {
         const debros_group &g = req.info->groups[i];
-        all.push_back({g.id, text(g.state), text(g.leader), g.n_namespaces, {}});
+        all.push_back(
+            {g.id, text(g.state), text(g.leader), g.n_namespaces, {}, text(g.waits)});
         for (std::size_t k = 0; k < g.n_replicas; k++) {
             const debros_replica &r = g.replicas[k];
             all.back().replicas.push_back(
-                {r.number, text(r.peer), text(r.state), r.role});
+                {r.number, text(r.peer), text(r.state), r.role, r.should_lead});
         }
     }
     return all;

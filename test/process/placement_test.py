@@ -1,0 +1,40 @@
+"""The commands of placement, on four real nodes."""
+from typing import Any
+
+from harness import ClusterCase
+from nodes import eventually, main
+
+
+class Placement(ClusterCase):
+    nodes = 4
+
+    def rows(self, group: int) -> list[dict[str, Any]]:
+        return [row for row in self.cluster.json(1, "group", "list") if row["group"] == group]
+
+    def members(self) -> set[str]:
+        return {row["member"] for row in self.rows(1)}
+
+    def test_a_replica_moves_by_hand_and_after_a_removal(self) -> None:
+        peers = {n: self.cluster.status(n)["node_id"] for n in self.cluster.numbers()}
+        self.fails(self.cluster.run(1, "ns", "set", "*", "groups=many"), 2, "auto or off")
+        self.cluster.json(1, "ns", "set", "*", "groups=off", "replace_after=1h")
+        self.cluster.json(1, "ns", "create", "shop", "--group", "new")
+        self.cluster.json(1, "kv", "put", "k", "v", "-n", "shop")
+        self.assertEqual(sum(row["should_lead"] for row in self.rows(1)), 1)
+
+        (spare,) = set(peers.values()) - self.members()
+        old = min(self.members() - {peers[1]})
+        self.fails(self.cluster.run(1, "group", "move", "x", old, spare), 2, "GROUP")
+        self.fails(self.cluster.run(1, "group", "move", "1", spare, old), 4, "no replica")
+        self.cluster.json(1, "group", "move", "1", old, spare)
+        eventually(lambda: self.members() == set(peers.values()) - {old})
+
+        gone = min(self.members() - {peers[1]})
+        done = self.cluster.run(1, "cluster", "remove", "--wait", gone)
+        self.assertIn("its replicas have left", done.stderr)
+        self.assertEqual(self.members(), set(peers.values()) - {gone})
+        self.assertEqual(self.cluster.json(1, "kv", "get", "k", "-n", "shop")["value"], "v")
+
+
+if __name__ == "__main__":
+    main()
