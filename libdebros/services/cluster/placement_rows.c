@@ -1,5 +1,6 @@
 #include "cluster/placement_rows.h"
 
+#include "base/check.h"
 #include "cluster/groups.h"
 #include "cluster/internal.h"
 
@@ -23,6 +24,7 @@ static void drop_wish(struct dbr_commands *c, const struct dbr_seat *seat)
 
 static void write_seats(struct dbr_commands *c, const struct dbr_placement_step *step)
 {
+    dbr_assert(step->group != NULL);
     if (step->leaving != NULL) {
         dbr_groups_set_seat(c, step->leaving->number, DBR_SEAT_LEAVING);
         drop_wish(c, step->leaving);
