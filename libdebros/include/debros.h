@@ -1164,7 +1164,7 @@ struct debros_ns {
     uint64_t group;           /* create_in, group_move */
     uint64_t partitions;      /* create_in: 0, or a power of two from 2 to 256 */
     const char *to_peer;      /* group_move */
-    const char *const *names; /* move: more namespaces than `ns`; NULL, or ends with NULL */
+    const char *const *names; /* move: more names than `ns`; NULL, or ends with NULL */
     uint64_t reserved[2];
 };
 
