@@ -295,7 +295,7 @@ void sim_replicas_look(struct sim_world *w, int i)
     for (size_t k = 0; node->replicas != NULL && k < DBR_REPLICAS_MAX; k++) {
         uint32_t id = node->replicas->items[k].group;
         const struct dbr_group *group = id != 0 ? dbr_groups_find(node->core, id) : NULL;
-        /* Until it opens, a group can begin again with a new log. It serves no namespace. */
+        /* Until it opens, a group serves nothing, and can begin with a new log. */
         if (group != NULL && !node->is_apart && dbr_group_leads(group) &&
             may_serve(dbr_group_access(group))) {
             dbr_group_raft_status(group, &status);
