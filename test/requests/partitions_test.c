@@ -1,6 +1,8 @@
 /* The life of a namespace with partitions, and the requests for one of them. */
 #include "requests/partitioned.h"
 
+#include "requests/partition_counts.h"
+
 static const char *partition_of(const char *key, uint32_t count, uint32_t off)
 {
     static char name[DBR_PARTITION_NAME_SIZE];
@@ -48,6 +50,49 @@ static void the_member_refuses_what_does_not_belong_into_a_partition(void **stat
     assert_non_null(strstr(op->request.detail, "has only keys"));
     sim_op_free(op);
     assert_int_equal(kv_count(0), 0);
+}
+
+/* Any text of a statement reaches the node, also over HTTP. */
+static void commands_that_the_api_would_not_send_are_refused(void **state)
+{
+    (void)state;
+    kv_fill(0, 10, "v");
+    struct sim_op *op = keys_clear(kv_op(0, DBR_REQUEST_QUERY), "k/", 100);
+    assert_int_equal(tenant_run(&f, op), DEBROS_EINVAL);
+    op = keys_list(kv_op(0, DBR_REQUEST_EXEC), "k/", dbr_bytes(NULL, 0), 100);
+    assert_int_equal(tenant_run(&f, op), DEBROS_EINVAL);
+
+    op = keys_clear(kv_op(0, DBR_REQUEST_EXEC), "k/", 100);
+    op->statements[1] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT), op->params, 2};
+    op->request.n_statements = 2;
+    assert_int_equal(tenant_run(&f, op), DEBROS_EINVAL);
+
+    op = keys_command(kv_op(0, DBR_REQUEST_QUERY), DBR_CMD_KV_LIST, "k/", 1);
+    assert_int_equal(tenant_run(&f, op), DEBROS_EINVAL);
+    op = keys_command(kv_op(0, DBR_REQUEST_QUERY), DBR_CMD_KV_GET, "k/0001", 1);
+    op->params[0].type = DEBROS_INTEGER;
+    op->params[0].as.integer = 1; /* the rest of the union stays */
+    assert_int_equal(tenant_run(&f, op), DEBROS_EINVAL);
+    assert_int_equal(kv_count(0), 10);
+}
+
+/* The index is of another log than that of the parent, which the client asks first. */
+static void a_first_read_with_an_index_does_not_wait_for_it(void **state)
+{
+    (void)state;
+    static const enum debros_level levels[] = {DEBROS_NONE, DEBROS_LINEARIZABLE,
+                                               DEBROS_WEAK};
+    assert_int_equal(kv_put(0, "a", "v"), 0);
+    for (size_t i = 0; i < DBR_COUNT(levels); i++) {
+        dbr_partition_counts_finish(f.world.nodes[f.client].core);
+        struct sim_op *op =
+            keys_command(kv_op(f.client, DBR_REQUEST_QUERY), DBR_CMD_KV_GET, "a", 1);
+        op->request.level = levels[i];
+        op->request.min_index = 1000000;
+        assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
+        assert_non_null(keys_row(op, 0));
+        sim_op_free(op);
+    }
 }
 
 static int commit(const char *first, const char *second, int *reason)
@@ -175,6 +220,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         KV_TEST(keys_are_spread_over_the_groups_and_the_names_are_hidden),
         KV_TEST(the_member_refuses_what_does_not_belong_into_a_partition),
+        KV_TEST(a_first_read_with_an_index_does_not_wait_for_it),
+        KV_TEST(commands_that_the_api_would_not_send_are_refused),
         KV_TEST(a_commit_needs_one_prefix_also_within_one_partition),
         KV_TEST(writes_keep_their_order_while_the_count_is_learned),
         KV_TEST(a_client_with_an_old_count_is_corrected),

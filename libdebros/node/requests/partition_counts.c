@@ -16,6 +16,22 @@ struct dbr_partition_count {
     struct dbr_list held;
 };
 
+/* A caller can send any command as SQL. A wrong one goes to the member, which refuses it.
+ */
+bool dbr_partitions_concern(const struct dbr_request *request)
+{
+    const debros_statement *first = request->statements;
+    if (request->n_statements == 0 || request->describes ||
+        request->type == DBR_REQUEST_STREAM ||
+        !dbr_command_has_keys(dbr_command_type(first->sql))) {
+        return false;
+    }
+    const struct dbr_command *command = dbr_command_of(first);
+    int err = 0;
+    return (request->type == DBR_REQUEST_EXEC ? command->in_write : command->in_query) &&
+           dbr_command_check(first, &err) == NULL;
+}
+
 static debros_bytes name_of(const struct dbr_operation *op)
 {
     return dbr_partition_parent(dbr_bytes_str(op->request->ns));
@@ -78,8 +94,7 @@ static uint64_t find_last_old(const struct dbr_core *core,
          op = op->hh.next) {
         if (op != answered && op->kind == DBR_OPERATION_REQUEST &&
             op->state == DBR_OPERATION_IN_SQL && op->request->type == DBR_REQUEST_EXEC &&
-            op->partitions != known->count &&
-            dbr_command_has_keys(dbr_command_type(op->request->statements->sql)) &&
+            op->partitions != known->count && dbr_partitions_concern(op->request) &&
             dbr_bytes_equal(name_of(op), dbr_bytes_str(known->name))) {
             token = op->token;
         }

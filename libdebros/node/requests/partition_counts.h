@@ -15,6 +15,10 @@
 
 struct dbr_core;
 struct dbr_operation;
+struct dbr_request;
+
+/* Whether the request is for keys, so that the partitions of its namespace matter. */
+bool dbr_partitions_concern(const struct dbr_request *request);
 
 /* These take the name from the request of the operation. */
 

@@ -30,12 +30,6 @@ bool dbr_partitions_allow_name(const struct dbr_request *request)
     return dbr_namespace_is_valid(parent);
 }
 
-bool dbr_partitions_concern(const struct dbr_request *request)
-{
-    return request->n_statements > 0 && request->statements->n_params > 0 &&
-           dbr_command_has_keys(dbr_command_type(request->statements->sql));
-}
-
 /* ---- The choice -------------------------------------------------------------------- */
 
 static uint32_t of_range(debros_bytes start, bool is_one_key, uint32_t count)
@@ -78,7 +72,7 @@ static uint32_t number_of(const struct dbr_request *request, uint32_t count)
     case DBR_CMD_KV_LIST:
         return of_range(first->params->as.bytes, lists_one_key(first), count);
     case DBR_CMD_KV_CLEAR:
-        return of_range(first->params->as.bytes, false, count);
+        return of_range(first->params->as.bytes, request->n_statements > 1, count);
     case DBR_CMD_KV_MANY:
         return of_keys(first, count);
     default:

@@ -13,8 +13,6 @@ struct dbr_request;
 /* Whether `ns` of the request is the name of a namespace, or that of a partition and the
  * request has no SQL. */
 bool dbr_partitions_allow_name(const struct dbr_request *request);
-/* Whether the request is for keys, so that the partitions of its namespace matter. */
-bool dbr_partitions_concern(const struct dbr_request *request);
 
 /* The namespace that has all keys of the request; it can point to `name`. NULL: they can
  * be in several. */

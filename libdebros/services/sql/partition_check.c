@@ -119,6 +119,14 @@ bool dbr_partition_check_refuses(struct dbr_sql *sql, struct dbr_pending *p, dbr
     return true;
 }
 
+bool dbr_partition_check_is_astray(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
+    return ns != NULL && ns->created != 0 && ns->partitions != 0 && !ns->is_partition &&
+           has(&p->transaction, dbr_command_has_keys);
+}
+
 bool dbr_partition_check_is_blind(const struct dbr_sql *sql, const struct dbr_pending *p)
 {
     const struct dbr_sql_transaction *t = &p->transaction;

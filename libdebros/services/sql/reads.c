@@ -3,6 +3,15 @@
 #include "base/deadline.h"
 #include "base/failpoint.h"
 #include "sql/internal.h"
+#include "sql/partition_check.h"
+
+static bool waits_for(const struct dbr_sql *sql, const struct dbr_pending *p,
+                      uint64_t index)
+{
+    return index > sql->applied &&
+           (p->min_index <= sql->applied || !sql->config.access->has_partitions ||
+            !dbr_partition_check_is_astray(sql, p));
+}
 
 void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
 {
@@ -11,7 +20,7 @@ void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_CATCHING && p->index <= sql->applied) {
+        if (p->state == DBR_PENDING_CATCHING && !waits_for(sql, p, p->index)) {
             dbr_sql_start_query(sql, p, now);
         }
     }
@@ -66,7 +75,7 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(sql->has_replica || (p->is_local && p->internal));
     dbr_time age = now > sql->fresh_at ? now - sql->fresh_at : 0;
-    if (p->min_index > sql->applied) {
+    if (waits_for(sql, p, p->min_index)) {
         p->index = p->min_index;
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (p->freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->freshness_ms)) {
