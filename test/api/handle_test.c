@@ -320,6 +320,17 @@ static void backups_need_their_roles(void **state)
     char path[HARNESS_PATH];
     (void)snprintf(path, sizeof(path), "%s", harness_path(&folder, "copy.db"));
     debros_backup backup = {.path = path};
+    /* More keys than a tenant may send in one transaction. */
+    uint8_t keys[130];
+    debros_kv_op ops[sizeof(keys)];
+    for (size_t i = 0; i < sizeof(keys); i++) {
+        keys[i] = (uint8_t)i;
+        ops[i] = (debros_kv_op){.type = DEBROS_KV_PUT, .key = {&keys[i], 1}};
+    }
+    for (size_t i = 0; i < sizeof(keys); i += sizeof(keys) / 2) {
+        debros_kv puts = {.ops = &ops[i], .n_ops = sizeof(keys) / 2};
+        assert_int_equal(done(node, debros_kv_commit(node, &puts, NULL), &puts.base), 0);
+    }
     assert_int_equal(debros_backup_make(nobody, &backup, NULL), DEBROS_EACCES);
     assert_int_equal(debros_backup_make(writer, &backup, NULL), 0);
     backup.ns = "copy";

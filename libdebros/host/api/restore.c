@@ -198,14 +198,30 @@ static int look_at(const struct dbr_talk *t, struct target *target, bool *is_mis
     return explain(t, &show.base, is_harmless ? 0 : err);
 }
 
-static int create(const struct dbr_talk *t, struct target *target)
+/* Also the admin of all namespaces is one, if it has that role by a grant. True in doubt:
+ * everybody may do what a tenant may. */
+static bool is_tenant(const struct dbr_talk *t)
+{
+    debros_ns who = {.base.timeout = t->backup->timeout};
+    int err = debros_whoami(t->node, &who, NULL);
+    err = err == 0 ? debros_wait(t->node, &who.base) : err;
+    bool has_only_grants = true;
+    for (size_t i = 0; err == 0 && has_only_grants && i < who.info->n_grants; i++) {
+        has_only_grants = who.info->grants[i].since != 0;
+    }
+    debros_release(t->node, &who.base);
+    return has_only_grants;
+}
+
+static int create(const struct dbr_talk *t)
 {
     debros_net net = {.base.timeout = t->backup->timeout, .target = t->ns};
     int err = debros_ns_create(t->node, &net, NULL);
     err = err == 0 ? debros_wait(t->node, &net.base) : err;
     /* The admin of one namespace cannot create it, but can restore into it. */
-    target->is_of_tenant = debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE;
-    return explain(t, &net.base, err == DEBROS_EEXISTS || target->is_of_tenant ? 0 : err);
+    bool may_exist =
+        err == DEBROS_EEXISTS || debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE;
+    return explain(t, &net.base, may_exist ? 0 : err);
 }
 
 static int create_with_partitions(const struct dbr_talk *t, uint32_t partitions)
@@ -229,7 +245,8 @@ static int prepare(const struct dbr_talk *t, struct target *target, uint32_t par
         target->partitions = partitions;
         err = create_with_partitions(t, partitions);
     } else if (err == 0) {
-        err = create(t, target);
+        err = create(t);
+        target->is_of_tenant = err == 0 && is_tenant(t);
     }
     if (err != 0) {
         return err;
