@@ -109,4 +109,6 @@ test('a namespace is set, copied and dropped', async () => {
   await assert.rejects(db.createNamespace('nowhere', { group: 2 }), debros.NotFoundError);
   await db.createNamespace('spread', { partitions: 4 });
   assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [1, 1, 1, 1]);
+  await db.copyNamespace('spread', 'spread2');
+  assert.deepEqual((await db.showNamespace('spread2')).partitionGroups, [1, 1, 1, 1]);
 });

@@ -86,6 +86,8 @@ class Roles(unittest.IsolatedAsyncioTestCase):
                 db.create_namespace('nowhere', group=2)
             db.create_namespace('spread', partitions=4)
             self.assertEqual(db.show_namespace('spread').partition_groups, (1, 1, 1, 1))
+            db.copy_namespace('spread', 'spread2')
+            self.assertEqual(db.show_namespace('spread2').partition_groups, (1, 1, 1, 1))
 
     async def test_requests_are_listed_and_canceled(self):
         async with debros.Node(f'{self.folder}/other', create=True, slow_request=0.001,

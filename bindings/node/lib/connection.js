@@ -6,6 +6,7 @@ const os = require('node:os');
 const path = require('node:path');
 const { makeConfig } = require('./config');
 const { Dht } = require('./dht');
+const { Reason } = require('./errors');
 const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
@@ -159,10 +160,22 @@ class Connection extends Namespace {
     const file = path.join(folder, 'copy.db');
     try {
       await this.ns(name).backup(file, options);
-      await this.createNamespace(newName, options);
+      const partitions = await this.#countPartitions(name, options);
+      await this.createNamespace(newName, { ...options, partitions });
       return await this.ns(newName).restore(file, options);
     } finally {
       await fs.rm(folder, { recursive: true, force: true });
+    }
+  }
+
+  async #countPartitions(name, options) {
+    try {
+      return (await this.showNamespace(name, options)).partitionGroups.length;
+    } catch (error) {
+      if (error.code === 'EINVAL' || error.reason === Reason.OLD_VERSION) {
+        return 0; // An old member has no partitions.
+      }
+      throw error;
     }
   }
 

@@ -12,7 +12,7 @@ from . import _native
 from ._async_feeds import AsyncStream, AsyncSubscription
 from ._async_kv import AsyncKv, Data, Level, Scope
 from ._async_requests import AsyncRequests
-from ._async_roles import AsyncRoles
+from ._async_roles import ANY_GROUP, AsyncRoles
 from ._async_seal import AsyncSeal
 from ._async_tx import AsyncTx, repeat
 from ._errors import CanceledError, StateError
@@ -367,7 +367,7 @@ class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests):
         """
         if group is None and partitions == 0:
             return self._native.create_namespace(name)
-        number = 2**64 - 2 if group is None else 2**64 - 1 if group == "new" else group
+        number = ANY_GROUP if group is None else 2**64 - 1 if group == "new" else group
         return self._native.create_namespace_in(name, number, partitions)
 
     def namespaces(self) -> Reply[list[str]]:

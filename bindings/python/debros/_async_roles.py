@@ -9,8 +9,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from . import _native
+from ._errors import Error, InvalidError, Reason
 from ._reply import Reply
 from ._values import Backup, DroppedNamespace, Grant, Group, NamespaceInfo, Token
+
+ANY_GROUP = 2**64 - 2
 
 
 class AsyncRoles:
@@ -156,11 +159,22 @@ class AsyncRoles:
         return self._native.undrop_namespace(name)
 
     async def copy_namespace(self, name: str, new: str) -> Backup:
-        """Creates `new` with the tables and keys of `name`, through a temporary file."""
+        """Creates `new` with the tables, keys and partitions of `name`, through a temporary file."""
         with tempfile.TemporaryDirectory(prefix="debros-") as folder:
             await self._native.backup(name, f"{folder}/copy.db", False, None)
-            await self._native.create_namespace(new)
+            if partitions := await self._count_partitions(name):
+                await self._native.create_namespace_in(new, ANY_GROUP, partitions)
+            else:
+                await self._native.create_namespace(new)
             return await self._native.restore(new, f"{folder}/copy.db", None)
+
+    async def _count_partitions(self, name: str) -> int:
+        try:
+            return len((await self.show_namespace(name)).partition_groups)
+        except Error as error:
+            if isinstance(error, InvalidError) or error.reason == Reason.OLD_VERSION:
+                return 0  # An old member has no partitions.
+            raise
 
 
 def _round_up(time: float) -> int:
