@@ -1,8 +1,10 @@
 /* Rows about roles and namespaces, and the arguments of the requests that make them. */
 #include "access/access.h"
+#include "access/partitions.h"
 #include "base/check.h"
 #include "base/reader.h"
 #include "fuzz.h"
+#include "requests/ns_partitions.h"
 #include "requests/ns_requests.h"
 #include "runtime/ns_info.h"
 
@@ -28,6 +30,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)dbr_roles_parse(&again, dbr_bytes_str(dbr_roles_text(rights)));
     dbr_assert(again == rights);
     (void)dbr_ns_request_read_arguments(&request, dbr_bytes(data, size));
+    int err = dbr_ns_partitions_read_arguments(&request, dbr_bytes(data, size));
+    dbr_assert((err == 0) == (size >= 12));
+    if (dbr_partition_number(&again, row[1].as.bytes)) {
+        dbr_assert(again < DBR_PARTITIONS_MAX);
+    }
     dbr_arena_finish(&request.arena);
     return 0;
 }

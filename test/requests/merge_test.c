@@ -169,6 +169,45 @@ static void a_watch_continues_after_a_version_only_within_one_prefix(void **stat
     assert_int_equal(got.puts, 1);
 }
 
+static int move(const char *names)
+{
+    struct sim_op *op = kv_op(f.client, DBR_REQUEST_NS_MOVE);
+    op->request.subject = names;
+    int status = sim_test_run(&f.world, op, 60000);
+    sim_op_free(op);
+    return status;
+}
+
+static void keys_roles_and_watches_follow_a_partition_and_the_parent(void **state)
+{
+    (void)state;
+    static const debros_watch all = {0};
+    static const char *const moves[] = {"kv~03", "kv", "kv~00 kv~02"};
+    kv_fill(f.client, 30, "v");
+    assert_int_equal(watch(f.client, &all), 0);
+    for (size_t i = 0; i < DBR_COUNT(moves); i++) {
+        assert_int_equal(move(moves[i]), 0);
+        groups_pass(&f, 2000);
+        assert_int_equal(kv_count(1), 30);
+        got.puts = 0;
+        kv_fill(f.client, 30, "w");
+        groups_pass(&f, 1000);
+        assert_int_equal(got.puts, 30);
+    }
+    assert_int_equal(got.closed_with, 0);
+    tenant_become(&f, "kv", "writer");
+    kv_fill(f.client, 30, "x");
+    assert_int_equal(tenant_grant(&f, 0, "kv", "reader"), 0);
+    for (int i = 0; i < 30; i++) {
+        assert_int_equal(kv_put(f.client, key_of(i), "y"), DEBROS_EACCES);
+    }
+    assert_int_equal(tenant_drop(&f, 0, "kv", DBR_DROP_ERASE), 0);
+    struct sim_op *create = create_op(0, "kv", DEBROS_ANY_GROUP);
+    create->request.partitions = 8;
+    assert_int_equal(tenant_run(&f, create), 0);
+    assert_int_equal(kv_count(1), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +217,7 @@ int main(void)
         KV_TEST(a_watch_has_one_query_for_each_group),
         TEST_SOAK(KV_TEST(the_legs_of_a_watch_share_its_queue)),
         KV_TEST(a_watch_continues_after_a_version_only_within_one_prefix),
+        TEST_SOAK(KV_TEST(keys_roles_and_watches_follow_a_partition_and_the_parent)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
  *   p/N  are put once. A list has each one that was acknowledged before it began
  *   n/N  come and go between them, by puts and clears
  *
+ * With an even seed, partitions and their parent move to new groups.
  * One node watches all keys, and lists them when it has to. In the end it knows each p/N.
  */
 #include <stdio.h>
@@ -27,10 +28,10 @@ struct lister {
 };
 
 struct keys {
-    bool is_created, is_creating;
+    bool is_created, is_creating, is_moving;
     int64_t floor[COUNTERS], n_acked[COUNTERS], n_sent[COUNTERS];
     bool is_acked[PUTS_MAX];
-    int n_puts, n_lists, n_events;
+    int n_puts, n_lists, n_events, n_moves;
     struct lister lister;
     struct {
         int node;
@@ -265,6 +266,34 @@ static void create(struct sim_trial *t)
     }
 }
 
+static bool lacks_move(const struct sim_trial *t)
+{
+    const struct keys *k = t->data;
+    return t->w.config.seed % 2 == 0 && (!t->is_healed || k->n_moves == 0);
+}
+
+static void on_moved(struct sim_trial *t, const struct sim_call *call, int status)
+{
+    struct keys *k = t->data;
+    (void)call;
+    k->is_moving = false;
+    k->n_moves += status == 0;
+}
+
+/* Those of a list may be in different groups by now. Then the move is refused. */
+static void move(struct sim_trial *t)
+{
+    static const char *const lists[] = {"kv",       "kv~00",       "kv~03",
+                                        "kv kv~00", "kv~01 kv~05", "kv~02 kv~04"};
+    struct keys *k = t->data;
+    struct sim_call *call = call_of(t, DBR_REQUEST_NS_MOVE);
+    if (call != NULL) {
+        call->op->request.subject = lists[sim_trial_pick(t, DBR_COUNT(lists))];
+        k->is_moving = true;
+        sim_trial_send(t, call, on_moved);
+    }
+}
+
 static void tick(struct sim_trial *t)
 {
     struct keys *k = t->data;
@@ -279,6 +308,9 @@ static void tick(struct sim_trial *t)
         return;
     }
     watch(t);
+    if (!k->is_moving && lacks_move(t) && sim_trial_pick(t, 100) == 0) {
+        move(t);
+    }
     if (dice < 3) {
         count(t, dice < 2);
     } else if (dice < 7) {
@@ -291,7 +323,7 @@ static void tick(struct sim_trial *t)
 static bool is_done(struct sim_trial *t)
 {
     const struct keys *k = t->data;
-    return k->watcher.is_on && k->n_lists > 0;
+    return k->watcher.is_on && k->n_lists > 0 && !lacks_move(t) && !k->is_moving;
 }
 
 static void check(struct sim_trial *t)
@@ -309,8 +341,9 @@ static void check(struct sim_trial *t)
             sim_fail(&t->w, "the watch has lost %s", key_of('p', i));
         }
     }
-    (void)snprintf(t->summary, sizeof(t->summary), "%d puts, %d events, %d lists",
-                   k->n_puts, k->n_events, k->n_lists);
+    (void)snprintf(t->summary, sizeof(t->summary),
+                   "%d puts, %d events, %d lists, %d moves", k->n_puts, k->n_events,
+                   k->n_lists, k->n_moves);
 }
 
 int main(int argc, char **argv)
