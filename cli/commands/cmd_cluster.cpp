@@ -21,6 +21,7 @@ struct Args : Options {
     std::vector<std::string> invite; // the shell splits it at line breaks
     std::string ttl;
     bool list = false;
+    bool keep_groups = false;
     std::vector<std::string> cancel;
 };
 
@@ -141,6 +142,9 @@ int join(const Args &args)
     config.connect_timeout = settings.connect_timeout;
     config.retry_delay = settings.retry_delay;
     config.mdns = settings.mdns;
+    if (args.keep_groups) {
+        debros::keep_groups(config);
+    }
     make_directory(config.data_dir);
     debros::Node node(config);
     node.start()
@@ -153,6 +157,10 @@ int join(const Args &args)
                                {debros::Value(id), debros::Value(config.data_dir)}}));
     std::cerr << "Joined the cluster. To start the node: debros node "
               << node_flags(args, config) << "\n";
+    if (args.keep_groups) {
+        std::cerr << "Its old replica of group 0 is in the subfolder before-*: delete "
+                     "that when you have checked the data\n";
+    }
     return exit_done;
 }
 
@@ -188,6 +196,9 @@ void add_commands(Command app)
                 "the join token from `debros invite`; - reads it from stdin")
         .required();
     add_data_dir(command, *args);
+    command.flag("--keep-groups", args->keep_groups,
+                 "after `cluster recover` on another member: keep the key of this "
+                 "member, and its replicas of the groups above 0");
     command.option("-t,--timeout", args->timeout, "for example 30s").type("TIME");
     add_format_option(command, *args);
     command.run(join, args);

@@ -7,6 +7,7 @@
 #include "session.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <ctime>
 #include <filesystem>
 #include <iostream>
@@ -29,6 +30,10 @@ struct Args : Options {
     std::string peer;
     bool force = false;
     bool wait = false;
+    std::string group;
+    bool alone = false;
+    bool empty = false;
+    bool dry_run = false;
 };
 
 debros::Value seconds(std::optional<std::chrono::milliseconds> time)
@@ -270,34 +275,100 @@ std::string time_text(std::int64_t ms)
     return text;
 }
 
+Sheet describe(const debros_recovery &found)
+{
+    return {{"last_index", "last_write"},
+            {debros::Value(static_cast<std::int64_t>(found.index)),
+             debros::Value(time_text(found.time_ms))}};
+}
+
+std::uint64_t lost_group(const Args &args)
+{
+    std::uint64_t group = 0;
+    const char *end = args.group.data() + args.group.size();
+    auto [rest, error] = std::from_chars(args.group.data(), end, group);
+    if (!args.group.empty() && (error != std::errc() || rest != end)) {
+        throw UsageError("--group needs a number from `debros group list`");
+    }
+    if (group == 0 ? args.empty : args.alone) {
+        throw UsageError("--empty needs --group with a group above 0, and --alone is for "
+                         "the whole cluster");
+    }
+    return group;
+}
+
+// It changes no replica, so the folder needs no copy.
+int recover_group(const Args &args, const debros::Config &config, std::uint64_t group)
+{
+    Format format = parse_format(args.format);
+    debros_recovery found = debros::recover(config, args.dry_run, args.empty, group);
+    write_stdout(render_record(format, describe(found)));
+    if (!args.dry_run) {
+        std::cerr << "Start the node. Unless group " << group << " has a majority then, "
+                  << (found.n_lost_groups > 0
+                          ? "its namespaces begin empty in a new group: restore them "
+                            "from backups"
+                          : "the replica in this folder founds a new group with its "
+                            "namespaces")
+                  << ". See `debros group list`\n";
+    }
+    return exit_done;
+}
+
+void tell_next_steps(const Args &args, const std::string &folder,
+                     const debros_recovery &found)
+{
+    bool has_groups = found.n_lost_groups > 0 || exists(folder + "/groups");
+    std::cerr << "Created a new cluster of one node, with all data of this node. To "
+                 "start it: debros node --data-dir "
+              << folder
+              << "\nAll other machines must join again, with the folders that they have: "
+                 "debros invite, debros join --keep-groups\nTheir operator.key files "
+                 "end, unless no other admin key is left. Check who has a role: debros "
+                 "ns grants\n";
+    if (has_groups && !args.alone) {
+        std::cerr << "Each group above 0 goes on when a majority of its members has "
+                     "joined. If they are lost: debros cluster recover --group N, or "
+                     "--alone for all groups\n";
+    } else if (found.n_lost_groups > 0) {
+        std::cerr << "Groups without a replica in this folder: " << found.n_lost_groups
+                  << ". Their namespaces begin empty: restore them from backups\n";
+    }
+}
+
 int recover(const Args &args)
 {
     Format format = parse_format(args.format);
+    std::uint64_t group = lost_group(args);
     debros::Config node = folder_config(args);
     debros::Config config;
     config.data_dir = node.data_dir;
     config.identity_path = node.identity_path;
-    debros_recovery found = debros::recover(config, true, args.force);
+    if (group != 0) {
+        return recover_group(args, config, group);
+    }
+    debros_recovery found = debros::recover(config, true);
+    if (args.dry_run) {
+        write_stdout(render_record(format, describe(found)));
+        return exit_done;
+    }
+    if (args.alone && found.n_lost_groups > 0 && !args.force) {
+        throw Failure(exit_conflict,
+                      config.data_dir + " has no replica of " +
+                          std::to_string(found.n_lost_groups) +
+                          " of the groups: leave out --alone, and let their members join "
+                          "again. With --force, their namespaces begin empty");
+    }
     if (!args.force) {
         check_gone(args, found.members);
     }
     std::string copy = copy_folder(config.data_dir);
-    found = debros::recover(config, false, args.force);
-    write_stdout(render_record(
-        format, {{"last_index", "last_write", "copy"},
-                 {debros::Value(static_cast<std::int64_t>(found.index)),
-                  debros::Value(time_text(found.time_ms)), debros::Value(copy)}}));
-    std::cerr
-        << "Created a new cluster of one node, with all data of this node. To "
-           "start it: debros node --data-dir "
-        << config.data_dir
-        << "\nAll other machines must join again, with new folders: debros invite, "
-           "debros join\nTheir operator.key files end, unless no other admin key is "
-           "left. Check who has a role: debros ns grants\n";
-    if (found.n_lost_groups > 0) {
-        std::cerr << "Groups without a replica in this folder: " << found.n_lost_groups
-                  << ". Their namespaces are empty now: restore them from backups\n";
-    }
+    found = debros::recover(config, false, args.alone);
+    Sheet sheet = describe(found);
+    sheet.columns.emplace_back("copy");
+    sheet.cells.emplace_back(debros::Value(copy));
+    write_stdout(render_record(format, sheet));
+    tell_next_steps(args, config.data_dir, found);
     return exit_done;
 }
 
@@ -339,8 +410,18 @@ void add_commands(Command app)
         "recover",
         "create a new cluster from one folder, if a majority of the voters is lost");
     add_folder_options(command, args->folder);
+    command.flag("--alone", args->alone,
+                 "no other member is left: recover all groups from this folder too");
+    command
+        .option("--group", args->group,
+                "recover only this group, which has lost its majority")
+        .type("N");
+    command.flag("--empty", args->empty,
+                 "if the folder has no replica of the group, its namespaces begin empty");
+    command.flag("--dry-run", args->dry_run,
+                 "only show how far the log of the folder is");
     command.flag("--force", args->force,
-                 "do it even if another member answers, or a group is missing");
+                 "do it even if another member answers, or --alone lacks a group");
     add_format_option(command, *args);
     command.run(recover, args);
 }

@@ -419,9 +419,9 @@ typedef struct debros_recovery {
     char members[8192]; /* addresses of the other members, one in each line */
     /* Raft groups with namespaces, of which the folder has no replica. */
     uint32_t n_lost_groups;
-    bool may_lose_groups; /* in: their namespaces begin empty. False: ESTATE */
-    /* in: above 0, only this group has lost its majority. Its replica in the folder
-     * founds a new group, and the member stays in its cluster. */
+    bool may_lose_groups; /* in: these begin empty, and no group waits for its members */
+    /* in: above 0, only this group has lost its majority. At the next start its replica
+     * in the folder founds a new group, and the member stays in its cluster. */
     uint64_t group;
     uint64_t reserved[6];
 } debros_recovery;
@@ -429,11 +429,11 @@ typedef struct debros_recovery {
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no
  * write can succeed. The member in config->data_dir becomes a new cluster with another
  * id. It has all entries of its log, also those that no other member had confirmed. Other
- * members must join again, with new folders. Their admin keys end, unless no other admin
- * is left. Join tokens and access codes end too. Synchronous. Keep a copy of the folder,
- * and make sure that no other member runs, because its writes would be lost. Errors:
- * EBUSY the node runs; ENOTFOUND no cluster; ESTATE the folder has no replica; EIO;
- * EINVAL. */
+ * members join again with debros_keep_groups(); the groups above 0 wait for that. Their
+ * admin keys end, unless no other admin is left. Join tokens and access codes end too.
+ * Synchronous. Keep a copy of the folder, and make sure that no other member runs,
+ * because its writes would be lost. Errors: EBUSY the node runs; ENOTFOUND no cluster;
+ * ESTATE the folder has no replica; EIO; EINVAL. */
 DEBROS_API int debros_recover(const debros_config *config, debros_recovery *recovery,
                               debros_detail *detail);
 

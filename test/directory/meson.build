@@ -1,3 +1,3 @@
 test_programs += {'directory_tests': {
-  'files': ['copies', 'forwarders', 'members', 'moves', 'own_replicas', 'placer', 'sync'],
+  'files': ['copies', 'forwarders', 'members', 'moves', 'own_replicas', 'placer', 'recovery', 'sync'],
   'dependencies': dep_sim, 'run': {'timeout': 120}}}

@@ -598,11 +598,45 @@ static int sim_remove(struct dbr_fs *fs, const char *path)
     return err;
 }
 
+static void move_below(char **path, const char *from, const char *to)
+{
+    const char *rest = below(*path, from);
+    if (rest != NULL) {
+        size_t size = strlen(to) + 1 + strlen(rest) + 1;
+        char *moved = malloc(size);
+        (void)snprintf(moved, size, "%s/%s", to, rest);
+        free(*path);
+        *path = moved;
+    }
+}
+
+/* It is durable at once. */
+static int rename_folder(struct sim_disk *disk, const char *from, const char *to)
+{
+    int err = has_below(disk->names, NULL, to) ? DEBROS_EEXISTS : change_allowed(disk);
+    for (struct name *name = disk->names; err == 0 && name != NULL; name = name->next) {
+        move_below(&name->path, from, to);
+    }
+    for (struct name *name = disk->stable_names; err == 0 && name != NULL;
+         name = name->next) {
+        move_below(&name->path, from, to);
+    }
+    for (struct change *c = disk->changes; err == 0 && c != NULL; c = c->next) {
+        move_below(&c->path, from, to);
+    }
+    return err;
+}
+
 static int sim_rename(struct dbr_fs *fs, const char *from, const char *to)
 {
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
     struct name *name = *find(&disk->names, from);
+    if (!disk->is_dead && name == NULL && has_below(disk->names, NULL, from)) {
+        int failed = rename_folder(disk, from, to);
+        pthread_mutex_unlock(&disk->mutex);
+        return failed;
+    }
     int err = disk->is_dead  ? DEBROS_EIO
               : name == NULL ? DEBROS_ENOTFOUND
                              : change_allowed(disk);

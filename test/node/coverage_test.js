@@ -12,6 +12,7 @@ const LACKS = {
   debros_config_default: 'the function of older programs',
   debros_gossip_peers: 'a matter for the program `debros`',
   debros_recover: 'a matter for the program `debros`',
+  debros_keep_groups: 'a matter for the program `debros`',
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_message: 'an error has the number of its statement',
   debros_tx_is_open: 'a call of a transaction that has failed is rejected',

@@ -12,7 +12,8 @@ import debros
 
 # The function -> what does its work in Python.
 HAVE = {
-    'version': 'version', 'init': 'init', 'recover': 'recover', 'identity_read': 'identity',
+    'version': 'version', 'init': 'init', 'recover': 'recover', 'keep_groups': 'keep_groups',
+    'identity_read': 'identity',
     'node_create': 'Node', 'start': 'Opening.open', 'stop': 'Connection.close',
     'node_destroy': 'Connection.close', 'node_check': 'Connection.check',
     'node_peer_id': 'Connection.peer_id', 'node_listen_addr': 'Connection.addresses',

@@ -242,9 +242,11 @@ static void a_recovery_loses_a_group_only_if_it_may(void **state)
     stop();
     snprintf(away, sizeof(away), "%s/away", folder.path);
     assert_int_equal(rename(harness_path(&folder, "groups/1-1"), away), 0);
+    found.group = 1;
     assert_int_equal(debros_recover(&config, &found, &detail), DEBROS_ESTATE);
-    assert_non_null(strstr(detail.text, "no replica of group 1 "));
-    found.may_lose_groups = true;
+    assert_non_null(strstr(detail.text, "no replica of group 1:"));
+    found = (debros_recovery){.may_lose_groups = true};
+    config.election_timeout = 100;
     assert_int_equal(debros_recover(&config, &found, &detail), 0);
     assert_int_equal(found.n_lost_groups, 1);
     start(config);
@@ -257,25 +259,20 @@ static bool has_path(const char *name)
     return access(harness_path(&folder, name), F_OK) == 0;
 }
 
-/* One folder is stopped. The other one is of a group that group 0 has not heard of. */
 static void a_recovery_keeps_the_folders_that_it_cannot_use(void **state)
 {
     debros_config config = harness_config(&folder);
     debros_recovery found = {.may_lose_groups = true};
     debros_detail detail;
-    char unknown[HARNESS_PATH + 16];
     (void)state;
     stop();
     assert_int_equal(close(creat(harness_path(&folder, "groups/1-1.stopped"), 0600)), 0);
-    snprintf(unknown, sizeof(unknown), "%s/groups/3-3", folder.path);
-    assert_int_equal(rename(harness_path(&folder, "groups/2-2"), unknown), 0);
+    config.election_timeout = 100;
     assert_int_equal(debros_recover(&config, &found, &detail), 0);
     start(config);
     assert_int_equal(exec_in("one", "CREATE TABLE t(x)"), 0);
-    assert_int_equal(exec_in("two", "CREATE TABLE t(x)"), 0);
-    create("four");
-    assert_true(has_path("groups/4-6/db/four.db"));
-    assert_true(has_path("groups/1-1/db/one.db") && has_path("groups/3-3/db/two.db"));
+    assert_int_equal(rows_in("two"), 1);
+    assert_true(has_path("groups/1-1/db/one.db"));
 }
 
 /* With inline callbacks, this is the node thread. */

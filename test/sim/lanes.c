@@ -8,6 +8,7 @@
 #include "core/frame.h"
 #include "core/jobs.h"
 #include "group/status.h"
+#include "runtime/replica_folders.h"
 #include "world.h"
 
 static dbr_time disk_delay(struct sim_world *w, const struct sim_node *node)
@@ -376,6 +377,9 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
     case DBR_CORE_STOPPED:
     case DBR_CORE_FATAL:
         end_of_life(w, i, effect);
+        break;
+    case DBR_CORE_RECOVERED:
+        (void)dbr_replica_wishes_clear(sim_disk_fs(w->nodes[i].disk));
         break;
     case DBR_CORE_SETTINGS:
     case DBR_CORE_MEMBERS:

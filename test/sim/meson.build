@@ -74,6 +74,12 @@ foreach nodes : ['3', '6']
   test('sim-partitions-' + nodes, partitions_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '50'])
 endforeach
+# The recovery of group 0 (even seeds), and of another group (odd seeds).
+recovery_sim = executable('recovery_sim', 'recovery_sim.c', dependencies: dep_sim)
+foreach nodes : ['3', '7']
+  test('sim-recovery-' + nodes, recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--nodes', nodes, '--count', '100'])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

@@ -256,6 +256,8 @@ static void start_member(struct sim_world *w, int i)
     config.replicas = folders.items;
     config.n_replicas = folders.n;
     config.replicas_made = folders.made;
+    config.wishes = folders.wishes;
+    config.n_wishes = folders.n_wishes;
     sim_network_opened(w, i);
     struct dbr_staged_list *stages = NULL;
     err = dbr_store_stages(&stages, node->store);
@@ -322,7 +324,7 @@ void sim_start_node(struct sim_world *w, int i)
     }
     sim_trace(w, "n%d start", i);
     sim_act(w, i);
-    if (i == 0 && !node->has_cluster) {
+    if (i == 0 && !node->has_cluster && node->invite == NULL) {
         sim_bootstrap_node(w, i); /* begins the cluster */
     }
     if (node->has_cluster) {

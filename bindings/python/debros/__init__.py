@@ -49,6 +49,7 @@ from ._open import (
     export_identity,
     identity,
     init,
+    keep_groups,
     new_identity,
     recover,
 )
@@ -189,6 +190,7 @@ __all__ = [
     "http_token_peer",
     "identity",
     "init",
+    "keep_groups",
     "new_identity",
     "recover",
     "version",

@@ -214,10 +214,25 @@ def init(folder: Folder) -> None:
     _native.init({"data_dir": os.fspath(folder)})
 
 
-def recover(folder: Folder, *, only_look: bool = False) -> Recovery:
-    """Starts a new cluster from the data of one member, when most voters are lost for ever."""
-    found: Recovery = _native.recover({"data_dir": os.fspath(folder)}, only_look)
+def recover(
+    folder: Folder, *, only_look: bool = False, may_lose_groups: bool = False, group: int = 0
+) -> Recovery:
+    """Starts a new cluster from the data of one member, when most voters are lost for ever.
+
+    With `group`, only this group is recovered. With `may_lose_groups`, no other member is
+    awaited, and the namespaces of a group without a replica in the folder begin empty.
+    """
+    settings = {"data_dir": os.fspath(folder)}
+    found: Recovery = _native.recover(settings, only_look, may_lose_groups, group)
     return found
+
+
+def keep_groups(folder: Folder) -> None:
+    """Prepares a stopped member to join the cluster that recover() has made on another one.
+
+    It keeps its key and its replicas of the groups above 0. Then start it with an invite.
+    """
+    _native.keep_groups({"data_dir": os.fspath(folder)})
 
 
 def identity(path: Key) -> str:

@@ -485,14 +485,20 @@ void bind_module(py::module_ &m)
         py::gil_scoped_release release;
         debros::init(config);
     });
-    m.def("recover", [](const py::dict &settings, bool only_look) {
+    m.def("recover", [](const py::dict &settings, bool only_look, bool may_lose_groups,
+                        std::uint64_t group) {
         debros::Config config = config_from(settings);
         debros_recovery found;
         {
             py::gil_scoped_release release;
-            found = debros::recover(config, only_look);
+            found = debros::recover(config, only_look, may_lose_groups, group);
         }
         return to_python(found);
+    });
+    m.def("keep_groups", [](const py::dict &settings) {
+        debros::Config config = config_from(settings);
+        py::gil_scoped_release release;
+        debros::keep_groups(config);
     });
     m.def("new_identity", &debros::new_identity);
     m.def("export_identity", &debros::export_identity);

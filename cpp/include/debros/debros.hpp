@@ -501,20 +501,31 @@ inline void init(const Config &config)
     }
 }
 
-// Starts a new cluster from the data folder of one member: see debros_recover(). Throws
-// Error.
+// Starts a new cluster, or with `group` a new group, from the data folder of one member:
+// see debros_recover(). Throws Error.
 inline debros_recovery recover(const Config &config, bool only_look,
-                               bool may_lose_groups = false)
+                               bool may_lose_groups = false, std::uint64_t group = 0)
 {
     debros_detail detail{};
     debros_recovery recovery{};
     recovery.only_look = only_look;
     recovery.may_lose_groups = may_lose_groups;
+    recovery.group = group;
     detail::ConfigView view(config, nullptr);
     if (int err = debros_recover(view.get(), &recovery, &detail)) {
         throw Error(err, detail);
     }
     return recovery;
+}
+
+// Prepares a member for the recovered cluster: see debros_keep_groups(). Throws Error.
+inline void keep_groups(const Config &config)
+{
+    debros_detail detail{};
+    detail::ConfigView view(config, nullptr);
+    if (int err = debros_keep_groups(view.get(), &detail)) {
+        throw Error(err, detail);
+    }
 }
 
 // Throws an error if `config` is invalid, like the constructor of Node, and does nothing

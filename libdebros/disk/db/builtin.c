@@ -48,7 +48,10 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_OWN_NAMESPACES] =
         "SELECT name, created FROM namespaces WHERE NOT EXISTS("
         "SELECT 1 FROM cluster WHERE key = 'at:' || name)",
-    [DBR_BUILTIN_FEATURE_LEVEL] = "SELECT value FROM cluster WHERE key = 'rules'",
+    [DBR_BUILTIN_FEATURE_LEVEL] =
+        "SELECT value, (SELECT value FROM cluster WHERE key = 'gap_from'), "
+        "(SELECT value FROM cluster WHERE key = 'gap_to') FROM cluster WHERE key = "
+        "'rules'",
     [DBR_BUILTIN_SIZE_LIMITS] =
         "SELECT name, min(value), iif(name = parent, 0, (SELECT value FROM cluster WHERE "
         "key = 'ns:' || parent || ':partitions')) FROM (SELECT name, substr(name, 1, "

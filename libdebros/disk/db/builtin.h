@@ -27,7 +27,7 @@ enum dbr_builtin {
     DBR_BUILTIN_ANSWER_FIND,
     DBR_BUILTIN_NAMESPACES,
     DBR_BUILTIN_OWN_NAMESPACES, /* without those of other groups */
-    DBR_BUILTIN_FEATURE_LEVEL,
+    DBR_BUILTIN_FEATURE_LEVEL,  /* and the gap of the log */
     DBR_BUILTIN_SIZE_LIMITS,
     DBR_BUILTIN_IS_ERASING,
     DBR_BUILTIN_MOVING,

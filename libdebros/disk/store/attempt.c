@@ -206,10 +206,20 @@ static void fill_reply(const struct attempt *t)
     }
 }
 
+/* Skipped indexes do not count, so a write happens once also across a recovery. */
+static uint64_t horizon_before(const struct dbr_store *store, uint64_t index)
+{
+    uint64_t span = store->config.request_horizon;
+    if (store->gap_to > store->gap_from && index > store->gap_to &&
+        index - store->gap_to <= span) {
+        span += store->gap_to - store->gap_from;
+    }
+    return index > span ? index - span : 0;
+}
+
 uint64_t dbr_attempt_oldest(const struct dbr_apply *a, const struct dbr_apply_item *item)
 {
-    uint64_t span = a->store->config.request_horizon;
-    return item->index > span ? item->index - span : 0;
+    return horizon_before(a->store, item->index);
 }
 
 /* The lowest index whose requests stay in the file. Those of _system for longer: it may
@@ -219,8 +229,7 @@ static uint64_t oldest_kept(const struct dbr_apply *a, const struct dbr_apply_it
                             const struct dbr_namespace *ns)
 {
     uint64_t last = dbr_attempt_oldest(a, item);
-    uint64_t span = a->store->config.request_horizon;
-    return ns != a->store->system ? last : last > span ? last - span : 0;
+    return ns != a->store->system ? last : horizon_before(a->store, last);
 }
 
 int dbr_attempt_remember(struct dbr_apply *a, const struct dbr_apply_item *item,

@@ -24,7 +24,7 @@ static unsigned long lock_owner(struct dbr_fs *fs)
     return pid;
 }
 
-static int lock_folder(struct dbr_fs *fs, debros_detail *detail)
+int dbr_folder_lock(struct dbr_fs *fs, debros_detail *detail)
 {
     int err = fs->ops->lock(fs);
     if (err != DEBROS_EBUSY) {
@@ -44,7 +44,7 @@ static int lock_folder(struct dbr_fs *fs, debros_detail *detail)
 
 int dbr_folder_prepare(struct dbr_fs *fs, debros_detail *detail)
 {
-    int err = lock_folder(fs, detail);
+    int err = dbr_folder_lock(fs, detail);
     if (err != 0) {
         return err;
     }

@@ -15,5 +15,7 @@ int dbr_folder_open_log(struct dbr_log **out, const struct dbr_store_config *con
                         debros_detail *detail);
 /* Where, in the folder, the export `number` has its copy of a namespace. */
 void dbr_folder_export_path(char out[DBR_PATH_MAX], uint64_t number, debros_bytes ns);
+/* Only the lock of dbr_folder_prepare(). */
+int dbr_folder_lock(struct dbr_fs *fs, debros_detail *detail);
 
 #endif

@@ -143,6 +143,7 @@ struct dbr_store {
     bool registry_stale;   /* _system was written since `created` and `feature_level` were
                               read */
     uint32_t feature_level;         /* that the cluster uses */
+    uint64_t gap_from, gap_to;      /* the indexes that the log of an heir has skipped */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
     char differs[DBR_DIFFERS];      /* the last namespace that did */
     char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;

@@ -1,52 +1,35 @@
 /* debros_recover(): when the majority of the voters is lost for ever, a new cluster
- * starts from the folder of one member, with everything in its log. */
+ * starts from the folder of one member, with everything in its log. debros_keep_groups()
+ * prepares the other members for it. */
+#include "api/recover.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "api/recover_groups.h"
+#include "base/check.h"
 #include "base/detail.h"
-#include "command/codec.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
 #include "runtime/cluster_file.h"
 #include "runtime/config.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
+#include "runtime/rejoin.h"
 #include "runtime/storage.h"
+#include "store/folder.h"
 
 struct folder {
+    const struct dbr_recover_config *config;
     struct dbr_fs *fs;
     struct dbr_log *log;
     struct dbr_store *store;
     struct dbr_peer_cache_db peer_cache;
     struct dbr_recovered_groups groups;
     struct dbr_cluster_file file;
-    struct dbr_keypair identity;
-    struct dbr_keypair operator_key;
-    bool has_operator_key;
 };
 
 /* ---- What is there --------------------------------------------------------------- */
-
-/* The time of the newest command. Later writes are not in this folder. */
-static int64_t last_time(const struct dbr_log_state *log)
-{
-    for (size_t i = log->n_entries; i > 0; i--) {
-        const struct dbr_log_entry *entry = &log->entries[i - 1];
-        struct dbr_sql_entry decoded = {0};
-        struct dbr_arena arena;
-        if (entry->type != DBR_ENTRY_COMMAND || !dbr_log_entry_has_data(entry)) {
-            continue;
-        }
-        dbr_arena_init(&arena, 0);
-        int err = dbr_sql_entry_decode(&decoded, &arena, entry->data);
-        dbr_arena_finish(&arena);
-        if (err == 0) {
-            return decoded.time_ms;
-        }
-    }
-    return 0;
-}
 
 /* The line with the URL of the member is no address to dial. */
 static void add_lines(debros_recovery *out, debros_bytes lines)
@@ -69,7 +52,7 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
 {
     struct dbr_peer_id self;
     char id[DBR_PEER_ID_TEXT_SIZE];
-    dbr_peer_id_from_key(&self, f->identity.public_key);
+    dbr_peer_id_from_key(&self, f->config->node_key);
     dbr_peer_id_text(&self, id);
     debros_value param = {.type = DEBROS_TEXT, .as.bytes = dbr_bytes_str(id)};
     debros_statement statement = {.sql = "SELECT addrs FROM members WHERE peer <> ?",
@@ -96,33 +79,35 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
 
 static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
 {
-    const struct dbr_log_state *log = dbr_log_state(f->log);
-    out->index =
-        log->n_entries > 0 ? log->first_index + log->n_entries - 1 : log->snapshot_index;
-    out->time_ms = last_time(log);
-    out->members[0] = '\0';
+    const struct dbr_store_config *config = &f->config->store;
+    int err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, config, detail);
+    if (err != 0) {
+        return err;
+    }
+    dbr_recover_describe_log(out, dbr_log_state(f->log));
     if (out->index == 0) {
         return dbr_detail_set(
             detail, DEBROS_ESTATE,
             "%s has no replica of the databases: recover from a voter or a standby",
             f->fs->root);
     }
-    int err = read_members(f, out, detail);
-    return err != 0 ? err
-                    : dbr_recovered_groups_look(&f->groups, f->fs, f->store, out, detail);
+    err = read_members(f, out, detail);
+    return err != 0
+               ? err
+               : dbr_recovered_groups_look(&f->groups, config, f->store, out, detail);
 }
 
 /* ---- The new beginning ----------------------------------------------------------- */
 
-static int write_beginning(struct folder *f, struct dbr_rng *rng, debros_detail *detail)
+static int write_beginning(struct folder *f, debros_detail *detail)
 {
+    const struct dbr_recover_config *c = f->config;
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
     dbr_arena_init(&arena, 0);
     int err = dbr_core_recover(&ops, &arena, dbr_log_state(f->log), f->file.cluster_id,
-                               f->identity.public_key,
-                               f->has_operator_key ? f->operator_key.public_key : NULL,
-                               (const char *)f->groups.sql.data, rng, dbr_loop_wall_ms());
+                               c->node_key, c->operator_key,
+                               (const char *)f->groups.sure.data, c->rng, c->wall_ms);
     if (err == 0) {
         err = dbr_store_write_log(f->store, ops, detail);
     } else {
@@ -134,15 +119,10 @@ static int write_beginning(struct folder *f, struct dbr_rng *rng, debros_detail 
 }
 
 /* cluster.json is written first. With the old one, a node that starts after a crash in
- * between would claim to belong to the old cluster, but with the new log. Group 0 is
- * last, so that a recovery that was interrupted does not seem to be complete. */
+ * between would claim to belong to the old cluster, but with the new log. */
 static int begin_anew(struct folder *f, debros_detail *detail)
 {
-    struct dbr_rng rng;
-    struct dbr_peer_id self;
-    dbr_peer_id_from_key(&self, f->identity.public_key);
-    dbr_rng_system(&rng);
-    dbr_rng_fill(&rng, f->file.cluster_id, sizeof(f->file.cluster_id));
+    dbr_rng_fill(f->config->rng, f->file.cluster_id, DBR_CLUSTER_ID_CHANGES);
     f->file.n_members = 0;
     /* Clients of this folder must not go to the members of the old cluster. */
     int err = dbr_folder_address_write(f->fs, dbr_bytes(NULL, 0));
@@ -151,42 +131,68 @@ static int begin_anew(struct folder *f, debros_detail *detail)
                               DBR_FOLDER_MEMBERS_FILE, debros_strerror(err));
     }
     err = dbr_cluster_file_write(&f->file, f->fs, detail);
-    err = err != 0 ? err : dbr_recovered_groups_begin(&f->groups, &self, &rng, detail);
-    return err == 0 ? write_beginning(f, &rng, detail) : err;
+    return err == 0 ? write_beginning(f, detail) : err;
 }
 
-static int open_folder(struct folder *f, const struct dbr_config *config,
-                       debros_detail *detail)
+int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recovery,
+                debros_detail *detail)
 {
-    struct dbr_store_config store_config;
-    int err = dbr_fs_posix_create(&f->fs, config->c.data_dir, detail);
-    if (err != 0) {
-        return err;
+    struct folder f = {.config = config, .fs = config->store.fs};
+    recovery->members[0] = '\0';
+    int err = dbr_cluster_file_read(&f.file, f.fs, detail);
+    if (err == 0 && recovery->group == 0) {
+        err = look(&f, recovery, detail);
+        err = err != 0 || recovery->only_look ? err : begin_anew(&f, detail);
+    } else if (err == 0) {
+        err = dbr_folder_lock(f.fs, detail);
+        err = err != 0 ? err
+                       : dbr_recovered_groups_look_at_one(&f.groups, &config->store,
+                                                          recovery, detail);
     }
-    err = dbr_cluster_file_read(&f->file, f->fs, detail);
-    if (err == 0) {
-        err = dbr_identity_load(&f->identity, config->identity_path, detail);
+    if (err == 0 && !recovery->only_look) {
+        err = dbr_recovered_groups_wish(&f.groups, f.fs, detail);
     }
+    dbr_recovered_groups_finish(&f.groups);
+    dbr_storage_close(&f.log, &f.store, &f.peer_cache);
+    return err;
+}
+
+/* ---- The calls ------------------------------------------------------------------- */
+
+static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
+                             debros_recovery *recovery, debros_detail *detail)
+{
+    char path[4096];
+    struct dbr_keypair identity = {0};
+    struct dbr_keypair operator_key = {0};
+    struct dbr_rng rng;
+    struct dbr_recover_config c = {
+        .node_key = identity.public_key, .rng = &rng, .wall_ms = dbr_loop_wall_ms()};
+    dbr_rng_system(&rng);
+    dbr_store_config_default(&c.store);
+    c.store.fs = fs;
+    (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
+    /* Without cluster.json, the error names that file. */
+    int err = fs->ops->exists(fs, DBR_CLUSTER_FILE)
+                  ? dbr_identity_load(&identity, config->identity_path, detail)
+                  : 0;
     if (err == 0) {
-        char path[4096];
-        (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
-        err = dbr_identity_load(&f->operator_key, path, detail);
-        f->has_operator_key = err == 0;
+        err = dbr_identity_load(&operator_key, path, detail);
+        c.operator_key = err == 0 ? operator_key.public_key : NULL;
         err = err == DEBROS_ENOTFOUND ? 0 : err; /* an operator may have taken it away */
     }
-    if (err == 0) {
-        dbr_store_config_default(&store_config);
-        store_config.fs = f->fs;
-        err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, &store_config, detail);
-    }
-    return dbr_fs_posix_explain(f->fs, err, detail);
+    err = err != 0 ? err : dbr_recover(&c, recovery, detail);
+    dbr_keypair_wipe(&identity);
+    dbr_keypair_wipe(&operator_key);
+    return err;
 }
 
-int debros_recover(const debros_config *from, debros_recovery *recovery,
-                   debros_detail *detail)
+/* Without `recovery`, it prepares the folder to join. */
+static int work_on_folder(const debros_config *from, debros_recovery *recovery,
+                          debros_detail *detail)
 {
     struct dbr_config config;
-    struct folder folder = {0};
+    struct dbr_fs *fs = NULL;
     int err = dbr_crypto_init();
     if (err != 0) {
         return dbr_detail_set(detail, err, "libsodium cannot be initialized");
@@ -197,18 +203,25 @@ int debros_recover(const debros_config *from, debros_recovery *recovery,
     }
     err = config.c.client
               ? dbr_detail_set(detail, DEBROS_EINVAL, "a client has no databases")
-              : open_folder(&folder, &config, detail);
+              : dbr_fs_posix_create(&fs, config.c.data_dir, detail);
     if (err == 0) {
-        err = look(&folder, recovery, detail);
+        err = recovery != NULL ? recover_with_keys(fs, &config, recovery, detail)
+                               : dbr_rejoin_prepare(fs, config.c.invite, detail);
+        err = dbr_fs_posix_explain(fs, err, detail);
     }
-    if (err == 0 && !recovery->only_look) {
-        err = begin_anew(&folder, detail);
-    }
-    dbr_recovered_groups_finish(&folder.groups);
-    dbr_storage_close(&folder.log, &folder.store, &folder.peer_cache);
-    dbr_fs_posix_destroy(folder.fs);
-    dbr_keypair_wipe(&folder.identity);
-    dbr_keypair_wipe(&folder.operator_key);
+    dbr_fs_posix_destroy(fs);
     dbr_config_finish(&config);
     return err;
+}
+
+int debros_recover(const debros_config *config, debros_recovery *recovery,
+                   debros_detail *detail)
+{
+    dbr_assert(recovery != NULL);
+    return work_on_folder(config, recovery, detail);
+}
+
+int debros_keep_groups(const debros_config *config, debros_detail *detail)
+{
+    return work_on_folder(config, NULL, detail);
 }

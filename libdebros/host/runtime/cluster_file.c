@@ -10,10 +10,11 @@
 
 #define FILE_MAX (64u << 10)
 
-static int damaged(struct dbr_fs *fs, const char *why, debros_detail *detail)
+static int damaged(struct dbr_fs *fs, const char *name, const char *why,
+                   debros_detail *detail)
 {
-    return dbr_detail_set(detail, DEBROS_EINVAL, "'%s/%s' is damaged: %s", fs->root,
-                          DBR_CLUSTER_FILE, why);
+    return dbr_detail_set(detail, DEBROS_EINVAL, "'%s/%s' is damaged: %s", fs->root, name,
+                          why);
 }
 
 /* Returns NULL, or what is wrong with the file. */
@@ -43,27 +44,32 @@ static const char *decode(struct dbr_cluster_file *out, const json_t *root)
     return NULL;
 }
 
-int dbr_cluster_file_read(struct dbr_cluster_file *out, struct dbr_fs *fs,
-                          debros_detail *detail)
+int dbr_cluster_file_read_from(struct dbr_cluster_file *out, struct dbr_fs *fs,
+                               const char *name, debros_detail *detail)
 {
     struct dbr_buf content;
     dbr_buf_init(&content);
     memset(out, 0, sizeof(*out));
-    int err = dbr_fs_read_file(fs, DBR_CLUSTER_FILE, &content, FILE_MAX);
+    int err = dbr_fs_read_file(fs, name, &content, FILE_MAX);
     if (err != 0) {
         dbr_buf_finish(&content);
-        return err == DEBROS_ELIMIT
-                   ? damaged(fs, "it is too long", detail)
-                   : dbr_detail_set(detail, err, "'%s/%s': %s", fs->root,
-                                    DBR_CLUSTER_FILE, debros_strerror(err));
+        return err == DEBROS_ELIMIT ? damaged(fs, name, "it is too long", detail)
+                                    : dbr_detail_set(detail, err, "'%s/%s': %s", fs->root,
+                                                     name, debros_strerror(err));
     }
     json_error_t why;
     json_t *root = json_loadb((const char *)content.data, content.len, 0, &why);
     const char *wrong = root == NULL ? why.text : decode(out, root);
-    err = wrong == NULL ? 0 : damaged(fs, wrong, detail);
+    err = wrong == NULL ? 0 : damaged(fs, name, wrong, detail);
     json_decref(root);
     dbr_buf_finish(&content);
     return err;
+}
+
+int dbr_cluster_file_read(struct dbr_cluster_file *out, struct dbr_fs *fs,
+                          debros_detail *detail)
+{
+    return dbr_cluster_file_read_from(out, fs, DBR_CLUSTER_FILE, detail);
 }
 
 static json_t *encode(const struct dbr_cluster_file *file)

@@ -20,6 +20,9 @@ struct dbr_cluster_file {
 /* Errors, with detail: ENOTFOUND, EINVAL the file is damaged, EIO, ENOMEM. */
 int dbr_cluster_file_read(struct dbr_cluster_file *out, struct dbr_fs *fs,
                           debros_detail *detail);
+/* The same for a copy with another name. */
+int dbr_cluster_file_read_from(struct dbr_cluster_file *out, struct dbr_fs *fs,
+                               const char *name, debros_detail *detail);
 /* Errors, with detail: ENOSPC, EIO, ENOMEM. */
 int dbr_cluster_file_write(const struct dbr_cluster_file *file, struct dbr_fs *fs,
                            debros_detail *detail);

@@ -11,6 +11,7 @@
 #include "runtime/kv_answer.h"
 #include "runtime/node.h"
 #include "runtime/open_transactions.h"
+#include "runtime/replica_folders.h"
 #include "runtime/replicas.h"
 #include "runtime/start.h"
 
@@ -136,6 +137,9 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         break;
     case DBR_CORE_MEMBERS:
         keep_members(node);
+        break;
+    case DBR_CORE_RECOVERED: /* after a failure, the next start decides them again */
+        (void)dbr_replica_wishes_clear(node->fs);
         break;
     case DBR_CORE_READY:
         dbr_start_ready(node);

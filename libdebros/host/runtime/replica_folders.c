@@ -13,6 +13,8 @@
 
 #define PARTIAL   ".partial"
 #define STOPPED   ".stopped"
+#define RECOVER   ".recover"
+#define EMPTY     ".empty"
 #define MADE_SIZE 24 /* 20 digits, the end of the line and the NUL */
 
 /* ---- Names ----------------------------------------------------------------------- */
@@ -83,6 +85,72 @@ static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
     *made = number;
     (void)snprintf(line, sizeof(line), "%" PRIu64 "\n", number);
     return dbr_fs_write_file(fs, DBR_MADE_FILE, dbr_bytes_str(line));
+}
+
+/* ---- Marks and wishes ------------------------------------------------------------ */
+
+/* A mark has no content, so that a full disk still takes it. */
+static int set_mark(struct dbr_fs *fs, const char *path, const char *ending)
+{
+    char mark[DBR_PATH_MAX];
+    struct dbr_file *file = NULL;
+    dbr_path_format(mark, "%s%s", path, ending);
+    int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
+    err = err != 0 ? err : fs->ops->open(fs, &file, mark, DBR_FS_CREATE);
+    if (err != 0) {
+        return err;
+    }
+    fs->ops->close(fs, file);
+    return fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+}
+
+static int clear_mark(struct dbr_fs *fs, const char *path, const char *ending)
+{
+    char mark[DBR_PATH_MAX];
+    dbr_path_format(mark, "%s%s", path, ending);
+    int err = fs->ops->remove(fs, mark);
+    return err != 0 && err != DEBROS_ENOTFOUND ? err
+                                               : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+}
+
+static void see_wish(void *data, const char *name)
+{
+    struct dbr_heir_wish wish = {.group = (uint32_t)take_number(&name, UINT32_MAX)};
+    wish.is_empty = strcmp(name, EMPTY) == 0;
+    if (wish.group != 0 && (wish.is_empty || strcmp(name, RECOVER) == 0)) {
+        dbr_buf_add(data, &wish, sizeof(wish));
+    }
+}
+
+static int find_wishes(struct dbr_replica_folders *out, struct dbr_fs *fs)
+{
+    struct dbr_buf wishes = {0};
+    int err = fs->ops->list(fs, DBR_GROUPS_FOLDER, see_wish, &wishes);
+    out->wishes = (void *)wishes.data;
+    out->n_wishes = wishes.len / sizeof(*out->wishes);
+    return err == 0 && wishes.failed ? DEBROS_ENOMEM : err;
+}
+
+int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish)
+{
+    char path[DBR_PATH_MAX];
+    dbr_path_format(path, DBR_GROUPS_FOLDER "/%" PRIu32, wish->group);
+    int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
+    err = err != 0 ? err : clear_mark(fs, path, wish->is_empty ? RECOVER : EMPTY);
+    return err != 0 ? err : set_mark(fs, path, wish->is_empty ? EMPTY : RECOVER);
+}
+
+int dbr_replica_wishes_clear(struct dbr_fs *fs)
+{
+    struct dbr_replica_folders all = {0};
+    int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_wishes(&all, fs) : 0;
+    for (size_t i = 0; err == 0 && i < all.n_wishes; i++) {
+        char path[DBR_PATH_MAX];
+        dbr_path_format(path, DBR_GROUPS_FOLDER "/%" PRIu32, all.wishes[i].group);
+        err = clear_mark(fs, path, all.wishes[i].is_empty ? EMPTY : RECOVER);
+    }
+    dbr_replica_folders_finish(&all);
+    return err;
 }
 
 /* ---- The start ------------------------------------------------------------------- */
@@ -166,6 +234,7 @@ static int find(struct dbr_replica_folders *out, struct dbr_fs *fs, debros_detai
     out->items = (void *)names.data;
     out->n = names.len / sizeof(*out->items);
     err = err == 0 && names.failed ? DEBROS_ENOMEM : err;
+    err = err != 0 ? err : find_wishes(out, fs);
     if (err != 0) {
         return dbr_detail_set(detail, err,
                               "%s/" DBR_GROUPS_FOLDER ": cannot be listed: %s", fs->root,
@@ -201,6 +270,7 @@ int dbr_replica_folders_find(struct dbr_replica_folders *out, struct dbr_fs *fs,
 void dbr_replica_folders_finish(struct dbr_replica_folders *folders)
 {
     dbr_free(folders->items);
+    dbr_free(folders->wishes);
     *folders = (struct dbr_replica_folders){0};
 }
 
@@ -211,35 +281,13 @@ int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail)
     }
     return dbr_detail_set(detail, DEBROS_EEXISTS,
                           "%s/" DBR_GROUPS_FOLDER " has the replicas of an earlier "
-                          "member: move it away, or use a new folder",
+                          "member, which may be the last ones: use another folder. After "
+                          "`debros cluster recover`, put back its cluster.json, and run "
+                          "`debros join --keep-groups`",
                           fs->root);
 }
 
 /* ---- One folder ------------------------------------------------------------------ */
-
-/* A mark has no content, so that a full disk still takes it. */
-static int set_mark(struct dbr_fs *fs, const char *path, const char *ending)
-{
-    char mark[DBR_PATH_MAX];
-    struct dbr_file *file = NULL;
-    dbr_path_format(mark, "%s%s", path, ending);
-    int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
-    err = err != 0 ? err : fs->ops->open(fs, &file, mark, DBR_FS_CREATE);
-    if (err != 0) {
-        return err;
-    }
-    fs->ops->close(fs, file);
-    return fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
-}
-
-static int clear_mark(struct dbr_fs *fs, const char *path, const char *ending)
-{
-    char mark[DBR_PATH_MAX];
-    dbr_path_format(mark, "%s%s", path, ending);
-    int err = fs->ops->remove(fs, mark);
-    return err != 0 && err != DEBROS_ENOTFOUND ? err
-                                               : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
-}
 
 bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path)
 {
@@ -260,6 +308,13 @@ int dbr_replica_folder_complete(struct dbr_fs *fs, const char *path, uint64_t nu
     uint64_t made = 0;
     int err = clear_mark(fs, path, PARTIAL);
     return err != 0 ? err : raise_made(fs, &made, number);
+}
+
+int dbr_replica_folder_inherit(struct dbr_fs *fs, const char *path, const char *from)
+{
+    int err = fs->ops->rename(fs, from, path);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
+    return err != 0 ? err : clear_mark(fs, from, STOPPED);
 }
 
 int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)

@@ -4,6 +4,8 @@
  *   7-41/         replica 41, of group 7
  *   7-41.partial  empty: the folder is being made or deleted, and nothing in it counts
  *   7-41.stopped  empty: the replica does not run any more
+ *   7.recover     empty: the operator wishes an heir for group 7, from its replica here
+ *   7.empty       the same, for an heir without data
  *   made          the highest number of a replica that was ever whole here, as a line
  *
  * Only a mark lets a folder be deleted: a file that is missing never does. The caller
@@ -22,6 +24,8 @@ struct dbr_replica_folders {
     struct dbr_replica_info *items; /* by number: STARTING, STOPPED or DELETING */
     size_t n;
     uint64_t made;
+    struct dbr_heir_wish *wishes;
+    size_t n_wishes;
 };
 
 /* Finds the replicas, and raises `made` to the whole ones. ESTATE: they cannot all run.
@@ -35,6 +39,10 @@ int dbr_replica_folders_check_none(struct dbr_fs *fs, debros_detail *detail);
 /* Reads a name in groups/. False: it belongs to no replica. */
 bool dbr_replica_folders_parse(struct dbr_replica_info *out, const char *name);
 
+/* Both are durable. */
+int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish);
+int dbr_replica_wishes_clear(struct dbr_fs *fs);
+
 void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t number);
 
 /* The next functions take this path. Each is durable when it returns, and may be repeated
@@ -45,6 +53,8 @@ bool dbr_replica_folder_is_whole(struct dbr_fs *fs, const char *path);
 int dbr_replica_folder_begin(struct dbr_fs *fs, const char *path);
 /* Removes this mark, and raises `made`. */
 int dbr_replica_folder_complete(struct dbr_fs *fs, const char *path, uint64_t number);
+/* The stopped folder `from` gets this path. */
+int dbr_replica_folder_inherit(struct dbr_fs *fs, const char *path, const char *from);
 int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path);
 int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path);
 

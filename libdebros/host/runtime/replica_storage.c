@@ -5,6 +5,7 @@
 #include "base/exhaustion.h"
 #include "base/reader.h"
 #include "db/namespace_file.h"
+#include "runtime/heir_log.h"
 #include "runtime/replica_folders.h"
 #include "store/folder.h"
 
@@ -73,10 +74,36 @@ static int build(struct work *w)
     return err == 0 && w->job->seed.names != NULL ? take_seed(w) : err;
 }
 
+/* The old folder is marked as stopped, so it never runs with the new log and its old
+ * number. */
+static int inherit(struct work *w)
+{
+    const struct dbr_heir *heir = &w->job->heir;
+    char from[DBR_PATH_MAX];
+    struct dbr_subfolder folder = {0};
+    struct dbr_store_config config = w->config;
+    if (heir->from_group == 0) {
+        int failed = explain(w, dbr_replica_folder_begin(w->home, w->path), "made");
+        return failed != 0 ? failed : dbr_heir_log_write(w->job, &config);
+    }
+    dbr_replica_folder_path(from, heir->from_group, heir->from_number);
+    int err = w->home->ops->exists(w->home, from)
+                  ? dbr_subfolder_init(&folder, w->home, from)
+                  : DEBROS_ENOTFOUND;
+    config.fs = &folder.fs;
+    err = err != 0 ? explain(w, err, "made") : dbr_heir_log_write(w->job, &config);
+    dbr_subfolder_finish(&folder);
+    return err != 0
+               ? err
+               : explain(w, dbr_replica_folder_inherit(w->home, w->path, from), "made");
+}
+
 /* A whole folder is left from an attempt that has failed later. */
 static int create(struct work *w)
 {
-    int err = dbr_replica_folder_is_whole(w->home, w->path) ? 0 : build(w);
+    int err = dbr_replica_folder_is_whole(w->home, w->path) ? 0
+              : w->job->heir.group != 0                     ? inherit(w)
+                                                            : build(w);
     if (err != 0) {
         return err;
     }

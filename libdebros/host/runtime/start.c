@@ -17,6 +17,7 @@
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
 #include "runtime/node.h"
+#include "runtime/rejoin.h"
 #include "runtime/replica_folders.h"
 #include "runtime/replicas.h"
 #include "sql/read_lanes.h"
@@ -56,6 +57,15 @@ static int check_folder(const debros_node *node, debros_detail *detail)
         return dbr_detail_set(
             detail, DEBROS_ESTATE,
             "%s does not belong to a cluster: run debros init or debros join INVITE",
+            c->data_dir);
+    }
+    (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_GROUPS_FOLDER);
+    if (is_member && c->invite != NULL && access(path, F_OK) == 0) {
+        return dbr_detail_set(
+            detail, DEBROS_EEXISTS,
+            "%s already belongs to a cluster, and has replicas of its groups: do not "
+            "delete it. Start it without an invite, or, after `debros cluster recover` "
+            "on another member, run `debros join --keep-groups`",
             c->data_dir);
     }
     if (is_member && c->invite != NULL) {
@@ -271,6 +281,8 @@ static int open_member(debros_node *node, debros_detail *detail)
     config.replicas = folders.items;
     config.n_replicas = folders.n;
     config.replicas_made = folders.made;
+    config.wishes = folders.wishes;
+    config.n_wishes = folders.n_wishes;
     err = err != 0 ? err : create_core(node, &config, detail);
     dbr_staged_list_destroy(stages);
     dbr_replica_folders_finish(&folders);
@@ -384,7 +396,7 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
                                            node */
     }
     if (err == 0 && c->invite != NULL) {
-        err = dbr_replica_folders_check_none(node->fs, detail);
+        err = dbr_rejoin_check(node->fs, dbr_log_state(node->log), c->invite, detail);
     } else if (err == 0) {
         err = dbr_cluster_file_read(&node->cluster, node->fs, detail);
         err = dbr_fs_posix_explain(node->fs, err, detail);
@@ -467,6 +479,7 @@ void dbr_start_joined(debros_node *node, const struct dbr_joined *joined)
         dbr_node_fail(node, err, debros_detail_reason(&detail), detail.text);
         return;
     }
+    dbr_rejoin_end(node->fs);
     node->joined = true;
     dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE, "joined the cluster");
 }

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/rng.h"
 #include "cluster/commands.h"
+#include "cluster/recovery.h"
 #include "cluster/server_id.h"
 #include "command/codec.h"
 #include "command/types.h"
@@ -45,18 +46,26 @@ static int first_entries(struct dbr_log_entry entries[2], struct dbr_arena *aren
     return one == NULL || two == NULL ? DEBROS_ENOMEM : 0;
 }
 
+static bool add_transaction(struct dbr_buf *out, struct dbr_sql_transaction *transaction,
+                            const struct dbr_commands *commands)
+{
+    transaction->key.seq++;
+    transaction->statements = commands->statements;
+    transaction->n_statements = commands->n;
+    transaction->expect = commands->expect;
+    dbr_sql_entry_add(out, transaction);
+    return !commands->failed;
+}
+
 static int build_command(struct dbr_buf *out, const struct dbr_beginning *b)
 {
-    const struct dbr_commands *commands = b->commands;
     struct dbr_sql_transaction transaction = {.ns = DBR_SQL_SYSTEM_NAMESPACE};
     dbr_rng_fill(b->rng, transaction.key.client, sizeof(transaction.key.client));
-    transaction.key.seq = 1;
-    transaction.statements = commands->statements;
-    transaction.n_statements = commands->n;
-    transaction.expect = commands->expect;
     dbr_sql_entry_head(out, DBR_FEATURE_KNOWN, b->wall_ms, dbr_rng_u64(b->rng));
-    dbr_sql_entry_add(out, &transaction);
-    return commands->failed ? DEBROS_ENOMEM : 0;
+    return add_transaction(out, &transaction, b->commands) &&
+                   (b->more == NULL || add_transaction(out, &transaction, b->more))
+               ? 0
+               : DEBROS_ENOMEM;
 }
 
 static uint64_t last_index(const struct dbr_log_state *state)
@@ -109,10 +118,11 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, const char *last_sql,
-                     struct dbr_rng *rng, int64_t wall_ms)
+                     const uint8_t *operator_key, const char *sure, struct dbr_rng *rng,
+                     int64_t wall_ms)
 {
     struct dbr_commands commands;
+    struct dbr_commands for_groups;
     struct dbr_peer_id operator_id = {0};
     struct dbr_beginning b = {.arena = arena,
                               .state = state,
@@ -129,9 +139,10 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
         dbr_commands_bootstrap(&commands, cluster_id, &b.node, &operator_id);
     } else {
         dbr_commands_recover(&commands, cluster_id, &b.node, &operator_id);
-    }
-    for (; last_sql != NULL && *last_sql != '\0'; last_sql += strlen(last_sql) + 1) {
-        dbr_commands_add(&commands, NULL, last_sql, NULL, 0);
+        dbr_recovery_mark(&commands);
+        dbr_commands_init(&for_groups, arena);
+        dbr_recovery_send_away(&for_groups, sure);
+        b.more = &for_groups;
     }
     return dbr_bootstrap_begin(ops, &b);
 }

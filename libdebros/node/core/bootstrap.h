@@ -16,6 +16,7 @@ struct dbr_beginning {
     struct dbr_arena *arena;             /* of the operations */
     const struct dbr_log_state *state;   /* what the log has; NULL: nothing */
     const struct dbr_commands *commands; /* for _system */
+    const struct dbr_commands *more;     /* a second transaction; NULL: none */
     uint64_t server;
     struct dbr_peer_id node;
     struct dbr_rng *rng;

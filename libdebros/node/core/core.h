@@ -105,6 +105,8 @@ struct dbr_core_config {
     const struct dbr_replica_info *replicas;
     size_t n_replicas;
     uint64_t replicas_made;
+    const struct dbr_heir_wish *wishes; /* from the same folder; borrowed for create */
+    size_t n_wishes;
     const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */
@@ -246,10 +248,11 @@ enum dbr_effect_type {
     DBR_CORE_MEMBERS,  /* the members may have changed: dbr_core_members() */
     DBR_CORE_READY,    /* CLIENT: connected with a member that answers; MEMBER: at once */
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
-    DBR_CORE_STOPPED,  /* after dbr_core_stop() */
-    DBR_CORE_FATAL,    /* the node cannot continue: `status`, `detail` */
-    DBR_CORE_SEND_TO,  /* send `datagrams` */
-    DBR_CORE_MULTICAST /* send `packet` to the multicast DNS groups, or only to this
+    DBR_CORE_RECOVERED, /* all `wishes` are decided: remove them from the folder */
+    DBR_CORE_STOPPED,   /* after dbr_core_stop() */
+    DBR_CORE_FATAL,     /* the node cannot continue: `status`, `detail` */
+    DBR_CORE_SEND_TO,   /* send `datagrams` */
+    DBR_CORE_MULTICAST  /* send `packet` to the multicast DNS groups, or only to this
                           machine (`same_host`) */
 };
 
@@ -308,13 +311,13 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
                        struct dbr_rng *rng, int64_t wall_ms);
 /* The log operations for disaster recovery, if all other voters are lost. They follow
  * after the entries in `state`, which all count as committed. Then this node is the only
- * member, and the cluster has another id. `operator_key` can be NULL, and so can
- * `last_sql`: further statements for _system, each with its NUL, up to an empty one. */
+ * member, and the cluster has another id. `operator_key` can be NULL. `sure`: see
+ * dbr_recovery_send_away(). */
 int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, const char *last_sql,
-                     struct dbr_rng *rng, int64_t wall_ms);
+                     const uint8_t *operator_key, const char *sure, struct dbr_rng *rng,
+                     int64_t wall_ms);
 
 #endif

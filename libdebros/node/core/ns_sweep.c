@@ -6,6 +6,7 @@
 #include "core/operations.h"
 #include "core/request.h"
 #include "core/requests.h"
+#include "directory/state.h"
 #include "group/status.h"
 #include "membership/tenants.h"
 
@@ -53,6 +54,10 @@ void dbr_ns_sweep_expire(struct dbr_core *core, dbr_time now)
         core->tenants->sweep_at = dbr_time_add(now, LOOK_MS);
         bool is_due = ns->erasing != 0 ||
                       ns->dropped + DBR_UNDROP_S <= (uint64_t)core->wall_ms / 1000;
+        /* Its group may know that it has come back. */
+        const struct dbr_directory_group *group =
+            dbr_directory_find(&core->directory->table, ns->group);
+        is_due = is_due && (ns->group == 0 || (group != NULL && !group->is_away));
         if (is_due && !core->is_stopping && dbr_group_leads(core->group) &&
             n++ < ERASURES_MAX) {
             erase(core, ns->name, now);

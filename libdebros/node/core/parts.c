@@ -17,6 +17,7 @@
 #include "dht/message.h"
 #include "directory/directory_part.h"
 #include "directory/forwarders.h"
+#include "directory/recovery.h"
 #include "directory/tables_part.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
@@ -131,6 +132,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                          .destroy = dbr_tables_part_destroy,
                          .deadline = dbr_tables_part_deadline,
                          .expire = dbr_tables_part_expire},
+    [DBR_PART_RECOVERY] = {.name = "recovery",
+                           .nodes = MEMBERS,
+                           .create = dbr_recovery_create,
+                           .destroy = dbr_recovery_destroy,
+                           .deadline = dbr_recovery_deadline,
+                           .expire = dbr_recovery_expire},
     [DBR_PART_FORWARDERS] = {.name = "forwarders",
                              .nodes = MEMBERS,
                              .create = dbr_forwarders_create,

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "cluster/recovery.h"
 #include "command/job.h"
 #include "consensus/log_op.h"
 #include "core/replicas.h"
@@ -41,6 +42,10 @@ struct dbr_replica_job {
     uint64_t number;
     struct dbr_log_op *first; /* CREATE: what the log begins with; in `arena` */
     struct dbr_replica_seed seed; /* the same */
+    /* CREATE, in place of `first`: it founds an heir, unless `heir.group` is 0. */
+    struct dbr_heir heir;
+    int64_t wall_ms;
+    uint64_t random;
     struct dbr_arena arena;
     /* out */
     int status; /* a shortage: nothing is open, and the same job may be given again */

@@ -192,7 +192,12 @@ static void failed(struct dbr_core *core, struct dbr_replica *replica,
         replica->info.state = DBR_REPLICA_DELETING;
         return;
     }
-    if (!dbr_is_exhaustion(job->status) && job->type != DBR_REPLICA_DELETE) {
+    if (job->status == DEBROS_EIO && job->type == DBR_REPLICA_OPEN) {
+        dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail),
+                           "%s. Only groups/%" PRIu32 "-%" PRIu64
+                           " is affected: keep the rest of the folder",
+                           job->detail.text, job->group, job->number);
+    } else if (!dbr_is_exhaustion(job->status) && job->type != DBR_REPLICA_DELETE) {
         dbr_core_fatal_for(core, job->status, debros_detail_reason(&job->detail), "%s",
                            job->detail.text);
     } else if (replica->retry_at == 0) {

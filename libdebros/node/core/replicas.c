@@ -110,6 +110,28 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
     return 0;
 }
 
+int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
+                         uint64_t from, dbr_time now)
+{
+    const struct dbr_replica *old = dbr_replicas_find(core, from);
+    if (from != 0 && (old == NULL || old->info.state != DBR_REPLICA_STOPPED)) {
+        return DEBROS_EBUSY;
+    }
+    const struct dbr_heir heir = {.group = group,
+                                  .number = number,
+                                  .from_group = old != NULL ? old->info.group : 0,
+                                  .from_number = from,
+                                  .peer = core->self};
+    int err = dbr_replicas_create(core, group, number, NULL, now);
+    if (err == 0) {
+        struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
+        job->heir = heir;
+        job->wall_ms = core->wall_ms;
+        job->random = dbr_rng_u64(core->rng);
+    }
+    return err;
+}
+
 /* The states follow each other in the order of their enum. */
 static void advance(struct dbr_core *core, uint64_t number, enum dbr_replica_state state)
 {

@@ -7,6 +7,7 @@
 #ifndef DBR_CORE_REPLICAS_H
 #define DBR_CORE_REPLICAS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -41,6 +42,12 @@ struct dbr_replica_seed {
     const char *names; /* with a space between two; NULL: there is no seed */
 };
 
+/* The operator has said that this group is lost: see directory/recovery.h. */
+struct dbr_heir_wish {
+    uint32_t group;
+    bool is_empty;
+};
+
 /* The highest number that this member has ever created, or is creating. */
 uint64_t dbr_replicas_made(const struct dbr_core *core);
 enum dbr_replica_state dbr_replicas_state(const struct dbr_core *core, uint64_t number);
@@ -59,6 +66,10 @@ int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
 int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
                       const struct dbr_commands *first,
                       const struct dbr_replica_seed *seed, dbr_time now);
+/* The same for the founder of an heir (cluster/recovery.h). It takes the folder of the
+ * replica `from`; with 0 it begins empty. EBUSY also while that one has not stopped. */
+int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
+                         uint64_t from, dbr_time now);
 /* Both do nothing if the replica is unknown, or that far already. Its group ends in the
  * next pump: the requests of this node in it are DONE with ECANCELED. */
 void dbr_replicas_stop(struct dbr_core *core, uint64_t number, dbr_time now);

@@ -201,6 +201,8 @@ static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
         const struct dbr_sql_read read = {.statement.sql = dbr_copy_own_query};
         copier->is_copying = dbr_question_ask(core, dbr_group_sql(group), read,
                                               copier->replica, deadline, own_read, now);
+    } else if (row != NULL && row->is_away) {
+        copier->is_wanted = false; /* its report comes first */
     } else if (copier->is_wanted || (row != NULL && row->changed > copier->own.copied)) {
         const struct dbr_sql_read read = {.statement = {dbr_copy_source_query, &id, 1}};
         copier->is_wanted = false;

@@ -79,6 +79,10 @@ static struct verdict judge(const struct dbr_core *core,
 {
     const struct dbr_group *group = dbr_groups_find(core, row->id);
     struct seats seats = count_seats(core, row->id);
+    if (row->is_away) {
+        return (struct verdict){DEBROS_UNHEALTHY,
+                                "waits for its members: debros join --keep-groups"};
+    }
     if (!row->is_open) {
         return (struct verdict){DEBROS_DEGRADED, "is new, and takes no requests yet"};
     }

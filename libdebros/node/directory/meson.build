@@ -11,6 +11,7 @@ lib_directory = static_library('dbr_directory', files(
   'own_replicas.c',
   'placer.c',
   'questions.c',
+  'recovery.c',
   'sync.c',
   'tables_follower.c',
   'tables_part.c',

@@ -58,6 +58,11 @@ static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
     if (older != NULL) { /* a member gets a new seat only when its last one has ended */
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }
+    if (seat->founds_heir) {
+        dbr_replicas_stop(core, seat->heir_of, now);
+        return dbr_replicas_inherit(core, seat->group, seat->number, seat->heir_of,
+                                    now) == 0;
+    }
     if (seat->state == DBR_SEAT_FOUNDER && (group == NULL || group->is_seeded)) {
         return dbr_move_founder_create(core, seat, now); /* it must not begin empty */
     }
@@ -73,13 +78,32 @@ static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
     return err == 0;
 }
 
-/* `made` can be lost with the folders. A replica that has voted must not begin again. */
+/* A recovered group 0 may have rows that the groups have never seen. They count only when
+ * their group has reported, and only for a folder of this group. */
+static bool is_doubtful(const struct dbr_core *core, const struct dbr_seat *seat)
+{
+    const struct dbr_directory_group *group =
+        dbr_directory_find(&core->directory->table, seat->group);
+    const struct dbr_replica_info *info = NULL;
+    for (size_t i = 0; (info = dbr_replicas_at(core, i)) != NULL; i++) {
+        if (info->number == seat->number && info->group != seat->group) {
+            return true;
+        }
+    }
+    return group != NULL && group->is_away && !seat->founds_heir;
+}
+
+/* `made` can be lost with the folders. A replica that has voted must not begin again, and
+ * nobody knows that of one from before a recovery. */
 static bool is_new(const struct dbr_core *core, const struct dbr_seat *seat)
 {
     const struct dbr_directory_group *group =
         dbr_directory_find(&core->directory->table, seat->group);
-    bool has_voted = group != NULL && seat->number <= group->voted;
-    return dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core) && !has_voted;
+    bool has_voted = seat->is_old || (group != NULL && seat->number <= group->voted);
+    bool lacks_data =
+        seat->heir_of != 0 && dbr_replicas_state(core, seat->heir_of) == DBR_REPLICA_NONE;
+    return dbr_seat_is_live(seat) && seat->number > dbr_replicas_made(core) &&
+           !has_voted && !lacks_data;
 }
 
 void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
@@ -88,7 +112,7 @@ void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
     bool may_create = true;
     for (size_t i = 0; i < table->n_seats; i++) {
         const struct dbr_seat *seat = &table->seats[i];
-        if (!dbr_peer_id_equal(&seat->peer, &core->self)) {
+        if (!dbr_peer_id_equal(&seat->peer, &core->self) || is_doubtful(core, seat)) {
             continue;
         }
         enum dbr_replica_state state = dbr_replicas_state(core, seat->number);

@@ -590,7 +590,7 @@ static void check_copies(struct view *v)
         judge(v, raft->role == DBR_CONSENSUS_LEADER ? DEBROS_DEGRADED : DEBROS_UNHEALTHY,
               "the logs of this node, %s, and of %s differ at entry %" PRIu64
               ": one side was restored to an older state; compare their rows, and let "
-              "the wrong side join again with new folders",
+              "the wrong side join again with new folders, and keep the old ones",
               self.text, names_end(&others), raft->divergences[0].index);
     }
 }
@@ -610,7 +610,8 @@ static void check_bootstrap(struct view *v)
     add(v, "bootstrap", "peers", foreign.n, 0);
     judge(v, DEBROS_DEGRADED,
           "bootstrap peers that belong to another cluster than this node: %s; to join "
-          "that one, run `debros join INVITE` with a new folder",
+          "that one, run `debros join INVITE` with a new folder, or after a recovery "
+          "with --keep-groups",
           names_end(&foreign));
 }
 

@@ -35,14 +35,17 @@ const char dbr_copy_source_query[] =
     "SELECT 0, substr(key, 1, length(key) - length(':' || ?1)), value FROM cluster "
     "WHERE key GLOB 'gone:*' AND key GLOB 'gone:*:' || ?1 UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
+    "SELECT 0, 'kept:' || substr(key, 4), 1 FROM cluster WHERE key GLOB 'at:*' "
+    "AND value = ?1 AND substr(key, 4) NOT IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 1, name, 0 FROM names WHERE name IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL "
     SEATS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
-    "SELECT 4, '', changed FROM groups WHERE id = ?1 ORDER BY 1, 2";
+    "SELECT 4, '', changed FROM groups WHERE id = ?1 AND state <> 'away' "
+    "ORDER BY 1, 2";
 
 const char dbr_copy_own_query[] =
     "SELECT 0, key, " COMPARED " FROM cluster "
-    "WHERE key = 'open' OR key GLOB 'gone:*' OR " IS_COPIED("key")
+    "WHERE key = 'open' OR key GLOB 'gone:*' OR key GLOB 'kept:*' OR " IS_COPIED("key")
     " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
     "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";

@@ -4,7 +4,9 @@
  * copy. So its access table is exactly as new as its data, and no request needs group 0.
  *
  * The leader of the group reads both sides as sorted rows, and commits the difference. A
- * group that is not open gets no namespaces that it could serve. */
+ * group that is not open gets no namespaces that it could serve.
+ *
+ * A row `kept:NAME` names a dropped or erased namespace, for report.h. */
 #ifndef DBR_CLUSTER_COPY_H
 #define DBR_CLUSTER_COPY_H
 

@@ -6,15 +6,24 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/reader.h"
+#include "cluster/recovery_sql.h"
 
 enum { KIND, ID, NUMBER, CHANGED, COUNT, STATE, N_COLUMNS };
 enum { OF_GROUP, OF_SEAT, OF_PLACEMENT };
+
+/* clang-format off */
+#define SEAT_WORDS \
+    "iif(number <= " OLD_NUMBERS ", ' old', '') || " \
+    "iif(" ROW_OF("absent", "peer") ", ' absent', '') || " \
+    "ifnull(' heir ' || " ROW_OF("heir", "number") ", '')"
+/* clang-format on */
 
 const char dbr_directory_query[] =
     "SELECT 0, id, ifnull(leader, 0), changed, CASE WHEN ?1 THEN (SELECT count(*) FROM "
     "cluster WHERE key GLOB 'at:*' AND value = id AND substr(key, 4) IN (SELECT name "
     "FROM namespaces)) ELSE 0 END, state FROM groups UNION ALL "
-    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer FROM replicas UNION ALL "
+    "SELECT 1, number, group_id, 0, 0, state || ' ' || peer || " SEAT_WORDS
+    " FROM replicas UNION ALL "
     "SELECT 2, CAST(substr(key, 11 + instr(substr(key, 11), ':')) AS INTEGER), "
     "CAST(value AS INTEGER), 0, 0, substr(key, 11) || ': ' || value FROM cluster "
     "WHERE key GLOB 'placement:*' ORDER BY 1, 2";
@@ -30,6 +39,23 @@ const char *dbr_seat_state_name(enum dbr_seat_state state)
     return states[state];
 }
 
+static void read_words(struct dbr_seat *seat, struct dbr_reader *reader)
+{
+    seat->is_old = seat->is_absent = seat->founds_heir = false;
+    seat->heir_of = 0;
+    for (debros_bytes word; (word = dbr_reader_until(reader, ' ')).len > 0;) {
+        seat->is_old |= dbr_bytes_equal(word, dbr_bytes_str("old"));
+        seat->is_absent |= dbr_bytes_equal(word, dbr_bytes_str("absent"));
+        if (dbr_bytes_equal(word, dbr_bytes_str("heir"))) {
+            seat->founds_heir = true;
+            word = dbr_reader_until(reader, ' ');
+            for (size_t i = 0; i < word.len; i++) {
+                seat->heir_of = 10 * seat->heir_of + (word.data[i] & 15U);
+            }
+        }
+    }
+}
+
 bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
 {
     struct dbr_reader reader;
@@ -40,6 +66,7 @@ bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
     while (i < DBR_COUNT(states) && !dbr_bytes_equal(state, dbr_bytes_str(states[i]))) {
         i++;
     }
+    read_words(seat, &reader);
     /* The state of a later version must not delete a folder, or take a vote. */
     seat->state = i < DBR_COUNT(states) ? (enum dbr_seat_state)i : DBR_SEAT_WANTED;
     return dbr_peer_id_parse(&seat->peer, (const char *)peer.data, peer.len) == 0;
@@ -141,6 +168,7 @@ static bool take_row(struct dbr_directory *to, const debros_value *row)
                                      .is_open = !is_seeded && !has_state(row, "new"),
                                      .is_seeded = is_seeded,
                                      .is_ready = has_state(row, "ready"),
+                                     .is_away = has_state(row, "away"),
                                      .leader = (uint64_t)row[NUMBER].as.integer,
                                      .changed = (uint64_t)row[CHANGED].as.integer,
                                      .n_namespaces = (uint64_t)row[COUNT].as.integer};
@@ -191,7 +219,7 @@ bool dbr_directory_has_peer(const struct dbr_directory *directory, uint32_t grou
     for (size_t i = 0; i < directory->n_seats; i++) {
         const struct dbr_seat *seat = &directory->seats[i];
         if ((group == 0 || seat->group == group) && dbr_seat_is_live(seat) &&
-            dbr_peer_id_equal(&seat->peer, peer)) {
+            !seat->is_absent && dbr_peer_id_equal(&seat->peer, peer)) {
             return true;
         }
     }

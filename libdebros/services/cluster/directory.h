@@ -16,7 +16,8 @@
  *           other seats, and the group's leader opens it as usual
  *   moving  the same for the target of a move (ns_move.h). With its voters it becomes
  *   ready   and only the move opens it
- *   open    it copies its namespaces, and takes requests */
+ *   open    it copies its namespaces, and takes requests
+ *   away    group 0 was recovered, and waits for its report (recovery.h) */
 #ifndef DBR_CLUSTER_DIRECTORY_H
 #define DBR_CLUSTER_DIRECTORY_H
 
@@ -39,6 +40,11 @@ struct dbr_seat {
     enum dbr_seat_state state;
     struct dbr_peer_id peer;
     struct dbr_peer_id moves_to; /* the operator's wish; none: there is none */
+    /* See recovery.h. */
+    bool is_old;
+    bool is_absent;
+    bool founds_heir;
+    uint64_t heir_of; /* the replica whose folder it takes; 0: none */
 };
 
 struct dbr_directory_group {
@@ -46,6 +52,7 @@ struct dbr_directory_group {
     bool is_open;
     bool is_seeded; /* seeded, moving or ready */
     bool is_ready;
+    bool is_away;    /* it counts as open too */
     uint64_t leader; /* the replica that should lead; 0: none */
     uint64_t changed;
     uint64_t voted;        /* the seats up to this number that stay have had a vote */
@@ -84,7 +91,7 @@ static inline bool dbr_seat_is_live(const struct dbr_seat *seat)
 }
 
 const char *dbr_seat_state_name(enum dbr_seat_state state);
-/* Reads the state and the peer from "STATE PEER". False: it is malformed. */
+/* Reads "STATE PEER", and the words that follow. False: it is malformed. */
 bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text);
 
 #endif

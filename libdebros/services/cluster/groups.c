@@ -25,12 +25,11 @@
     "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, " \
     "state TEXT NOT NULL, leader INTEGER, changed INTEGER NOT NULL)"
 
-const char *const dbr_groups_tables[2] = {CREATE_GROUPS, CREATE_REPLICAS};
-
 /* Triggers raise `changed`, so that no transaction can forget it. */
 static const char *const schema[] = {
     CREATE_GROUPS,
     CREATE_REPLICAS,
+    SEED_NUMBERS,
     ON_ROW("row_added", "INSERT", "NEW.key"),
     ON_ROW("row_changed", "UPDATE", "NEW.key"),
     ON_ROW("row_deleted", "DELETE", "OLD.key"),
@@ -67,7 +66,8 @@ static const char take_empty_group[] =
     "ORDER BY id LIMIT 1";
 
 const char dbr_groups_concerned[] =
-    "SELECT id, changed FROM groups WHERE state = 'open' "
+    "SELECT id, changed FROM groups WHERE (state = 'open' OR state = 'away' AND id IN "
+    "(SELECT value FROM cluster WHERE key GLOB 'at:*')) "
     "AND (" CONCERNS("?1") " OR " HAS_PARTITION_OF("?1") ")";
 /* clang-format on */
 
@@ -197,7 +197,8 @@ void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_
 void dbr_groups_begin(struct dbr_commands *c, uint32_t group, uint64_t changed)
 {
     debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(changed)};
-    dbr_commands_expect(c, 1, RAISE " WHERE id = ?1 AND changed = ?2", params, 2);
+    dbr_commands_expect(c, 1, RAISE " WHERE id = ?1 AND changed = ?2 AND state <> 'away'",
+                        params, 2);
 }
 
 void dbr_groups_raise(struct dbr_commands *c, uint32_t group)

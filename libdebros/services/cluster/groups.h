@@ -47,8 +47,6 @@ void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
 /* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
 void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
 
-/* They create the tables `groups` and `replicas`, unless these exist. */
-extern const char *const dbr_groups_tables[2];
 /* The id and `changed` of the open groups that copy the rows of the namespace ?1. */
 extern const char dbr_groups_concerned[];
 

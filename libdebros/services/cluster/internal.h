@@ -15,6 +15,12 @@
 #define CREATE_REPLICAS \
     "CREATE TABLE IF NOT EXISTS replicas(number INTEGER PRIMARY KEY AUTOINCREMENT, " \
     "group_id INTEGER NOT NULL, peer TEXT NOT NULL, state TEXT NOT NULL)"
+#define IS_LIVE "state NOT IN ('left', 'lost')" /* about a row of `replicas` */
+/* After a recovery, the first rows of the directory get new numbers: see recovery.h. */
+#define SEED_NUMBERS \
+    "INSERT INTO sqlite_sequence SELECT column1, value FROM cluster, " \
+    "(VALUES('groups'), ('replicas')) WHERE key = 'old_numbers' " \
+    "AND column1 NOT IN (SELECT name FROM sqlite_sequence)"
 /* Whether they copy the row of `cluster` with this key: see copy.h. */
 #define IS_COPIED(key) \
     "(" key " GLOB 'may:*' OR " key " GLOB 'ns:*' AND " key " NOT GLOB '*:last_backup')"

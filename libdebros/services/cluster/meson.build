@@ -20,6 +20,8 @@ cluster_sources = files(
   'placement_leaders.c',
   'placement_map.c',
   'placement_rows.c',
+  'recovery.c',
+  'report.c',
   'revocation.c',
   'route_text.c',
   'server_id.c',

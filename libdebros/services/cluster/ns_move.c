@@ -342,6 +342,52 @@ void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move)
     dbr_groups_raise(c, move->source);
 }
 
+/* clang-format off */
+#define TARGETS \
+    "(SELECT target FROM moves WHERE source = ?1 AND state IN ('planned', 'moving', " \
+    "'moved'))"
+#define TARGETS_IN(state) \
+    "(SELECT id FROM groups WHERE state = " state " AND id IN " TARGETS ")"
+#define MOVING_TO(targets) \
+    "(SELECT substr(key, 4, length(key) - length('ns::moves_to')) AS name, value AS " \
+    "target " \
+    "FROM cluster WHERE key GLOB 'ns:*:moves_to' AND value IN " targets ")"
+
+static const char *const lose_source[] = {
+    "REPLACE INTO cluster SELECT 'at:' || name, target FROM "
+    MOVING_TO(TARGETS_IN("'ready'")),
+    "DELETE FROM cluster WHERE key IN (SELECT 'ns:' || name || column1 FROM "
+    MOVING_TO(TARGETS) ", (VALUES(':moves_to'), (':moving'), (':moved')))",
+    "UPDATE groups SET state = 'open', changed = changed + 1 "
+    "WHERE id IN " TARGETS_IN("'ready'"),
+    "UPDATE replicas SET state = 'lost' WHERE " IS_LIVE " AND group_id IN "
+    TARGETS_IN("'moving'"),
+    "DELETE FROM groups WHERE id IN " TARGETS_IN("'moving'"),
+    "UPDATE moves SET state = 'done' WHERE target IN " TARGETS_IN("'open'")};
+static const char cancel_the_rest[] =
+    "UPDATE moves SET state = 'canceled', status = ?2, "
+    "note = 'its source was lost, and is recovered: move it again' WHERE target IN "
+    TARGETS;
+/* clang-format on */
+
+void dbr_ns_move_lose_source(struct dbr_commands *c, uint32_t source)
+{
+    const debros_value params[] = {dbr_sql_integer(source),
+                                   {.type = DEBROS_INTEGER, .as.integer = DEBROS_ESTATE}};
+    dbr_commands_add(c, NULL, CREATE_MOVES, NULL, 0);
+    for (size_t i = 0; i < sizeof(lose_source) / sizeof(*lose_source); i++) {
+        dbr_commands_add(c, NULL, lose_source[i], params, 1);
+    }
+    dbr_commands_add(c, NULL, cancel_the_rest, params, 2);
+}
+
+void dbr_ns_move_forget_all(struct dbr_commands *c)
+{
+    dbr_commands_add(c, NULL, CREATE_MOVES, NULL, 0);
+    dbr_commands_add(c, NULL, "DELETE FROM moves", NULL, 0);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key GLOB 'gone:*'", NULL, 0);
+}
+
 void dbr_ns_move_need_none(struct dbr_commands *c, const char *ns)
 {
     static const struct dbr_refusal moves = {

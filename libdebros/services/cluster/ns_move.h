@@ -82,6 +82,10 @@ void dbr_ns_move_cancel(struct dbr_commands *c, uint32_t target, int status,
 void dbr_ns_move_end_reads(struct dbr_commands *c, const struct dbr_ns_move *move);
 void dbr_ns_move_switch(struct dbr_commands *c, const struct dbr_ns_move *move);
 void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move);
+/* The source is lost. Its moves end: a target that has its voters gets the namespaces. */
+void dbr_ns_move_lose_source(struct dbr_commands *c, uint32_t source);
+/* For a recovery of group 0, whose rows may be old. */
+void dbr_ns_move_forget_all(struct dbr_commands *c);
 /* Refuses the transaction while the namespace, or one of its partitions, moves. */
 void dbr_ns_move_need_none(struct dbr_commands *c, const char *ns);
 

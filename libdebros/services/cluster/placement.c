@@ -226,6 +226,9 @@ static bool replace_silent(struct plan *p, const struct dbr_map_seat *seat)
 static bool repair_seat(struct plan *p, const struct dbr_map_seat *seat)
 {
     const struct dbr_map_member *member = seat->member;
+    if (seat->row->is_absent && p->map->is_recovering) {
+        return wait_for(p, DBR_WAIT_SILENT, member, p->map->awaited_until - p->map->now);
+    }
     if (member->is_removed) {
         return replace(p, DBR_CAUSE_REMOVED, seat);
     }
@@ -399,6 +402,9 @@ bool dbr_placement_next(struct dbr_placement_step *out, struct dbr_placement *pl
 {
     struct dbr_placement_map *map = placement->map;
     bool may_improve = count_running(map, DBR_PLACEMENT_PATIENT_MS) < DBR_PLACEMENT_MOVES;
+    if (map->is_recovering) { /* the few members that are back must not get everything */
+        return plan_each(out, map, repair) || dbr_map_replace_leader(out, map);
+    }
     return add_groups(out, map) || plan_each(out, map, repair) ||
            plan_each(out, map, adjust) || (may_improve && dbr_map_improve(out, map)) ||
            dbr_map_replace_leader(out, map) ||

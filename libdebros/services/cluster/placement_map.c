@@ -88,7 +88,11 @@ static void link_all(struct dbr_placement_map *map, const struct dbr_placement_v
         seat->row = &directory->seats[i];
         seat->member = holder_of(map, view, seat->row);
         seat->group = dbr_map_group(map, seat->row->group);
-        if (seat->group != NULL) {
+        if (seat->group != NULL && seat->group->row->is_away) {
+            /* Its rows may be wrong, so nothing is decided by them. */
+            seat->member->n_live += dbr_seat_is_live(seat->row);
+            seat->group = NULL;
+        } else if (seat->group != NULL) {
             link_seat(seat);
         }
     }
@@ -138,6 +142,19 @@ static void time_members(struct dbr_placement_map *map,
         map->n_awaited +=
             !member->place.is_online && !member->is_lost && member->n_staying > 0;
         time_reach(map, member, old);
+    }
+}
+
+static void time_recovery(struct dbr_placement_map *map,
+                          const struct dbr_placement_map *before)
+{
+    map->awaited_until = before != NULL && before->n_members >= map->n_members
+                             ? before->awaited_until
+                             : dbr_time_add(map->now, map->replace_ms);
+    for (size_t i = 0; i < map->n_seats; i++) {
+        const struct dbr_seat *row = map->seats[i].row;
+        map->is_recovering |=
+            row->is_absent && dbr_seat_is_live(row) && map->awaited_until > map->now;
     }
 }
 
@@ -202,6 +219,7 @@ struct dbr_placement_map *dbr_map_create(const struct dbr_placement_view *view,
     }
     link_all(map, view);
     time_members(map, old);
+    time_recovery(map, old);
     for (size_t i = 0; i < map->n_groups; i++) {
         judge_group(map, &map->groups[i], dbr_map_group(old, map->groups[i].id));
     }

@@ -34,7 +34,7 @@ struct dbr_map_member {
 struct dbr_map_seat {
     const struct dbr_seat *row;
     struct dbr_map_member *member;
-    struct dbr_map_group *group; /* NULL: it has no row */
+    struct dbr_map_group *group; /* NULL: it has no row, or it is away */
     struct dbr_map_seat *next_of_member;
     struct dbr_map_seat *next_of_group;
 };
@@ -69,6 +69,10 @@ struct dbr_placement_map {
     uint32_t n_lost;
     uint32_t n_awaited; /* silent members with seats, which are not lost yet */
     bool are_many_silent;
+    /* After a recovery of group 0, the members that have not joined again are awaited
+     * until none has joined for the time of replace_after. */
+    dbr_time awaited_until;
+    bool is_recovering; /* such a member is awaited */
 };
 
 /* The members that will have the seats of a group. */

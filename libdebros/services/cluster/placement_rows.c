@@ -5,7 +5,6 @@
 #include "cluster/internal.h"
 
 /* clang-format off */
-#define IS_LIVE   "state NOT IN ('left', 'lost')"
 #define WISHED    "FROM cluster WHERE key GLOB 'placement:move:*' AND value = ?3"
 #define FROM_SEAT "FROM replicas WHERE group_id = ?1 AND peer = ?2 AND state = 'wanted'"
 

@@ -153,6 +153,20 @@ static bool is_listed(const struct dbr_sql *sql, const struct dbr_pending *p)
     return ns != NULL && ns->created != 0;
 }
 
+/* The group may have an heir, or it is one whose copy may lack a revocation. */
+static bool is_in_doubt(struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    const struct dbr_access *access = sql->config.access;
+    if (p->transaction.ns[0] == '_') {
+        return false;
+    }
+    if (access->is_open && access->copied == 0) {
+        sql->siblings.wants_copy = true;
+        return true;
+    }
+    return sql->home->siblings.holds && !(p->is_query && p->level == DEBROS_NONE);
+}
+
 static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -160,6 +174,10 @@ static bool group_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     bool needs_namespace =
         p->transaction.ns[0] != '_' && dbr_sql_members_command(p) == NULL;
     bool lacks = needs_namespace && !is_listed(sql, p);
+    if (is_in_doubt(sql, p)) {
+        park(sql, p, now);
+        return false;
+    }
     if (access->is_current && !lacks && access->copied >= p->min_copied) {
         return true;
     }

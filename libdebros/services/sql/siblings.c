@@ -212,6 +212,16 @@ void dbr_siblings_unpark(struct dbr_sql *sql)
     }
 }
 
+void dbr_siblings_hold(struct dbr_sql *home, bool holds)
+{
+    home->siblings.holds = holds;
+    for (struct dbr_sql *sql = dbr_siblings_next(home); sql != NULL;
+         sql = dbr_siblings_next(sql)) {
+        dbr_siblings_unpark(sql);
+        dbr_siblings_wake(sql);
+    }
+}
+
 void dbr_siblings_answered(struct dbr_sql *sql, uint64_t id,
                            const struct dbr_sql_reply *reply)
 {

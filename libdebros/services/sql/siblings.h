@@ -38,6 +38,7 @@ struct dbr_sql_siblings {
     struct dbr_sibling_stream *streams; /* who has opened which */
     struct dbr_task *forwarders_task;
     uint32_t n_replicas; /* of groups above 0 */
+    bool holds;          /* the home: see dbr_siblings_hold() */
 };
 
 /* Makes a forwarder, which its caller owns. NULL: out of memory. */
@@ -55,6 +56,10 @@ bool dbr_siblings_take_leader(struct dbr_sql *sql, struct dbr_peer_id *leader);
 /* Whether a request has asked for a newer copy of the rights. */
 bool dbr_siblings_has_wish(const struct dbr_sql *sql);
 void dbr_siblings_forget_wish(struct dbr_sql *sql);
+
+/* While it holds, the replicas of the other groups run no request for a namespace, but
+ * reads of the level NONE. */
+void dbr_siblings_hold(struct dbr_sql *home, bool holds);
 
 /* ---- For the files of this folder ---- */
 

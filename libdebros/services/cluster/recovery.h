@@ -1,0 +1,62 @@
+/* The transactions of the two recoveries of a cluster with groups.
+ *
+ * A group that has lost its majority gets an *heir*: a group with a new number, which one
+ * replica founds with its data. The old group's row is deleted, and its seats are `lost`.
+ *
+ * Group 0 is recovered from one folder, and may then be behind the other groups. So each
+ * group is `away`: nothing changes its seats, and it copies nothing, until its leader has
+ * reported what it holds (report.h). The rows in the table `cluster` of group 0:
+ *
+ *   recovered     the index of the last recovery. Older rows have a lower rowid
+ *   old_numbers   groups and replicas up to this number are from before it
+ *   away:GROUP    its `changed` at the recovery
+ *   sure:GROUP    the same, without the entries that may never have been committed
+ *   handed:GROUP  it is the target of a move whose source has given up the namespaces
+ *   absent:PEER   it has a seat, and has not joined again
+ *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
+ *   lost:GROUP    its heir; 0: it had no namespace
+ *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty */
+#ifndef DBR_CLUSTER_RECOVERY_H
+#define DBR_CLUSTER_RECOVERY_H
+
+#include "cluster/commands.h"
+
+/* What counters skip, because nobody knows how far they had come. */
+#define DBR_RECOVERY_LEAP 1048576
+
+/* ---- Group 0 is lost ---- */
+
+/* The last statements of the transaction of dbr_commands_recover(). */
+void dbr_recovery_mark(struct dbr_commands *c);
+/* For the databases before the recovery. Its one value is `sure` below; it fails in a
+ * cluster without groups. */
+extern const char dbr_recovery_sure_query[];
+/* The transaction after that one. It fails in a cluster without groups. */
+void dbr_recovery_send_away(struct dbr_commands *c, const char *sure);
+
+/* ---- Another group is lost ---- */
+
+/* Gives the group an heir, which `peer` founds from its replica `from`; with 0 it begins
+ * empty. ECONFLICT: the group has an heir already, or `from` is not its replica. */
+void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
+                           const struct dbr_peer_id *peer);
+
+struct dbr_heir {
+    uint32_t group;
+    uint64_t number;     /* of its founder */
+    uint32_t from_group; /* 0: it begins empty */
+    uint64_t from_number;
+    struct dbr_peer_id peer;
+};
+
+/* The first transaction in the _system of the heir. It may be repeated. The log then goes
+ * on behind `index`. */
+void dbr_recovery_inherit(struct dbr_commands *c, const struct dbr_heir *heir,
+                          uint64_t index);
+
+/* Which of the replicas in a list of "(GROUP, NUMBER)" must stop: their group has an
+ * heir, or it goes on without them. Between the two texts. */
+extern const char dbr_recovery_strays_begin[];
+extern const char dbr_recovery_strays_end[];
+
+#endif

@@ -1,0 +1,118 @@
+"""Both recoveries of a cluster with groups, as an operator types them."""
+import glob
+import json
+import os
+import tempfile
+from typing import Any
+
+from harness import FolderCase, run, soak
+from nodes import Nodes, eventually, main
+
+
+class Recovery(FolderCase):
+
+    def up(self, nodes: int) -> None:
+        self.cluster = Nodes(tempfile.mkdtemp(dir=self.folder), nodes,
+                             env=lambda n: {"DEBROS_DATABASE_ELECTION_TIMEOUT": "300ms"})
+        self.addCleanup(self.cluster.stop)
+        self.cluster.create()
+        self.cluster.json(1, "ns", "create", "shop", "--group", "new")
+        self.version = int(self.cluster.json(1, "kv", "put", "k", "v", "-n", "shop")["version"])
+
+    def holders(self, group: int = 1) -> list[int]:
+        return [n for n in self.cluster.numbers()
+                if glob.glob(os.path.join(self.cluster.dir(n), "groups", f"{group}-*/"))]
+
+    def recover(self, n: int, *flags: str) -> Any:
+        return run("cluster", "recover", "--data-dir", self.cluster.dir(n), "-o", "json", *flags)
+
+    def join(self, n: int, at: int, *flags: str) -> Any:
+        token = self.cluster.run(at, "invite").stdout.strip()
+        return run("join", token, "--data-dir", self.cluster.dir(n), *flags)
+
+    def value(self, n: int) -> str:
+        return eventually(self.cluster.json, n, "kv", "get", "k", "-n", "shop")["value"]
+
+    def wait_for_replica(self, n: int) -> None:
+        self.cluster.query(n, "CREATE TABLE t(id)", "-n", "shop")
+        self.cluster.query(n, "SELECT * FROM t", "-n", "shop")  # its own replica answers
+
+    def versions_rise(self, n: int) -> None:
+        put = eventually(self.cluster.json, n, "kv", "put", "k", "new", "-n", "shop")
+        self.assertGreater(int(put["version"]), self.version)
+
+    def test_the_other_members_keep_their_groups(self) -> None:
+        self.up(3)
+        self.cluster.kill(1)
+        eventually(self.cluster.json, 2, "kv", "put", "k", "later", "-n", "shop")
+        self.fails(self.join(1, 2, "--keep-groups"), 6, "already belongs")
+        self.cluster.kill(2, 3)
+        self.assertEqual(self.recover(1).returncode, 0)
+        self.cluster.start(1)
+        eventually(lambda: "away" in self.cluster.run(1, "group", "list").stdout)
+        self.fails(self.join(2, 1), 6, "--keep-groups")
+        done = self.join(2, 1, "--keep-groups")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.cluster.start(2)
+        self.assertEqual(self.value(1), "later")
+        self.assertEqual(self.holders(), [1, 2, 3])
+
+    @soak
+    def test_the_last_member_recovers_everything(self) -> None:
+        self.up(3)
+        self.wait_for_replica(1)
+        self.cluster.kill()
+        self.fails(self.recover(1, "--empty"), 2, "--group")
+        self.assertEqual(self.recover(1, "--alone").returncode, 0)
+        self.cluster.start(1)
+        self.assertEqual(self.value(1), "v")
+        self.versions_rise(1)
+
+        stranger = Nodes(tempfile.mkdtemp(dir=self.folder), 1)
+        self.addCleanup(stranger.stop)
+        stranger.create()
+        token = stranger.run(1, "invite").stdout.strip()
+        refused = run("join", token, "--data-dir", self.cluster.dir(2), "--keep-groups")
+        self.assertIn("was not recovered from", refused.stderr)
+        self.assertTrue(os.path.exists(os.path.join(self.cluster.dir(2), "cluster.json")))
+
+    @soak
+    def test_one_group_loses_its_majority(self) -> None:
+        self.up(7)
+        last, *lost = self.holders()
+        self.wait_for_replica(last)
+        self.assertIn("in use", self.recover(last, "--group", "1").stderr)
+        self.cluster.kill(last, *lost)
+        looked = json.loads(self.recover(last, "--group", "1", "--dry-run").stdout)
+        self.assertGreaterEqual(looked["last_index"], self.version)
+        self.assertEqual(self.recover(last, "--group", "1").returncode, 0)
+        self.cluster.start(last)
+        other = next(n for n in self.cluster.numbers() if n != last and n not in lost)
+        self.assertEqual(self.value(other), "v")
+        self.versions_rise(other)
+        eventually(lambda: len(self.holders(2)) == 3)
+        self.cluster.start(*lost)
+        for n in lost:
+            self.assertEqual(self.value(n), "new")
+            eventually(glob.glob, os.path.join(self.cluster.dir(n), "groups", "1-*.stopped"))
+        self.assertEqual(self.holders(), lost)
+
+    @soak
+    def test_all_replicas_of_a_group_are_lost(self) -> None:
+        self.up(7)
+        lost = self.holders()
+        other = next(n for n in self.cluster.numbers() if n not in lost)
+        file = os.path.join(self.folder, "shop.db")
+        self.cluster.json(other, "backup", "-n", "shop", file)
+        self.cluster.kill(other, *lost)
+        self.assertIn("--empty", self.recover(other, "--group", "1").stderr)
+        self.assertEqual(self.recover(other, "--group", "1", "--empty").returncode, 0)
+        self.cluster.start(other)
+        eventually(lambda: self.cluster.run(other, "kv", "get", "k", "-n", "shop").returncode == 4)
+        self.cluster.json(other, "restore", "-n", "shop", file)
+        self.assertEqual(self.value(other), "v")
+        self.versions_rise(other)
+
+
+if __name__ == "__main__":
+    main()
