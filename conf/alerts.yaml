@@ -35,6 +35,23 @@ groups:
           summary: "{{ $labels.instance }} knows no leader."
           action: Run `debros health` on each voter.
 
+      # Each member tells the state of all groups, so these two count a cluster once.
+      - alert: DebrosGroupDown
+        expr: max by (job) (debros_groups{state="unhealthy"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A Raft group of {{ $labels.job }} has no leader or no majority."
+          action: Run `debros health` and `debros group list`. Start the missing members.
+
+      - alert: DebrosGroupDegraded
+        expr: max by (job) (debros_groups{state="degraded"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A Raft group of {{ $labels.job }} lacks a voter, or still moves a replica."
+          action: Run `debros group list`. It says why a repair waits.
+
       - alert: DebrosFrequentLeaderChanges
         expr: max by (job) (increase(debros_raft_leader_changes_total[15m])) >= 4
         for: 5m
@@ -44,7 +61,7 @@ groups:
           action: Look for a slow network, disk or machine.
 
       - alert: DebrosUnhealthy
-        expr: debros_health_state == 2
+        expr: debros_health_state{check!="groups"} == 2
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -2,6 +2,8 @@
 
 #include "gateway/http/json_writer.hpp"
 
+#include <algorithm>
+
 namespace gateway::probes
 {
 namespace
@@ -25,7 +27,7 @@ void probe(Exchange &exchange, bool needs_leader)
             reply_text(exchange, 503, "[-]node does not answer\n");
         } else if (!needs_leader) {
             reply_text(exchange, 200, "[+]node ok\n");
-        } else if (done.status->leader[0] == '\0') {
+        } else if (!is_ready(*done.status)) {
             reply_text(exchange, 503, "[+]node ok\n[+]leader does not exist\n");
         } else {
             reply_text(exchange, 200, "[+]node ok\n[+]leader ok\n[+]store ok\n");
@@ -90,6 +92,13 @@ void whoami(Exchange &exchange)
 }
 
 } // namespace
+
+bool is_ready(const debros_status &status)
+{
+    return status.leader[0] != '\0' ||
+           std::any_of(status.replicas, status.replicas + status.n_replicas,
+                       [](const auto &replica) { return replica.leader[0] != '\0'; });
+}
 
 void add_routes(Router &router, Context &)
 {

@@ -62,6 +62,11 @@ int members(const Args &args)
     if (shows_route) {
         sheet.columns.insert(sheet.columns.end(), {"route", "needs_relay"});
     }
+    bool shows_groups =
+        std::any_of(all.begin(), all.end(), [](const auto &m) { return m.replicas > 0; });
+    if (shows_groups) {
+        sheet.columns.insert(sheet.columns.end(), {"replicas", "leads"});
+    }
     for (const auto &m : all) {
         bool has_log = m.role != DEBROS_ROLE_LEARNER;
         sheet.cells.insert(
@@ -75,6 +80,11 @@ int members(const Args &args)
         if (shows_route) {
             sheet.cells.insert(sheet.cells.end(),
                                {debros::Value(m.route), m.needs_relay});
+        }
+        if (shows_groups) {
+            sheet.cells.insert(sheet.cells.end(),
+                               {debros::Value(std::int64_t{m.replicas}),
+                                debros::Value(std::int64_t{m.leads})});
         }
     }
     write_stdout(render(format, sheet));

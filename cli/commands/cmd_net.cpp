@@ -112,6 +112,17 @@ Sheet status_record(const debros::Status &s)
              integer(s.values), integer(s.providers)}};
 }
 
+Numbers groups_of(const debros::Status &s, bool only_led)
+{
+    Numbers groups;
+    for (const debros::ReplicaStatus &replica : s.replicas) {
+        if (!only_led || replica.role == DEBROS_ROLE_LEADER) {
+            groups.push_back(static_cast<std::int64_t>(replica.group));
+        }
+    }
+    return groups;
+}
+
 int status(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -137,6 +148,12 @@ int status(const Args &args)
     if (s.hubs > 0 && s.members > s.hubs) {
         add("hubs", integer(s.hubs));
         add("hub", s.hub);
+    }
+    if (s.groups > 0) {
+        add("groups", integer(s.groups));
+        record.columns.insert(record.columns.end(), {"replicas", "leads"});
+        record.cells.insert(record.cells.end(),
+                            {groups_of(s, false), groups_of(s, true)});
     }
     add("sqlite_version", s.sqlite_version);
     add("leases_lost_idle", integer(s.leases_lost_idle));

@@ -45,6 +45,36 @@ void put_lease(JsonWriter &json, const debros_lease &lease)
     json.key("n_waiting").natural(lease.n_waiting);
 }
 
+void put_replica_status(JsonWriter &json, const debros_replica_status &replica)
+{
+    json.key("group").natural(replica.group);
+    put_text(json, "role", debros_role_name(replica.role));
+    put_text(json, "leader", replica.leader);
+    json.key("term").natural(replica.term);
+    json.key("commit_index").natural(replica.commit_index);
+    json.key("applied_index").natural(replica.applied_index);
+    json.key("database_size").natural(replica.database_size);
+}
+
+void put_replica(JsonWriter &json, const debros_replica &replica)
+{
+    json.key("number").natural(replica.number);
+    put_text(json, "peer", replica.peer);
+    put_text(json, "state", replica.state);
+    put_text(json, "role", debros_role_name(replica.role));
+    json.key("should_lead").boolean(replica.should_lead);
+}
+
+void put_group(JsonWriter &json, const debros_group &group)
+{
+    json.key("id").natural(group.id);
+    put_text(json, "state", group.state);
+    put_text(json, "leader", group.leader);
+    json.key("n_namespaces").natural(group.n_namespaces);
+    put_objects(json, "replicas", group.replicas, group.n_replicas, put_replica);
+    put_text(json, "waits", group.waits);
+}
+
 void put_check(JsonWriter &json, const debros_check &check)
 {
     put_text(json, "name", check.name);
@@ -72,6 +102,8 @@ void put_member(JsonWriter &json, const debros_member &member)
     json.key("rtt_us").natural(member.rtt_us);
     put_text(json, "route", member.route);
     json.key("needs_relay").boolean(member.needs_relay);
+    json.key("replicas").natural(member.replicas);
+    json.key("leads").natural(member.leads);
 }
 
 void put_grant(JsonWriter &json, const debros_grant &grant)
@@ -166,6 +198,8 @@ void write_status(JsonWriter &json, const debros_net &req)
     put_objects(json, "leases", status.leases, status.n_leases, put_lease);
     json.key("leases_lost_idle").natural(status.leases_lost_idle);
     json.key("leases_lost_disconnected").natural(status.leases_lost_disconnected);
+    json.key("groups").natural(status.groups);
+    put_objects(json, "replicas", status.replicas, status.n_replicas, put_replica_status);
 }
 
 void write_health(JsonWriter &json, const debros_net &req)
@@ -178,6 +212,12 @@ void write_health(JsonWriter &json, const debros_net &req)
 void write_members(JsonWriter &json, const debros_cluster &req)
 {
     put_objects(json, "members", req.members, req.n_members, put_member);
+}
+
+void write_groups(JsonWriter &json, const debros_ns &req)
+{
+    json.key("auto").boolean(req.info->auto_groups);
+    put_objects(json, "groups", req.info->groups, req.info->n_groups, put_group);
 }
 
 void write_namespaces(JsonWriter &json, const debros_net &req)
@@ -199,6 +239,13 @@ void write_namespace(JsonWriter &json, const debros_ns &req)
     json.key("dropped").integer(info.dropped);
     write_grants(json, req);
     put_objects(json, "limits", info.limits, info.n_limits, put_limit);
+    json.key("group").natural(info.group);
+    json.key("moves_to").natural(info.moves_to);
+    json.key("partition_groups").begin_array();
+    for (std::size_t i = 0; i < info.n_partitions; i++) {
+        json.natural(info.partition_groups[i]);
+    }
+    json.end_array();
 }
 
 void write_schema(JsonWriter &json, const debros_sql &req)

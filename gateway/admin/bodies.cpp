@@ -77,6 +77,16 @@ std::uint32_t ttl_of(const Json &object)
     return static_cast<std::uint32_t>(seconds);
 }
 
+// The library checks the rest.
+std::uint64_t number_of(const json_t *field, const char *rule)
+{
+    json_int_t number = json_integer_value(field);
+    if (!json_is_integer(field) || number < 0 || number > json_int_t{UINT32_MAX}) {
+        throw Refusal(DEBROS_EINVAL, rule);
+    }
+    return static_cast<std::uint64_t>(number);
+}
+
 Grant grant_of(const Json &object)
 {
     return {required_text(object, "ns"), "", required_text(object, "roles"),
@@ -85,9 +95,21 @@ Grant grant_of(const Json &object)
 
 } // namespace
 
-std::string decode_namespace(std::string_view body)
+NewNamespace decode_namespace(std::string_view body)
 {
-    return required_text(parse_object(body, {"name"}), "name");
+    Json object = parse_object(body, {"name", "group", "partitions"});
+    NewNamespace wish{required_text(object, "name")};
+    if (const json_t *group = field_of(object, "group")) {
+        wish.group = json_is_string(group) && text_of(group) == "new"
+                         ? DEBROS_NEW_GROUP
+                         : number_of(group, "the field 'group' must be the number of a "
+                                            "group, or \"new\"");
+    }
+    if (const json_t *partitions = field_of(object, "partitions")) {
+        wish.partitions = number_of(
+            partitions, "the field 'partitions' must be a power of two from 2 to 256");
+    }
+    return wish;
 }
 
 Grant decode_grant(std::string_view body)

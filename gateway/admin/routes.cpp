@@ -85,15 +85,36 @@ void get_namespaces(Exchange &exchange)
     ask(exchange, debros_ns_list, debros_net{}, {200, write_namespaces});
 }
 
+void get_groups(Exchange &exchange)
+{
+    ask(exchange, debros_group_list, debros_ns{}, {200, write_groups});
+}
+
+void create_in_group(Exchange &exchange, const std::shared_ptr<NewNamespace> &wish)
+{
+    debros_ns req{};
+    req.ns = wish->name.c_str();
+    req.group = wish->group;
+    req.partitions = wish->partitions;
+    auto write = [](JsonWriter &json, const debros_ns &done) {
+        json.key("name").text(done.ns).key("group").natural(done.info->group);
+    };
+    ask(exchange, debros_ns_create_in, req, {201, write}, wish);
+}
+
 void post_namespace(Exchange &exchange)
 {
-    auto name = std::make_shared<std::string>(decode_namespace(exchange.body()));
+    auto wish = std::make_shared<NewNamespace>(decode_namespace(exchange.body()));
+    if (wish->group != DEBROS_ANY_GROUP || wish->partitions != 0) {
+        create_in_group(exchange, wish);
+        return;
+    }
     debros_net req{};
-    req.target = name->c_str();
+    req.target = wish->name.c_str();
     auto write = [](JsonWriter &json, const debros_net &done) {
         json.key("name").text(done.target);
     };
-    ask(exchange, debros_ns_create, req, {201, write}, name);
+    ask(exchange, debros_ns_create, req, {201, write}, wish);
 }
 
 void get_namespace(Exchange &exchange)
@@ -211,6 +232,7 @@ void add_routes(Router &router, Context & /*context*/)
     add("GET", "/admin/status", without_query(get_status));
     add("GET", "/admin/health", without_query(get_health));
     add("GET", "/admin/members", without_query(get_members));
+    add("GET", "/admin/groups", without_query(get_groups));
     add("GET", "/admin/namespaces", without_query(get_namespaces));
     add("POST", "/admin/namespaces", without_query(post_namespace));
     add("GET", "/admin/namespace", without_query(get_namespace));

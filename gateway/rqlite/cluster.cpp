@@ -2,6 +2,7 @@
 
 #include "gateway/http/json_reader.hpp"
 #include "gateway/http/json_writer.hpp"
+#include "gateway/probes.hpp"
 #include "gateway/rqlite/limits.hpp"
 #include "gateway/rqlite/results.hpp"
 
@@ -95,8 +96,9 @@ void Cluster::take_status(const debros_status &status)
 {
     status_ = status;
     id_ = status.node_id;
-    leader_ = status.leader;
-    if (leader_.empty()) {
+    // Clients send all requests to the leader. With groups, this member is as good.
+    leader_ = status.groups > 0 && probes::is_ready(status) ? id_ : status.leader;
+    if (status.leader[0] == '\0') {
         ask_peers();
         return;
     }
@@ -118,7 +120,7 @@ void Cluster::take_members(const debros_cluster &result)
                             is_self ? context_.url : member.http_url,
                             is_voting_role(member.role), is_self || member.connected,
                             member.rtt_us});
-        if (member.role == DEBROS_ROLE_LEADER) {
+        if (member.role == DEBROS_ROLE_LEADER && status_.groups == 0) {
             leader_ = member.id;
         }
     }
@@ -210,7 +212,7 @@ std::string Cluster::nodes_text(const Target &target) const
         json.key("nodes").begin_array();
     }
     for (const Member &member : members_) {
-        if (!member.is_voter && !with_nonvoters) {
+        if (!member.is_voter && !with_nonvoters && member.id != leader_) {
             continue;
         }
         if (!is_list) {

@@ -864,6 +864,19 @@ typedef struct debros_lease {
     uint32_t n_waiting; /* requests in its queue */
 } debros_lease;
 
+/* A replica of this node in a Raft group above 0. */
+typedef struct debros_replica_status {
+    uint64_t group;
+    enum debros_role role;
+    const char *leader; /* peer id, "" if unknown */
+    uint64_t term;
+    uint64_t commit_index;
+    uint64_t applied_index;
+    uint64_t database_size; /* bytes on disk */
+    uint64_t reserved[3];
+} debros_replica_status;
+
+/* The leader, the role, the term and the indexes are those of group 0. */
 typedef struct debros_status {
     const char *node_id;    /* peer id */
     const char *cluster_id; /* 32 hex digits */
@@ -900,6 +913,9 @@ typedef struct debros_status {
     /* Leases that this node has taken from their holders since its start: */
     uint64_t leases_lost_idle;         /* after a pause, or after too many */
     uint64_t leases_lost_disconnected; /* when their connection closed */
+    uint32_t groups;                   /* of the cluster, above 0 */
+    const debros_replica_status *replicas;
+    size_t n_replicas;
 } debros_status;
 
 /* The result of one health check. */
@@ -1472,7 +1488,8 @@ typedef struct debros_member {
     const char *http_url;  /* its setting `http_url`; "" if it has none, or is unknown */
     uint64_t rtt_us;       /* of the leader's last ping; 0 if unknown */
     const char *route;     /* how the leader reaches it: see debros_peer_route() */
-    uint64_t reserved[1];
+    uint32_t replicas;     /* that it has of the groups above 0, */
+    uint32_t leads;        /* and the number of these groups that it leads */
 } debros_member;
 
 typedef struct debros_cluster debros_cluster;

@@ -7,6 +7,7 @@ fuzz_targets = [
   'activity',
   'backup_trailer',
   'base58',
+  'group_report',
   'peer_store',
   'checkpoint',
   'cluster',

@@ -77,7 +77,7 @@ static void check(std::string_view text)
     decode_or_refuse([&] { rest::decode_list(parse_target(text)); });
     decode_or_refuse([&] { rest::decode_watch(parse_target(text), ""); });
     decode_or_refuse([&] { rest::decode_subscribe(parse_target(text)); });
-    decode_or_refuse([&] { require(!admin::decode_namespace(text).empty()); });
+    decode_or_refuse([&] { require(!admin::decode_namespace(text).name.empty()); });
     decode_or_refuse([&] { check_grant(admin::decode_grant(text)); });
     decode_or_refuse([&] { check_grant(admin::decode_token(text)); });
     std::optional<std::string> version = rest::parse_version(text);

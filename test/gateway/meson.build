@@ -6,6 +6,7 @@ gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}
 foreach name : [
   'admin',
   'console',
+  'groups',
   'hrana',
   'manual',
   'monitoring',

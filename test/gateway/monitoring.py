@@ -25,13 +25,19 @@ def panel_queries() -> list[tuple[str, str]]:
 
 
 class MonitoredCase(GatewayCase):
-    """Two members, a limit, a backup and a failed request: each metric has a sample."""
+    """Two members, two groups, a limit, a backup and an error: each metric has a sample."""
 
     nodes = 2
     settings: ClassVar[dict[str, object]] = {
         "database.backup_interval": "1s",
         "database.max_database_size": "1GiB",
     }
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        """Starts the cluster, with a second group."""
+        super().setUpClass()
+        cls.debros("ns", "create", "own", "--group", "new")
 
     def metrics(self) -> str:
         """Those of the leader, when they are complete."""

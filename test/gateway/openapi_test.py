@@ -115,9 +115,11 @@ class OpenApi(GatewayCase):
         self.ask("POST /admin/grants", 204, {**grant, "peer": peer})
         self.ask(f"DELETE /admin/grants?ns=default&peer={peer}", 204)
         self.ask("DELETE /admin/requests/0123456789abcdef", 404)
-        for name in ("health", "members", "namespaces", "namespace", "schema", "topics"):
+        for name in ("health", "members", "groups", "namespaces", "schema", "topics"):
             self.assertNotIn([], self.ask(f"GET /admin/{name}").values(), name)
-        for name in ("status", "grants", "requests", "requests/slow"):
+        self.assertTrue(self.ask("GET /admin/namespace")["grants"])
+        self.ask("POST /admin/namespaces", 201, {"name": "own", "group": "new"})
+        for name in ("status", "groups", "grants", "requests", "requests/slow"):
             self.ask(f"GET /admin/{name}")
 
     def hrana(self) -> None:

@@ -105,6 +105,10 @@ class Update:
                 self.assertEqual(rows, [{"x": i}])
             self.assertNotRegex(cluster.said(n), "differs from the leader|damaged")
             eventually(cluster.is_healthy, n)
+        self.assertEqual(cluster.run(1, "ns", "create", "own", "--group", "new").returncode, 0)
+        for n in cluster.numbers():
+            self.old_program(n, "kv", "add", "n", "1", "-n", "own")
+        self.assertEqual(self.old_program(1, "kv", "get", "--raw", "n", "-n", "own"), "3")
 
 
 class From04LeaderFirst(Update, NodesCase):

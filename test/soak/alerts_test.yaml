@@ -66,6 +66,34 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'debros_groups{job="debros", instance="a", state="unhealthy"}', values: '1x60'}
+      - {series: 'debros_groups{job="debros", instance="b", state="unhealthy"}', values: '1x60'}
+    alert_rule_test:
+      - {alertname: DebrosGroupDown, eval_time: 0m, exp_alerts: []}
+      - alertname: DebrosGroupDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: debros}
+            exp_annotations:
+              summary: "A Raft group of debros has no leader or no majority."
+              action: Run `debros health` and `debros group list`. Start the missing members.
+
+  - interval: 1m
+    input_series:
+      - {series: 'debros_groups{job="debros", instance="a", state="degraded"}', values: '1x60'}
+      - {series: 'debros_groups{job="debros", instance="b", state="degraded"}', values: '1x60'}
+    alert_rule_test:
+      - {alertname: DebrosGroupDegraded, eval_time: 0m, exp_alerts: []}
+      - alertname: DebrosGroupDegraded
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: debros}
+            exp_annotations:
+              summary: "A Raft group of debros lacks a voter, or still moves a replica."
+              action: Run `debros group list`. It says why a repair waits.
+
+  - interval: 1m
+    input_series:
       - {series: 'debros_raft_leader_changes_total{job="debros", instance="bad"}', values: '1x15 2 3 4x15 5 6 7 8 9x15'}
     alert_rule_test:
       - {alertname: DebrosFrequentLeaderChanges, eval_time: 30m, exp_alerts: []}

@@ -121,6 +121,7 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
             dbr_swarm_offer(core->swarm, i, false); /* no part serves it, or not yet */
         }
     }
+    dbr_swarm_offer(core->swarm, DBR_PROTOCOL_GROUPS, false);
     for (size_t i = 0; i < core->config.n_advertise; i++) {
         dbr_swarm_advertise(core->swarm, &core->config.advertise[i]);
     }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "client/client.h"
+#include "cluster/group_report.h"
 #include "cluster/message.h"
 #include "cluster/tables.h"
 #include "core/cluster_link.h"
@@ -18,6 +19,7 @@
 #include "directory/directory_part.h"
 #include "directory/forwarders.h"
 #include "directory/recovery.h"
+#include "directory/reports.h"
 #include "directory/tables_part.h"
 #include "discovery/dht_part.h"
 #include "discovery/discovery.h"
@@ -353,6 +355,12 @@ static const struct {
                              .wakes_exactly = true,
                              .protocol = {DBR_PROTOCOL_PUBSUB_ID, DBR_PEER_TENANT,
                                           DBR_PUBSUB_FRAME_MAX, PUBSUB_SEND_QUEUE}},
+    [DBR_PROTOCOL_GROUPS] = {.nodes = MEMBERS,
+                             .stream = dbr_reports_stream,
+                             .wakes_exactly = true,
+                             .protocol = {"/debros/groups/1.0.0", DBR_PEER_MEMBER,
+                                          DBR_GROUP_REPORT_MAX,
+                                          2 * DBR_GROUP_REPORT_MAX}},
     [DBR_PROTOCOL_MESHSUB_1_0] = MESHSUB(0),
     [DBR_PROTOCOL_MESHSUB_1_1] = MESHSUB(1),
     [DBR_PROTOCOL_MESHSUB_1_2] = MESHSUB(2),

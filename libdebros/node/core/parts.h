@@ -28,6 +28,7 @@ enum {
     DBR_PROTOCOL_MESHSUB_1_1,
     DBR_PROTOCOL_MESHSUB_1_2,
     DBR_PROTOCOL_STAGING,
+    DBR_PROTOCOL_GROUPS, /* only in a cluster with groups */
     DBR_PROTOCOL_RAFT_2, /* of the groups above 0 */
     DBR_PROTOCOL_SNAPSHOT_2,
     DBR_PROTOCOL_STAGING_2,

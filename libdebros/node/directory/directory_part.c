@@ -20,6 +20,7 @@
 
 void dbr_directory_part_destroy(struct dbr_core *core)
 {
+    dbr_reports_finish(core);
     dbr_copies_finish(core);
     dbr_move_list_finish(core);
     dbr_placement_finish(&core->directory->placer.placement);
@@ -116,6 +117,7 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
     }
     if (state->look_at <= now) {
         state->look_at = dbr_time_add(now, LOOK_MS);
+        dbr_reports_look(core, now);
         dbr_copies_look(core, now);
         dbr_group_limits_look(core, now);
         dbr_own_disk_look(core, now);

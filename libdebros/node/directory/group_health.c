@@ -7,25 +7,24 @@
 #include "directory/state.h"
 #include "group/quorum.h"
 #include "group/status.h"
-#include "swarm/swarm.h"
 
 #define LOST_ELECTIONS 3 /* election timeouts without a leader */
+#define REPORT_MS 1500   /* a new leader of group 0 tells the faults within this time */
 
-struct verdict {
-    enum debros_health_state state;
-    const char *why;
-};
-
-static const struct verdict healthy = {DEBROS_HEALTHY, ""};
-static const struct verdict no_majority = {
-    DEBROS_UNHEALTHY, "has no majority of its voters, so its namespaces take no writes"};
-static const struct verdict lacks_voter = {
-    DEBROS_DEGRADED, "lacks a voter: wait before you stop another member"};
+static const char *const texts[] = {
+    [DBR_FAULT_NONE] = "",
+    [DBR_FAULT_UNKNOWN] = "has not reported its state: wait before you stop a member",
+    [DBR_FAULT_NEW] = "is new, and takes no requests yet",
+    [DBR_FAULT_MOVES] = "moves a replica: wait before you stop a member",
+    [DBR_FAULT_LACKS_VOTER] = "lacks a voter: wait before you stop another member",
+    [DBR_FAULT_NO_LEADER] = "has no leader, so its namespaces take no writes",
+    [DBR_FAULT_NO_MAJORITY] =
+        "has no majority of its voters, so its namespaces take no writes",
+    [DBR_FAULT_AWAY] = "waits for its members: debros join --keep-groups"};
 
 struct seats {
     uint32_t wanted;
     uint32_t leaving;
-    uint32_t reachable;
     bool is_here;
 };
 
@@ -35,82 +34,139 @@ static struct seats count_seats(const struct dbr_core *core, uint32_t group)
     struct seats seats = {0};
     for (size_t i = 0; i < table->n_seats; i++) {
         const struct dbr_seat *seat = &table->seats[i];
-        if (seat->group != group || !dbr_seat_is_live(seat)) {
-            continue;
+        if (seat->group == group && dbr_seat_is_live(seat)) {
+            seats.is_here = seats.is_here || dbr_peer_id_equal(&seat->peer, &core->self);
+            seats.leaving += seat->state == DBR_SEAT_LEAVING;
+            seats.wanted += seat->state != DBR_SEAT_LEAVING;
         }
-        bool is_here = dbr_peer_id_equal(&seat->peer, &core->self);
-        seats.is_here = seats.is_here || is_here;
-        seats.leaving += seat->state == DBR_SEAT_LEAVING;
-        seats.wanted += seat->state != DBR_SEAT_LEAVING;
-        seats.reachable += is_here || dbr_swarm_is_connected(core->swarm, &seat->peer);
     }
     return seats;
 }
 
-static struct verdict judge_replica(const struct dbr_core *core,
-                                    const struct dbr_group *group, uint32_t n_wanted,
-                                    dbr_time now)
+static dbr_time lost_at(const struct dbr_core *core, dbr_time heard_at)
 {
-    struct dbr_replica_status replica;
+    return dbr_time_add(heard_at, LOST_ELECTIONS * (uint64_t)core->config.election_ms);
+}
+
+enum dbr_group_fault dbr_group_health_of_replica(const struct dbr_core *core,
+                                                 const struct dbr_group *group,
+                                                 dbr_time now)
+{
     uint32_t reachable = 0;
     uint32_t voters = 0;
     dbr_quorum_count(group, &reachable, &voters, now);
-    dbr_group_replica_status(group, &replica);
-    dbr_time lost_at = dbr_time_add(dbr_group_leader_heard_at(group),
-                                    LOST_ELECTIONS * (uint64_t)core->config.election_ms);
     if (2 * reachable <= voters) {
-        return no_majority;
+        return DBR_FAULT_NO_MAJORITY;
     }
-    if (!dbr_group_leads(group) && lost_at <= now) {
-        return (struct verdict){DEBROS_UNHEALTHY,
-                                "has no leader, so its namespaces take no writes"};
+    if (!dbr_group_leads(group) &&
+        lost_at(core, dbr_group_leader_heard_at(group)) <= now) {
+        return DBR_FAULT_NO_LEADER;
     }
-    if (replica.differs[0] != '\0') {
-        return (struct verdict){DEBROS_DEGRADED,
-                                "has a database here that differs from the leader's"};
-    }
-    return reachable < voters || voters < n_wanted || dbr_group_lagging_voters(group) > 0
-               ? lacks_voter
-               : healthy;
+    bool lacks_voter = reachable < voters || dbr_group_lagging_voters(group) > 0 ||
+                       voters < count_seats(core, dbr_group_id(group)).wanted;
+    return lacks_voter ? DBR_FAULT_LACKS_VOTER : DBR_FAULT_NONE;
 }
 
-static struct verdict judge(const struct dbr_core *core,
-                            const struct dbr_directory_group *row, dbr_time now)
+/* By the leader of group 0. */
+static enum dbr_group_fault told(const struct dbr_core *core, uint32_t group)
+{
+    const struct dbr_buf *faults = &core->directory->reports.faults;
+    struct dbr_group_row row;
+    for (size_t at = 0;
+         dbr_group_report_next(&row, dbr_bytes(faults->data, faults->len), &at);) {
+        if (row.group == group) {
+            return row.fault;
+        }
+    }
+    return faults->len > 0 ? DBR_FAULT_NONE : DBR_FAULT_UNKNOWN;
+}
+
+static enum dbr_group_fault worse(enum dbr_group_fault a, enum dbr_group_fault b)
+{
+    return a > b ? a : b;
+}
+
+/* A follower does not see that another one is silent. In all else it is more up to date
+ * than the reports. */
+static enum dbr_group_fault judge_follower(const struct dbr_core *core,
+                                           const struct dbr_group *group, dbr_time now)
+{
+    bool lacks_voter = !dbr_group_leads(group) &&
+                       told(core, dbr_group_id(group)) == DBR_FAULT_LACKS_VOTER;
+    return worse(dbr_group_health_of_replica(core, group, now),
+                 lacks_voter ? DBR_FAULT_LACKS_VOTER : DBR_FAULT_NONE);
+}
+
+static enum dbr_group_fault judge(const struct dbr_core *core,
+                                  const struct dbr_directory_group *row, dbr_time now)
 {
     const struct dbr_group *group = dbr_groups_find(core, row->id);
     struct seats seats = count_seats(core, row->id);
+    enum dbr_group_fault moves = seats.leaving > 0 ? DBR_FAULT_MOVES : DBR_FAULT_NONE;
     if (row->is_away) {
-        return (struct verdict){DEBROS_UNHEALTHY,
-                                "waits for its members: debros join --keep-groups"};
+        return DBR_FAULT_AWAY;
     }
     if (!row->is_open) {
-        return (struct verdict){DEBROS_DEGRADED, "is new, and takes no requests yet"};
+        return DBR_FAULT_NEW;
     }
-    if (group == NULL || !dbr_group_has_replica(group)) {
-        return seats.reachable == 0 ? no_majority : seats.is_here ? lacks_voter : healthy;
+    if (group != NULL && seats.is_here && dbr_group_has_replica(group)) {
+        return worse(judge_follower(core, group, now), moves);
     }
-    struct verdict verdict = judge_replica(core, group, seats.wanted, now);
-    if (verdict.state == DEBROS_HEALTHY && seats.leaving > 0) {
-        return (struct verdict){DEBROS_DEGRADED,
-                                "moves a replica: wait before you stop a member"};
+    return worse(told(core, row->id), seats.is_here ? DBR_FAULT_LACKS_VOTER : moves);
+}
+
+static enum dbr_group_fault judge_group_0(const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_reports *reports = &core->directory->reports;
+    if (dbr_group_is_in_group(core->group)) {
+        return judge_follower(core, core->group, now);
     }
-    return verdict;
+    bool is_lost = reports->faults.len == 0 && reports->known_at != 0 &&
+                   dbr_time_add(lost_at(core, reports->known_at), REPORT_MS) <= now;
+    return is_lost ? DBR_FAULT_NO_LEADER : told(core, 0);
+}
+
+static void count(struct dbr_group_counts *counts, uint32_t group,
+                  enum dbr_group_fault fault)
+{
+    if (fault == DBR_FAULT_NONE) {
+        counts->n_healthy++;
+    } else if (fault < DBR_FAULT_NO_LEADER) {
+        counts->n_degraded++;
+    } else {
+        counts->n_unhealthy++;
+    }
+    if (fault > counts->fault) {
+        counts->fault = fault;
+        counts->worst = group;
+    }
+}
+
+struct dbr_group_counts dbr_group_health_count(const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    struct dbr_group_counts counts = {0};
+    for (size_t i = 0; i < table->n_groups; i++) {
+        count(&counts, table->groups[i].id, judge(core, &table->groups[i], now));
+    }
+    count(&counts, 0, judge_group_0(core, now));
+    return counts;
 }
 
 bool dbr_group_health(debros_check *out, struct dbr_arena *arena,
                       const struct dbr_core *core, dbr_time now)
 {
-    const struct dbr_directory *table = &core->directory->table;
+    struct dbr_group_counts counts = dbr_group_health_count(core, now);
     char text[160] = "";
-    *out = (debros_check){.name = "groups", .unit = "groups", .state = DEBROS_HEALTHY};
-    for (size_t i = 0; i < table->n_groups; i++) {
-        struct verdict verdict = judge(core, &table->groups[i], now);
-        out->value += verdict.state != DEBROS_HEALTHY;
-        if (verdict.state > out->state) {
-            out->state = verdict.state;
-            (void)snprintf(text, sizeof(text), "group %u %s (debros group list)",
-                           table->groups[i].id, verdict.why);
-        }
+    *out = (debros_check){.name = "groups",
+                          .unit = "groups",
+                          .value = counts.n_degraded + counts.n_unhealthy,
+                          .state = counts.n_unhealthy > 0  ? DEBROS_UNHEALTHY
+                                   : counts.n_degraded > 0 ? DEBROS_DEGRADED
+                                                           : DEBROS_HEALTHY};
+    if (out->value > 0) {
+        (void)snprintf(text, sizeof(text), "group %u %s (debros group list)",
+                       counts.worst, texts[counts.fault]);
     }
     out->reason = dbr_arena_strdup(arena, text);
     return out->reason != NULL;

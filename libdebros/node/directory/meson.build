@@ -12,6 +12,7 @@ lib_directory = static_library('dbr_directory', files(
   'placer.c',
   'questions.c',
   'recovery.c',
+  'reports.c',
   'sync.c',
   'tables_follower.c',
   'tables_part.c',

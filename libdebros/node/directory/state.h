@@ -7,9 +7,11 @@
 #include "cluster/directory.h"
 #include "directory/own_disk.h"
 #include "directory/placer.h"
+#include "directory/reports.h"
 
 struct dbr_directory_state {
     struct dbr_directory table;
+    struct dbr_reports reports;
     uint64_t index;        /* of group 0, which `table` has */
     uint64_t access_index; /* of the access table, when the last read began */
     dbr_time read_at;      /* when the last read began; 0: none has */

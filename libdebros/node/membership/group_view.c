@@ -2,7 +2,9 @@
 
 #include "core/frame.h"
 #include "core/group_table.h"
+#include "group/status.h"
 #include "membership/learner.h"
+#include "swarm/swarm.h"
 
 #define UNLISTED_MS 5000 /* for so long others may not know a new member */
 
@@ -21,4 +23,16 @@ bool dbr_group_is_unlisted(const struct dbr_core *core)
     dbr_time since = core->learner->unlisted_at;
     return core->groups->commons.is_removed ||
            (since != 0 && dbr_time_add(since, UNLISTED_MS) <= core->now);
+}
+
+bool dbr_group_find_leader(const struct dbr_core *core, struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(core->group, &status);
+    const char *address = status.leader_address;
+    if (!dbr_group_is_in_group(core->group) ||
+        dbr_peer_id_parse(peer, address, strlen(address)) != 0) {
+        *peer = core->learner->leader;
+    }
+    return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
 }

@@ -13,6 +13,7 @@
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/request.h"
 #include "directory/group_health.h"
 #include "discovery/hubs.h"
@@ -57,6 +58,7 @@ void dbr_health_limits_default(struct dbr_health_limits *limits)
 
 struct view {
     const struct dbr_core *core;
+    const struct dbr_group *group; /* of which `raft` and `replica` are */
     const struct dbr_health_limits *limits;
     const struct dbr_host *host;
     struct dbr_arena *arena;
@@ -446,8 +448,8 @@ static void check_catch_up(struct view *v)
 {
     const struct dbr_consensus_status *raft = &v->raft;
     const struct dbr_transfer_progress snapshot = v->replica.snapshot;
-    dbr_time fresh_at = dbr_sql_fresh_at(dbr_group_sql_view(v->core->group));
-    dbr_time heard_at = dbr_group_leader_heard_at(v->core->group);
+    dbr_time fresh_at = dbr_sql_fresh_at(dbr_group_sql_view(v->group));
+    dbr_time heard_at = dbr_group_leader_heard_at(v->group);
     uint64_t applied = v->replica.applied;
     /* A new member learns of its place only with the data. */
     bool gets_place = raft->leader_commit != 0 && v->now - heard_at <= v->election_ms;
@@ -481,7 +483,7 @@ static void check_catch_up(struct view *v)
 /* The leader knows their names, other members only the number of voters. */
 static void check_followers(struct view *v)
 {
-    const struct dbr_group *group = v->core->group;
+    const struct dbr_group *group = v->group;
     struct names behind = {.text = ""};
     uint32_t voters = v->has_place ? dbr_group_lagging_voters(group) : 0;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
@@ -572,7 +574,7 @@ static void check_copies(struct view *v)
     struct names self = {.text = ""}, others = {.text = ""}, duplicates = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_peer_id twice[DBR_CONSENSUS_SERVERS_MAX];
-    size_t n = dbr_group_duplicates(v->core->group, twice, DBR_COUNT(twice), v->now);
+    size_t n = dbr_group_duplicates(v->group, twice, DBR_COUNT(twice), v->now);
     for (size_t i = 0; i < raft->n_divergences; i++) {
         const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
         name(&others, s != NULL ? s->address : "a former member");
@@ -651,6 +653,59 @@ static void check_hubs(struct view *v)
 
 /* ---- All ------------------------------------------------------------------------- */
 
+static void look_at(struct view *v, const struct dbr_group *group)
+{
+    v->group = group;
+    dbr_group_raft_status(group, &v->raft);
+    dbr_group_replica_status(group, &v->replica);
+    v->has_place = dbr_group_is_in_group(group);
+    v->raft.n_servers = dbr_group_is_replaced(group) ? 0 : v->raft.n_servers;
+}
+
+static void keep_worse(struct view *v, const debros_check *check, uint32_t group)
+{
+    char text[REASON_SIZE + 24];
+    size_t i = 0;
+    while (i < v->n && strcmp(v->checks[i].name, check->name) != 0) {
+        i++;
+    }
+    if (i == v->n) {
+        add(v, check->name, check->unit, 0, check->limit);
+    }
+    debros_check *old = &v->checks[i];
+    if (check->state > old->state) {
+        (void)snprintf(text, sizeof(text), "group %" PRIu32 ": %s", group, check->reason);
+        *old = *check;
+        old->reason = dbr_arena_strdup(v->arena, text);
+        v->failed = v->failed || old->reason == NULL;
+    } else if (old->state == DEBROS_HEALTHY && !old->is_floor &&
+               check->value > old->value) {
+        old->value = check->value;
+    }
+}
+
+/* A check about the data of this member shows the worst of its replicas. */
+static void check_other_replicas(struct view *v)
+{
+    for (const struct dbr_group *group = dbr_groups_next(v->core, v->group);
+         group != NULL; group = dbr_groups_next(v->core, group)) {
+        struct view other = *v;
+        other.n = 0;
+        look_at(&other, group);
+        check_disk(&other);
+        check_apply(&other);
+        check_schema(&other);
+        check_copies(&other);
+        check_catch_up(&other);
+        check_followers(&other);
+        check_replica(&other);
+        v->failed = other.failed;
+        for (size_t i = 0; i < other.n && !v->failed; i++) {
+            keep_worse(v, &other.checks[i], dbr_group_id(group));
+        }
+    }
+}
+
 static enum debros_health_state worst(const struct view *v)
 {
     enum debros_health_state state = DEBROS_HEALTHY;
@@ -671,10 +726,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
                      .now = now,
                      .election_ms = core->config.election_ms};
     char id[DBR_PEER_ID_TEXT_SIZE];
-    dbr_group_raft_status(core->group, &v.raft);
-    dbr_group_replica_status(core->group, &v.replica);
-    v.has_place = dbr_group_is_in_group(core->group);
-    v.raft.n_servers = dbr_group_is_replaced(core->group) ? 0 : v.raft.n_servers;
+    look_at(&v, core->group);
     check_loop(&v);
     check_flush(&v);
     check_disk(&v);
@@ -695,6 +747,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_backup(&v);
     check_bootstrap(&v);
     check_replica(&v);
+    check_other_replicas(&v);
     check_voters(&v);
     check_groups(&v);
     check_hubs(&v);

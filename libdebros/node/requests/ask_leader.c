@@ -5,26 +5,11 @@
 #include "base/hash.h"
 #include "client/client_requests.h"
 #include "cluster/message.h"
-#include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/parts.h"
-#include "group/status.h"
-#include "membership/learner.h"
+#include "membership/group_view.h"
 #include "swarm/swarm.h"
-
-/* Returns the leader, if it is known and connected. */
-static bool find_leader(const struct dbr_core *core, struct dbr_peer_id *peer)
-{
-    struct dbr_consensus_status status;
-    dbr_group_raft_status(core->group, &status);
-    const char *address = status.leader_address;
-    if (!dbr_group_is_in_group(core->group) ||
-        dbr_peer_id_parse(peer, address, strlen(address)) != 0) {
-        *peer = core->learner->leader;
-    }
-    return !dbr_peer_id_is_none(peer) && dbr_swarm_is_connected(core->swarm, peer);
-}
 
 void dbr_ask_leader(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
@@ -35,7 +20,7 @@ void dbr_ask_leader(struct dbr_core *core, struct dbr_operation *op, dbr_time no
                            now);
         return;
     }
-    if (!find_leader(core, &leader)) {
+    if (!dbr_group_find_leader(core, &leader)) {
         dbr_operation_done(core, op, DEBROS_EQUORUM,
                            "there is no known leader: run `debros health`, and try again",
                            now);

@@ -12,6 +12,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "directory/state.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "membership/membership.h"
@@ -44,6 +45,17 @@ static const char *url_of(const struct dbr_core *core, const struct dbr_member *
     return url != NULL ? url : "";
 }
 
+static uint32_t count_seats(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    const struct dbr_directory *table = &core->directory->table;
+    uint32_t n = 0;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        n += dbr_seat_is_live(&table->seats[i]) &&
+             dbr_peer_id_equal(&table->seats[i].peer, peer);
+    }
+    return n;
+}
+
 static void fill_member(const struct dbr_core *core, struct dbr_request *request,
                         const struct dbr_consensus_status *status,
                         const struct dbr_member *member, debros_member *out)
@@ -67,6 +79,8 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
         .http_url = url_of(core, member, &request->arena),
         .needs_relay = member->marks.reach != DBR_REACH_DIRECT,
         .route = "",
+        .replicas = count_seats(core, &member->peer),
+        .leads = dbr_reports_count_leads(core, &member->peer),
     };
     struct dbr_peer_info info;
     if (!is_self && out->connected &&

@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "core/frame.h"
-#include "core/groups.h"
 #include "group/sqlite_builds.h"
 #include "requests/metrics_codec.h"
 #include "requests/metrics_values.h"
@@ -82,50 +81,42 @@ static void member_lags(struct dbr_buf *out, const struct dbr_metrics_values *v)
     }
 }
 
-typedef uint64_t (*group_value)(const struct dbr_consensus_status *raft);
-
-/* A sample for each replica of a group above 0. */
-static void write_groups(struct dbr_buf *out, const struct dbr_core *core,
-                         group_value value)
+/* A sample for each replica of a group above 0. `at`: in struct dbr_metrics_replica. */
+static void write_groups(struct dbr_buf *out, const struct dbr_metrics_values *v,
+                         size_t at)
 {
-    struct dbr_consensus_status raft;
     char id[16];
-    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
-         group != NULL; group = dbr_groups_next(core, group)) {
-        dbr_group_raft_status(group, &raft);
-        (void)snprintf(id, sizeof(id), "%u", dbr_group_id(group));
-        write_number(out, "group", id, value(&raft));
+    for (size_t i = 0; i < v->n_replicas; i++) {
+        uint64_t number = 0;
+        memcpy(&number, (const char *)&v->replicas[i] + at, sizeof(number));
+        (void)snprintf(id, sizeof(id), "%u", v->replicas[i].group);
+        if (number != UINT64_MAX) {
+            write_number(out, "group", id, number);
+        }
     }
 }
 
-static uint64_t has_leader(const struct dbr_consensus_status *raft)
-{
-    return raft->role == DBR_CONSENSUS_LEADER || raft->leader != 0;
-}
+#define GROUP_METRIC(field)                                                              \
+    static void group_##field(struct dbr_buf *out, const struct dbr_metrics_values *v)   \
+    {                                                                                    \
+        write_groups(out, v, offsetof(struct dbr_metrics_replica, field));               \
+    }
 
-static uint64_t is_leader(const struct dbr_consensus_status *raft)
-{
-    return raft->role == DBR_CONSENSUS_LEADER;
-}
+GROUP_METRIC(has_leader)
+GROUP_METRIC(is_leader)
+GROUP_METRIC(commit_index)
+GROUP_METRIC(applied_index)
+GROUP_METRIC(leader_changes)
+GROUP_METRIC(voters)
+GROUP_METRIC(voters_reachable)
 
-static uint64_t commit_index(const struct dbr_consensus_status *raft)
+static void group_states(struct dbr_buf *out, const struct dbr_metrics_values *v)
 {
-    return raft->commit_index;
-}
-
-static void groups_have_leader(struct dbr_buf *out, const struct dbr_metrics_values *v)
-{
-    write_groups(out, v->core, has_leader);
-}
-
-static void groups_led(struct dbr_buf *out, const struct dbr_metrics_values *v)
-{
-    write_groups(out, v->core, is_leader);
-}
-
-static void group_commits(struct dbr_buf *out, const struct dbr_metrics_values *v)
-{
-    write_groups(out, v->core, commit_index);
+    if (v->core->access->has_groups) {
+        write_number(out, "state", "healthy", v->groups.n_healthy);
+        write_number(out, "state", "degraded", v->groups.n_degraded);
+        write_number(out, "state", "unhealthy", v->groups.n_unhealthy);
+    }
 }
 
 static void write_values(struct dbr_buf *out, const struct dbr_ranking *ranking)
@@ -317,12 +308,27 @@ static const struct row rows[] = {
     {COUNTER("debros_staged_bytes_total"), BY("direction", staged_bytes),
      .help = "Bytes of the pages of large changes, between members."},
 
-    {GAUGE("debros_group_has_leader"), .write = groups_have_leader, .needs_all = true,
+    {GAUGE("debros_group_has_leader"), .write = group_has_leader, .needs_all = true,
      .help = "1 if this member's replica of a group above 0 knows a leader, else 0."},
-    {GAUGE("debros_group_is_leader"), .write = groups_led, .needs_all = true,
+    {GAUGE("debros_group_is_leader"), .write = group_is_leader, .needs_all = true,
      .help = "1 if this member leads a group above 0, else 0."},
-    {GAUGE("debros_group_commit_index"), .write = group_commits, .needs_all = true,
+    {GAUGE("debros_group_commit_index"), .write = group_commit_index, .needs_all = true,
      .help = "The last committed entry in the log of a group above 0."},
+    {GAUGE("debros_group_applied_index"), .write = group_applied_index,
+     .needs_all = true,
+     .help = "The last entry of a group above 0 that is in the databases here."},
+    {COUNTER("debros_group_leader_changes_total"), .write = group_leader_changes,
+     .needs_all = true,
+     .help = "New leaders that the replica of a group above 0 has seen."},
+    {GAUGE("debros_group_voters"), .write = group_voters,
+     .needs_all = true,
+     .help = "Voters of a group above 0."},
+    {GAUGE("debros_group_voters_reachable"), .write = group_voters_reachable,
+     .needs_all = true,
+     .help = "Voters of a group above 0 that this member reaches, with itself."},
+    {GAUGE("debros_groups"), .write = group_states,
+     .needs_all = true,
+     .help = "The groups of the cluster, with group 0, by their health."},
 
     {COUNTER("debros_requests_total"), .write = request_counts,
      .help = "Requests of this member's program and clients that have ended."},

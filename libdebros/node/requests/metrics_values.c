@@ -5,28 +5,55 @@
 #include "group/quorum.h"
 #include "messaging/pubsub_link.h"
 
-static void collect_group(struct dbr_metrics_values *out, const struct dbr_group *group,
-                          dbr_time now)
+/* Adds the size of its WALs to `out`. */
+static struct dbr_metrics_replica collect_replica(struct dbr_metrics_values *out,
+                                                  const struct dbr_group *group,
+                                                  dbr_time now)
 {
+    struct dbr_consensus_status raft;
     struct dbr_replica_status replica;
     uint32_t reachable;
     uint32_t voters;
-    dbr_group_raft_status(group, &out->raft);
+    dbr_group_raft_status(group, &raft);
     dbr_group_replica_status(group, &replica);
     dbr_quorum_count(group, &reachable, &voters, now);
-    out->group = *dbr_group_stats(group);
-    out->staging = *dbr_group_staging_stats(group);
-    out->is_leader = out->raft.role == DBR_CONSENSUS_LEADER;
+    out->wal_size += replica.disk->wal;
+    bool leads = raft.role == DBR_CONSENSUS_LEADER;
     /* A member outside the group hears no leader and no voter, so no alert should see a
      * 0 for it. */
     bool is_in_group = dbr_group_is_in_group(group);
-    out->has_leader = is_in_group ? out->is_leader || out->raft.leader != 0 : UINT64_MAX;
-    out->voters = is_in_group ? voters : UINT64_MAX;
-    out->voters_reachable = is_in_group ? reachable : UINT64_MAX;
-    /* Committed entries after our last one have not changed any database. */
-    out->applied_index =
-        replica.applied >= replica.handed_over ? out->raft.commit_index : replica.applied;
-    out->wal_size = replica.disk->wal;
+    return (struct dbr_metrics_replica){
+        .group = dbr_group_id(group),
+        .has_leader = is_in_group ? leads || raft.leader != 0 : UINT64_MAX,
+        .is_leader = leads,
+        .commit_index = raft.commit_index,
+        /* Committed entries after our last one have not changed any database. */
+        .applied_index =
+            replica.applied >= replica.handed_over ? raft.commit_index : replica.applied,
+        .leader_changes = dbr_group_stats(group)->leader_changes,
+        .voters = is_in_group ? voters : UINT64_MAX,
+        .voters_reachable = is_in_group ? reachable : UINT64_MAX};
+}
+
+static void collect_groups(struct dbr_metrics_values *out, const struct dbr_core *core,
+                           dbr_time now)
+{
+    const struct dbr_metrics_replica first = collect_replica(out, core->group, now);
+    dbr_group_raft_status(core->group, &out->raft);
+    out->group = *dbr_group_stats(core->group);
+    out->staging = *dbr_group_staging_stats(core->group);
+    out->is_leader = first.is_leader;
+    out->has_leader = first.has_leader;
+    out->voters = first.voters;
+    out->voters_reachable = first.voters_reachable;
+    out->applied_index = first.applied_index;
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL; group = dbr_groups_next(core, group)) {
+        out->replicas[out->n_replicas++] = collect_replica(out, group, now);
+    }
+    if (core->access->has_groups) {
+        out->groups = dbr_group_health_count(core, now);
+    }
 }
 
 static void collect_requests(struct dbr_metrics_values *out, const struct dbr_core *core)
@@ -49,7 +76,7 @@ void dbr_metrics_values_collect(struct dbr_metrics_values *out,
     if (host->metrics != NULL) {
         out->host = *host->metrics;
     }
-    collect_group(out, core->group, now);
+    collect_groups(out, core, now);
     dbr_groups_count_transfers(core, &out->group, &out->staging);
     collect_requests(out, core);
     out->connections = dbr_swarm_connected_count(core->swarm);

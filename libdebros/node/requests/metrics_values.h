@@ -5,13 +5,26 @@
 #include <stdint.h>
 
 #include "consensus/consensus.h"
+#include "core/replicas.h"
 #include "core/stats.h"
+#include "directory/group_health.h"
 #include "group/status.h"
 #include "pubsub/stats.h"
 #include "requests/metrics.h"
 #include "requests/metrics_namespaces.h"
 #include "sql/stats.h"
 #include "swarm/swarm.h"
+
+struct dbr_metrics_replica {
+    uint32_t group;
+    uint64_t has_leader;
+    uint64_t is_leader;
+    uint64_t commit_index;
+    uint64_t applied_index;
+    uint64_t leader_changes;
+    uint64_t voters;
+    uint64_t voters_reachable;
+};
 
 /* A number that is UINT64_MAX is not known, and has no sample. */
 struct dbr_metrics_values {
@@ -31,6 +44,9 @@ struct dbr_metrics_values {
     struct dbr_core_stats node; /* with the requests of `sql` and `host` */
     struct dbr_sql_stats sql;
     struct dbr_group_stats group;
+    struct dbr_metrics_replica replicas[DBR_REPLICAS_MAX]; /* of the groups above 0 */
+    size_t n_replicas;
+    struct dbr_group_counts groups;
     struct dbr_staging_stats staging;
     struct dbr_pubsub_stats pubsub;
     struct dbr_swarm_stats swarm;

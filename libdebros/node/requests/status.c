@@ -6,11 +6,15 @@
 #include "consensus/consensus.h"
 #include "core/effects.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "core/operations.h"
+#include "core/replicas.h"
 #include "core/request.h"
+#include "directory/state.h"
 #include "discovery/hubs.h"
 #include "group/sqlite_builds.h"
 #include "group/status.h"
+#include "membership/group_view.h"
 #include "membership/health.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
@@ -22,12 +26,11 @@
 #include "sql/sql.h"
 #include "swarm/swarm.h"
 
-static enum debros_role role_in_group(const struct dbr_core *core,
+static enum debros_role role_in_group(const struct dbr_group *group,
                                       const struct dbr_consensus_status *status)
 {
-    const struct dbr_server *self = dbr_group_find(status, core->server);
-    enum debros_role role = self == NULL || dbr_group_is_replaced(core->group)
-                                ? DEBROS_ROLE_LEARNER
+    const struct dbr_server *self = dbr_group_place(group, status);
+    enum debros_role role = self == NULL                       ? DEBROS_ROLE_LEARNER
                             : self->role == DBR_SERVER_VOTER   ? DEBROS_ROLE_FOLLOWER
                             : self->role == DBR_SERVER_STANDBY ? DEBROS_ROLE_STANDBY
                                                                : DEBROS_ROLE_LEARNER;
@@ -64,6 +67,59 @@ static const char *hub_text(const struct dbr_core *core, struct dbr_arena *arena
         arena, dbr_peer_id_text(link->is_leaf ? &link->hub : &core->self, text));
 }
 
+/* Committed entries after our last one have not changed any database. */
+static uint64_t applied_index(const struct dbr_consensus_status *raft,
+                              const struct dbr_replica_status *replica)
+{
+    return replica->applied >= replica->handed_over ? raft->commit_index
+                                                    : replica->applied;
+}
+
+/* The sizes of the node are the sums over its replicas. False: out of memory. */
+static bool add_replica(debros_status *status, debros_replica_status *out,
+                        struct dbr_arena *arena, const struct dbr_group *group)
+{
+    struct dbr_consensus_status raft;
+    struct dbr_replica_status replica;
+    dbr_group_raft_status(group, &raft);
+    dbr_group_replica_status(group, &replica);
+    *out = (debros_replica_status){.group = dbr_group_id(group),
+                                   .role = role_in_group(group, &raft),
+                                   .leader = dbr_arena_strdup(arena, raft.leader_address),
+                                   .term = raft.term,
+                                   .commit_index = raft.commit_index,
+                                   .applied_index = applied_index(&raft, &replica),
+                                   .database_size = replica.database_size};
+    status->database_size += replica.database_size;
+    status->receiving_bytes += replica.snapshot.in_done;
+    status->receiving_total += replica.snapshot.in_total;
+    status->sending_bytes += replica.snapshot.out_done;
+    status->sending_total += replica.snapshot.out_total;
+    return out->leader != NULL;
+}
+
+/* Most members of a cluster with groups have no replica of group 0, and hear of its
+ * leader from others. False: out of memory. */
+static bool view_groups(const struct dbr_core *core, struct dbr_arena *arena,
+                        debros_status *status)
+{
+    struct dbr_peer_id leader;
+    char text[DBR_PEER_ID_TEXT_SIZE];
+    debros_replica_status *all = dbr_arena_calloc(arena, DBR_REPLICAS_MAX, sizeof(*all));
+    bool is_whole = all != NULL;
+    status->groups = (uint32_t)core->directory->table.n_groups;
+    status->replicas = all;
+    for (const struct dbr_group *group = dbr_groups_next(core, core->group);
+         group != NULL && is_whole; group = dbr_groups_next(core, group)) {
+        is_whole = add_replica(status, &all[status->n_replicas++], arena, group);
+    }
+    if (status->groups > 0 && !dbr_group_is_in_group(core->group) &&
+        dbr_group_find_leader(core, &leader)) {
+        status->leader = dbr_arena_strdup(arena, dbr_peer_id_text(&leader, text));
+    }
+    return is_whole;
+}
+
 static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_request *request = op->request;
@@ -82,12 +138,10 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
     status->node_id = dbr_arena_strdup(arena, dbr_peer_id_text(&core->self, self));
     status->cluster_id = dbr_arena_strdup(arena, cluster);
     status->leader = dbr_arena_strdup(arena, raft.leader_address);
-    status->role = role_in_group(core, &raft);
+    status->role = role_in_group(core->group, &raft);
     status->term = raft.term;
     status->commit_index = raft.commit_index;
-    /* Committed entries after our last one have not changed any database. */
-    status->applied_index =
-        replica.applied >= replica.handed_over ? raft.commit_index : replica.applied;
+    status->applied_index = applied_index(&raft, &replica);
     status->peer_count = (uint32_t)dbr_swarm_connected_count(core->swarm);
     status->sqlite_version = dbr_sqlite_version_of(core->config.agent);
     status->database_size = replica.database_size;
@@ -102,7 +156,8 @@ static int view(const struct dbr_core *core, struct dbr_operation *op, dbr_time 
     request->node_status = status;
     status->hubs = (uint32_t)dbr_hubs_count(core);
     status->hub = hub_text(core, arena);
-    if (status->hub == NULL || dbr_dht_view_status(core, arena, status) != 0 ||
+    if (status->hub == NULL || !view_groups(core, arena, status) ||
+        dbr_dht_view_status(core, arena, status) != 0 ||
         dbr_sql_view_leases(status, arena, dbr_group_sql_view(core->group), &op->caller,
                             now) != 0) {
         return DEBROS_ENOMEM;

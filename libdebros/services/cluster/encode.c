@@ -69,6 +69,32 @@ static bool fill_leases(DbrPb__NodeStatus *pb, struct dbr_arena *arena,
     return true;
 }
 
+/* False: out of memory. */
+static bool fill_replicas(DbrPb__NodeStatus *pb, struct dbr_arena *arena,
+                          const debros_status *node)
+{
+    DbrPb__ReplicaStatus *all =
+        dbr_arena_calloc(arena, node->n_replicas + 1, sizeof(*all));
+    pb->replicas = dbr_arena_calloc(arena, node->n_replicas + 1, sizeof(*pb->replicas));
+    if (all == NULL || pb->replicas == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < node->n_replicas; i++) {
+        const debros_replica_status *from = &node->replicas[i];
+        dbr_pb__replica_status__init(&all[i]);
+        all[i].group = from->group;
+        all[i].role = (uint32_t)from->role;
+        all[i].leader = dbr_proto_text(from->leader);
+        all[i].term = from->term;
+        all[i].commit_index = from->commit_index;
+        all[i].applied_index = from->applied_index;
+        all[i].database_size = from->database_size;
+        pb->replicas[pb->n_replicas++] = &all[i];
+    }
+    pb->groups = node->groups;
+    return true;
+}
+
 static DbrPb__Check *encode_check(struct dbr_arena *arena, const debros_check *from)
 {
     DbrPb__Check *pb = dbr_arena_alloc(arena, sizeof(*pb));
@@ -200,7 +226,9 @@ static void fill_result(DbrPb__CallReply *pb, struct dbr_arena *arena,
     pb->n_names = pb->names != NULL ? result->n_names : 0;
     if (result->node != NULL) {
         fill_node(node, result->node);
-        pb->node = fill_leases(node, arena, result->node) ? node : NULL;
+        bool is_whole = fill_leases(node, arena, result->node) &&
+                        fill_replicas(node, arena, result->node);
+        pb->node = is_whole ? node : NULL;
     }
     pb->health = result->health != NULL ? health(arena, result->health) : NULL;
     pb->table = result->table != NULL ? table(arena, result->table) : NULL;

@@ -25,6 +25,8 @@ static DbrPb__MemberRow *row(struct dbr_arena *arena, const debros_member *from)
     pb->rtt_us = from->rtt_us;
     pb->route = dbr_proto_text(from->route != NULL ? from->route : "");
     pb->needs_relay = from->needs_relay;
+    pb->replicas = from->replicas;
+    pb->leads = from->leads;
     return pb;
 }
 
@@ -73,7 +75,9 @@ static bool take_row(debros_member *out, struct dbr_arena *arena,
                         : "",
         .rtt_us = pb->rtt_us,
         .route = dbr_route_text_copy(arena, dbr_proto_view(pb->route)),
-        .needs_relay = pb->needs_relay};
+        .needs_relay = pb->needs_relay,
+        .replicas = pb->replicas,
+        .leads = pb->leads};
     return out->id != NULL && out->route != NULL && out->http_url != NULL &&
            addrs != NULL;
 }

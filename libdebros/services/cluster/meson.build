@@ -5,6 +5,7 @@ cluster_sources = files(
   'directory.c',
   'duplicate_identity.c',
   'encode.c',
+  'group_report.c',
   'groups.c',
   'http_url.c',
   'invite.c',

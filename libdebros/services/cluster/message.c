@@ -190,6 +190,35 @@ static int take_health(struct dbr_remote_result *out, struct dbr_arena *arena,
     return health->node_id == NULL ? DEBROS_EPROTO : 0;
 }
 
+static int take_replicas(debros_status *node, struct dbr_arena *arena,
+                         const DbrPb__NodeStatus *pb)
+{
+    debros_replica_status *all =
+        dbr_arena_calloc(arena, pb->n_replicas + 1, sizeof(*all));
+    if (all == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    for (size_t i = 0; i < pb->n_replicas; i++) {
+        const DbrPb__ReplicaStatus *from = pb->replicas[i];
+        all[i] = (debros_replica_status){.group = from->group,
+                                         .role = from->role <= DEBROS_ROLE_CLIENT
+                                                     ? (enum debros_role)from->role
+                                                     : DEBROS_ROLE_NONE,
+                                         .leader = text(arena, from->leader),
+                                         .term = from->term,
+                                         .commit_index = from->commit_index,
+                                         .applied_index = from->applied_index,
+                                         .database_size = from->database_size};
+        if (all[i].leader == NULL) {
+            return DEBROS_EPROTO;
+        }
+    }
+    node->groups = pb->groups;
+    node->replicas = all;
+    node->n_replicas = pb->n_replicas;
+    return 0;
+}
+
 static int take_leases(debros_status *node, struct dbr_arena *arena,
                        const DbrPb__NodeStatus *pb)
 {
@@ -210,7 +239,7 @@ static int take_leases(debros_status *node, struct dbr_arena *arena,
     node->n_leases = pb->n_leases;
     node->leases_lost_idle = pb->leases_lost_idle;
     node->leases_lost_disconnected = pb->leases_lost_disconnected;
-    return 0;
+    return take_replicas(node, arena, pb);
 }
 
 static int take_node(struct dbr_remote_result *out, struct dbr_arena *arena,

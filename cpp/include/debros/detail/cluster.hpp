@@ -19,6 +19,8 @@ struct Member {
     std::chrono::microseconds rtt{0}; // of the leader's last ping; 0: unknown
     std::string route{};              // from the leader to it: see Peer
     bool needs_relay = false;         // for some other member
+    std::uint32_t replicas = 0;       // that it has of the groups above 0,
+    std::uint32_t leads = 0;          // and how many of these it leads
 };
 
 namespace detail
@@ -43,6 +45,8 @@ inline Member from_c(const debros_member &m)
     out.rtt = std::chrono::microseconds(m.rtt_us);
     out.route = text(m.route);
     out.needs_relay = m.needs_relay;
+    out.replicas = m.replicas;
+    out.leads = m.leads;
     return out;
 }
 

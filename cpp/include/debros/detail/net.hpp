@@ -23,6 +23,17 @@ struct Lease {
     std::uint32_t n_waiting; // requests in its queue
 };
 
+// A replica of a node in a Raft group above 0.
+struct ReplicaStatus {
+    std::uint64_t group;
+    debros_role role;
+    std::string leader; // peer id; "": unknown
+    std::uint64_t term;
+    std::uint64_t commit_index;
+    std::uint64_t applied_index;
+    std::uint64_t database_size; // bytes
+};
+
 struct Status {
     std::string node_id;
     std::string cluster_id;
@@ -53,6 +64,8 @@ struct Status {
     std::vector<Lease> leases{};  // only the leader has them
     std::uint64_t leases_lost_idle = 0;
     std::uint64_t leases_lost_disconnected = 0;
+    std::uint32_t groups = 0; // of the cluster, above 0
+    std::vector<ReplicaStatus> replicas{};
 };
 
 // One measurement; debros_health_get() describes the names.
@@ -159,6 +172,12 @@ inline Status read_status(const debros_net &req)
         leases.push_back({text(l.ns), text(l.holder),
                           std::chrono::milliseconds(l.held_ms), l.n_waiting});
     }
+    std::vector<ReplicaStatus> replicas;
+    for (std::size_t i = 0; i < s.n_replicas; i++) {
+        const debros_replica_status &r = s.replicas[i];
+        replicas.push_back({r.group, r.role, text(r.leader), r.term, r.commit_index,
+                            r.applied_index, r.database_size});
+    }
     return Status{text(s.node_id),
                   text(s.cluster_id),
                   text(s.leader),
@@ -186,7 +205,9 @@ inline Status read_status(const debros_net &req)
                   version_text(s.sqlite_version),
                   std::move(leases),
                   s.leases_lost_idle,
-                  s.leases_lost_disconnected};
+                  s.leases_lost_disconnected,
+                  s.groups,
+                  std::move(replicas)};
 }
 
 inline Check from_c(const debros_check &c)

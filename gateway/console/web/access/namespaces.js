@@ -1,7 +1,7 @@
 // The namespaces that the token can use, and the figures of the chosen one.
 /** @import { Namespace, Visit } from '../core/types.js' */
 import { get } from '../core/api.js';
-import { count, date, size } from '../core/format.js';
+import { count, date, plural, size } from '../core/format.js';
 import { monitor } from '../core/monitor.js';
 import { loadNamespaces } from '../core/namespaces.js';
 import { poll } from '../core/poll.js';
@@ -18,15 +18,27 @@ import { roleBadges } from './grants.js';
 const sampleOf = (metric, ns) =>
   monitor.last?.metrics.get(metric)?.find((sample) => sample.labels.namespace === ns)?.value;
 
+/** Nothing for an ordinary namespace of group 0 in a cluster without other groups.
+ * @param {Namespace} info */
+function place({ group, moves_to: next, partition_groups: parts }) {
+  if (!group && !next && !parts.length && !monitor.last?.status.groups) return {};
+  return {
+    whole: `In group ${group}` + (next ? `, moves to group ${next}` : ''),
+    keys: parts.length > 0 &&
+      `${plural(parts.length, 'partition')} in ${plural(new Set(parts).size, 'group')}`,
+  };
+}
+
 /** @param {Visit} visit */
 export function namespaceFigures({ ns, signal }) {
   const element = h('div');
   /** @param {Namespace} [info] */
   const draw = (info) => update(element, h('dl', 'figures',
     figure(info?.read_only ? 'Size (read only)' : 'Size',
-      info ? size(info.size) + (info.max_size ? ` of ${size(info.max_size)}` : '') : '–'),
+      info ? size(info.size) + (info.max_size ? ` of ${size(info.max_size)}` : '') : '–',
+      info && place(info).whole),
     figure('Tables', info ? count(info.tables) : '–'),
-    figure('Keys', info ? count(info.keys) : '–'),
+    figure('Keys', info ? count(info.keys) : '–', info && place(info).keys),
     figure('Last automatic backup',
       !info ? '–' : info.last_backup ? date(info.last_backup * 1000) : 'None')));
   draw();

@@ -1,7 +1,7 @@
 // The members, as the leader sees them.
 /** @import { Member } from '../core/types.js' */
 import { get } from '../core/api.js';
-import { capital, count, duration, hostAndPort, oneLine } from '../core/format.js';
+import { capital, count, duration, hostAndPort, oneLine, plural } from '../core/format.js';
 import { monitor } from '../core/monitor.js';
 import { poll } from '../core/poll.js';
 import { can } from '../core/session.js';
@@ -34,7 +34,8 @@ export function members(signal) {
     columns: [
       { title: 'Member', cell: (m) => [peer(m.id),
         m.id === monitor.last?.status.node_id && h('span', 'aside', 'this one')] },
-      { title: 'Role', cell: (m) => badge(capital(m.role), m.role === 'leader' ? 'accent' : '') },
+      { title: 'Role', cell: (m) => [badge(capital(m.role), m.role === 'leader' ? 'accent' : ''),
+        m.replicas > 0 && h('span', 'aside', `${plural(m.replicas, 'group')}, leads ${m.leads}`)] },
       { title: 'State', cell: connection },
       { title: 'Address', kind: 'mono dim', cell: (m) =>
         h('span', { title: m.addrs.join('\n') }, oneLine(hostAndPort(m.addrs[0] ?? '–'), 48)) },

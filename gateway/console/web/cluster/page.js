@@ -10,6 +10,7 @@ import { h, update } from '../ui/dom.js';
 import { icon } from '../ui/icons.js';
 import { loading } from '../ui/states.js';
 import { charts } from './charts.js';
+import { groups } from './groups.js';
 import { members } from './members.js';
 import { verdict, worstFirst } from './verdict.js';
 
@@ -29,12 +30,15 @@ const offline = (error, last) => banner({
 function figures({ status, metrics }) {
   const free = metrics.get('debros_disk_free_bytes')?.[0];
   const reached = metrics.get('debros_voters_reachable')?.[0];
+  const well = metrics.get('debros_groups')?.find((sample) => sample.labels.state === 'healthy');
+  const inAll = plural(status.members, 'member') + ' in all';
   return [
-    figure('Voters in reach', `${reached?.value ?? '–'} of ${status.voters}`,
-      plural(status.members, 'member') + ' in all'),
-    figure('Leader', shortId(status.leader) || 'None',
-      `Term ${count(status.term)} · entry ${count(status.commit_index)}`),
-    figure('Data', size(status.database_size), free && `${size(free.value)} free on the disk`),
+    status.groups ? figure('Healthy groups', `${well?.value ?? '–'} of ${status.groups + 1}`, inAll)
+      : figure('Voters in reach', `${reached?.value ?? '–'} of ${status.voters}`, inAll),
+    figure(status.groups ? 'Leader of group 0' : 'Leader', shortId(status.leader) || 'None',
+      status.term > 0 && `Term ${count(status.term)} · entry ${count(status.commit_index)}`),
+    figure(status.groups ? 'Data on this member' : 'Data', size(status.database_size),
+      free && `${size(free.value)} free on the disk`),
     figure('This member', capital(status.role), `Up for ${duration(status.uptime_ms)} · ` +
       `${size(sum(metrics, 'process_resident_memory_bytes'))} of memory`),
   ];
@@ -55,7 +59,7 @@ export function clusterPage({ signal }) {
   const numbers = h('dl', 'figures');
   const checks = h('ul', 'checks');
   const passing = h('span', 'hint');
-  const rest = h('div', 'stack', numbers, charts(signal), members(signal),
+  const rest = h('div', 'stack', numbers, charts(signal), members(signal), groups(signal),
     card('Health checks', [passing], checks));
   onReading(signal, () => {
     const { last, error } = monitor;

@@ -15,6 +15,10 @@ export const worstFirst = (checks) =>
 export function verdict(status, health) {
   const failing = worstFirst(health.checks).filter((check) => check.state !== 'healthy');
   const quorum = failing.find((check) => check.name === 'quorum');
+  const groups = failing.find((check) => check.name === 'groups');
+  if (groups?.state === 'unhealthy') {
+    return { state: 'unhealthy', title: 'A group takes no writes', text: groups.reason };
+  }
   if (quorum?.state === 'unhealthy') {
     return { state: 'unhealthy', title: 'The cluster has no majority', text: quorum.reason };
   }
@@ -27,6 +31,11 @@ export function verdict(status, health) {
     const title = state === 'degraded' ? 'The cluster works, but needs attention'
       : 'This member does not work';
     return { state, title, text: reason };
+  }
+  if (status.groups) {
+    const text = `All ${health.checks.length} checks pass. ` +
+      `Each of the ${status.groups + 1} groups has a leader and all its voters`;
+    return { state: 'healthy', title: 'The cluster is healthy', text };
   }
   const spare = Math.floor((status.voters - 1) / 2);
   const text = `All ${health.checks.length} checks pass. ` + (spare > 0

@@ -7,13 +7,18 @@
  * @typedef {{state: State, node_id: string, checks: Check[]}} Health
  * @typedef {{node_id: string, cluster_id: string, leader: string, role: string, term: number,
  *   commit_index: number, database_size: number, uptime_ms: number, members: number,
- *   voters: number, standbys: number}} Status
+ *   voters: number, standbys: number, groups: number}} Status
  * @typedef {{id: string, addrs: string[], role: string, connected: boolean, lag: number,
- *   silent_ms: number | null, http_url: string, rtt_us: number}} Member
+ *   silent_ms: number | null, http_url: string, rtt_us: number, replicas: number,
+ *   leads: number}} Member
+ * @typedef {{peer: string, state: string, role: string}} Replica
+ * @typedef {{id: number, state: string, leader: string, n_namespaces: number,
+ *   replicas: Replica[], waits: string}} Group
  * @typedef {{ns: string, peer: string, roles: string, since: number, by: string, note: string,
  *   expires: number}} Grant
  * @typedef {{size: number, tables: number, keys: number, max_size: number, read_only: boolean,
- *   last_backup: number, grants: Grant[]}} Namespace
+ *   last_backup: number, grants: Grant[], group: number, moves_to: number,
+ *   partition_groups: number[]}} Namespace
  * @typedef {{id: string, member: string, caller: string, ns: string, kind: string, state: string,
  *   sql: string, age_ms: number, rows: number, ended_ms: number, status: string}} RequestInfo
  *

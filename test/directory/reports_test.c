@@ -1,0 +1,132 @@
+/* The health of the groups, as each member tells it. Group 1 is on the members 5 to 7,
+ * and 8 has no replica at all. */
+#include "shop.h"
+#include "sample.h"
+
+#include "sim/groups_cluster.h"
+
+#define MEMBERS 9
+#define LEARNER 8
+
+static int up(void **state)
+{
+    (void)state;
+    int err = shop_up_with(MEMBERS);
+    sim_settle(&f.world, 30000);
+    groups_pass(&f, 2000);
+    return err;
+}
+
+static void expect_state(int node, const char *name, enum debros_health_state state,
+                         const char *reason)
+{
+    struct sim_op *op = fixture_ask(&f, node, DBR_REQUEST_HEALTH, "", 1000);
+    const debros_health *health = op->request.health;
+    size_t i = 0;
+    while (i < health->n_checks && strcmp(health->checks[i].name, name) != 0) {
+        i++;
+    }
+    assert_true(i < health->n_checks);
+    if (health->checks[i].state != state ||
+        strstr(health->checks[i].reason, reason) == NULL) {
+        fail_msg("node %d does not say \"%s\": %d, %s", node, reason,
+                 health->checks[i].state, health->checks[i].reason);
+    }
+    sim_op_free(op);
+}
+
+static void expect_all(enum debros_health_state state, const char *reason)
+{
+    for (int i = 0; i < MEMBERS; i++) {
+        if (sim_is_usable(&f.world, i)) {
+            expect_state(i, "groups", state, reason);
+        }
+    }
+}
+
+static int follower(uint32_t group, int first)
+{
+    while (first == groups_leader(&f, group) || !sim_is_usable(&f.world, first)) {
+        first++;
+    }
+    return first;
+}
+
+static void each_member_tells_the_faults_of_each_group(void **state)
+{
+    (void)state;
+    expect_all(DEBROS_HEALTHY, "");
+    int silent = follower(1, 5); /* only the leader of its group sees that */
+    f.world.nodes[silent].paused_until = f.world.now + 3000;
+    f.world.nodes[silent].not_before = f.world.now + 3000;
+    groups_pass(&f, 2500);
+    expect_all(DEBROS_DEGRADED, "group 1 lacks a voter");
+    groups_pass(&f, 3000);
+    expect_all(DEBROS_HEALTHY, "");
+    sim_crash_node(&f.world, 5, false);
+    sim_crash_node(&f.world, 6, false);
+    groups_pass(&f, 2000);
+    expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
+    sim_crash_node(&f.world, 7, false);
+    groups_pass(&f, 1000);
+    expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
+}
+
+static void the_reports_follow_the_leader_of_group_0(void **state)
+{
+    (void)state;
+    sim_crash_node(&f.world, groups_leader(&f, 0), false);
+    groups_pass(&f, 2500);
+    expect_state(LEARNER, "groups", DEBROS_DEGRADED, "group 0 lacks a voter");
+    sim_crash_node(&f.world, groups_leader(&f, 0), false);
+    groups_pass(&f, 6000);
+    expect_state(LEARNER, "groups", DEBROS_UNHEALTHY, "group 0 has no leader");
+}
+
+static void status_and_members_show_the_replicas(void **state)
+{
+    (void)state;
+    int leader = groups_leader(&f, 1);
+    struct sim_op *op = fixture_ask(&f, leader, DBR_REQUEST_STATUS, "", 1000);
+    const debros_status *status = op->request.node_status;
+    assert_int_equal(status->groups, 1);
+    assert_int_equal(status->n_replicas, 1);
+    assert_int_equal(status->replicas->role, DEBROS_ROLE_LEADER);
+    assert_string_equal(status->replicas->leader, status->node_id);
+    assert_true(status->leader[0] != '\0');
+    assert_true(status->database_size >= status->replicas->database_size);
+    sim_op_free(op);
+    op = fixture_ask(&f, f.client, DBR_REQUEST_MEMBERS, "", 1000);
+    assert_int_equal(op->request.n_members, MEMBERS);
+    for (int i = 0; i < MEMBERS; i++) {
+        assert_int_equal(op->request.members[i].replicas, i >= 5 && i < LEARNER);
+        assert_int_equal(op->request.members[i].leads, i == leader);
+    }
+    sim_op_free(op);
+}
+
+static void a_replica_that_is_behind_shows_in_the_checks_of_its_member(void **state)
+{
+    (void)state;
+    int slow = follower(1, 5);
+    f.world.nodes[slow].hanging_group = 1;
+    f.world.nodes[slow].group_hangs_until = f.world.now + 20000;
+    for (int i = 0; i < 30; i++) {
+        assert_int_equal(shop_exec(f.client, INSERT), 0);
+        groups_pass(&f, 100);
+    }
+    expect_state(slow, "catch_up", DEBROS_DEGRADED, "group 1: this member is far behind");
+}
+
+#define REPORTS_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        REPORTS_TEST(each_member_tells_the_faults_of_each_group),
+        TEST_SOAK(REPORTS_TEST(the_reports_follow_the_leader_of_group_0)),
+        TEST_SOAK(REPORTS_TEST(status_and_members_show_the_replicas)),
+        TEST_SOAK(
+            REPORTS_TEST(a_replica_that_is_behind_shows_in_the_checks_of_its_member))};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
