@@ -662,9 +662,26 @@ static int sim_mkdir(struct dbr_fs *fs, const char *path)
     return disk_of(fs)->is_dead ? DEBROS_EIO : 0;
 }
 
+/* A real disk lists an empty subfolder, so the caller would have synced and removed it.
+ * Here it has no name, and so its last changes are settled with this folder. */
 static int sim_remove_dir(struct dbr_fs *fs, const char *path)
 {
-    return disk_of(fs)->is_dead || fs->ops->exists(fs, path) ? DEBROS_EIO : 0;
+    struct sim_disk *disk = disk_of(fs);
+    size_t len = strlen(path);
+    if (disk->is_dead || fs->ops->exists(fs, path)) {
+        return DEBROS_EIO;
+    }
+    pthread_mutex_lock(&disk->mutex);
+    for (struct change **at = &disk->changes; *at != NULL;) {
+        const char *name = (*at)->path;
+        if (strncmp(name, path, len) == 0 && name[len] == '/' && !is_in(name, path)) {
+            settle(disk, at, true);
+        } else {
+            at = &(*at)->next;
+        }
+    }
+    pthread_mutex_unlock(&disk->mutex);
+    return 0;
 }
 
 static int sim_sync_dir(struct dbr_fs *fs, const char *path)
