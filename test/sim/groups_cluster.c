@@ -52,6 +52,14 @@ void sim_op_must(struct sim_world *w, struct sim_op *op)
     sim_op_free(op);
 }
 
+void sim_set_for_all(struct sim_world *w, const char *setting, uint64_t value)
+{
+    struct sim_op *op = sim_ns_op(w, w->n_nodes - 1, DBR_REQUEST_NS_SET, "*");
+    op->request.subject = setting;
+    op->request.number = value;
+    sim_op_must(w, op);
+}
+
 /* ---- Nodes and groups -------------------------------------------------------------- */
 
 bool sim_is_usable(const struct sim_world *w, int node)
@@ -96,6 +104,14 @@ const struct dbr_directory *sim_directory(const struct sim_world *w)
 {
     int leader = sim_group_leader(w, 0);
     return leader >= 0 ? &w->nodes[leader].core->directory->table : NULL;
+}
+
+uint32_t sim_group_of(const struct sim_world *w, const char *ns)
+{
+    int leader = sim_group_leader(w, 0);
+    return leader >= 0
+               ? dbr_access_group(w->nodes[leader].core->access, dbr_bytes_str(ns))
+               : 0;
 }
 
 /* ---- Is all at rest? --------------------------------------------------------------- */
@@ -190,6 +206,41 @@ void sim_settle(struct sim_world *w, dbr_time ms)
             sim_fail(w, "after %llu ms: %s", (unsigned long long)ms, sim_unsettled(w));
         }
         sim_step_until(w, w->now + 250);
+    }
+}
+
+/* 0: it is not settled. */
+static uint64_t hash_layout(const struct sim_world *w)
+{
+    const struct dbr_directory *directory = sim_directory(w);
+    uint64_t hash = SIM_HASH_START;
+    if (sim_unsettled(w) != NULL) {
+        return 0;
+    }
+    for (size_t i = 0; i < directory->n_seats; i++) {
+        hash = sim_hash(hash, &directory->seats[i].number, sizeof(uint64_t));
+    }
+    for (size_t i = 0; i < directory->n_groups; i++) {
+        int leader = sim_group_leader(w, directory->groups[i].id);
+        hash = sim_hash(hash, &leader, sizeof(leader));
+    }
+    return hash;
+}
+
+void sim_rest(struct sim_world *w, dbr_time calm_ms, dbr_time ms)
+{
+    dbr_time end = w->now + ms;
+    dbr_time since = w->now;
+    uint64_t last = 0;
+    while ((last == 0 || w->now < since + calm_ms) && w->result->why[0] == '\0') {
+        sim_step_until(w, w->now + 500);
+        uint64_t hash = hash_layout(w);
+        since = hash == last ? since : w->now;
+        last = hash;
+        if (w->now >= end) {
+            sim_fail(w, "after %llu ms: %s", (unsigned long long)ms,
+                     hash == 0 ? sim_unsettled(w) : "the groups still change");
+        }
     }
 }
 

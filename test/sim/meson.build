@@ -80,6 +80,18 @@ foreach nodes : ['3', '7']
   test('sim-recovery-' + nodes, recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '100'])
 endforeach
+# The same with groups=auto, while replicas and namespaces move.
+spread_sim = executable('spread_sim', 'spread_sim.c', 'trial_erasures.c', 'trial_partitions.c',
+  dependencies: dep_sim)
+foreach nodes : ['3', '5', '8', '12']
+  test('sim-spread-' + nodes, spread_sim, suite: ['sim', 'soak'], timeout: 3600,
+    args: ['--nodes', nodes, '--count', '60'])
+endforeach
+outage_sim = executable('outage_sim', 'outage_sim.c', dependencies: dep_sim)
+foreach part : [['no-leader', '0', '7', '10'], ['restarts', '1', '12', '10'], ['hundred', '1', '100', '1']]
+  test('sim-outage-' + part[0], outage_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--restart', part[1], '--nodes', part[2], '--count', part[3]])
+endforeach
 # Topic messages under churn. `topics_sim --nodes N --first S` replays one run.
 topics_sim = executable('topics_sim', 'topics_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-topics', topics_sim, suite: 'sim', timeout: 120, args: ['--nodes', '5', '--count', few])

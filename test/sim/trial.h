@@ -26,7 +26,8 @@ struct sim_call {
     struct sim_op *op; /* NULL: the slot is free */
     sim_call_cb cb;
     int space;
-    int64_t id, floor; /* for the caller */
+    int64_t id, floor; /* for the caller, */
+    void *data;        /* and this too */
 };
 
 /* Each function can be NULL. */
