@@ -22,8 +22,10 @@
 #include "bounds.h"
 
 #define CLUSTER_VALUE 256
-#define MAX_NODES     5
 #define TEXT_MAX      1024
+#ifndef MAX_NODES
+#define MAX_NODES 5
+#endif
 
 static char folder[] = "cluster-bench-XXXXXX";
 
@@ -79,6 +81,7 @@ static struct {
 } nodes[MAX_NODES];
 static int n_nodes = 1;
 static void (*configure_node)(debros_config *config, int number); /* may be NULL */
+static void (*run_node)(debros_node *node, int number); /* in its process; may be NULL */
 
 static inline void must(int err, debros_node *node, debros_req *req, const char *what)
 {
@@ -129,6 +132,9 @@ static inline void node_main(int number, const char *invite, int out)
     must(debros_start(node, &req, NULL), node, &req, "start");
     const char *addr = debros_node_listen_addr(node, 0);
     dbr_assert(write(out, addr, strlen(addr) + 1) > 0);
+    if (run_node != NULL) {
+        run_node(node, number);
+    }
     sigwait(&term, &number_of_signal);
     must(debros_stop(node, &req, NULL), node, &req, "stop");
     _exit(0);

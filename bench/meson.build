@@ -35,6 +35,17 @@ if with_quic
   benchmark('client-3-quic', client_bench, args: ['--nodes', '3'], env: 'TRANSPORT=quic', timeout: 120)
   benchmark('failover-kill-quic', failover_bench, env: 'TRANSPORT=quic', timeout: 300)
 endif
+benchmark('groups', executable('groups_bench', 'groups_bench.c', dependencies: [dep_inside, dep_math],
+  c_args: '-D_DEFAULT_SOURCE'), timeout: 600)
+traffic_args = []
+foreach name : ['sim_act', 'dbr_stream_send', 'dbr_yamux_send', 'dbr_core_recv', 'dbr_core_take_output']
+  traffic_args += '-Wl,--wrap=' + name
+endforeach
+linear_bench = executable('linear_bench', 'linear_bench.c', 'traffic.c', dependencies: [dep_sim, dep_math],
+  c_args: '-D_GNU_SOURCE', link_args: traffic_args)
+benchmark('linear', linear_bench, timeout: 600)
+# Its figures are counts, so it is a test too.
+test('linear', linear_bench, suite: ['sim', 'soak'], timeout: 1800)
 benchmark('pubsub', executable('pubsub_bench', 'pubsub_bench.c', dependencies: dep_inside), timeout: 120)
 benchmark('topics', executable('topics_bench', 'topics_bench.c', dependencies: dep_inside,
   c_args: '-D_DEFAULT_SOURCE'), timeout: 120)
