@@ -1,5 +1,6 @@
 /* The calls for keys in a namespace with partitions: a node, and a light client of it. */
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "with_client.h"
 
@@ -150,6 +151,26 @@ static void a_partition_takes_no_sql(void **state)
     debros_release(node, &req.base);
 }
 
+/* A node looks at its limit when it starts, so this one gets its own. */
+static void partitions_need_room_for_their_files(void **state)
+{
+    (void)state;
+    struct harness_pair poor;
+    struct rlimit before;
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){1024, before.rlim_max}),
+                     0);
+    harness_pair_make(&poor);
+    client = poor.client;
+    int many = create("many", 256);
+    int few = create("few", 2);
+    client = pair.client;
+    harness_pair_end(&poor);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(many, DEBROS_ENOMEM);
+    assert_int_equal(few, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +179,7 @@ int main(void)
         cmocka_unit_test(a_page_ends_where_its_values_are_too_large),
         cmocka_unit_test(a_key_expires_and_a_watch_tells_it),
         cmocka_unit_test(a_partition_takes_no_sql),
+        cmocka_unit_test(partitions_need_room_for_their_files),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -2,11 +2,13 @@
 
 #include <stdio.h>
 
+#include "access/partitions.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
+#include "requests/ns_partitions.h"
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
@@ -263,6 +265,17 @@ static void tell_short(debros_node *node, dbr_time now)
 
 #define LOOK_MS 500
 
+/* The least count whose files do not fit beside `needed` others; 0: all counts fit. */
+static uint32_t too_many_partitions(const debros_node *node, size_t needed)
+{
+    uint32_t n = DBR_PARTITIONS_MAX;
+    while (n > 1 &&
+           !dbr_fs_posix_may_open(node->fs, needed + (size_t)n * DBR_PARTITION_FILES)) {
+        n /= 2;
+    }
+    return n == DBR_PARTITIONS_MAX ? 0 : 2 * n;
+}
+
 /* For what changes seldom, and costs too much for each turn. */
 static void look_around(debros_node *node, dbr_time now)
 {
@@ -275,7 +288,10 @@ static void look_around(debros_node *node, dbr_time now)
         struct dbr_store *store = dbr_workers_at(node, i)->store;
         needed += store != NULL ? dbr_store_files_for_another(store) : 0;
     }
-    dbr_core_crowded(node->core, !dbr_fs_posix_may_open(node->fs, needed));
+    uint32_t too_many = too_many_partitions(node, needed);
+    dbr_ns_partitions_set_too_many(node->core, too_many);
+    dbr_core_crowded(node->core,
+                     too_many == 2 && !dbr_fs_posix_may_open(node->fs, needed));
     bool has_spare_files =
         dbr_core_access(node->core)->has_partitions &&
         dbr_fs_posix_may_open(node->fs,

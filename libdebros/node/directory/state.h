@@ -19,6 +19,7 @@ struct dbr_directory_state {
     bool is_doubted;      /* a forwarder has found no replica */
     bool is_reporting; /* about a replica of this member */
     bool has_removed;  /* a live seat is that of a removed member */
+    uint32_t too_many_partitions; /* see requests/ns_partitions.h */
     dbr_time look_at;
     struct dbr_placer placer;
     struct dbr_own_disk disk;
