@@ -436,6 +436,7 @@ struct sim_op *sim_test_op(struct sim_world *w, int node, enum dbr_request_type 
     op->node = node;
     op->request.type = type;
     op->request.ns = "default";
+    op->statements[0].sql = ""; /* also a request without SQL has this statement */
     op->request.statements = op->statements;
     op->request.n_statements = 1;
     dbr_list_init(&op->link);
