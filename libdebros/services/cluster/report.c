@@ -128,7 +128,7 @@ static const struct step merge[] = {
      "AND (key GLOB 'ns:*' OR " MAY_ADD("report.key") ") "
      "AND " ROW_OF("ended", "report.key") " IS NULL", 4},
 
-    /* The list. A missing namespace must not seem to be empty, so it counts as dropped. */
+    /* The list. A missing namespace must not seem empty, so it counts as dropped. */
     {"INSERT OR IGNORE INTO cluster(rowid, key, value) SELECT " OLD_ROWID ", "
      "'ns:' || name || ':dropped', unixepoch('now') FROM namespaces "
      "WHERE " IS_MISSING " AND NOT instr(name, '~')", 1},
