@@ -270,6 +270,65 @@ static void a_target_that_has_lost_its_data_gets_no_namespace(void **state)
     assert_int_equal(group_of("shop"), 1);
 }
 
+static size_t count_voters(int node, uint32_t group)
+{
+    struct dbr_consensus_status status;
+    size_t n = 0;
+    dbr_group_raft_status(groups_at(&f, node, group), &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        n += status.servers[i].role == DBR_SERVER_VOTER;
+    }
+    return n;
+}
+
+/* Nothing of it is flushed before its first checkpoint. */
+static void lose_system_of_founder(int node)
+{
+    struct dbr_fs *fs = sim_disk_fs(f.world.nodes[node].disk);
+    sim_crash_node(&f.world, node, true);
+    sim_disk_revive(f.world.nodes[node].disk);
+    assert_int_equal(fs->ops->remove(fs, "groups/1-1/db/_system.db"), 0);
+    (void)fs->ops->remove(fs, "groups/1-1/db/_system.db-wal");
+}
+
+/* The founder leads again, and cannot commit. So its _system lists no namespace yet when
+ * the third replica needs a snapshot. */
+static void a_founder_sends_no_snapshot_without_its_files(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_exec(f.client, FILL), 0);
+    struct sim_op *op = hold_shop(0);
+    int founder = founder_node();
+    int third = (founder + 1) % 3;
+    int second = (founder + 2) % 3;
+    for (int i = 0; i < 5000 && groups_leader(&f, 1) < 0; i++) {
+        groups_pass(&f, 1);
+    }
+    f.world.nodes[third].is_bulk_held = true;
+    for (int i = 0; i < 9000 && count_voters(founder, 1) < 2; i++) {
+        groups_pass(&f, 1);
+    }
+    groups_pass(&f, 30);
+    sim_crash_node(&f.world, second, false);
+    lose_system_of_founder(founder);
+    sim_crash_node(&f.world, third, false);
+    f.world.nodes[third].is_bulk_held = false;
+    sim_start_node(&f.world, third);
+    sim_start_node(&f.world, founder);
+    groups_pass(&f, 5000);
+    sim_start_node(&f.world, second);
+    for (int i = 0; i < 9000 && !dbr_group_leads(groups_at(&f, founder, 1)); i++) {
+        groups_pass(&f, 1);
+    }
+    f.world.nodes[second].paused_until = f.world.now + 300;
+    (void)end(op);
+    groups_pass(&f, 15000);
+    assert_int_equal(group_of("shop"), 1);
+    for (int node = 0; node < 3; node++) {
+        assert_int_equal(shop_rows(node, DEBROS_NONE), 100);
+    }
+}
+
 static struct sim_op *key_op(int node, enum dbr_request_type type, const char *key,
                              uint64_t ttl_ms)
 {
@@ -364,6 +423,7 @@ int main(void)
         SHOP_TEST(the_target_opens_only_when_the_source_has_stopped),
         HOME_TEST(keys_stand_still_during_a_move_and_go_on_afterwards),
         SHOP_TEST(a_target_that_has_lost_its_data_gets_no_namespace),
+        HOME_TEST(a_founder_sends_no_snapshot_without_its_files),
         SHOP_TEST(a_cancel_lets_the_writes_go_on),
         HOME_TEST(a_full_disk_cancels_the_move)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -112,6 +112,13 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
                                      (unsigned long long)store->partial);
         return;
     }
+    /* The log of a move's founder begins behind its files, and only its first command
+     * lists them. After a power failure, that may have to be applied again. */
+    if (job->index != 0 && store->system->applied == 0) {
+        job->status = dbr_detail_set(&job->detail, DEBROS_EBUSY,
+                                     "snapshot: the namespaces are not listed yet");
+        return;
+    }
     size_t count = 0;
     struct dbr_snapshot_source *sources =
         dbr_calloc(HASH_COUNT(store->namespaces), sizeof(*sources));
