@@ -130,6 +130,21 @@ static void a_namespace_leaves_group_0_with_its_rows_and_its_room(void **state)
     }
 }
 
+/* Only the node can read _system, so the count goes to a row of the access table. */
+static uint64_t count_rows_of_placement(void)
+{
+    static const debros_statement count = {
+        .sql = "REPLACE INTO cluster SELECT 'ns:shop:last_backup', count(*) FROM cluster "
+               "WHERE key GLOB 'placement:*'"};
+    assert_int_equal(dbr_sql_exec(dbr_group_sql(groups_at(&f, 0, 0)), GROUPS_TOKEN,
+                                  DBR_SQL_SYSTEM_NAMESPACE, &count, 1, NULL,
+                                  DBR_SQL_OF_NODE, f.world.now + 1000, f.world.now),
+                     0);
+    sim_drain(&f.world, 0);
+    groups_pass(&f, 1000);
+    return row_at(0, 0, "shop")->last_backup;
+}
+
 static void moves_in_a_row_end_the_groups_that_they_have_emptied(void **state)
 {
     (void)state;
@@ -141,6 +156,7 @@ static void moves_in_a_row_end_the_groups_that_they_have_emptied(void **state)
     sim_settle(&f.world, 30000);
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 4);
     assert_int_equal(sim_directory(&f.world)->n_groups, 2);
+    assert_int_equal(count_rows_of_placement(), 2);
     assert_int_equal(create_in(0, "other", DEBROS_NEW_GROUP), 0);
     assert_int_equal(group_of("other"), 4);
 }

@@ -177,6 +177,14 @@ static void end_idle_group(struct dbr_commands *c)
                      "AND group_id = " IDLE_GROUP,
                      NULL, 0);
     dbr_commands_add(c, NULL, "DELETE FROM groups WHERE id = " IDLE_GROUP, NULL, 0);
+    /* Also the rows of targets that were canceled. */
+    dbr_commands_add(c, NULL,
+                     "DELETE FROM cluster WHERE key GLOB 'placement:*' "
+                     "AND rtrim(key, '0123456789') IN ('placement:voted:', "
+                     "'placement:pinned:') AND CAST(substr(key, "
+                     "length(rtrim(key, '0123456789')) + 1) AS INTEGER) "
+                     "NOT IN (SELECT id FROM groups)",
+                     NULL, 0);
 }
 
 size_t dbr_ns_move_plan(struct dbr_commands *c, const char *names, uint32_t max_groups)
