@@ -116,14 +116,6 @@ int sim_holders(int *out, const struct sim_world *w, uint32_t group)
     return n;
 }
 
-uint32_t sim_group_of(const struct sim_world *w, const char *ns)
-{
-    int leader = sim_group_leader(w, 0);
-    return leader < 0
-               ? 0
-               : dbr_access_group(w->nodes[leader].core->access, dbr_bytes_str(ns));
-}
-
 struct found {
     struct dbr_fs *fs;
     uint64_t numbers;

@@ -16,8 +16,6 @@ void sim_rejoin(struct sim_world *w, int node, int at);
 
 /* The nodes that run a replica of the group, and their number. */
 int sim_holders(int *out, const struct sim_world *w, uint32_t group);
-/* The group of a namespace, as the leader of group 0 has it. */
-uint32_t sim_group_of(const struct sim_world *w, const char *ns);
 /* A bit for each replica below 64 that has a folder with a log on the node's disk. */
 uint64_t sim_folders(struct sim_world *w, int node);
 
