@@ -2,8 +2,10 @@
  * unless a test has more of them. */
 #include "shop.h"
 
+#include "cluster/ns_move.h"
 #include "cluster/placement.h"
 #include "cluster/recovery.h"
+#include "directory/questions.h"
 #include "sample.h"
 #include "sim/disaster.h"
 
@@ -338,6 +340,82 @@ static void a_namespace_returns_from_each_step_of_a_move(void **state)
     }
 }
 
+/* The target has the files from before the last write, and no roles. */
+static void the_heir_of_a_target_that_never_opened_takes_no_namespace(void **state)
+{
+    (void)state;
+    tenant_become(&f, "shop", "writer");
+    leave_behind(0);
+    struct sim_op *op = begin_move(1, "shop");
+    for (int i = 0; sim_holders(holders, w, 2) == 0 ||
+                    dbr_group_access(groups_at(&f, holders[0], 2))->copied == 0;
+         i++) {
+        assert_true(i < 60000);
+        groups_pass(&f, 1);
+    }
+    int founder = holders[0];
+    lose_group_0(0, false);
+    sim_op_free(op);
+    sim_rejoin(w, 1, 0);
+    sim_rejoin(w, 2, 0);
+    groups_pass(&f, 12000);
+    assert_int_equal(shop_exec(0, INSERT), 0);
+    sim_turn_off(w, founder);
+    recover(founder, 2, true);
+    groups_pass(&f, 15000);
+    assert_null(dbr_directory_find(directory_at(0), 2));
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
+    assert_true(may_write("shop"));
+}
+
+static void ignore(struct dbr_core *core, const struct dbr_operation *op,
+                   struct dbr_sql_reply *reply, dbr_time now)
+{
+    (void)core;
+    (void)op;
+    (void)now;
+    dbr_sql_reply_destroy(reply);
+}
+
+/* The command without its first read, which needs a majority. */
+static void plan_move(int node, const char *names)
+{
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    (void)dbr_ns_move_plan(&commands, names, DBR_SEATS_MAX);
+    assert_true(dbr_question_propose(w->nodes[node].core, &commands, 0, ignore, w->now));
+    dbr_arena_finish(&arena);
+    sim_drain(w, node);
+}
+
+/* A move ends a group without namespaces. Only the old leader has this entry. */
+static void an_entry_that_was_never_committed_deletes_no_folder(void **state)
+{
+    (void)state;
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_SET, "*");
+    op->request.subject = "groups";
+    op->request.number = 1;
+    assert_int_equal(tenant_run(&f, op), 0);
+    groups_pass(&f, 1000);
+    sim_settle(w, 60000);
+    int old = sim_group_leader(w, 0);
+    other = (old + 1) % 3;
+    w->group[old] = 1;
+    plan_move(old, "shop");
+    groups_pass(&f, 5000);
+    assert_int_equal(create_in(other, "late", 2), 0);
+    assert_int_equal(exec(other, "late", "CREATE TABLE t(id)"), 0);
+    uint64_t folders = sim_folders(w, other);
+    lose_group_0(old, false);
+    sim_rejoin(w, other, old);
+    sim_rejoin(w, (old + 2) % 3, old);
+    groups_pass(&f, 12000);
+    assert_int_equal(sim_folders(w, other) & folders, folders);
+    assert_int_equal(exec(old, "late", INSERT), 0);
+}
+
 static void a_move_ends_when_its_source_is_lost(void **state)
 {
     (void)state;
@@ -434,6 +512,8 @@ int main(void)
             SHOP_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),
         TEST_SOAK(SHOP_TEST(a_group_that_seems_new_keeps_its_folders)),
         TEST_SOAK(SHOP_TEST(a_namespace_returns_from_each_step_of_a_move)),
+        TEST_SOAK(SHOP_TEST(the_heir_of_a_target_that_never_opened_takes_no_namespace)),
+        TEST_SOAK(SHOP_TEST(an_entry_that_was_never_committed_deletes_no_folder)),
         TEST_SOAK(SEVEN_TEST(a_move_ends_when_its_source_is_lost)),
         TEST_SOAK(SHOP_TEST(partitions_return_with_their_parent)),
         TEST_SOAK(SHOP_TEST(the_seat_of_a_member_that_stays_away_is_replaced_late)),

@@ -86,6 +86,10 @@ static const char *const end_moves[] = {
     "REPLACE INTO cluster SELECT 'handed:' || target, 1 FROM " MOVED,
     "DELETE FROM cluster WHERE " IS_OF_MOVE("key") " OR key GLOB 'ended:*'"};
 
+/* The entry that has ended such a group may never have been committed. */
+static const char keep_folders[] =
+    "DELETE FROM replicas WHERE state = 'left' "
+    "AND group_id NOT IN (SELECT id FROM groups)";
 static const char send_away[] =
     "UPDATE groups SET state = 'away', changed = max(changed + ?1, " HIGH_CHANGED ")";
 static const char skip_numbers[] =
@@ -115,6 +119,7 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
         dbr_commands_add(c, NULL, end_moves[i], NULL, 0);
     }
     dbr_ns_move_forget_all(c);
+    dbr_commands_add(c, NULL, keep_folders, NULL, 0);
     dbr_commands_add(c, NULL, send_away, &leap, 1);
     dbr_commands_add(c, NULL, SEED_NUMBERS, NULL, 0);
     dbr_commands_add(c, NULL, skip_numbers, NULL, 0);
@@ -176,7 +181,9 @@ void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from
 
 /* clang-format off */
 /* ?1 is the founder, ?2 its group, ?3 its member, ?4 the lost group, and ?5 the index.
- * With `copied` 0 it takes no request: its copy may lack a revocation. */
+ * With `copied` 0 it takes no request: its copy may lack a revocation. A copy that was
+ * never open must not count in a report: it lists the namespaces of a move, whose source
+ * may have gone on. */
 static const struct {
     const char *sql;
     size_t n_params;
@@ -184,7 +191,7 @@ static const struct {
     {"REPLACE INTO cluster SELECT 'gap_from', debros_index() "
      "WHERE ?1 NOT IN (SELECT number FROM replicas)", 1},
     {"REPLACE INTO cluster SELECT 'inherited', value FROM cluster "
-     "WHERE key = 'copied' AND value > 0", 0},
+     "WHERE key = 'copied' AND value > 0 AND " ROW("'open'") " IS NOT NULL", 0},
     {"REPLACE INTO cluster VALUES('copied', 0), ('open', 1), ('heir_of', ?4), "
      "('gap_to', ?5)", 5},
     {"DELETE FROM replicas", 0},
