@@ -17,7 +17,7 @@ class Recovery(FolderCase):
         self.addCleanup(self.cluster.stop)
         self.cluster.create()
         self.cluster.json(1, "ns", "create", "shop", "--group", "new")
-        self.version = int(self.cluster.json(1, "kv", "put", "k", "v", "-n", "shop")["version"])
+        self.version = self.cluster.json(1, "kv", "put", "k", "v", "-n", "shop")["version"]
 
     def holders(self, group: int = 1) -> list[int]:
         return [n for n in self.cluster.numbers()
@@ -39,7 +39,7 @@ class Recovery(FolderCase):
 
     def versions_rise(self, n: int) -> None:
         put = eventually(self.cluster.json, n, "kv", "put", "k", "new", "-n", "shop")
-        self.assertGreater(int(put["version"]), self.version)
+        self.assertGreater(put["version"], self.version)
 
     def test_the_other_members_keep_their_groups(self) -> None:
         self.up(3)
@@ -84,7 +84,7 @@ class Recovery(FolderCase):
         self.assertIn("in use", self.recover(last, "--group", "1").stderr)
         self.cluster.kill(last, *lost)
         looked = json.loads(self.recover(last, "--group", "1", "--dry-run").stdout)
-        self.assertGreaterEqual(looked["last_index"], self.version)
+        self.assertGreaterEqual(looked["last_index"], int(self.version[:16], 16))
         self.assertEqual(self.recover(last, "--group", "1").returncode, 0)
         self.cluster.start(last)
         other = next(n for n in self.cluster.numbers() if n != last and n not in lost)
