@@ -3,7 +3,7 @@ import os
 import signal
 import threading
 
-from harness import ClusterCase, soak
+from harness import ClusterCase, Process, soak
 from nodes import eventually, main
 
 FILL = ("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {}) "
@@ -34,6 +34,18 @@ class Alone(MoveCase):
         self.assertEqual(self.cluster.json(1, "kv", "get", "k")["version"], before)
         self.ok("kv", "put", "k", "after")
         self.assertGreater(self.cluster.json(1, "kv", "get", "k")["version"], before)
+
+    def test_a_watch_lists_again_and_goes_on(self) -> None:
+        self.ok("ns", "create", "seen")
+        self.ok("kv", "put", "k", "before", "-n", "seen")
+        watch = Process("kv", "watch", "--list", "-o", "json", "-n", "seen",
+                        "--node", self.cluster.dir(1))
+        self.addCleanup(watch.kill)
+        eventually(lambda: any("before" in line for line in watch.stdout))
+        self.ok("ns", "move", "seen")
+        eventually(lambda: any("list-again" in line for line in watch.stdout))
+        self.ok("kv", "put", "k", "after", "-n", "seen")
+        eventually(lambda: any("after" in line for line in watch.stdout))
 
     def test_a_partition_moves(self) -> None:
         self.ok("ns", "create", "parts", "--partitions", "2")
