@@ -5,6 +5,9 @@
 #include "output/output.hpp"
 #include "session.hpp"
 
+#include <future>
+#include <iostream>
+#include <map>
 #include <memory>
 
 namespace cli::cmd_move
@@ -37,6 +40,24 @@ int cancel(const Args &args, Format format)
     return exit_done;
 }
 
+// Tells on stderr what the new groups wait for, until the move has ended.
+void show_progress(debros::Node &node, std::future<void> ended)
+{
+    constexpr std::chrono::seconds pause{2};
+    std::map<std::uint64_t, std::string> last;
+    while (ended.wait_for(pause) == std::future_status::timeout) {
+        auto groups = node.groups().timeout(pause).wait();
+        for (const debros::Group &group :
+             groups ? *groups : std::vector<debros::Group>{}) {
+            if (group.state != "open" && !group.waits.empty() &&
+                group.waits != last[group.id]) {
+                last[group.id] = group.waits;
+                std::cerr << "group " << group.id << ": " << group.waits << "\n";
+            }
+        }
+    }
+}
+
 int run(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -44,10 +65,16 @@ int run(const Args &args)
         return cancel(args, format);
     }
     Session session(args);
+    std::future<void> progress;
+    std::promise<void> ended; // its end comes first, also after an error
+    progress = std::async(std::launch::async, show_progress, std::ref(session.node()),
+                          ended.get_future());
     std::uint64_t group = session.node()
                               .move_namespaces(args.names)
                               .timeout(long_write_timeout(args))
                               .get();
+    ended.set_value();
+    progress.wait();
     std::string list = list_of(args.names);
     report_done(format, "moved " + list + " to group " + std::to_string(group),
                 {{"names", "group"}, {debros::Value(list), integer(group)}});
