@@ -2,6 +2,7 @@
  * unless a test has more of them. */
 #include "shop.h"
 
+#include "cluster/groups.h"
 #include "cluster/ns_move.h"
 #include "cluster/placement.h"
 #include "cluster/recovery.h"
@@ -175,6 +176,32 @@ static void old_replicas_that_return_take_no_write(void **state)
     sim_op_free(op);
     assert_null(groups_at(&f, holders[1], 1));
     assert_null(groups_at(&f, holders[2], 1));
+}
+
+/* Its disk keeps group 0 from electing a leader. */
+static void after_a_start_a_group_waits_a_while_for_group_0(void **state)
+{
+    (void)state;
+    groups_pass(&f, 1000);
+    for (int i = 0; i < 3; i++) {
+        sim_turn_off(w, i);
+    }
+    for (int i = 0; i < 3; i++) {
+        w->nodes[i].disk_hangs_until = w->now + 20000;
+        sim_turn_on(w, i);
+    }
+    groups_pass(&f, 1800);
+    assert_true(groups_leader(&f, 1) >= 0);
+    struct sim_op *op = tenant_op(&f, groups_leader(&f, 1), DBR_REQUEST_EXEC, "shop");
+    op->statements[0].sql = INSERT;
+    (void)begin(op, 10000);
+    groups_pass(&f, 500);
+    assert_false(op->done);
+    groups_pass(&f, 1000);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, 0);
+    assert_true(groups_leader(&f, 0) < 0);
+    sim_op_free(op);
 }
 
 static void without_any_replica_the_namespaces_begin_empty(void **state)
@@ -462,6 +489,35 @@ static void the_seat_of_a_member_that_stays_away_is_replaced_late(void **state)
     assert_int_equal(directory_at(0)->n_seats, 2);
 }
 
+static int proposal_status = DEBROS_ETIMEDOUT;
+
+static void keep_status(struct dbr_core *core, const struct dbr_operation *op,
+                        struct dbr_sql_reply *reply, dbr_time now)
+{
+    proposal_status = reply->status;
+    ignore(core, op, reply, now);
+}
+
+static void a_new_founder_leaves_a_lost_seat_as_it_is(void **state)
+{
+    (void)state;
+    static const struct dbr_refusal has_left = {DEBROS_ECONFLICT, 0, ""};
+    struct dbr_commands c;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&c, &arena);
+    dbr_commands_add(
+        &c, NULL, "INSERT INTO groups(id, state, changed) VALUES(9, 'new', 1)", NULL, 0);
+    dbr_groups_add_seat(&c, 9, &w->nodes[1].id, DBR_SEAT_LOST);
+    dbr_groups_add_seat(&c, 9, &w->nodes[0].id, DBR_SEAT_FOUNDER);
+    dbr_commands_add(&c, &has_left, "DELETE FROM replicas WHERE state = 'lost'", NULL, 0);
+    assert_true(dbr_question_propose(w->nodes[0].core, &c, 0, keep_status, w->now));
+    dbr_arena_finish(&arena);
+    sim_drain(w, 0);
+    groups_pass(&f, 1000);
+    assert_int_equal(proposal_status, 0);
+}
+
 static int plain_up(void **state)
 {
     (void)state;
@@ -506,6 +562,7 @@ int main(void)
         TEST_SOAK(SEVEN_TEST(a_group_with_a_majority_stays_as_it_is)),
         TEST_SOAK(SEVEN_TEST(only_the_first_of_two_recoveries_counts)),
         TEST_SOAK(SEVEN_TEST(old_replicas_that_return_take_no_write)),
+        TEST_SOAK(SHOP_TEST(after_a_start_a_group_waits_a_while_for_group_0)),
         TEST_SOAK(SEVEN_TEST(without_any_replica_the_namespaces_begin_empty)),
         SHOP_TEST(the_groups_know_better_than_a_group_0_that_was_behind),
         TEST_SOAK(
@@ -515,6 +572,7 @@ int main(void)
         TEST_SOAK(SHOP_TEST(the_heir_of_a_target_that_never_opened_takes_no_namespace)),
         TEST_SOAK(SHOP_TEST(an_entry_that_was_never_committed_deletes_no_folder)),
         TEST_SOAK(SEVEN_TEST(a_move_ends_when_its_source_is_lost)),
+        TEST_SOAK(SHOP_TEST(a_new_founder_leaves_a_lost_seat_as_it_is)),
         TEST_SOAK(SHOP_TEST(partitions_return_with_their_parent)),
         TEST_SOAK(SHOP_TEST(the_seat_of_a_member_that_stays_away_is_replaced_late)),
         TEST_SOAK(cmocka_unit_test_setup_teardown(

@@ -42,7 +42,7 @@ class GroupBackups(NodesCase):
                 ns = f"{way}{n}"
                 self.cluster.json(n, "ns", "create", ns, "--group", "1")
                 self.cluster.json(n, "restore", "-n", ns, file)
-                self.assertEqual(self.cluster.query(n, "SELECT id FROM t", "-n", ns), [{"id": 1}])
+                self.assertEqual(self.cluster.cell(n, "SELECT id FROM t", "-n", ns), 1)
                 # Only pages bring the statistics, and only a signed file comes by pages.
                 done = self.cluster.run(n, "query", "-n", ns, "SELECT * FROM sqlite_stat1")
                 self.assertEqual(done.returncode, code, done.stderr)

@@ -24,7 +24,8 @@ class Recovery(FolderCase):
                 if glob.glob(os.path.join(self.cluster.dir(n), "groups", f"{group}-*/"))]
 
     def recover(self, n: int, *flags: str) -> Any:
-        return run("cluster", "recover", "--data-dir", self.cluster.dir(n), "-o", "json", *flags)
+        folder = self.cluster.dir(n)
+        return run("cluster", "recover", "--data-dir", folder, "-o", "json", *flags)
 
     def join(self, n: int, at: int, *flags: str) -> Any:
         token = self.cluster.run(at, "invite").stdout.strip()
@@ -108,7 +109,8 @@ class Recovery(FolderCase):
         self.assertIn("--empty", self.recover(other, "--group", "1").stderr)
         self.assertEqual(self.recover(other, "--group", "1", "--empty").returncode, 0)
         self.cluster.start(other)
-        eventually(lambda: self.cluster.run(other, "kv", "get", "k", "-n", "shop").returncode == 4)
+        get = ("kv", "get", "k", "-n", "shop")
+        eventually(lambda: self.cluster.run(other, *get).returncode == 4)
         self.cluster.json(other, "restore", "-n", "shop", file)
         self.assertEqual(self.value(other), "v")
         self.versions_rise(other)
