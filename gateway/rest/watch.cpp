@@ -87,8 +87,8 @@ class WatchStream final : public EventStream
     }
 
     std::string prefix_;
-    std::string after_; // the version of the last event
-    std::string now_;   // only before the first feed
+    std::string after_;         // the version of the last event
+    std::string now_;           // only before the first feed
     bool has_position_ = false; // the client knows the keys up to `after_`
     bool spans_partitions_ = false;
 };

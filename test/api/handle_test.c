@@ -149,7 +149,7 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
                debros_ns_set, debros_ns_drop, debros_ns_undrop, debros_whoami,
                debros_ns_grants, debros_ns_list_dropped, debros_invite_list,
                debros_invite_cancel, debros_ns_create_in, debros_group_list,
-               debros_group_move);
+               debros_group_move, debros_ns_move, debros_ns_move_cancel);
     REFUSE_ALL(debros_requests, {.id = "0123456789abcdef"}, debros_requests_list,
                debros_requests_slow, debros_requests_cancel);
     REFUSE_ALL(debros_metrics, {0}, debros_metrics_get);

@@ -83,7 +83,7 @@ struct sim_trial {
     const struct sim_scenario *scenario;
     void *data;
     struct dbr_rng rng;
-    bool is_healed; /* the faults are over */
+    bool is_healed;     /* the faults are over */
     int client_percent; /* by the scenario: so many more calls are the client's */
     struct sim_call calls[SIM_TRIAL_CALLS];
     struct sim_trial_space spaces[SIM_TRIAL_SPACES];

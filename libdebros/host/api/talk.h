@@ -13,7 +13,7 @@
 struct dbr_talk_progress {
     uint64_t bytes;
     uint64_t total;
-    bool is_stopped; /* by the caller */
+    bool is_stopped;            /* by the caller */
     uint32_t missed_partitions; /* see dbr_sql_missed_partitions() */
 };
 

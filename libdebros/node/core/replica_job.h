@@ -40,7 +40,7 @@ struct dbr_replica_job {
     enum dbr_replica_job_type type;
     uint32_t group;
     uint64_t number;
-    struct dbr_log_op *first; /* CREATE: what the log begins with; in `arena` */
+    struct dbr_log_op *first;     /* CREATE: what the log begins with; in `arena` */
     struct dbr_replica_seed seed; /* the same */
     /* CREATE, in place of `first`: it founds an heir, unless `heir.group` is 0. */
     struct dbr_heir heir;

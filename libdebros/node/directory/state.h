@@ -16,18 +16,18 @@ struct dbr_directory_state {
     uint64_t access_index; /* of the access table, when the last read began */
     dbr_time read_at;      /* when the last read began; 0: none has */
     bool is_reading;
-    bool is_doubted;      /* a forwarder has found no replica */
-    bool is_reporting; /* about a replica of this member */
-    bool has_removed;  /* a live seat is that of a removed member */
+    bool is_doubted;              /* a forwarder has found no replica */
+    bool is_reporting;            /* about a replica of this member */
+    bool has_removed;             /* a live seat is that of a removed member */
     uint32_t too_many_partitions; /* see requests/ns_partitions.h */
     dbr_time look_at;
     struct dbr_placer placer;
     struct dbr_own_disk disk;
 
     struct dbr_tables_state *tables;
-    struct dbr_recovery *recovery;    /* see recovery.h; can be NULL */
-    struct dbr_copier *copiers;       /* by replica: see copies.h */
-    struct dbr_forwarder *forwarders; /* by group: see forwarders.h */
+    struct dbr_recovery *recovery;               /* see recovery.h; can be NULL */
+    struct dbr_copier *copiers;                  /* by replica: see copies.h */
+    struct dbr_forwarder *forwarders;            /* by group: see forwarders.h */
     struct dbr_forwarder_tasks *forwarder_tasks; /* on the heap, with the first one */
     struct dbr_move_list *moves; /* see move_list.h; NULL: it has seen none */
 };

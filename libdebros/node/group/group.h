@@ -113,7 +113,7 @@ void dbr_group_choose_voters(struct dbr_group *group, const struct dbr_members *
 struct dbr_group_seat {
     uint64_t number;
     struct dbr_peer_id peer;
-    bool is_leaving; /* it loses its place when all other seats vote */
+    bool is_leaving;  /* it loses its place when all other seats vote */
     bool should_lead; /* see lead.h */
 };
 /* The answer to NEEDS_MEMBERS in a group above 0. The leader makes one step: each seat
