@@ -70,7 +70,7 @@ enum dbr_apply_job_type {
     /* Make all databases durable: everything applied so far. `has_more`: it has only
      * begun, and a MOVE ends it. */
     DBR_APPLY_CHECKPOINT,
-    DBR_APPLY_MOVE,  /* for the checkpoint thread: one step of store/ns_move.h */
+    DBR_APPLY_MOVE,  /* for the checkpoint thread: one step of store/moves.h */
     DBR_APPLY_MOVED, /* go on with the moves that have ended */
     /* Run `batch`: `parts` are the entries that the leader proposes for it. Without a
      * batch: more parts of the last one. */
