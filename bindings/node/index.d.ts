@@ -721,6 +721,10 @@ export class Connection extends Namespace {
   groups(options?: CallOptions): Promise<Group[]>;
   /** Begins to move the replica of a group from one member to another. groups() shows the progress. */
   moveReplica(group: number, from: string, to: string, options?: CallOptions): Promise<void>;
+  /** Moves namespaces of one group to a new group, and returns it. Their writes wait meanwhile. */
+  moveNamespaces(names: string[], options?: CallOptions): Promise<number>;
+  /** Cancels the move that has this namespace. */
+  cancelMove(name: string, options?: CallOptions): Promise<void>;
   namespaces(options?: CallOptions): Promise<string[]>;
   /**
    * Gives roles to a key: 'reader', 'publisher', 'writer' or 'admin', or several with commas. They

@@ -111,4 +111,7 @@ test('a namespace is set, copied and dropped', async () => {
   assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [1, 1, 1, 1]);
   await db.copyNamespace('spread', 'spread2');
   assert.deepEqual((await db.showNamespace('spread2')).partitionGroups, [1, 1, 1, 1]);
+  assert.equal(await db.moveNamespaces(['spread~00', 'spread~03']), 2);
+  assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [2, 1, 1, 2]);
+  await assert.rejects(db.cancelMove('spread2'), debros.StateError);
 });

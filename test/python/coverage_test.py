@@ -32,6 +32,7 @@ HAVE = {
     'invite': 'Connection.invite',
     'ns_create_in': 'Connection.create_namespace', 'group_list': 'Connection.groups',
     'group_move': 'Connection.move_replica',
+    'ns_move': 'Connection.move_namespaces', 'ns_move_cancel': 'Connection.cancel_move',
     'ns_grant': 'Connection.grant', 'ns_revoke': 'Connection.revoke',
     'ns_code': 'Connection.access_code', 'ns_show': 'Connection.show_namespace',
     'ns_set': 'Connection.set_namespace', 'ns_drop': 'Connection.drop_namespace',

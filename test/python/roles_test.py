@@ -88,6 +88,10 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(db.show_namespace('spread').partition_groups, (1, 1, 1, 1))
             db.copy_namespace('spread', 'spread2')
             self.assertEqual(db.show_namespace('spread2').partition_groups, (1, 1, 1, 1))
+            self.assertEqual(db.move_namespaces('spread~00', 'spread~03'), 2)
+            self.assertEqual(db.show_namespace('spread').partition_groups, (2, 1, 1, 2))
+            with self.assertRaises(debros.StateError):
+                db.cancel_move('spread2')
 
     async def test_requests_are_listed_and_canceled(self):
         async with debros.Node(f'{self.folder}/other', create=True, slow_request=0.001,

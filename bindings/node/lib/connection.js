@@ -82,6 +82,14 @@ class Connection extends Namespace {
     return this.#link.request('moveReplica', [group, from, to], options);
   }
 
+  moveNamespaces(names, options) {
+    return this.#link.request('moveNamespaces', [names], options);
+  }
+
+  cancelMove(name, options) {
+    return this.#link.request('cancelMove', [name], options);
+  }
+
   namespaces(options) {
     return this.#link.request('namespaces', [], options);
   }

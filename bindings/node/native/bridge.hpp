@@ -539,6 +539,14 @@ class Connection
     {
         return begin(node().move_replica(group, from, to), ms);
     }
+    std::uint32_t move_namespaces(std::uint32_t ms, std::vector<std::string> names)
+    {
+        return begin(node().move_namespaces(std::move(names)), ms);
+    }
+    std::uint32_t cancel_move(std::uint32_t ms, const std::string &name)
+    {
+        return begin(node().cancel_move(name), ms);
+    }
     std::uint32_t namespaces(std::uint32_t ms)
     {
         return begin(node().namespaces(), ms);

@@ -37,6 +37,7 @@
 %typemap(in) js::Bytes { $1.all = js::to_bytes($input); }
 %typemap(in) js::Scope { $1 = js::to_scope($input); }
 %typemap(in) std::vector<std::string> peers { $1 = js::to_texts($input); }
+%typemap(in) std::vector<std::string> names { $1 = js::to_texts($input); }
 %typemap(in) std::uint32_t { $1 = (std::uint32_t)js::to_uint64($input, UINT32_MAX); }
 %typemap(in) std::uint64_t { $1 = js::to_uint64($input, UINT64_MAX); }
 %typemap(in) std::int64_t { $1 = js::to_int64($input); }

@@ -134,7 +134,9 @@ class AsyncRoles:
         settings |= {"groups": auto_groups, "replace_after": replace_after}
         for setting, value in settings.items():
             if value is not None:
-                is_time = setting in ("backup", "replace_after") or setting.startswith("max_time")
+                is_time = setting in ("backup", "replace_after") or setting.startswith(
+                    "max_time"
+                )
                 number = _round_up(value * 1000) if is_time else value
                 await self._native.set_namespace(name, setting, number)
 
@@ -151,15 +153,23 @@ class AsyncRoles:
         return self._native.groups()
 
     def move_replica(self, group: int, from_peer: str, to_peer: str) -> Reply[None]:
-        """Begins to move the replica of a group to another member. groups() shows the progress."""
+        """Begins to move the replica of a group to another member; see groups()."""
         return self._native.move_replica(group, from_peer, to_peer)
+
+    def move_namespaces(self, name: str, *more: str) -> Reply[int]:
+        """Moves namespaces of one group to a new group, and returns it. Their writes wait."""
+        return self._native.move_namespaces([name, *more])
+
+    def cancel_move(self, name: str) -> Reply[None]:
+        """Cancels the move that has this namespace."""
+        return self._native.cancel_move(name)
 
     def undrop_namespace(self, name: str) -> Reply[None]:
         """Brings a dropped namespace back, with its roles."""
         return self._native.undrop_namespace(name)
 
     async def copy_namespace(self, name: str, new: str) -> Backup:
-        """Creates `new` with the tables, keys and partitions of `name`, through a temporary file."""
+        """Creates `new` with the tables, keys and partitions of `name`, through a file."""
         with tempfile.TemporaryDirectory(prefix="debros-") as folder:
             await self._native.backup(name, f"{folder}/copy.db", False, None)
             if partitions := await self._count_partitions(name):

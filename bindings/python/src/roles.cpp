@@ -89,6 +89,11 @@ py::object nothing_of(debros::Result<std::uint64_t> &&result)
     return py::none();
 }
 
+py::object group_of(debros::Result<std::uint64_t> &&result)
+{
+    return py::int_(result.value());
+}
+
 py::object limits_of(const std::vector<debros::NamespaceLimit> &limits)
 {
     py::object type = py::module_::import("debros._values").attr("NamespaceLimit");
@@ -141,6 +146,18 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def(
         "move_replica", +[](Connection &self, std::uint64_t group, Text from, Text to) {
             return self.run(self.node()->move_replica(group, from, to));
+        });
+    c.def(
+        "move_namespaces", +[](Connection &self, const py::list &names) {
+            std::vector<std::string> all;
+            for (py::handle name : names) {
+                all.push_back(name.cast<std::string>());
+            }
+            return self.run(self.node()->move_namespaces(std::move(all)), group_of);
+        });
+    c.def(
+        "cancel_move", +[](Connection &self, Text name) {
+            return self.run(self.node()->cancel_move(name));
         });
     c.def(
         "groups",
