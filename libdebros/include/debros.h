@@ -71,7 +71,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.9.0"
+#define DEBROS_VERSION "0.9.1"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
