@@ -11,6 +11,7 @@
 #include "membership/group_view.h"
 #include "membership/learner.h"
 #include "membership/membership.h"
+#include "membership/other_clusters.h"
 #include "membership/tenants.h"
 
 #define PATIENT_ELECTIONS 3 /* timeouts after the start, in which only a leader counts */
@@ -90,6 +91,7 @@ void dbr_tables_follower_start(struct dbr_core *core, dbr_time now)
     struct dbr_tables_message message;
     state->follower.answer_by = state->follower.save_at = DBR_TIME_NEVER;
     state->follower.take_at = DBR_TIME_NEVER;
+    state->follower.may_be_old = !dbr_group_has_replica(core->group);
     state->follower.others_at =
         dbr_time_add(now, PATIENT_ELECTIONS * (uint64_t)core->config.election_ms);
     if (found == NULL ||
@@ -244,6 +246,7 @@ static bool recv_tables(struct dbr_core *core, debros_bytes bytes, dbr_time now)
     if (!state->follower.is_on_disk) {
         save_soon(state, now);
     }
+    state->follower.may_be_old &= !core->membership->is_fed;
     state->follower.has_answered = true;
     state->follower.answer_by = DBR_TIME_NEVER;
     return take(core, now);
@@ -302,7 +305,30 @@ static void follow_other(struct dbr_core *core, dbr_time now)
     }
 }
 
-enum step { STEP_CLOSE, STEP_FOLLOW_LEADER, STEP_FOLLOW_OTHER, STEP_SET_FED, STEP_ASK };
+/* Old tables may list nobody who is left. This peer gets no rights, unless its tables
+ * list it. */
+static bool may_follow_unlisted(const struct dbr_core *core)
+{
+    const struct dbr_tables_state *state = core->directory->tables;
+    return state->follower.may_be_old && state->own.rows.len > 0 &&
+           !dbr_peer_id_is_none(&core->others->unlisted);
+}
+
+static void follow_unlisted(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_peer_id peer = core->others->unlisted;
+    core->others->unlisted = (struct dbr_peer_id){0};
+    open_stream(core, &peer, now);
+}
+
+enum step {
+    STEP_CLOSE,
+    STEP_FOLLOW_LEADER,
+    STEP_FOLLOW_UNLISTED,
+    STEP_FOLLOW_OTHER,
+    STEP_SET_FED,
+    STEP_ASK
+};
 
 static dbr_time next_step(enum step *step, const struct dbr_core *core)
 {
@@ -326,6 +352,10 @@ static dbr_time next_step(enum step *step, const struct dbr_core *core)
     if (leader.connected) {
         *step = STEP_FOLLOW_LEADER;
         return offers(&leader) ? may_ask_at(core, &leader.id) : DBR_TIME_NEVER;
+    }
+    if (may_follow_unlisted(core)) {
+        *step = STEP_FOLLOW_UNLISTED;
+        return 0;
     }
     *step = STEP_FOLLOW_OTHER;
     return is_open ? DBR_TIME_NEVER : state->follower.others_at;
@@ -365,6 +395,8 @@ void dbr_tables_follower_expire(struct dbr_core *core, dbr_time now)
         close_stream(core, now);
     } else if (step == STEP_FOLLOW_LEADER) {
         open_stream(core, &leader, now);
+    } else if (step == STEP_FOLLOW_UNLISTED) {
+        follow_unlisted(core, now);
     } else if (step == STEP_FOLLOW_OTHER) {
         follow_other(core, now);
     } else if (step == STEP_SET_FED) {

@@ -37,6 +37,7 @@ struct dbr_tables_state {
         dbr_time take_at;   /* what the disk had, if nothing else has come */
         dbr_time save_at;
         bool is_on_disk;
+        bool may_be_old; /* no leader has answered since the start */
         uint64_t taken_index;
         uint8_t taken[DBR_TABLES][DBR_SHA256_SIZE];
     } follower;

@@ -130,6 +130,9 @@ bool dbr_other_clusters_recv(struct dbr_core *core, const struct dbr_swarm_event
         frame->cluster_id.len == DBR_CLUSTER_ID_SIZE &&
         !dbr_bytes_equal(frame->cluster_id, dbr_core_cluster(core))) {
         remember(core, &event->peer);
+    } else if (frame->kind == DBR_CLUSTER_HELLO_REPLY &&
+               frame->cls != DBR_PEER_STRANGER) {
+        core->others->unlisted = event->peer;
     }
     go_on(core, now);
     return true;

@@ -27,6 +27,9 @@ struct dbr_other_clusters {
     uint64_t stream; /* the stream for the answer; 0: not connected yet */
     struct dbr_peer_id peers[DBR_OTHER_CLUSTERS_MAX]; /* peers of other clusters */
     size_t n;
+    /* One of this cluster, which knows this node as a member. It may have newer tables:
+     * directory/tables_follower.h takes it from here. */
+    struct dbr_peer_id unlisted;
 };
 
 /* The members are known: starts to ask the bootstrap peers that are not among them. */
