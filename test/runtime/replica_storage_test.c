@@ -95,6 +95,26 @@ static void a_replica_is_whole_or_never_runs_again(void **state)
     sim_disk_destroy(whole);
 }
 
+/* The store removes files from tmp/ without a flush, and leaves that folder empty. */
+static void a_deleted_replica_stays_away_after_a_power_failure(void **state)
+{
+    struct sim_disk *whole = disk = sim_disk_create(1);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    uint64_t made = 0;
+    (void)state;
+    assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+    assert_int_equal(dbr_fs_write_file(fs, PATH "/tmp/part", dbr_bytes_str("x")), 0);
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        disk = sim_disk_clone(whole, seed);
+        fs = sim_disk_fs(disk);
+        assert_int_equal(fs->ops->remove(fs, PATH "/tmp/part"), 0);
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_int_equal(restart(&made), DBR_REPLICA_NONE);
+        sim_disk_destroy(disk);
+    }
+    sim_disk_destroy(whole);
+}
+
 static void a_shortage_at_any_step_only_delays_the_creation(void **state)
 {
     int status = DEBROS_ENOSPC;
@@ -136,6 +156,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_is_whole_or_can_be_created_again),
         cmocka_unit_test(a_replica_is_whole_or_never_runs_again),
+        cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
     };
