@@ -31,6 +31,7 @@ struct Args : Options {
     bool force = false;
     bool wait = false;
     std::string group;
+    std::string replica;
     bool alone = false;
     bool empty = false;
     bool dry_run = false;
@@ -292,13 +293,36 @@ Sheet describe(const debros_recovery &found)
              debros::Value(time_text(found.time_ms))}};
 }
 
+// 0 if the option is not given.
+std::uint64_t number_of(const std::string &text, const char *usage)
+{
+    std::uint64_t number = 0;
+    const char *end = text.data() + text.size();
+    auto [rest, error] = std::from_chars(text.data(), end, number);
+    if (!text.empty() && (error != std::errc() || rest != end)) {
+        throw UsageError(usage);
+    }
+    return number;
+}
+
+std::uint64_t named_replica(const Args &args)
+{
+    const char *usage = "--replica needs the second number in the name of a folder, such "
+                        "as 41 for groups/7-41";
+    std::uint64_t replica = number_of(args.replica, usage);
+    if (replica == 0 && !args.replica.empty()) {
+        throw UsageError(usage);
+    }
+    return replica;
+}
+
 std::uint64_t lost_group(const Args &args)
 {
-    std::uint64_t group = 0;
-    const char *end = args.group.data() + args.group.size();
-    auto [rest, error] = std::from_chars(args.group.data(), end, group);
-    if (!args.group.empty() && (error != std::errc() || rest != end)) {
-        throw UsageError("--group needs a number from `debros group list`");
+    std::uint64_t group =
+        number_of(args.group, "--group needs a number from `debros group list`");
+    if (!args.replica.empty() && (group == 0 || args.empty)) {
+        throw UsageError("--replica needs --group with a group above 0, and does not go "
+                         "with --empty");
     }
     if (group == 0 ? args.empty : args.alone) {
         throw UsageError("--empty needs --group with a group above 0, and --alone is for "
@@ -311,10 +335,12 @@ std::uint64_t lost_group(const Args &args)
 int recover_group(const Args &args, const debros::Config &config, std::uint64_t group)
 {
     Format format = parse_format(args.format);
-    debros_recovery found = debros::recover(config, args.dry_run, args.empty, group);
+    debros_recovery found =
+        debros::recover(config, args.dry_run, args.empty, group, named_replica(args));
     write_stdout(render_record(format, describe(found)));
     if (!args.dry_run) {
-        std::cerr << "Start the node. Unless group " << group << " has a majority then, "
+        std::cerr << "Start the node within an hour. Unless group " << group
+                  << " has a majority then, "
                   << (found.n_lost_groups > 0
                           ? "its namespaces begin empty in a new group: restore them "
                             "from backups"
@@ -425,6 +451,10 @@ void add_commands(Command app)
     command
         .option("--group", args->group,
                 "recover only this group, which has lost its majority")
+        .type("N");
+    command
+        .option("--replica", args->replica,
+                "recover the group from the stopped folder groups/GROUP-N")
         .type("N");
     command.flag("--empty", args->empty,
                  "if the folder has no replica of the group, its namespaces begin empty");

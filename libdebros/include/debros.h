@@ -421,9 +421,13 @@ typedef struct debros_recovery {
     uint32_t n_lost_groups;
     bool may_lose_groups; /* in: these begin empty, and no group waits for its members */
     /* in: above 0, only this group has lost its majority. At the next start its replica
-     * in the folder founds a new group, and the member stays in its cluster. */
+     * in the folder founds a new group, and the member stays in its cluster. Start it
+     * within an hour. */
     uint64_t group;
-    uint64_t reserved[6];
+    /* in: above 0, the folder groups/GROUP-REPLICA founds it. That replica may have
+     * stopped, and may be of a group from which `group` was recovered. */
+    uint64_t replica;
+    uint64_t reserved[5];
 } debros_recovery;
 
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no

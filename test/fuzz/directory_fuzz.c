@@ -50,7 +50,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct dbr_directory directory = {0};
     struct dbr_reader reader;
     struct dbr_arena arena;
-    struct dbr_seat seat;
     const debros_ns_info *info = NULL;
     size_t n = 0;
     dbr_arena_init(&arena, 0);
@@ -58,7 +57,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     while (n < CELLS_MAX && dbr_reader_left(&reader) > 0) {
         cells[n++] = cell_of(dbr_reader_until(&reader, '\n'));
     }
-    (void)dbr_seat_parse(&seat, dbr_bytes(data, size));
     debros_result rows = {.cells = cells, .n_columns = 6, .n_rows = n / 6};
     (void)dbr_directory_take(&directory, &rows);
     dbr_directory_finish(&directory);

@@ -99,6 +99,29 @@ class Recovery(FolderCase):
         self.assertEqual(self.holders(), lost)
 
     @soak
+    def test_a_stopped_folder_serves_when_the_new_group_is_lost(self) -> None:
+        self.up(9)
+        first, second, third = self.holders()
+        self.wait_for_replica(second)
+        self.cluster.kill(first, second, third)
+        self.assertEqual(self.recover(first, "--group", "1").returncode, 0)
+        self.cluster.start(first)
+        self.versions_rise(first)
+        eventually(lambda: len(self.holders(2)) == 3)
+        lost = self.holders(2)
+        self.cluster.start(second)
+        marks = os.path.join(self.cluster.dir(second), "groups", "1-*.stopped")
+        name = os.path.basename(eventually(glob.glob, marks)[0]).removesuffix(".stopped")
+        self.cluster.kill(second, *lost)
+        self.assertIn(f"(here: {name})", self.recover(second, "--group", "2").stderr)
+        self.fails(self.recover(second, "--group", "2", "--replica", name), 2, "second number")
+        done = self.recover(second, "--group", "2", "--replica", name.split("-")[1])
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.cluster.start(second)
+        self.assertEqual(self.value(second), "v")
+        self.versions_rise(second)
+
+    @soak
     def test_all_replicas_of_a_group_are_lost(self) -> None:
         self.up(7)
         lost = self.holders()

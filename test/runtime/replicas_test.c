@@ -267,6 +267,12 @@ static void a_recovery_keeps_the_folders_that_it_cannot_use(void **state)
     (void)state;
     stop();
     assert_int_equal(close(creat(harness_path(&folder, "groups/1-1.stopped"), 0600)), 0);
+    debros_recovery one = {.only_look = true, .group = 9};
+    assert_int_equal(debros_recover(&config, &one, &detail), DEBROS_ESTATE);
+    assert_non_null(strstr(detail.text, "(here: 1-1): add --replica"));
+    one.replica = 1;
+    assert_int_equal(debros_recover(&config, &one, &detail), 0);
+    assert_true(one.index > 0);
     config.election_timeout = 100;
     assert_int_equal(debros_recover(&config, &found, &detail), 0);
     start(config);

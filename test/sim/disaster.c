@@ -54,10 +54,10 @@ static void plan_failure(struct sim_world *w, int node, int attempt, uint64_t op
                                                   : UINT64_MAX);
 }
 
-int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_groups)
+static int recover(struct sim_world *w, int node, debros_recovery recovery)
 {
     struct sim_node *n = &w->nodes[node];
-    debros_recovery recovery = {.group = group, .may_lose_groups = may_lose_groups};
+    uint32_t group = (uint32_t)recovery.group;
     struct dbr_recover_config config = {
         .node_key = n->key.public_key, .rng = &n->rng, .wall_ms = sim_wall(w, node)};
     struct dbr_cluster_file file;
@@ -80,6 +80,17 @@ int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_gro
         }
     }
     return err;
+}
+
+int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_groups)
+{
+    return recover(w, node,
+                   (debros_recovery){.group = group, .may_lose_groups = may_lose_groups});
+}
+
+int sim_recover_from(struct sim_world *w, int node, uint32_t group, uint64_t replica)
+{
+    return recover(w, node, (debros_recovery){.group = group, .replica = replica});
 }
 
 void sim_rejoin(struct sim_world *w, int node, int at)

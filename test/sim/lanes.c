@@ -379,7 +379,7 @@ static void run_effect(struct sim_world *w, int i, struct dbr_effect *effect)
         end_of_life(w, i, effect);
         break;
     case DBR_CORE_RECOVERED:
-        (void)dbr_replica_wishes_clear(sim_disk_fs(w->nodes[i].disk));
+        (void)dbr_replica_wishes_clear(sim_disk_fs(w->nodes[i].disk), effect->group);
         break;
     case DBR_CORE_SETTINGS:
     case DBR_CORE_MEMBERS:

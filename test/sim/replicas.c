@@ -52,12 +52,13 @@ static void push(struct sim_world *w, int i, uint64_t life, size_t kind, dbr_tim
                                    .len = life * DBR_JOB_KINDS + kind});
 }
 
+/* The jobs on folders count as those of group 0. */
 static dbr_time delay_of(struct sim_world *w, int i, uint32_t group, size_t kind)
 {
     const struct sim_node *node = &w->nodes[i];
     bool syncs = kind != DBR_JOB_APPLY && kind != DBR_JOB_QUERY;
-    bool hangs = kind == DBR_JOB_LOG && w->now < node->group_hangs_until &&
-                 group == node->hanging_group;
+    bool hangs = (kind == DBR_JOB_LOG || kind == DBR_JOB_REPLICA) &&
+                 w->now < node->group_hangs_until && group == node->hanging_group;
     uint64_t spread = !syncs ? 5 : w->now < node->disk_slow_until ? 400 : 10;
     return (hangs ? node->group_hangs_until - w->now : 0) + syncs +
            dbr_rng_below(&w->disk_rng, spread);

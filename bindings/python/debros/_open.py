@@ -215,15 +215,21 @@ def init(folder: Folder) -> None:
 
 
 def recover(
-    folder: Folder, *, only_look: bool = False, may_lose_groups: bool = False, group: int = 0
+    folder: Folder,
+    *,
+    only_look: bool = False,
+    may_lose_groups: bool = False,
+    group: int = 0,
+    replica: int = 0,
 ) -> Recovery:
     """Starts a new cluster from the data of one member, when most voters are lost for ever.
 
     With `group`, only this group is recovered. With `may_lose_groups`, no other member is
     awaited, and the namespaces of a group without a replica in the folder begin empty.
+    With `replica`, the group is recovered from the folder of this replica, which may have stopped.
     """
     settings = {"data_dir": os.fspath(folder)}
-    found: Recovery = _native.recover(settings, only_look, may_lose_groups, group)
+    found: Recovery = _native.recover(settings, only_look, may_lose_groups, group, replica)
     return found
 
 

@@ -486,12 +486,12 @@ void bind_module(py::module_ &m)
         debros::init(config);
     });
     m.def("recover", [](const py::dict &settings, bool only_look, bool may_lose_groups,
-                        std::uint64_t group) {
+                        std::uint64_t group, std::uint64_t replica) {
         debros::Config config = config_from(settings);
         debros_recovery found;
         {
             py::gil_scoped_release release;
-            found = debros::recover(config, only_look, may_lose_groups, group);
+            found = debros::recover(config, only_look, may_lose_groups, group, replica);
         }
         return to_python(found);
     });

@@ -504,13 +504,15 @@ inline void init(const Config &config)
 // Starts a new cluster, or with `group` a new group, from the data folder of one member:
 // see debros_recover(). Throws Error.
 inline debros_recovery recover(const Config &config, bool only_look,
-                               bool may_lose_groups = false, std::uint64_t group = 0)
+                               bool may_lose_groups = false, std::uint64_t group = 0,
+                               std::uint64_t replica = 0)
 {
     debros_detail detail{};
     debros_recovery recovery{};
     recovery.only_look = only_look;
     recovery.may_lose_groups = may_lose_groups;
     recovery.group = group;
+    recovery.replica = replica;
     detail::ConfigView view(config, nullptr);
     if (int err = debros_recover(view.get(), &recovery, &detail)) {
         throw Error(err, detail);

@@ -130,7 +130,9 @@ static int begin_anew(struct folder *f, debros_detail *detail)
         return dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", f->fs->root,
                               DBR_FOLDER_MEMBERS_FILE, debros_strerror(err));
     }
-    err = dbr_cluster_file_write(&f->file, f->fs, detail);
+    /* In the new cluster, each group seems lost until its members have joined. */
+    err = dbr_recovered_groups_forget(f->fs, detail);
+    err = err != 0 ? err : dbr_cluster_file_write(&f->file, f->fs, detail);
     return err == 0 ? write_beginning(f, detail) : err;
 }
 
@@ -139,6 +141,11 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
 {
     struct folder f = {.config = config, .fs = config->store.fs};
     recovery->members[0] = '\0';
+    if (recovery->replica != 0 && (recovery->group == 0 || recovery->may_lose_groups)) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "--replica needs --group with a group above 0, and does "
+                              "not go with --empty");
+    }
     int err = dbr_cluster_file_read(&f.file, f.fs, detail);
     if (err == 0 && recovery->group == 0) {
         err = look(&f, recovery, detail);
@@ -150,7 +157,9 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
                                                           recovery, detail);
     }
     if (err == 0 && !recovery->only_look) {
-        err = dbr_recovered_groups_wish(&f.groups, f.fs, detail);
+        /* No group of a new cluster can return before this member runs. */
+        int64_t wall_ms = recovery->group != 0 ? config->wall_ms : 0;
+        err = dbr_recovered_groups_wish(&f.groups, f.fs, wall_ms, detail);
     }
     dbr_recovered_groups_finish(&f.groups);
     dbr_storage_close(&f.log, &f.store, &f.peer_cache);

@@ -1,12 +1,15 @@
 #include "api/recover_groups.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "base/detail.h"
 #include "cluster/recovery.h"
 #include "command/codec.h"
 #include "runtime/replica_folders.h"
 #include "runtime/replica_storage.h"
+
+#define NAMED_MAX 4 /* stopped folders in a message */
 
 /* ---- One replica ----------------------------------------------------------------- */
 
@@ -37,14 +40,22 @@ void dbr_recover_describe_log(debros_recovery *out, const struct dbr_log_state *
     out->time_ms = last_time(log);
 }
 
-/* Describes its log. The index is 0 if the replica has no data, or does not run. */
+/* A mark can be left without its folder. */
+static bool has_folder(struct dbr_fs *fs, const struct dbr_replica_info *info)
+{
+    char path[DBR_PATH_MAX];
+    dbr_replica_folder_path(path, info->group, info->number);
+    return dbr_replica_folder_is_whole(fs, path);
+}
+
+/* Describes its log. The index is 0 if the replica has no data. */
 static int look_at(debros_recovery *out, const struct dbr_store_config *config,
                    const struct dbr_replica_info *info, debros_detail *detail)
 {
     struct dbr_replica_storage storage = {0};
     out->index = 0;
     out->time_ms = 0;
-    if (info->state != DBR_REPLICA_STARTING) {
+    if (!has_folder(config->fs, info)) {
         return 0;
     }
     struct dbr_replica_job *job =
@@ -66,9 +77,8 @@ static int look_at(debros_recovery *out, const struct dbr_store_config *config,
 
 /* ---- Wishes ---------------------------------------------------------------------- */
 
-static void add_wish(struct dbr_recovered_groups *groups, uint32_t group, bool is_empty)
+static void add_wish(struct dbr_recovered_groups *groups, struct dbr_heir_wish wish)
 {
-    const struct dbr_heir_wish wish = {group, is_empty};
     dbr_buf_add(&groups->wishes, &wish, sizeof(wish));
 }
 
@@ -88,7 +98,8 @@ static bool has_wish(const struct dbr_recovered_groups *groups, uint32_t group)
     return wish_at(groups, i) != NULL;
 }
 
-/* For each replica with data; with `group` 0, of all groups. `last` describes it. */
+/* For each replica that runs and has data; with `group` 0, of all groups. `last`
+ * describes it. */
 static int wish_for_replicas(struct dbr_recovered_groups *groups,
                              const struct dbr_store_config *config, uint64_t group,
                              debros_recovery *last, debros_detail *detail)
@@ -97,28 +108,103 @@ static int wish_for_replicas(struct dbr_recovered_groups *groups,
     int err = dbr_replica_folders_find(&folders, config->fs, detail);
     for (size_t i = 0; i < folders.n && err == 0; i++) {
         const struct dbr_replica_info *info = &folders.items[i];
-        if ((group == 0 || info->group == group) && !has_wish(groups, info->group) &&
+        if (info->state == DBR_REPLICA_STARTING && (group == 0 || info->group == group) &&
+            !has_wish(groups, info->group) &&
             (err = look_at(last, config, info, detail)) == 0 && last->index > 0) {
-            add_wish(groups, info->group, false);
+            add_wish(groups, (struct dbr_heir_wish){.group = info->group});
         }
     }
     dbr_replica_folders_finish(&folders);
     return err;
 }
 
-int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
-                              struct dbr_fs *fs, debros_detail *detail)
+static int explain(struct dbr_fs *fs, int err, debros_detail *detail)
 {
-    int err = groups->wishes.failed ? DEBROS_ENOMEM : 0;
-    for (size_t i = 0; err == 0 && wish_at(groups, i) != NULL; i++) {
-        err = dbr_replica_wish_set(fs, wish_at(groups, i));
-    }
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "cannot write to %s/%s: %s", fs->root,
                                      DBR_GROUPS_FOLDER, debros_strerror(err));
 }
 
+int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail)
+{
+    return explain(fs, dbr_replica_wishes_clear(fs, 0), detail);
+}
+
+int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
+                              struct dbr_fs *fs, int64_t wall_ms, debros_detail *detail)
+{
+    int err = groups->wishes.failed ? DEBROS_ENOMEM : 0;
+    for (size_t i = 0; err == 0 && wish_at(groups, i) != NULL; i++) {
+        struct dbr_heir_wish wish = *wish_at(groups, i);
+        wish.wall_ms = wall_ms;
+        err = dbr_replica_wish_set(fs, &wish);
+    }
+    return explain(fs, err, detail);
+}
+
 /* ---- One group is lost ----------------------------------------------------------- */
+
+/* An heir has a higher number than the groups before it. Only group 0 knows more. */
+static bool may_found(struct dbr_fs *fs, const struct dbr_replica_info *info,
+                      uint64_t group)
+{
+    return info->group <= group && has_folder(fs, info);
+}
+
+static int wish_for_named(struct dbr_recovered_groups *groups,
+                          const struct dbr_store_config *config,
+                          debros_recovery *recovery, debros_detail *detail)
+{
+    struct dbr_replica_folders folders;
+    int err = dbr_replica_folders_find(&folders, config->fs, detail);
+    for (size_t i = 0; i < folders.n; i++) {
+        const struct dbr_replica_info *info = &folders.items[i];
+        if (info->number == recovery->replica &&
+            may_found(config->fs, info, recovery->group)) {
+            err = look_at(recovery, config, info, detail);
+        }
+    }
+    dbr_replica_folders_finish(&folders);
+    if (err != 0) {
+        return err;
+    }
+    if (recovery->index == 0) {
+        return dbr_detail_set(detail, DEBROS_ESTATE,
+                              "%s has no replica %" PRIu64 " with data of group %" PRIu64
+                              " or of a group before it: --replica needs the second "
+                              "number in the name of a folder in groups/",
+                              config->fs->root, recovery->replica, recovery->group);
+    }
+    add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)recovery->group,
+                                            .replica = recovery->replica});
+    return 0;
+}
+
+/* It names the newest stopped folders that may have the data. */
+static int refuse(struct dbr_fs *fs, uint64_t group, debros_detail *detail)
+{
+    struct dbr_replica_folders folders;
+    char names[NAMED_MAX * sizeof(" 4294967295-18446744073709551615")] = " none";
+    size_t len = 0;
+    (void)dbr_replica_folders_find(&folders, fs, detail);
+    for (size_t i = folders.n, n = 0; i-- > 0 && n < NAMED_MAX;) {
+        const struct dbr_replica_info *info = &folders.items[i];
+        if (info->state == DBR_REPLICA_STOPPED && may_found(fs, info, group)) {
+            len += (size_t)snprintf(names + len, sizeof(names) - len,
+                                    " %" PRIu32 "-%" PRIu64, info->group, info->number);
+            n++;
+        }
+    }
+    dbr_replica_folders_finish(&folders);
+    return dbr_detail_set(
+        detail, DEBROS_ESTATE,
+        "%s has no replica of group %" PRIu64
+        ": recover on a member that `debros group list` shows for it. If these are lost, "
+        "a stopped folder groups/GROUP-N from before an earlier recovery can have the "
+        "data (here:%s): add --replica N, and give --group the number from that list. If "
+        "no member has one, --empty lets the namespaces begin empty",
+        fs->root, group, names);
+}
 
 int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
                                      const struct dbr_store_config *config,
@@ -130,21 +216,19 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
     }
     recovery->index = 0;
     recovery->time_ms = 0;
-    int err = wish_for_replicas(groups, config, recovery->group, recovery, detail);
+    int err = recovery->replica != 0
+                  ? wish_for_named(groups, config, recovery, detail)
+                  : wish_for_replicas(groups, config, recovery->group, recovery, detail);
     recovery->n_lost_groups = recovery->index == 0;
     if (err != 0 || recovery->index > 0) {
         return err;
     }
-    if (recovery->may_lose_groups) {
-        add_wish(groups, (uint32_t)recovery->group, true);
-        return 0;
+    if (!recovery->may_lose_groups) {
+        return refuse(config->fs, recovery->group, detail);
     }
-    return dbr_detail_set(detail, DEBROS_ESTATE,
-                          "%s has no replica of group %" PRIu64
-                          ": recover on a member that `debros group list` shows for it. "
-                          "If all its replicas are lost, --empty lets its namespaces "
-                          "begin empty",
-                          config->fs->root, recovery->group);
+    add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)recovery->group,
+                                            .is_empty = true});
+    return 0;
 }
 
 /* ---- Group 0 is lost ------------------------------------------------------------- */
@@ -203,7 +287,8 @@ static int wish_for_others(struct dbr_recovered_groups *groups, struct dbr_store
     for (size_t i = 0; job != NULL && i < job->reply->results->n_rows; i++) {
         const debros_value *row = &job->reply->results->cells[2 * i];
         if (!has_wish(groups, (uint32_t)row[0].as.integer)) {
-            add_wish(groups, (uint32_t)row[0].as.integer, true);
+            add_wish(groups, (struct dbr_heir_wish){.group = (uint32_t)row[0].as.integer,
+                                                    .is_empty = true});
             recovery->n_lost_groups += row[1].as.integer != 0;
         }
     }

@@ -1,6 +1,5 @@
 /* The part of debros_recover() for the groups above 0. It changes no replica. It leaves
- * wishes in the folder, and the member follows them when it runs (directory/recovery.h).
- */
+ * wishes in the folder, and the member follows them when it runs (directory/wishes.h). */
 #ifndef DBR_API_RECOVER_GROUPS_H
 #define DBR_API_RECOVER_GROUPS_H
 
@@ -22,8 +21,11 @@ int dbr_recovered_groups_look(struct dbr_recovered_groups *groups,
 int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
                                      const struct dbr_store_config *config,
                                      debros_recovery *recovery, debros_detail *detail);
+/* Removes the wishes of earlier commands. */
+int dbr_recovered_groups_forget(struct dbr_fs *fs, debros_detail *detail);
+/* With `wall_ms` 0, the wishes do not grow old. */
 int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
-                              struct dbr_fs *fs, debros_detail *detail);
+                              struct dbr_fs *fs, int64_t wall_ms, debros_detail *detail);
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups);
 
 /* Fills `index` and `time_ms`. */

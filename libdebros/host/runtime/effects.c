@@ -138,8 +138,8 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
     case DBR_CORE_MEMBERS:
         keep_members(node);
         break;
-    case DBR_CORE_RECOVERED: /* after a failure, the next start decides them again */
-        (void)dbr_replica_wishes_clear(node->fs);
+    case DBR_CORE_RECOVERED: /* after a failure, the next start decides it again */
+        (void)dbr_replica_wishes_clear(node->fs, effect->group);
         break;
     case DBR_CORE_READY:
         dbr_start_ready(node);

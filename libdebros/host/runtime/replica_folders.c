@@ -15,7 +15,8 @@
 #define STOPPED   ".stopped"
 #define RECOVER   ".recover"
 #define EMPTY     ".empty"
-#define MADE_SIZE 24 /* 20 digits, the end of the line and the NUL */
+#define FROM      ".from-"
+#define LINE_SIZE 24 /* 20 digits, the end of the line and the NUL */
 
 /* ---- Names ----------------------------------------------------------------------- */
 
@@ -52,7 +53,49 @@ void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t nu
     dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "-%" PRIu64, group, number);
 }
 
-/* ---- made ------------------------------------------------------------------------ */
+bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name)
+{
+    *out = (struct dbr_heir_wish){.group = (uint32_t)take_number(&name, UINT32_MAX)};
+    if (strncmp(name, FROM, strlen(FROM)) == 0) {
+        name += strlen(FROM);
+        out->replica = take_number(&name, INT64_MAX);
+        return out->group != 0 && out->replica != 0 && *name == '\0';
+    }
+    out->is_empty = strcmp(name, EMPTY) == 0;
+    return out->group != 0 && (out->is_empty || strcmp(name, RECOVER) == 0);
+}
+
+void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish)
+{
+    if (wish->replica != 0) {
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 FROM "%" PRIu64, wish->group,
+                        wish->replica);
+    } else {
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s", wish->group,
+                        wish->is_empty ? EMPTY : RECOVER);
+    }
+}
+
+/* ---- Files with one number ------------------------------------------------------- */
+
+uint64_t dbr_replica_line_parse(debros_bytes content)
+{
+    char line[LINE_SIZE] = "";
+    const char *text = line;
+    if (content.len == 0 || content.len >= sizeof(line)) {
+        return 0;
+    }
+    memcpy(line, content.data, content.len);
+    uint64_t number = take_number(&text, UINT64_MAX);
+    return text == line + content.len - 1 && *text == '\n' ? number : 0;
+}
+
+static int write_line(struct dbr_fs *fs, const char *path, uint64_t number)
+{
+    char line[LINE_SIZE];
+    (void)snprintf(line, sizeof(line), "%" PRIu64 "\n", number);
+    return dbr_fs_write_file(fs, path, dbr_bytes_str(line));
+}
 
 /* EIO also if it is damaged. */
 static int read_made(struct dbr_fs *fs, uint64_t *out)
@@ -62,12 +105,9 @@ static int read_made(struct dbr_fs *fs, uint64_t *out)
     int err = fs->ops->exists(fs, DBR_MADE_FILE)
                   ? dbr_fs_read_file(fs, DBR_MADE_FILE, &line, DBR_PATH_MAX)
                   : DEBROS_ENOTFOUND;
-    dbr_buf_u8(&line, 0);
-    err = err == 0 && line.failed ? DEBROS_ENOMEM : err;
     if (err == 0) {
-        const char *text = (const char *)line.data;
-        *out = take_number(&text, UINT64_MAX);
-        err = *out != 0 && strcmp(text, "\n") == 0 ? 0 : DEBROS_EIO;
+        *out = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
+        err = *out != 0 ? 0 : DEBROS_EIO;
     }
     dbr_buf_finish(&line);
     return err == DEBROS_ENOTFOUND ? 0 : err;
@@ -76,15 +116,13 @@ static int read_made(struct dbr_fs *fs, uint64_t *out)
 /* The sync is also for a process that has ended before its own. */
 static int raise_made(struct dbr_fs *fs, uint64_t *made, uint64_t number)
 {
-    char line[MADE_SIZE];
     int err = fs->ops->sync_dir(fs, DBR_GROUPS_FOLDER);
     err = err != 0 ? err : read_made(fs, made);
     if (err != 0 || *made >= number) {
         return err;
     }
     *made = number;
-    (void)snprintf(line, sizeof(line), "%" PRIu64 "\n", number);
-    return dbr_fs_write_file(fs, DBR_MADE_FILE, dbr_bytes_str(line));
+    return write_line(fs, DBR_MADE_FILE, number);
 }
 
 /* ---- Marks and wishes ------------------------------------------------------------ */
@@ -115,9 +153,8 @@ static int clear_mark(struct dbr_fs *fs, const char *path, const char *ending)
 
 static void see_wish(void *data, const char *name)
 {
-    struct dbr_heir_wish wish = {.group = (uint32_t)take_number(&name, UINT32_MAX)};
-    wish.is_empty = strcmp(name, EMPTY) == 0;
-    if (wish.group != 0 && (wish.is_empty || strcmp(name, RECOVER) == 0)) {
+    struct dbr_heir_wish wish;
+    if (dbr_replica_wish_parse(&wish, name)) {
         dbr_buf_add(data, &wish, sizeof(wish));
     }
 }
@@ -131,23 +168,42 @@ static int find_wishes(struct dbr_replica_folders *out, struct dbr_fs *fs)
     return err == 0 && wishes.failed ? DEBROS_ENOMEM : err;
 }
 
+/* A time that is damaged counts as very old. */
+static int read_time(struct dbr_heir_wish *wish, struct dbr_fs *fs)
+{
+    char path[DBR_PATH_MAX];
+    struct dbr_buf line = {0};
+    dbr_replica_wish_path(path, wish);
+    int err = dbr_fs_read_file(fs, path, &line, DBR_PATH_MAX);
+    uint64_t ms = dbr_replica_line_parse(dbr_bytes(line.data, line.len));
+    if (err != 0 || line.len > 0) {
+        wish->wall_ms = ms != 0 && ms <= INT64_MAX ? (int64_t)ms : 1;
+    }
+    dbr_buf_finish(&line);
+    return err == DEBROS_ELIMIT ? 0 : err;
+}
+
 int dbr_replica_wish_set(struct dbr_fs *fs, const struct dbr_heir_wish *wish)
 {
     char path[DBR_PATH_MAX];
-    dbr_path_format(path, DBR_GROUPS_FOLDER "/%" PRIu32, wish->group);
+    dbr_replica_wish_path(path, wish);
     int err = fs->ops->mkdir(fs, DBR_GROUPS_FOLDER);
-    err = err != 0 ? err : clear_mark(fs, path, wish->is_empty ? RECOVER : EMPTY);
-    return err != 0 ? err : set_mark(fs, path, wish->is_empty ? EMPTY : RECOVER);
+    err = err != 0 ? err : dbr_replica_wishes_clear(fs, wish->group);
+    if (err != 0) {
+        return err;
+    }
+    return wish->wall_ms > 0 ? write_line(fs, path, (uint64_t)wish->wall_ms)
+                             : set_mark(fs, path, "");
 }
 
-int dbr_replica_wishes_clear(struct dbr_fs *fs)
+int dbr_replica_wishes_clear(struct dbr_fs *fs, uint32_t group)
 {
     struct dbr_replica_folders all = {0};
     int err = fs->ops->exists(fs, DBR_GROUPS_FOLDER) ? find_wishes(&all, fs) : 0;
     for (size_t i = 0; err == 0 && i < all.n_wishes; i++) {
         char path[DBR_PATH_MAX];
-        dbr_path_format(path, DBR_GROUPS_FOLDER "/%" PRIu32, all.wishes[i].group);
-        err = clear_mark(fs, path, all.wishes[i].is_empty ? EMPTY : RECOVER);
+        dbr_replica_wish_path(path, &all.wishes[i]);
+        err = group == 0 || group == all.wishes[i].group ? clear_mark(fs, path, "") : 0;
     }
     dbr_replica_folders_finish(&all);
     return err;
@@ -235,6 +291,9 @@ static int find(struct dbr_replica_folders *out, struct dbr_fs *fs, debros_detai
     out->n = names.len / sizeof(*out->items);
     err = err == 0 && names.failed ? DEBROS_ENOMEM : err;
     err = err != 0 ? err : find_wishes(out, fs);
+    for (size_t i = 0; err == 0 && i < out->n_wishes; i++) {
+        err = read_time(&out->wishes[i], fs);
+    }
     if (err != 0) {
         return dbr_detail_set(detail, err,
                               "%s/" DBR_GROUPS_FOLDER ": cannot be listed: %s", fs->root,

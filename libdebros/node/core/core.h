@@ -248,7 +248,7 @@ enum dbr_effect_type {
     DBR_CORE_MEMBERS,  /* the members may have changed: dbr_core_members() */
     DBR_CORE_READY,    /* CLIENT: connected with a member that answers; MEMBER: at once */
     DBR_CORE_JOINED,   /* JOINER: accepted; store `joined` */
-    DBR_CORE_RECOVERED, /* all `wishes` are decided: remove them from the folder */
+    DBR_CORE_RECOVERED, /* the wish for `group` is decided: remove it from the folder */
     DBR_CORE_STOPPED,   /* after dbr_core_stop() */
     DBR_CORE_FATAL,     /* the node cannot continue: `status`, `detail` */
     DBR_CORE_SEND_TO,   /* send `datagrams` */
@@ -276,6 +276,7 @@ struct dbr_effect {
     const struct dbr_datagrams *datagrams; /* valid until the next call */
     debros_bytes packet; /* valid until the next call */
     bool same_host;      /* MULTICAST: only for processes of this machine */
+    uint32_t group;      /* RECOVERED */
     int status;
     int reason;         /* FATAL: the reason of `status`, DEBROS_REASON_* or 0 */
     const char *detail; /* valid until the next call; never NULL */

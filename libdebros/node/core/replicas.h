@@ -42,11 +42,15 @@ struct dbr_replica_seed {
     const char *names; /* with a space between two; NULL: there is no seed */
 };
 
-/* The operator has said that this group is lost: see directory/recovery.h. */
+/* The operator has said that this group is lost: see directory/wishes.h. */
 struct dbr_heir_wish {
     uint32_t group;
     bool is_empty;
+    uint64_t replica; /* the folder that the operator has named; 0: the one that runs */
+    int64_t wall_ms;  /* when it was made; 0: it does not grow old */
 };
+
+#define DBR_WISH_LIFE_MS 3600000
 
 /* The highest number that this member has ever created, or is creating. */
 uint64_t dbr_replicas_made(const struct dbr_core *core);

@@ -17,5 +17,6 @@ lib_directory = static_library('dbr_directory', files(
   'tables_follower.c',
   'tables_part.c',
   'tables_source.c',
+  'wishes.c',
 ), include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_directory

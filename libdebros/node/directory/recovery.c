@@ -4,30 +4,21 @@
 
 #include "base/alloc.h"
 #include "base/buf.h"
-#include "cluster/groups.h"
 #include "cluster/recovery.h"
 #include "cluster/report.h"
-#include "core/effects.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"
 #include "directory/questions.h"
 #include "directory/state.h"
+#include "directory/wishes.h"
 #include "group/group.h"
 #include "group/status.h"
 #include "sql/siblings.h"
 
 #define MODULE          "groups"
-#define LOOK_MS         500
-#define WAIT_ELECTIONS  5 /* election timeouts: for group 0, and for a lost group */
+#define WAIT_ELECTIONS  5 /* election timeouts, for group 0 */
 #define REPORT_AGAIN_MS 5000
-
-struct wish {
-    struct dbr_heir_wish what;
-    dbr_time probed_until; /* 0: the probes have not begun */
-    bool is_busy;
-    bool is_decided;
-};
 
 /* The last report of a replica that has not ended the absence of its group. */
 struct attempt {
@@ -45,39 +36,27 @@ struct dbr_recovery {
     uint64_t checked_index; /* of the access table, when the last good check began */
     bool is_reporting;
     struct attempt attempts[DBR_REPLICAS_MAX];
-    size_t n_wishes;
-    size_t n_undecided;
-    struct wish wishes[];
 };
-
-static dbr_time after_wait(const struct dbr_core *core, dbr_time now)
-{
-    return dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
-}
 
 int dbr_recovery_create(struct dbr_core *core, dbr_time now)
 {
-    size_t n = core->config.n_wishes;
-    if (n == 0 && core->config.n_replicas == 0) {
+    if (core->config.n_wishes == 0 && core->config.n_replicas == 0) {
         return 0;
     }
-    struct dbr_recovery *r = dbr_calloc(1, sizeof(*r) + n * sizeof(*r->wishes));
+    struct dbr_recovery *r = dbr_calloc(1, sizeof(*r));
     if (r == NULL) {
         return DEBROS_ENOMEM;
     }
-    r->held_until = after_wait(core, now);
-    r->n_wishes = r->n_undecided = n;
-    for (size_t i = 0; i < n; i++) {
-        r->wishes[i].what = core->config.wishes[i];
-    }
-    core->config.wishes = NULL;
+    r->held_until =
+        dbr_time_add(now, WAIT_ELECTIONS * (uint64_t)core->config.election_ms);
     core->directory->recovery = r;
     dbr_siblings_hold(dbr_group_sql(core->group), true);
-    return 0;
+    return dbr_wishes_create(core);
 }
 
 void dbr_recovery_destroy(struct dbr_core *core)
 {
+    dbr_wishes_destroy(core);
     dbr_free(core->directory->recovery);
     core->directory->recovery = NULL;
 }
@@ -152,120 +131,6 @@ static void check(struct dbr_core *core, dbr_time now)
                              dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), checked, now);
     }
     dbr_buf_finish(&sql);
-}
-
-/* ---- Wishes ------------------------------------------------------------------------ */
-
-static void decide(struct dbr_core *core, struct wish *wish, enum debros_log_level level,
-                   const char *how)
-{
-    dbr_log(core->config.logger, level, MODULE, "group %" PRIu32 " %s", wish->what.group,
-            how);
-    wish->is_decided = true;
-    if (--core->directory->recovery->n_undecided == 0) {
-        dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_RECOVERED});
-    }
-}
-
-static struct wish *wish_of(struct dbr_core *core, const struct dbr_operation *op)
-{
-    struct wish *wish = &core->directory->recovery->wishes[op->id];
-    wish->is_busy = false;
-    return wish;
-}
-
-static void proposed(struct dbr_core *core, const struct dbr_operation *op,
-                     struct dbr_sql_reply *reply, dbr_time now)
-{
-    struct wish *wish = wish_of(core, op);
-    (void)now;
-    if (reply != NULL && reply->status == 0) {
-        decide(core, wish, DEBROS_LOG_WARN,
-               "is recovered: `debros group list` shows the new group of its namespaces");
-    } else if (reply != NULL && reply->status == DEBROS_ECONFLICT) {
-        decide(core, wish, DEBROS_LOG_WARN,
-               "is not recovered here: it is recovered already, or it does not exist, or "
-               "this member's replica has left it. See `debros group list`");
-    }
-    dbr_sql_reply_destroy(reply);
-}
-
-/* 0: none runs, or is about to. */
-static uint64_t replica_of(const struct dbr_core *core, uint32_t group)
-{
-    const struct dbr_replica_info *info = NULL;
-    for (size_t i = 0; (info = dbr_replicas_at(core, i)) != NULL; i++) {
-        if (info->group == group && info->state <= DBR_REPLICA_RUNNING) {
-            return info->number;
-        }
-    }
-    return 0;
-}
-
-static void schema_made(struct dbr_core *core, const struct dbr_operation *op,
-                        struct dbr_sql_reply *reply, dbr_time now)
-{
-    (void)now;
-    (void)wish_of(core, op);
-    dbr_sql_reply_destroy(reply);
-}
-
-static void propose(struct dbr_core *core, struct wish *wish, size_t i, dbr_time now)
-{
-    uint64_t from = wish->what.is_empty ? 0 : replica_of(core, wish->what.group);
-    bool has_groups = core->access->has_groups;
-    struct dbr_commands commands;
-    struct dbr_arena arena;
-    if (from == 0 && !(wish->what.is_empty && has_groups)) {
-        decide(
-            core, wish, DEBROS_LOG_WARN,
-            "is not recovered here: it is recovered already, or it does not exist. See "
-            "`debros group list`");
-        return;
-    }
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&commands, &arena);
-    if (has_groups) {
-        dbr_recovery_add_heir(&commands, wish->what.group, from, &core->self);
-    } else { /* group 0 was recovered from a time before the first group */
-        dbr_groups_make_tables(&commands);
-    }
-    wish->is_busy = dbr_question_propose(core, &commands, i,
-                                         has_groups ? proposed : schema_made, now);
-    dbr_arena_finish(&arena);
-}
-
-static void probed(struct dbr_core *core, const struct dbr_operation *op,
-                   struct dbr_sql_reply *reply, dbr_time now)
-{
-    struct wish *wish = wish_of(core, op);
-    const debros_result *rows = dbr_question_rows(reply);
-    (void)now;
-    if (rows != NULL && rows->n_rows > 0) {
-        decide(core, wish, DEBROS_LOG_WARN,
-               "has a majority, so it needs no recovery, and stays as it is");
-    }
-    dbr_sql_reply_destroy(reply);
-}
-
-static void follow_wish(struct dbr_core *core, size_t i, dbr_time now)
-{
-    struct wish *wish = &core->directory->recovery->wishes[i];
-    const struct dbr_sql_read read = {.statement.sql =
-                                          "SELECT 1 FROM cluster WHERE key = 'open'",
-                                      .group = wish->what.group};
-    if (wish->is_busy || wish->is_decided) {
-        return;
-    }
-    if (wish->probed_until == 0) {
-        wish->probed_until = after_wait(core, now);
-    }
-    if (now < wish->probed_until) {
-        wish->is_busy = dbr_question_ask(core, dbr_group_sql(core->group), read, i,
-                                         wish->probed_until, probed, now);
-    } else {
-        propose(core, wish, i, now);
-    }
 }
 
 /* ---- Reports ----------------------------------------------------------------------- */
@@ -372,13 +237,11 @@ void dbr_recovery_expire(struct dbr_core *core, dbr_time now)
     if (r->held_until <= now) {
         release(core);
     }
-    r->look_at = dbr_time_add(now, LOOK_MS);
+    r->look_at = dbr_time_add(now, DBR_WISHES_LOOK_MS);
     check(core, now);
-    if (!r->has_checked || !core->access->is_current) {
-        return;
+    bool is_informed = r->has_checked && core->access->is_current;
+    dbr_wishes_look(core, is_informed, now);
+    if (is_informed) {
+        report_next(core, now);
     }
-    for (size_t i = 0; i < r->n_wishes && r->n_undecided > 0; i++) {
-        follow_wish(core, i, now);
-    }
-    report_next(core, now);
 }

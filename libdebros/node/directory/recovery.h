@@ -3,8 +3,7 @@
  * - After its start, its replicas take no request until group 0 has said that their
  *   groups have no heir. If it is silent, they go on after a few election timeouts.
  * - It stops the replicas that the cluster has given up. Their folders stay.
- * - It asks for the heirs that `debros cluster recover` has wished in its folder, unless
- *   these groups have a leader.
+ * - It asks for the heirs that `debros cluster recover` has wished: wishes.h.
  * - It reports the groups that it leads to a group 0 that was recovered. */
 #ifndef DBR_DIRECTORY_RECOVERY_H
 #define DBR_DIRECTORY_RECOVERY_H

@@ -26,6 +26,7 @@ struct dbr_directory_state {
 
     struct dbr_tables_state *tables;
     struct dbr_recovery *recovery;               /* see recovery.h; can be NULL */
+    struct dbr_wishes *wishes;                   /* see wishes.h; can be NULL */
     struct dbr_copier *copiers;                  /* by replica: see copies.h */
     struct dbr_forwarder *forwarders;            /* by group: see forwarders.h */
     struct dbr_forwarder_tasks *forwarder_tasks; /* on the heap, with the first one */

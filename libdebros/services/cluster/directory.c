@@ -39,7 +39,21 @@ const char *dbr_seat_state_name(enum dbr_seat_state state)
     return states[state];
 }
 
-static void read_words(struct dbr_seat *seat, struct dbr_reader *reader)
+static bool read_number(uint64_t *out, debros_bytes word)
+{
+    *out = 0;
+    for (size_t i = 0; i < word.len; i++) {
+        uint64_t digit = (uint64_t)word.data[i] - '0';
+        if (digit > 9 || *out > (UINT64_MAX - digit) / 10) {
+            return false;
+        }
+        *out = 10 * *out + digit;
+    }
+    return word.len > 0;
+}
+
+/* It skips the words of later versions. An heir without a number must not begin empty. */
+static bool read_words(struct dbr_seat *seat, struct dbr_reader *reader)
 {
     seat->is_old = seat->is_absent = seat->founds_heir = false;
     seat->heir_of = 0;
@@ -48,12 +62,12 @@ static void read_words(struct dbr_seat *seat, struct dbr_reader *reader)
         seat->is_absent |= dbr_bytes_equal(word, dbr_bytes_str("absent"));
         if (dbr_bytes_equal(word, dbr_bytes_str("heir"))) {
             seat->founds_heir = true;
-            word = dbr_reader_until(reader, ' ');
-            for (size_t i = 0; i < word.len; i++) {
-                seat->heir_of = 10 * seat->heir_of + (word.data[i] & 15U);
+            if (!read_number(&seat->heir_of, dbr_reader_until(reader, ' '))) {
+                return false;
             }
         }
     }
+    return true;
 }
 
 bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
@@ -66,10 +80,10 @@ bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text)
     while (i < DBR_COUNT(states) && !dbr_bytes_equal(state, dbr_bytes_str(states[i]))) {
         i++;
     }
-    read_words(seat, &reader);
     /* The state of a later version must not delete a folder, or take a vote. */
     seat->state = i < DBR_COUNT(states) ? (enum dbr_seat_state)i : DBR_SEAT_WANTED;
-    return dbr_peer_id_parse(&seat->peer, (const char *)peer.data, peer.len) == 0;
+    return read_words(seat, &reader) &&
+           dbr_peer_id_parse(&seat->peer, (const char *)peer.data, peer.len) == 0;
 }
 
 static bool is_valid(const debros_value *row)

@@ -139,6 +139,12 @@ static const char require_lost_group[] =
     REQUIRE "(?2 <> 0 AND " IS_UNKNOWN("?1") " OR " STATE " = 'away' "
     "OR " STATE " = 'open' AND (?2 = 0 OR EXISTS(SELECT 1 FROM replicas "
     "WHERE number = ?2 AND group_id = ?1 AND peer = ?3 AND " IS_LIVE ")))";
+/* The operator has named the folder, which is of the group ?4. One that has left is about
+ * to be deleted. */
+static const char require_ancestor[] =
+    REQUIRE "(?4 = ?1 AND " IS_UNKNOWN("?1") " OR " STATE " IN ('away', 'open') "
+    "AND ?1 IN (?4, " ROW_OF("lost", "?4") ")) "
+    "AND NOT EXISTS(SELECT 1 FROM replicas WHERE number = ?2 AND state = 'left')";
 /* The heir of a group that has not reported does so in its place. */
 static const char add_heir[] =
     "INSERT INTO groups(state, changed) "
@@ -163,12 +169,17 @@ static const char let_founder_lead[] =
 /* clang-format on */
 
 void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
-                           const struct dbr_peer_id *peer)
+                           uint32_t from_group, const struct dbr_peer_id *peer)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
     const debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(from),
-                                   dbr_sql_text(dbr_peer_id_text(peer, id))};
-    dbr_commands_expect(c, 1, require_lost_group, params, 3);
+                                   dbr_sql_text(dbr_peer_id_text(peer, id)),
+                                   dbr_sql_integer(from_group)};
+    if (from_group == 0) {
+        dbr_commands_expect(c, 1, require_lost_group, params, 3);
+    } else {
+        dbr_commands_expect(c, 1, require_ancestor, params, 4);
+    }
     dbr_ns_move_lose_source(c, group);
     dbr_commands_add(c, NULL, add_heir, params, 2);
     dbr_commands_add(c, NULL, note_heir, params, 1);

@@ -37,9 +37,11 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure);
 /* ---- Another group is lost ---- */
 
 /* Gives the group an heir, which `peer` founds from its replica `from`; with 0 it begins
- * empty. ECONFLICT: the group has an heir already, or `from` is not its replica. */
+ * empty. If `from_group` is 0, `from` must have a live seat. Else it is of that group,
+ * and may have stopped: `group` is that one, or has followed it as an heir.
+ * ECONFLICT: the group has an heir already, or `from` is no such replica. */
 void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from,
-                           const struct dbr_peer_id *peer);
+                           uint32_t from_group, const struct dbr_peer_id *peer);
 
 struct dbr_heir {
     uint32_t group;

@@ -1,0 +1,255 @@
+#include "directory/wishes.h"
+
+#include <inttypes.h>
+
+#include "base/alloc.h"
+#include "cluster/groups.h"
+#include "cluster/recovery.h"
+#include "core/effects.h"
+#include "core/frame.h"
+#include "core/replicas.h"
+#include "directory/questions.h"
+#include "directory/state.h"
+#include "group/group.h"
+
+#define SILENT_ELECTIONS 5    /* timeouts in which the lost group has not answered */
+#define ANSWER_ELECTIONS 2    /* timeouts for each answer of group 0, */
+#define ANSWER_MS        1000 /* or this, if it is more */
+
+struct wish {
+    struct dbr_heir_wish what;
+    bool is_probing;
+    bool is_proposing;
+    bool is_decided;
+};
+
+struct dbr_wishes {
+    /* Group 0 has answered without a break from `heard_since` to `heard_at`. */
+    dbr_time heard_since;
+    dbr_time heard_at; /* 0: the time begins with its next answer */
+    bool is_asking;
+    size_t n;
+    struct wish items[];
+};
+
+int dbr_wishes_create(struct dbr_core *core)
+{
+    size_t n = core->config.n_wishes;
+    if (n == 0) {
+        return 0;
+    }
+    struct dbr_wishes *all = dbr_calloc(1, sizeof(*all) + n * sizeof(*all->items));
+    if (all == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    all->n = n;
+    for (size_t i = 0; i < n; i++) {
+        all->items[i].what = core->config.wishes[i];
+    }
+    core->config.wishes = NULL;
+    core->directory->wishes = all;
+    return 0;
+}
+
+void dbr_wishes_destroy(struct dbr_core *core)
+{
+    dbr_free(core->directory->wishes);
+    core->directory->wishes = NULL;
+}
+
+static dbr_time after_elections(const struct dbr_core *core, dbr_time from, uint64_t n)
+{
+    return dbr_time_add(from, n * core->config.election_ms);
+}
+
+static dbr_time answer_deadline(const struct dbr_core *core, dbr_time from)
+{
+    dbr_time at = after_elections(core, from, ANSWER_ELECTIONS);
+    return at > from + ANSWER_MS ? at : from + ANSWER_MS;
+}
+
+static bool is_open(const struct wish *wish)
+{
+    return !wish->is_decided && !wish->is_proposing;
+}
+
+static void decide(struct dbr_core *core, struct wish *wish, const char *how)
+{
+    dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups", "group %" PRIu32 " %s",
+            wish->what.group, how);
+    wish->is_decided = true;
+    dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_RECOVERED,
+                                               .group = wish->what.group});
+}
+
+/* ---- The heir ---------------------------------------------------------------------- */
+
+static void refuse(struct dbr_core *core, struct wish *wish)
+{
+    decide(core, wish,
+           wish->what.replica != 0
+               ? "is not recovered here: it is recovered already, or it does not exist, "
+                 "or the folder of --replica is not from it or from a group before it. "
+                 "See `debros group list`"
+               : "is not recovered here: it is recovered already, or it does not exist, "
+                 "or this member's replica has left it. See `debros group list`. If its "
+                 "new group is lost too, recover that one with --replica");
+}
+
+/* After an error, the lost group may have returned meanwhile. */
+static void end_proposal(struct dbr_core *core, const struct dbr_operation *op,
+                         struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_wishes *all = core->directory->wishes;
+    (void)now;
+    all->items[op->id].is_proposing = false;
+    if (reply == NULL || (reply->status != 0 && reply->status != DEBROS_ECONFLICT)) {
+        all->heard_at = 0;
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+static void proposed(struct dbr_core *core, const struct dbr_operation *op,
+                     struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct wish *wish = &core->directory->wishes->items[op->id];
+    if (reply != NULL && reply->status == 0) {
+        decide(core, wish,
+               "is recovered: `debros group list` shows the new group of its namespaces");
+    } else if (reply != NULL && reply->status == DEBROS_ECONFLICT) {
+        refuse(core, wish);
+    }
+    end_proposal(core, op, reply, now);
+}
+
+/* The replica whose folder the heir takes. NULL: there is none. */
+static const struct dbr_replica_info *find_replica(const struct dbr_core *core,
+                                                   const struct dbr_heir_wish *wish)
+{
+    const struct dbr_replica_info *info = NULL;
+    for (size_t i = 0; !wish->is_empty && (info = dbr_replicas_at(core, i)) != NULL;
+         i++) {
+        if (wish->replica != 0
+                ? info->number == wish->replica && info->state <= DBR_REPLICA_STOPPED
+                : info->group == wish->group && info->state <= DBR_REPLICA_RUNNING) {
+            break;
+        }
+    }
+    return info;
+}
+
+static void propose(struct dbr_core *core, size_t i, dbr_time now)
+{
+    struct wish *wish = &core->directory->wishes->items[i];
+    const struct dbr_replica_info *from = find_replica(core, &wish->what);
+    bool has_groups = core->access->has_groups;
+    struct dbr_commands commands;
+    struct dbr_arena arena;
+    if (from == NULL && !(wish->what.is_empty && has_groups)) {
+        refuse(core, wish);
+        return;
+    }
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&commands, &arena);
+    if (!has_groups) { /* group 0 was recovered from a time before the first group */
+        dbr_groups_make_tables(&commands);
+    } else if (from == NULL) {
+        dbr_recovery_add_heir(&commands, wish->what.group, 0, 0, &core->self);
+    } else {
+        dbr_recovery_add_heir(&commands, wish->what.group, from->number,
+                              wish->what.replica != 0 ? from->group : 0, &core->self);
+    }
+    wish->is_proposing = dbr_question_propose(core, &commands, i,
+                                              has_groups ? proposed : end_proposal, now);
+    dbr_arena_finish(&arena);
+}
+
+/* ---- Who answers ------------------------------------------------------------------- */
+
+/* A member that was cut off, or has stood still, knows nothing of the lost group. */
+static void group_0_answered(struct dbr_core *core, const struct dbr_operation *op,
+                             struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct dbr_wishes *all = core->directory->wishes;
+    bool is_heard = dbr_question_rows(reply) != NULL;
+    (void)op;
+    dbr_sql_reply_destroy(reply);
+    all->is_asking = false;
+    if (!is_heard) {
+        return;
+    }
+    if (all->heard_at == 0 ||
+        now > answer_deadline(core, all->heard_at) + DBR_WISHES_LOOK_MS) {
+        all->heard_since = now;
+    }
+    all->heard_at = now;
+    for (size_t i = 0; i < all->n; i++) {
+        if (is_open(&all->items[i]) &&
+            now >= after_elections(core, all->heard_since, SILENT_ELECTIONS)) {
+            propose(core, i, now);
+        }
+    }
+}
+
+static void probed(struct dbr_core *core, const struct dbr_operation *op,
+                   struct dbr_sql_reply *reply, dbr_time now)
+{
+    struct wish *wish = &core->directory->wishes->items[op->id];
+    const debros_result *rows = dbr_question_rows(reply);
+    (void)now;
+    wish->is_probing = false;
+    if (is_open(wish) && rows != NULL && rows->n_rows > 0) {
+        decide(core, wish, "has a majority, so it needs no recovery, and stays as it is");
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+static void probe(struct dbr_core *core, size_t i, dbr_time now)
+{
+    struct wish *wish = &core->directory->wishes->items[i];
+    const struct dbr_sql_read read = {.statement.sql =
+                                          "SELECT 1 FROM cluster WHERE key = 'open'",
+                                      .group = wish->what.group};
+    wish->is_probing =
+        dbr_question_ask(core, dbr_group_sql(core->group), read, i,
+                         after_elections(core, now, SILENT_ELECTIONS), probed, now);
+}
+
+static bool is_too_old(const struct dbr_core *core, const struct dbr_heir_wish *wish)
+{
+    return wish->wall_ms != 0 && (wish->wall_ms <= core->wall_ms - DBR_WISH_LIFE_MS ||
+                                  wish->wall_ms >= core->wall_ms + DBR_WISH_LIFE_MS);
+}
+
+/* With its vote, the group may have a majority. */
+static bool is_starting(const struct dbr_core *core, const struct dbr_heir_wish *wish)
+{
+    const struct dbr_replica_info *info = find_replica(core, wish);
+    return info != NULL && info->state == DBR_REPLICA_STARTING;
+}
+
+void dbr_wishes_look(struct dbr_core *core, bool may_ask, dbr_time now)
+{
+    const struct dbr_sql_read read = {.statement.sql = "SELECT 1"};
+    struct dbr_wishes *all = core->directory->wishes;
+    bool is_any_open = false;
+    for (size_t i = 0; all != NULL && i < all->n; i++) {
+        struct wish *wish = &all->items[i];
+        if (is_open(wish) && is_too_old(core, &wish->what)) {
+            decide(core, wish,
+                   "is not recovered: `debros cluster recover` has run too long ago. If "
+                   "the group is still lost, stop the member and run it again");
+        } else if (is_open(wish) && !wish->is_probing) {
+            probe(core, i, now);
+        }
+        if (is_open(wish) && is_starting(core, &wish->what)) {
+            all->heard_at = 0;
+        }
+        is_any_open = is_any_open || is_open(wish);
+    }
+    if (is_any_open && may_ask && !all->is_asking) {
+        all->is_asking =
+            dbr_question_ask(core, dbr_group_sql(core->group), read, 0,
+                             answer_deadline(core, now), group_0_answered, now);
+    }
+}

@@ -1,0 +1,23 @@
+/* The heirs (cluster/recovery.h) that `debros cluster recover` has wished in the folder.
+ *
+ * An heir loses the writes that its founder lacks. So the member asks for one only at the
+ * end of some election timeouts in which group 0 has answered all the time, and the lost
+ * group has not. A wish ends when that group answers, and when it is too old. */
+#ifndef DBR_DIRECTORY_WISHES_H
+#define DBR_DIRECTORY_WISHES_H
+
+#include <stdbool.h>
+
+#include "base/clock.h"
+
+#define DBR_WISHES_LOOK_MS 500
+
+struct dbr_core;
+
+int dbr_wishes_create(struct dbr_core *core);
+void dbr_wishes_destroy(struct dbr_core *core);
+/* Call it every DBR_WISHES_LOOK_MS. `may_ask`: the member has the tables of group 0, and
+ * has stopped the replicas that the cluster has given up. */
+void dbr_wishes_look(struct dbr_core *core, bool may_ask, dbr_time now);
+
+#endif
