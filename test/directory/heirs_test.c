@@ -87,7 +87,11 @@ static void a_group_that_returns_while_the_member_is_cut_off_stays(void **state)
     give_up_the_group();
     w->group[BARE] = 1;
     the_group_returns();
+    turn_off(FIRST, BARE); /* for a moment, just when it hears group 0 again */
     w->group[BARE] = 0;
+    assert_int_equal(tenant_sql(&f, BARE, DBR_REQUEST_QUERY, "default", "SELECT 1"), 0);
+    groups_pass(&f, 700);
+    turn_on(FIRST, BARE);
     the_group_has_stayed();
 }
 

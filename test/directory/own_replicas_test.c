@@ -4,6 +4,7 @@
 #include "messaging/pubsub_link.h"
 #include "runtime/replica_folders.h"
 #include "sample.h"
+#include "sim/groups_cluster.h"
 
 /* Of the group's leader. */
 static size_t count_voters(uint32_t id)
@@ -114,20 +115,32 @@ static void a_replica_whose_folder_is_gone_gets_a_new_number(void **state)
     assert_int_equal(directory_at(0)->n_seats, 3);
 }
 
-static void a_missing_row_deletes_no_folder(void **state)
+static void delete_rows(const char *sql)
 {
-    (void)state;
-    static const debros_statement statement = {.sql = "DELETE FROM replicas"};
-    char path[DBR_PATH_MAX];
-    path_of(path, 1);
-    assert_int_equal(dbr_sql_exec(dbr_group_sql(groups_at(&f, 0, 0)), GROUPS_TOKEN,
+    static uint64_t token = GROUPS_TOKEN;
+    const debros_statement statement = {.sql = sql};
+    assert_int_equal(dbr_sql_exec(dbr_group_sql(groups_at(&f, 0, 0)), token++,
                                   DBR_SQL_SYSTEM_NAMESPACE, &statement, 1, NULL,
                                   DBR_SQL_OF_NODE, f.world.now + 1000, f.world.now),
                      0);
     sim_drain(&f.world, 0);
-    groups_pass(&f, 10000);
-    assert_int_equal(directory_at(1)->n_seats, 0);
-    assert_true(has_path(1, path));
+    groups_pass(&f, 5000);
+}
+
+/* First its member gets a new seat in the group, and then nobody has one. */
+static void a_missing_row_deletes_no_folder(void **state)
+{
+    (void)state;
+    char path[DBR_PATH_MAX];
+    int node = sim_node_of(&f.world, &directory_at(0)->seats[2].peer);
+    path_of(path, node);
+    delete_rows("DELETE FROM replicas WHERE number = 3");
+    assert_int_equal(dbr_group_server(groups_at(&f, node, 1)), 4);
+    assert_true(has_path(node, path));
+    path_of(path, node);
+    delete_rows("DELETE FROM replicas");
+    assert_int_equal(directory_at(node)->n_seats, 0);
+    assert_true(has_path(node, path));
 }
 
 static void a_group_opens_while_one_voter_is_down(void **state)
@@ -145,25 +158,32 @@ static void a_group_opens_while_one_voter_is_down(void **state)
 
 /* The founder has a log of its own then. When it is back, it must not get the namespace.
  */
-static void a_founder_that_was_replaced_never_serves(void **state)
+static void replace_a_founder(bool restarts)
 {
-    (void)state;
     int founder = 1;
     struct sim_op *op = begin(create_op(0, "next", DEBROS_NEW_GROUP), 60000);
     for (int i = 0; i < 5000 && groups_leader(&f, 2) < 0; i++) {
         groups_pass(&f, 1);
     }
     assert_int_equal(groups_leader(&f, 2), founder);
-    sim_crash_node(&f.world, founder, false);
-    groups_pass(&f, 8000);
+    if (restarts) {
+        sim_crash_node(&f.world, founder, false);
+    }
+    f.world.group[founder] = 1;
+    for (int s = 0; s < 40 && !op->done; s++) {
+        groups_pass(&f, 1000);
+    }
     assert_true(op->done);
     assert_int_equal(op->request.status, 0);
     sim_op_free(op);
     assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, "next", "CREATE TABLE t(id)"),
                      0);
     /* Its own replica of group 0 stays behind, so it does not learn of its end. */
-    f.world.nodes[founder].disk_hangs_until = f.world.now + 4000;
-    sim_start_node(&f.world, founder);
+    f.world.nodes[founder].disk_hangs_until = f.world.now + 8000;
+    f.world.group[founder] = 0;
+    if (restarts) {
+        sim_start_node(&f.world, founder);
+    }
     struct sim_op *write = tenant_op(&f, founder, DBR_REQUEST_EXEC, "next");
     write->statements[0].sql = INSERT;
     begin(write, 20000);
@@ -172,6 +192,18 @@ static void a_founder_that_was_replaced_never_serves(void **state)
     assert_int_equal(write->request.status, 0);
     sim_op_free(write);
     assert_int_equal(count_voters(2), 3);
+}
+
+static void a_founder_that_was_replaced_never_serves(void **state)
+{
+    (void)state;
+    replace_a_founder(false);
+}
+
+static void nor_does_it_after_a_restart(void **state)
+{
+    (void)state;
+    replace_a_founder(true);
 }
 
 /* All members lose power at another moment in each round. */
@@ -214,6 +246,7 @@ int main(void)
         SHOP_TEST(a_missing_row_deletes_no_folder),
         TEST_SOAK(SHOP_TEST(a_group_opens_while_one_voter_is_down)),
         TEST_SOAK(SHOP_TEST(a_founder_that_was_replaced_never_serves)),
+        TEST_SOAK(SHOP_TEST(nor_does_it_after_a_restart)),
         TEST_SOAK(cmocka_unit_test(a_birth_and_an_erasure_survive_power_failures))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
