@@ -11,7 +11,7 @@
  *
  * Without a word: all three. */
 #define MAX_NODES 32
-#include "load.h"
+#include "keys.h"
 
 #include <math.h>
 #include <stdatomic.h>
@@ -23,7 +23,6 @@
 #define MEMBER_RATE  100
 #define MEMBER_PUTS  512 /* in flight at one member */
 #define KEYS         1000
-#define OFFSETS      65536u
 #define SLOW_DISK_US 5000
 #define STALL_S      2.0
 #define REST_S       5.0 /* without a change of the groups, before a run */
@@ -43,7 +42,6 @@ static struct {
 } *shared;
 
 static char names[SPACES_EACH * MAX_NODES][12];
-static uint8_t noise[OFFSETS + CLUSTER_VALUE];
 static struct put puts_of[MAX_FLIGHT];
 
 static void pause_s(double s)
@@ -57,7 +55,7 @@ static void fill_put(struct put *put, int space)
     int len = snprintf(put->key, sizeof(put->key), "%u", draw() % KEYS);
     put->kv = (debros_kv){.ns = names[space],
                           .key = {(const uint8_t *)put->key, (size_t)len},
-                          .value = {noise + draw() % OFFSETS, CLUSTER_VALUE}};
+                          .value = new_value()};
 }
 
 /* ---- A slow disk ------------------------------------------------------------------- */
@@ -393,9 +391,7 @@ int main(int argc, char **argv)
                   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     dbr_assert(shared != MAP_FAILED && mkdtemp(folder) != NULL && rmdir(folder) == 0);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    for (size_t i = 0; i < sizeof(noise); i++) {
-        noise[i] = (uint8_t)draw();
-    }
+    prepare_values();
     for (size_t i = 0; i < DBR_COUNT(names); i++) {
         (void)snprintf(names[i], sizeof(names[i]), "n%zu", i);
     }

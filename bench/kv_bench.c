@@ -9,12 +9,11 @@
  * Without --flight: with 1 and 64. --json prints one line for each figure, for
  * bench/compare, which runs etcd and redis beside. The variable KEY_COUNT sets another
  * number of keys. */
-#include "load.h"
+#include "keys.h"
 
 #define LISTED   100u
 #define BATCH    128u
 #define KEY_SIZE 17 /* with a NUL; as in peers/kv_load.c */
-#define OFFSETS  65536u
 #define SEALED   "sealed" /* a namespace, and its seal */
 
 enum work { PUT, GET, LIST, SEALED_PUT, SEALED_GET, WORKS };
@@ -36,20 +35,13 @@ struct slot {
 };
 
 static struct slot slots[MAX_FLIGHT];
-static uint8_t noise[OFFSETS + CLUSTER_VALUE];
-static uint32_t n_keys = 100000;
+static uint32_t n_keys;
 static enum work work; /* of the present run */
 
 static debros_bytes key_of(char out[KEY_SIZE], uint32_t number)
 {
     int len = snprintf(out, KEY_SIZE, "key:%012u", number);
     return (debros_bytes){(const uint8_t *)out, (size_t)len};
-}
-
-/* A value that stays the same would cost less: the log has only what a put changes. */
-static debros_bytes new_value(void)
-{
-    return (debros_bytes){noise + draw() % OFFSETS, CLUSTER_VALUE};
 }
 
 static void answered(debros_kv *req, int status)
@@ -104,12 +96,8 @@ int main(int argc, char **argv)
 {
     static const int flights[] = {1, 64};
     int flight = load_arguments(argc, argv, "kv_bench");
-    const char *count = getenv("KEY_COUNT");
-    n_keys = count == NULL ? n_keys : (uint32_t)strtoul(count, NULL, 10);
-    dbr_assert(n_keys > 0);
-    for (size_t i = 0; i < sizeof(noise); i++) {
-        noise[i] = (uint8_t)(draw() >> 8);
-    }
+    n_keys = key_count();
+    prepare_values();
     dbr_assert(mkdtemp(folder) != NULL);
     if (!as_json) {
         printf("fdatasync of 256 B %.0f us, loopback round trip of 256 B %.0f us\n",

@@ -8,13 +8,12 @@
  * Without --flight: with 1 and 64. The variable KEY_COUNT sets another number of keys. */
 #include <dirent.h>
 
-#include "load.h"
+#include "keys.h"
 
 #define LISTED   100U
 #define FIELDS   4U /* keys of one prefix */
 #define FILLERS  64U
 #define KEY_SIZE 32
-#define OFFSETS  65536U
 
 enum work { PUT, GET, LIST_PREFIX, LIST_MERGED, WORKS };
 
@@ -39,8 +38,7 @@ struct slot {
 };
 
 static struct slot slots[MAX_FLIGHT];
-static uint8_t noise[OFFSETS + CLUSTER_VALUE];
-static uint32_t n_keys = 100000;
+static uint32_t n_keys;
 static enum work work; /* of the present run */
 static const struct store *store;
 
@@ -48,11 +46,6 @@ static debros_bytes key_of(char out[KEY_SIZE], uint32_t number)
 {
     int len = snprintf(out, KEY_SIZE, "users/%09u/%u", number / FIELDS, number % FIELDS);
     return (debros_bytes){(const uint8_t *)out, (size_t)len};
-}
-
-static debros_bytes new_value(void)
-{
-    return (debros_bytes){noise + draw() % OFFSETS, CLUSTER_VALUE};
 }
 
 static void answered(debros_kv *req, int status)
@@ -138,12 +131,8 @@ int main(int argc, char **argv)
 {
     static const char *const groups[] = {"g1", "g2", "g3"};
     int flight = load_arguments(argc, argv, "partitions_bench");
-    const char *count = getenv("KEY_COUNT"); /* NOLINT(concurrency-mt-unsafe) */
-    n_keys = count == NULL ? n_keys : (uint32_t)strtoul(count, NULL, 10);
-    dbr_assert(n_keys > 0);
-    for (size_t i = 0; i < sizeof(noise); i++) {
-        noise[i] = (uint8_t)(draw() >> 8);
-    }
+    n_keys = key_count();
+    prepare_values();
     dbr_assert(mkdtemp(folder) != NULL);
     start_cluster();
     debros_node *client = open_client(1);
