@@ -2,11 +2,15 @@
  * names a newer member as its bootstrap peer. */
 #include "shop.h"
 
+#include "directory/state.h"
+#include "directory/tables_state.h"
 #include "membership/membership.h"
+#include "membership/other_clusters.h"
 #include "sample.h"
 
-#define OLD  5 /* has no replica of group 0 */
-#define LATE 6
+#define OLD    5 /* has no replica of group 0 */
+#define LATE   6
+#define LISTED 4
 
 static struct sim_world *const w = &f.world;
 
@@ -74,15 +78,20 @@ static void a_bootstrap_peer_that_has_joined_later_brings_new_tables(void **stat
     }
 }
 
-/* It was cut off, so it still takes both for members. */
-static void a_bootstrap_peer_that_was_removed_gets_no_rights(void **state)
+/* It is cut off, so it still takes both for members. */
+static void remove_late(void)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
-    (void)state;
     join_late();
     w->group[LATE] = 2;
     dbr_peer_id_text(&w->nodes[LATE].id, id);
     assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_REMOVE, id), 0);
+}
+
+static void a_bootstrap_peer_that_was_removed_gets_no_rights(void **state)
+{
+    (void)state;
+    remove_late();
     go_away();
     come_back();
     for (int i = 0; i < 600; i++) {
@@ -91,12 +100,29 @@ static void a_bootstrap_peer_that_was_removed_gets_no_rights(void **state)
     }
 }
 
+static void a_removed_peer_is_not_asked_while_a_listed_member_answers(void **state)
+{
+    (void)state;
+    remove_late();
+    go_away();
+    w->group[LISTED] = 1;
+    come_back();
+    const struct dbr_tables_state *tables = w->nodes[OLD].core->directory->tables;
+    for (int i = 0; i < 600; i++) {
+        groups_pass(&f, 100);
+        assert_false(dbr_peer_id_equal(&tables->follower.peer, &w->nodes[LATE].id));
+    }
+    assert_true(
+        dbr_peer_id_equal(&w->nodes[OLD].core->others->unlisted, &w->nodes[LATE].id));
+}
+
 #define OLD_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         OLD_TEST(a_bootstrap_peer_that_has_joined_later_brings_new_tables),
-        TEST_SOAK(OLD_TEST(a_bootstrap_peer_that_was_removed_gets_no_rights))};
+        TEST_SOAK(OLD_TEST(a_bootstrap_peer_that_was_removed_gets_no_rights)),
+        TEST_SOAK(OLD_TEST(a_removed_peer_is_not_asked_while_a_listed_member_answers))};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -305,13 +305,24 @@ static void follow_other(struct dbr_core *core, dbr_time now)
     }
 }
 
-/* Old tables may list nobody who is left. This peer gets no rights, unless its tables
- * list it. */
+static bool reaches_listed(const struct dbr_core *core)
+{
+    struct dbr_peer_info info;
+    for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info) && info.connected; i++) {
+        if (offers(&info)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Old tables may list nobody who is left. But this peer may also be a removed member,
+ * which could send false tables. So it is the last choice. */
 static bool may_follow_unlisted(const struct dbr_core *core)
 {
     const struct dbr_tables_state *state = core->directory->tables;
     return state->follower.may_be_old && state->own.rows.len > 0 &&
-           !dbr_peer_id_is_none(&core->others->unlisted);
+           !dbr_peer_id_is_none(&core->others->unlisted) && !reaches_listed(core);
 }
 
 static void follow_unlisted(struct dbr_core *core, dbr_time now)

@@ -4,8 +4,8 @@
  * The peer cache has a copy. A member that starts and gets no other tables takes that
  * one. So it knows the members, the roles and the routes while group 0 has no leader.
  * They may be old, like those of a voter that was away; each group checks the roles with
- * its own copy. Until a leader has answered, it also asks the bootstrap peers that they
- * do not list for newer ones. */
+ * its own copy. If it reaches none of their members and has not heard a leader, it asks
+ * its other bootstrap peers for newer ones. */
 #ifndef DBR_DIRECTORY_TABLES_FOLLOWER_H
 #define DBR_DIRECTORY_TABLES_FOLLOWER_H
 
