@@ -208,6 +208,47 @@ static void keys_roles_and_watches_follow_a_partition_and_the_parent(void **stat
     assert_int_equal(kv_count(1), 0);
 }
 
+/* The new group is slow. A watch asks through the last partition of a group. */
+static void a_watch_goes_on_beside_a_partition_that_moves(void **state)
+{
+    (void)state;
+    static const debros_watch all = {0};
+    size_t n = 0;
+    assert_int_equal(watch(f.client, &all), 0);
+    groups_pass(&f, 200);
+    for (int node = 0; node < f.client; node++) {
+        f.world.nodes[node].hanging_group = 3;
+        f.world.nodes[node].group_hangs_until = f.world.now + 9000;
+    }
+    struct sim_op *op = kv_op(f.client, DBR_REQUEST_NS_MOVE);
+    op->request.subject = "kv~07";
+    begin(op, 60000);
+    groups_pass(&f, 1000);
+    for (int i = 0; i < 20; i++) {
+        if (dbr_partition_of(dbr_bytes_str(key_of(i)), 8) != 7) {
+            assert_int_equal(kv_put(0, key_of(i), "v"), 0);
+            n++;
+        }
+    }
+    groups_pass(&f, 500);
+    assert_false(op->done);
+    assert_int_equal(got.puts, n);
+
+    /* Its old group passes the first indexes of the new one. */
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(shop_exec(0, INSERT), 0);
+        assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, "other",
+                                    "CREATE TABLE IF NOT EXISTS t(x)"),
+                         0);
+    }
+    kv_wait_for(op);
+    groups_pass(&f, 1000);
+    kv_fill(0, 20, "w");
+    groups_pass(&f, 1000);
+    assert_int_equal(got.puts, n + 20);
+    assert_int_equal(got.closed_with, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +258,7 @@ int main(void)
         KV_TEST(a_watch_has_one_query_for_each_group),
         TEST_SOAK(KV_TEST(the_legs_of_a_watch_share_its_queue)),
         KV_TEST(a_watch_continues_after_a_version_only_within_one_prefix),
+        KV_TEST(a_watch_goes_on_beside_a_partition_that_moves),
         TEST_SOAK(KV_TEST(keys_roles_and_watches_follow_a_partition_and_the_parent)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,17 @@ static bool waits_for_others(const struct dbr_sql *sql, const struct dbr_pending
                        : !can_execute;
 }
 
+/* A watch or a read of level NONE needs no route, and may be parked too (router.h). */
+static dbr_time parked_until(const struct dbr_sql *sql)
+{
+    dbr_time at = DBR_TIME_NEVER;
+    for (const struct dbr_list *i = sql->waiting.next; i != &sql->waiting; i = i->next) {
+        const struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
+        at = p->is_parked ? dbr_time_min(at, p->retry_at) : at;
+    }
+    return at;
+}
+
 dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
 {
     dbr_time at = dbr_time_min(sql->next_deadline, dbr_sql_expiry_deadline(sql));
@@ -42,6 +53,8 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
                 at = dbr_time_min(at, p->retry_at);
             }
         }
+    } else if (dbr_sql_has_groups(sql)) {
+        at = dbr_time_min(at, parked_until(sql));
     }
     return at;
 }

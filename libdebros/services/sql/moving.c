@@ -28,15 +28,12 @@ uint64_t dbr_moving_since(const struct dbr_sql *sql, const char *ns)
 
 /* ---- Waiting ----------------------------------------------------------------------- */
 
-/* A transaction that takes the lease is going to write. A watch of several partitions has
- * one index for all, which would pass the first ones of the target. */
+/* A transaction that takes the lease is going to write. */
 static bool waits_like_write(const struct dbr_pending *p)
 {
     enum dbr_lease_wish wish = p->transaction.lease;
     return !p->is_query || wish == DBR_LEASE_WANTED || wish == DBR_LEASE_HELD ||
-           wish == DBR_LEASE_NEEDED ||
-           (dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH) &&
-            p->transaction.statements->n_params > DBR_WATCH_PARAMS);
+           wish == DBR_LEASE_NEEDED;
 }
 
 bool dbr_moving_concerns(const struct dbr_sql *sql, const struct dbr_pending *p)
@@ -141,7 +138,8 @@ static bool has_left(const struct dbr_sql *sql, const struct dbr_pending *p)
     return sql != sql->home && (ns == NULL || (ns->dropped == 0 && ns->erasing == 0));
 }
 
-/* A read that runs could find the file erased. */
+/* A read that runs could find the file erased. One that waits for an index may have that
+ * of another group. */
 static void stop_reads(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item = NULL;
@@ -150,7 +148,8 @@ static void stop_reads(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         bool is_watch = p->state == DBR_PENDING_WATCHING;
-        if ((!is_watch && p->state != DBR_PENDING_QUERYING) || !p->is_routed ||
+        bool runs = p->state == DBR_PENDING_QUERYING;
+        if ((!is_watch && !runs && p->state != DBR_PENDING_CATCHING) || !p->is_routed ||
             p->transaction.ns[0] == '_' ||
             !(has_left(sql, p) || (is_watch && dbr_moving_concerns(sql, p)))) {
             continue;
@@ -158,7 +157,7 @@ static void stop_reads(struct dbr_sql *sql, dbr_time now)
         if (is_watch) {
             dbr_pool_remove(&sql->changes.waiting, p->watch, 1);
             p->watch = NULL;
-        } else {
+        } else if (runs) {
             atomic_store(&p->job->canceled, true);
             p->job = NULL;
         }

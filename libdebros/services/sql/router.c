@@ -101,6 +101,19 @@ bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     return false;
 }
 
+bool dbr_router_needs_leader(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    if (sql != sql->home || sql->route == DBR_SQL_ROUTE_SELF || !p->is_query ||
+        p->transaction.ns[0] == '_' ||
+        (p->min_index == 0 &&
+         !dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH))) {
+        return false;
+    }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(sql->config.access, dbr_bytes_str(p->transaction.ns));
+    return ns == NULL || ns->created == 0;
+}
+
 void dbr_router_evacuate(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_pending *p = NULL;

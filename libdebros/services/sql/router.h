@@ -20,6 +20,10 @@ struct dbr_sql;
 bool dbr_router_keeps(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* The same when it is about to run. False: it may also have ended. */
 bool dbr_router_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
+/* Whether only the leader can answer a read of level NONE. A replica of group 0 that
+ * lacks the namespace may be behind. The index of a watch or a read cannot tell that,
+ * because it may be of another group. */
+bool dbr_router_needs_leader(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* The replica ends, or serves no longer. The requests that the home has given it go on at
  * a forwarder. */
 void dbr_router_evacuate(struct dbr_sql *sql, dbr_time now);

@@ -513,13 +513,15 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         }
         settle_auto(sql, p);
         /* Our own look at our own file is always possible. */
-        bool may_be_here = sql->has_replica ||
-                           (p->is_local && p->internal && sql->config.consensus != NULL);
+        bool has_data =
+            sql->has_replica && !(has_groups && dbr_router_needs_leader(sql, p));
+        bool may_be_here =
+            has_data || (p->is_local && p->internal && sql->config.consensus != NULL);
         if (p->only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
         } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {
             dbr_lease_announced(sql, p, now);
-        } else if (p->is_query && sql->has_replica && dbr_sql_is_watch(p)) {
+        } else if (p->is_query && has_data && dbr_sql_is_watch(p)) {
             dbr_sql_watch(sql, p, now);
         } else if (p->is_query && p->level == DEBROS_NONE && may_be_here) {
             dbr_sql_read_here(sql, p, now);
