@@ -173,6 +173,30 @@ static void an_erased_name_stays_in_its_new_group(void **state)
     assert_int_equal(group_of("shop"), 1);
 }
 
+static size_t count_backups(int node)
+{
+    struct dbr_pool_view views[DBR_STORE_POOLS];
+    dbr_store_view_pools(views, f.world.nodes[node].store, NULL);
+    return views[DBR_POOL_BACKUPS].used;
+}
+
+/* All groups of a member share its pools, and the backup begins again in the new one. */
+static void a_backup_that_is_left_behind_frees_its_slot(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"shop", "default"};
+    int node = groups_leader(&f, 0);
+    for (size_t i = 0; i < DBR_COUNT(names); i++) {
+        assert_int_equal(tenant_sql(&f, node, DBR_REQUEST_QUERY, names[i],
+                                    DBR_COMMAND(DBR_CMD_BACKUP_BEGIN)),
+                         0);
+    }
+    assert_int_equal(count_backups(node), 2);
+    assert_int_equal(move("shop"), 0);
+    groups_pass(&f, 2000);
+    assert_int_equal(count_backups(node), 1);
+}
+
 static void bad_names_are_refused(void **state)
 {
     (void)state;
@@ -432,6 +456,7 @@ int main(void)
         HOME_TEST(a_namespace_leaves_group_0_with_its_rows_and_its_room),
         TEST_SOAK(SHOP_TEST(moves_in_a_row_end_the_groups_that_they_have_emptied)),
         TEST_SOAK(HOME_TEST(an_erased_name_stays_in_its_new_group)),
+        HOME_TEST(a_backup_that_is_left_behind_frees_its_slot),
         SHOP_TEST(bad_names_are_refused),
         HOME_TEST(writes_wait_in_group_0_and_follow_another_founder),
         TEST_SOAK(SHOP_TEST(writes_wait_in_another_group_and_follow_another_founder)),

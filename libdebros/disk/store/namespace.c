@@ -442,6 +442,9 @@ void dbr_namespaces_publish(struct dbr_store *store)
     (void)pthread_mutex_lock(&store->lock);
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         ns->visible = dbr_namespace_exists(store, ns);
+        if (!ns->visible && ns->last_index != 0) {
+            dbr_slots_leave_namespace(store, ns->name);
+        }
         ns->last_index = ns->moving;
         has_moving = has_moving || ns->moving != 0;
     }

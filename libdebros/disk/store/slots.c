@@ -1,5 +1,8 @@
 #include "store/slots.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "base/detail.h"
 #include "store/internal.h"
 #include "store/tx_snapshot.h"
@@ -76,6 +79,10 @@ int dbr_slot_take(struct dbr_store *store, struct dbr_slot *slot, enum dbr_pool_
 {
     (void)pthread_mutex_lock(&store->slots->lock);
     int err = take(store->slots, slot, kind, job, why);
+    if (err == 0) {
+        slot->store = store;
+        (void)snprintf(slot->ns, sizeof(slot->ns), "%s", job->ns);
+    }
     (void)pthread_mutex_unlock(&store->slots->lock);
     return err;
 }
@@ -114,7 +121,8 @@ bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot)
     return is_over;
 }
 
-void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
+/* Those of `owner`, or of `ns` in this store. */
+static void leave_slots(struct dbr_store *store, uint64_t owner, const char *ns)
 {
     struct dbr_slots *slots = store->slots;
     struct dbr_list *item = NULL;
@@ -124,7 +132,8 @@ void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
     DBR_LIST_FOREACH(item, tmp, &slots->taken)
     {
         struct dbr_slot *slot = DBR_LIST_ENTRY(item, struct dbr_slot, link);
-        if (owner != 0 && slot->owner == owner) {
+        if (ns != NULL ? slot->store == store && strcmp(slot->ns, ns) == 0
+                       : owner != 0 && slot->owner == owner) {
             release(slots, slot);
             slot->left_ms = now;
             slots->n_left[slot->kind]++;
@@ -132,6 +141,16 @@ void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
         }
     }
     (void)pthread_mutex_unlock(&slots->lock);
+}
+
+void dbr_slots_leave(struct dbr_store *store, uint64_t owner)
+{
+    leave_slots(store, owner, NULL);
+}
+
+void dbr_slots_leave_namespace(struct dbr_store *store, const char *ns)
+{
+    leave_slots(store, 0, ns);
 }
 
 void dbr_store_view_pools(struct dbr_pool_view out[DBR_STORE_POOLS],

@@ -21,6 +21,8 @@ struct dbr_slot {
     enum dbr_pool_kind kind;
     struct dbr_pool_holder *holder; /* NULL: it is not taken */
     uint64_t owner;
+    const struct dbr_store *store;
+    char ns[DBR_SQL_MAX_NAME + 1];
     int64_t left_ms;
     atomic_bool is_left; /* its owner has ended, at `left_ms` */
 };
@@ -48,5 +50,8 @@ void dbr_slot_give_back(struct dbr_store *store, struct dbr_slot *slot);
 /* Whether what had the slot must end now, because its owner has ended. */
 bool dbr_slot_is_over(struct dbr_store *store, const struct dbr_slot *slot);
 void dbr_slots_leave(struct dbr_store *store, uint64_t owner);
+/* The same when a namespace has moved away: its requests go to another group, so nobody
+ * can end what it has here. */
+void dbr_slots_leave_namespace(struct dbr_store *store, const char *ns);
 
 #endif
