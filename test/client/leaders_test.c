@@ -219,7 +219,7 @@ static void a_dead_group_leaves_room_for_the_others(void **state)
         ops[i] = begin_write(i % 2 == 0 ? "shop" : "till", i, 2000);
         n_refused += ops[i]->done && ops[i]->request.reason == DEBROS_REASON_QUOTA;
     }
-    assert_int_equal(n_refused, N / 2);
+    assert_int_equal(n_refused, N / 4);
     assert_int_equal(tenant_sql(&f, f.client, DBR_REQUEST_EXEC, "default", "SELECT 1"),
                      0);
     groups_pass(&f, 4000);

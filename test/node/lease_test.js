@@ -175,11 +175,13 @@ test('migrators take the lease in each mode', async (t) => {
   });
 });
 
-for (const mode of ['immediate', 'deferred']) {
-  test(`the holder does not wait behind the requests that wait for it (${mode})`, async (t) => {
+// A group has only a share of the requests, and that must have room for the holder.
+for (const [mode, group] of [['immediate'], ['deferred'], ['immediate', 'new']]) {
+  const how = group ? 'in a group' : mode;
+  test(`the holder does not wait behind the requests that wait for it (${how})`, async (t) => {
     const narrow = await bank.connect(t, { maxPending: 16 });
     await patiently(async () => {
-      const db = narrow.ns((await bank()).name);
+      const db = narrow.ns((await bank(group)).name);
       const tx = await db.begin({ mode });
       await tx.exec(WRITE);
       const waiting = times(40, () => db.exec(WRITE));

@@ -35,9 +35,9 @@ function banks() {
     await db.close();
     await nodes.stop();
   });
-  async function bank() {
+  async function bank(group) {
     const name = `bank${++count}`;
-    await db.createNamespace(name);
+    await db.createNamespace(name, { group });
     await db.ns(name).transaction([
       'CREATE TABLE account(id INTEGER PRIMARY KEY, money INTEGER)',
       'INSERT INTO account VALUES (1, 100), (2, 0)']);

@@ -5,6 +5,10 @@
 #include "base/detail.h"
 #include "sql/internal.h"
 
+/* A group may have so many times as many of max_pending as are free. The bindings use
+ * half of it, and the rest is for the holders of leases and locks, in the same group. */
+#define CALLS_FACTOR 3U
+
 static void refuse(struct dbr_sql *sql, struct dbr_pending *p, struct dbr_pool *pool,
                    debros_bytes ns, int err, const debros_detail *why, dbr_time now)
 {
@@ -52,7 +56,7 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
     /* It has its slot in the pool already. */
     if (!dbr_pool_allows(load->n_all, home->requests.used - 1, home->requests.size) ||
         (p->is_call && max_calls != 0 &&
-         !dbr_pool_allows(load->n_calls, home->n_calls, max_calls))) {
+         !dbr_pool_allows(load->n_calls / CALLS_FACTOR, home->n_calls, max_calls))) {
         dbr_detail_set(
             &why, DEBROS_EBUSY,
             "the group of the namespace '%s' has its whole share of the pending "
