@@ -401,6 +401,20 @@ export interface Lease {
   waiting: number;
 }
 
+/** A replica of a node in a Raft group above 0. */
+export interface ReplicaStatus {
+  group: number;
+  role: Role;
+  /** Peer id; '' if there is no known leader. */
+  leader: string;
+  term: number;
+  commitIndex: number;
+  appliedIndex: number;
+  /** Bytes. */
+  databaseSize: number;
+}
+
+/** Leader, role, term and indexes are those of group 0. */
 export interface Status {
   nodeId: string;
   clusterId: string;
@@ -435,6 +449,10 @@ export interface Status {
   leasesLostIdle: number;
   /** The same for holders whose connection closed. */
   leasesLostDisconnected: number;
+  /** Raft groups of the cluster, without group 0. */
+  groups: number;
+  /** Those that the node has of these groups. */
+  replicas: ReplicaStatus[];
 }
 
 export interface Check {
@@ -512,6 +530,10 @@ export interface Member {
   route: string;
   /** It reaches some member only through a relay. */
   needsRelay: boolean;
+  /** How many replicas it has of the Raft groups above 0. */
+  replicas: number;
+  /** How many of these groups it leads. */
+  leads: number;
 }
 
 export interface DhtRecord {
@@ -698,6 +720,10 @@ export interface NamespaceInfo extends NamespaceSettings {
   group: number;
   /** The group of each partition; empty if it has none. */
   partitionGroups: number[];
+  /** The group to which it moves now; 0: none. */
+  movesTo: number;
+  /** The setting of the name '*'. */
+  autoGroups: boolean;
   /** The last automatic backup. */
   lastBackup: Date | null;
   dropped: Date | null;

@@ -106,6 +106,11 @@ test('a namespace is set, copied and dropped', async () => {
   const [, group] = await db.groups();
   assert.deepEqual(group, { ...group, id: 1, state: 'open', namespaces: 1 });
   assert.equal(group.replicas.find(({ role }) => role === 'leader').peer, group.leader);
+  const { nodeId, groups, replicas: [replica] } = await db.status();
+  assert.equal(groups, 1);
+  assert.deepEqual(replica, { ...replica, group: 1, role: 'leader', leader: nodeId });
+  assert(replica.appliedIndex > 0 && replica.appliedIndex <= replica.commitIndex);
+  assert.deepEqual((await db.members()).map((m) => [m.replicas, m.leads]), [[1, 1]]);
   await assert.rejects(db.createNamespace('nowhere', { group: 2 }), debros.NotFoundError);
   await db.createNamespace('spread', { partitions: 4 });
   assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [1, 1, 1, 1]);
@@ -114,4 +119,6 @@ test('a namespace is set, copied and dropped', async () => {
   assert.equal(await db.moveNamespaces(['spread~00', 'spread~03']), 2);
   assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [2, 1, 1, 2]);
   await assert.rejects(db.cancelMove('spread2'), debros.StateError);
+  assert.equal((await db.showNamespace('spread2')).movesTo, 0);
+  assert.equal((await db.showNamespace('*')).autoGroups, false);
 });

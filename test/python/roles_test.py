@@ -82,16 +82,26 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             self.assertEqual(db.show_namespace('apart').group, 1)
             self.assertEqual(db.groups()[1], (1, 'open', self.node.peer_id, 1,
                                               [(1, self.node.peer_id, 'wanted', 'leader')]))
+            status, [member] = db.status(), db.members()
+            [replica] = status.replicas
+            self.assertEqual((status.groups, member.replicas, member.leads), (1, 1, 1))
+            self.assertEqual(replica[:3], (1, 'leader', self.node.peer_id))
+            self.assertTrue(0 < replica.applied_index <= replica.commit_index)
+            self.assertEqual((len(status), len(member)), (26, 6))
             with self.assertRaises(debros.NotFoundError):
                 db.create_namespace('nowhere', group=2)
             db.create_namespace('spread', partitions=4)
             self.assertEqual(db.show_namespace('spread').partition_groups, (1, 1, 1, 1))
             db.copy_namespace('spread', 'spread2')
             self.assertEqual(db.show_namespace('spread2').partition_groups, (1, 1, 1, 1))
-            self.assertEqual(db.move_namespaces('spread~00', 'spread~03'), 2)
+            self.assertEqual(db.move_namespaces('spread~00', 'spread~03', timeout=120), 2)
             self.assertEqual(db.show_namespace('spread').partition_groups, (2, 1, 1, 2))
             with self.assertRaises(debros.StateError):
                 db.cancel_move('spread2')
+            self.assertEqual(db.show_namespace('spread2').moves_to, 0)
+            self.assertFalse(db.show_namespace('*').auto_groups)
+            db.set_namespace('*', auto_groups=True)
+            self.assertTrue(db.show_namespace('*').auto_groups)
 
     async def test_requests_are_listed_and_canceled(self):
         async with debros.Node(f'{self.folder}/other', create=True, slow_request=0.001,

@@ -108,6 +108,7 @@ Napi::Value to_js(Napi::Env env, const debros::DroppedNamespace &ns);
 Napi::Value to_js(Napi::Env env, const debros::NamespaceLimit &limit);
 Napi::Value to_js(Napi::Env env, const debros::Lease &lease);
 Napi::Value to_js(Napi::Env env, const debros::Replica &replica);
+Napi::Value to_js(Napi::Env env, const debros::ReplicaStatus &replica);
 Napi::Value to_js(Napi::Env env, const debros::Group &group);
 
 template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &items)
@@ -379,6 +380,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
     object("size", info.size)("tables", info.tables)("keys", info.keys)("group",
                                                                         info.group);
     object("partitionGroups", info.partition_groups);
+    object("movesTo", info.moves_to)("autoGroups", info.auto_groups);
     object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
     object("lastBackup", date_or_null(env, info.last_backup))("limits", info.limits);
     return object("dropped", date_or_null(env, info.dropped))("grants", info.grants);
@@ -415,6 +417,15 @@ inline Napi::Value to_js(Napi::Env env, const debros::Lease &lease)
         "waiting", lease.n_waiting);
 }
 
+inline Napi::Value to_js(Napi::Env env, const debros::ReplicaStatus &replica)
+{
+    Object object(env);
+    object("group", replica.group)("role", debros_role_name(replica.role));
+    object("leader", replica.leader)("term", replica.term);
+    object("commitIndex", replica.commit_index)("appliedIndex", replica.applied_index);
+    return object("databaseSize", replica.database_size);
+}
+
 inline Napi::Value to_js(Napi::Env env, const debros::Status &s)
 {
     Object object(env);
@@ -431,6 +442,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Status &s)
     object("sqliteVersion", s.sqlite_version)("leases", s.leases);
     object("leasesLostIdle", s.leases_lost_idle);
     object("leasesLostDisconnected", s.leases_lost_disconnected);
+    object("groups", s.groups)("replicas", s.replicas);
     return object("values", s.values)("providers", s.providers);
 }
 
@@ -491,6 +503,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     object("role", debros_role_name(member.role))("connected", member.connected);
     object("httpUrl", member.http_url)("rtt", member.rtt);
     object("route", member.route)("needsRelay", member.needs_relay);
+    object("replicas", member.replicas)("leads", member.leads);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
 }

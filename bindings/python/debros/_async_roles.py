@@ -156,9 +156,12 @@ class AsyncRoles:
         """Begins to move the replica of a group to another member; see groups()."""
         return self._native.move_replica(group, from_peer, to_peer)
 
-    def move_namespaces(self, name: str, *more: str) -> Reply[int]:
-        """Moves namespaces of one group to a new group, and returns it. Their writes wait."""
-        return self._native.move_namespaces([name, *more])
+    def move_namespaces(self, name: str, *more: str, timeout: float = 0.0) -> Reply[int]:
+        """Moves namespaces of one group to a new group, and returns it. Their writes wait.
+
+        `timeout` replaces `request_timeout`. After it the move goes on: call again to wait.
+        """
+        return self._native.move_namespaces([name, *more], timeout)
 
     def cancel_move(self, name: str) -> Reply[None]:
         """Cancels the move that has this namespace."""

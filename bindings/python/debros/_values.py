@@ -186,9 +186,20 @@ class Lease(NamedTuple):
     """Requests in its queue."""
 
 
-class Status(NamedTuple):
-    """The state of a node and its cluster."""
+class ReplicaStatus(NamedTuple):
+    """A replica of a node in a Raft group above 0."""
 
+    group: int
+    role: str
+    leader: str
+    """Peer id, or "" while none is known."""
+    term: int
+    commit_index: int
+    applied_index: int
+    database_size: int
+
+
+class _Status(NamedTuple):
     node_id: str
     cluster_id: str
     leader: str
@@ -220,6 +231,18 @@ class Status(NamedTuple):
     """Leases that the node has taken from silent holders since its start."""
     leases_lost_disconnected: int = 0
     """The same, from holders whose connection has closed."""
+
+
+class Status(_Status):
+    """The state of a node and its cluster. Leader, role, term and indexes are of group 0.
+
+    The fields below are no items of the tuple, which programs unpack.
+    """
+
+    groups: int = 0
+    """Raft groups of the cluster, without group 0."""
+    replicas: tuple[ReplicaStatus, ...] = ()
+    """Those that the node has of these groups."""
 
 
 class Check(NamedTuple):
@@ -326,6 +349,10 @@ class Member(_Member):
     """How the leader reaches it: see `Peer.route`."""
     needs_relay: bool = False
     """It reaches some member only through a relay."""
+    replicas: int = 0
+    """How many replicas it has of the Raft groups above 0."""
+    leads: int = 0
+    """How many of these groups it leads."""
 
     def __repr__(self) -> str:
         items = super().__repr__()
@@ -526,6 +553,10 @@ class NamespaceInfo(_NamespaceInfo):
     """Its Raft group. It is no item of the tuple either."""
     partition_groups: tuple[int, ...] = ()
     """The group of each partition; empty if it has none. It is no item of the tuple."""
+    moves_to: int = 0
+    """The group to which it moves now; 0: none. It is no item of the tuple."""
+    auto_groups: bool = False
+    """The setting of the name "*". It is no item of the tuple."""
 
 
 class Backup(NamedTuple):

@@ -401,17 +401,25 @@ py::object to_python(const debros::Status &s)
 {
     static const py::handle type = type_named("Status");
     static const py::handle lease = type_named("Lease");
+    static const py::handle replica = type_named("ReplicaStatus");
     py::object buckets = list_of(s.buckets, [](auto n) { return py::int_(n); });
     py::object leases = py::tuple(list_of(s.leases, [](const debros::Lease &l) {
         return record(lease, l.ns, l.holder, l.held, l.n_waiting);
     }));
-    return record(type, s.node_id, s.cluster_id, s.leader, debros_role_name(s.role),
-                  s.term, s.commit_index, s.applied_index, s.peer_count, s.database_size,
-                  s.uptime, s.members, s.voters, s.standbys, debros_health_name(s.health),
-                  s.receiving_bytes, s.receiving_total, s.sending_bytes, s.sending_total,
-                  s.known_peers, std::move(buckets), s.values, s.providers,
-                  s.sqlite_version, std::move(leases), s.leases_lost_idle,
-                  s.leases_lost_disconnected);
+    py::object status =
+        record(type, s.node_id, s.cluster_id, s.leader, debros_role_name(s.role), s.term,
+               s.commit_index, s.applied_index, s.peer_count, s.database_size, s.uptime,
+               s.members, s.voters, s.standbys, debros_health_name(s.health),
+               s.receiving_bytes, s.receiving_total, s.sending_bytes, s.sending_total,
+               s.known_peers, std::move(buckets), s.values, s.providers, s.sqlite_version,
+               std::move(leases), s.leases_lost_idle, s.leases_lost_disconnected);
+    status.attr("groups") = s.groups;
+    status.attr("replicas") =
+        py::tuple(list_of(s.replicas, [](const debros::ReplicaStatus &r) {
+            return record(replica, r.group, debros_role_name(r.role), r.leader, r.term,
+                          r.commit_index, r.applied_index, r.database_size);
+        }));
+    return status;
 }
 
 py::object to_python(const debros::Health &health)
@@ -472,6 +480,8 @@ py::object to_python(const std::vector<debros::Member> &members)
         member.attr("rtt") = item(m.rtt);
         member.attr("route") = to_python(m.route);
         member.attr("needs_relay") = py::bool_(m.needs_relay);
+        member.attr("replicas") = m.replicas;
+        member.attr("leads") = m.leads;
         return member;
     });
 }

@@ -1,5 +1,7 @@
 #include "roles.hpp"
 
+#include "tx.hpp"
+
 namespace binding
 {
 namespace
@@ -118,6 +120,8 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
              seconds(info.dropped.time_since_epoch()), list_of_grants(info.grants));
     shown.attr("limits") = limits_of(info.limits);
     shown.attr("group") = info.group;
+    shown.attr("moves_to") = info.moves_to;
+    shown.attr("auto_groups") = info.auto_groups;
     py::list groups;
     for (std::uint64_t group : info.partition_groups) {
         groups.append(group);
@@ -148,12 +152,13 @@ void bind_lists(py::class_<Connection, std::shared_ptr<Connection>> &c)
             return self.run(self.node()->move_replica(group, from, to));
         });
     c.def(
-        "move_namespaces", +[](Connection &self, const py::list &names) {
+        "move_namespaces", +[](Connection &self, const py::list &names, double timeout) {
             std::vector<std::string> all;
             for (py::handle name : names) {
                 all.push_back(name.cast<std::string>());
             }
-            return self.run(self.node()->move_namespaces(std::move(all)), group_of);
+            auto move = self.node()->move_namespaces(std::move(all));
+            return self.run(std::move(move).timeout(timeout_from(timeout)), group_of);
         });
     c.def(
         "cancel_move", +[](Connection &self, Text name) {
