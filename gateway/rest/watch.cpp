@@ -40,12 +40,7 @@ class WatchStream final : public EventStream
   private:
     void open(Exchange &exchange) override
     {
-        if (spans_partitions_) {
-            // Their versions have no common order, so it can only begin again.
-            if (std::exchange(has_position_, true)) {
-                announce("resync", cli::hex(after_));
-            }
-        } else if (!now_.empty() && after_ > now_) {
+        if (!now_.empty() && after_ > now_) {
             // A version of the future is of another cluster. The watch would be silent
             // until this cluster has reached it.
             after_ = now_;
@@ -64,9 +59,14 @@ class WatchStream final : public EventStream
                 if (error.reason == DEBROS_REASON_SEVERAL_PARTITIONS &&
                     !std::exchange(spans_partitions_, true)) {
                     open(exchange);
-                } else {
-                    opened(done.feed, error);
+                    return;
                 }
+                // Their versions have no common order, so it can only begin again. The
+                // client lists the keys then, and that must be after the new beginning.
+                if (!error && spans_partitions_ && std::exchange(has_position_, true)) {
+                    announce("resync", cli::hex(after_));
+                }
+                opened(done.feed, error);
             });
     }
 
