@@ -138,11 +138,14 @@ int remove(const Args &args)
 {
     Session session(args);
     bool key_stays = has_key_of(session.node(), args.peer);
-    auto groups = session.node().groups().wait(); // an old member lists none
-    bool is_needed = groups && is_in_other_group(*groups, args.peer);
+    auto groups = session.node().groups().wait();
+    bool is_old = !groups && (groups.error().err() == DEBROS_EINVAL ||
+                              groups.error().reason() == DEBROS_REASON_OLD_VERSION);
+    // An old member has no groups. After another error, they are not known.
+    bool is_needed = groups ? is_in_other_group(*groups, args.peer) : !is_old;
     bool had_replicas = is_needed;
     session.node().remove_member(args.peer).get();
-    if (args.wait && groups) {
+    if (args.wait && !is_old) {
         wait_for_replicas(session.node(), args.peer);
         is_needed = false;
     }

@@ -87,6 +87,11 @@ class Tools(ClusterCase):
         self.has_all("fewer", 2, other)
 
     @soak
+    def test_a_single_partition_has_no_backup(self) -> None:
+        file = self.path("part.db")
+        self.fails(self.cluster.run(1, "backup", "-n", "shop~03", file), 2, "is a partition")
+        self.assertFalse(file.exists())
+
     def test_a_copy_keeps_or_changes_the_partitions(self) -> None:
         self.ok("ns", "copy", "shop", "same")
         self.has_all("same", self.partitions)

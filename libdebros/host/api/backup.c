@@ -244,6 +244,11 @@ int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
                          .progress = &progress};
     struct dbr_atomic_file to = {0};
     backup->index = backup->bytes = 0;
+    if (strchr(ns, DBR_PARTITION_MARK) != NULL) {
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "\"%.64s\" is a partition: back up the name before the '~'",
+                              ns);
+    }
     int err = open_target(&t, &to);
     err = err == 0 ? download(&t, &to, true) : err;
     /* Members refuse a backup that would lack the keys of partitions. */
