@@ -21,6 +21,9 @@ foreach name : [
     env: gateway_env, suite: 'gateway', timeout: 600)
 endforeach
 
+test('gateway_moves', python, args: files('moves_test.py'), depends: debros,
+  env: gateway_env, suite: ['gateway', 'soak'], timeout: 1800)
+
 # The parts that need no node.
 test_programs += {'gateway_tests': {
   'files': ['openapi_routes'],

@@ -14,3 +14,5 @@ foreach name : ['coverage', 'docs', 'types']
   test('python_' + name, python_module, kwargs: python_run,
     args: [files(name + '_test.py'), meson.project_source_root(), meson.project_build_root()])
 endforeach
+test('python_moves', python_module, args: files('moves_test.py'), depends: python_package,
+  env: python_env, suite: ['python', 'soak'], timeout: 1800)
