@@ -226,7 +226,7 @@ def recover(
 
     With `group`, only this group is recovered. With `may_lose_groups`, no other member is
     awaited, and the namespaces of a group without a replica in the folder begin empty.
-    With `replica`, the group is recovered from the folder of this replica, which may have stopped.
+    With `replica`, it is recovered from the folder of this replica, which may have stopped.
     """
     settings = {"data_dir": os.fspath(folder)}
     found: Recovery = _native.recover(settings, only_look, may_lose_groups, group, replica)
