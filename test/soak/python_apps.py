@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Runs applications from PyPI at three nodes. Only their database setting differs.
+"""Runs unchanged applications from PyPI at three nodes, or with --groups at five.
 
-    python_apps.py BUILD_ROOT [NAME]...     NAME is a file NAME_app.py in python_apps/
+    python_apps.py BUILD_ROOT [--groups] [NAME]...     NAME is a file NAME_app.py in python_apps/
 
-The first run installs them into BUILD_ROOT/soak/python-apps. python_apps/users.py says what
-happens to each one.
+The first run installs them into BUILD_ROOT/soak/python-apps. python_apps/users.py and
+clusters.py say what happens to each one.
 """
 
 import os
@@ -37,7 +37,7 @@ def install(venv: Path) -> None:
             print(f"[{group}]", *map(" = ".join, points.items()), sep="\n", file=file)
 
 
-def passes(name: str, build: Path, venv: Path) -> bool:
+def passes(name: str, build: Path, venv: Path, flags: list[str]) -> bool:
     variables = {
         "DEBROS": str(build / "cli/debros"),
         "PYTHONPATH": f"{build}/bindings/python:{ROOT}/test/process",
@@ -47,17 +47,19 @@ def passes(name: str, build: Path, venv: Path) -> bool:
     }
     with tempfile.TemporaryDirectory(prefix="debros-apps-") as folder:
         # `timeout` also ends the nodes and the users, which are in its process group.
-        program = ["timeout", str(SECONDS), venv / "bin/python", APPS / f"{name}_app.py"]
+        program = ["timeout", str(SECONDS), venv / "bin/python", APPS / f"{name}_app.py", *flags]
         done = subprocess.run(program, cwd=folder, env=os.environ | variables, check=False)
     return done.returncode == 0
 
 
-def main(build_root: str, *names: str) -> None:
+def main(build_root: str, *words: str) -> None:
+    flags = [word for word in words if word == "--groups"]
+    names = [word for word in words if word not in flags]
     build = Path(build_root).resolve()
     venv = build / "soak/python-apps"
     install(venv)
     known = sorted(path.name.removesuffix("_app.py") for path in APPS.glob("*_app.py"))
-    failed = [name for name in names or known if not passes(name, build, venv)]
+    failed = [name for name in names or known if not passes(name, build, venv, flags)]
     sys.exit(f"failed: {', '.join(failed)}" if failed else 0)
 
 

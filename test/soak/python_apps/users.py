@@ -1,19 +1,21 @@
 """Eight users work with an application at the same time, each in a process of its own.
 
-Meanwhile the leader is killed, and a migration rebuilds a table that they write. No step of a
-user may fail, and in the end the application must have the data of each step.
+Meanwhile the events of clusters.py happen, and a migration rebuilds a table that they write. No
+step of a user may fail, and in the end the application must have the data of each step.
 """
 
 import abc
+import functools
 import multiprocessing
 import os
 import sys
 import time
 import traceback
-from collections.abc import Callable
 from typing import Any
 
-from nodes import Nodes, eventually
+import debros
+from clusters import HOME, Groups, OneGroup
+from nodes import eventually
 
 USERS = 8
 STEPS = 3  # of each user, before and after each event
@@ -27,6 +29,10 @@ class App(abc.ABC):
     """An application. Its constructor creates its tables."""
 
     workers = 0
+    partitions = 0  # of its namespace
+
+    @abc.abstractmethod
+    def __init__(self, database: "Database") -> None: ...
 
     @abc.abstractmethod
     def step(self, user: int, number: int) -> None:
@@ -35,8 +41,7 @@ class App(abc.ABC):
     def work(self, worker: int) -> None:  # noqa: B027  most have no workers
         """Runs a background worker until it gets SIGTERM."""
 
-    @abc.abstractmethod
-    def rebuild(self) -> None:
+    def rebuild(self) -> None:  # noqa: B027  some have only keys
         """Migrates a table that step() writes."""
 
     @abc.abstractmethod
@@ -47,14 +52,28 @@ class App(abc.ABC):
 class Database:
     """The database setting, in the forms that applications take."""
 
-    def __init__(self, cluster: Nodes) -> None:
-        self.url = f"sqlite+debros:///{cluster.dir(1)}"
+    def __init__(self, cluster: OneGroup) -> None:
+        self.cluster, self.namespace = cluster, cluster.namespace
+        self.url = f"sqlite+debros:///{cluster.dir(HOME)}?namespace={self.namespace}"
         self.django = {
             "ENGINE": "debros.django",
-            "HOST": cluster.dir(1),
-            "NAME": "default",
+            "HOST": cluster.dir(HOME),
+            "NAME": self.namespace,
             "CONN_MAX_AGE": None,
         }
+
+    def http_url(self) -> str:
+        """It changes before an event kills that member."""
+        return f"{self.cluster.read(self.cluster.door.value, 'http.url')}/ns/{self.namespace}/"
+
+    def kv(self) -> debros.Kv:
+        return connection(self.cluster.dir(HOME), os.getpid()).namespace(self.namespace).kv
+
+
+@functools.cache
+def connection(folder: str, pid: int) -> debros.Connection:
+    """Each process needs its own."""
+    return debros.connect(folder).open()
 
 
 def rebuild_with_alembic(url: str, table: str) -> None:
@@ -127,20 +146,19 @@ class Crowd:
             process.kill()
 
 
-def disturb(cluster: Nodes, app: App, crowd: Crowd) -> None:
-    crowd.go_on()
-    leader = eventually(cluster.leads)
-    cluster.kill(leader)
-    crowd.go_on()
-    cluster.start(leader)
+def disturb(cluster: OneGroup, app: App, crowd: Crowd) -> None:
+    for event in cluster.events():
+        crowd.go_on()
+        print(f"  {event}: {sum(crowd.steps)} steps, {sum(crowd.failures)} failed", flush=True)
     app.rebuild()
     crowd.go_on()
 
 
-def run(create: Callable[[Database], App]) -> None:
-    cluster = Nodes(os.path.abspath("cluster"))
+def run(create: type[App]) -> None:
+    cluster = (Groups if "--groups" in sys.argv else OneGroup)(create.partitions)
     try:
-        app = create(Database(cluster.create()))
+        cluster.prepare()
+        app = create(Database(cluster))
         start, crowd = time.monotonic(), Crowd(app)
         try:
             disturb(cluster, app, crowd)
