@@ -58,11 +58,27 @@ static void a_wrong_row_leaves_the_old_view(void **state)
     dbr_members_finish(&members);
 }
 
+static void a_malformed_number_of_namespaces_is_skipped(void **state)
+{
+    struct dbr_members members = {0};
+    struct dbr_peer_id one = fixture_peer(1);
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_value cells[] = {integer(0), text(dbr_peer_id_text(&one, id)),
+                            text("files for 200\nfiles for \nfiles for -1\nfiles for 7x\n"
+                                 "files for 4294967297\nfiles")};
+    debros_result rows = {.cells = cells, .n_columns = 3, .n_rows = 1};
+    (void)state;
+    assert_int_equal(dbr_members_take(&members, &rows), 0);
+    assert_int_equal(members.items->marks.max_namespaces, 200);
+    dbr_members_finish(&members);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_become_members_and_clients),
         cmocka_unit_test(a_wrong_row_leaves_the_old_view),
+        cmocka_unit_test(a_malformed_number_of_namespaces_is_skipped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -204,6 +204,29 @@ static void a_full_disk_gets_no_replica(void **state)
     assert_true(has_replica(3));
 }
 
+/* The data fits, but then the disk is too full for a new replica. When the folder is
+ * deleted, the disk has room again. */
+static void a_replica_that_has_filled_a_disk_does_not_come_again(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4), 0);
+    for (int i = 0; i < 8; i++) {
+        assert_int_equal(shop_exec(0, "INSERT INTO t VALUES(randomblob(500000))"), 0);
+    }
+    struct sim_disk *disk = f.world.nodes[3].disk;
+    /* Its reserve is an eighth, and the mark begins at twice the reserve. */
+    sim_disk_set_size(disk, (sim_disk_used(disk) + 4 * MIB) / 27 * 32);
+    groups_pass(&f, 3000);
+    assert_int_equal(move(1, 0, 3), 0);
+    settle();
+    groups_pass(&f, 5000);
+    assert_true(has_replica(0) && !has_replica(3));
+    assert_int_equal(move(1, 0, 3), DEBROS_ELIMIT);
+    sim_disk_set_size(disk, 1000 * MIB);
+    groups_pass(&f, 8000);
+    assert_int_equal(move(1, 0, 3), 0);
+}
+
 /* Something takes the leadership from it each time. */
 static void the_leader_hands_back_ever_more_rarely(void **state)
 {
@@ -248,6 +271,7 @@ int main(void)
         TEST_SOAK(TEST(an_operator_moves_the_replica_of_the_leader)),
         TEST(a_member_that_has_lost_all_folders_gets_new_numbers),
         TEST_SOAK(TEST(a_full_disk_gets_no_replica)),
+        TEST_SOAK(TEST(a_replica_that_has_filled_a_disk_does_not_come_again)),
         TEST_SOAK(TEST(the_leader_hands_back_ever_more_rarely)),
         TEST_SOAK(TEST(a_list_of_many_groups_has_all_leaders))};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,11 +1,12 @@
 /* The rows of the directory, of a group's copy, and of the list of groups. Each line is a
- * cell: an integer if it begins with '#'. */
+ * cell: an integer if it begins with '#'. The whole is also the lines of a member. */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "base/reader.h"
 #include "cluster/copy.h"
 #include "cluster/directory.h"
+#include "cluster/members.h"
 #include "fuzz.h"
 #include "runtime/ns_info.h"
 
@@ -44,6 +45,19 @@ static void compare_copies(const debros_result *rows, struct dbr_arena *arena)
     }
 }
 
+static void read_member(debros_bytes lines)
+{
+    const debros_value row[] = {
+        dbr_sql_integer(0),
+        dbr_sql_text("12D3KooWC4SLvZtk2VcTv8xBHRkAvx7F62RSZ9vwkc8Xk1Tn5qkC"),
+        {DEBROS_TEXT, .as.bytes = lines}};
+    struct dbr_members members = {0};
+    int err = dbr_members_take(
+        &members, &(debros_result){.cells = row, .n_columns = 3, .n_rows = 1});
+    dbr_assert(err == 0 || err == DEBROS_ENOMEM);
+    dbr_members_finish(&members);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     debros_value cells[CELLS_MAX];
@@ -57,6 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     while (n < CELLS_MAX && dbr_reader_left(&reader) > 0) {
         cells[n++] = cell_of(dbr_reader_until(&reader, '\n'));
     }
+    read_member(dbr_bytes(data, size));
     debros_result rows = {.cells = cells, .n_columns = 6, .n_rows = n / 6};
     (void)dbr_directory_take(&directory, &rows);
     dbr_directory_finish(&directory);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs unchanged applications from PyPI at three nodes, or with --groups at five.
 
-    python_apps.py BUILD_ROOT [--groups] [NAME]...     NAME is a file NAME_app.py in python_apps/
+    python_apps.py BUILD_ROOT [--groups] [NAME]...   NAME is a file NAME_app.py in python_apps/
 
 The first run installs them into BUILD_ROOT/soak/python-apps. python_apps/users.py and
 clusters.py say what happens to each one.
@@ -47,7 +47,13 @@ def passes(name: str, build: Path, venv: Path, flags: list[str]) -> bool:
     }
     with tempfile.TemporaryDirectory(prefix="debros-apps-") as folder:
         # `timeout` also ends the nodes and the users, which are in its process group.
-        program = ["timeout", str(SECONDS), venv / "bin/python", APPS / f"{name}_app.py", *flags]
+        program = [
+            "timeout",
+            str(SECONDS),
+            venv / "bin/python",
+            APPS / f"{name}_app.py",
+            *flags,
+        ]
         done = subprocess.run(program, cwd=folder, env=os.environ | variables, check=False)
     return done.returncode == 0
 

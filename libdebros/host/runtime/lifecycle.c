@@ -6,12 +6,14 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "directory/own_files.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
 #include "requests/ns_partitions.h"
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
+#include "runtime/process_usage.h"
 #include "runtime/replicas.h"
 #include "runtime/start.h"
 #include "tls/tls.h"
@@ -276,6 +278,23 @@ static uint32_t too_many_partitions(const debros_node *node, size_t needed)
     return n == DBR_PARTITIONS_MAX ? 0 : 2 * n;
 }
 
+/* Tells how many more namespaces fit beside `needed` other files, if that is known. */
+static void tell_room_for_files(debros_node *node, size_t needed, dbr_time now)
+{
+    struct dbr_process_usage usage;
+    if (dbr_fs_posix_may_open(node->fs, needed + (size_t)DBR_OWN_FILES_PLENTY *
+                                                     DBR_PARTITION_FILES)) {
+        dbr_own_files_look(node->core, DBR_OWN_FILES_PLENTY, now);
+        return;
+    }
+    dbr_process_usage_read(&usage);
+    if (usage.open_fds != UINT64_MAX) {
+        uint64_t used = usage.open_fds + needed;
+        uint64_t left = usage.max_fds > used ? usage.max_fds - used : 0;
+        dbr_own_files_look(node->core, left / DBR_PARTITION_FILES, now);
+    }
+}
+
 /* For what changes seldom, and costs too much for each turn. */
 static void look_around(debros_node *node, dbr_time now)
 {
@@ -292,6 +311,9 @@ static void look_around(debros_node *node, dbr_time now)
     dbr_ns_partitions_set_too_many(node->core, too_many);
     dbr_core_crowded(node->core,
                      too_many == 2 && !dbr_fs_posix_may_open(node->fs, needed));
+    if (dbr_core_access(node->core)->has_groups) {
+        tell_room_for_files(node, needed, now);
+    }
     bool has_spare_files =
         dbr_core_access(node->core)->has_partitions &&
         dbr_fs_posix_may_open(node->fs,

@@ -8,6 +8,7 @@ lib_directory = static_library('dbr_directory', files(
   'move_list.c',
   'move_steps.c',
   'own_disk.c',
+  'own_files.c',
   'own_replicas.c',
   'placer.c',
   'questions.c',

@@ -336,6 +336,17 @@ static void grow(const struct founding *f, struct dbr_group *target)
     }
 }
 
+static uint64_t count_receivers(const struct founding *f)
+{
+    const struct dbr_directory *table = &f->core->directory->table;
+    uint64_t n = 0;
+    for (size_t i = 0; i < table->n_seats; i++) {
+        const struct dbr_seat *seat = &table->seats[i];
+        n += seat->group == f->move->target && seat->state == DBR_SEAT_WANTED;
+    }
+    return n;
+}
+
 static void describe(char out[DBR_NS_MOVE_NOTE_SIZE], const struct founding *f)
 {
     static const char *const waits[] = {
@@ -352,9 +363,10 @@ static void describe(char out[DBR_NS_MOVE_NOTE_SIZE], const struct founding *f)
                        mib_of(seat->progress), mib_of(seat->bytes));
     } else {
         (void)snprintf(out, DBR_NS_MOVE_NOTE_SIZE,
-                       "its founder has sent %" PRIu64 " MiB, and each other replica "
-                       "needs %" PRIu64,
-                       mib_of(seat->progress), mib_of(f->move->bytes));
+                       "its founder has sent %" PRIu64 " of about %" PRIu64
+                       " MiB to the other replicas",
+                       mib_of(seat->progress),
+                       mib_of(count_receivers(f) * f->move->bytes));
     }
 }
 

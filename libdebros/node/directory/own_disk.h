@@ -10,8 +10,10 @@
 
 struct dbr_core;
 
+#define DBR_OWN_DISK_NEEDED_MS 3600000U /* of the mark, after a replica has not fitted */
+
 struct dbr_own_disk {
-    uint64_t needed_free; /* for a snapshot that has not fitted, */
+    uint64_t needed_free; /* for a replica that has not fitted, */
     dbr_time needed_until;
     dbr_time slow_until;
 };

@@ -76,15 +76,17 @@ static void announce(struct dbr_core *core, dbr_time now)
     /* A node without an address keeps the last ones. */
     const struct dbr_multiaddr *wanted = n > 0 ? addrs : me->addrs;
     n = n > 0 ? n : me->n_addrs;
-    const struct dbr_member_marks marks = {.voters = core->config.voters,
-                                           .reach = core->advertised->reach.told,
-                                           .lacks_room = core->advertised->lacks_room,
-                                           .has_slow_disk =
-                                               core->advertised->has_slow_disk};
+    const struct dbr_member_marks marks = {
+        .voters = core->config.voters,
+        .reach = core->advertised->reach.told,
+        .lacks_room = core->advertised->lacks_room,
+        .has_slow_disk = core->advertised->has_slow_disk,
+        .max_namespaces = core->advertised->max_namespaces};
     if (is_announced(me, wanted, n) && has_url(me, core->config.http_url) &&
         me->marks.voters == marks.voters && me->marks.reach == marks.reach &&
         me->marks.lacks_room == marks.lacks_room &&
-        me->marks.has_slow_disk == marks.has_slow_disk) {
+        me->marks.has_slow_disk == marks.has_slow_disk &&
+        me->marks.max_namespaces == marks.max_namespaces) {
         return;
     }
     struct dbr_operation *op =

@@ -19,6 +19,7 @@ struct dbr_advertised_addrs {
     struct dbr_own_reach reach;
     bool lacks_room; /* see directory/own_disk.h */
     bool has_slow_disk;
+    uint32_t max_namespaces; /* see directory/own_files.h */
 };
 
 /* The addresses that others can dial, with /p2p. Returns their number. */

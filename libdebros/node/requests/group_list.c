@@ -27,16 +27,17 @@ static void explain_placement(char out[WAITS_SIZE], const struct dbr_placement_w
         [DBR_WAIT_MANY_SILENT] = "half of the members are silent, so none is replaced: "
                                  "start them, or remove those that are lost",
         [DBR_WAIT_NO_MAJORITY] = "no majority of its voters answers: start their members",
-        [DBR_WAIT_NO_MEMBER] =
-            "no other member can take a replica: add one, start one, or "
-            "make room on a disk",
+        [DBR_WAIT_NO_MEMBER] = "no other member can take a replica: add one, start one, "
+                               "make room on a disk, or raise a limit of open files",
         [DBR_WAIT_TURN] = "other moves run first"};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     if (wait->type == DBR_WAIT_SILENT) {
         (void)snprintf(out, WAITS_SIZE, "%s is silent, and is replaced in %" PRIu64 " s",
                        dbr_peer_id_text(&wait->peer, peer), (wait->ms + 999) / 1000);
     } else if (wait->type == DBR_WAIT_TARGET) {
-        (void)snprintf(out, WAITS_SIZE, "%s is silent, has no room, or is older than 0.9",
+        (void)snprintf(out, WAITS_SIZE,
+                       "%s is silent, has no room on its disk or for open files, or is "
+                       "older than 0.9",
                        dbr_peer_id_text(&wait->peer, peer));
     } else {
         (void)snprintf(out, WAITS_SIZE, "%s", texts[wait->type]);

@@ -60,7 +60,8 @@ void dbr_group_request_create(struct dbr_core *core, struct dbr_operation *op,
     if (r->partitions != 0) {
         dbr_partitions_create(&commands, r->target, r->partitions, r->number, max);
     } else {
-        dbr_groups_create_namespace(&commands, r->target, r->number, max);
+        dbr_groups_place_namespace(&commands, r->target, r->number, max);
+        dbr_system_request_add_namespace(&commands, core, r->target);
     }
     op->then = wait_for_group;
     (void)dbr_operation_propose(core, op, &commands, now);

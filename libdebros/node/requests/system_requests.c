@@ -32,6 +32,15 @@ bool dbr_system_request_has_new_name(struct dbr_core *core, struct dbr_operation
     return true;
 }
 
+void dbr_system_request_add_namespace(struct dbr_commands *commands,
+                                      const struct dbr_core *core, const char *ns)
+{
+    if (core->access->has_groups) {
+        dbr_groups_need_files(commands, ns);
+    }
+    dbr_commands_ns_create(commands, ns);
+}
+
 void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *op,
                                   dbr_time now)
 {
@@ -41,7 +50,7 @@ void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *o
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     dbr_groups_place_anywhere(&commands, op->request->target);
-    dbr_commands_ns_create(&commands, op->request->target);
+    dbr_system_request_add_namespace(&commands, core, op->request->target);
     (void)dbr_operation_propose(core, op, &commands, now);
 }
 

@@ -57,7 +57,7 @@ struct dbr_directory_group {
     uint64_t changed;
     uint64_t voted;        /* the seats up to this number that stay have had a vote */
     bool is_pinned;        /* the operator has chosen its members */
-    uint64_t n_namespaces; /* only if the query has counted them */
+    uint64_t n_namespaces; /* only if the query or the node has counted them */
 };
 
 /* Zeroed: empty. */

@@ -65,6 +65,19 @@ static const char take_empty_group[] =
     "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, id FROM (" EMPTY_GROUPS ") "
     "ORDER BY id LIMIT 1";
 
+#define FILES_AT "instr(addrs, '" FILES_MARK "')"
+/* `loads` has the namespaces of each group, with ?1 and those that move there. */
+static const char require_files[] =
+    REQUIRE "CASE WHEN EXISTS(SELECT 1 FROM members WHERE " FILES_AT ") "
+    "THEN NOT EXISTS(WITH loads(id, n, grows) AS MATERIALIZED (SELECT value, count(*), "
+    "max(key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") ") FROM cluster "
+    "WHERE key GLOB 'at:*' AND (key = 'at:' || ?1 OR substr(key, 4) IN (SELECT name "
+    "FROM namespaces)) OR key GLOB 'ns:*:moves_to' GROUP BY value) "
+    "SELECT 1 FROM members JOIN replicas USING (peer) JOIN loads ON id = group_id "
+    "WHERE " FILES_AT " AND " IS_LIVE " GROUP BY peer "
+    "HAVING max(grows) AND sum(n) > CAST(substr(addrs, " FILES_AT " + "
+    "length('" FILES_MARK "')) AS INTEGER)) ELSE 1 END";
+
 const char dbr_groups_concerned[] =
     "SELECT id, changed FROM groups WHERE (state = 'open' OR state = 'away' AND id IN "
     "(SELECT value FROM cluster WHERE key GLOB 'at:*')) "
@@ -152,6 +165,7 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
     for (size_t i = 0; i < members->n; i++) {
         n += !members->items[i].is_client;
     }
+    dbr_assert(voters > 0);
     return n > voters ? n * DBR_SEATS_MAX / voters : DBR_SEATS_MAX;
 }
 
@@ -185,11 +199,15 @@ void dbr_groups_place_namespace(struct dbr_commands *c, const char *ns, uint64_t
     }
 }
 
-void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
-                                 uint32_t max_groups)
+void dbr_groups_need_files(struct dbr_commands *c, const char *ns)
 {
-    dbr_groups_place_namespace(c, ns, group, max_groups);
-    dbr_commands_ns_create(c, ns);
+    static const struct dbr_refusal no_files = {
+        DEBROS_ENOMEM, 0,
+        "a member of the group has no room for the files of more namespaces or "
+        "partitions: use another group or fewer partitions, or raise its limit of open "
+        "files (ulimit -n, LimitNOFILE=)"};
+    debros_value name = dbr_sql_text(ns);
+    dbr_commands_add(c, &no_files, require_files, &name, 1);
 }
 
 /* ---- Seats ------------------------------------------------------------------------- */

@@ -20,13 +20,13 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
 /* Comes after a new group. */
 void dbr_groups_need_room(struct dbr_commands *c, uint32_t max_groups);
-/* Creates the namespace in `group`. With DEBROS_NEW_GROUP that is a group without
- * namespaces; one is added if there is none, up to `max_groups` above group 0. */
-void dbr_groups_create_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
-                                 uint32_t max_groups);
-/* The same without its row in `namespaces`. */
+/* Comes before the creation of a namespace in `group`. With DEBROS_NEW_GROUP that is a
+ * group without namespaces; one is added if there is none, up to `max_groups` above 0. */
 void dbr_groups_place_namespace(struct dbr_commands *c, const char *ns, uint64_t group,
                                 uint32_t max_groups);
+/* Comes after the namespace and its partitions have their groups. Refuses them if a
+ * member would pass its mark `max_namespaces`. The cluster must have a directory. */
+void dbr_groups_need_files(struct dbr_commands *c, const char *ns);
 /* Makes the directory, so that old members no longer change namespaces. A change of a
  * parent then raises `changed` of the groups with its partitions. */
 void dbr_groups_allow_partitions(struct dbr_commands *c);

@@ -25,6 +25,9 @@
 #define IS_COPIED(key) \
     "(" key " GLOB 'may:*' OR " key " GLOB 'ns:*' AND " key " NOT GLOB '*:last_backup')"
 
+/* The mark `max_namespaces` of a member is a line with this start, and the number. */
+#define FILES_MARK "files for "
+
 /* Whether the setting `groups` is auto. */
 #define IS_AUTO "EXISTS(SELECT 1 FROM cluster WHERE key = 'placement:groups')"
 /* The column `id` of the groups above 0 that take new namespaces, those with the fewest

@@ -1,11 +1,16 @@
 #include "access/access.h"
 #include "members.h"
 
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
+#include "cluster/internal.h"
 #include "http_url.h"
 
 enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
+
+#define MARK_DIGITS 9
 
 /* The oldest first. `added` has whole seconds of several clocks; the rowid only grows. */
 #define MEMBERS "SELECT * FROM (SELECT 0, peer, addrs FROM members ORDER BY rowid) "
@@ -40,6 +45,29 @@ void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks)
     write_line(out, reach_lines[marks.reach]);
     write_line(out, room_lines[marks.lacks_room]);
     write_line(out, speed_lines[marks.has_slow_disk]);
+    if (marks.max_namespaces != 0) {
+        char line[sizeof(FILES_MARK "4294967295")];
+        (void)snprintf(line, sizeof(line), FILES_MARK "%u", marks.max_namespaces);
+        write_line(out, line);
+    }
+}
+
+/* The number in `line`, if that is this mark; else `otherwise`. */
+static uint32_t read_files_mark(debros_bytes line, uint32_t otherwise)
+{
+    const size_t start = strlen(FILES_MARK);
+    uint32_t n = 0;
+    if (line.len <= start || line.len > start + MARK_DIGITS ||
+        memcmp(line.data, FILES_MARK, start) != 0) {
+        return otherwise;
+    }
+    for (size_t i = start; i < line.len; i++) {
+        if (line.data[i] < '0' || line.data[i] > '9') {
+            return otherwise;
+        }
+        n = 10 * n + (line.data[i] - '0');
+    }
+    return n;
 }
 
 /* The place of `line` among `lines`, or else `otherwise`. */
@@ -63,6 +91,7 @@ static void take_mark(struct dbr_member_marks *marks, debros_bytes line)
         find_line(room_lines, DBR_COUNT(room_lines), line, marks->lacks_room);
     marks->has_slow_disk =
         find_line(speed_lines, DBR_COUNT(speed_lines), line, marks->has_slow_disk);
+    marks->max_namespaces = read_files_mark(line, marks->max_namespaces);
 }
 
 /* Each line has a multiaddr, the URL or a mark. It skips others. Returns 0 or ENOMEM. */

@@ -25,6 +25,8 @@ struct dbr_member_marks {
     /* Only in a cluster with groups: see directory/own_disk.h. */
     bool lacks_room;
     bool has_slow_disk;
+    /* Of all its groups above 0: see directory/own_files.h. 0: it has no low limit. */
+    uint32_t max_namespaces;
 };
 
 struct dbr_member {

@@ -119,8 +119,8 @@ static void look_after_founder(const struct turn *t)
         t->step->type = DBR_MOVER_COMMIT;
     } else if (has_waited(t)) {
         cancel(t, DEBROS_ELIMIT,
-               "too few members are online and have room for another replica: see "
-               "`debros group list`");
+               "too few members are online and have room for another replica, on their "
+               "disks and for open files: see `debros group list`");
     }
 }
 

@@ -47,5 +47,6 @@ void dbr_partitions_create(struct dbr_commands *c, const char *ns, uint32_t coun
         dbr_commands_add(c, &was_elsewhere, require_one_group, params, 1);
     }
     dbr_commands_add(c, NULL, LIST_PARTITIONS, params, 1);
+    dbr_groups_need_files(c, ns);
     dbr_commands_ns_create(c, ns);
 }

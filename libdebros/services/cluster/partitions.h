@@ -5,8 +5,9 @@
 
 #include "cluster/commands.h"
 
-/* Like dbr_groups_create_namespace(). In a new group, or in one above 0, all partitions
- * begin there. Else they are spread over the groups above 0, if there are any. */
+/* `group` is as in dbr_groups_place_namespace(). In a new group, or in one above 0, all
+ * partitions begin there. Else they are spread over the groups above 0, if there are any.
+ */
 void dbr_partitions_create(struct dbr_commands *c, const char *ns, uint32_t count,
                            uint64_t group, uint32_t max_groups);
 

@@ -118,7 +118,7 @@ bool dbr_placement_seed(struct dbr_commands *c, const struct dbr_directory *dire
                                 .members = {dbr_map_member(map, &founder->peer)},
                                 .n = 1};
     bool fits = team.members[0] != NULL && dbr_map_has_room(team.members[0]) &&
-                fill_team(map, &team);
+                dbr_map_has_files(team.members[0], team.group) && fill_team(map, &team);
     for (size_t i = 0; fits && i < team.n; i++) {
         dbr_groups_add_seat(c, group, &team.members[i]->place.peer,
                             i == 0 ? DBR_SEAT_FOUNDER : DBR_SEAT_WANTED);
@@ -282,7 +282,7 @@ static bool grant_wish(struct plan *p, const struct dbr_map_seat *seat)
     if (!p->group->has_majority) {
         return wait_for(p, DBR_WAIT_NO_MAJORITY, NULL, 0);
     }
-    if (!dbr_map_has_room(to)) {
+    if (!dbr_map_has_room(to) || !dbr_map_has_files(to, p->group)) {
         return wait_for(p, DBR_WAIT_TARGET, to, 0);
     }
     if (!has_turn(p)) {

@@ -63,9 +63,29 @@ static void mark(struct dbr_placement_map *map, const struct dbr_map_team *team)
     }
 }
 
+bool dbr_map_has_files(const struct dbr_map_member *member,
+                       const struct dbr_map_group *group)
+{
+    uint32_t max = member->place.marks.max_namespaces;
+    uint64_t n = group != NULL ? group->row->n_namespaces : 0;
+    if (max == 0 || n == 0) {
+        return true;
+    }
+    for (const struct dbr_map_seat *seat = member->seats; seat != NULL;
+         seat = seat->next_of_member) {
+        if (seat->group != group && dbr_seat_is_live(seat->row)) {
+            n += seat->group->row->n_namespaces;
+        }
+    }
+    return n <= max;
+}
+
 static bool is_candidate(const struct dbr_map_member *member,
                          const struct dbr_map_team *team)
 {
+    if (!dbr_map_has_files(member, team->group)) {
+        return false;
+    }
     if (member->search.is_holder) {
         return team->begins_again && !member->search.is_mate && member->place.is_online &&
                !member->place.marks.lacks_room;

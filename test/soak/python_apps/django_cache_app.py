@@ -1,5 +1,5 @@
-"""Django's cache and sessions in 64 partitions. Users log in and out, fill their carts, count their
-visits, and change one value under a lock."""
+"""Django's cache and sessions in 64 partitions. Users log in and out, fill their carts, count
+their visits, and change one value under a lock."""
 
 import contextlib
 import pickle
@@ -44,7 +44,9 @@ class Cache(BaseCache):
     def set(
         self, key: str, value: Any, timeout: Any = DEFAULT_TIMEOUT, version: int | None = None
     ) -> None:
-        self.database.kv().put(self.make_key(key, version), encode(value), ttl=self.ttl(timeout))
+        self.database.kv().put(
+            self.make_key(key, version), encode(value), ttl=self.ttl(timeout)
+        )
 
     def add(
         self, key: str, value: Any, timeout: Any = DEFAULT_TIMEOUT, version: int | None = None
@@ -97,7 +99,10 @@ class DjangoCache(users.App):
     def check(self, steps: list[int]) -> None:
         visits = {f"visits-{user}": count for user, count in enumerate(steps)}
         assert cache.get_many(list(visits)) == visits
-        assert [cache.get(f"till-{n}")[1] for n in (0, 1)] == [sum(steps[::2]), sum(steps[1::2])]
+        assert [cache.get(f"till-{n}")[1] for n in (0, 1)] == [
+            sum(steps[::2]),
+            sum(steps[1::2]),
+        ]
         sessions = [SessionStore(cache.get(f"cookie-{user}")) for user in range(users.USERS)]
         assert [session["cart"] for session in sessions] == [list(range(n)) for n in steps]
         kv = Cache.database.kv()

@@ -1,4 +1,4 @@
-"""libSQL's client for Python, over HTTP. Users move money between accounts, and note each move."""
+"""libSQL's client for Python, over HTTP. Users move money in transactions."""
 
 import functools
 from typing import Any
@@ -28,7 +28,7 @@ def connect(url: str, token: str) -> Any:
 
 
 class Libsql(users.App):
-    """The threads of the client do not survive a fork, so the users start before the first use."""
+    """The threads of the client do not survive a fork, so the constructor does not use it."""
 
     def __init__(self, database: users.Database) -> None:
         self.database = database
@@ -70,7 +70,9 @@ class Libsql(users.App):
         balances = db.execute("SELECT balance FROM account ORDER BY id").fetchall()
         assert balances == [(n,) for n in (-sum(steps), *steps)], balances
         rows = db.execute("SELECT user, number, note FROM booking ORDER BY 1, 2").fetchall()
-        assert rows == [(user, n, None) for user, count in enumerate(steps) for n in range(count)]
+        assert rows == [
+            (user, n, None) for user, count in enumerate(steps) for n in range(count)
+        ]
 
 
 users.run(Libsql)
