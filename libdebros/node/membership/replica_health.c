@@ -1,0 +1,181 @@
+#include "membership/replica_health.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "cluster/duplicate_identity.h"
+#include "core/frame.h"
+#include "membership/advertised.h"
+#include "sql/sql.h"
+
+#define WAIT_FOR_IT "wait before you stop another member"
+
+void dbr_health_check_apply(struct dbr_checks *v)
+{
+    bool waits = v->replica.applied < v->replica.handed_over;
+    uint64_t lag = waits && v->raft.commit_index > v->replica.applied
+                       ? v->raft.commit_index - v->replica.applied
+                       : 0;
+    uint64_t still_ms = waits ? v->now - v->replica.moved_at : 0;
+    dbr_checks_add(v, "apply_lag", "entries", lag, v->limits->apply_lag);
+    if (still_ms > v->limits->apply_stuck_ms) {
+        dbr_checks_judge(
+            v, DEBROS_UNHEALTHY,
+            "%" PRIu64
+            " committed entries wait for the databases, and none was applied for %" PRIu64
+            " ms",
+            lag, still_ms);
+    } else if (lag > v->limits->apply_lag) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "the databases are %" PRIu64
+                         " entries behind: this node reads old rows",
+                         lag);
+    }
+}
+
+/* An operator restarts the next machine when this one is healthy. So it must have the
+ * data, not only a connection with the leader. */
+void dbr_health_check_catch_up(struct dbr_checks *v)
+{
+    const struct dbr_consensus_status *raft = &v->raft;
+    const struct dbr_transfer_progress snapshot = v->replica.snapshot;
+    dbr_time fresh_at = dbr_sql_fresh_at(dbr_group_sql_view(v->group));
+    dbr_time heard_at = dbr_group_leader_heard_at(v->group);
+    uint64_t applied = v->replica.applied;
+    /* A new member learns of its place only with the data. */
+    bool gets_place = raft->leader_commit != 0 && v->now - heard_at <= v->election_ms;
+    bool follows = (v->has_place || gets_place) && raft->role != DBR_CONSENSUS_LEADER;
+    /* The time without a leader counts in leader_contact. */
+    bool is_older = follows && fresh_at != 0 && heard_at > fresh_at;
+    uint64_t ms = is_older ? heard_at - fresh_at : 0;
+    uint64_t limit = v->election_ms * v->limits->catch_up_elections;
+    dbr_checks_add(v, "catch_up", "ms", ms, limit);
+    if (snapshot.in_missing > 0) {
+        dbr_checks_judge(
+            v, DEBROS_UNHEALTHY,
+            "this member is far behind, and its snapshot does not fit into '%s': it "
+            "needs at least %" PRIu64 " bytes more",
+            v->host->folder, snapshot.in_missing);
+    } else if (snapshot.in_total > 0) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "this member is far behind, and has fetched %" PRIu64
+                         " of %" PRIu64 " bytes of a snapshot: " WAIT_FOR_IT,
+                         snapshot.in_done, snapshot.in_total);
+    } else if (follows && raft->leader_commit == 0 && fresh_at == 0) {
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "this member has not compared its data with a leader's yet: " WAIT_FOR_IT);
+    } else if (follows && (fresh_at == 0 || ms > limit)) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "this member is far behind: its databases have entry %" PRIu64
+                         ", and the leader has committed entry %" PRIu64 ": " WAIT_FOR_IT,
+                         applied, raft->leader_commit);
+    }
+}
+
+/* The leader knows their names, other members only the number of voters. */
+void dbr_health_check_followers(struct dbr_checks *v)
+{
+    const struct dbr_group *group = v->group;
+    struct dbr_short_ids behind = {.text = ""};
+    uint32_t voters = v->has_place ? dbr_group_lagging_voters(group) : 0;
+    for (size_t i = 0; i < v->raft.n_servers; i++) {
+        if (dbr_group_server_status(group, v->raft.servers[i].id).lags) {
+            dbr_short_ids_add(&behind, v->raft.servers[i].address);
+        }
+    }
+    dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
+    if (behind.n > 0) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "members are far behind this leader: %s; " WAIT_FOR_IT,
+                         dbr_short_ids_text(&behind));
+    } else if (voters > 0) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "%" PRIu32
+                         " of the voters are far behind the leader, whose health names "
+                         "them: " WAIT_FOR_IT,
+                         voters);
+    }
+}
+
+void dbr_health_check_schema(struct dbr_checks *v)
+{
+    const char *bad = v->replica.bad_index;
+    const struct dbr_unreadable_schemas *unreadable = v->replica.unreadable;
+    dbr_checks_add(v, "schema", "faults", (bad[0] != '\0') + unreadable->n, 0);
+    if (unreadable->n > 0) {
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "this member's SQLite cannot read the schema of the namespace %s: %s: "
+            "update its SQLite, or drop this object",
+            unreadable->ns, unreadable->why);
+    } else if (bad[0] != '\0') {
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "%s uses the current time, so writes to its table fail: drop this index, "
+            "and create one on a column with the time",
+            bad);
+    }
+}
+
+static void judge_duplicates(struct dbr_checks *v, const struct dbr_short_ids *duplicates)
+{
+    char place[DBR_MULTIADDR_TEXT_SIZE];
+    if (dbr_duplicate_is_listed(&v->core->advertised->duplicate, v->now)) {
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "another process runs with the key of this node, at %s: stop the one whose "
+            "folder is a copy",
+            dbr_multiaddr_text(&v->core->advertised->duplicate.addr, place));
+    } else if (duplicates->n > 0) {
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "another process runs with the same key as %s: stop the one whose folder "
+            "is a copy",
+            duplicates->text);
+    }
+}
+
+/* Members whose data folder was copied or restored from an older state. */
+void dbr_health_check_copies(struct dbr_checks *v)
+{
+    const struct dbr_consensus_status *raft = &v->raft;
+    struct dbr_short_ids self = {.text = ""}, others = {.text = ""},
+                         duplicates = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_id twice[DBR_CONSENSUS_SERVERS_MAX];
+    size_t n = dbr_group_duplicates(v->group, twice, DBR_COUNT(twice), v->now);
+    for (size_t i = 0; i < raft->n_divergences; i++) {
+        const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
+        dbr_short_ids_add(&others, s != NULL ? s->address : "a former member");
+    }
+    for (size_t i = 0; i < n; i++) {
+        dbr_short_ids_add(&duplicates, dbr_peer_id_text(&twice[i], id));
+    }
+    dbr_checks_add(v, "copies", "members",
+                   others.n + duplicates.n +
+                       dbr_duplicate_is_listed(&v->core->advertised->duplicate, v->now),
+                   0);
+    judge_duplicates(v, &duplicates);
+    if (others.n > 0) {
+        dbr_short_ids_add(&self, dbr_peer_id_text(&v->core->self, id));
+        dbr_checks_judge(
+            v, raft->role == DBR_CONSENSUS_LEADER ? DEBROS_DEGRADED : DEBROS_UNHEALTHY,
+            "the logs of this node, %s, and of %s differ at entry %" PRIu64
+            ": one side was restored to an older state; compare their rows, and let "
+            "the wrong side join again with new folders, and keep the old ones",
+            self.text, dbr_short_ids_text(&others), raft->divergences[0].index);
+    }
+}
+
+void dbr_health_check_replica(struct dbr_checks *v)
+{
+    const char *why = v->replica.differs;
+    if (why[0] == '\0') {
+        return;
+    }
+    dbr_checks_add(v, "replica", "databases", 1, 0);
+    dbr_checks_judge(v, DEBROS_DEGRADED,
+                     "%s: it answers no reads here until the leader has sent its pages",
+                     why);
+}

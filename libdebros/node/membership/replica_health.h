@@ -1,0 +1,14 @@
+/* The health checks about the data of one replica: that of `group` in the list. */
+#ifndef DBR_MEMBERSHIP_REPLICA_HEALTH_H
+#define DBR_MEMBERSHIP_REPLICA_HEALTH_H
+
+#include "membership/checks.h"
+
+void dbr_health_check_apply(struct dbr_checks *v);
+void dbr_health_check_catch_up(struct dbr_checks *v);
+void dbr_health_check_followers(struct dbr_checks *v);
+void dbr_health_check_schema(struct dbr_checks *v);
+void dbr_health_check_copies(struct dbr_checks *v);
+void dbr_health_check_replica(struct dbr_checks *v);
+
+#endif
