@@ -72,6 +72,19 @@ static void each_member_tells_the_faults_of_each_group(void **state)
     expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
 }
 
+/* Its connection stays open for a long time, and its last report says that it leads. */
+static void the_followers_outvote_a_silent_leader(void **state)
+{
+    (void)state;
+    struct sim_node *leader = &f.world.nodes[groups_leader(&f, 1)];
+    sim_crash_node(&f.world, follower(1, 5), false);
+    groups_pass(&f, 1500);
+    expect_all(DEBROS_DEGRADED, "group 1 lacks a voter");
+    leader->paused_until = leader->not_before = f.world.now + 60000;
+    groups_pass(&f, 3500);
+    expect_all(DEBROS_UNHEALTHY, "group 1 has no majority");
+}
+
 static void the_reports_follow_the_leader_of_group_0(void **state)
 {
     (void)state;
@@ -124,6 +137,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         REPORTS_TEST(each_member_tells_the_faults_of_each_group),
+        REPORTS_TEST(the_followers_outvote_a_silent_leader),
         TEST_SOAK(REPORTS_TEST(the_reports_follow_the_leader_of_group_0)),
         TEST_SOAK(REPORTS_TEST(status_and_members_show_the_replicas)),
         TEST_SOAK(

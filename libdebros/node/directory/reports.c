@@ -124,25 +124,49 @@ struct tally {
     bool is_reachable;
     bool has_row;
     struct dbr_group_row best;
+    uint32_t n_seats;
+    uint32_t n_astray;          /* seats that are out of reach, or have no leader */
+    enum dbr_group_fault worst; /* of all rows */
 };
 
+/* False: the report has none of this group. */
+static bool find_row(struct dbr_group_row *out, debros_bytes report, uint32_t group)
+{
+    for (size_t at = 0; dbr_group_report_next(out, report, &at);) {
+        if (out->group == group) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A leader knows most, unless a replica has seen a later term. */
+static bool is_better(const struct dbr_group_row *row, const struct dbr_group_row *than)
+{
+    if (row->term != than->term) {
+        return row->term > than->term;
+    }
+    return row->leads != than->leads ? row->leads : row->fault < than->fault;
+}
+
 static void count_seat(struct tally *tally, const struct dbr_core *core,
                        const struct dbr_seat *seat)
 {
     struct dbr_group_row row;
-    const struct dbr_group_row *best = &tally->best;
     debros_bytes report = report_of(core, &seat->peer);
-    tally->is_reachable |=
+    bool is_reachable =
         report.len > 0 || dbr_swarm_is_connected(core->swarm, &seat->peer);
-    for (size_t at = 0; dbr_group_report_next(&row, report, &at);) {
-        bool is_better = row.term != best->term     ? row.term > best->term
-                         : row.leads != best->leads ? row.leads
-                                                    : row.fault < best->fault;
-        if (row.group == seat->group && (!tally->has_row || is_better)) {
-            tally->has_row = true;
-            tally->best = row;
-        }
+    tally->is_reachable |= is_reachable;
+    tally->n_seats++;
+    if (!find_row(&row, report, seat->group)) {
+        tally->n_astray += !is_reachable;
+        return;
+    }
+    tally->n_astray += row.fault >= DBR_FAULT_NO_LEADER;
+    tally->worst = row.fault > tally->worst ? row.fault : tally->worst;
+    if (!tally->has_row || is_better(&row, &tally->best)) {
+        tally->has_row = true;
+        tally->best = row;
     }
 }
 
@@ -150,6 +174,10 @@ static enum dbr_group_fault fault_of(const struct tally *tally)
 {
     if (!tally->has_row) {
         return tally->is_reachable ? DBR_FAULT_UNKNOWN : DBR_FAULT_NO_MAJORITY;
+    }
+    /* The report of a leader that has fallen silent stays until its connection ends. */
+    if (tally->worst >= DBR_FAULT_NO_LEADER && 2 * tally->n_astray > tally->n_seats) {
+        return tally->worst;
     }
     return tally->best.leads || tally->best.fault != DBR_FAULT_NONE ? tally->best.fault
                                                                     : DBR_FAULT_UNKNOWN;
