@@ -48,6 +48,7 @@ fuzz_targets = [
   'relay',
   'replica_folders',
   'replica_marks',
+  'report',
   'rewrite',
   'seal',
   'seat',

@@ -90,6 +90,39 @@ static void the_rate_is_kept(void **state)
     rig_finish(&rig);
 }
 
+/* As the replicas of one member do. */
+static void senders_share_the_rate_while_they_send(void **state)
+{
+    (void)state;
+    static struct rig rigs[2];
+    struct dbr_transfer_limits limits;
+    uint32_t n_senders = 0;
+    dbr_transfer_limits_default(&limits);
+    limits.chunk = 100;
+    limits.rate = 2000;
+    for (size_t i = 0; i < 2; i++) {
+        rig_init(&rigs[i], &limits);
+        rigs[i].from.t->config.n_senders = &n_senders;
+        rig_offer(&rigs[i]);
+        rig_wait(&rigs[i], 100);
+        rigs[i].from.t->sender.credit = 0;
+        rig_fetch(&rigs[i]);
+    }
+    for (int turn = 0; turn < 80; turn++) { /* 4 s for each */
+        rig_wait(&rigs[turn % 2], 100);
+    }
+    assert_in_range(rigs[0].to.staged, 3000, 4300);
+    assert_in_range(rigs[1].to.staged, 3000, 4300);
+    rig_finish(&rigs[1]);
+    uint64_t before = rigs[0].to.staged;
+    rig_wait(&rigs[0], 2000);
+    assert_in_range(rigs[0].to.staged - before, 3500, 4300);
+    rig_wait(&rigs[0], 8000);
+    assert_received(&rigs[0]);
+    assert_int_equal(n_senders, 0);
+    rig_finish(&rigs[0]);
+}
+
 static struct dbr_transfer_message fetch_of(const struct rig *rig, uint64_t offset)
 {
     struct dbr_transfer_message m = {
@@ -175,6 +208,7 @@ int main(void)
         cmocka_unit_test(who_comes_too_late_is_told),
         cmocka_unit_test(what_cannot_be_frozen_is_not_offered),
         cmocka_unit_test(the_rate_is_kept),
+        cmocka_unit_test(senders_share_the_rate_while_they_send),
         cmocka_unit_test(too_much_at_once_is_refused),
         cmocka_unit_test(a_receiver_of_0_7_is_served),
         cmocka_unit_test(a_full_disk_takes_the_copies),
