@@ -87,6 +87,14 @@ foreach nodes : ['3', '5', '8', '12']
   test('sim-spread-' + nodes, spread_sim, suite: ['sim', 'soak'], timeout: 3600,
     args: ['--nodes', nodes, '--count', '60'])
 endforeach
+# All members but the first ones are behind routers, and need relays.
+foreach homes : [['4', '1'], ['7', '2']]
+  home_args = ['--nodes', homes[0], '--public', homes[1]]
+  test('sim-groups-homes-' + homes[0], groups_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: home_args + ['--count', '100'])
+  test('sim-spread-homes-' + homes[0], spread_sim, suite: ['sim', 'soak'], timeout: 3600,
+    args: home_args + ['--count', '30'])
+endforeach
 outage_sim = executable('outage_sim', 'outage_sim.c', dependencies: dep_sim)
 foreach part : [['no-leader', '0', '7', '10'], ['restarts', '1', '12', '10'], ['hundred', '1', '100', '1']]
   test('sim-outage-' + part[0], outage_sim, suite: ['sim', 'soak'], timeout: 1800,

@@ -199,6 +199,7 @@ int sim_trial_main(const struct sim_scenario *scenario, int argc, char **argv)
         struct sim_config config = {
             .seed = first + i,
             .n_nodes = (int)sim_option(argc, argv, "--nodes", 3),
+            .n_public = (int)sim_option(argc, argv, "--public", 0),
             .fault_ms = (uint32_t)sim_option(argc, argv, "--ms", 15000),
             .stage_pages = (first + i) % 5 < 3 ? 6 : 0,
             .poor = sim_option(argc, argv, "--poor", 0) != 0,
