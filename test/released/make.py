@@ -5,11 +5,13 @@ crash leaves them, with something of each kind in them.
     DEBROS=PROGRAM make.py node FOLDER.tar.xz        one node, as 0.1/ has it
     DEBROS=PROGRAM make.py cluster FOLDER.tar.xz     three members, as 0.4/ has them
     DEBROS=PROGRAM make.py tenants FOLDER.tar.xz     three members with roles, as 0.7/ and 0.8/
+    DEBROS=PROGRAM make.py groups FOLDER.tar.xz      the same with groups, as 0.9/ has them
 """
 import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -178,6 +180,17 @@ def lose_an_admin_key(node, parent, keys):
     shutil.copy(folder / "operator.key", keys / "lost.key")
 
 
+def write_last(node, keys, owner):
+    must("query", "--node", node, "UPDATE account SET balance = balance + 7")
+    must("query", "--node", node, "INSERT INTO account(owner, balance) "
+         "SELECT 'Linus', count(*) FROM history")
+    must("kv", "add", "--node", node, "visits", "1")
+    must("kv", "put", *owner, "--seal", "cards", "card/2", "5500")
+    must("query", "--node", node, "--identity", keys / "web.key", "-n", "bank",
+         "INSERT INTO note(body) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
+         "FROM n LIMIT 500) SELECT 'note ' || i FROM n")
+
+
 def make_tenants(out):
     """All members have pages in their WALs. The WALs of node2 and node3 end early, as after
     a power failure: only their logs have the pages of the last writes."""
@@ -194,14 +207,7 @@ def make_tenants(out):
         time.sleep(2)  # the followers are idle when their files are copied
         for n in (2, 3):
             shutil.copytree(folder / f"node{n}" / "db", pathlib.Path(parent, f"db{n}"))
-        must("query", "--node", node, "UPDATE account SET balance = balance + 7")
-        must("query", "--node", node, "INSERT INTO account(owner, balance) "
-             "SELECT 'Linus', count(*) FROM history")
-        must("kv", "add", "--node", node, "visits", "1")
-        must("kv", "put", *owner, "--seal", "cards", "card/2", "5500")
-        must("query", "--node", node, "--identity", keys / "web.key", "-n", "bank",
-             "INSERT INTO note(body) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
-             "FROM n LIMIT 500) SELECT 'note ' || i FROM n")
+        write_last(node, keys, owner)
         for n in cluster.numbers():
             os.kill(cluster.pid(n), signal.SIGKILL)
         cluster.stop()
@@ -214,5 +220,60 @@ def make_tenants(out):
             archive.add(folder, "data")
 
 
+# They fall into all four partitions.
+SESSIONS = [f"users/{i}/name" for i in range(12)]
+LAST_WORDS = "only in the log"
+
+
+def fill_groups(node: str, keys: pathlib.Path) -> None:
+    """Group 1 is born empty. Group 2 has taken a tenant from group 0, and group 3 a partition
+    from group 1."""
+    must("ns", "create", "--node", node, "own", "--group", "new")
+    must("ns", "create", "--node", node, "sessions", "--partitions", "4", "--group", "1")
+    must("ns", "set", "--node", node, "*", "replace_after=2h")
+    for key in SESSIONS:
+        must("kv", "put", "--node", node, "-n", "sessions", "--ttl", "1176h", key, key.upper())
+    must("ns", "move", "--node", node, "bank")
+    must("ns", "move", "--node", node, "sessions~01")
+    listed = must("kv", "get", "--node", node, "-n", "sessions", "-o", "json", *SESSIONS)
+    (keys / "sessions.json").write_text(listed, encoding="utf-8")
+
+
+def databases_have(folder: pathlib.Path, text: str) -> bool:
+    return any(text.encode() in path.read_bytes() for path in folder.rglob("db/*"))
+
+
+def make_groups(out: str) -> None:
+    """In each group, the pages of the last writes were only in the memory and in the logs."""
+    with tempfile.TemporaryDirectory() as parent:
+        folder = pathlib.Path(parent, "data")
+        cluster = harness.Cluster(str(folder), base_port=TENANTS_PORT).start()
+        node, keys = cluster.dir(1), folder / "keys"
+        keys.mkdir()
+        fill(cluster, parent)
+        owner = fill_tenants(node, keys)
+        fill_groups(node, keys)
+        time.sleep(15)  # the pages of these writes reach the files
+        write_last(node, keys, owner)
+        for name in ("default", "own", "bank"):
+            must("kv", "put", "--node", node, "-n", name, "last", LAST_WORDS)
+        for key in SESSIONS:
+            must("kv", "put", "--node", node, "-n", "sessions", key + "/last", LAST_WORDS)
+        time.sleep(0.3)  # for the third member
+        for n in cluster.numbers():
+            os.kill(cluster.pid(n), signal.SIGKILL)
+        cluster.stop()
+        if databases_have(folder, LAST_WORDS) or not databases_have(folder, "USERS/0/NAME"):
+            sys.exit("the files have the last writes, or lack the earlier ones: try again")
+        for n in cluster.numbers():
+            os.remove(folder / f"node{n}" / "node.log")
+        # Most of a log is zeros. As holes, they take no time to extract.
+        for segment in folder.rglob("log/*"):
+            subprocess.run(["fallocate", "--dig-holes", segment], check=True)
+        subprocess.run(["tar", "--sparse", "--owner=0", "--group=0", "--numeric-owner", "-cJf",
+                        out, "-C", parent, "data"], check=True)
+
+
 if __name__ == "__main__":
-    {"node": make_node, "cluster": make_cluster, "tenants": make_tenants}[sys.argv[1]](sys.argv[2])
+    {"node": make_node, "cluster": make_cluster, "tenants": make_tenants,
+     "groups": make_groups}[sys.argv[1]](sys.argv[2])

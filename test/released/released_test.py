@@ -1,6 +1,7 @@
 """What released versions have written opens whole, and programs that were written for them
 run. Each version's folder has data as a crash has left it (made by make.py) and the header.
 The nodes see the date on which the data was made, unless a test asks for a later one."""
+import json
 import os
 import pathlib
 import subprocess
@@ -118,10 +119,14 @@ class Members:
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
 
-    def test_every_member_holds_all_rows(self):
+    def wait_for_all_logs(self):
         index = max(self.cluster.status(n)["commit_index"] for n in self.cluster.numbers())
         for n in self.cluster.numbers():
             self.cluster.wait_applied(n, index)
+
+    def test_every_member_holds_all_rows(self):
+        self.wait_for_all_logs()
+        for n in self.cluster.numbers():
             rows = self.cluster.run(n, "query", "--level", "none", "-o", "csv",
                                     "SELECT id, owner, balance FROM account").stdout
             self.assertEqual(rows.split()[1:], ["1,Ada,57", "2,Grace,157", "3,Zoë,7",
@@ -185,9 +190,8 @@ class Tenants07(Members):
 
     def test_every_member_holds_the_rows_of_a_tenant(self):
         web = self.run_as("web", "identity", "whoami").stdout
-        index = max(self.cluster.status(n)["commit_index"] for n in self.cluster.numbers())
+        self.wait_for_all_logs()
         for n in self.cluster.numbers():
-            self.cluster.wait_applied(n, index)
             row, = self.cluster.query(n, "SELECT author, count(*) AS n FROM note GROUP BY 1",
                                       "-n", "bank", "--level", "none")
             self.assertEqual(row["n"], 500)
@@ -253,6 +257,46 @@ class Cluster07TenYearsLater(Tenants07, unittest.TestCase):
 
 class Cluster08(Tenants07, unittest.TestCase):
     version = "0.8"
+
+
+class Cluster09(Tenants07, unittest.TestCase):
+    """The tenant and a partition have moved to groups of their own."""
+    version = "0.9"
+
+    def wait_for_all_logs(self) -> None:
+        """The notes are the last rows of the tenant's group."""
+        super().wait_for_all_logs()
+        for n in self.cluster.numbers():
+            eventually(self.cluster.query, n, "SELECT 1 FROM note LIMIT 1", "-n", "bank",
+                       "--level", "none")
+
+    def test_each_group_has_its_last_write(self) -> None:
+        for namespace in ("default", "own", "bank"):
+            done = self.cluster.run(1, "kv", "get", "--raw", "-n", namespace, "last")
+            self.assertEqual(done.stdout, make.LAST_WORDS, done.stderr)
+
+    def test_the_groups_are_as_they_were(self) -> None:
+        for n in self.cluster.numbers():
+            eventually(lambda n=n: self.cluster.run(n, "health").returncode == 0)
+        rows = self.cluster.json(1, "group", "list")
+        self.assertEqual([(row["group"], row["state"], row["namespaces"]) for row in rows],
+                         [(group, "open", n) for group, n in enumerate((2, 5, 1, 1))
+                          for _ in range(3)])
+        self.assertEqual([row["replica"] for row in rows[3:]], list(range(1, 10)))
+        self.assertRegex(self.cluster.run(2, "ns", "show", "bank").stdout, r"group\W+2")
+
+    def test_the_partitions_have_all_keys(self) -> None:
+        wanted = {key: key.upper() for key in make.SESSIONS}
+        wanted |= {key + "/last": make.LAST_WORDS for key in make.SESSIONS}
+        lines = self.cluster.run(2, "kv", "export", "-n", "sessions").stdout.splitlines()
+        self.assertEqual({row["key"]: row["value"] for row in map(json.loads, lines)}, wanted)
+
+    def test_the_versions_of_the_partitions_go_on(self) -> None:
+        for row in json.loads(self.secret("sessions.json")):
+            key = row["key"]
+            done = self.cluster.json(3, "kv", "cas", "-n", "sessions", key, row["version"],
+                                     key.upper())
+            self.assertGreater(int(done["version"], 16), int(row["version"], 16))
 
 
 if __name__ == "__main__":
