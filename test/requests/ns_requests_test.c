@@ -74,6 +74,36 @@ static void a_dropped_namespace_comes_back_with_rows_and_roles(void **state)
                      0);
 }
 
+/* The member misses the last write and the drop, and catches up by a snapshot. */
+static void a_dropped_namespace_comes_back_on_a_member_that_was_away(void **state)
+{
+    (void)state;
+    struct sim_world *w = &f.world;
+    int leader = sim_leader(w);
+    int away = (leader + 1) % 3;
+    sim_crash_node(w, away, false);
+    assert_int_equal(tenant_sql(&f, leader, DBR_REQUEST_EXEC, "shop",
+                                "CREATE TABLE late AS SELECT randomblob(60000)"),
+                     0);
+    assert_int_equal(tenant_drop(&f, leader, "shop", DBR_DROP_KEEP), 0);
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(tenant_sql(&f, leader, DBR_REQUEST_EXEC, "default",
+                                    "CREATE TABLE IF NOT EXISTS more(x)"),
+                         0);
+    }
+    sim_start_node(w, away);
+    sim_step_until(w, w->now + 4000);
+    sim_crash_node(w, away, true);
+    sim_start_node(w, away);
+    assert_int_equal(tenant_run(&f, tenant_op(&f, leader, DBR_REQUEST_NS_UNDROP, "shop")),
+                     0);
+    sim_step_until(w, w->now + 1000);
+    struct sim_op *op = tenant_op(&f, away, DBR_REQUEST_QUERY, "shop");
+    op->statements[0].sql = "SELECT count(*) FROM late";
+    op->request.level = DEBROS_NONE;
+    assert_int_equal(tenant_run(&f, op), 0);
+}
+
 static void assert_no_table(int node)
 {
     struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_QUERY, "shop");
@@ -165,6 +195,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(settings_count_at_once, up, down),
         cmocka_unit_test_setup_teardown(
             a_dropped_namespace_comes_back_with_rows_and_roles, up, down),
+        cmocka_unit_test_setup_teardown(
+            a_dropped_namespace_comes_back_on_a_member_that_was_away, up, down),
         cmocka_unit_test_setup_teardown(
             a_new_namespace_inherits_nothing_whenever_members_restart, up, down),
         cmocka_unit_test_setup_teardown(a_watch_shows_no_value_of_the_namespace_before,

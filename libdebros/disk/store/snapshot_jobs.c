@@ -20,7 +20,11 @@
 #include "vfs/wal_waiting.h"
 #include "replicate.h"
 
-#define PAGE_COUNT 28 /* in page 1: be32, the size of the database */
+#define PAGE_COUNT 28  /* in page 1: be32, the size of the database */
+#define CELL_COUNT 103 /* the same: be16, the rows of its schema if they fit there */
+/* Of a new or erased database, which has only the tables of db/dedup.c. */
+#define BLANK_PAGES 4
+#define BLANK_CELLS 3
 
 static int compare_names(const void *a, const void *b)
 {
@@ -70,13 +74,30 @@ static int write_waiting(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-/* _system and the namespaces that it knows, by name. */
+/* SQLite's code. */
+static int find_content(bool *out, const struct dbr_snapshot_source *source)
+{
+    uint8_t cells[2] = {0};
+    *out = source->pages == NULL || source->n_pages > BLANK_PAGES;
+    if (*out || source->n_pages == 0) {
+        return SQLITE_OK;
+    }
+    int rc = dbr_pages_read(source->pages, DBR_PAGES_COMMITTED, 1, cells, CELL_COUNT,
+                            sizeof(cells));
+    *out = cells[0] != 0 || cells[1] > BLANK_CELLS;
+    return rc;
+}
+
+/* By name: _system, the namespaces that it lists, and other files with content. They can
+ * be listed again, after a drop or a move, and then each replica needs them. */
 static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *list,
                         size_t *count, debros_detail *detail)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        int rc =
-            dbr_namespace_exists(store, ns) ? describe(&list[(*count)++], ns) : SQLITE_OK;
+        bool is_needed = dbr_namespace_exists(store, ns);
+        int rc = describe(&list[*count], ns);
+        rc = rc != SQLITE_OK || is_needed ? rc : find_content(&is_needed, &list[*count]);
+        *count += is_needed;
         if (rc != SQLITE_OK) {
             int err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
             return dbr_detail_set(detail, err == 0 ? DEBROS_EIO : err,
