@@ -152,6 +152,7 @@ static void moves_in_a_row_end_the_groups_that_they_have_emptied(void **state)
         assert_int_equal(shop_exec(f.client, INSERT), 0);
         assert_int_equal(move("shop"), 0);
         assert_int_equal(group_of("shop"), group);
+        groups_pass(&f, 500); /* the source erases its file */
     }
     sim_settle(&f.world, 30000);
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 4);
@@ -435,6 +436,28 @@ static void a_cancel_lets_the_writes_go_on(void **state)
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
 }
 
+/* The founder's copy of the files stands still. */
+static void other_replicas_of_the_founder_do_not_wait_for_its_copy(void **state)
+{
+    (void)state;
+    for (int node = 0; node < 3; node++) {
+        f.world.nodes[node].is_bulk_held = true;
+    }
+    struct sim_op *op = hold_shop(0);
+    int founder = founder_node();
+    struct sim_op *create = begin(create_op(0, "other", DEBROS_NEW_GROUP), 30000);
+    groups_pass(&f, 2000);
+    assert_non_null(groups_at(&f, founder, 2));
+    assert_null(groups_at(&f, founder, 1));
+    for (int node = 0; node < 3; node++) {
+        f.world.nodes[node].is_bulk_held = false;
+        sim_bulk_start(&f.world, node);
+    }
+    assert_int_equal(end(create), 0);
+    assert_int_equal(end(op), 0);
+    assert_int_equal(dbr_group_server(groups_at(&f, founder, 1)), 1);
+}
+
 static void a_full_disk_cancels_the_move(void **state)
 {
     (void)state;
@@ -466,6 +489,7 @@ int main(void)
         SHOP_TEST(a_target_that_has_lost_its_data_gets_no_namespace),
         HOME_TEST(a_founder_sends_no_snapshot_without_its_files),
         SHOP_TEST(a_cancel_lets_the_writes_go_on),
+        HOME_TEST(other_replicas_of_the_founder_do_not_wait_for_its_copy),
         HOME_TEST(a_full_disk_cancels_the_move)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

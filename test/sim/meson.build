@@ -80,7 +80,16 @@ foreach nodes : ['3', '7']
   test('sim-recovery-' + nodes, recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
     args: ['--nodes', nodes, '--count', '100'])
 endforeach
-# The same with groups=auto, while replicas and namespaces move.
+# A recovery at a step of a move. Each line of its output begins with the arguments of that run.
+move_recovery_sim = executable('move_recovery_sim', 'move_recovery_sim.c', dependencies: dep_sim)
+test('sim-move-recovery', move_recovery_sim, suite: ['sim', 'large'], timeout: 120,
+  args: ['--first', '3', '--loss', '0', '--step', '8', '--behind', '0', '--twist', '2',
+    '--founder', '1', '--home', '0', '--parted', '0'])
+foreach loss : ['0', '1', '2', '3', '4', '5', '6', '7', '8']
+  test('sim-move-recovery-' + loss, move_recovery_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--loss', loss, '--first', loss + '001', '--count', '60'])
+endforeach
+# A trial with groups=auto, while replicas and namespaces move.
 spread_sim = executable('spread_sim', 'spread_sim.c', 'trial_erasures.c', 'trial_partitions.c',
   dependencies: dep_sim)
 foreach nodes : ['3', '5', '8', '12']

@@ -71,12 +71,11 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
     return err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_CHECKPOINT));
 }
 
-/* No group writes a million entries a second. So the time gives an index above all of the
- * lost group, however far this replica was behind. */
+/* Above all indexes of the lost group, however far this replica was behind. */
 static uint64_t next_beginning(const struct dbr_log_state *state, int64_t wall_ms)
 {
     uint64_t by_log = state->first_index + state->n_entries + DBR_RECOVERY_LEAP;
-    uint64_t by_time = wall_ms > 0 ? (uint64_t)wall_ms / 1000 * DBR_RECOVERY_LEAP : 0;
+    uint64_t by_time = dbr_recovery_index_at(wall_ms);
     return by_log > by_time ? by_log : by_time;
 }
 

@@ -22,9 +22,9 @@ struct dbr_replicas {
 
 /* NULL: none. */
 struct dbr_replica *dbr_replicas_find(const struct dbr_core *core, uint64_t number);
-/* Its number must be the highest. NULL: out of memory. */
-struct dbr_replica *dbr_replicas_append(struct dbr_core *core,
-                                        const struct dbr_replica_info *info);
+/* Its number must be new. NULL: out of memory. */
+struct dbr_replica *dbr_replicas_add(struct dbr_core *core,
+                                     const struct dbr_replica_info *info);
 void dbr_replicas_remove(struct dbr_core *core, struct dbr_replica *replica);
 
 #endif

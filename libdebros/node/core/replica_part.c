@@ -23,7 +23,7 @@ int dbr_replica_part_create(struct dbr_core *core, dbr_time now)
     (void)now;
     core->replicas->made = core->config.replicas_made;
     for (size_t i = 0; i < core->config.n_replicas; i++) {
-        if (dbr_replicas_append(core, &core->config.replicas[i]) == NULL) {
+        if (dbr_replicas_add(core, &core->config.replicas[i]) == NULL) {
             return DEBROS_ENOMEM;
         }
     }

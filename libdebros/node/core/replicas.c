@@ -21,18 +21,22 @@ struct dbr_replica *dbr_replicas_find(const struct dbr_core *core, uint64_t numb
     return NULL;
 }
 
-struct dbr_replica *dbr_replicas_append(struct dbr_core *core,
-                                        const struct dbr_replica_info *info)
+struct dbr_replica *dbr_replicas_add(struct dbr_core *core,
+                                     const struct dbr_replica_info *info)
 {
     struct dbr_replicas *all = core->replicas;
-    dbr_assert(all->n == 0 || all->items[all->n - 1].info.number < info->number);
+    dbr_assert(dbr_replicas_find(core, info->number) == NULL);
     struct dbr_replica *items = dbr_realloc_array(all->items, all->n + 1, sizeof(*items));
     if (items == NULL) {
         return NULL;
     }
     all->items = items;
-    items[all->n] = (struct dbr_replica){.info = *info};
-    return &items[all->n++];
+    size_t at = all->n++;
+    for (; at > 0 && items[at - 1].info.number > info->number; at--) {
+        items[at] = items[at - 1];
+    }
+    items[at] = (struct dbr_replica){.info = *info};
+    return &items[at];
 }
 
 void dbr_replicas_remove(struct dbr_core *core, struct dbr_replica *replica)
@@ -90,8 +94,10 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
     const struct dbr_replica_info info = {group, number, DBR_REPLICA_STARTING};
     (void)now;
     dbr_assert(core->config.mode == DBR_CORE_MEMBER && group != 0);
+    bool is_late = number <= core->replicas->made;
+    bool is_used = is_late && (seed == NULL || dbr_replicas_find(core, number) != NULL);
     int err = core->is_stopping || core->is_fatal ? DEBROS_ECANCELED
-              : number <= core->replicas->made    ? DEBROS_EEXISTS
+              : is_used                           ? DEBROS_EEXISTS
                                                   : check_room(core->replicas, group);
     if (err != 0) {
         return err;
@@ -99,13 +105,13 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
     struct dbr_replica_job *job =
         dbr_replica_job_create(DBR_REPLICA_CREATE, group, number);
     err = job == NULL ? DEBROS_ENOMEM : dbr_bootstrap_replica(job, core, first, seed);
-    struct dbr_replica *replica = err == 0 ? dbr_replicas_append(core, &info) : NULL;
+    struct dbr_replica *replica = err == 0 ? dbr_replicas_add(core, &info) : NULL;
     if (replica == NULL) {
         dbr_replica_job_destroy(job);
         return DEBROS_ENOMEM;
     }
     replica->creation = job;
-    core->replicas->made = number;
+    core->replicas->made = is_late ? core->replicas->made : number;
     dbr_wake(core, DBR_PART_REPLICAS);
     return 0;
 }

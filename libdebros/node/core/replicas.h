@@ -66,7 +66,9 @@ const struct dbr_replica_info *dbr_replicas_at(const struct dbr_core *core, size
  * has not stopped yet. ELIMIT: DBR_REPLICAS_MAX. ECANCELED: the node stops. ENOMEM. */
 int dbr_replicas_create(struct dbr_core *core, uint32_t group, uint64_t number,
                         const struct dbr_commands *first, dbr_time now);
-/* The same for a founder with files. If they cannot be taken, the replica is deleted. */
+/* The same for a founder with files. If they cannot be taken, the replica is deleted.
+ * Its number may be below dbr_replicas_made(), if the caller knows that it was never
+ * used. */
 int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
                       const struct dbr_commands *first,
                       const struct dbr_replica_seed *seed, dbr_time now);

@@ -5,6 +5,7 @@
 
 #include "base/reader.h"
 #include "cluster/copy.h"
+#include "cluster/recovery.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"
@@ -275,10 +276,12 @@ static bool reaches_seats(const struct founding *f)
 static bool create(const struct founding *f, const struct dbr_group *source,
                    const struct dbr_export *export)
 {
+    uint64_t leap = f->move->leaps ? dbr_recovery_index_at(f->core->wall_ms) : 0;
     const struct dbr_replica_seed seed = {.group = f->move->source,
                                           .number = dbr_group_server(source),
                                           .export = export->number,
-                                          .index = export->index,
+                                          .index =
+                                              leap > export->index ? leap : export->index,
                                           .names = f->move->names};
     struct dbr_commands first;
     struct dbr_arena arena;
@@ -289,6 +292,9 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     uint64_t clock_ms = f->seat->clock_ms;
     dbr_ns_move_found(&first, seed.names,
                       export->clock_ms < clock_ms ? export->clock_ms : clock_ms);
+    if (seed.index > export->index) {
+        dbr_ns_move_skip(&first, export->index, seed.index);
+    }
     bool is_created =
         !first.failed && dbr_replicas_seed(f->core, f->move->target, f->seat->number,
                                            &first, &seed, f->now) == 0;
@@ -296,32 +302,46 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     return is_created;
 }
 
+/* True: the replica is created. */
+static bool prepare(const struct founding *f)
+{
+    struct dbr_group *source = dbr_groups_find(f->core, f->move->source);
+    if (source == NULL || !dbr_group_has_replica(source)) {
+        return false;
+    }
+    if (f->seat->phase == DBR_FOUNDER_MEASURES) {
+        measure(f, source);
+    }
+    if (f->seat->phase == DBR_FOUNDER_HOLDS && f->seat->status == 0 && reaches_seats(f)) {
+        propose(f, NULL);
+    }
+    if (f->seat->phase != DBR_FOUNDER_COPIES) {
+        return false;
+    }
+    if (!is_held(f, source)) {
+        hurry_source(f, source);
+        return false;
+    }
+    const struct dbr_export *export = export_from(f, source, true);
+    return export != NULL && create(f, source, export);
+}
+
 bool dbr_move_founder_create(struct dbr_core *core, const struct dbr_seat *seat,
                              dbr_time now)
 {
     struct founding f;
-    if (!begin(&f, core, seat, now) || f.seat->status != 0 || f.move->names[0] == '\0') {
+    if (!begin(&f, core, seat, now)) {
         return false;
     }
-    struct dbr_group *source = dbr_groups_find(core, f.move->source);
-    if (source == NULL || !dbr_group_has_replica(source)) {
-        return false;
-    }
-    if (f.seat->phase == DBR_FOUNDER_MEASURES) {
-        measure(&f, source);
-    }
-    if (f.seat->phase == DBR_FOUNDER_HOLDS && f.seat->status == 0 && reaches_seats(&f)) {
-        propose(&f, NULL);
-    }
-    if (f.seat->phase != DBR_FOUNDER_COPIES) {
-        return false;
-    }
-    if (!is_held(&f, source)) {
-        hurry_source(&f, source);
-        return false;
-    }
-    const struct dbr_export *export = export_from(&f, source, true);
-    return export != NULL && create(&f, source, export);
+    f.seat->is_unborn = f.seat->status != 0 || f.move->names[0] == '\0' || !prepare(&f);
+    return true;
+}
+
+bool dbr_move_founder_is_unborn(const struct dbr_core *core, const struct dbr_seat *seat)
+{
+    const struct dbr_move_work *work = dbr_move_list_work(core, seat->group);
+    return seat->state == DBR_SEAT_FOUNDER && work != NULL &&
+           work->seat.number == seat->number && work->seat.is_unborn;
 }
 
 /* ---- Progress ---------------------------------------------------------------------- */
@@ -428,7 +448,7 @@ void dbr_move_founder_look(struct dbr_core *core, dbr_time now)
             needs_export =
                 needs_export ||
                 (seat->number == list->export_seat &&
-                 (seat->number > dbr_replicas_made(core) ||
+                 (dbr_move_founder_is_unborn(core, seat) ||
                   dbr_replicas_state(core, seat->number) == DBR_REPLICA_STARTING));
         }
     }

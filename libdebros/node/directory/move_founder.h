@@ -11,9 +11,13 @@
 
 struct dbr_core;
 
-/* One step, when it is the turn of this founder's seat. True: its replica is created. */
+/* One step, when it is the turn of this founder's seat. False: the move is not known yet,
+ * so later seats must wait. They do not wait for the copy. */
 bool dbr_move_founder_create(struct dbr_core *core, const struct dbr_seat *seat,
                              dbr_time now);
+/* Whether the seat has had its turn, and no replica yet. Only this process knows that:
+ * after a restart, a seat that later ones have passed counts as lost. */
+bool dbr_move_founder_is_unborn(const struct dbr_core *core, const struct dbr_seat *seat);
 /* After those steps. */
 void dbr_move_founder_look(struct dbr_core *core, dbr_time now);
 /* When both are due again. */

@@ -18,6 +18,7 @@ enum dbr_founder_phase {
 struct dbr_move_seat {
     uint64_t number;
     enum dbr_founder_phase phase;
+    bool is_unborn; /* see move_founder.h */
     bool has_room;
     uint64_t bytes;
     uint64_t clock_ms;

@@ -32,9 +32,9 @@ static void answered(struct dbr_core *core, const struct dbr_operation *op,
                      struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_move_work *work = dbr_move_list_work(core, (uint32_t)op->id);
-    bool is_done =
-        reply != NULL && (reply->status == 0 || (reply->status == DEBROS_ENOTFOUND &&
-                                                 work != NULL && work->then.erased > 0));
+    bool is_done = reply != NULL && (reply->status == 0 ||
+                                     (reply->status == DEBROS_ENOTFOUND && work != NULL &&
+                                      work->then.erased > work->memory.erased));
     if (work != NULL && work->is_stepping) {
         work->is_stepping = false;
         work->memory = is_done ? work->then : work->memory;
@@ -47,11 +47,13 @@ static void answered(struct dbr_core *core, const struct dbr_operation *op,
 static bool ask_for_copy(struct dbr_core *core, const struct dbr_mover_step *step,
                          uint32_t target, dbr_time now)
 {
+    bool only_wakes = step->type == DBR_MOVER_WAKE;
     const struct dbr_sql_read read = {.statement.sql = "SELECT 1",
-                                      .level = DEBROS_WEAK,
+                                      .level =
+                                          only_wakes ? DEBROS_WEAK : DEBROS_LINEARIZABLE,
                                       .group = step->group,
                                       .min_copied = step->changed};
-    uint32_t ms = step->group == target ? WAKE_MS : DBR_INTERNAL_TIMEOUT_MS;
+    uint32_t ms = only_wakes ? WAKE_MS : DBR_INTERNAL_TIMEOUT_MS;
     return dbr_question_ask(core, dbr_group_sql(core->group), read, target,
                             dbr_time_add(now, ms), answered, now) != NULL;
 }
@@ -98,7 +100,7 @@ static void make_step(struct dbr_core *core, const struct dbr_mover_view *view,
     if (step.type == DBR_MOVER_COMMIT) {
         work->is_stepping =
             dbr_question_propose(core, &commands, move->target, committed, now);
-    } else if (step.type == DBR_MOVER_SYNC) {
+    } else if (step.type == DBR_MOVER_WAKE || step.type == DBR_MOVER_SYNC) {
         work->is_stepping = ask_for_copy(core, &step, move->target, now);
     } else if (step.type == DBR_MOVER_ERASE) {
         work->is_stepping = erase(core, &step, move->target, now);

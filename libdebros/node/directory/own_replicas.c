@@ -122,7 +122,7 @@ void dbr_own_replicas_look(struct dbr_core *core, dbr_time now)
             }
         } else if (seat->state == DBR_SEAT_LOST) {
             dbr_replicas_stop(core, seat->number, now);
-        } else if (is_new(core, seat)) {
+        } else if (is_new(core, seat) || dbr_move_founder_is_unborn(core, seat)) {
             may_create = may_create &&
                          (seat->state == DBR_SEAT_LEAVING || create(core, seat, now));
         } else if (state == DBR_REPLICA_NONE || state == DBR_REPLICA_STOPPED) {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/reader.h"
-#include "cluster/internal.h"
+#include "cluster/ns_move_sql.h"
 
 enum { TABLE, KEY, VALUE, N_COLUMNS };
 enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES };
@@ -21,6 +21,10 @@ enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES }
 #define IS_HOLD(key) key " GLOB 'ns:*:moving'"
 #define COMPARED     "iif(" IS_HOLD("key") ", 1, value)"
 #define COMING       " FROM (" MOVING_NAMES("?1") ")"
+#define TAKERS \
+    "(SELECT taker FROM " GONE " WHERE giver = ?1 UNION SELECT value FROM names " \
+    "CROSS JOIN cluster ON key = 'ns:' || name || ':moves_to' " \
+    "WHERE EXISTS(SELECT 1 FROM cluster WHERE key = 'ns:' || name || ':moved'))"
 
 /* Of a grant only the roles count. */
 const char dbr_copy_source_query[] =
@@ -34,6 +38,7 @@ const char dbr_copy_source_query[] =
     "SELECT 1, name, 0" COMING " UNION ALL "
     "SELECT 0, substr(key, 1, length(key) - length(':' || ?1)), value FROM cluster "
     "WHERE key GLOB 'gone:*' AND key GLOB 'gone:*:' || ?1 UNION ALL "
+    "SELECT 0, 'first:' || taker, " FIRST_SEAT("taker") " FROM " TAKERS " UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
     "SELECT 0, 'kept:' || substr(key, 4), 1 FROM cluster WHERE key GLOB 'at:*' "
     "AND value = ?1 AND substr(key, 4) NOT IN (SELECT name FROM namespaces) UNION ALL "
@@ -45,7 +50,8 @@ const char dbr_copy_source_query[] =
 
 const char dbr_copy_own_query[] =
     "SELECT 0, key, " COMPARED " FROM cluster "
-    "WHERE key = 'open' OR key GLOB 'gone:*' OR key GLOB 'kept:*' OR " IS_COPIED("key")
+    "WHERE key = 'open' OR key GLOB 'gone:*' OR key GLOB 'kept:*' "
+    "OR key GLOB 'first:*' OR " IS_COPIED("key")
     " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
     "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";

@@ -6,7 +6,8 @@
  * The leader of the group reads both sides as sorted rows, and commits the difference. A
  * group that is not open gets no namespaces that it could serve.
  *
- * A row `kept:NAME` names a dropped or erased namespace, for report.h. */
+ * Two kinds of rows are for report.h. `kept:NAME` names a dropped or erased namespace.
+ * `first:TARGET` is the lowest seat of a group to which it has given namespaces. */
 #ifndef DBR_CLUSTER_COPY_H
 #define DBR_CLUSTER_COPY_H
 

@@ -13,6 +13,7 @@ cluster_sources = files(
   'member_list.c',
   'members.c',
   'message.c',
+  'move_recovery.c',
   'mover.c',
   'ns_move.c',
   'partitions.c',

@@ -170,25 +170,40 @@ static void go_on_with_target(const struct turn *t)
     }
 }
 
-/* A source that has ended has deleted its folders. */
+static void erase_next(const struct turn *t)
+{
+    const char *name = t->move->names + t->memory->erased;
+    size_t len = strcspn(name, " ");
+    t->step->type = DBR_MOVER_ERASE;
+    t->step->group = t->move->source;
+    (void)snprintf(t->step->name, sizeof(t->step->name), "%.*s", (int)len, name);
+    t->step->then.erased += len + 1;
+    t->memory->has_target_answered = false;
+}
+
+/* The files of the source may be the only ones, until the target answers. A source that
+ * has ended has deleted its folders, and its heir may have files that it had erased. */
 static void clean_up(const struct turn *t)
 {
     const struct dbr_ns_move *move = t->move;
-    size_t len = strlen(move->names);
     bool has_source = move->source == 0 || move->source_changed != 0;
+    if (t->memory->source != move->source) {
+        t->memory->erased = t->step->then.erased = 0;
+    }
     if (!t->memory->has_woken_target && move->target_changed != 0) {
         t->memory->has_woken_target = t->step->then.has_woken_target = true;
-        ask_for_copy(t, move->target, move->target_changed);
-    } else if (!has_source || t->memory->erased >= len) {
+        ask_for_copy(t, move->holder, move->target_changed);
+        t->step->type = DBR_MOVER_WAKE;
+    } else if (!has_source || t->memory->erased >= strlen(move->names)) {
         dbr_ns_move_finish(t->c, move);
         t->step->type = DBR_MOVER_COMMIT;
-    } else if (has_source_copied(t)) {
-        const char *name = move->names + t->memory->erased;
-        size_t name_len = strcspn(name, " ");
-        t->step->type = DBR_MOVER_ERASE;
-        t->step->group = move->source;
-        (void)snprintf(t->step->name, sizeof(t->step->name), "%.*s", (int)name_len, name);
-        t->step->then.erased += name_len + 1;
+    } else if (!has_source_copied(t)) {
+        t->memory->has_target_answered = t->step->then.has_target_answered = false;
+    } else if (!t->memory->has_target_answered) {
+        ask_for_copy(t, move->holder, move->target_changed);
+        t->step->then.has_target_answered = true;
+    } else {
+        erase_next(t);
     }
 }
 

@@ -26,13 +26,15 @@ struct dbr_mover_memory {
     uint32_t source;       /* it has copied the rows of this state: */
     enum dbr_ns_move_state source_has;
     bool has_woken_target;
-    size_t erased; /* bytes of `names` */
+    bool has_target_answered; /* and no step has failed since */
+    size_t erased;            /* bytes of `names` */
 };
 
 enum dbr_mover_step_type {
     DBR_MOVER_WAIT,
     DBR_MOVER_COMMIT, /* the commands */
-    DBR_MOVER_SYNC,   /* `group` must confirm that it has copied `changed` */
+    DBR_MOVER_WAKE,   /* `group` should copy `changed` soon */
+    DBR_MOVER_SYNC,   /* a majority of `group` must confirm that it has */
     DBR_MOVER_ERASE   /* the database of `name`, in `group` */
 };
 

@@ -3,16 +3,18 @@
 #include "base/check.h"
 #include "base/reader.h"
 #include "cluster/groups.h"
-#include "cluster/internal.h"
+#include "cluster/ns_move_sql.h"
 
 enum {
     TARGET,
     SOURCE,
+    HOLDER,
     TARGET_CHANGED,
     SOURCE_CHANGED,
     ATTEMPTS,
     BYTES,
     STATUS,
+    LEAPS,
     STATE,
     NOTE,
     NAMES,
@@ -20,10 +22,6 @@ enum {
 };
 
 /* clang-format off */
-#define CREATE_MOVES \
-    "CREATE TABLE IF NOT EXISTS moves(target INTEGER PRIMARY KEY, " \
-    "source INTEGER NOT NULL, state TEXT NOT NULL, attempts INTEGER NOT NULL, " \
-    "bytes INTEGER NOT NULL, status INTEGER NOT NULL, note TEXT NOT NULL)"
 #define HAS_ENDED "state IN ('done', 'canceled')"
 
 /* Each of these has the column `name`. */
@@ -32,7 +30,6 @@ enum {
     "SELECT substr(rest, 1, instr(rest, ' ') - 1), substr(rest, instr(rest, ' ') + 1) " \
     "FROM list WHERE rest <> '') SELECT DISTINCT name FROM list WHERE name <> '')"
 #define NAMES_OF(target) "(" MOVING_NAMES(target) ")"
-#define GONE_ROWS(target) "cluster WHERE key GLOB 'gone:*' AND value = " target
 
 #define ROW(setting)  "'ns:' || name || ':" setting "'"
 #define VALUE_OF(key) "(SELECT value FROM cluster WHERE key = " key ")"
@@ -53,22 +50,27 @@ enum {
     "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND " \
     TARGET_IS("'moving', 'ready'")
 
-/* The name of an erased namespace keeps its group: its versions must go on rising. */
+/* The name of an erased namespace keeps its group: its versions must go on rising. A
+ * source may have the only files until its move is done. */
 #define IDLE_GROUP \
     "(SELECT min(id) FROM groups WHERE state IN ('new', 'open') " \
-    "AND id NOT IN (SELECT value FROM cluster WHERE key GLOB 'at:*'))"
+    "AND id NOT IN (SELECT value FROM cluster WHERE key GLOB 'at:*') " \
+    "AND id NOT IN (SELECT giver FROM " GONE "))"
 
 /* The recovery of a group gives its namespaces another group. So the source counts only
- * after the switch. */
+ * after the switch, and the target only before it. A recovery of group 0 can find more
+ * moves than may be planned. */
 const char dbr_ns_move_query[] =
-    "SELECT target, src, " CHANGED("target") ", " CHANGED("src") ", attempts, bytes, "
-    "status, state, note, ifnull(names, '') FROM (SELECT *, "
+    "SELECT target, src, holder, " CHANGED("holder") ", " CHANGED("src") ", attempts, "
+    "bytes, status, target IN (SELECT value FROM cluster WHERE key GLOB 'emptied:*'), "
+    "state, note, ifnull(names, '') FROM (SELECT *, "
     "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " NAMES_OF("target") "), source) AS src, "
-    "iif(state = 'switched', "
-    "(SELECT group_concat(substr(key, 6, instr(substr(key, 6) || ':', ':') - 1), ' ') "
-    "FROM " GONE_ROWS("target") "), "
+    "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " GONE " WHERE taker = target), target) "
+    "AS holder, iif(state = 'switched', "
+    "(SELECT group_concat(name, ' ') FROM " GONE " WHERE taker = target), "
     "(SELECT group_concat(name, ' ') FROM " NAMES_OF("target") ")) AS names "
-    "FROM moves WHERE iif(?1, target = ?1, NOT " HAS_ENDED ")) ORDER BY target";
+    "FROM moves WHERE iif(?1, target = ?1, NOT " HAS_ENDED ")) ORDER BY target LIMIT 16";
+_Static_assert(DBR_NS_MOVES_MAX == 16, "the limit of the query");
 
 const char dbr_ns_move_of_names[] =
     "SELECT value, count(*) FROM " LISTED_NAMES " CROSS JOIN cluster "
@@ -129,6 +131,8 @@ bool dbr_ns_move_read(struct dbr_ns_move *out, struct dbr_arena *arena,
     *out =
         (struct dbr_ns_move){.target = (uint32_t)row[TARGET].as.integer,
                              .source = (uint32_t)row[SOURCE].as.integer,
+                             .holder = (uint32_t)row[HOLDER].as.integer,
+                             .leaps = row[LEAPS].as.integer != 0,
                              .state = (enum dbr_ns_move_state)state,
                              .target_changed = (uint64_t)row[TARGET_CHANGED].as.integer,
                              .source_changed = (uint64_t)row[SOURCE_CHANGED].as.integer,
@@ -325,10 +329,13 @@ void dbr_ns_move_switch(struct dbr_commands *c, const struct dbr_ns_move *move)
         REQUIRE STATE_IS("'moved'") " AND NOT EXISTS(SELECT 1 FROM " NAMES_OF(
             "?1") " WHERE " GROUP_OF_NAME " <> ?2)",
         params, 2);
+    dbr_commands_add(
+        c, NULL,
+        "REPLACE INTO cluster SELECT " GONE_KEY("name", "?2") ", ?1 FROM " NAMES_OF("?1"),
+        params, 2);
     dbr_commands_add(c, NULL,
-                     "REPLACE INTO cluster SELECT 'gone:' || name || "
-                     "iif(?2, ':' || ?2, ''), ?1 FROM " NAMES_OF("?1"),
-                     params, 2);
+                     "REPLACE INTO cluster VALUES('switched:' || ?1, debros_index())",
+                     params, 1);
     dbr_commands_add(c, NULL,
                      "REPLACE INTO cluster SELECT 'at:' || name, ?1 FROM " NAMES_OF("?1"),
                      params, 1);
@@ -346,54 +353,13 @@ void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move)
     debros_value id = dbr_sql_integer(move->target);
     dbr_commands_expect(c, 1, SET_MOVE("state = 'done'") " AND state = 'switched'", &id,
                         1);
-    dbr_commands_add(c, NULL, "DELETE FROM " GONE_ROWS("?1"), &id, 1);
+    dbr_commands_add(
+        c, NULL, "DELETE FROM cluster WHERE key GLOB 'gone:*' AND value = ?1", &id, 1);
+    dbr_commands_add(c, NULL,
+                     "DELETE FROM cluster WHERE key GLOB 'switched:*' "
+                     "AND key NOT IN (SELECT 'switched:' || taker FROM " GONE ")",
+                     NULL, 0);
     dbr_groups_raise(c, move->source);
-}
-
-/* clang-format off */
-#define TARGETS \
-    "(SELECT target FROM moves WHERE source = ?1 AND state IN ('planned', 'moving', " \
-    "'moved'))"
-#define TARGETS_IN(state) \
-    "(SELECT id FROM groups WHERE state = " state " AND id IN " TARGETS ")"
-#define MOVING_TO(targets) \
-    "(SELECT substr(key, 4, length(key) - length('ns::moves_to')) AS name, value AS " \
-    "target " \
-    "FROM cluster WHERE key GLOB 'ns:*:moves_to' AND value IN " targets ")"
-
-static const char *const lose_source[] = {
-    "REPLACE INTO cluster SELECT 'at:' || name, target FROM "
-    MOVING_TO(TARGETS_IN("'ready'")),
-    "DELETE FROM cluster WHERE key IN (SELECT 'ns:' || name || column1 FROM "
-    MOVING_TO(TARGETS) ", (VALUES(':moves_to'), (':moving'), (':moved')))",
-    "UPDATE groups SET state = 'open', changed = changed + 1 "
-    "WHERE id IN " TARGETS_IN("'ready'"),
-    "UPDATE replicas SET state = 'lost' WHERE " IS_LIVE " AND group_id IN "
-    TARGETS_IN("'moving'"),
-    "DELETE FROM groups WHERE id IN " TARGETS_IN("'moving'"),
-    "UPDATE moves SET state = 'done' WHERE target IN " TARGETS_IN("'open'")};
-static const char cancel_the_rest[] =
-    "UPDATE moves SET state = 'canceled', status = ?2, "
-    "note = 'its source was lost, and is recovered: move it again' WHERE target IN "
-    TARGETS;
-/* clang-format on */
-
-void dbr_ns_move_lose_source(struct dbr_commands *c, uint32_t source)
-{
-    const debros_value params[] = {dbr_sql_integer(source),
-                                   {.type = DEBROS_INTEGER, .as.integer = DEBROS_ESTATE}};
-    dbr_commands_add(c, NULL, CREATE_MOVES, NULL, 0);
-    for (size_t i = 0; i < sizeof(lose_source) / sizeof(*lose_source); i++) {
-        dbr_commands_add(c, NULL, lose_source[i], params, 1);
-    }
-    dbr_commands_add(c, NULL, cancel_the_rest, params, 2);
-}
-
-void dbr_ns_move_forget_all(struct dbr_commands *c)
-{
-    dbr_commands_add(c, NULL, CREATE_MOVES, NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE FROM moves", NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key GLOB 'gone:*'", NULL, 0);
 }
 
 void dbr_ns_move_need_none(struct dbr_commands *c, const char *ns)
@@ -425,4 +391,12 @@ void dbr_ns_move_found(struct dbr_commands *c, const char *names, uint64_t clock
     dbr_commands_add(
         c, NULL, "INSERT INTO namespaces SELECT name, debros_index() FROM " LISTED_NAMES,
         &list, 1);
+}
+
+/* As for an heir, so that the files go on remembering their requests. */
+void dbr_ns_move_skip(struct dbr_commands *c, uint64_t from, uint64_t to)
+{
+    const debros_value params[] = {dbr_sql_integer(from), dbr_sql_integer(to)};
+    dbr_commands_add(
+        c, NULL, "INSERT INTO cluster VALUES('gap_from', ?1), ('gap_to', ?2)", params, 2);
 }

@@ -9,6 +9,7 @@
  *   moved     ns:NAME:moved: the source holds back reads too. No cancel from here on.
  *   switched  The source has committed that. at:NAME changes, and the target opens.
  *             gone:NAME:SOURCE lets the source erase its file; for group 0, gone:NAME.
+ *             It does so when the target has answered. switched:TARGET is this index.
  *   done, canceled   The row stays for a while, for those who wait.
  *
  * The id of a target is never used again. So a source that has `moving` and this id has
@@ -17,7 +18,7 @@
  *
  * Until it opens, the target lists the namespaces, so that its snapshots have the files.
  * It has ns:NAME:moved for each of them, and so it serves none. mover.h decides the
- * steps. */
+ * steps, and move_recovery.h what a recovery does with them. */
 #ifndef DBR_CLUSTER_NS_MOVE_H
 #define DBR_CLUSTER_NS_MOVE_H
 
@@ -41,8 +42,10 @@ enum dbr_ns_move_state {
 struct dbr_ns_move {
     uint32_t target;
     uint32_t source;
+    uint32_t holder; /* the target; after the switch, the group that has the names now */
+    bool leaps;      /* it replaces a lost target, whose indexes nobody knows */
     enum dbr_ns_move_state state;
-    uint64_t target_changed; /* 0: the group has no row */
+    uint64_t target_changed; /* of the holder; 0: the group has no row */
     uint64_t source_changed; /* the same */
     uint32_t attempts;       /* founders that it has had */
     uint64_t bytes;          /* of the files; 0: not known yet */
@@ -82,14 +85,12 @@ void dbr_ns_move_cancel(struct dbr_commands *c, uint32_t target, int status,
 void dbr_ns_move_end_reads(struct dbr_commands *c, const struct dbr_ns_move *move);
 void dbr_ns_move_switch(struct dbr_commands *c, const struct dbr_ns_move *move);
 void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move);
-/* The source is lost. Its moves end: a target that has its voters gets the namespaces. */
-void dbr_ns_move_lose_source(struct dbr_commands *c, uint32_t source);
-/* For a recovery of group 0, whose rows may be old. */
-void dbr_ns_move_forget_all(struct dbr_commands *c);
 /* Refuses the transaction while the namespace, or one of its partitions, moves. */
 void dbr_ns_move_need_none(struct dbr_commands *c, const char *ns);
 
 /* For the _system of the target, after dbr_copy_found(). */
 void dbr_ns_move_found(struct dbr_commands *c, const char *names, uint64_t clock_ms);
+/* After that, if its log does not begin right behind the last index of the source. */
+void dbr_ns_move_skip(struct dbr_commands *c, uint64_t from, uint64_t to);
 
 #endif

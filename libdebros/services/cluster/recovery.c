@@ -2,7 +2,7 @@
 
 #include "base/buf.h"
 #include "cluster/copy.h"
-#include "cluster/ns_move.h"
+#include "cluster/move_recovery.h"
 #include "cluster/recovery_sql.h"
 
 /* clang-format off */
@@ -32,10 +32,11 @@ static const char note_absent[] =
     "WHERE ?1 IN (0, group_id) AND " IS_LIVE " AND peer NOT IN (SELECT peer FROM "
     "members)";
 
+/* A replica that has left may have the last folder, or even found the heir. */
 static const char *const retire[] = {
     "UPDATE cluster SET value = " ROW_OF("lost", "?1") " WHERE value = ?1 "
     "AND (key GLOB 'at:*' OR key GLOB 'lost:*')",
-    "UPDATE replicas SET state = 'lost' WHERE group_id = ?1 AND state <> 'left'",
+    "UPDATE replicas SET state = 'lost' WHERE group_id = ?1",
     "DELETE FROM groups WHERE id = ?1",
     "DELETE FROM cluster WHERE key IN ('away:' || ?1, 'sure:' || ?1, 'handed:' || ?1, "
     "'placement:voted:' || ?1, 'placement:pinned:' || ?1)"};
@@ -59,6 +60,7 @@ void dbr_recovery_retire(struct dbr_commands *c, uint32_t group)
     for (size_t i = 0; i < sizeof(retire) / sizeof(*retire); i++) {
         dbr_commands_add(c, NULL, retire[i], &id, 1);
     }
+    dbr_move_recovery_retire(c, group);
 }
 
 /* ---- Group 0 is lost --------------------------------------------------------------- */
@@ -74,18 +76,6 @@ void dbr_recovery_mark(struct dbr_commands *c)
 }
 
 /* clang-format off */
-#define MOVED \
-    "(SELECT " NAME_IN("key") " AS name, value AS target FROM cluster " \
-    "WHERE key GLOB 'ns:*:moves_to' AND " ROW("'ns:' || " NAME_IN("cluster.key") " " \
-    "|| ':moved'") \
-    " IS NOT NULL)"
-
-/* No move goes on: the reports tell how far it has come. */
-static const char *const end_moves[] = {
-    "REPLACE INTO cluster SELECT 'at:' || name, target FROM " MOVED,
-    "REPLACE INTO cluster SELECT 'handed:' || target, 1 FROM " MOVED,
-    "DELETE FROM cluster WHERE " IS_OF_MOVE("key") " OR key GLOB 'ended:*'"};
-
 /* The entry that has ended such a group may never have been committed. */
 static const char keep_folders[] =
     "DELETE FROM replicas WHERE state = 'left' "
@@ -115,12 +105,11 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
     dbr_commands_add(c, NULL, sql.failed ? "" : (const char *)sql.data, NULL, 0);
     c->failed = c->failed || sql.failed;
     dbr_buf_finish(&sql);
-    for (size_t i = 0; i < sizeof(end_moves) / sizeof(*end_moves); i++) {
-        dbr_commands_add(c, NULL, end_moves[i], NULL, 0);
-    }
-    dbr_ns_move_forget_all(c);
+    dbr_move_recovery_lose_home(c);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key GLOB 'ended:*'", NULL, 0);
     dbr_commands_add(c, NULL, keep_folders, NULL, 0);
     dbr_commands_add(c, NULL, send_away, &leap, 1);
+    dbr_move_recovery_settle(c);
     dbr_commands_add(c, NULL, SEED_NUMBERS, NULL, 0);
     dbr_commands_add(c, NULL, skip_numbers, NULL, 0);
     dbr_recovery_note_absent(c, 0);
@@ -180,7 +169,10 @@ void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from
     } else {
         dbr_commands_expect(c, 1, require_ancestor, params, 4);
     }
-    dbr_ns_move_lose_source(c, group);
+    dbr_move_recovery_lose_source(c, group);
+    if (from == 0) {
+        dbr_move_recovery_lose_target(c, group);
+    }
     dbr_commands_add(c, NULL, add_heir, params, 2);
     dbr_commands_add(c, NULL, note_heir, params, 1);
     dbr_commands_add(c, NULL, pass_on_rows, params, 1);
@@ -188,6 +180,7 @@ void dbr_recovery_add_heir(struct dbr_commands *c, uint32_t group, uint64_t from
     dbr_commands_add(c, NULL, note_founder, params, 2);
     dbr_commands_add(c, NULL, let_founder_lead, params, 1);
     dbr_recovery_retire(c, group);
+    dbr_move_recovery_settle(c);
 }
 
 /* clang-format off */

@@ -11,11 +11,12 @@
  *   old_numbers   groups and replicas up to this number are from before it
  *   away:GROUP    its `changed` at the recovery
  *   sure:GROUP    the same, without the entries that may never have been committed
- *   handed:GROUP  it is the target of a move whose source has given up the namespaces
  *   absent:PEER   it has a seat, and has not joined again
  *   ended:KEY     the row KEY was deleted after the recovery; no report brings it back
  *   lost:GROUP    its heir; 0: it had no namespace
- *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty */
+ *   heir:REPLICA  the replica whose folder this founder takes; 0: it begins empty
+ *
+ * move_recovery.h has those for moves that were under way. */
 #ifndef DBR_CLUSTER_RECOVERY_H
 #define DBR_CLUSTER_RECOVERY_H
 
@@ -23,6 +24,13 @@
 
 /* What counters skip, because nobody knows how far they had come. */
 #define DBR_RECOVERY_LEAP 1048576
+
+/* No group writes a million entries a second. So the time gives an index above all of a
+ * lost group. */
+static inline uint64_t dbr_recovery_index_at(int64_t wall_ms)
+{
+    return wall_ms > 0 ? (uint64_t)wall_ms / 1000 * DBR_RECOVERY_LEAP : 0;
+}
 
 /* ---- Group 0 is lost ---- */
 

@@ -8,6 +8,7 @@
 /* clang-format off */
 #define ROW(key)         "(SELECT r.value FROM cluster AS r WHERE r.key = " key ")"
 #define ROW_OF(kind, id) ROW("'" kind ":' || " id)
+#define AT(name)         "ifnull(" ROW_OF("at", name) ", 0)"
 #define OLD_NUMBERS      "ifnull(" ROW("'old_numbers'") ", 0)"
 #define IS_OLD(rowid) \
     rowid " < (SELECT r.rowid FROM cluster AS r WHERE r.key = 'recovered')"

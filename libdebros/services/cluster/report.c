@@ -3,6 +3,8 @@
 #include "base/buf.h"
 #include "base/check.h"
 #include "cluster/groups.h"
+#include "cluster/move_recovery.h"
+#include "cluster/ns_move_sql.h"
 #include "cluster/recovery_sql.h"
 
 enum { KIND, KEY, VALUE, N_COLUMNS };
@@ -18,6 +20,7 @@ enum { COPIED, HEIR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 #define HOLDS  "4" /* a name that stays in the group; the value: whether it is listed */
 #define GAVE   "5" /* a name whose move is not finished; the value: its target */
 #define PARENT "6" /* the report decides its rules; the value: it may add grants */
+#define FIRST  "7" /* such a target; the value: a seat of its last attempt */
 #define OF(kind) "(SELECT key FROM report WHERE kind = " kind ")"
 
 const char dbr_report_query[] =
@@ -30,13 +33,15 @@ const char dbr_report_query[] =
     "SELECT " SEAT ", number, state || ' ' || peer FROM replicas UNION ALL "
     "SELECT " HOLDS ", name, 1 FROM namespaces UNION ALL "
     "SELECT " HOLDS ", substr(key, 6), 0 FROM cluster WHERE key GLOB 'kept:*' UNION ALL "
+    "SELECT " FIRST ", CAST(substr(key, 7) AS INTEGER), value FROM cluster "
+    "WHERE key GLOB 'first:*' UNION ALL "
+    "SELECT " GAVE ", name, taker FROM " GONE " UNION ALL "
     "SELECT " GAVE ", " NAME_IN("key") ", value FROM cluster WHERE key GLOB "
     "'ns:*:moves_to' "
     "AND " ROW("'ns:' || " NAME_IN("cluster.key") " || ':moved'") " IS NOT NULL "
     "ORDER BY 1, 2";
 
 /* ?1 is the group, ?2 its `copied`, ?3 whether it is open, and ?4 who reports. */
-#define AT(name)        "ifnull(" ROW_OF("at", name) ", 0)"
 #define NS_IN(key) \
     "substr(" key ", instr(" key ", ':') + 1, " \
     "instr(substr(" key ", instr(" key ", ':') + 1), ':') - 1)"
@@ -60,16 +65,17 @@ const char dbr_report_query[] =
 /* A namespace only moves to groups with higher numbers. An heir has the place of the
  * group that it follows. */
 #define RANK(group) \
-    "ifnull((SELECT max(CAST(substr(l.key, 6) AS INTEGER)) FROM cluster AS l " \
-    "WHERE l.key GLOB 'lost:*' AND l.value = " group "), " group ")"
-/* About a row HOLDS. */
+    "ifnull((SELECT min(CAST(substr(l.key, 6) AS INTEGER)) FROM cluster AS l " \
+    "WHERE l.key GLOB 'lost:*' AND l.value <> 0 AND l.value = " group "), " group ")"
+/* About a row HOLDS or GAVE. */
 #define TAKER \
     "ifnull((SELECT ifnull(" ROW_OF("lost", "g.value") ", g.value) FROM report AS g " \
     "WHERE g.kind = " GAVE " AND g.key = report.key), ?1)"
+#define IS_NAME "kind IN (" HOLDS ", " GAVE ")"
 /* About a row of `namespaces`: the group has given it to one that has not reported. */
 #define IS_MISSING \
     MERGES " AND " AT("name") " = ?1 AND created <= " ROW("'recovered'") \
-    " AND name NOT IN " OF(HOLDS)
+    " AND name NOT IN (SELECT key FROM report WHERE " IS_NAME ")"
 
 struct step {
     const char *sql;
@@ -84,7 +90,23 @@ static const char create_table[] =
     "WITHOUT ROWID";
 static const char note_heir[] = "INSERT OR IGNORE INTO cluster VALUES('lost:' || ?1, ?2)";
 
+/* The founder of an earlier attempt of a move can lead a log of its own. */
+static const char require_last_attempt[] =
+    REQUIRE "(?3 OR (SELECT ifnull(max(key), 0) FROM report WHERE kind = " SEAT ") >= "
+    "ifnull(" ROW_OF("handed", "?1") ", 0))";
+
 static const struct step merge[] = {
+    /* A source that has not stopped keeps its namespaces: the move may have been
+     * canceled. So does one whose target has left nothing. */
+    {"REPLACE INTO cluster SELECT 'at:' || name, ?1 FROM " GONE
+     " WHERE ?3 AND giver = ?1 "
+     "AND " AT("name") " IN (SELECT id FROM groups WHERE id = taker AND state = 'away') "
+     "AND " ROW_OF("handed", "taker") " IS NULL AND name IN " OF(HOLDS) " "
+     "AND name NOT IN " OF(GAVE), 3},
+    {"UPDATE report SET value = ?1 WHERE kind = " GAVE " AND ("
+     ROW_OF("emptied", "report.value") " IS NOT NULL OR " ROW_OF("lost", "report.value")
+     " = 0)", 1},
+
     /* A copy that group 0 knows, or an older one, changes nothing. Nor does one that is
      * not open: its group may have begun again without it. */
     {"DELETE FROM report WHERE ?2 <= " ROW_OF("sure", "?1") " OR NOT ?3 AND (kind <> "
@@ -93,24 +115,30 @@ static const struct step merge[] = {
     {"INSERT INTO report SELECT " PARENT ", '*', 0 WHERE ?3 AND EXISTS" OF(SEAT), 3},
     {"INSERT OR IGNORE INTO groups(id, state, changed) "
      "SELECT id, 'away', " HIGH_CHANGED " FROM (SELECT ?1 AS id UNION SELECT " TAKER
-     " FROM report WHERE kind = " HOLDS ") WHERE id <> 0", 1},
+     " FROM report WHERE " IS_NAME ") WHERE id <> 0", 1},
 
     /* The names. */
     {"DELETE FROM report WHERE kind = " HOLDS " AND iif(" IS_NEW("report.key") ", "
      "NOT value, "
      RANK(AT("report.key")) " > " RANK(TAKER) ")", 1},
+    {"DELETE FROM report WHERE kind = " GAVE " AND " RANK(AT("report.key")) " > "
+     RANK(TAKER) " AND key NOT IN " OF(HOLDS), 1},
     {"INSERT OR IGNORE INTO report SELECT " PARENT ", parent, "
      "?2 > ifnull(" ROW_OF("away", "?1") ", 0) AND (" AT("parent") " <> 0 "
      "OR parent NOT IN (SELECT name FROM namespaces)) "
      "FROM (SELECT " PARENT_OF("key") " AS parent FROM report WHERE kind = " HOLDS
      ")", 2},
     {"UPDATE groups SET changed = changed + 1 WHERE id IN (SELECT " AT("report.key") " "
-     "FROM report WHERE kind = " HOLDS " UNION SELECT " TAKER " FROM report "
-     "WHERE kind = " HOLDS ")", 1},
-    {"REPLACE INTO cluster SELECT 'at:' || key, " TAKER " FROM report "
-     "WHERE kind = " HOLDS " AND " TAKER " <> 0", 1},
-    {"REPLACE INTO cluster SELECT 'handed:' || id, 1 FROM groups WHERE state = 'away' "
-     "AND id IN (SELECT value FROM report WHERE kind = " GAVE ")", 0},
+     "FROM report WHERE " IS_NAME " UNION SELECT " TAKER " FROM report "
+     "WHERE " IS_NAME ")", 1},
+    {"INSERT OR IGNORE INTO namespaces SELECT key, 1 FROM report WHERE kind = " GAVE " "
+     "AND " AT("report.key") " <> " TAKER " "
+     "AND NOT " IS_DROPPED(PARENT_OF("report.key")), 1},
+    {"REPLACE INTO cluster SELECT 'at:' || key, " TAKER " FROM report WHERE " IS_NAME, 1},
+    {"REPLACE INTO cluster SELECT " GONE_KEY("key", "?1") ", value FROM report "
+     "WHERE kind = " GAVE " AND value <> ?1", 1},
+    {"REPLACE INTO cluster SELECT 'handed:' || key, value FROM report WHERE kind = " FIRST
+     " AND key IN (SELECT id FROM groups WHERE state = 'away')", 0},
 
     /* Their grants and settings. */
     {"DELETE FROM cluster WHERE " IS_DECIDED " AND (" REPORTED " IS NULL OR key GLOB "
@@ -235,9 +263,11 @@ static void add_all(struct list *list, uint32_t group, const char *by,
         size_t left = rows->n_rows - i;
         add_rows(list, &rows->cells[i * N_COLUMNS], left < ROWS_EACH ? left : ROWS_EACH);
     }
+    dbr_commands_expect(&list->some, 1, require_last_attempt, params, 3);
     for (size_t i = 0; i < DBR_COUNT(merge); i++) {
         add(list, merge[i].sql, params, merge[i].n_params);
     }
+    dbr_move_recovery_settle(&list->some);
     dbr_recovery_note_absent(&list->some, group);
     flush(list);
 }

@@ -11,8 +11,9 @@
 extern const char dbr_report_query[];
 
 /* Makes the transaction for group 0 from the rows of this query. It points into them and
- * `arena`. It fails with ECONFLICT unless the group is away or unknown. `by` is the
- * member that reports. Returns 0, EPROTO or ENOMEM. */
+ * `arena`. It fails with ECONFLICT unless the group is away or unknown, and also for
+ * an earlier founder of a move. `by` is the member that reports.
+ * Returns 0, EPROTO or ENOMEM. */
 int dbr_report_build(struct dbr_sql_transaction *out, struct dbr_arena *arena,
                      uint32_t group, const struct dbr_peer_id *by,
                      const debros_result *rows);
