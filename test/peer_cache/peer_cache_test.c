@@ -87,6 +87,30 @@ static void a_write_is_not_flushed(void **state)
     network_down(&f);
 }
 
+/* A power cut can leave a write that was not flushed, so it takes several seeds. */
+static void the_tables_are_flushed(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 16; seed++) {
+        f = (struct peer_cache_fixture){.disk = sim_disk_create(seed)};
+        network_open(&f);
+        network_fill(&f);
+        dbr_buf_str(&f.job->changes.tables, "rows");
+        assert_int_equal(network_write(&f), 0);
+        uint64_t ops = sim_disk_ops(f.disk);
+        network_peer_store(&f, "another");
+        assert_int_equal(network_write(&f), 0);
+        assert_int_equal(sim_disk_ops(f.disk) - ops, 1); /* one frame, and no flush */
+        sim_disk_crash(f.disk);
+        network_close(&f);
+        sim_disk_revive(f.disk);
+        network_open(&f);
+        assert_int_equal(f.network.found.tables.len, 4);
+        assert_memory_equal(f.network.found.tables.data, "rows", 4);
+        network_down(&f);
+    }
+}
+
 static void what_is_read_is_bounded(void **state)
 {
     (void)state;
@@ -417,6 +441,7 @@ int main(void)
         cmocka_unit_test(a_start_makes_no_file),
         cmocka_unit_test(changes_count_in_their_order),
         cmocka_unit_test(a_write_is_not_flushed),
+        cmocka_unit_test(the_tables_are_flushed),
         cmocka_unit_test(what_is_read_is_bounded),
         cmocka_unit_test(each_byte_may_turn),
         cmocka_unit_test(any_of_it_may_be_missing),

@@ -1,9 +1,9 @@
 /* What this node knows of the network, so that it outlives the process: values and
  * providers that it holds for the hash table, and the peer store, in network.db beside
  * the cluster's databases. It is this node's alone, never replicated, and can be learned
- * again. So a write is never flushed by itself: after a power cut the file holds an
- * earlier state, whole. A file that is damaged or of another format is moved aside and
- * begun anew; nothing here keeps a node from starting.
+ * again. So a write is flushed only if it has the cluster's tables: after a power cut the
+ * file holds an earlier state, whole. A file that is damaged or of another format is
+ * moved aside and begun anew; nothing here keeps a node from starting.
  *
  * One thread at a time. The file is made by the first write. */
 #ifndef DBR_PEER_CACHE_PEER_CACHE_H

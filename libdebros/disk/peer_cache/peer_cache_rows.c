@@ -352,8 +352,8 @@ static int change_tables(struct dbr_peer_cache_db *network, debros_bytes tables)
     return err;
 }
 
-int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
-                             const struct dbr_peer_cache_batch *changes)
+static int commit(struct dbr_peer_cache_db *network,
+                  const struct dbr_peer_cache_batch *changes)
 {
     int err = run_statement(network, DBR_PEER_CACHE_DB_BEGIN);
     for (const struct dbr_peer_cache_row *row = changes->first; err == 0 && row != NULL;
@@ -376,5 +376,19 @@ int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
         (void)run_statement(network, DBR_PEER_CACHE_DB_ROLLBACK);
         network->detail = why;
     }
+    return err;
+}
+
+/* A member that loses its tables may know no other member, and its groups lose a vote. */
+int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
+                             const struct dbr_peer_cache_batch *changes)
+{
+    if (changes->tables.len == 0) {
+        return commit(network, changes);
+    }
+    int err = exec(network, "PRAGMA synchronous = FULL");
+    err = err != 0 ? err : commit(network, changes);
+    /* If this fails, later writes are only flushed too. */
+    (void)sqlite3_exec(network->sql, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
     return err;
 }
