@@ -1,5 +1,7 @@
 /* When a wish of `cluster recover` counts, and which folders can found an heir. Members 0
  * to 4 have group 0, 5 to 7 have the group of "shop", and 8 has no replica. */
+#include "sim/activity.h"
+
 #include "shop.h"
 
 #include "runtime/replica_folders.h"
@@ -292,6 +294,49 @@ static void a_stopped_folder_serves_also_after_a_recovery_of_group_0(void **stat
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 2);
 }
 
+static struct dbr_seat await_heir(int node)
+{
+    for (int ms = 0;; ms++) {
+        const struct dbr_directory *table = directory_at(node);
+        if (table->n_seats > 0 && table->seats[table->n_seats - 1].founds_heir) {
+            return table->seats[table->n_seats - 1];
+        }
+        assert_true(ms < 20000);
+        groups_pass(&f, 1);
+    }
+}
+
+/* It is away, and stays so: it has lost its folder before its report. */
+static void an_heir_without_its_folder_waits_for_the_operator(void **state)
+{
+    (void)state;
+    char path[DBR_PATH_MAX];
+    struct dbr_buf log = {0};
+    turn_off(0, w->n_nodes);
+    assert_int_equal(sim_recover(w, 0, 0, true), 0);
+    sim_turn_on(w, 0);
+    const struct dbr_seat founder = await_heir(0);
+    assert_true(dbr_directory_find(directory_at(0), founder.group)->is_away);
+    sim_turn_off(w, 0);
+    struct dbr_fs *fs = sim_disk_fs(w->nodes[0].disk);
+    dbr_replica_folder_path(path, 1, founder.heir_of);
+    assert_int_equal(dbr_replica_folder_delete(fs, path), 0);
+    dbr_replica_folder_path(path, founder.group, founder.number);
+    assert_int_equal(dbr_replica_folder_delete(fs, path), 0);
+    activity_listen(&f, &log);
+    sim_turn_on(w, 0);
+    groups_pass(&f, 5000);
+    assert_int_equal(activity_count_lines(&log, "is gone"), 0);
+    sim_turn_off(w, 0);
+    assert_int_equal(sim_recover(w, 0, founder.group, true), 0);
+    sim_turn_on(w, 0);
+    groups_pass(&f, 6000);
+    assert_int_equal(shop_exec(0, "CREATE TABLE t(id)"), 0);
+    sim_turn_off(w, 0);
+    w->logger = (struct dbr_logger){0};
+    dbr_buf_finish(&log);
+}
+
 #define NINE_TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
 
 int main(void)
@@ -308,6 +353,7 @@ int main(void)
         TEST_SOAK(NINE_TEST(only_the_first_of_two_old_folders_counts)),
         TEST_SOAK(NINE_TEST(the_folder_of_another_group_founds_no_heir)),
         TEST_SOAK(NINE_TEST(a_stopped_folder_serves_also_after_a_recovery_of_group_0)),
+        TEST_SOAK(SHOP_TEST(an_heir_without_its_folder_waits_for_the_operator)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

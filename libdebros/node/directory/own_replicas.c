@@ -29,7 +29,9 @@ static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
         dbr_directory_find(&state->table, seat->group);
     struct dbr_commands commands;
     struct dbr_arena arena;
-    if (state->is_reporting || (group == NULL && seat->state != DBR_SEAT_LEFT)) {
+    /* The seats of a group that is away cannot change: the operator must recover it. */
+    bool can_change = group != NULL && !group->is_away;
+    if (state->is_reporting || (!can_change && seat->state != DBR_SEAT_LEFT)) {
         return;
     }
     dbr_arena_init(&arena, 0);
