@@ -119,8 +119,9 @@ static void look_after_founder(const struct turn *t)
         t->step->type = DBR_MOVER_COMMIT;
     } else if (has_waited(t)) {
         cancel(t, DEBROS_ELIMIT,
-               "too few members are online and have room for another replica, on their "
-               "disks and for open files: see `debros group list`");
+               "too few members are online and can take another replica; one of them "
+               "must be in the old group. Check their disks, their limits of open files, "
+               "and the number of their replicas in `debros cluster members`");
     }
 }
 
