@@ -52,6 +52,16 @@ static int copy_in(struct sim_disk *disk, const char *from, const char *to)
     return err;
 }
 
+/* SQLite does that before a checkpoint writes to the database. */
+static void flush(struct dbr_fs *fs, const char *wal)
+{
+    struct dbr_file *file = NULL;
+    if (fs->ops->open(fs, &file, wal, 0) == 0) {
+        dbr_assert(fs->ops->sync(fs, file) == 0);
+        fs->ops->close(fs, file);
+    }
+}
+
 /* ---- One database ---------------------------------------------------------------- */
 
 void look_open(struct look *look, struct sim_disk *disk, const char *path)
@@ -97,6 +107,7 @@ void look_close(struct look *look, struct sim_disk *disk, const char *path)
     dbr_path_format(wal, "%s-wal", path);
     (void)snprintf(shm, sizeof(shm), "%s-shm", look->database);
     dbr_assert(sqlite3_close(look->sql) == SQLITE_OK);
+    flush(fs, wal);
     int err = copy_in(disk, look->database, path);
     if (access(look->wal, F_OK) == 0) {
         (void)copy_in(disk, look->wal, wal);
