@@ -4,6 +4,8 @@
 #include <stdio.h>
 
 #include "files/fs.h"
+#include "group/status.h"
+#include "membership/advertised.h"
 #include "membership/membership.h"
 #include "runtime/ns_info.h"
 #include "runtime/replica_folders.h"
@@ -227,6 +229,36 @@ static void a_replica_that_has_filled_a_disk_does_not_come_again(void **state)
     assert_int_equal(move(1, 0, 3), 0);
 }
 
+static bool lacks_room_for_snapshot(int node)
+{
+    struct dbr_replica_status status = {0};
+    if (has_replica(node)) {
+        dbr_group_replica_status(groups_at(&f, node, 1), &status);
+    }
+    return status.snapshot.in_missing > 0;
+}
+
+/* The snapshot and group 0 measure the free space at different times. */
+static void a_disk_that_gets_room_during_a_snapshot_loses_its_mark(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4), 0);
+    for (int i = 0; i < 100; i++) { /* more than the log keeps */
+        assert_int_equal(shop_exec(0, "INSERT INTO t VALUES(randomblob(30000))"), 0);
+    }
+    struct sim_disk *disk = f.world.nodes[3].disk;
+    sim_disk_set_size(disk, sim_disk_used(disk) + 2 * MIB);
+    groups_pass(&f, 3000);
+    assert_int_equal(move(1, 0, 3), 0);
+    for (int ms = 0; !lacks_room_for_snapshot(3); ms++) {
+        assert_true(ms < 10000);
+        groups_pass(&f, 1);
+    }
+    sim_disk_set_size(disk, 1000 * MIB);
+    groups_pass(&f, 8000);
+    assert_false(f.world.nodes[3].core->advertised->lacks_room);
+}
+
 /* Something takes the leadership from it each time. */
 static void the_leader_hands_back_ever_more_rarely(void **state)
 {
@@ -267,6 +299,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_teardown(name, down)
     const struct CMUnitTest tests[] = {
         TEST(each_member_holds_half_and_leads_one_group),
+        TEST(a_disk_that_gets_room_during_a_snapshot_loses_its_mark),
         TEST_SOAK(TEST(a_silent_member_is_replaced_and_deletes_its_folder_later)),
         TEST_SOAK(TEST(an_operator_moves_the_replica_of_the_leader)),
         TEST(a_member_that_has_lost_all_folders_gets_new_numbers),

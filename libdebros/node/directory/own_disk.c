@@ -50,10 +50,10 @@ void dbr_own_disk_look(struct dbr_core *core, dbr_time now)
         dbr_group_replica_status(group, &replica);
         needed += replica.disk->owed;
         new_bytes += size_if_new(core, group, &replica);
-        if (replica.snapshot.in_missing > 0) {
+        if (replica.snapshot.in_missing > 0) { /* `disk.free` is from another moment */
             need_free(own,
-                      disk.free + replica.snapshot.in_missing + replica.snapshot.in_done +
-                          REPLICA_BYTES,
+                      replica.snapshot.in_free + replica.snapshot.in_missing +
+                          replica.snapshot.in_done + REPLICA_BYTES,
                       now);
         }
         own->slow_until =

@@ -118,6 +118,7 @@ struct dbr_receiver {
     dbr_time begun;
     dbr_time told; /* when progress was last logged */
     uint64_t missing; /* bytes of the disk, as the last job has said */
+    uint64_t free;    /* the same */
     dbr_time warn_at; /* when the log may say again that the snapshot waits */
 };
 

@@ -60,7 +60,8 @@ struct dbr_bulk_job {
     /* Outputs. */
     bool done;      /* COPY, VERIFY */
     uint64_t index; /* COPY: the log index in the descriptor */
-    uint64_t missing; /* STAGE, WRITE: after ENOSPC, the bytes that the disk lacks */
+    uint64_t missing; /* STAGE, WRITE: after ENOSPC, the bytes that the disk lacks, */
+    uint64_t free;    /* and those that it had */
     int status;     /* EPROTO: VERIFY found bytes that do not match the hashes; ENOTFOUND:
                        there is no such copy; ECANCELED: the databases are being replaced;
                        ENOSPC, EIO, ENOMEM */

@@ -543,6 +543,7 @@ static bool check_job(struct dbr_transfer *t, const struct dbr_bulk_job *job)
     bool counts = is_awaited(r, job->type);
     bool keeps_missing = !counts || (job->type == DBR_BULK_WANT && job->status == 0);
     r->missing = keeps_missing ? r->missing : job->missing;
+    r->free = keeps_missing ? r->free : job->free;
     if (job->status == 0 || (job->status == DEBROS_EPROTO && counts)) {
         return counts;
     }
@@ -653,8 +654,10 @@ void dbr_transfer_progress(const struct dbr_transfer *t,
                            struct dbr_transfer_progress *out)
 {
     const struct dbr_receiver *r = &t->receiver;
-    *out = (struct dbr_transfer_progress){
-        .in_done = r->written, .in_total = r->total, .in_missing = r->missing};
+    *out = (struct dbr_transfer_progress){.in_done = r->written,
+                                          .in_total = r->total,
+                                          .in_missing = r->missing,
+                                          .in_free = r->free};
     for (size_t i = 0; i < t->config.limits.streams; i++) {
         const struct dbr_outgoing *o = &t->sender.streams[i];
         for (size_t k = 0; o->stream != 0 && k < DBR_TRANSFER_COPIES_MAX; k++) {

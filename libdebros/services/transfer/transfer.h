@@ -137,7 +137,8 @@ bool dbr_transfer_poll(struct dbr_transfer *t, struct dbr_transfer_event *event)
 /* The progress of transfers; all zero when none runs. */
 struct dbr_transfer_progress {
     uint64_t in_done, in_total;   /* bytes */
-    uint64_t in_missing;          /* bytes that the disk lacks for it */
+    uint64_t in_missing;          /* bytes that the disk lacks for it, */
+    uint64_t in_free;             /* and those that were free when it was found out */
     uint64_t out_done, out_total; /* of the receiver that has received least */
 };
 void dbr_transfer_progress(const struct dbr_transfer *t,
