@@ -298,6 +298,30 @@ static void a_revocation_after_the_recovery_waits_for_the_group_and_stays(void *
     assert_false(may_write("shop"));
 }
 
+static int set_read_only(int node, bool value)
+{
+    struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_NS_SET, "shop");
+    op->request.subject = "read_only";
+    op->request.number = value;
+    return tenant_run(&f, op);
+}
+
+static void a_role_or_setting_that_only_the_group_knows_can_end(void **state)
+{
+    (void)state;
+    tenant_become(&f, "default", "reader");
+    leave_behind(0);
+    assert_int_equal(tenant_grant(&f, 1, "shop", "writer"), 0);
+    assert_int_equal(set_read_only(1, true), 0);
+    lose_group_0(0, false);
+    assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ETIMEDOUT);
+    assert_int_equal(set_read_only(0, false), DEBROS_ETIMEDOUT);
+    rejoin_all(0);
+    assert_false(may_write("shop"));
+    assert_int_equal(shop_exec(0, INSERT), 0);
+    assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ENOTFOUND);
+}
+
 /* To placement, its group has no data and a founder that is away. */
 static void a_group_that_seems_new_keeps_its_folders(void **state)
 {
@@ -567,6 +591,7 @@ int main(void)
         SHOP_TEST(the_groups_know_better_than_a_group_0_that_was_behind),
         TEST_SOAK(
             SHOP_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),
+        SHOP_TEST(a_role_or_setting_that_only_the_group_knows_can_end),
         TEST_SOAK(SHOP_TEST(a_group_that_seems_new_keeps_its_folders)),
         TEST_SOAK(SHOP_TEST(a_namespace_returns_from_each_step_of_a_move)),
         TEST_SOAK(SHOP_TEST(the_heir_of_a_target_that_never_opened_takes_no_namespace)),

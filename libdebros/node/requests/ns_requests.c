@@ -11,6 +11,7 @@
 #include "cluster/message.h"
 #include "cluster/ns_move.h"
 #include "cluster/partitions.h"
+#include "cluster/recovery.h"
 #include "cluster/tenancy.h"
 #include "core/frame.h"
 #include "core/operations.h"
@@ -219,6 +220,9 @@ void dbr_ns_request_revoke(struct dbr_core *core, struct dbr_operation *op, dbr_
         revoke_code(core, op, now);
     } else if (dbr_ns_request_has_peer(peer, core, op, now)) {
         dbr_operation_commands(&commands, op, r->target);
+        if (core->access->has_groups) {
+            dbr_recovery_assume_row(&commands, "may", r->target, peer);
+        }
         dbr_tenancy_revoke(&commands, r->target, peer);
         (void)dbr_operation_propose(core, op, &commands, now);
     }
@@ -334,6 +338,9 @@ void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_tim
         dbr_tenancy_need_limit(&commands, r->target,
                                is_member ? NULL : dbr_peer_id_text(&op->caller.peer, by),
                                limit, is_ceiling, r->number);
+    }
+    if (core->access->has_groups && r->number == 0) {
+        dbr_recovery_assume_row(&commands, "ns", r->target, r->subject);
     }
     dbr_tenancy_set(&commands, r->target, r->subject, r->number);
     (void)dbr_operation_propose(core, op, &commands, now);

@@ -116,6 +116,21 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
     dbr_recovery_triggers(c);
 }
 
+/* clang-format off */
+static const char assume_row[] =
+    "INSERT OR IGNORE INTO cluster SELECT ?2 || ':' || ?1 || ':' || ?3, '' "
+    "WHERE EXISTS(SELECT 1 FROM cluster JOIN groups ON id = value WHERE state = 'away' "
+    "AND (key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") "))";
+/* clang-format on */
+
+void dbr_recovery_assume_row(struct dbr_commands *c, const char *kind, const char *ns,
+                             const char *name)
+{
+    const debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(kind),
+                                   dbr_sql_text(name)};
+    dbr_commands_add(c, NULL, assume_row, params, 3);
+}
+
 /* ---- Another group is lost --------------------------------------------------------- */
 
 /* clang-format off */
