@@ -287,7 +287,8 @@ class OldProgramOnNewFolder(MixedCase):
             self.uses(V08, n, "shop")
             silent = self.cluster.status(n)["node_id"] + " is silent"
             eventually(lambda: silent in self.ok(TODAY, 1, "group", "list"))
-            self.assertIn("group 1 lacks a voter", self.attempt(TODAY, 1, "health").stdout)
+            fault = "group 1 lacks a voter"
+            eventually(lambda: fault in self.attempt(TODAY, 1, "health").stdout)
             self.assertEqual(self.cluster.processes[n].stop(), 0)
 
         (n,) = (
