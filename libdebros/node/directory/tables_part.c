@@ -29,6 +29,9 @@ void dbr_tables_part_stream(struct dbr_core *core, const struct dbr_swarm_event 
 
 dbr_time dbr_tables_part_deadline(const struct dbr_core *core)
 {
+    if (core->is_fatal) {
+        return DBR_TIME_NEVER;
+    }
     return dbr_time_min(dbr_tables_follower_deadline(core),
                         dbr_tables_source_deadline(core));
 }
