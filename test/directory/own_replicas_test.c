@@ -115,6 +115,20 @@ static void a_replica_whose_folder_is_gone_gets_a_new_number(void **state)
     assert_int_equal(directory_at(0)->n_seats, 3);
 }
 
+/* Old tables can have such a seat. The member has had no replica since its start. */
+static void a_replica_that_begins_after_the_end_of_its_seat_stops(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4), 0);
+    struct dbr_core *core = f.world.nodes[3].core;
+    assert_null(groups_at(&f, 3, 1));
+    assert_int_equal(dbr_replicas_create(core, 1, 9, NULL, f.world.now), 0);
+    sim_drain(&f.world, 3);
+    groups_pass(&f, 3000);
+    assert_int_equal(dbr_replicas_state(core, 9), DBR_REPLICA_STOPPED);
+    fixture_down(&f);
+}
+
 static void delete_rows(const char *sql)
 {
     static uint64_t token = GROUPS_TOKEN;
@@ -243,6 +257,7 @@ int main(void)
         TEST_SOAK(SHOP_TEST(a_cluster_shrinks_to_one_member)),
         cmocka_unit_test(a_removed_member_has_no_rights_while_its_replica_leaves),
         SHOP_TEST(a_replica_whose_folder_is_gone_gets_a_new_number),
+        cmocka_unit_test(a_replica_that_begins_after_the_end_of_its_seat_stops),
         SHOP_TEST(a_missing_row_deletes_no_folder),
         TEST_SOAK(SHOP_TEST(a_group_opens_while_one_voter_is_down)),
         TEST_SOAK(SHOP_TEST(a_founder_that_was_replaced_never_serves)),

@@ -9,6 +9,7 @@
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"
+#include "core/wake.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "directory/wishes.h"
@@ -27,7 +28,7 @@ struct attempt {
     dbr_time again_at;
 };
 
-/* Only a member that starts with replicas or wishes has it. */
+/* Only a member with replicas or wishes has it. */
 struct dbr_recovery {
     dbr_time look_at;
     dbr_time held_until; /* NEVER: the replicas take requests */
@@ -52,6 +53,22 @@ int dbr_recovery_create(struct dbr_core *core, dbr_time now)
     core->directory->recovery = r;
     dbr_siblings_hold(dbr_group_sql(core->group), true);
     return dbr_wishes_create(core);
+}
+
+/* The tables may have been old, so its seat may have ended before the replica began. */
+void dbr_recovery_watch_replicas(struct dbr_core *core, dbr_time now)
+{
+    if (core->directory->recovery != NULL || dbr_replicas_at(core, 0) == NULL) {
+        return;
+    }
+    struct dbr_recovery *r = dbr_calloc(1, sizeof(*r));
+    if (r != NULL) {
+        r->look_at = now;
+        r->held_until = DBR_TIME_NEVER;
+        r->has_checked = true;
+        core->directory->recovery = r;
+        dbr_wake(core, DBR_PART_RECOVERY);
+    }
 }
 
 void dbr_recovery_destroy(struct dbr_core *core)

@@ -13,6 +13,8 @@
 struct dbr_core;
 
 int dbr_recovery_create(struct dbr_core *core, dbr_time now);
+/* For a member that has started without replicas. Call it again and again. */
+void dbr_recovery_watch_replicas(struct dbr_core *core, dbr_time now);
 void dbr_recovery_destroy(struct dbr_core *core);
 dbr_time dbr_recovery_deadline(const struct dbr_core *core);
 void dbr_recovery_expire(struct dbr_core *core, dbr_time now);
