@@ -322,6 +322,39 @@ static void a_role_or_setting_that_only_the_group_knows_can_end(void **state)
     assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ENOTFOUND);
 }
 
+static void so_can_a_role_in_a_namespace_that_only_the_group_knows(void **state)
+{
+    (void)state;
+    tenant_become(&f, "default", "reader");
+    leave_behind(0);
+    assert_int_equal(create_in(1, "late", 1), 0);
+    assert_int_equal(tenant_grant(&f, 1, "late", "writer"), 0);
+    lose_group_0(0, false);
+    assert_int_equal(tenant_grant(&f, 0, "late", ""), 0);
+    rejoin_all(0);
+    assert_int_equal(exec(0, "late", "CREATE TABLE t(id)"), 0);
+    assert_false(may_write("late"));
+}
+
+static void a_report_gives_no_role_to_a_namespace_that_is_erased(void **state)
+{
+    (void)state;
+    tenant_become(&f, "default", "reader");
+    leave_behind(0);
+    assert_int_equal(tenant_grant(&f, 1, "shop", "writer"), 0);
+    lose_group_0(0, false);
+    struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_DROP, "shop");
+    op->request.number = DBR_DROP_ERASE;
+    (void)begin(op, 60000);
+    groups_pass(&f, 200);
+    rejoin_all(0);
+    assert_true(op->done);
+    assert_int_equal(op->request.status, 0);
+    sim_op_free(op);
+    assert_int_equal(create_in(0, "shop", 1), 0);
+    assert_false(may_write("shop"));
+}
+
 /* To placement, its group has no data and a founder that is away. */
 static void a_group_that_seems_new_keeps_its_folders(void **state)
 {
@@ -592,6 +625,8 @@ int main(void)
         TEST_SOAK(
             SHOP_TEST(a_revocation_after_the_recovery_waits_for_the_group_and_stays)),
         SHOP_TEST(a_role_or_setting_that_only_the_group_knows_can_end),
+        TEST_SOAK(SHOP_TEST(so_can_a_role_in_a_namespace_that_only_the_group_knows)),
+        TEST_SOAK(SHOP_TEST(a_report_gives_no_role_to_a_namespace_that_is_erased)),
         TEST_SOAK(SHOP_TEST(a_group_that_seems_new_keeps_its_folders)),
         TEST_SOAK(SHOP_TEST(a_namespace_returns_from_each_step_of_a_move)),
         TEST_SOAK(SHOP_TEST(the_heir_of_a_target_that_never_opened_takes_no_namespace)),

@@ -119,8 +119,9 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
 /* clang-format off */
 static const char assume_row[] =
     "INSERT OR IGNORE INTO cluster SELECT ?2 || ':' || ?1 || ':' || ?3, '' "
-    "WHERE EXISTS(SELECT 1 FROM cluster JOIN groups ON id = value WHERE state = 'away' "
-    "AND (key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") "))";
+    "WHERE EXISTS(SELECT 1 FROM groups WHERE state = 'away' AND (id IN (SELECT value "
+    "FROM cluster WHERE key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") ") "
+    "OR NOT " IS_LISTED " AND NOT " IS_BUILT_IN "))";
 /* clang-format on */
 
 void dbr_recovery_assume_row(struct dbr_commands *c, const char *kind, const char *ns,

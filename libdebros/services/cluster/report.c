@@ -48,6 +48,8 @@ const char dbr_report_query[] =
 #define IS_DROPPED(name) \
     "EXISTS(SELECT 1 FROM cluster AS d WHERE d.key IN " \
     "('ns:' || " name " || ':dropped', 'ns:' || " name " || ':erasing'))"
+#define IS_ERASING(name) \
+    "EXISTS(SELECT 1 FROM cluster AS e WHERE e.key = 'ns:' || " name " || ':erasing')"
 #define IS_NEW(name) \
     "EXISTS(SELECT 1 FROM namespaces AS n WHERE n.name = " name " AND n.created > " \
     ROW("'recovered'") ")"
@@ -154,6 +156,7 @@ static const struct step merge[] = {
      "WHEN key GLOB '*:erasing' THEN debros_index() ELSE value END FROM report "
      "WHERE kind = " RULE " AND " NS_IN("key") " IN " OF(PARENT) " "
      "AND (key GLOB 'ns:*' OR " MAY_ADD("report.key") ") "
+     "AND (key GLOB 'ns:*:partitions' OR NOT " IS_ERASING(NS_IN("report.key")) ") "
      "AND " ROW_OF("ended", "report.key") " IS NULL", 4},
 
     /* The list. A missing namespace must not seem empty, so it counts as dropped. */
