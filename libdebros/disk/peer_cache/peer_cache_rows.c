@@ -388,7 +388,7 @@ int dbr_peer_cache_db_change(struct dbr_peer_cache_db *network,
     }
     int err = exec(network, "PRAGMA synchronous = FULL");
     err = err != 0 ? err : commit(network, changes);
-    /* If this fails, later writes are only flushed too. */
+    /* A failure is harmless: later writes are then flushed too. */
     (void)sqlite3_exec(network->sql, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
     return err;
 }
