@@ -30,17 +30,36 @@ std::string megabytes(std::uint64_t bytes)
     return text;
 }
 
+struct Direction {
+    debros::BackupResult (debros::Node::*call)(const debros::Backup &);
+    const char *at_start; // what happens before the first byte travels,
+    const char *at_end;   // and after the last one
+    const char *did;
+};
+
+const Direction to_file{&debros::Node::backup, ": a member makes a copy",
+                        ": checking the file", "wrote"};
+const Direction from_file{&debros::Node::restore, ": checking the file",
+                          ": the members store it", "restored"};
+
 // One line that shows the progress.
 class Progress
 {
   public:
+    explicit Progress(const Direction &direction) : direction_(direction)
+    {
+    }
     bool tell(std::uint64_t bytes, std::uint64_t total)
     {
         auto now = std::chrono::steady_clock::now();
         if (shown_ && now - told_ > std::chrono::milliseconds(200)) {
+            const char *step = bytes == 0       ? direction_.at_start
+                               : bytes == total ? direction_.at_end
+                                                : "";
             // not std::cerr, which shows control characters as escapes
-            std::fprintf(stderr, "\r%s of %s ", megabytes(bytes).c_str(),
-                         megabytes(total).c_str());
+            std::fprintf(stderr, "\r%s of %s, %.0f s%s\x1b[K", megabytes(bytes).c_str(),
+                         megabytes(total).c_str(),
+                         std::chrono::duration<double>(now - began_).count(), step);
             told_ = now;
             used_ = true;
         }
@@ -54,9 +73,11 @@ class Progress
     }
 
   private:
+    const Direction &direction_;
     bool shown_ = isatty(STDERR_FILENO) != 0;
     bool used_ = false;
-    std::chrono::steady_clock::time_point told_ = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point told_ = began_;
 };
 
 void create_namespace(debros::Node &node, const Args &args)
@@ -84,9 +105,7 @@ void create_namespace(debros::Node &node, const Args &args)
     }
 }
 
-using Call = debros::BackupResult (debros::Node::*)(const debros::Backup &);
-
-int run_backup(const Args &args, Call call, const std::string &did)
+int run_backup(const Args &args, const Direction &direction)
 {
     Format format = parse_format(args.format);
     Session session(args);
@@ -95,7 +114,7 @@ int run_backup(const Args &args, Call call, const std::string &did)
     }
     debros::BackupResult done;
     {
-        Progress progress;
+        Progress progress(direction);
         debros::Backup backup;
         backup.path = args.file;
         backup.ns = args.ns;
@@ -106,10 +125,10 @@ int run_backup(const Args &args, Call call, const std::string &did)
         backup.progress = [&progress](std::uint64_t bytes, std::uint64_t total) {
             return progress.tell(bytes, total);
         };
-        done = (session.node().*call)(backup);
+        done = (session.node().*direction.call)(backup);
     }
     if (format == Format::table) {
-        std::cerr << did << " " << args.file << ", " << megabytes(done.bytes)
+        std::cerr << direction.did << " " << args.file << ", " << megabytes(done.bytes)
                   << ": the namespace " << args.ns << " at log index " << done.index
                   << "\n";
     } else {
@@ -133,7 +152,7 @@ void add_commands(Command app)
     command.flag("--replace", args->replace, "replace an existing file");
     add_namespace_option(command, *args);
     add_client_options(command, *args);
-    command.run([args] { return run_backup(*args, &debros::Node::backup, "wrote"); });
+    command.run([args] { return run_backup(*args, to_file); });
 
     command = app.command("restore",
                           "write the content of an SQLite file to an empty namespace");
@@ -145,7 +164,7 @@ void add_commands(Command app)
     add_namespace_option(command, *args);
     add_client_options(command, *args);
     command.footer("If the namespace does not exist, it is created.");
-    command.run([args] { return run_backup(*args, &debros::Node::restore, "restored"); });
+    command.run([args] { return run_backup(*args, from_file); });
 }
 
 } // namespace cli::cmd_backup

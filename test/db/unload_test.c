@@ -59,6 +59,12 @@ static void run_statement(sqlite3 *db, const debros_statement *statement)
         pairs++;
         return;
     }
+    if (dbr_command_is(statement, DBR_CMD_RAW)) {
+        const char *sql = (const char *)statement->params->as.bytes.data;
+        run_statement(db, &(debros_statement){sql, statement->params + 1,
+                                              statement->n_params - 1});
+        return;
+    }
     sqlite3_stmt *stmt = NULL;
     if (sqlite3_prepare_v2(db, statement->sql, -1, &stmt, NULL) != SQLITE_OK) {
         fail_msg("%s: %s", statement->sql, sqlite3_errmsg(db));
@@ -90,6 +96,11 @@ static void run_statement(sqlite3 *db, const debros_statement *statement)
     sqlite3_finalize(stmt);
 }
 
+static int open_file(struct dbr_unload **out, const char *name, debros_detail *detail)
+{
+    return dbr_unload_open(out, &(struct dbr_source){.path = name}, detail);
+}
+
 /* Runs all that comes, each batch a transaction. */
 static sqlite3 *load(size_t *batches)
 {
@@ -98,7 +109,8 @@ static sqlite3 *load(size_t *batches)
     debros_detail detail = {{0}};
     sqlite3 *db = NULL;
     assert_int_equal(sqlite3_open(":memory:", &db), SQLITE_OK);
-    if (dbr_unload_open(&unload, path, &detail) != 0) {
+    if (open_file(&unload, path, &detail) != 0 ||
+        dbr_unload_begin_all(unload, &detail) != 0) {
         fail_msg("%s", detail.text);
     }
     for (*batches = 0;; ++*batches) {
@@ -235,13 +247,13 @@ static void other_files_are_refused(void **state)
         fputs("no database\n", file);
     }
     fclose(file);
-    assert_int_equal(dbr_unload_open(&unload, path, &detail), DEBROS_EINVAL);
+    assert_int_equal(open_file(&unload, path, &detail), DEBROS_EINVAL);
     assert_non_null(strstr(detail.text, path));
-    assert_int_equal(dbr_unload_open(&unload, "/tmp/debros-no-such-file", &detail),
+    assert_int_equal(open_file(&unload, "/tmp/debros-no-such-file", &detail),
                      DEBROS_ENOTFOUND);
     make("CREATE TABLE t AS SELECT randomblob(100000) AS a");
     assert_int_equal(truncate(path, 40960), 0);
-    assert_int_equal(dbr_unload_open(&unload, path, &detail), DEBROS_EINVAL);
+    assert_int_equal(open_file(&unload, path, &detail), DEBROS_EINVAL);
     assert_null(unload);
 }
 

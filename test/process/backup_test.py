@@ -87,27 +87,29 @@ class Backup(ClusterCase):
         self.fails(again, 6, "copy is not empty")
 
     def test_pages_or_rows(self) -> None:
-        """Only pages bring the statistics of ANALYZE with them."""
+        """Only pages bring the free pages with them."""
         node = ["--node", self.cluster.dir(2)]
         self.fill("both")
-        self.record("query", *node, "-n", "both", "ANALYZE")
+        for sql in ("CREATE TABLE gone AS SELECT zeroblob(99999)", "DROP TABLE gone"):
+            self.record("query", *node, "-n", "both", sql)
         self.record("kv", "put", *node, "-n", "both", "k", "v", "--ttl", "1h")
         saved = self.record("kv", "get", *node, "-n", "both", "k")
         file = self.path("both.db")
         self.record("backup", *node, "-n", "both", file)
         self.record("restore", *node, "-n", "pages", file)
-        with open(file, "r+b") as raw:  # without its signature, as from version 0.8
-            raw.truncate(os.path.getsize(file) - 4096)
+        with sqlite3.connect(file) as db:
+            db.execute("UPDATE _debros_backup SET namespace = 'edited'")
+        db.close()
         self.record("restore", *node, "-n", "rows", file)
-        for ns, code in (("pages", 0), ("rows", 1)):
-            done = run("query", *node, "-n", ns, "SELECT * FROM sqlite_stat1")
-            self.assertEqual(done.returncode, code, done.stderr)
+        for ns in ("pages", "rows"):
+            free = self.cluster.cell(2, "PRAGMA freelist_count", "-n", ns)
+            self.assertEqual(free > 10, ns == "pages")
             self.assertEqual(self.look(ns), self.look("both"))
             pair = self.record("kv", "get", *node, "-n", ns, "k")
             self.assertGreater(pair["version"], saved["version"])
             self.assertTrue(0 < pair["ttl_ms"] <= 3600000, pair)
 
-    def test_a_backup_that_was_changed_or_is_foreign_comes_by_rows(self) -> None:
+    def test_a_backup_that_was_changed_or_is_foreign_comes_back(self) -> None:
         node = ["--node", self.cluster.dir(1)]
         self.fill("first")
         file = self.path("first.db")

@@ -1,6 +1,8 @@
 """Backups of a namespace whose group is not on every member."""
 import glob
 import os
+import sqlite3
+from contextlib import closing
 
 from harness import Process, run, soak
 from nodes import Nodes, NodesCase, eventually, main
@@ -15,7 +17,7 @@ class GroupBackups(NodesCase):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.cluster.json(1, "ns", "create", "shop", "--group", "new")
-        for sql in ("CREATE TABLE t(id PRIMARY KEY)", "INSERT INTO t VALUES(1)", "ANALYZE"):
+        for sql in ("CREATE TABLE t(id PRIMARY KEY)", "INSERT INTO t VALUES(1)"):
             cls.cluster.query(1, sql, "-n", "shop")
         cls.holders = [n for n in cls.cluster.numbers()
                        if glob.glob(os.path.join(cls.cluster.dir(n), "groups", "1-*"))]
@@ -35,18 +37,24 @@ class GroupBackups(NodesCase):
             DEBROS_DATABASE_BACKUP_INTERVAL=interval).wait_ready()
 
     def test_any_member_makes_and_takes_a_backup(self) -> None:
+        for sql in ("CREATE TABLE gone AS SELECT zeroblob(99999)", "DROP TABLE gone"):
+            self.cluster.query(self.other, sql, "-n", "shop")
         for n in (self.other, self.holders[0]):
             file = os.path.join(self.folder, f"shop{n}.db")
             self.cluster.json(n, "backup", "-n", "shop", file)
-            for way, code in (("pages", 0), ("rows", 1)):
+            for way in ("signed", "unsigned", "edited"):
                 ns = f"{way}{n}"
                 self.cluster.json(n, "ns", "create", ns, "--group", "1")
                 self.cluster.json(n, "restore", "-n", ns, file)
                 self.assertEqual(self.cluster.cell(n, "SELECT id FROM t", "-n", ns), 1)
-                # Only pages bring the statistics, and only a signed file comes by pages.
-                done = self.cluster.run(n, "query", "-n", ns, "SELECT * FROM sqlite_stat1")
-                self.assertEqual(done.returncode, code, done.stderr)
-                os.truncate(file, os.path.getsize(file) - 4096)
+                # Only pages bring the free pages with them.
+                free = self.cluster.cell(n, "PRAGMA freelist_count", "-n", ns)
+                self.assertEqual(free > 10, way != "edited", way)
+                if way == "signed":
+                    os.truncate(file, os.path.getsize(file) - 4096)
+                else:
+                    with closing(sqlite3.connect(file)) as db:
+                        db.execute("PRAGMA user_version = 1")
             self.cluster.json(n, "ns", "copy", "shop", f"copy{n}", "--group", "1")
             dump = run("dump", "--node", self.cluster.dir(n), "-n", f"copy{n}")
             self.assertIn("VALUES(1,1)", dump.stdout, dump.stderr)

@@ -189,15 +189,15 @@ static void the_only_voter_has_all_writes_when_its_start_is_complete(void **stat
     assert_int_equal(count_in("two", "SELECT count(*) FROM t", DEBROS_NONE), 21);
 }
 
-/* Only pages bring the statistics of ANALYZE with them. */
+/* Only pages bring the free pages with them. */
 static void another_group_takes_the_pages_of_a_backup(void **state)
 {
     debros_ns req = {.ns = "copy", .group = 2};
     debros_backup backup = {.ns = "one", .path = harness_path(&folder, "one.db")};
     debros_detail detail;
     (void)state;
-    assert_int_equal(exec_in("one", "CREATE INDEX i ON t(x)"), 0);
-    assert_int_equal(exec_in("one", "ANALYZE"), 0);
+    assert_int_equal(exec_in("one", "CREATE TABLE gone AS SELECT zeroblob(99999)"), 0);
+    assert_int_equal(exec_in("one", "DROP TABLE gone"), 0);
     assert_int_equal(debros_backup_make(member, &backup, &detail), 0);
     assert_int_equal(debros_ns_create_in(member, &req, NULL), 0);
     assert_int_equal(debros_wait(member, &req.base), 0);
@@ -205,7 +205,7 @@ static void another_group_takes_the_pages_of_a_backup(void **state)
     backup.ns = "copy";
     assert_int_equal(debros_backup_restore(member, &backup, &detail), 0);
     assert_int_equal(rows_in("copy"), 1);
-    assert_true(count_in("copy", "SELECT count(*) FROM sqlite_stat1", DEBROS_WEAK) > 0);
+    assert_true(count_in("copy", "PRAGMA freelist_count", DEBROS_WEAK) > 10);
 }
 
 static void backups_and_a_recovery_cover_all_groups(void **state)

@@ -15,6 +15,7 @@ static struct dbr_buf file; /* without its trailer */
 static uint8_t trailer[DBR_PAGE_SIZE];
 static struct dbr_sql_transaction restoring;
 static bool may_stage;
+static bool may_sign; /* the caller, who has the key `stranger` */
 
 static void on_both(const char *ns, const char *sql)
 {
@@ -65,6 +66,8 @@ static int ask(const char *ns, enum dbr_command_type type, const debros_value *p
     dbr_query_job_destroy(f.query);
     f.query = dbr_query_job_create(1, ns, &statement);
     f.query->limits = limits;
+    f.query->may_sign = may_sign;
+    dbr_peer_id_from_key(&f.query->caller, stranger.public_key);
     dbr_store_query(f.store, f.query, 0);
     return f.query->reply->status;
 }
@@ -103,7 +106,7 @@ static int up(void **state)
     dbr_keypair_from_seed(&stranger, (const uint8_t[32]){2});
     dbr_peer_id_from_key(&id, member.public_key);
     limits = (struct dbr_statement_limits){0};
-    may_stage = false;
+    may_stage = may_sign = false;
     fixture_init_clock(&f);
     fixture_init_clock(&follower);
     f.config.identity = &member;
@@ -282,6 +285,52 @@ static void only_the_signature_of_a_member_counts(void **state)
     assert_int_equal(begin_upload(), DEBROS_EINVAL);
 }
 
+static void an_admin_of_all_namespaces_signs_for_itself(void **state)
+{
+    struct dbr_keypair other;
+    (void)state;
+    dbr_keypair_from_seed(&other, (const uint8_t[32]){3});
+    back_up();
+    may_sign = true;
+    sign_again(&other, 0);
+    assert_int_equal(begin_upload(), DEBROS_EINVAL);
+    sign_again(&stranger, 0);
+    assert_int_equal(restore_to("copy", upload()), 0);
+    assert_tables(DBR_SCRIPT_RESTORING ",t");
+    write_to("_system", "UPDATE cluster SET value = value - 1 WHERE key = 'rules'");
+    assert_int_equal(begin_upload(), DEBROS_EINVAL);
+}
+
+/* Changes a text in the schema of the backup, as if another SQLite had written it. */
+static void change_schema(const char *from, const char *to)
+{
+    struct dbr_backup_trailer changed = {.size = file.len, .filled_by = 1};
+    struct dbr_backup_digest digest;
+    for (size_t at = 0; at < DBR_PAGE_SIZE; at++) {
+        if (memcmp(file.data + at, from, strlen(from)) == 0) {
+            memcpy(file.data + at, to, strlen(from));
+        }
+    }
+    dbr_page_seal(file.data, 1);
+    assert_int_equal(dbr_backup_digest_init(&digest, file.len), 0);
+    dbr_backup_digest_add(&digest, 0, file.data);
+    dbr_backup_digest_add(&digest, DBR_BACKUP_PART, file.data + DBR_BACKUP_PART);
+    assert_true(dbr_backup_digest_end(&digest, changed.digest));
+    dbr_backup_digest_finish(&digest);
+    dbr_backup_trailer_encode(trailer, &changed, &member);
+}
+
+static void only_our_modules_come_by_pages(void **state)
+{
+    (void)state;
+    write_to("default", "CREATE VIRTUAL TABLE \"using\" USING \"fts4\"");
+    back_up();
+    change_schema("\"fts4\"", "dbstat");
+    assert_refused(upload());
+    change_schema("dbstat", "\"fts4\"");
+    assert_int_equal(restore_to("copy", upload()), 0);
+}
+
 static void only_the_signed_pages_are_taken(void **state)
 {
     (void)state;
@@ -314,22 +363,14 @@ static void it_overwrites_nothing(void **state)
     assert_tables("mine");
 }
 
-static void expressions_need_the_same_sqlite(void **state)
+static void expressions_of_another_sqlite_are_indexed_anew(void **state)
 {
     (void)state;
     write_to("default", "CREATE INDEX by_length ON t(length(a))");
     back_up();
-    uint8_t original[DBR_PAGE_SIZE];
-    memcpy(original, trailer, sizeof(original));
-    sign_again(&member, 1);
-    assert_refused(upload());
-    memcpy(trailer, original, sizeof(original));
+    change_schema("length(a)", "typeof(a)");
     assert_int_equal(restore_to("copy", upload()), 0);
-    write_to("copy", "DROP TABLE t");
-    write_to("default", "DROP INDEX by_length");
-    back_up();
-    sign_again(&member, 1);
-    assert_int_equal(restore_to("copy", upload()), 0);
+    assert_tables(DBR_SCRIPT_RESTORING ",t"); /* with integrity_check */
 }
 
 static void it_keeps_the_limits(void **state)
@@ -369,9 +410,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_write_that_loses_its_lane_leaves_nothing, up,
                                         down),
         cmocka_unit_test_setup_teardown(only_the_signature_of_a_member_counts, up, down),
+        cmocka_unit_test_setup_teardown(an_admin_of_all_namespaces_signs_for_itself, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(only_our_modules_come_by_pages, up, down),
         cmocka_unit_test_setup_teardown(only_the_signed_pages_are_taken, up, down),
         cmocka_unit_test_setup_teardown(it_overwrites_nothing, up, down),
-        cmocka_unit_test_setup_teardown(expressions_need_the_same_sqlite, up, down),
+        cmocka_unit_test_setup_teardown(expressions_of_another_sqlite_are_indexed_anew,
+                                        up, down),
         cmocka_unit_test_setup_teardown(it_keeps_the_limits, up, down),
         cmocka_unit_test_setup_teardown(an_abandoned_upload_ends, up, down),
     };

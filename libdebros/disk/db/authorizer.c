@@ -139,12 +139,17 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
                : SQLITE_OK;
 }
 
-static int check_module(struct dbr_db *db, const char *name)
+bool dbr_db_allows_module(const char *name)
 {
     static const char *const names[] = {"fts5",  "fts4",      "fts3",   "fts5vocab",
                                         "rtree", "rtree_i32", "geopoly"};
+    return is_one_of(name, names, DBR_COUNT(names));
+}
+
+static int check_module(struct dbr_db *db, const char *name)
+{
     char what[64];
-    if (is_one_of(name, names, DBR_COUNT(names))) {
+    if (dbr_db_allows_module(name)) {
         return SQLITE_OK;
     }
     (void)snprintf(what, sizeof(what), "the module %.40s", name);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/detail.h"
+#include "db/backup_pages.h"
 
 #define NO_LOCKS "unix-none" /* the caller has locked the files */
 
@@ -37,9 +38,10 @@ static int outcome(const struct dbr_backup_keys *keys, int rc, debros_detail *de
     int err = rc == SQLITE_NOMEM  ? DEBROS_ENOMEM
               : rc == SQLITE_FULL ? DEBROS_ENOSPC
                                   : DEBROS_EIO;
-    return dbr_detail_set(
-        detail, err, "the keys of the partitions cannot be added to the backup: %s",
-        rc == SQLITE_NOMEM ? "out of memory" : sqlite3_errmsg(keys->sql));
+    return dbr_detail_set(detail, err,
+                          "the keys of the partitions cannot be added to the backup: %s",
+                          rc == sqlite3_errcode(keys->sql) ? sqlite3_errmsg(keys->sql)
+                                                           : sqlite3_errstr(rc));
 }
 
 /* Takes `text`, which is NULL if there was no memory. */
@@ -100,7 +102,7 @@ int dbr_backup_keys_add(struct dbr_backup_keys *keys, const char *path,
     return outcome(keys, rc, detail);
 }
 
-int dbr_backup_keys_check(struct dbr_backup_keys *keys, debros_detail *detail)
+int dbr_backup_keys_end(struct dbr_backup_keys *keys, debros_detail *detail)
 {
     bool is_whole = false;
     int rc = ask(keys, &is_whole,
@@ -112,6 +114,7 @@ int dbr_backup_keys_check(struct dbr_backup_keys *keys, debros_detail *detail)
                               "the keys in the backup differ from what was written: "
                               "check the disk");
     }
+    rc = rc == SQLITE_OK ? dbr_backup_pages_renew(keys->sql) : rc;
     return outcome(keys, rc, detail);
 }
 

@@ -216,6 +216,7 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner);
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
+bool dbr_db_allows_module(const char *name); /* of virtual tables */
 int dbr_db_add_functions(struct dbr_db *db, bool system);
 /* Sets `has_supplied`, and adds or removes these functions. SQLite's code. */
 int dbr_db_supply(struct dbr_db *db, bool is_on);

@@ -15,19 +15,18 @@ static const char changing[] =
     "partial) "
     "OR EXISTS (SELECT 1 FROM pragma_table_xinfo(s.tbl_name) WHERE hidden IN (2, 3)))";
 
-static int make_anew(struct dbr_db *db)
+static int make_anew(sqlite3 *sql, bool may_skip)
 {
     sqlite3_stmt *stmt = NULL;
-    db->trusted = true;
-    int rc = sqlite3_prepare_v2(db->sql, changing, -1, &stmt, NULL);
+    int rc = sqlite3_prepare_v2(sql, changing, -1, &stmt, NULL);
     while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
         const char *text = (const char *)sqlite3_column_text(stmt, 0);
-        rc = text == NULL ? SQLITE_NOMEM : sqlite3_exec(db->sql, text, NULL, NULL, NULL);
+        rc = text == NULL ? SQLITE_NOMEM : sqlite3_exec(sql, text, NULL, NULL, NULL);
         /* Two rows may be the same now, for a UNIQUE index: it stays as it is. */
-        rc = (rc & 0xff) == SQLITE_CONSTRAINT || rc == SQLITE_ERROR ? SQLITE_OK : rc;
+        bool is_refused = (rc & 0xff) == SQLITE_CONSTRAINT || rc == SQLITE_ERROR;
+        rc = is_refused && may_skip ? SQLITE_OK : rc;
     }
     (void)sqlite3_finalize(stmt);
-    db->trusted = false;
     return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
@@ -38,16 +37,14 @@ int dbr_reindex(struct dbr_db *db)
     if (rc != SQLITE_OK || is_same) {
         return rc;
     }
-    rc = make_anew(db);
+    db->trusted = true;
+    rc = make_anew(db->sql, true);
+    db->trusted = false;
     return rc == SQLITE_OK ? dbr_dedup_set_filled_by(db, dbr_db_build_number(db->vfs))
                            : rc;
 }
 
-bool dbr_reindex_has_work(sqlite3 *sql)
+int dbr_reindex_file(sqlite3 *sql)
 {
-    sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(sql, changing, -1, &stmt, NULL);
-    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
-    (void)sqlite3_finalize(stmt);
-    return rc != SQLITE_DONE;
+    return make_anew(sql, false);
 }

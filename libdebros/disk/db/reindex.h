@@ -13,7 +13,7 @@ struct sqlite3;
 /* Within the first transaction of a connection whose pages the log carries. SQLite's
  * code. */
 int dbr_reindex(struct dbr_db *db);
-/* False: the database has no such index. */
-bool dbr_reindex_has_work(struct sqlite3 *sql);
+/* For a file that another SQLite has filled. SQLite's code. */
+int dbr_reindex_file(struct sqlite3 *sql);
 
 #endif

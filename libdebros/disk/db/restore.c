@@ -1,8 +1,11 @@
 #include "db/restore.h"
 
+#include "command/token.h"
+#include "db/backup_keys.h"
 #include "db/db.h"
 #include "db/reindex.h"
 #include "db/schema_dates.h"
+#include "db/supplied.h"
 #include "vfs/page.h"
 
 #define OURS                                                                             \
@@ -16,11 +19,15 @@ static const char is_waiting[] =
     "max(name) = '" DBR_SCRIPT_RESTORING "' FROM main.sqlite_schema WHERE NOT " OURS
     " AND name NOT GLOB 'sqlite_*'";
 
+static const char has_our_format[] =
+    "SELECT page_size = 4096 AND auto_vacuum = 0 AND encoding = 'UTF-8' FROM "
+    "pragma_page_size, pragma_auto_vacuum, pragma_encoding";
+
 /* Keys that are deleted later must not stay in the free pages. */
 static const char clear[] =
     "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA secure_delete = ON;"
     "BEGIN; DROP TABLE _debros_backup; DROP TABLE IF EXISTS _debros_kv;"
-    "DROP TABLE IF EXISTS _debros_kv_clock";
+    "DROP TABLE IF EXISTS _debros_kv_clock; DROP TABLE IF EXISTS " DBR_BACKUP_PARTITIONS;
 
 /* A step that did not fit, or has failed, makes all later ones do nothing. */
 struct work {
@@ -70,17 +77,34 @@ static void require(struct work *w, bool holds)
 
 /* ---- Whether the file fits --------------------------------------------------------- */
 
-/* The authorizer has seen each object when it was made. It refuses more today. */
+/* `create` makes a virtual table. */
+static bool has_allowed_module(const char *create)
+{
+    struct dbr_sql_token token = dbr_sql_token(create);
+    while (token.type != DBR_TOKEN_END && !dbr_sql_token_is(token, "USING")) {
+        token = dbr_sql_token_after(token);
+    }
+    token = dbr_sql_token_after(token);
+    int quotes = token.type == DBR_TOKEN_QUOTED && token.len > 1;
+    char name[16];
+    (void)sqlite3_snprintf(sizeof(name), name, "%.*s", (int)token.len - 2 * quotes,
+                           token.at + quotes);
+    return dbr_db_allows_module(name);
+}
+
+/* An authorizer has seen each object when it was made, but ours may refuse more. */
 static void check_schema(struct work *w)
 {
     sqlite3_stmt *stmt = prepare(w, w->file,
-                                 "SELECT sql, name LIKE '!_debros!_%' ESCAPE '!' FROM "
+                                 "SELECT sql, name LIKE '!_debros!_%' ESCAPE '!', type = "
+                                 "'table' AND ifnull(rootpage, 0) = 0 FROM "
                                  "sqlite_schema WHERE sql IS NOT NULL");
     while (next_row(w, stmt)) {
         struct dbr_schema_dates dates = {.is_current = true};
         const char *sql = (const char *)sqlite3_column_text(stmt, 0);
         if (sql != NULL) {
             dbr_schema_dates(sql, &dates);
+            require(w, sqlite3_column_int(stmt, 2) == 0 || has_allowed_module(sql));
         }
         require(w,
                 !dates.is_current && !(dates.is_local && dates.mode != DBR_DATES_OURS));
@@ -146,6 +170,7 @@ static void open_file(struct work *w, const char *path)
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_READWRITE;
     w->is_ok = w->is_ok && sqlite3_open_v2(path, &w->file, flags,
                                            dbr_vfs_reader(w->db->vfs)) == SQLITE_OK;
+    w->is_ok = w->is_ok && dbr_supplied_add(w->file) == SQLITE_OK;
     if (w->is_ok) {
         (void)sqlite3_file_control(w->file, "main", DBR_VFS_SET_PROGRESS, &on_read);
     }
@@ -155,9 +180,11 @@ static void change_file(struct work *w, const struct dbr_restore *from)
 {
     require(w, number(w, w->db->sql, is_waiting) != 0);
     open_file(w, from->path);
+    require(w, number(w, w->file, has_our_format) != 0);
     run(w, clear);
     check_schema(w);
-    w->is_ok = w->is_ok && (from->is_same_build || !dbr_reindex_has_work(w->file));
+    w->is_ok =
+        w->is_ok && (from->is_same_build || dbr_reindex_file(w->file) == SQLITE_OK);
     run(w, DBR_SCRIPT_BEGIN_RESTORE);
     copy_our_tables(w);
     run(w, "COMMIT");

@@ -14,6 +14,7 @@
 #include "description.h"
 #include "extra.h"
 #include "pragma.h"
+#include "source_schema.h"
 #include "command/types.h"
 
 #ifdef __GNUC__
@@ -342,12 +343,17 @@ static int run_unreadable(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs
                                    : explain(out, db, vfs, rc);
 }
 
+/* Shadow tables are for an admin, and never for an entry of an old log. */
+static bool may_write_shadows(const struct dbr_db *db)
+{
+    return db->kind == DBR_DB_APPLIER && db->proposes != 0 && !db->is_restricted;
+}
+
 /* Whether it is DBR_CMD_RAW with an INSERT, and the namespace is being restored. */
 static bool may_run_raw(struct dbr_db *db, const debros_statement *statement)
 {
     static const char insert[] = "INSERT ";
-    if (!dbr_command_is(statement, DBR_CMD_RAW) || db->kind != DBR_DB_APPLIER ||
-        db->proposes == 0 || db->is_restricted) {
+    if (!dbr_command_is(statement, DBR_CMD_RAW) || !may_write_shadows(db)) {
         return false;
     }
     debros_bytes sql = statement->params->as.bytes;
@@ -358,6 +364,17 @@ static bool may_run_raw(struct dbr_db *db, const debros_statement *statement)
 }
 
 /* It may write to the tables in which a search index keeps its words. */
+static int run_shadow_insert(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                             const debros_statement *insert, struct dbr_rows *rows)
+{
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
+    int err = run_statement(out, db, vfs, insert, rows);
+    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    dbr_script_note(db, insert->sql);
+    db->is_outdated = true; /* FTS5 does not know what its tables have got */
+    return err;
+}
+
 static int run_raw(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *raw, struct dbr_rows *rows)
 {
@@ -369,11 +386,7 @@ static int run_raw(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     }
     memcpy(sql, text.data, text.len);
     const debros_statement insert = {sql, raw->params + 1, raw->n_params - 1};
-    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
-    int err = run_statement(out, db, vfs, &insert, rows);
-    (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
-    dbr_script_note(db, sql);
-    db->is_outdated = true; /* FTS5 does not know what its tables have got */
+    int err = run_shadow_insert(out, db, vfs, &insert, rows);
     dbr_free(sql);
     return err;
 }
@@ -430,6 +443,10 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     dbr_kv_begin(db, asked.sql);
     if (may_run_raw(db, statement)) {
         return run_raw(out, db, vfs, statement, rows);
+    }
+    if (may_write_shadows(db) &&
+        strncmp(asked.sql, DBR_SHADOW_INSERT, strlen(DBR_SHADOW_INSERT)) == 0) {
+        return run_shadow_insert(out, db, vfs, &asked, rows);
     }
     dbr_vfs_hold_reader_time(true);
     int err = run_statement(out, db, vfs, &asked, rows);

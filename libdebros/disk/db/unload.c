@@ -11,8 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
-#include "supplied.h"
-#include "unload_pages.h"
+#include "db/script.h"
 
 #define STATEMENTS  900u         /* of one batch; a transaction takes 1,000 */
 #define BATCH_BYTES (1u << 20)   /* or so: one row more, whatever its size */
@@ -20,93 +19,36 @@
 #define GROUP_ROWS  50u
 #define GROUP_CELLS 500u
 
-/* A search index that keeps no texts: its words stand in its shadow tables alone. */
-#define WITHOUT_TEXTS(sql)                                                               \
-    "replace(replace(" sql ", ' ', ''), '\"', '''') LIKE '%usingfts_(%content=''''%'"
-
-static const char unload_list[] =
-    "BEGIN; CREATE TEMP TABLE unload_list(n INTEGER PRIMARY KEY, name TEXT COLLATE "
-    "NOCASE, "
-    "sql TEXT, type TEXT, has_rowid INTEGER, has_parents INTEGER);"
-    "INSERT INTO temp.unload_list(name, sql, type, has_rowid, has_parents) "
-    "SELECT m.name, m.sql, l.type, NOT l.wr, "
-    "EXISTS (SELECT 1 FROM pragma_foreign_key_list(m.name)) FROM main.sqlite_schema m "
-    "JOIN pragma_table_list l ON l.schema = 'main' AND l.name = m.name "
-    "WHERE (l.type IN ('table', 'virtual') OR (l.type = 'shadow' AND EXISTS ("
-    "SELECT 1 FROM main.sqlite_schema v WHERE " WITHOUT_TEXTS(
-        "v.sql") " AND "
-                 "substr(m.name, 1, length(v.name) + 1) = v.name || '_'))) AND m.type = "
-                 "'table' "
-                 "AND m.name NOT LIKE 'sqlite!_%' ESCAPE '!' "
-                 "AND m.name NOT LIKE '!_debros!_%' ESCAPE '!' ORDER BY m.rowid";
-
-/* For each FTS5 table, a statement that lists the commands which set its settings. Only
- * those that every supported SQLite knows. */
-static const char settings[] =
-    "SELECT printf('INSERT INTO temp.unload_settings SELECT printf(%Q, %Q, %Q, k, "
-    "quote(v)) FROM main.\"%w_config\" WHERE k IN (''rank'', ''pgsz'', ''automerge'', "
-    "''usermerge'', ''crisismerge'', ''hashsize'')', "
-    "'INSERT INTO \"%w\"(\"%w\", rank) VALUES(%Q, %s)', t.name, t.name, t.name) "
-    "FROM temp.unload_list t JOIN pragma_table_list l ON l.schema = 'main' AND "
-    "l.type = 'shadow' AND l.name = t.name || '_config' WHERE t.type = 'virtual'";
-
-/* Numbers that applications keep in the file's head. */
-static const char head[] =
-    "SELECT 'PRAGMA user_version = ' || user_version FROM pragma_user_version WHERE "
-    "user_version <> 0 UNION ALL SELECT 'PRAGMA application_id = ' || application_id "
-    "FROM pragma_application_id WHERE application_id <> 0";
-
 /* Rows may refer to others that come later. */
 static const char unchecked[] = "PRAGMA foreign_keys = OFF";
 
-/* A table's columns, how many, and the name that its rowid goes by: "" where that is a
- * column, or the table has none. */
-static const char columns[] =
-    "SELECT t.name, group_concat('\"' || replace(c.name, '\"', '\"\"') || '\"', ', '), "
-    "count(*), CASE WHEN t.type = 'virtual' THEN iif(t.sql LIKE '%using%fts%', 'rowid', "
-    "'') WHEN NOT t.has_rowid OR (sum(c.pk) = 1 AND "
-    "max(c.pk = 1 AND upper(c.type) = 'INTEGER')) THEN '' "
-    "WHEN NOT max(lower(c.name) = 'rowid') THEN 'rowid' "
-    "WHEN NOT max(lower(c.name) = 'oid') THEN 'oid' "
-    "WHEN NOT max(lower(c.name) = '_rowid_') THEN '_rowid_' ELSE '' END, t.has_parents "
-    "FROM temp.unload_list t JOIN pragma_table_xinfo(t.name) c ON c.hidden = 0 "
-    "WHERE t.n = ?1 AND NOT (t.type = 'virtual' AND t.sql LIKE '%content%=%')";
-
-static const char is_shadow[] =
-    "SELECT type = 'shadow' FROM temp.unload_list WHERE n = ?1";
-
-/* What follows the rows. Each is a transaction of its own: an index may take long. */
-static const char after[] =
-    "SELECT sql, 1 AS part, rowid AS n FROM main.sqlite_schema WHERE type = 'view' "
-    "UNION ALL SELECT sql, 0, rowid FROM temp.unload_settings "
-    "UNION ALL SELECT 'INSERT INTO \"' || replace(name, '\"', '\"\"') || '\"(\"' || "
-    "replace(name, '\"', '\"\"') || '\") VALUES(''rebuild'')', 2, n FROM "
-    "temp.unload_list "
-    "WHERE type = 'virtual' AND sql LIKE '%content%=%' AND NOT " WITHOUT_TEXTS(
-        "sql") " "
-               "UNION ALL SELECT sql, 3, rowid FROM main.sqlite_schema WHERE type = "
-               "'index' "
-               "AND sql IS NOT NULL AND tbl_name IN (SELECT name FROM temp.unload_list) "
-               "UNION ALL SELECT sql, 4, rowid FROM main.sqlite_schema WHERE type = "
-               "'trigger' "
-               "ORDER BY part, n";
-
-enum part { HEAD, TABLES, ROWS, PAIRS, EXPIRING, SEQUENCES, AFTER, ENDED };
+enum part {
+    TABLES,
+    ROWS,
+    VIEWS,
+    VIRTUAL_TABLES,
+    VIRTUAL_ROWS,
+    PAIRS,
+    EXPIRING,
+    INDEXES,
+    TRIGGERS,
+    SETTINGS,
+    ENDED
+};
 
 struct dbr_unload {
-    sqlite3 *sql;
-    char *path;
-    enum part part;
+    struct dbr_source source;
+    struct dbr_backup_pages pages;
+    struct dbr_source_schema *schema;
     uint32_t partitions;
-    bool has_pages;
     bool is_checked;
-    bool is_only_keys;
-    sqlite3_stmt *stmt; /* what the part reads; ROWS: the table's rows */
-    int64_t table;      /* ROWS: its number in unload_list */
-    bool has_parents;   /* its rows refer to others */
-    bool is_shadow;     /* of a search index without texts */
-    char *one;          /* text that inserts a row of it, */
-    char *many;         /* and `group` rows */
+    enum part part;
+    enum part last_part;
+    const struct dbr_source_statement *statement; /* the next one of the part */
+    const struct dbr_source_table *table;         /* the present one of the part */
+    sqlite3_stmt *stmt;                           /* its rows, or the keys */
+    char *one;                                    /* text that inserts a row of it, */
+    char *many;                                   /* and `group` rows */
     size_t group;
     uint64_t done;
     uint64_t total;
@@ -114,96 +56,53 @@ struct dbr_unload {
 
 /* ---- Opening ----------------------------------------------------------------------- */
 
-static int trouble(const struct dbr_unload *u, int rc, debros_detail *detail)
+/* With `column` NULL: the table. */
+static bool has(const struct dbr_unload *u, const char *table, const char *column)
 {
-    int err = rc == SQLITE_NOMEM                            ? DEBROS_ENOMEM
-              : rc == SQLITE_NOTADB || rc == SQLITE_CORRUPT ? DEBROS_EINVAL
-              : rc == SQLITE_CANTOPEN                       ? DEBROS_ENOTFOUND
-                                                            : DEBROS_EIO;
-    return dbr_detail_set(detail, err, "%s: %s", u->path,
-                          rc == SQLITE_NOMEM ? "out of memory" : sqlite3_errmsg(u->sql));
+    return sqlite3_table_column_metadata(u->source.sql, "main", table, column, NULL, NULL,
+                                         NULL, NULL, NULL) == SQLITE_OK;
 }
 
-/* SQLite 3.40 takes the key's columns of a table WITHOUT ROWID for others where they
- * stand in another order than the table's: a NULL in them is no damage, and refused
- * later. */
-static int check_database(struct dbr_unload *u, debros_detail *detail)
+int dbr_unload_count(struct dbr_unload *u, uint64_t *out, const char *query,
+                     debros_detail *detail)
 {
     sqlite3_stmt *stmt = NULL;
-    int err = 0;
-    u->is_checked = true;
-    int rc = sqlite3_prepare_v2(u->sql, "PRAGMA quick_check", -1, &stmt, NULL);
+    int rc = sqlite3_prepare_v2(u->source.sql, query, -1, &stmt, NULL);
     rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
-    for (; err == 0 && rc == SQLITE_ROW; rc = sqlite3_step(stmt)) {
-        const char *words = (const char *)sqlite3_column_text(stmt, 0);
-        if (words == NULL ||
-            (strcmp(words, "ok") != 0 && strncmp(words, "NULL value in ", 14) != 0)) {
-            err = dbr_detail_set(detail, DEBROS_EINVAL, "%s is damaged: %s", u->path,
-                                 words == NULL ? "?" : words);
-        }
-    }
+    *out = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(stmt, 0) : 0;
     (void)sqlite3_finalize(stmt);
-    return err != 0 || rc == SQLITE_DONE ? err : trouble(u, rc, detail);
+    return rc == SQLITE_ROW ? 0 : dbr_source_error(&u->source, rc, detail);
 }
 
-static int list_settings(struct dbr_unload *u)
-{
-    sqlite3_stmt *stmt = NULL;
-    int rc =
-        sqlite3_exec(u->sql, "CREATE TEMP TABLE unload_settings(sql)", NULL, NULL, NULL);
-    rc = rc == SQLITE_OK ? sqlite3_prepare_v2(u->sql, settings, -1, &stmt, NULL) : rc;
-    while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-        const char *text = (const char *)sqlite3_column_text(stmt, 0);
-        rc = text == NULL ? SQLITE_NOMEM : sqlite3_exec(u->sql, text, NULL, NULL, NULL);
-    }
-    (void)sqlite3_finalize(stmt);
-    return rc == SQLITE_DONE ? SQLITE_OK : rc;
-}
-
-static int count_partitions(struct dbr_unload *u)
-{
-    sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(u->sql, "SELECT count(*) FROM " DBR_BACKUP_PARTITIONS, -1,
-                                &stmt, NULL);
-    if (rc == SQLITE_ERROR) {
-        return SQLITE_OK; /* there is no such table */
-    }
-    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
-    uint64_t n = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(stmt, 0) : 0;
-    u->partitions = dbr_partitions_are_valid(n) ? (uint32_t)n : 0;
-    (void)sqlite3_finalize(stmt);
-    return rc == SQLITE_ROW ? SQLITE_OK : rc;
-}
-
-int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail)
+int dbr_unload_open(struct dbr_unload **out, const struct dbr_source *source,
+                    debros_detail *detail)
 {
     struct dbr_unload *u = dbr_calloc(1, sizeof(*u));
-    char *copy = dbr_strdup(path);
+    uint64_t n = 0;
     *out = NULL;
-    if (u == NULL || copy == NULL) {
-        dbr_free(u);
-        dbr_free(copy);
+    if (u == NULL) {
         return dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory");
     }
-    u->path = copy;
-    int rc =
-        sqlite3_open_v2(path, &u->sql, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
-    rc = rc == SQLITE_OK ? dbr_supplied_add(u->sql) : rc;
-    u->has_pages = rc == SQLITE_OK && dbr_unload_pages_fit(u->sql);
-    int err = rc != SQLITE_OK ? trouble(u, rc, detail)
-              : u->has_pages  ? 0
-                              : check_database(u, detail);
-    if (err == 0) {
-        rc = sqlite3_exec(u->sql, unload_list, NULL, NULL, NULL);
-        rc = rc == SQLITE_OK ? list_settings(u) : rc;
-        rc = rc == SQLITE_OK ? count_partitions(u) : rc;
-        err = rc == SQLITE_OK ? 0 : trouble(u, rc, detail);
+    u->source = *source;
+    int err = dbr_source_open(&u->source, &u->pages, detail);
+    err = err == 0 ? dbr_source_schema_create(&u->schema, u->source.sql, detail) : err;
+    if (err == 0 && has(u, DBR_SCRIPT_RESTORING, NULL)) {
+        err = dbr_detail_set(detail, DEBROS_EINVAL,
+                             "%s is a copy of an unfinished restore: use an earlier "
+                             "backup, or drop its table " DBR_SCRIPT_RESTORING,
+                             source->path);
     }
-    u->total = dbr_unload_pages_size(u->sql);
+    if (err == 0 && has(u, DBR_BACKUP_PARTITIONS, NULL)) {
+        err = dbr_unload_count(u, &n, "SELECT count(*) FROM " DBR_BACKUP_PARTITIONS,
+                               detail);
+    }
     if (err != 0) {
         dbr_unload_close(u);
         return err;
     }
+    u->partitions = dbr_partitions_are_valid(n) ? (uint32_t)n : 0;
+    u->total = dbr_backup_pages_size(u->source.sql);
+    u->part = ENDED;
     *out = u;
     return 0;
 }
@@ -221,8 +120,8 @@ void dbr_unload_close(struct dbr_unload *u)
 {
     if (u != NULL) {
         end_table(u);
-        (void)sqlite3_close(u->sql);
-        dbr_free(u->path);
+        dbr_source_schema_destroy(u->schema);
+        (void)sqlite3_close(u->source.sql);
         dbr_free(u);
     }
 }
@@ -238,24 +137,59 @@ uint32_t dbr_unload_partitions(const struct dbr_unload *u)
     return u->partitions;
 }
 
-bool dbr_unload_has_pages(const struct dbr_unload *u)
+const struct dbr_backup_pages *dbr_unload_pages(const struct dbr_unload *u)
 {
-    return u->has_pages;
+    return &u->pages;
+}
+
+const struct dbr_source_schema *dbr_unload_schema(const struct dbr_unload *u)
+{
+    return u->schema;
 }
 
 int dbr_unload_read(struct dbr_unload *u, uint8_t *out, size_t len, uint64_t at,
                     debros_detail *detail)
 {
-    return dbr_unload_pages_read(u->sql, out, len, at)
+    return dbr_backup_pages_read(u->source.sql, out, len, at)
                ? 0
-               : dbr_detail_set(detail, DEBROS_EIO, "%s cannot be read", u->path);
+               : dbr_detail_set(detail, DEBROS_EIO, "%s cannot be read", u->source.path);
 }
 
-void dbr_unload_only_keys(struct dbr_unload *u)
+int dbr_unload_check(struct dbr_unload *u, debros_detail *detail)
 {
-    dbr_assert(u->has_pages && u->part == HEAD);
-    u->is_checked = u->is_only_keys = true;
-    u->part = PAIRS;
+    int err = u->is_checked ? 0 : dbr_source_check(&u->source, detail);
+    u->is_checked = err == 0;
+    return err;
+}
+
+static void begin_part(struct dbr_unload *u, enum part part)
+{
+    const struct dbr_source_schema *schema = u->schema;
+    end_table(u);
+    u->part = part;
+    u->table = part < VIRTUAL_TABLES ? schema->tables : schema->virtual_tables;
+    u->statement = part == VIEWS      ? schema->views
+                   : part == INDEXES  ? schema->indexes
+                   : part == TRIGGERS ? schema->triggers
+                                      : schema->settings;
+}
+
+int dbr_unload_begin_all(struct dbr_unload *u, debros_detail *detail)
+{
+    int err = u->schema->unreadable == NULL
+                  ? dbr_unload_check(u, detail)
+                  : dbr_detail_set(detail, DEBROS_ESQL, "%s: %s", u->source.path,
+                                   u->schema->unreadable);
+    begin_part(u, err == 0 ? TABLES : ENDED);
+    u->last_part = SETTINGS;
+    u->done = 0;
+    return err;
+}
+
+void dbr_unload_begin_keys(struct dbr_unload *u)
+{
+    begin_part(u, PAIRS);
+    u->last_part = EXPIRING;
     u->done = u->total;
 }
 
@@ -265,6 +199,11 @@ void dbr_unload_batch_finish(struct dbr_unload_batch *batch)
 {
     dbr_arena_finish(&batch->arena);
     *batch = (struct dbr_unload_batch){0};
+}
+
+static bool has_room(const struct dbr_unload_batch *batch, size_t max)
+{
+    return batch->n < max && batch->arena.used < BATCH_BYTES;
 }
 
 /* `text` lives as long as the batch. */
@@ -345,82 +284,44 @@ static char *insert_text(const char *insert, const char *table, const char *list
 {
     char *values = marks(rows, n);
     char *text = values == NULL ? NULL
-                                : sqlite3_mprintf("%sINTO \"%w\"(%s) VALUES%s", insert,
+                                : sqlite3_mprintf("%s\"%w\"(%s) VALUES%s", insert,
                                                   table, list, values);
     sqlite3_free(values);
     return text;
 }
 
-static int read_table(struct dbr_unload *u, sqlite3_stmt *about)
+static int read_table(struct dbr_unload *u)
 {
-    const char *table = (const char *)sqlite3_column_text(about, 0);
-    const char *list = (const char *)sqlite3_column_text(about, 1);
-    const char *rowid = (const char *)sqlite3_column_text(about, 3);
-    size_t n = (size_t)sqlite3_column_int(about, 2);
-    if (table == NULL || list == NULL || rowid == NULL) {
-        return table == NULL || n == 0 ? SQLITE_OK : SQLITE_NOMEM;
-    }
-    char *all = sqlite3_mprintf("%s%s%s", rowid, rowid[0] == '\0' ? "" : ", ", list);
-    char *text = sqlite3_mprintf("SELECT %s FROM main.\"%w\"", all, table);
-    n += rowid[0] != '\0';
-    u->has_parents = sqlite3_column_int(about, 4) != 0;
+    const struct dbr_source_table *t = u->table;
+    size_t n = t->n_columns;
     u->group = n * GROUP_ROWS <= GROUP_CELLS ? GROUP_ROWS
                : n < GROUP_CELLS             ? GROUP_CELLS / n
                                              : 1;
-    /* A new search index has some rows in its shadow tables already. */
-    const char *insert = u->is_shadow ? "INSERT OR REPLACE " : "INSERT ";
-    u->one = all == NULL ? NULL : insert_text(insert, table, all, 1, n);
-    u->many = all == NULL ? NULL : insert_text(insert, table, all, u->group, n);
+    const char *insert = t->kind == DBR_SOURCE_SHADOW ? DBR_SHADOW_INSERT : "INSERT INTO ";
+    char *text = sqlite3_mprintf("SELECT %s FROM %s", t->list, t->from);
+    u->one = insert_text(insert, t->name, t->list, 1, n);
+    u->many = insert_text(insert, t->name, t->list, u->group, n);
     int rc = text == NULL || u->one == NULL || u->many == NULL
                  ? SQLITE_NOMEM
-                 : sqlite3_prepare_v2(u->sql, text, -1, &u->stmt, NULL);
+                 : sqlite3_prepare_v2(u->source.sql, text, -1, &u->stmt, NULL);
     sqlite3_free(text);
-    sqlite3_free(all);
     return rc;
-}
-
-static bool look_for_shadow(struct dbr_unload *u, int64_t table)
-{
-    sqlite3_stmt *stmt = NULL;
-    bool found = sqlite3_prepare_v2(u->sql, is_shadow, -1, &stmt, NULL) == SQLITE_OK &&
-                 sqlite3_bind_int64(stmt, 1, table) == SQLITE_OK &&
-                 sqlite3_step(stmt) == SQLITE_ROW && sqlite3_column_int(stmt, 0) != 0;
-    (void)sqlite3_finalize(stmt);
-    return found;
 }
 
 /* SQLITE_DONE: there is none any more. */
 static int next_table(struct dbr_unload *u)
 {
-    sqlite3_stmt *about = NULL;
-    int64_t last = 0;
-    int rc = sqlite3_prepare_v2(u->sql, "SELECT max(n) FROM temp.unload_list", -1, &about,
-                                NULL);
-    if (rc == SQLITE_OK && sqlite3_step(about) == SQLITE_ROW) {
-        last = sqlite3_column_int64(about, 0);
+    while (u->table != NULL && u->table->from == NULL) {
+        u->table = u->table->next;
     }
-    (void)sqlite3_finalize(about);
-    about = NULL;
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_prepare_v2(u->sql, columns, -1, &about, NULL);
-    }
-    while (rc == SQLITE_OK && u->stmt == NULL && u->table < last) {
-        (void)sqlite3_reset(about);
-        u->is_shadow = look_for_shadow(u, ++u->table);
-        rc = sqlite3_bind_int64(about, 1, u->table);
-        if (rc == SQLITE_OK && (rc = sqlite3_step(about)) == SQLITE_ROW) {
-            rc = read_table(u, about);
-        }
-    }
-    (void)sqlite3_finalize(about);
-    return rc == SQLITE_OK && u->stmt == NULL ? SQLITE_DONE : rc;
+    return u->table != NULL ? read_table(u) : SQLITE_DONE;
 }
 
-/* False: out of memory. */
+/* Members up to 0.9.1 need the command for a shadow table. False: out of memory. */
 static bool add_insert(const struct dbr_unload *u, struct dbr_unload_batch *batch,
                        const char *sql, const debros_value *cells, size_t n)
 {
-    if (!u->is_shadow) {
+    if (u->table->kind != DBR_SOURCE_SHADOW) {
         add_statement(batch, sql, cells, n);
         return true;
     }
@@ -475,17 +376,19 @@ static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
     if (one == NULL || many == NULL) {
         return SQLITE_NOMEM;
     }
-    if (u->has_parents) {
+    bool has_parents = u->table->has_parents;
+    if (has_parents) {
         add_statement(batch, unchecked, NULL, 0);
     }
-    while (rc == SQLITE_OK && batch->n < STATEMENTS && batch->arena.used < BATCH_BYTES) {
+    while (rc == SQLITE_OK && has_room(batch, STATEMENTS)) {
         rc = add_group(u, batch, one, many);
     }
     if (rc == SQLITE_DONE) {
         end_table(u);
+        u->table = u->table->next;
         rc = SQLITE_OK;
     }
-    if (u->has_parents && batch->n == 1) { /* no rows: the PRAGMA alone is refused */
+    if (has_parents && batch->n == 1) { /* no rows: the PRAGMA alone is refused */
         batch->n = 0;
     }
     return rc;
@@ -493,40 +396,50 @@ static int next_rows(struct dbr_unload *u, struct dbr_unload_batch *batch)
 
 /* ---- The other parts --------------------------------------------------------------- */
 
-/* Statements whose text is a column, or is given and has the columns as parameters; at
- * most `max`. */
-static int next_texts(struct dbr_unload *u, struct dbr_unload_batch *batch,
-                      const char *query, const char *text, size_t max)
+/* The copy counts for the size of the batch. */
+static int add_text(struct dbr_unload_batch *batch, const char *text)
 {
-    int rc = u->stmt == NULL ? sqlite3_prepare_v2(u->sql, query, -1, &u->stmt, NULL)
-                             : SQLITE_OK;
-    while (rc == SQLITE_OK && batch->n < max && batch->arena.used < BATCH_BYTES) {
-        rc = sqlite3_step(u->stmt);
-        if (rc != SQLITE_ROW) {
-            break;
-        }
-        size_t n = (size_t)sqlite3_column_count(u->stmt);
-        const char *sql = text;
-        if (text == NULL) { /* a value that was asked for as text is text from then on */
-            const char *own = (const char *)sqlite3_column_text(u->stmt, 0);
-            sql = own != NULL ? dbr_arena_strdup(&batch->arena, own) : NULL;
-        }
-        debros_value *params = text != NULL ? copy_row(u, &batch->arena, NULL, n) : NULL;
-        if (sql == NULL || (text != NULL && params == NULL)) {
-            return SQLITE_NOMEM;
-        }
-        add_statement(batch, sql, params, text != NULL ? n : 0);
-        rc = SQLITE_OK;
+    const char *copy = dbr_arena_strdup(&batch->arena, text);
+    add_statement(batch, copy, NULL, 0);
+    return copy != NULL ? SQLITE_OK : SQLITE_NOMEM;
+}
+
+static int next_tables(struct dbr_unload *u, struct dbr_unload_batch *batch)
+{
+    int rc = u->table != NULL ? SQLITE_OK : SQLITE_DONE;
+    while (rc == SQLITE_OK && u->table != NULL && has_room(batch, STATEMENTS)) {
+        rc = u->table->create != NULL ? add_text(batch, u->table->create) : SQLITE_OK;
+        u->table = u->table->next;
     }
-    batch->alone = true;
     return rc;
 }
 
-/* With `column` NULL: the table. */
-static bool has(struct dbr_unload *u, const char *table, const char *column)
+static int next_statements(struct dbr_unload *u, struct dbr_unload_batch *batch,
+                           size_t max)
 {
-    return sqlite3_table_column_metadata(u->sql, "main", table, column, NULL, NULL, NULL,
-                                         NULL, NULL) == SQLITE_OK;
+    int rc = u->statement != NULL ? SQLITE_OK : SQLITE_DONE;
+    while (rc == SQLITE_OK && u->statement != NULL && has_room(batch, max)) {
+        rc = add_text(batch, u->statement->sql);
+        u->statement = u->statement->next;
+    }
+    return rc;
+}
+
+/* The columns of the query are the parameters of `put`. */
+static int next_puts(struct dbr_unload *u, struct dbr_unload_batch *batch,
+                     const char *query, const char *put)
+{
+    int rc = u->stmt == NULL
+                 ? sqlite3_prepare_v2(u->source.sql, query, -1, &u->stmt, NULL)
+                 : SQLITE_OK;
+    while (rc == SQLITE_OK && has_room(batch, STATEMENTS) &&
+           (rc = sqlite3_step(u->stmt)) == SQLITE_ROW) {
+        size_t n = (size_t)sqlite3_column_count(u->stmt);
+        debros_value *params = copy_row(u, &batch->arena, NULL, n);
+        add_statement(batch, put, params, n);
+        rc = params != NULL ? SQLITE_OK : SQLITE_NOMEM;
+    }
+    return rc;
 }
 
 /* Members before 0.8 have also stored texts and numbers, if a caller sent them. */
@@ -540,45 +453,38 @@ static int next_pairs(struct dbr_unload *u, struct dbr_unload_batch *batch)
         return SQLITE_DONE;
     }
     if (u->part == EXPIRING) {
-        return next_texts(u, batch,
-                          PAIR
-                          ", max(1, deadline - (SELECT max(ms) FROM "
-                          "main._debros_kv_clock)) FROM main._debros_kv WHERE deadline "
-                          "IS NOT NULL",
-                          DBR_COMMAND(DBR_CMD_KV_PUT_TTL), STATEMENTS);
+        return next_puts(u, batch,
+                         PAIR ", max(1, deadline - (SELECT max(ms) FROM "
+                              "main._debros_kv_clock)) FROM main._debros_kv WHERE "
+                              "deadline IS NOT NULL",
+                         DBR_COMMAND(DBR_CMD_KV_PUT_TTL));
     }
-    return next_texts(u, batch,
-                      expires ? PAIR " FROM main._debros_kv WHERE deadline IS NULL"
-                              : PAIR " FROM main._debros_kv",
-                      DBR_COMMAND(DBR_CMD_KV_PUT), STATEMENTS);
+    return next_puts(u, batch,
+                     expires ? PAIR " FROM main._debros_kv WHERE deadline IS NULL"
+                             : PAIR " FROM main._debros_kv",
+                     DBR_COMMAND(DBR_CMD_KV_PUT));
 }
 
 /* SQLITE_DONE: the part is over. */
 static int next_of(struct dbr_unload *u, struct dbr_unload_batch *batch)
 {
+    batch->alone = u->part != ROWS && u->part != VIRTUAL_ROWS;
     switch (u->part) {
-    case HEAD:
-        return next_texts(u, batch, head, NULL, STATEMENTS);
     case TABLES:
-        return next_texts(
-            u, batch,
-            "SELECT sql FROM temp.unload_list WHERE type <> 'shadow' ORDER BY n", NULL,
-            STATEMENTS);
+    case VIRTUAL_TABLES:
+        return next_tables(u, batch);
     case ROWS:
+    case VIRTUAL_ROWS:
         return next_rows(u, batch);
     case PAIRS:
     case EXPIRING:
         return next_pairs(u, batch);
-    case SEQUENCES:
-        return !has(u, "sqlite_sequence", NULL)
-                   ? SQLITE_DONE
-                   : next_texts(u, batch,
-                                "SELECT seq, name FROM main.sqlite_sequence WHERE name "
-                                "IN (SELECT name FROM temp.unload_list)",
-                                "UPDATE sqlite_sequence SET seq = ?1 WHERE name = ?2",
-                                STATEMENTS);
-    case AFTER:
-        return next_texts(u, batch, after, NULL, 1);
+    case INDEXES: /* each may take long */
+        return next_statements(u, batch, 1);
+    case VIEWS:
+    case TRIGGERS:
+    case SETTINGS:
+        return next_statements(u, batch, STATEMENTS);
     case ENDED:
         break;
     }
@@ -589,10 +495,6 @@ int dbr_unload_next(struct dbr_unload *u, struct dbr_unload_batch *batch,
                     debros_detail *detail)
 {
     *batch = (struct dbr_unload_batch){0};
-    int err = u->is_checked ? 0 : check_database(u, detail);
-    if (err != 0) {
-        return err;
-    }
     dbr_arena_init(&batch->arena, 0);
     batch->statements = dbr_arena_calloc(&batch->arena, STATEMENTS + GROUP_ROWS,
                                          sizeof(*batch->statements));
@@ -600,14 +502,13 @@ int dbr_unload_next(struct dbr_unload *u, struct dbr_unload_batch *batch,
     while (rc == SQLITE_OK && batch->n == 0 && u->part != ENDED) {
         rc = next_of(u, batch);
         if (rc == SQLITE_DONE) {
-            end_table(u);
-            u->part = u->is_only_keys && u->part == EXPIRING ? ENDED : u->part + 1;
+            begin_part(u, u->part == u->last_part ? ENDED : u->part + 1);
             rc = SQLITE_OK;
         }
     }
     if (rc != SQLITE_OK) {
         dbr_unload_batch_finish(batch);
-        return trouble(u, rc, detail);
+        return dbr_source_error(&u->source, rc, detail);
     }
     return 0;
 }

@@ -1,12 +1,13 @@
-/* Any SQLite file as the statements that make the same database again: tables, rows, then
- * indexes, views and triggers. Bounded memory. */
+/* Any SQLite file as the transactions that make the same database again, in the order of
+ * source_schema.h. The memory does not grow with its rows. */
 #ifndef DBR_DB_UNLOAD_H
 #define DBR_DB_UNLOAD_H
 
 #include <stdbool.h>
 
 #include "base/arena.h"
-#include "debros.h"
+#include "db/backup_pages.h"
+#include "db/source_schema.h"
 
 struct dbr_unload;
 
@@ -19,18 +20,26 @@ struct dbr_unload_batch {
     bool alone; /* what came before must be done, and what comes waits for it */
 };
 
-/* ENOTFOUND; EINVAL: it is no whole SQLite file; ENOMEM, EIO. */
-int dbr_unload_open(struct dbr_unload **out, const char *path, debros_detail *detail);
+/* `source` has no connection yet, and its path stays. Errors: those of
+ * dbr_source_open(). */
+int dbr_unload_open(struct dbr_unload **out, const struct dbr_source *source,
+                    debros_detail *detail);
 void dbr_unload_close(struct dbr_unload *unload); /* NULL allowed */
 /* Of the namespace whose backup the file is (backup_keys.h); 0: none. */
 uint32_t dbr_unload_partitions(const struct dbr_unload *unload);
-/* Whether the file is a signed backup (backup_file.h) that nobody has changed, and its
- * pages are worth sending. If so, its check for damage waits for the first batch. */
-bool dbr_unload_has_pages(const struct dbr_unload *unload);
+const struct dbr_backup_pages *dbr_unload_pages(const struct dbr_unload *unload);
+const struct dbr_source_schema *dbr_unload_schema(const struct dbr_unload *unload);
+/* dbr_source_check(), once. */
+int dbr_unload_check(struct dbr_unload *unload, debros_detail *detail);
+/* Runs a query that returns one number. */
+int dbr_unload_count(struct dbr_unload *unload, uint64_t *out, const char *query,
+                     debros_detail *detail);
 int dbr_unload_read(struct dbr_unload *unload, uint8_t *out, size_t len, uint64_t at,
                     debros_detail *detail);
-/* Before the first batch: its pages have arrived, so only the keys are left. */
-void dbr_unload_only_keys(struct dbr_unload *unload);
+/* Begins the batches anew: all of them, or only the puts of the keys. Rows are read only
+ * from a file that passes the check. */
+int dbr_unload_begin_all(struct dbr_unload *unload, debros_detail *detail);
+void dbr_unload_begin_keys(struct dbr_unload *unload);
 /* `batch` is empty, and finished by the caller. */
 int dbr_unload_next(struct dbr_unload *unload, struct dbr_unload_batch *batch,
                     debros_detail *detail);

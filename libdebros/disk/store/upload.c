@@ -9,10 +9,10 @@
 
 /* Below this level, the log would carry all pages while the other namespaces wait. */
 static const char is_accepted[] =
-    "SELECT 1 FROM members, cluster WHERE peer = ?1 AND key = 'rules' AND "
+    "SELECT 1 FROM members, cluster WHERE peer = ifnull(?1, peer) AND key = 'rules' AND "
     "CAST(value AS INTEGER) >= ?2";
 
-/* For group 0, whose _system has the members. */
+/* For group 0, whose _system has the members. `name` NULL: any of them. */
 static int find_member(bool *is_member, const struct dbr_upload *u, const char *name,
                        debros_detail *detail)
 {
@@ -39,17 +39,21 @@ static int check_signer(const struct dbr_upload *u, const struct dbr_query_job *
 {
     char name[DBR_PEER_ID_TEXT_SIZE];
     struct dbr_peer_id signer;
-    bool is_member = false;
     dbr_peer_id_from_key(&signer, u->trailer.signer);
     (void)dbr_peer_id_text(&signer, name);
-    int err = job->group == 0 ? find_member(&is_member, u, name, detail) : 0;
+    /* Such an admin could also add a member, and let it sign. */
+    bool is_trusted = job->may_sign && dbr_peer_id_equal(&job->caller, &signer);
+    int err = job->group == 0
+                  ? find_member(&is_trusted, u, is_trusted ? NULL : name, detail)
+                  : 0;
     for (size_t i = 0; i < job->n_signers; i++) {
-        is_member = is_member || dbr_peer_id_equal(&job->signers[i], &signer);
+        is_trusted = is_trusted || dbr_peer_id_equal(&job->signers[i], &signer);
     }
-    return err != 0 || is_member
+    return err != 0 || is_trusted
                ? err
                : dbr_detail_set(detail, DEBROS_EINVAL,
-                                "%s, which has signed the backup, is not a member, "
+                                "%s, which has signed the backup, is neither a member "
+                                "nor an admin of *, "
                                 "or a member is older than 0.9: send its rows",
                                 name);
 }

@@ -1,6 +1,7 @@
 /* The pages of a backup on their way to the leader, in a temporary file. The caller is
  * not trusted. So an upload begins only with a trailer that a member of this cluster has
- * signed (db/backup_file.h), and it is complete only when its parts have that digest. */
+ * signed (db/backup_file.h), or the caller as an admin of all namespaces. It is complete
+ * only when its parts have that digest. */
 #ifndef DBR_STORE_UPLOAD_H
 #define DBR_STORE_UPLOAD_H
 

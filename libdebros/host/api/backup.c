@@ -220,10 +220,11 @@ static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_
     err = err == 0 ? dbr_backup_keys_open(&keys, path_of(path, to), t->detail) : err;
     err = err == 0 ? add_partitions(t, keys, &part) : err;
     dbr_atomic_file_abort(&part);
+    err = err == 0 ? dbr_backup_keys_end(keys, t->detail) : err;
     if (err == 0) {
         err = to->fs->ops->sync(to->fs, to->file);
         err = err == 0 ? to->fs->ops->size(to->fs, to->file, &t->backup->bytes) : err;
-        err = err == 0 ? dbr_backup_keys_check(keys, t->detail) : file_failed(t, to, err);
+        err = err == 0 ? verify(t, to, t->backup->bytes) : file_failed(t, to, err);
     }
     dbr_backup_keys_close(keys);
     return err;

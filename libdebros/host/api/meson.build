@@ -18,6 +18,7 @@ lib_api = static_library('dbr_api', files(
   'recover_groups.c',
   'requests.c',
   'restore.c',
+  'restore_checks.c',
   'restore_keys.c',
   'restore_pages.c',
   'result_cursor.c',

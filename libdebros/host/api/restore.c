@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "access/partitions.h"
+#include "api/restore_checks.h"
 #include "api/restore_keys.h"
 #include "api/restore_pages.h"
 #include "api/sql.h"
@@ -18,7 +19,6 @@
 
 #define UNFINISHED DBR_SCRIPT_RESTORING
 #define WRITES     4u
-#define REPORT_MS  100 /* while a write runs */
 
 struct writes {
     struct write {
@@ -37,34 +37,22 @@ struct target {
     bool is_of_tenant; /* it can send only a few keys in one transaction */
 };
 
-/* An index or a check of all rows takes longer with the size of the backup, and the
- * leader stops a write at its deadline. */
-static debros_msec write_timeout(const struct dbr_talk *t)
-{
-    return t->backup->timeout != 0 ? t->backup->timeout : DEBROS_NO_DEADLINE;
-}
-
 /* The caller's timeout is for one step. By rows, each MiB would be a step. */
 static debros_msec pages_timeout(const struct dbr_talk *t)
 {
-    uint64_t ms = write_timeout(t) * (1 + t->progress->total / DBR_BACKUP_PART);
+    uint64_t ms = dbr_talk_long_timeout(t) * (1 + t->progress->total / DBR_BACKUP_PART);
     return ms < DEBROS_NO_DEADLINE ? (debros_msec)ms : DEBROS_NO_DEADLINE;
 }
 
-/* The caller can stop a long write. Frees the results. */
+/* Frees the results. */
 static int await_write(const struct dbr_talk *t, debros_sql *req)
 {
-    while (!dbr_completion_await(dbr_handle_completion(t->node), &req->base, REPORT_MS)) {
-        if (dbr_talk_report(t, t->progress->bytes, t->progress->total) != 0) {
-            debros_cancel(t->node, &req->base);
-        }
-    }
-    int err = debros_wait(t->node, &req->base);
-    if (err != 0 && !(err == DEBROS_ECANCELED && t->progress->is_stopped)) {
-        return dbr_talk_complain(t, req, err);
+    int err = dbr_talk_await(t, req);
+    if (err != 0) {
+        return err;
     }
     /* A partition can have the indexes of another group. */
-    if (err == 0 && req->ns == t->ns && req->index > t->backup->index) {
+    if (req->ns == t->ns && req->index > t->backup->index) {
         t->backup->index = req->index;
     }
     debros_release(t->node, &req->base);
@@ -105,7 +93,7 @@ static int write_batch(const struct dbr_talk *t, struct writes *writes,
         dbr_unload_batch_finish(&w->batch);
         return err;
     }
-    w->req = (debros_sql){.base.timeout = write_timeout(t),
+    w->req = (debros_sql){.base.timeout = dbr_talk_long_timeout(t),
                           .ns = t->ns,
                           .statements = w->batch.statements,
                           .n_statements = w->batch.n};
@@ -154,7 +142,8 @@ static int write_now(const struct dbr_talk *t, const debros_statement *statement
                      size_t n)
 {
     bool is_pages = dbr_command_is(statements, DBR_CMD_RESTORE);
-    debros_sql req = {.base.timeout = is_pages ? pages_timeout(t) : write_timeout(t),
+    debros_sql req = {.base.timeout =
+                          is_pages ? pages_timeout(t) : dbr_talk_long_timeout(t),
                       .ns = t->ns,
                       .statements = statements,
                       .n_statements = n};
@@ -162,24 +151,13 @@ static int write_now(const struct dbr_talk *t, const debros_statement *statement
     return err == 0 ? await_write(t, &req) : dbr_talk_complain(t, &req, err);
 }
 
-/* Because of the PRAGMA, the marker goes only when all foreign keys are valid. Pages need
- * no such check: they are those of a namespace. */
-static int unmark(const struct dbr_talk *t, bool has_pages)
+/* Because of the PRAGMA, the marker goes only when all foreign keys are valid. A backup
+ * needs no such check: a namespace has had these rows. */
+static int unmark(const struct dbr_talk *t, bool is_backup)
 {
     const debros_statement end[] = {{.sql = "PRAGMA foreign_keys = OFF"},
                                     {.sql = "DROP TABLE " UNFINISHED}};
-    return has_pages ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
-}
-
-/* Frees the results of a request that has ended with `err`. */
-static int explain(const struct dbr_talk *t, debros_req *req, int err)
-{
-    if (err != 0) {
-        dbr_detail_set(t->detail, err, "%s",
-                       req->detail != NULL ? req->detail : debros_strerror(err));
-    }
-    debros_release(t->node, req);
-    return err;
+    return is_backup ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
 }
 
 static int look_at(const struct dbr_talk *t, struct target *target, bool *is_missing)
@@ -195,7 +173,7 @@ static int look_at(const struct dbr_talk *t, struct target *target, bool *is_mis
     /* An old member has no partitions. The next steps tell what else is wrong. */
     bool is_harmless = *is_missing || err == DEBROS_EINVAL || err == DEBROS_EACCES ||
                        debros_reason(&show.base) == DEBROS_REASON_OLD_VERSION;
-    return explain(t, &show.base, is_harmless ? 0 : err);
+    return dbr_talk_explain(t, &show.base, is_harmless ? 0 : err);
 }
 
 /* Also the admin of all namespaces is one, if it has that role by a grant. True in doubt:
@@ -221,7 +199,7 @@ static int create(const struct dbr_talk *t)
     /* The admin of one namespace cannot create it, but can restore into it. */
     bool may_exist =
         err == DEBROS_EEXISTS || debros_reason(&net.base) == DEBROS_REASON_MISSING_ROLE;
-    return explain(t, &net.base, may_exist ? 0 : err);
+    return dbr_talk_explain(t, &net.base, may_exist ? 0 : err);
 }
 
 static int create_with_partitions(const struct dbr_talk *t, uint32_t partitions)
@@ -231,13 +209,16 @@ static int create_with_partitions(const struct dbr_talk *t, uint32_t partitions)
                      .group = DEBROS_ANY_GROUP,
                      .partitions = partitions};
     int err = debros_ns_create_in(t->node, &req, NULL);
-    return explain(t, &req.base, err == 0 ? debros_wait(t->node, &req.base) : err);
+    return dbr_talk_explain(t, &req.base,
+                            err == 0 ? debros_wait(t->node, &req.base) : err);
 }
 
-/* Creates the namespace if necessary, with the `partitions` of the file. Checks that it
+/* Creates the namespace if necessary, with the partitions of the file. Checks that it
  * is empty. */
-static int prepare(const struct dbr_talk *t, struct target *target, uint32_t partitions)
+static int prepare(const struct dbr_talk *t, struct target *target,
+                   struct dbr_unload *from)
 {
+    uint32_t partitions = dbr_unload_partitions(from);
     uint64_t n[2] = {0};
     bool is_missing = false;
     int err = look_at(t, target, &is_missing);
@@ -265,6 +246,7 @@ static int prepare(const struct dbr_talk *t, struct target *target, uint32_t par
                                  : "the namespace %s is not empty: use another namespace",
                              t->ns);
     }
+    err = err == 0 && !is_missing ? dbr_restore_check_keys(t, from) : err;
     const debros_statement mark = {.sql = DBR_SCRIPT_BEGIN_RESTORE};
     return err == 0 ? write_now(t, &mark, 1) : err;
 }
@@ -309,12 +291,12 @@ static int write_pages(const struct dbr_talk *t, struct dbr_unload *from, bool *
     if (err != 0) {
         return t->progress->is_stopped ? err : 0;
     }
+    t->progress->bytes = t->progress->total;
     const debros_value param = dbr_sql_integer(id);
     const debros_statement restore = {DBR_COMMAND(DBR_CMD_RESTORE), &param, 1};
     err = write_now(t, &restore, 1);
     *is_done = err == 0;
     if (*is_done) {
-        dbr_unload_only_keys(from);
         return 0;
     }
     /* After other errors, the write may have happened. */
@@ -323,39 +305,63 @@ static int write_pages(const struct dbr_talk *t, struct dbr_unload *from, bool *
     return is_refused ? 0 : err;
 }
 
+static int fill(const struct dbr_talk *t, const struct target *target,
+                struct dbr_unload *from)
+{
+    bool has_pages = false;
+    int err = 0;
+    if (dbr_unload_pages(from)->is_backup) {
+        debros_detail why = {{0}}; /* the caller does not see a refusal */
+        struct dbr_talk pages = *t;
+        pages.detail = &why;
+        err = write_pages(&pages, from, &has_pages);
+        if (err != 0 && t->detail != NULL) {
+            *t->detail = why;
+        }
+    }
+    if (has_pages) {
+        dbr_unload_begin_keys(from);
+        err = dbr_restore_check_rows(t, from);
+        return err == 0 ? write_all(t, target, from) : err;
+    }
+    err = err == 0 ? dbr_unload_begin_all(from, t->detail) : err;
+    err = err == 0 ? write_all(t, target, from) : err;
+    return err == 0 ? dbr_restore_check_rows(t, from) : err;
+}
+
+/* While the file is checked, nothing of it is done. */
+static bool may_go_on(void *talk, uint64_t size)
+{
+    return dbr_talk_report(talk, 0, size) == 0;
+}
+
 int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detail *detail)
 {
     dbr_assert(node != NULL && backup != NULL && backup->path != NULL);
     struct dbr_talk_progress progress = {0};
     const char *ns = backup->ns == NULL ? DBR_TALK_DEFAULT_NS : backup->ns;
-    const struct dbr_talk t = {.node = node,
-                               .backup = backup,
-                               .detail = detail,
-                               .ns = ns,
-                               .progress = &progress};
+    struct dbr_talk t = {.node = node,
+                         .backup = backup,
+                         .detail = detail,
+                         .ns = ns,
+                         .progress = &progress};
     struct dbr_unload *from = NULL;
-    int err = dbr_unload_open(&from, backup->path, detail);
+    const struct dbr_source source = {
+        .path = backup->path, .may_go_on = may_go_on, .data = &t};
+    int err = dbr_unload_open(&from, &source, detail);
     if (err != 0) {
         return err;
     }
     backup->index = 0;
     dbr_unload_progress(from, &progress.bytes, &progress.total);
     backup->bytes = progress.total;
-    bool has_pages = false;
+    progress.bytes = 0;
+    bool is_backup = dbr_unload_pages(from)->is_backup;
     struct target target = {0};
-    err = prepare(&t, &target, dbr_unload_partitions(from));
-    if (err == 0 && dbr_unload_has_pages(from)) {
-        debros_detail why = {{0}}; /* the caller does not see a refusal */
-        struct dbr_talk pages = t;
-        pages.detail = &why;
-        err = write_pages(&pages, from, &has_pages);
-        if (err != 0 && detail != NULL) {
-            *detail = why;
-        }
-    }
-    if (err == 0) {
-        err = write_all(&t, &target, from);
-    }
+    /* A damaged file leaves no namespace. The checksums of a backup are checked already. */
+    err = is_backup ? 0 : dbr_unload_begin_all(from, detail);
+    err = err == 0 ? prepare(&t, &target, from) : err;
+    err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
-    return err == 0 ? unmark(&t, has_pages) : err;
+    return err == 0 ? unmark(&t, is_backup) : err;
 }

@@ -5,6 +5,7 @@
 #include "command/types.h"
 #include "db/backup_file.h"
 #include "db/unload.h"
+#include "runtime/handle.h"
 
 #define PARTS 4u /* on their way at the same time */
 
@@ -21,20 +22,39 @@ static debros_value blob(const uint8_t *data, size_t len)
     return (debros_value){.type = DEBROS_BLOB, .as.bytes = dbr_bytes(data, len)};
 }
 
-static int begin(const struct dbr_talk *t, struct dbr_unload *from, uint64_t size,
+static int offer(const struct dbr_talk *t, const uint8_t trailer[DBR_PAGE_SIZE],
                  uint64_t *id)
 {
-    uint8_t trailer[DBR_PAGE_SIZE] = {0};
-    struct dbr_talk_question q = {.params = {blob(trailer, sizeof(trailer))}};
+    struct dbr_talk_question q = {.params = {blob(trailer, DBR_PAGE_SIZE)}};
     const debros_value *row = NULL;
-    int err = dbr_unload_read(from, trailer, sizeof(trailer), size, t->detail);
-    err = err == 0 ? dbr_talk_send(t, &q, DBR_COMMAND(DBR_CMD_UPLOAD_BEGIN), 1) : err;
+    int err = dbr_talk_send(t, &q, DBR_COMMAND(DBR_CMD_UPLOAD_BEGIN), 1);
     err = err == 0 ? dbr_talk_hear(t, &q, 2, &row) : err;
     if (err == 0) {
         *id = (uint64_t)row[0].as.integer;
         debros_release(t->node, &q.req.base);
     }
     return err;
+}
+
+/* If no member of this cluster has signed the backup, the caller checks it and signs. */
+static int begin(const struct dbr_talk *t, struct dbr_unload *from, uint64_t *id)
+{
+    uint8_t trailer[DBR_PAGE_SIZE] = {0};
+    const struct dbr_backup_pages *pages = dbr_unload_pages(from);
+    struct dbr_keypair key;
+    int err = DEBROS_EINVAL;
+    if (pages->is_signed) {
+        err = dbr_unload_read(from, trailer, sizeof(trailer), pages->trailer.size,
+                              t->detail);
+        err = err == 0 ? offer(t, trailer, id) : err;
+    }
+    if (err != DEBROS_EINVAL || !dbr_handle_copy_identity(&key, t->node)) {
+        return err;
+    }
+    dbr_backup_trailer_encode(trailer, &pages->trailer, &key);
+    dbr_keypair_wipe(&key);
+    err = dbr_unload_check(from, t->detail);
+    return err == 0 ? offer(t, trailer, id) : err;
 }
 
 static int await_part(const struct dbr_talk *t, struct dbr_talk_question *q)
@@ -82,8 +102,8 @@ int dbr_restore_send_pages(const struct dbr_talk *t, struct dbr_unload *from,
                            uint64_t *id)
 {
     const struct dbr_talk leader = with_leader(t);
-    uint64_t size = t->progress->total - DBR_PAGE_SIZE;
-    int err = begin(&leader, from, size, id);
+    uint64_t size = dbr_unload_pages(from)->trailer.size;
+    int err = begin(&leader, from, id);
     if (err != 0) {
         return err;
     }

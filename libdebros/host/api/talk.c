@@ -1,10 +1,13 @@
 #include "api/talk.h"
 
 #include "api/sql.h"
+#include "base/deadline.h"
 #include "base/detail.h"
 #include "command/command.h"
 #include "command/types.h"
 #include "runtime/handle.h"
+
+#define REPORT_MS 100 /* while a long statement runs */
 
 int dbr_talk_complain(const struct dbr_talk *t, debros_sql *req, int err)
 {
@@ -21,6 +24,36 @@ int dbr_talk_complain(const struct dbr_talk *t, debros_sql *req, int err)
     }
     debros_release(t->node, &req->base);
     return dbr_detail_reason(t->detail, reason, err);
+}
+
+int dbr_talk_explain(const struct dbr_talk *t, debros_req *req, int err)
+{
+    if (err != 0) {
+        dbr_detail_set(t->detail, err, "%s",
+                       req->detail != NULL ? req->detail : debros_strerror(err));
+    }
+    debros_release(t->node, req);
+    return err;
+}
+
+debros_msec dbr_talk_long_timeout(const struct dbr_talk *t)
+{
+    return t->backup->timeout != 0 ? t->backup->timeout : DEBROS_NO_DEADLINE;
+}
+
+int dbr_talk_await(const struct dbr_talk *t, debros_sql *req)
+{
+    while (!dbr_completion_await(dbr_handle_completion(t->node), &req->base, REPORT_MS)) {
+        if (dbr_talk_report(t, t->progress->bytes, t->progress->total) != 0) {
+            debros_cancel(t->node, &req->base);
+        }
+    }
+    int err = debros_wait(t->node, &req->base);
+    if (err == DEBROS_ECANCELED && t->progress->is_stopped) {
+        debros_release(t->node, &req->base);
+        return err;
+    }
+    return err == 0 ? 0 : dbr_talk_complain(t, req, err);
 }
 
 int dbr_talk_report(const struct dbr_talk *t, uint64_t bytes, uint64_t total)

@@ -39,6 +39,12 @@ struct dbr_talk_question {
 
 /* Copies the error message of a request and frees its results. Returns `err`. */
 int dbr_talk_complain(const struct dbr_talk *t, debros_sql *req, int err);
+/* The same for any request that has ended with `err`, also with 0. */
+int dbr_talk_explain(const struct dbr_talk *t, debros_req *req, int err);
+/* For a statement that takes longer with the size of the backup. */
+debros_msec dbr_talk_long_timeout(const struct dbr_talk *t);
+/* Waits for such a statement, which the caller can stop. An error frees the results. */
+int dbr_talk_await(const struct dbr_talk *t, debros_sql *req);
 /* ECANCELED: the caller wants to stop. */
 int dbr_talk_report(const struct dbr_talk *t, uint64_t bytes, uint64_t total);
 

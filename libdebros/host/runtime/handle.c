@@ -29,6 +29,18 @@ const debros_config *dbr_handle_config(const debros_node *node)
     return &dbr_node_behind(node)->config.c;
 }
 
+bool dbr_handle_copy_identity(struct dbr_keypair *out, const debros_node *node)
+{
+    if (dbr_is_handle(node)) {
+        return false;
+    }
+    struct dbr_completion *c = dbr_handle_completion(node);
+    pthread_mutex_lock(&c->lock); /* a node that ends wipes it */
+    *out = node->identity;
+    pthread_mutex_unlock(&c->lock);
+    return true;
+}
+
 struct dbr_completion *dbr_handle_completion(const debros_node *node)
 {
     return &dbr_node_behind(node)->completion;

@@ -40,6 +40,8 @@ void dbr_handle_destroy(debros_node *handle);
 
 /* The others take a node or a handle. */
 const debros_config *dbr_handle_config(const debros_node *node);
+/* Of a node that has started. False for a handle, which has no secret key. */
+bool dbr_handle_copy_identity(struct dbr_keypair *out, const debros_node *node);
 struct dbr_completion *dbr_handle_completion(const debros_node *node);
 
 /* For a request that creates a feed. It belongs to the key. NULL: out of memory. */

@@ -202,7 +202,9 @@ static void finish(debros_node *node)
     dbr_tls_quic_destroy(node->quic);
     node->quic = NULL;
     dbr_start_close_store(node);
+    pthread_mutex_lock(&node->completion.lock);
     dbr_keypair_wipe(&node->identity);
+    pthread_mutex_unlock(&node->completion.lock);
     dbr_keypair_wipe(&node->operator_key);
     pthread_mutex_lock(&node->completion.lock);
     node->state = DBR_NODE_STOPPED;

@@ -224,6 +224,7 @@ struct dbr_query_job {
     bool internal;       /* the cluster's own read: _system is allowed */
     struct dbr_peer_id *signers; /* @upload.begin in a group above 0: the members */
     size_t n_signers;
+    bool may_sign; /* @upload.begin: the caller is an admin of all namespaces */
     /* Nobody waits for it any more: whoever runs it ends soon, without a reply or with
      * any. The one field that is written while the executor has the job. */
     atomic_bool canceled;

@@ -182,6 +182,10 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     dbr_owners_prepare(sql, p, job);
     job->wall_ms = sql->wall_ms;
     job->caller = p->transaction.caller.peer;
+    job->may_sign = dbr_command_is(&job->statement, DBR_CMD_UPLOAD_BEGIN) &&
+                    (dbr_access_rights(sql->config.access, &job->caller,
+                                       dbr_bytes_str(DBR_ALL_NAMESPACES)) &
+                     DBR_RIGHT_ADMIN) != 0;
     job->timeout_ms = dbr_deadline_left(p->deadline, now);
     job->limits = dbr_statement_limits_of(
         dbr_access_namespace(sql->config.access, dbr_bytes_str(job->ns)), &p->transaction,

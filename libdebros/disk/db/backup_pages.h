@@ -1,0 +1,27 @@
+/* The pages of a file that SQLite has open, and that may be a backup. They come through
+ * SQLite's own descriptor: to close a second one would end the locks of the process. */
+#ifndef DBR_DB_BACKUP_PAGES_H
+#define DBR_DB_BACKUP_PAGES_H
+
+#include "db/backup_file.h"
+#include "db/source.h"
+
+/* SQLite's change counter in a backup: the copy, its journal mode and its label. */
+#define DBR_BACKUP_CHANGES 3U
+
+struct dbr_backup_pages {
+    bool is_backup;                    /* nobody has changed it, and each page is right */
+    bool is_signed;                    /* a trailer follows its pages */
+    struct dbr_backup_trailer trailer; /* of a backup: its size and its digest */
+};
+
+uint64_t dbr_backup_pages_size(sqlite3 *sql);
+bool dbr_backup_pages_read(sqlite3 *sql, uint8_t *out, size_t len, uint64_t at);
+/* Reads all pages of a backup. Other files have no checksums, and pass at once. So does a
+ * backup that SQLite has changed. EINVAL: it is damaged; ECANCELED, ENOMEM, EIO. */
+int dbr_backup_pages_check(struct dbr_backup_pages *out, const struct dbr_source *source,
+                           debros_detail *detail);
+/* See dbr_source_renew_checksums(). SQLite's code. */
+int dbr_backup_pages_renew(sqlite3 *sql);
+
+#endif
