@@ -34,7 +34,7 @@ foreach group, sources : {
     'load/json_columns.cpp',
     'load/json_reader.cpp', 'load/kv_files.cpp', 'load/kv_lines.cpp', 'load/load.cpp', 'load/load_csv.cpp',
     'load/load_json.cpp', 'load/load_keys.cpp', 'load/load_schema.cpp', 'load/load_script.cpp',
-    'load/load_source.cpp', 'load/plain_insert.cpp', 'load/text_file.cpp'],
+    'load/load_source.cpp', 'load/plain_insert.cpp', 'load/real_literals.cpp', 'load/text_file.cpp'],
   'shell': ['shell/completer.cpp', 'shell/earlier_writes.cpp', 'shell/line_reader.cpp',
     'shell/live_transaction.cpp', 'shell/run_sql.cpp', 'shell/shell.cpp'],
   'config': ['config/config.cpp', 'config/config_args.cpp', 'config/config_keys.cpp',
@@ -56,7 +56,7 @@ endforeach
 cli_parts = static_library('dbr_cli', cli_sources, gateway_sources, include_directories: inc, cpp_args: edit_args,
   dependencies: [dep_debros_headers, cli_deps])
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
-dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
+dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_debros_cpp, cli_deps],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.

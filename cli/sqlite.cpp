@@ -1,5 +1,6 @@
 #include "sqlite.hpp"
 
+#include "db/source.h"
 #include "db/supplied.h"
 #include "errors.hpp"
 
@@ -114,7 +115,11 @@ void Cursor::reset()
 
 // ---- Database -----------------------------------------------------------------------
 
-Database::Database(const std::string &path, int flags) : sql_(nullptr, sqlite3_close_v2)
+Database::Database(sqlite3 *sql) : sql_(sql, sqlite3_close_v2)
+{
+}
+
+Database::Database(const std::string &path, int flags) : Database(nullptr)
 {
     sqlite3 *sql = nullptr;
     int rc = sqlite3_open_v2(path.c_str(), &sql, flags | SQLITE_OPEN_NOMUTEX, nullptr);
@@ -129,14 +134,21 @@ Database::Database(const std::string &path, int flags) : sql_(nullptr, sqlite3_c
 
 Database Database::open(const std::string &path)
 {
-    Database database(path, SQLITE_OPEN_READONLY);
-    database.run("BEGIN; SELECT count(*) FROM sqlite_schema");
+    debros_detail detail{};
+    dbr_source source{path.c_str(), nullptr, nullptr, nullptr};
+    int err = dbr_source_open(&source, nullptr, &detail);
+    Database database(source.sql);
+    if (err != 0 || dbr_source_check(&source, &detail) != 0) {
+        throw Failure(err == DEBROS_EBUSY ? exit_unavailable : exit_failed, detail.text);
+    }
     return database;
 }
 
 Database Database::open_to_write(const std::string &path)
 {
-    return Database(path, SQLITE_OPEN_READWRITE);
+    Database database(path, SQLITE_OPEN_READWRITE);
+    database.run("PRAGMA synchronous = OFF");
+    return database;
 }
 
 Database Database::temporary()
@@ -144,8 +156,8 @@ Database Database::temporary()
     Database database("", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
     // A user's script must not write to other files.
     sqlite3_limit(database.sql_.get(), SQLITE_LIMIT_ATTACHED, 0);
-    database.run("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; "
-                 "PRAGMA cache_size = -32768");
+    // It keeps its journal: without one, a ROLLBACK undoes nothing.
+    database.run("PRAGMA synchronous = OFF; PRAGMA cache_size = -32768");
     return database;
 }
 
@@ -168,6 +180,34 @@ void Database::run(const std::string &sql)
 {
     if (sqlite3_exec(sql_.get(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) {
         fail(sql_.get());
+    }
+}
+
+bool Database::try_run(const std::string &sql)
+{
+    return sqlite3_exec(sql_.get(), sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
+}
+
+Schema Database::schema()
+{
+    debros_detail detail{};
+    dbr_source_schema *schema = nullptr;
+    if (dbr_source_schema_create(&schema, sql_.get(), &detail) != 0) {
+        throw Failure(exit_failed, detail.text);
+    }
+    return {schema, dbr_source_schema_destroy};
+}
+
+void Database::defend()
+{
+    dbr_source_defend(sql_.get());
+}
+
+void Database::renew_checksums()
+{
+    if (int rc = dbr_source_renew_checksums(sql_.get())) {
+        throw Failure(exit_unavailable,
+                      std::string("the backup cannot be written: ") + sqlite3_errstr(rc));
     }
 }
 

@@ -1,5 +1,7 @@
 // SQLite databases on this machine: the source for loading, and the result of a dump.
 #pragma once
+#include "db/source_schema.h"
+
 #include <debros/debros.hpp>
 
 #include <memory>
@@ -29,11 +31,15 @@ class Cursor
     std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt *)> statement_;
 };
 
+using Schema = std::unique_ptr<dbr_source_schema, void (*)(dbr_source_schema *)>;
+
 class Database
 {
   public:
-    // Opens a file for reading only, as it is at this moment. Throws Failure.
+    // Opens a user's file for reading only, as it is at this moment. Throws Failure, also
+    // if it is damaged or incomplete.
     static Database open(const std::string &path);
+    // For a backup that this program has just made.
     static Database open_to_write(const std::string &path);
     // A temporary database. When it is large it is on the disk; it disappears with the
     // process.
@@ -41,6 +47,10 @@ class Database
 
     // These functions throw Failure with SQLite's message.
     void run(const std::string &sql);
+    bool try_run(const std::string &sql); // false instead of the Failure
+    Schema schema();
+    void defend();          // see dbr_source_defend()
+    void renew_checksums(); // see dbr_source_renew_checksums()
     // Adds an SQL function without arguments that returns `text`.
     void define_constant(const char *name, const std::string &text);
     Cursor query(const std::string &sql);
@@ -49,6 +59,7 @@ class Database
     bool in_transaction() const;
 
   private:
+    explicit Database(sqlite3 *sql);
     explicit Database(const std::string &path, int flags);
     std::unique_ptr<sqlite3, int (*)(sqlite3 *)> sql_;
 };

@@ -4,7 +4,7 @@
 #include "files.hpp"
 #include "load/dumped_keys.hpp"
 #include "load/load_keys.hpp"
-#include "load/load_schema.hpp"
+#include "load/real_literals.hpp"
 #include "output/output.hpp"
 #include "sqltext/sqlite3_script.hpp"
 
@@ -18,39 +18,41 @@ namespace cli
 namespace
 {
 
-// A value as an SQL literal. SQLite's quote() stops at a zero byte and writes "Inf".
+using Write = std::function<void(const std::string &)>;
+
+// A value as an SQL literal, or a real number as it is. quote() stops at a zero byte.
 std::string column_literal(const std::string &column)
 {
     std::string type = "typeof(" + column + ")";
     return "CASE WHEN " + type + " = 'text' AND instr(" + column +
            ", char(0)) THEN 'CAST(x''' || hex(" + column + ") || ''' AS TEXT)' WHEN " +
-           type + " = 'real' AND abs(" + column + ") = 9e999 THEN iif(" + column +
-           " > 0, '9e999', '-9e999') ELSE quote(" + column + ") END";
+           type + " = 'real' THEN " + column + " ELSE quote(" + column + ") END";
 }
 
-void write_rows(Database &source, const LoadTable &table,
-                const std::function<void(const std::string &)> &write)
+void write_rows(Database &source, const dbr_source_table &table, const Write &write)
 {
-    std::string literals, names;
-    for (const auto &column : table.all) {
-        literals += (literals.empty() ? "" : ", ") + column_literal(column);
-        names += (names.empty() ? "" : ", ") + column;
+    RealLiterals reals(source);
+    std::string literals;
+    for (size_t i = 0; i < table.n_columns; i++) {
+        literals += (i > 0 ? ", " : "") + column_literal(table.columns[i]);
     }
     std::string insert =
-        "INSERT INTO " + quoted_name(table.name) + "(" + names + ") VALUES(";
-    Cursor cursor =
-        source.query("SELECT " + literals + " FROM " + quoted_name(table.name));
+        (table.kind == DBR_SOURCE_SHADOW ? DBR_SHADOW_INSERT : "INSERT INTO ") +
+        quoted_name(table.name) + "(" + table.list + ") VALUES(";
+    Cursor cursor = source.query("SELECT " + literals + " FROM " + table.from);
     while (cursor.next()) {
         std::string row = insert;
         for (int i = 0; i < cursor.size(); i++) {
-            row += (i ? "," : "") + script_literal(cursor.text(i));
+            debros::Value cell = cursor.value(i);
+            const double *real = std::get_if<double>(&cell.variant());
+            row += i > 0 ? "," : "";
+            row += real ? reals.of(*real) : script_literal(cell.as<std::string>());
         }
         write(row + ");\n");
     }
 }
 
-void write_keys(Database &source, std::int64_t clock,
-                const std::function<void(const std::string &)> &write)
+void write_keys(Database &source, std::int64_t clock, const Write &write)
 {
     write("-- The keys and values, for `debros load`.\n");
     write(key_tables);
@@ -87,22 +89,72 @@ class TemporaryFolder
     std::string path_;
 };
 
-void write_tables(Database &source,
-                  const std::function<void(const std::string &)> &write)
+// The text of a view or an index can end inside a comment.
+std::string terminated(const std::string &sql)
 {
-    LoadSchema schema = read_schema(source);
-    for (const LoadTable &table : schema.tables) {
-        if (table.is_copied) {
-            write(table.original + ";\n");
-            write_rows(source, table, write);
+    for (const char *end : {";\n", "\n;\n"}) {
+        if (sqlite3_complete((sql + end).c_str()) != 0) {
+            return sql + end;
         }
     }
-    for (const auto &sql : schema.indexes) {
-        write(sql + ";\n");
+    return sql + "*/;\n";
+}
+
+// The statement that makes this full-text index again from the table that has its texts.
+// "": there is no such table, or the index would find other rows.
+std::string rebuild_statement(Database &source, const dbr_source_table &table)
+{
+    bool is_fts5 = false;
+    const std::string name = table.name;
+    for (auto *t = table.next; t != nullptr && t->kind == DBR_SOURCE_SHADOW; t = t->next) {
+        if (t->name == name + "_content") {
+            return "";
+        }
+        is_fts5 = is_fts5 || t->name == name + "_config";
     }
-    for (const auto &statement : schema.last) {
-        write(statement.sql + ";\n");
+    std::string insert = "INSERT INTO " + quoted_name(name) + "(" + quoted_name(name);
+    std::string check = insert + (is_fts5 ? ", rank) VALUES ('integrity-check', 1)"
+                                          : ") VALUES ('integrity-check')");
+    std::string rebuild = insert + ") VALUES ('rebuild');\n";
+    return source.try_run(check) && source.try_run(rebuild) ? rebuild : "";
+}
+
+// Shadow tables are the last resort: nobody can read or edit their rows.
+void write_tables(Database &source, const dbr_source_table *table,
+                  std::string &rebuilds, const Write &write)
+{
+    std::string rebuild;
+    for (; table != nullptr; table = table->next) {
+        if (table->create != nullptr) {
+            write(terminated(table->create));
+            bool is_derived = table->kind == DBR_SOURCE_DERIVED;
+            rebuild = is_derived ? rebuild_statement(source, *table) : "";
+            rebuilds += rebuild;
+        }
+        if (table->from != nullptr && rebuild.empty()) {
+            write_rows(source, *table, write);
+        }
     }
+}
+
+void write_statements(const dbr_source_statement *statement, const Write &write)
+{
+    for (; statement != nullptr; statement = statement->next) {
+        write(terminated(statement->sql));
+    }
+}
+
+void write_database(Database &source, const Write &write)
+{
+    Schema schema = source.schema();
+    std::string rebuilds;
+    write_tables(source, schema->tables, rebuilds, write);
+    write_statements(schema->views, write);
+    write_tables(source, schema->virtual_tables, rebuilds, write);
+    write_statements(schema->indexes, write);
+    write(rebuilds);
+    write_statements(schema->triggers, write);
+    write_statements(schema->settings, write);
 }
 
 } // namespace
@@ -120,17 +172,18 @@ void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys)
 void dump_backup(const std::string &path, const debros::Kv &kv, bool with_keys)
 {
     const size_t piece = 64 << 10;
-    Database source = Database::open(path);
+    Database source = Database::open_to_write(path);
+    source.defend();
     with_keys = with_keys && count_keys(source) > 0;
     std::int64_t clock = with_keys ? present_clock(source, kv) : 0;
-    std::string text = "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
+    std::string text(dump_beginning);
     auto write = [&text](const std::string &sql) {
         text += sql;
         if (text.size() >= piece) {
             write_stdout(std::exchange(text, ""));
         }
     };
-    write_tables(source, write);
+    write_database(source, write);
     if (with_keys) {
         write_keys(source, clock, write);
     }

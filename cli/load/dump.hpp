@@ -3,14 +3,19 @@
 #include <debros/debros.hpp>
 
 #include <string>
+#include <string_view>
 
 namespace cli
 {
 
+// As that of sqlite3, which knows a dump by it.
+inline constexpr std::string_view dump_beginning =
+    "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n";
+
 // Writes to stdout, from a backup. So the script shows the data of one moment, and a
 // large namespace needs no memory.
 void dump_namespace(debros::Node &node, const std::string &ns, bool with_keys);
-// The same for a backup that was just made of the namespace of `kv`.
+// The same for a backup that was just made of the namespace of `kv`. It changes the file.
 void dump_backup(const std::string &path, const debros::Kv &kv, bool with_keys);
 
 } // namespace cli

@@ -72,21 +72,6 @@ void enter_folder(const std::string &folder)
     sqlite3_auto_extension(reinterpret_cast<void (*)()>(guard_connection));
 }
 
-// SQLite reads the missing end of a file as zeros. For "NULL value", see db/unload.c.
-void check_whole(Database &file)
-{
-    if (std::filesystem::file_size(job::file) %
-            std::stoull(file.texts("PRAGMA page_size").at(0)) !=
-        0) {
-        throw Refusal(DEBROS_EINVAL, "the SQLite file is incomplete");
-    }
-    for (const std::string &finding : file.texts("PRAGMA quick_check")) {
-        if (finding != "ok" && finding.rfind("NULL value in ", 0) != 0) {
-            throw Refusal(DEBROS_EINVAL, "the SQLite file is damaged: " + finding);
-        }
-    }
-}
-
 void compress_file()
 {
     std::string name = job::file;
@@ -139,10 +124,10 @@ class HttpJob
             redirect(STDOUT_FILENO, job::file);
             dump_backup(backup.path, session_.node().ns(ns_).kv(), true);
             std::filesystem::remove(backup.path);
-        } else if (has(job::vacuum) || has(job::delete_journal)) {
+        } else if (has(job::vacuum)) {
             Database file = Database::open_to_write(job::file);
-            file.run("PRAGMA synchronous = OFF; PRAGMA journal_mode = DELETE");
-            file.run(has(job::vacuum) ? "VACUUM" : "");
+            file.run("VACUUM");
+            file.renew_checksums();
         }
         if (has(job::compress)) {
             compress_file();
@@ -163,9 +148,6 @@ class HttpJob
         std::vector<std::string> notes;
         Database database =
             source.read(session_.sql(ns_), session_.node().peer_id(), notes);
-        if (source.is_database()) {
-            check_whole(database);
-        }
         LoadOptions options{false, !has(job::no_keys), no_deadline};
         options.replace = has(job::replace);
         options.may_be_empty = !options.replace;

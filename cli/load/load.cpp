@@ -4,11 +4,13 @@
 #include "errors.hpp"
 #include "load/load_keys.hpp"
 #include "load/load_schema.hpp"
+#include "output/output.hpp"
 #include "output/progress.hpp"
 #include "process/signals.hpp"
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <optional>
 #include <set>
 
@@ -38,7 +40,7 @@ class Loader
     Loader(debros::Node &node, const std::string &ns, Database &source,
            const LoadOptions &options)
         : node_(node), target_(node.ns(ns).sql()), source_(source),
-          schema_(read_schema(source)), options_(options)
+          schema_(read_schema(source, !options.replace)), options_(options)
     {
         if (options.with_keys && count_keys(source) > 0) {
             keys_.emplace(node, node.ns(ns).kv(), source);
@@ -47,12 +49,10 @@ class Loader
 
     Loaded run()
     {
-        if (schema_.tables.empty() && !keys_ && !options_.may_be_empty) {
+        if (schema_.names.empty() && !keys_ && !options_.may_be_empty) {
             throw Failure(exit_failed, "it has no tables");
         }
-        if (options_.replace) {
-            put_off_indexes();
-        } else {
+        if (!options_.replace) {
             check_names();
         }
         if (keys_) {
@@ -73,36 +73,31 @@ class Loader
     // Checks whether the tables exist already, and whether rows can be added to them.
     void check_names()
     {
-        auto there = target_.query("SELECT name FROM sqlite_schema").get();
+        auto there = target_.query("SELECT name FROM sqlite_schema WHERE type <> 'trigger'").get();
         for (const auto &row : there) {
             const std::string &name = row[0].as<std::string>();
-            for (LoadTable &table : schema_.tables) {
-                table.exists = table.exists || same_name(table.name, name);
-                if (table.exists && !options_.append) {
-                    throw Failure(exit_conflict, "the table " + table.name +
+            for (const std::string &table : schema_.names) {
+                appends_ = appends_ || same_name(table, name);
+                if (appends_ && !options_.append) {
+                    throw Failure(exit_conflict, "the table " + table +
                                                      " already exists: drop it, or load "
                                                      "into another namespace with -n");
                 }
             }
         }
-    }
-
-    // The old tables still have indexes with these names.
-    void put_off_indexes()
-    {
-        for (LoadTable &table : schema_.tables) {
-            table.indexes.clear();
+        if (appends_) {
+            schema_.last = append_statements(schema_.tables.at(0));
         }
-        schema_.last.insert(schema_.last.begin(), schema_.indexes.begin(),
-                            schema_.indexes.end());
     }
 
+    // A virtual table goes first: it may need another table for that.
     void drop_old(std::vector<debros::Statement> &last)
     {
         auto there = target_
                          .query("SELECT name, type = 'view' FROM pragma_table_list WHERE "
                                 "schema = 'main' AND type <> 'shadow' AND name NOT GLOB "
-                                "'sqlite_*' AND name NOT GLOB '_debros_*'")
+                                "'sqlite_*' AND name NOT GLOB '_debros_*' "
+                                "ORDER BY type <> 'virtual'")
                          .get();
         std::set<std::string> own;
         for (const LoadTable &table : schema_.tables) {
@@ -122,20 +117,20 @@ class Loader
 
     void copy_all()
     {
-        std::uint64_t total = 0;
+        std::vector<std::uint64_t> counts;
         for (const LoadTable &table : schema_.tables) {
-            total += table.is_copied ? count(table) : 0;
+            counts.push_back(std::stoull(source_.texts(table.source->count).at(0)));
         }
-        Progress progress("loading", total);
+        Progress progress("loading",
+                          std::accumulate(counts.begin(), counts.end(), std::uint64_t{0}));
         for (const LoadTable &table : schema_.tables) {
-            if (!table.is_copied) {
-                continue;
-            }
-            made_++;
+            std::uint64_t count = counts[made_++];
             send({debros::Statement(table.create)});
             settle();
             copy(table, progress);
             settle();
+            check_count(table, count);
+            loaded_.rows += table.source->kind != DBR_SOURCE_SHADOW ? count : 0;
             for (const std::string &index : table.indexes) {
                 send({debros::Statement(index)});
                 settle();
@@ -143,16 +138,25 @@ class Loader
         }
     }
 
-    std::uint64_t count(const LoadTable &table)
+    void check_count(const LoadTable &table, std::uint64_t wanted)
     {
-        Cursor cursor = source_.query("SELECT count(*) FROM " + quoted_name(table.name));
-        cursor.next();
-        return static_cast<std::uint64_t>(cursor.integer(0));
+        auto rows = target_.query("SELECT count(*) FROM " + quoted_name(table.staging))
+                        .timeout(options_.timeout)
+                        .get();
+        auto found = static_cast<std::uint64_t>(rows[0][0].as<std::int64_t>());
+        if (found != wanted) {
+            throw Failure(exit_failed,
+                          "the table " + std::string(table.source->name) + " has got " +
+                              std::to_string(found) + " of the " + plural(wanted, "row") +
+                              " of the file, so nothing was loaded: check the file with "
+                              "PRAGMA integrity_check");
+        }
     }
 
     void copy(const LoadTable &table, Progress &progress)
     {
-        Cursor cursor = source_.query(table.select);
+        Cursor cursor = source_.query(std::string("SELECT ") + table.source->list +
+                                      " FROM " + table.source->from);
         size_t columns = static_cast<size_t>(cursor.size());
         size_t rows = std::clamp<size_t>(max_params / columns, 1, max_rows);
         std::vector<debros::Value> values;
@@ -173,7 +177,7 @@ class Loader
                 size += size_of(values.back());
             }
             bytes += size;
-            loaded_.rows++;
+            copied_++;
             // The leader has to prepare each statement that has another number of rows.
             bool is_whole = values.size() == rows * columns;
             bool is_full = bytes >= (is_whole ? max_bytes : 2 * max_bytes);
@@ -184,7 +188,7 @@ class Loader
                 send(std::move(batch));
                 batch.clear();
                 bytes = 0;
-                progress.reach(loaded_.rows);
+                progress.reach(copied_);
             }
         }
         flush();
@@ -280,26 +284,15 @@ class Loader
     {
         std::vector<debros::Statement> last;
         last.emplace_back("PRAGMA foreign_keys = OFF");
-        last.emplace_back("PRAGMA legacy_alter_table = ON");
         if (options_.replace) {
             drop_old(last);
         }
-        for (const LoadTable &table : schema_.tables) {
-            if (table.is_copied && table.exists) {
-                last.emplace_back(
-                    "INSERT INTO " + quoted_name(table.name) + table.columns +
-                    " SELECT " + table.columns.substr(1, table.columns.size() - 2) +
-                    " FROM " + quoted_name(table.staging) + " ORDER BY rowid");
-                last.emplace_back("DROP TABLE " + quoted_name(table.staging));
-            } else if (table.is_copied) {
-                last.emplace_back("ALTER TABLE " + quoted_name(table.staging) +
-                                  " RENAME TO " + quoted_name(table.name));
-            }
-        }
-        last.emplace_back("PRAGMA legacy_alter_table = OFF");
         last.insert(last.end(), schema_.last.begin(), schema_.last.end());
         auto results = exec_last(std::move(last));
-        loaded_.tables = schema_.tables.size();
+        if (appends_) { // the INSERT follows the PRAGMA
+            loaded_.added = static_cast<std::uint64_t>(results.at(1).rows_affected);
+        }
+        loaded_.tables = schema_.names.size();
         loaded_.index = results.empty() ? 0 : results[0].index;
     }
 
@@ -307,10 +300,9 @@ class Loader
     {
         wait_for_fewer_than(1);
         std::vector<debros::Statement> drops{"PRAGMA foreign_keys = OFF"};
-        for (const LoadTable &table : schema_.tables) {
-            if (table.is_copied && made_-- > 0) {
-                drops.emplace_back("DROP TABLE IF EXISTS " + quoted_name(table.staging));
-            }
+        for (size_t i = 0; i < made_; i++) {
+            drops.emplace_back("DROP TABLE IF EXISTS " +
+                               quoted_name(schema_.tables[i].staging));
         }
         if (drops.size() > 1) {
             (void)target_.exec(std::move(drops)).timeout(no_deadline).wait();
@@ -328,7 +320,9 @@ class Loader
     std::optional<KeyLoader> keys_;
     bool may_be_loaded_ = false; // the last transaction has no answer
     Loaded loaded_;
-    int made_ = 0; // number of tables that may still have their temporary names
+    bool appends_ = false;     // the one table of the source exists
+    std::uint64_t copied_ = 0; // rows, also of shadow tables
+    size_t made_ = 0; // number of tables that may still have their temporary names
     std::uint64_t sent_ = 0;
     std::uint64_t answered_ = 0; // the number of the last answer
     std::map<std::uint64_t, debros::Canceler> running_; // by their numbers

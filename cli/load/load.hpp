@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace cli
@@ -14,6 +15,7 @@ namespace cli
 struct Loaded {
     size_t tables = 0;
     std::uint64_t rows = 0;
+    std::optional<std::uint64_t> added; // of these, to a table that existed
     std::uint64_t keys = 0;
     std::uint64_t index = 0; // log index of the last transaction
 };

@@ -9,27 +9,28 @@
 namespace cli
 {
 
+// A table whose rows travel. They wait in a staging table until everything is loaded.
 struct LoadTable {
-    std::string name;
-    std::string staging; // its name until everything is loaded
-    bool exists = false; // in the namespace
-    bool is_copied = true; // otherwise it is created at the end, from the other tables
-    std::string original; // the statement that created it
-    std::string create; // the same with the temporary name
-    std::vector<std::string> indexes; // on this table
-    std::vector<std::string> all; // the columns that are copied: "rowid", "\"a\""
-    std::string columns;              // "(a, b)"
-    std::string select; // reads its rows
+    const dbr_source_table *source = nullptr;
+    std::string staging;
+    std::string create;               // the staging table
+    std::vector<std::string> indexes; // on it
     std::string insert;               // "INSERT INTO ... VALUES "
 };
 
 struct LoadSchema {
+    Schema source;
+    std::vector<std::string> names; // of the tables, without shadow tables
     std::vector<LoadTable> tables;
-    std::vector<std::string> indexes; // the statements that created them
-    std::vector<debros::Statement> last; // run after all tables have their final names
+    // Makes the database of the staging tables, while foreign keys are off.
+    std::vector<std::string> last;
 };
 
+// `may_index`: the names of the indexes are free already, so staging tables can have them.
 // Throws Failure when something cannot be loaded.
-LoadSchema read_schema(Database &source);
+LoadSchema read_schema(Database &source, bool may_index);
+
+// Replaces `last` for a source of one table, which exists in the namespace.
+std::vector<std::string> append_statements(const LoadTable &table);
 
 } // namespace cli

@@ -1,6 +1,7 @@
 #include "load/load_script.hpp"
 
 #include "errors.hpp"
+#include "load/dump.hpp"
 #include "load/plain_insert.hpp"
 #include "output/progress.hpp"
 #include "sqltext/splitter.hpp"
@@ -66,9 +67,12 @@ class Runner
 };
 
 // An earlier transaction may have ended correctly; only the last one counts.
-void check_end(const Database &database, const std::string &last)
+void check_end(const Database &database, const std::string &last,
+               const std::string &beginning)
 {
-    if (database.in_transaction()) {
+    bool lacks_begin = !beginning.empty() && beginning != dump_beginning &&
+                       dump_beginning.substr(0, beginning.size()) == beginning;
+    if (database.in_transaction() || lacks_begin) {
         throw Failure(exit_failed, "it ends without COMMIT: the file is incomplete");
     }
     if (last == "ROLLBACK") {
@@ -86,6 +90,7 @@ Database run_script(TextFile &file, const std::string &caller)
     Runner runner(database);
     Progress progress("reading", file.size());
     std::string text, last;
+    const std::string beginning = file.head().substr(0, dump_beginning.size());
     size_t at = 0; // in `text`; everything before it has run
     size_t line = 1;
     for (bool is_last = false; !is_last || at < text.size();) {
@@ -115,9 +120,10 @@ Database run_script(TextFile &file, const std::string &caller)
         line += count_lines(rest.substr(piece.begin, piece.next - piece.begin));
         at += piece.next;
     }
-    check_end(database, last);
+    check_end(database, last, beginning);
     // .dump uses this to write virtual tables
     database.run("PRAGMA writable_schema = RESET");
+    database.defend();
     return database;
 }
 

@@ -102,7 +102,11 @@ LoadSource::Kind LoadSource::find_kind()
                         options_.skip > 0 || options_.no_header;
     bool is_table = has_csv_flag || !options_.table.empty();
     const std::string &bytes = file_.head();
-    if (bytes.compare(0, 16, "SQLite format 3\0"s) == 0) {
+    const std::string magic = "SQLite format 3\0"s;
+    // A database that is cut inside these words must not pass for the header of a CSV.
+    bool is_cut = !bytes.empty() && magic.compare(0, bytes.size(), bytes) == 0 &&
+                  !is_table && ending_ != ".CSV";
+    if (is_cut || bytes.compare(0, magic.size(), magic) == 0) {
         if (is_pipe || is_table || !options_.encoding.empty()) {
             throw UsageError(named("it is an SQLite database: ") +
                              (is_pipe
