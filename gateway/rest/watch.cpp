@@ -29,10 +29,9 @@ class WatchStream final : public EventStream
     // `now` is the version of the newest state.
     void begin(std::string now)
     {
-        now_ = std::move(now);
         has_position_ = !after_.empty();
         if (after_.empty()) {
-            after_ = now_;
+            after_ = std::move(now);
         }
         start(cli::hex(after_));
     }
@@ -40,14 +39,6 @@ class WatchStream final : public EventStream
   private:
     void open(Exchange &exchange) override
     {
-        if (!now_.empty() && after_ > now_) {
-            // A version of the future is of another cluster. The watch would be silent
-            // until this cluster has reached it.
-            after_ = now_;
-            announce("resync", cli::hex(after_));
-            has_position_ = false;
-        }
-        now_.clear();
         debros_watch req{};
         req.ns = exchange.ns().c_str();
         req.key = bytes_of(prefix_);
@@ -88,7 +79,6 @@ class WatchStream final : public EventStream
 
     std::string prefix_;
     std::string after_;         // the version of the last event
-    std::string now_;           // only before the first feed
     bool has_position_ = false; // the client knows the keys up to `after_`
     bool spans_partitions_ = false;
 };

@@ -9,7 +9,11 @@
  * asks again when there is room.
  *
  * A watch over all partitions has one such query, a *leg*, for each group. It begins with
- * one leg for all. The partitions that an answer does not serve get a new leg. */
+ * one leg for all. The partitions that an answer does not serve get a new leg.
+ *
+ * A position can be ahead of a replica: that one is behind, or the position is of another
+ * log, as after a restore. Only a linearizable read can tell which. A watch begins with
+ * one, and a leg makes another one when it is ahead of the replica that has answered. */
 #include "requests/watch.h"
 
 #include <stdio.h>
@@ -36,6 +40,7 @@
 #define WATCHES_MAX      4096u
 #define WAIT_MS          30000u /* for a change on this node */
 #define ANSWER_MS        10000u /* an answer may take so much longer */
+#define CHECK_MS         1000u  /* for the read that checks a position */
 #define RETRY_MS         100u
 #define RETRY_MAX_MS     5000u
 #define ROOM_MS          10u /* between two looks for room in the pool */
@@ -51,6 +56,8 @@ struct leg {
     bool is_behind;  /* the next answer may be large, and come at once */
     size_t reserved; /* for that answer, while its query runs */
     dbr_time waits_until;
+    bool is_doubted; /* the next or running query checks `after` */
+    bool must_list;  /* `after` has replaced a position of another log; not told yet */
     /* Only with `starts`. */
     uint8_t set[DBR_PARTITION_SET_SIZE];
     uint32_t asked; /* the partition to which the query goes; `after` is of its group */
@@ -192,6 +199,7 @@ static int send(struct dbr_core *core, const struct dbr_watch *watch,
         dbr_sql_integer(room > LEG_EVENTS_MIN ? room : LEG_EVENTS_MIN),
         dbr_sql_integer(wait),
         dbr_sql_blob(leg->set, sizeof(leg->set))};
+    const debros_value any_key = dbr_sql_blob("", 1);
     struct dbr_sql_read read = {
         .ns = watch->ns,
         .partitions = watch->partitions,
@@ -202,8 +210,25 @@ static int send(struct dbr_core *core, const struct dbr_watch *watch,
         read.ns = dbr_partition_name(name, dbr_bytes_str(watch->ns), leg->asked);
         read.statement.n_params++;
     }
+    if (leg->is_doubted) {
+        read.statement = (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), &any_key, 1};
+        read.level = DEBROS_LINEARIZABLE;
+    }
+    uint32_t timeout = leg->is_doubted ? CHECK_MS : wait + ANSWER_MS;
     return dbr_sql_query(dbr_group_sql(core->group), token, &read, false,
-                         dbr_time_add(now, wait + ANSWER_MS), now);
+                         dbr_time_add(now, timeout), now);
+}
+
+static bool tell(struct dbr_core *core, struct dbr_watch *watch, const debros_value *row);
+
+/* False: out of memory. */
+static bool tell_to_list(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg)
+{
+    uint8_t version[DBR_MOMENT_SIZE];
+    const debros_value row[DBR_WATCH_COLUMNS] = {
+        [2] = {.type = DEBROS_BLOB, .as.bytes = dbr_moment_write(leg->after, version)}};
+    leg->must_list = !tell(core, watch, row);
+    return !leg->must_list;
 }
 
 static void ask(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
@@ -213,7 +238,8 @@ static void ask(struct dbr_core *core, struct dbr_watch *watch, struct leg *leg,
         leg->ask_at = DBR_TIME_NEVER;
         return;
     }
-    if (leg->is_behind && !pool_has_room(core, watch)) {
+    if ((leg->must_list && !tell_to_list(core, watch, leg)) ||
+        (leg->is_behind && !pool_has_room(core, watch))) {
         plan_ask(core, leg, dbr_time_add(now, ROOM_MS));
         return;
     }
@@ -287,6 +313,16 @@ static void aim(const struct dbr_watch *watch, struct leg *leg)
         }
     }
     leg->after = leg->is_settled ? leg->after : dbr_moment_after(start);
+}
+
+/* `index` is that of a linearizable read, so no replica had given out a higher one. */
+static void check_position(struct leg *leg, uint64_t index)
+{
+    if (leg->after.index <= index) {
+        return;
+    }
+    leg->after = dbr_moment_after(index);
+    leg->must_list = true;
 }
 
 /* If a settled leg loses partitions, they move. Its moment is from before the move, and
@@ -491,7 +527,11 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
     int err = reply == NULL ? DEBROS_ENOMEM : reply->status;
     leg->token = 0;
     reserve(core, watch, leg, 0);
-    if (err == 0 && !is_sound(watch, reply)) {
+    if (leg->is_doubted) { /* without a leader, the watch goes on as it is */
+        leg->is_doubted = false;
+        check_position(leg, err == 0 ? reply->index : UINT64_MAX);
+        ask_again(core, watch, now);
+    } else if (err == 0 && !is_sound(watch, reply)) {
         end(core, watch, DEBROS_EPROTO, 0, "the member's answer is malformed");
     } else if (err == DEBROS_ESTATE && reply->partitions != 0) {
         end(core, watch, DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
@@ -510,6 +550,7 @@ void dbr_watch_answered(struct dbr_core *core, const struct dbr_operation *op,
             take_served(watch, leg, reply->results[1].cells->as.bytes.data)) {
             take(core, watch, leg, &reply->results[0], now);
         }
+        leg->is_doubted = reply->index != 0 && reply->index < leg->after.index;
         ask_again(core, watch, now);
     }
 }
@@ -552,6 +593,7 @@ static struct dbr_watch *create(struct dbr_core *core, const struct dbr_operatio
         !dbr_moment_read(&watch->legs.after, request->watch->after)) {
         watch->legs.after = dbr_moment_after(reply->index);
     }
+    check_position(&watch->legs, reply->index);
     dbr_buf_add(&watch->key, key.data, key.len);
     HASH_ADD(hh, core->watches, feed, sizeof(watch->feed), watch);
     if (!dbr_hash_added(watch)) {

@@ -342,6 +342,7 @@ static bool fill(const struct dbr_watch_log *log, const struct wish *wish,
                               .n_rows = n + 1};
     reply->results = result;
     reply->n_results = 1;
+    reply->index = log->upto.index;
     return ok;
 }
 
