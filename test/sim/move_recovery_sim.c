@@ -509,12 +509,12 @@ static void check_keys(struct run *r)
     }
 }
 
-/* A recovered group 0 cannot skip the indexes of a target that it has never heard of. */
+/* A source that has survived does not leap over a target that group 0 never knew. */
 static void check_versions(struct run *r)
 {
     uint64_t highest = 0;
     bool may_fall = r->home >= 0 && sim_group_of(&r->w, r->name) == r->source &&
-                    (r->source == 0 || has_target_opened(r, false));
+                    r->source != 0 && has_target_opened(r, false);
     for (int i = 0; i < r->n_keys && !may_fall; i++) {
         if (r->versions[i] != 0 && r->versions[i] <= highest) {
             sim_fail(&r->w, "key %d has the version %llu, after %llu", i,

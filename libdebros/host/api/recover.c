@@ -15,6 +15,7 @@
 #include "runtime/config.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
+#include "runtime/log_leap.h"
 #include "runtime/rejoin.h"
 #include "runtime/storage.h"
 #include "store/folder.h"
@@ -80,7 +81,10 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
 static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
 {
     const struct dbr_store_config *config = &f->config->store;
-    int err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, config, detail);
+    struct dbr_store_config alone = *config; /* no other thread works on its files */
+    alone.move_pages = 0;
+    alone.waiting_pages = 0;
+    int err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, &alone, detail);
     if (err != 0) {
         return err;
     }
@@ -104,12 +108,14 @@ static int write_beginning(struct folder *f, debros_detail *detail)
     const struct dbr_recover_config *c = f->config;
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
+    const char *sure = (const char *)f->groups.sure.data;
+    uint64_t leap = dbr_log_leap_index(f->log, 0, c->wall_ms);
     dbr_arena_init(&arena, 0);
     int err = dbr_core_recover(&ops, &arena, dbr_log_state(f->log), f->file.cluster_id,
-                               c->node_key, c->operator_key,
-                               (const char *)f->groups.sure.data, c->rng, c->wall_ms);
+                               c->node_key, c->operator_key, sure, leap, c->rng,
+                               c->wall_ms);
     if (err == 0) {
-        err = dbr_store_write_log(f->store, ops, detail);
+        err = dbr_log_leap(f->log, f->store, ops, leap, detail);
     } else {
         dbr_detail_set(detail, err, "%s: recovery failed: %s", f->fs->root,
                        debros_strerror(err));

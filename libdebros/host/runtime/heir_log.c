@@ -3,9 +3,8 @@
 #include "base/detail.h"
 #include "core/bootstrap.h"
 #include "log/log.h"
+#include "runtime/log_leap.h"
 #include "store/folder.h"
-
-#define READ_BYTES (4U << 20)
 
 struct work {
     struct dbr_replica_job *job;
@@ -14,77 +13,11 @@ struct work {
     struct dbr_arena arena;
 };
 
-static int no_memory(const struct work *w)
-{
-    return dbr_detail_set(&w->job->detail, DEBROS_ENOMEM,
-                          "out of memory for the recovery of a group");
-}
-
-/* Destroys `apply`. */
-static int run(const struct work *w, struct dbr_apply_job *apply)
-{
-    if (apply == NULL) {
-        return no_memory(w);
-    }
-    dbr_store_apply(w->store, apply);
-    int err = apply->status;
-    w->job->detail = apply->detail;
-    dbr_apply_job_destroy(apply);
-    return err;
-}
-
-static int apply_read(const struct work *w, const struct dbr_log_read *read)
-{
-    struct dbr_apply_job *apply = dbr_apply_job_create(DBR_APPLY_ENTRIES);
-    if (apply == NULL) {
-        return no_memory(w);
-    }
-    struct dbr_apply_entry **tail = &apply->entries;
-    for (size_t i = 0; i < read->n_entries; i++) {
-        const struct dbr_log_entry *entry = &read->entries[i];
-        if (entry->type != DBR_ENTRY_COMMAND) {
-            continue;
-        }
-        *tail = dbr_apply_entry_create(read->range.first + i, entry->term, false,
-                                       entry->data);
-        if (*tail == NULL) {
-            dbr_apply_job_destroy(apply);
-            return no_memory(w);
-        }
-        tail = &(*tail)->next;
-    }
-    return run(w, apply);
-}
-
-static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
-{
-    int err = 0;
-    while (err == 0 && first <= last) {
-        struct dbr_log_read read = {
-            .range = {.first = first, .last = last, .max_bytes = READ_BYTES}};
-        dbr_log_read(w->log, &read);
-        w->job->detail = read.detail;
-        err = read.status != 0 ? read.status : apply_read(w, &read);
-        first += read.n_entries;
-        dbr_log_read_finish(&read);
-    }
-    return err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_CHECKPOINT));
-}
-
-/* Above all indexes of the lost group, however far this replica was behind. */
-static uint64_t next_beginning(const struct dbr_log_state *state, int64_t wall_ms)
-{
-    uint64_t by_log = state->first_index + state->n_entries + DBR_RECOVERY_LEAP;
-    uint64_t by_time = dbr_recovery_index_at(wall_ms);
-    return by_log > by_time ? by_log : by_time;
-}
-
 static int write_all(struct work *w)
 {
     const struct dbr_log_state *state = dbr_log_state(w->log);
     const struct dbr_replica_job *job = w->job;
-    uint64_t first = state->snapshot_index + 1;
-    uint64_t index = next_beginning(state, job->wall_ms);
+    uint64_t index = dbr_log_leap_index(w->log, job->home_index, job->wall_ms);
     struct dbr_log_op *ops = NULL;
     struct dbr_commands commands;
     struct dbr_rng rng;
@@ -99,18 +32,10 @@ static int write_all(struct work *w)
                                     .rng = &rng,
                                     .wall_ms = job->wall_ms};
     if (dbr_bootstrap_begin(&ops, &b) != 0) {
-        return no_memory(w);
+        return dbr_detail_set(&w->job->detail, DEBROS_ENOMEM,
+                              "out of memory for the recovery of a group");
     }
-    const struct dbr_log_op *append = ops->next;
-    const struct dbr_log_op leap = {.type = DBR_LOG_SNAPSHOT,
-                                    .index = index,
-                                    .term = ops->value,
-                                    .keep_from = index + 1,
-                                    .configuration_index = index,
-                                    .configuration = append->entries[0].data};
-    int err = dbr_log_write(w->log, ops, &w->job->detail);
-    err = err != 0 ? err : apply_up_to(w, first, append->index + append->n_entries - 1);
-    return err != 0 ? err : dbr_log_write(w->log, &leap, &w->job->detail);
+    return dbr_log_leap(w->log, w->store, ops, index, &w->job->detail);
 }
 
 int dbr_heir_log_write(struct dbr_replica_job *job, const struct dbr_store_config *config)

@@ -21,6 +21,7 @@ runtime_sources = files(
   'kv_statement.c',
   'lifecycle.c',
   'local_read.c',
+  'log_leap.c',
   'log_sink.c',
   'metrics.c',
   'node.c',

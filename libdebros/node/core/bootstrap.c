@@ -110,7 +110,7 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
                        const uint8_t operator_key[DBR_PUBLIC_KEY_SIZE],
                        struct dbr_rng *rng, int64_t wall_ms)
 {
-    return dbr_core_recover(ops, arena, NULL, cluster_id, node_key, operator_key, NULL,
+    return dbr_core_recover(ops, arena, NULL, cluster_id, node_key, operator_key, NULL, 0,
                             rng, wall_ms);
 }
 
@@ -118,8 +118,8 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, const char *sure, struct dbr_rng *rng,
-                     int64_t wall_ms)
+                     const uint8_t *operator_key, const char *sure, uint64_t leap,
+                     struct dbr_rng *rng, int64_t wall_ms)
 {
     struct dbr_commands commands;
     struct dbr_commands for_groups;
@@ -139,7 +139,7 @@ int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
         dbr_commands_bootstrap(&commands, cluster_id, &b.node, &operator_id);
     } else {
         dbr_commands_recover(&commands, cluster_id, &b.node, &operator_id);
-        dbr_recovery_mark(&commands);
+        dbr_recovery_mark(&commands, leap);
         dbr_commands_init(&for_groups, arena);
         dbr_recovery_send_away(&for_groups, sure);
         b.more = &for_groups;

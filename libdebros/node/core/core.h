@@ -313,12 +313,12 @@ int dbr_core_bootstrap(struct dbr_log_op **ops, struct dbr_arena *arena,
 /* The log operations for disaster recovery, if all other voters are lost. They follow
  * after the entries in `state`, which all count as committed. Then this node is the only
  * member, and the cluster has another id. `operator_key` can be NULL. `sure`: see
- * dbr_recovery_send_away(). */
+ * dbr_recovery_send_away(). The caller then lets the log leap to `leap`. */
 int dbr_core_recover(struct dbr_log_op **ops, struct dbr_arena *arena,
                      const struct dbr_log_state *state,
                      const uint8_t cluster_id[DBR_CLUSTER_ID_SIZE],
                      const uint8_t node_key[DBR_PUBLIC_KEY_SIZE],
-                     const uint8_t *operator_key, const char *sure, struct dbr_rng *rng,
-                     int64_t wall_ms);
+                     const uint8_t *operator_key, const char *sure, uint64_t leap,
+                     struct dbr_rng *rng, int64_t wall_ms);
 
 #endif

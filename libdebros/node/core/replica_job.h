@@ -44,6 +44,7 @@ struct dbr_replica_job {
     struct dbr_replica_seed seed; /* the same */
     /* CREATE, in place of `first`: it founds an heir, unless `heir.group` is 0. */
     struct dbr_heir heir;
+    uint64_t home_index; /* of group 0 */
     int64_t wall_ms;
     uint64_t random;
     struct dbr_arena arena;

@@ -117,7 +117,7 @@ int dbr_replicas_seed(struct dbr_core *core, uint32_t group, uint64_t number,
 }
 
 int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
-                         uint64_t from, dbr_time now)
+                         uint64_t from, uint64_t home_index, dbr_time now)
 {
     const struct dbr_replica *old = dbr_replicas_find(core, from);
     if (from != 0 && (old == NULL || old->info.state != DBR_REPLICA_STOPPED)) {
@@ -132,6 +132,7 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
     if (err == 0) {
         struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
         job->heir = heir;
+        job->home_index = home_index;
         job->wall_ms = core->wall_ms;
         job->random = dbr_rng_u64(core->rng);
     }

@@ -276,12 +276,14 @@ static bool reaches_seats(const struct founding *f)
 static bool create(const struct founding *f, const struct dbr_group *source,
                    const struct dbr_export *export)
 {
-    uint64_t leap = f->move->leaps ? dbr_recovery_index_at(f->core->wall_ms) : 0;
+    uint64_t home = f->core->directory->index;
+    uint64_t index = f->move->leaps || dbr_leap_is_made(home)
+                         ? dbr_leap_index(export->index, home, f->core->wall_ms)
+                         : export->index;
     const struct dbr_replica_seed seed = {.group = f->move->source,
                                           .number = dbr_group_server(source),
                                           .export = export->number,
-                                          .index =
-                                              leap > export->index ? leap : export->index,
+                                          .index = index,
                                           .names = f->move->names};
     struct dbr_commands first;
     struct dbr_arena arena;

@@ -4,6 +4,7 @@
 
 #include "cluster/copy.h"
 #include "cluster/groups.h"
+#include "cluster/leap.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "core/replicas.h"
@@ -49,34 +50,45 @@ static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
     dbr_arena_finish(&arena);
 }
 
+/* After a leap of group 0, the new group may get a namespace of a lost log. */
+static int found(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
+{
+    uint64_t home = core->directory->index;
+    const struct dbr_replica_seed leap = {.index = dbr_leap_index(0, home, core->wall_ms),
+                                          .names = ""};
+    struct dbr_commands first;
+    struct dbr_arena arena;
+    dbr_arena_init(&arena, 0);
+    dbr_commands_init(&first, &arena);
+    dbr_copy_found(&first);
+    int err = first.failed
+                  ? DEBROS_ENOMEM
+                  : dbr_replicas_seed(core, seat->group, seat->number, &first,
+                                      dbr_leap_is_made(home) ? &leap : NULL, now);
+    dbr_arena_finish(&arena);
+    return err;
+}
+
 /* False: not now. Then no higher number may be created either. */
 static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
 {
     const struct dbr_group *older = dbr_groups_find(core, seat->group);
     const struct dbr_directory_group *group =
         dbr_directory_find(&core->directory->table, seat->group);
-    struct dbr_commands first;
-    struct dbr_arena arena;
     if (older != NULL) { /* a member gets a new seat only when its last one has ended */
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }
     if (seat->founds_heir) {
         dbr_replicas_stop(core, seat->heir_of, now);
         return dbr_replicas_inherit(core, seat->group, seat->number, seat->heir_of,
-                                    now) == 0;
+                                    core->directory->index, now) == 0;
     }
     if (seat->state == DBR_SEAT_FOUNDER && (group == NULL || group->is_seeded)) {
         return dbr_move_founder_create(core, seat, now); /* it must not begin empty */
     }
-    dbr_arena_init(&arena, 0);
-    dbr_commands_init(&first, &arena);
-    dbr_copy_found(&first);
-    int err =
-        first.failed
-            ? DEBROS_ENOMEM
-            : dbr_replicas_create(core, seat->group, seat->number,
-                                  seat->state == DBR_SEAT_FOUNDER ? &first : NULL, now);
-    dbr_arena_finish(&arena);
+    int err = seat->state == DBR_SEAT_FOUNDER
+                  ? found(core, seat, now)
+                  : dbr_replicas_create(core, seat->group, seat->number, NULL, now);
     return err == 0;
 }
 

@@ -9,6 +9,7 @@ cluster_sources = files(
   'groups.c',
   'http_url.c',
   'invite.c',
+  'leap.c',
   'listings.c',
   'member_list.c',
   'members.c',

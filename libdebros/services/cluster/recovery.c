@@ -65,12 +65,19 @@ void dbr_recovery_retire(struct dbr_commands *c, uint32_t group)
 
 /* ---- Group 0 is lost --------------------------------------------------------------- */
 
-void dbr_recovery_mark(struct dbr_commands *c)
+/* A repeated recovery adds two entries, and makes the gap of the first one longer. */
+static const char begin_gap[] = "REPLACE INTO cluster SELECT 'gap_from', debros_index() "
+                                "WHERE debros_index() - 2 IS NOT " ROW("'gap_to'");
+
+void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
 {
+    debros_value to = dbr_sql_integer(index);
     debros_value leap = dbr_sql_integer(DBR_RECOVERY_LEAP);
     dbr_commands_add(c, NULL,
                      "REPLACE INTO cluster VALUES('old_numbers', " OLD_NUMBERS " + ?1)",
                      &leap, 1);
+    dbr_commands_add(c, NULL, begin_gap, NULL, 0);
+    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('gap_to', ?1)", &to, 1);
     dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('recovered', debros_index())",
                      NULL, 0);
 }

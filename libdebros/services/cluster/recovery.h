@@ -21,21 +21,13 @@
 #define DBR_CLUSTER_RECOVERY_H
 
 #include "cluster/commands.h"
-
-/* What counters skip, because nobody knows how far they had come. */
-#define DBR_RECOVERY_LEAP 1048576
-
-/* No group writes a million entries a second. So the time gives an index above all of a
- * lost group. */
-static inline uint64_t dbr_recovery_index_at(int64_t wall_ms)
-{
-    return wall_ms > 0 ? (uint64_t)wall_ms / 1000 * DBR_RECOVERY_LEAP : 0;
-}
+#include "cluster/leap.h"
 
 /* ---- Group 0 is lost ---- */
 
-/* The last statements of the transaction of dbr_commands_recover(). */
-void dbr_recovery_mark(struct dbr_commands *c);
+/* The last statements of the transaction of dbr_commands_recover(). The log then goes on
+ * behind `index`. */
+void dbr_recovery_mark(struct dbr_commands *c, uint64_t index);
 /* For the databases before the recovery. Its one value is `sure` below; it fails in a
  * cluster without groups. */
 extern const char dbr_recovery_sure_query[];

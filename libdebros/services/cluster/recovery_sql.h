@@ -14,7 +14,7 @@
     rowid " < (SELECT r.rowid FROM cluster AS r WHERE r.key = 'recovered')"
 
 /* No group has copied so high a `changed`. So each SYNC waits until it has reported. */
-#define HIGH_CHANGED "(unixepoch('now') << 20)"
+#define HIGH_CHANGED "max(unixepoch('now') << 20, ifnull(" ROW("'gap_to'") ", 0))"
 
 /* A group that group 0 has never heard of. */
 #define IS_UNKNOWN(group) \

@@ -1,0 +1,163 @@
+/* Versions and watches when a namespace gets another log. */
+#include "shop.h"
+
+#include "command/change.h"
+#include "sim/disaster.h"
+
+static struct sim_world *const w = &f.world;
+static int n_puts;
+static int n_lists;
+
+static void on_event(void *data, int node, const debros_event *event)
+{
+    (void)data;
+    (void)node;
+    n_puts += event->type == DEBROS_EVENT_PUT;
+    n_lists += event->type == DEBROS_EVENT_LIST_AGAIN;
+}
+
+static void watch_after(int node, const char *ns, uint64_t index)
+{
+    uint8_t version[DBR_MOMENT_SIZE];
+    const debros_watch all = {.after =
+                                  dbr_moment_write(dbr_moment_after(index), version)};
+    struct sim_op *op = sim_ns_op(w, node, DBR_REQUEST_WATCH, ns);
+    op->params[0] = dbr_sql_blob("a", 1);
+    op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_GET), op->params, 1};
+    op->request.watch = &all;
+    op->request.feed = 1;
+    w->event = on_event;
+    n_puts = n_lists = 0;
+    sim_op_must(w, op);
+    groups_pass(&f, 200);
+}
+
+/* Returns the index of the last one. */
+static uint64_t put(int node, const char *ns, int times)
+{
+    uint64_t index = 0;
+    for (int i = 0; i < times; i++) {
+        struct sim_op *op = sim_ns_op(w, node, DBR_REQUEST_EXEC, ns);
+        op->params[0] = op->params[1] = dbr_sql_blob("a", 1);
+        op->statements[0] =
+            (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT), op->params, 2};
+        assert_int_equal(sim_test_run(w, op, 20000), 0);
+        index = op->request.sql->index;
+        sim_op_free(op);
+    }
+    return index;
+}
+
+static void assert_watch_goes_on(int node, const char *ns, int lists)
+{
+    assert_int_equal(n_lists, lists);
+    n_puts = 0;
+    (void)put(node, ns, 1);
+    groups_pass(&f, 1000);
+    assert_int_equal(n_puts, 1);
+    assert_int_equal(n_lists, lists);
+}
+
+/* Returns an index that only the lost members had. */
+static uint64_t recover_from_an_old_folder(void)
+{
+    sim_turn_off(w, 0);
+    uint64_t lost = put(1, "default", 30);
+    sim_turn_off(w, 1);
+    sim_turn_off(w, 2);
+    assert_int_equal(sim_recover(w, 0, 0, true), 0);
+    sim_turn_on(w, 0);
+    groups_pass(&f, 1000);
+    return lost;
+}
+
+static void a_recovered_group_0_and_later_groups_begin_above_the_lost_log(void **state)
+{
+    (void)state;
+    uint64_t lost = recover_from_an_old_folder();
+    uint64_t first = put(0, "default", 1);
+    assert_true(first > lost);
+    w->nodes[0].clock_ms = -3600000;
+    assert_int_equal(create_in(0, "later", DEBROS_NEW_GROUP), 0);
+    assert_true(put(0, "later", 1) > first);
+}
+
+static void a_new_replica_knows_no_position_before_the_leap(void **state)
+{
+    (void)state;
+    uint64_t lost = recover_from_an_old_folder();
+    sim_rejoin(w, 1, 0);
+    groups_pass(&f, 8000);
+    (void)put(0, "default", 40);
+    watch_after(1, "default", lost);
+    assert_watch_goes_on(0, "default", 1);
+}
+
+static void a_move_after_a_recovery_leaps_from_a_group_that_has_survived(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 3; i++) {
+        sim_turn_off(w, i);
+    }
+    assert_int_equal(sim_recover(w, 0, 0, false), 0);
+    sim_turn_on(w, 0);
+    sim_rejoin(w, 1, 0);
+    sim_rejoin(w, 2, 0);
+    groups_pass(&f, 8000);
+    uint64_t home = put(0, "default", 1);
+    assert_true(put(0, "shop", 1) < home);
+    struct sim_op *move = sim_ns_op(w, 0, DBR_REQUEST_NS_MOVE, "");
+    move->request.subject = "shop";
+    sim_op_must(w, move);
+    groups_pass(&f, 8000);
+    assert_true(put(0, "shop", 1) > home);
+}
+
+static void a_watch_that_begins_ahead_of_the_log_lists_again(void **state)
+{
+    (void)state;
+    watch_after(f.client, "shop", put(0, "shop", 1) + 1000);
+    assert_watch_goes_on(0, "shop", 1);
+}
+
+static void a_replica_that_is_behind_is_no_reason_to_list_again(void **state)
+{
+    (void)state;
+    int leader = groups_leader(&f, 1);
+    int slow = (leader + 1) % 3;
+    w->nodes[slow].hanging_group = 1;
+    w->nodes[slow].group_hangs_until = w->now + 35000;
+    watch_after(slow, "shop", put(leader, "shop", 5));
+    groups_pass(&f, 40000);
+    assert_watch_goes_on(leader, "shop", 0);
+}
+
+static void a_watch_whose_namespace_returns_in_a_shorter_log_lists_again(void **state)
+{
+    (void)state;
+    assert_int_equal(create_in(0, "cart", 0), 0);
+    uint64_t last = put(0, "cart", 30);
+    watch_after(f.client, "cart", last);
+    w->group[f.client] = 1;
+    groups_pass(&f, 3000);
+    assert_int_equal(tenant_drop(&f, 0, "cart", DBR_DROP_ERASE), 0);
+    groups_pass(&f, 2000);
+    assert_int_equal(create_in(0, "cart", 1), 0);
+    assert_true(put(0, "cart", 1) < last);
+    w->group[f.client] = 0;
+    groups_pass(&f, 20000);
+    assert_watch_goes_on(0, "cart", 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SHOP_TEST(a_recovered_group_0_and_later_groups_begin_above_the_lost_log),
+        SHOP_TEST(a_new_replica_knows_no_position_before_the_leap),
+        SHOP_TEST(a_move_after_a_recovery_leaps_from_a_group_that_has_survived),
+        SHOP_TEST(a_watch_that_begins_ahead_of_the_log_lists_again),
+        SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
+        SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
