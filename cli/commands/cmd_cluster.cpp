@@ -22,6 +22,7 @@ struct Args : Options {
     std::string ttl;
     bool list = false;
     bool keep_groups = false;
+    bool for_restore = false;
     std::vector<std::string> cancel;
 };
 
@@ -54,7 +55,11 @@ int init(const Args &args)
 {
     Format format = parse_format(args.format);
     debros::Config config = folder_config(args);
-    debros::init(config);
+    if (args.for_restore) {
+        debros::init_for_restore(config);
+    } else {
+        debros::init(config);
+    }
     std::string key = config.data_dir + "/operator.key";
     std::string node = config.identity_path.empty() ? config.data_dir + "/identity.key"
                                                     : config.identity_path;
@@ -176,6 +181,8 @@ void add_commands(Command app)
     auto args = std::make_shared<Args>();
 
     Command command = app.command("init", "create a new cluster of one node");
+    command.flag("--for-restore", args->for_restore,
+                 "let versions and lock numbers begin above those of a lost cluster");
     add_data_dir(command, *args);
     add_format_option(command, *args);
     command.run(init, args);

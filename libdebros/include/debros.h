@@ -409,6 +409,11 @@ DEBROS_API int debros_config_check(const debros_config *config, debros_detail *d
  * cluster, and the first log entries. Synchronous. The node must not run. Errors: EEXISTS
  * the folder already contains a cluster; EIO; EINVAL no data_dir. */
 DEBROS_API int debros_init(const debros_config *config, debros_detail *detail);
+/* The same, for a cluster that gets the backups of a lost one. Its log indexes begin at a
+ * number that rises with the clock. So its versions and lock numbers are above those of
+ * the lost cluster. Another error: ESTATE the clock of this machine cannot be right. */
+DEBROS_API int debros_init_for_restore(const debros_config *config,
+                                       debros_detail *detail);
 
 /* The result of debros_recover(). */
 typedef struct debros_recovery {

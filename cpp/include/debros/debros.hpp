@@ -501,6 +501,16 @@ inline void init(const Config &config)
     }
 }
 
+// The same for the backups of a lost cluster: see debros_init_for_restore().
+inline void init_for_restore(const Config &config)
+{
+    debros_detail detail{};
+    detail::ConfigView view(config, nullptr);
+    if (int err = debros_init_for_restore(view.get(), &detail)) {
+        throw Error(err, detail);
+    }
+}
+
 // Starts a new cluster, or with `group` a new group, from the data folder of one member:
 // see debros_recover(). Throws Error.
 inline debros_recovery recover(const Config &config, bool only_look,

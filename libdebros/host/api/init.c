@@ -1,15 +1,18 @@
 /* debros_init() creates a cluster of one node. After a crash at any step it can be
  * repeated: cluster.json, which makes the folder belong to a member, is written last. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "cluster/leap.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
 #include "runtime/cluster_file.h"
 #include "runtime/config.h"
 #include "runtime/failpoints.h"
 #include "runtime/identity.h"
+#include "runtime/log_leap.h"
 #include "runtime/replica_folders.h"
 #include "runtime/storage.h"
 
@@ -35,7 +38,8 @@ static int check_log(const struct dbr_log_state *log, const char *root,
     return 0;
 }
 
-static int write_log(struct dbr_store *store, const struct dbr_cluster_file *file,
+static int write_log(struct dbr_log *log, struct dbr_store *store, bool leaps,
+                     const struct dbr_cluster_file *file,
                      const struct dbr_keypair *identity,
                      const struct dbr_keypair *operator_key, struct dbr_rng *rng,
                      debros_detail *detail)
@@ -43,10 +47,13 @@ static int write_log(struct dbr_store *store, const struct dbr_cluster_file *fil
     DBR_FAILPOINT("api.init.write_log");
     struct dbr_arena arena;
     struct dbr_log_op *ops = NULL;
+    int64_t wall_ms = dbr_loop_wall_ms();
     dbr_arena_init(&arena, 0);
     int err = dbr_core_bootstrap(&ops, &arena, file->cluster_id, identity->public_key,
-                                 operator_key->public_key, rng, dbr_loop_wall_ms());
-    if (err == 0) {
+                                 operator_key->public_key, rng, wall_ms);
+    if (err == 0 && leaps) {
+        err = dbr_log_leap(log, store, ops, dbr_log_leap_index(log, 0, wall_ms), detail);
+    } else if (err == 0) {
         err = dbr_store_write_log(store, ops, detail);
     } else {
         dbr_detail_set(detail, err, "cannot create a cluster: %s", debros_strerror(err));
@@ -73,9 +80,8 @@ static int make_keys(struct dbr_keypair *identity, struct dbr_keypair *operator_
 }
 
 /* The folder is locked and belongs to no cluster. */
-static int make_cluster(struct dbr_fs *fs, const struct dbr_log *log,
-                        struct dbr_store *store, struct dbr_config *config,
-                        debros_detail *detail)
+static int make_cluster(struct dbr_fs *fs, struct dbr_log *log, struct dbr_store *store,
+                        struct dbr_config *config, bool leaps, debros_detail *detail)
 {
     DBR_FAILPOINT("api.init.make_cluster");
     struct dbr_rng rng;
@@ -91,7 +97,7 @@ static int make_cluster(struct dbr_fs *fs, const struct dbr_log *log,
         err = make_keys(&identity, &operator_key, config, &rng, detail);
     }
     if (err == 0) {
-        err = write_log(store, &file, &identity, &operator_key, &rng, detail);
+        err = write_log(log, store, leaps, &file, &identity, &operator_key, &rng, detail);
     }
     if (err == 0) {
         err = dbr_cluster_file_write(&file, fs, detail);
@@ -101,7 +107,7 @@ static int make_cluster(struct dbr_fs *fs, const struct dbr_log *log,
     return err;
 }
 
-static int init_folder(struct dbr_config *config, debros_detail *detail)
+static int init_folder(struct dbr_config *config, bool leaps, debros_detail *detail)
 {
     struct dbr_fs *fs = NULL;
     struct dbr_log *log = NULL;
@@ -123,7 +129,7 @@ static int init_folder(struct dbr_config *config, debros_detail *detail)
         err = check_empty(fs, detail);
     }
     if (err == 0) {
-        err = make_cluster(fs, log, store, config, detail);
+        err = make_cluster(fs, log, store, config, leaps, detail);
     }
     err = dbr_fs_posix_explain(fs, err, detail);
     dbr_storage_close(&log, &store, &peer_cache);
@@ -131,7 +137,7 @@ static int init_folder(struct dbr_config *config, debros_detail *detail)
     return err;
 }
 
-int debros_init(const debros_config *from, debros_detail *detail)
+static int init(const debros_config *from, bool leaps, debros_detail *detail)
 {
     struct dbr_config config;
     dbr_failpoints_from_environment();
@@ -146,8 +152,26 @@ int debros_init(const debros_config *from, debros_detail *detail)
     if (config.c.client) {
         err = dbr_detail_set(detail, DEBROS_EINVAL, "a client cannot create a cluster");
     } else {
-        err = init_folder(&config, detail);
+        err = init_folder(&config, leaps, detail);
     }
     dbr_config_finish(&config);
     return err;
+}
+
+int debros_init(const debros_config *config, debros_detail *detail)
+{
+    return init(config, false, detail);
+}
+
+int debros_init_for_restore(const debros_config *config, debros_detail *detail)
+{
+    int64_t wall_ms = dbr_loop_wall_ms();
+    if (wall_ms < DBR_LEAP_FIRST_MS || wall_ms > DBR_LEAP_LAST_MS) {
+        return dbr_detail_set(detail, DEBROS_ESTATE,
+                              "the first log index comes from the clock, and its Unix "
+                              "time %" PRId64 " is not in the years 2025 to 2089: set "
+                              "the clock of this machine",
+                              wall_ms / 1000);
+    }
+    return init(config, true, detail);
 }
