@@ -10,6 +10,7 @@
 #include "db/copy.h"
 #include "db/dedup.h"
 #include "db/run.h"
+#include "multi/base58.h"
 #include "vfs/page.h"
 #include "internal.h"
 #include "store/signer.h"
@@ -227,18 +228,22 @@ static int set_clock(sqlite3 *to, uint64_t clock_ms)
 static int label(const struct step *s, const struct dbr_backup *b, const char *path)
 {
     char text[512];
+    char cluster[2 * 16 + 1] = "";
     const struct dbr_store_config *config = &s->store->config;
     int64_t wall = config->wall_ms == NULL ? 0 : config->wall_ms(config->clock_data);
     sqlite3 *to = NULL;
+    if (config->cluster_id != NULL) {
+        dbr_hex_encode(cluster, dbr_bytes(config->cluster_id, sizeof(cluster) / 2));
+    }
     (void)snprintf(text, sizeof(text),
                    "BEGIN; DROP TABLE IF EXISTS _debros_requests;"
                    "DROP TABLE IF EXISTS _debros_answers;"
                    "DROP TABLE IF EXISTS _debros_meta;"
                    "CREATE TABLE _debros_backup(namespace TEXT, log_index INTEGER, "
-                   "time_ms INTEGER);"
-                   "INSERT INTO _debros_backup VALUES('%s', %" PRIu64 ", %" PRId64 ");"
-                   "COMMIT",
-                   b->ns, b->index, wall);
+                   "time_ms INTEGER, cluster_id TEXT, raft_group INTEGER);"
+                   "INSERT INTO _debros_backup VALUES('%s', %" PRIu64 ", %" PRId64
+                   ", '%s', %" PRIu32 "); COMMIT",
+                   b->ns, b->index, wall, cluster, config->group);
     int rc = dbr_copy_open_file(&to, s->store->vfs, path);
     if (rc == SQLITE_OK) {
         rc = sqlite3_exec(to, text, NULL, NULL, NULL);

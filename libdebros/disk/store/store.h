@@ -67,6 +67,8 @@ struct dbr_store_config {
     void *clock_data;                /* both may be called from any reader thread */
     const struct dbr_logger *logger; /* borrowed, may be NULL */
     const struct dbr_keypair *identity; /* the same; it signs backups */
+    const uint8_t *cluster_id;          /* the same; 16 bytes, which backups name */
+    uint32_t group;                     /* they name it too */
 };
 void dbr_store_config_default(struct dbr_store_config *config);
 

@@ -175,6 +175,7 @@ void dbr_replica_storage_run(struct dbr_replica_storage *storage,
 {
     struct work w = {
         .storage = storage, .job = job, .home = config->fs, .config = *config};
+    w.config.group = job->group;
     dbr_replica_folder_path(w.path, job->group, job->number);
     job->detail = (debros_detail){.text = ""};
     if (job->type == DBR_REPLICA_CREATE || job->type == DBR_REPLICA_OPEN) {

@@ -110,6 +110,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.disk_reserve = node->config.c.disk_reserve;
     config.logger = &node->logger;
     config.identity = &node->identity;
+    config.cluster_id = node->cluster.cluster_id;
     node->store_config = config; /* the other groups keep the shortest log */
     config.log_bytes = dbr_disk_log_bytes(&config, node->config.c.max_retained_log);
     err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, detail);
