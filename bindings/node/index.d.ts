@@ -283,6 +283,11 @@ export interface BackupOptions extends RestoreOptions {
 }
 
 export interface Backup {
+  /**
+   * After a restore, new versions and lock numbers can be below the earlier ones: see
+   * `debros init --for-restore`.
+   */
+  numbersMayFall: boolean;
   /** Size of the file in bytes. */
   size: number;
   /**

@@ -4,6 +4,7 @@
 #include "files.hpp"
 #include "output/output.hpp"
 #include "partitions.hpp"
+#include "restore_warning.hpp"
 #include "session.hpp"
 
 #include <cstdio>
@@ -138,6 +139,7 @@ int run_backup(const Args &args, const Direction &direction)
                       debros::Value(static_cast<std::int64_t>(done.index)),
                       debros::Value(static_cast<std::int64_t>(done.bytes))}}));
     }
+    warn_if_numbers_may_fall(done);
     return exit_done;
 }
 

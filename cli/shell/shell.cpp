@@ -11,6 +11,7 @@
 #include "load/load_source.hpp"
 #include "nearest.hpp"
 #include "output/terminal.hpp"
+#include "restore_warning.hpp"
 #include "schema.hpp"
 #include "shell/completer.hpp"
 #include "shell/earlier_writes.hpp"
@@ -439,7 +440,7 @@ class Shell
 
     void restore(const Words &given)
     {
-        session_.node().restore(file(given[0]));
+        warn_if_numbers_may_fall(session_.node().restore(file(given[0])));
         completer_.forget();
     }
 

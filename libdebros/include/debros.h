@@ -820,7 +820,10 @@ typedef struct debros_backup {
     uint64_t index; /* make: the backup has all writes up to this log entry; restore: the
                        log entry of the last write */
     uint64_t bytes; /* size of the file */
-    uint64_t reserved[8];
+    /* restore: new versions and lock numbers can be below those that the namespace of the
+     * backup has given out. See debros_init_for_restore(). */
+    bool numbers_may_fall;
+    uint64_t reserved[7];
 } debros_backup;
 
 /* The next two functions block, and use a limited amount of memory. They run callbacks

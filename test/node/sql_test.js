@@ -245,7 +245,9 @@ test('a namespace becomes a file, and comes back', async () => {
     assert.deepEqual(seen.at(-1), [size, size]);
     await assert.rejects(db.backup(copy), /copy\.db exists already/);
     await db.backup(copy, { replace: true });
-    assert((await db.ns('copy').restore(copy)).index > index);
+    const restored = await db.ns('copy').restore(copy);
+    assert(restored.index > index);
+    assert.equal(restored.numbersMayFall, false);
     assert.equal(String(await db.ns('copy').kv.get('kept')), 'yes');
     await assert.rejects(db.ns('copy').restore(copy), debros.ExistsError);
     const other = path.join(top, 'other.db');

@@ -393,6 +393,10 @@ class Blocking(unittest.TestCase):
             self.assertGreater(db.namespace("to").restore(copy).log_index, made.log_index)
             self.assertEqual(db.namespace("to").execute("SELECT x FROM t"), [("kept",)])
             self.assertEqual(db.namespace("to").kv.get("a"), b"1")
+            foreign = sqlite3.connect(copy, isolation_level=None)
+            foreign.execute("UPDATE _debros_backup SET cluster_id = ''")
+            foreign.close()
+            self.assertTrue(db.namespace("elsewhere").restore(copy).numbers_may_fall)
             with self.assertRaises(ZeroDivisionError):
                 db.backup(f"{place}/other.db", progress=lambda *n: 1 // 0)
             with self.assertRaises(debros.CanceledError):

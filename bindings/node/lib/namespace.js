@@ -9,7 +9,7 @@ const { stream } = require('./stream');
 const { Subscription } = require('./subscription');
 const { Transaction } = require('./transaction');
 
-const toBackup = ([size, index]) => ({ size, index });
+const toBackup = ([size, index, numbersMayFall]) => ({ size, index, numbersMayFall });
 
 class Namespace {
   #link;

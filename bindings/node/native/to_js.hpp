@@ -122,9 +122,10 @@ template <typename T> Napi::Value to_js(Napi::Env env, const std::vector<T> &ite
 
 inline Napi::Value to_js(Napi::Env env, const debros::BackupResult &result)
 {
-    Napi::Array array = Napi::Array::New(env, 2);
+    Napi::Array array = Napi::Array::New(env, 3);
     array[0u] = to_js(env, result.bytes);
     array[1u] = to_js(env, result.index);
+    array[2u] = to_js(env, result.numbers_may_fall);
     return array;
 }
 

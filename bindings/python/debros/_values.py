@@ -559,13 +559,19 @@ class NamespaceInfo(_NamespaceInfo):
     """The setting of the name "*". It is no item of the tuple."""
 
 
-class Backup(NamedTuple):
-    """The result of a backup."""
-
+class _Backup(NamedTuple):
     size: int
     """Bytes of the file."""
     log_index: int
     """It holds all writes up to this place in the cluster's log; restored: of the last one."""
+
+
+class Backup(_Backup):
+    """The result of a backup or a restore."""
+
+    numbers_may_fall: bool = False
+    """After a restore, new versions and lock numbers can be below the earlier ones: see
+    `debros init --for-restore`. It is no item of the tuple."""
 
 
 class Recovery(NamedTuple):

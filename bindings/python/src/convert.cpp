@@ -533,7 +533,9 @@ py::object to_python(const debros_recovery &recovery)
 py::object to_python(const debros::BackupResult &result)
 {
     static const py::handle type = type_named("Backup");
-    return record(type, result.bytes, result.index);
+    py::object backup = record(type, result.bytes, result.index);
+    backup.attr("numbers_may_fall") = py::bool_(result.numbers_may_fall);
+    return backup;
 }
 
 py::object to_python(const debros::Pair &pair)

@@ -2,6 +2,7 @@ lib_db = static_library('dbr_db', files(
   'authorizer.c',
   'backup_file.c',
   'backup_keys.c',
+  'backup_origin.c',
   'backup_pages.c',
   'build.c',
   'cached_settings.c',

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "db/backup_origin.h"
 #include "db/script.h"
 
 #define STATEMENTS  900u         /* of one batch; a transaction takes 1,000 */
@@ -130,6 +131,11 @@ void dbr_unload_progress(const struct dbr_unload *u, uint64_t *done, uint64_t *t
 {
     *total = u->total;
     *done = u->part == ENDED || u->done > u->total ? u->total : u->done;
+}
+
+bool dbr_unload_origin(struct dbr_backup_origin *out, const struct dbr_unload *u)
+{
+    return dbr_backup_origin_read(out, u->source.sql);
 }
 
 uint32_t dbr_unload_partitions(const struct dbr_unload *u)

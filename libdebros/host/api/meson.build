@@ -20,6 +20,7 @@ lib_api = static_library('dbr_api', files(
   'restore.c',
   'restore_checks.c',
   'restore_keys.c',
+  'restore_numbers.c',
   'restore_pages.c',
   'result_cursor.c',
   'seal.c',

@@ -4,6 +4,7 @@
 #include "access/partitions.h"
 #include "api/restore_checks.h"
 #include "api/restore_keys.h"
+#include "api/restore_numbers.h"
 #include "api/restore_pages.h"
 #include "api/sql.h"
 #include "api/talk.h"
@@ -361,6 +362,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     /* A damaged file leaves no namespace. The checksums of a backup are checked already. */
     err = is_backup ? 0 : dbr_unload_begin_all(from, detail);
     err = err == 0 ? prepare(&t, &target, from) : err;
+    backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
     err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
     return err == 0 ? unmark(&t, is_backup) : err;

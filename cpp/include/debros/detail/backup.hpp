@@ -29,6 +29,7 @@ struct Backup {
 struct BackupResult {
     std::uint64_t index = 0; // log index: the backup contains everything up to here
     std::uint64_t bytes = 0;
+    bool numbers_may_fall = false; // after a restore: see debros_backup
 };
 
 namespace detail
@@ -90,7 +91,7 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
     if (int err = call(node, &request, &detail)) {
         throw Error(err, detail);
     }
-    return {request.index, request.bytes};
+    return {request.index, request.bytes, request.numbers_may_fall};
 }
 
 } // namespace detail

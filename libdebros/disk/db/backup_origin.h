@@ -1,0 +1,26 @@
+/* Where a backup comes from, by _debros_backup and _debros_backup_partitions. */
+#ifndef DBR_DB_BACKUP_ORIGIN_H
+#define DBR_DB_BACKUP_ORIGIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "access/partitions.h"
+#include "command/types.h"
+
+struct sqlite3;
+
+struct dbr_backup_origin {
+    char ns[DBR_SQL_MAX_NAME + 1];
+    char cluster_id[33]; /* hex; "": a backup of 0.9 or earlier, which names no group */
+    uint64_t group;      /* of its tables */
+    int64_t time_ms;
+    uint32_t partitions;
+    uint64_t
+        indexes[DBR_PARTITIONS_MAX]; /* of each partition, or only of the namespace */
+};
+
+/* False: the file is no backup. */
+bool dbr_backup_origin_read(struct dbr_backup_origin *out, struct sqlite3 *sql);
+
+#endif

@@ -1,0 +1,112 @@
+#include "api/restore_numbers.h"
+
+#include <string.h>
+
+#include "cluster/leap.h"
+#include "command/command.h"
+#include "runtime/cluster_file.h"
+#include "runtime/rejoin.h"
+
+/* A recovery keeps the end of the id, and lets the numbers rise. */
+static bool is_same_cluster(const char *a, const char *b)
+{
+    const size_t len = (size_t)2 * DBR_CLUSTER_ID_SIZE;
+    const size_t kept = (size_t)2 * DBR_CLUSTER_ID_CHANGES;
+    return strlen(a) == len && strlen(b) == len && strcmp(a + kept, b + kept) == 0;
+}
+
+/* An erased name stays in its group, unless that is group 0. A move takes the indexes
+ * along. */
+static bool continues_log(const struct dbr_backup_origin *from,
+                          const struct dbr_restore_place *to)
+{
+    bool has_stayed = strcmp(from->ns, to->ns) == 0 &&
+                      from->partitions == to->partitions &&
+                      (from->group != 0 || from->partitions != 0);
+    bool is_further =
+        from->group == 0 && to->home_index != 0 && to->index >= to->home_index;
+    bool had_one_log = from->partitions == 0;
+    return is_same_cluster(from->cluster_id, to->cluster_id) &&
+           (has_stayed || (had_one_log && (from->group == to->group || is_further)));
+}
+
+static bool rise_above(uint64_t before, const struct dbr_backup_origin *from,
+                       const struct dbr_restore_place *to)
+{
+    bool has_leapt = dbr_leap_is_made(before)
+                         ? to->index >= dbr_recovery_index_at(from->time_ms)
+                         : dbr_leap_is_made(to->index);
+    return dbr_leap_numbers_rise(before, to->index) &&
+           (has_leapt || continues_log(from, to));
+}
+
+bool dbr_restore_numbers_rise(const struct dbr_backup_origin *from,
+                              const struct dbr_restore_place *to)
+{
+    if (from->partitions == to->partitions) {
+        return rise_above(from->indexes[to->number], from, to);
+    }
+    bool rise = true; /* its keys can come from any partition */
+    for (uint32_t i = 0; rise && (i == 0 || i < from->partitions); i++) {
+        rise = rise_above(from->indexes[i], from, to);
+    }
+    return rise;
+}
+
+/* 0: there is no answer. A partition takes no SQL, so it is asked for a key. */
+static uint64_t ask_index(const struct dbr_talk *t, const struct dbr_restore_place *place)
+{
+    char name[DBR_PARTITION_NAME_SIZE];
+    struct dbr_talk quiet = *t;
+    struct dbr_talk_question q = {.params = {dbr_sql_blob("", 1)}};
+    const char *text = "SELECT ?";
+    quiet.detail = NULL;
+    quiet.partitions = place->partitions;
+    if (place->partitions != 0) {
+        quiet.ns = dbr_partition_name(name, dbr_bytes_str(t->ns), place->number);
+        text = DBR_COMMAND(DBR_CMD_KV_GET);
+    }
+    if (dbr_talk_send(&quiet, &q, text, 1) != 0) {
+        return 0;
+    }
+    uint64_t index = debros_wait(t->node, &q.req.base) == 0 ? q.req.index : 0;
+    debros_release(t->node, &q.req.base);
+    return index;
+}
+
+static bool all_rise(const struct dbr_talk *t, const struct dbr_backup_origin *from,
+                     const debros_status *status, const debros_ns_info *info)
+{
+    struct dbr_restore_place to = {.ns = t->ns,
+                                   .cluster_id = status->cluster_id,
+                                   .home_index = status->commit_index};
+    if (dbr_partitions_are_valid(info->n_partitions) &&
+        strlen(t->ns) <= DBR_PARENT_NAME_MAX) {
+        to.partitions = (uint32_t)info->n_partitions;
+    }
+    bool rise = true;
+    for (; rise && (to.number == 0 || to.number < to.partitions); to.number++) {
+        to.group = to.partitions != 0 ? info->partition_groups[to.number] : info->group;
+        to.index = ask_index(t, &to);
+        rise = dbr_restore_numbers_rise(from, &to);
+    }
+    return rise;
+}
+
+bool dbr_restore_numbers_may_fall(const struct dbr_talk *t, const struct dbr_unload *from)
+{
+    struct dbr_backup_origin origin;
+    if (!dbr_unload_origin(&origin, from)) {
+        return false;
+    }
+    debros_net net = {.base.timeout = t->backup->timeout};
+    debros_ns show = {.base.timeout = t->backup->timeout, .ns = t->ns};
+    int err = debros_status_get(t->node, &net, NULL);
+    err = err != 0 ? err : debros_wait(t->node, &net.base);
+    err = err != 0 ? err : debros_ns_show(t->node, &show, NULL);
+    err = err != 0 ? err : debros_wait(t->node, &show.base);
+    bool rise = err == 0 && all_rise(t, &origin, net.status, show.info);
+    debros_release(t->node, &show.base);
+    debros_release(t->node, &net.base);
+    return !rise;
+}
