@@ -106,7 +106,8 @@ std::string rebuild_statement(Database &source, const dbr_source_table &table)
 {
     bool is_fts5 = false;
     const std::string name = table.name;
-    for (auto *t = table.next; t != nullptr && t->kind == DBR_SOURCE_SHADOW; t = t->next) {
+    for (auto *t = table.next; t != nullptr && t->kind == DBR_SOURCE_SHADOW;
+         t = t->next) {
         if (t->name == name + "_content") {
             return "";
         }

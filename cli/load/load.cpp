@@ -73,7 +73,8 @@ class Loader
     // Checks whether the tables exist already, and whether rows can be added to them.
     void check_names()
     {
-        auto there = target_.query("SELECT name FROM sqlite_schema WHERE type <> 'trigger'").get();
+        auto there =
+            target_.query("SELECT name FROM sqlite_schema WHERE type <> 'trigger'").get();
         for (const auto &row : there) {
             const std::string &name = row[0].as<std::string>();
             for (const std::string &table : schema_.names) {
@@ -121,8 +122,8 @@ class Loader
         for (const LoadTable &table : schema_.tables) {
             counts.push_back(std::stoull(source_.texts(table.source->count).at(0)));
         }
-        Progress progress("loading",
-                          std::accumulate(counts.begin(), counts.end(), std::uint64_t{0}));
+        Progress progress(
+            "loading", std::accumulate(counts.begin(), counts.end(), std::uint64_t{0}));
         for (const LoadTable &table : schema_.tables) {
             std::uint64_t count = counts[made_++];
             send({debros::Statement(table.create)});

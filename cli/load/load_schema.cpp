@@ -86,8 +86,8 @@ class Planner
         }
     }
 
-    // Lets SQLite itself rename the table, so that its statements change correctly. False:
-    // it cannot, for example because a CHECK names the table.
+    // Lets SQLite itself rename the table, so that its statements change correctly.
+    // False: it cannot, for example because a CHECK names the table.
     bool stage_by_rename(LoadTable &table)
     {
         const dbr_source_table &source = *table.source;

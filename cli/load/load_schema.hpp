@@ -26,7 +26,7 @@ struct LoadSchema {
     std::vector<std::string> last;
 };
 
-// `may_index`: the names of the indexes are free already, so staging tables can have them.
+// `may_index`: the names of the indexes are free, so staging tables can have them.
 // Throws Failure when something cannot be loaded.
 LoadSchema read_schema(Database &source, bool may_index);
 

@@ -1,6 +1,7 @@
 """Makes, from a seed, the statements of a database with all that SQLite offers."""
 
 import random
+import sqlite3
 import struct
 from dataclasses import dataclass, field
 
@@ -17,6 +18,9 @@ REALS = ["0.1", "1.0", "-0.0", "9e999", "-9e999", "4.9e-324", "1.797693134862315
 TEXTS = [b"", b"007", b"1.50", b"it's", b"a\r\nb", b"a\rb", b"a\0b", b"\xff\xfe", b"x;\n.quit"]
 TEXTS += ["\ufeff\U0001f375".encode(), b"NULL", b"unistr('\\0041')", b"a\n/\nb", b"\x1b[0m"]
 DAY_MS = 86_400_000
+# So a seed gives another database with another SQLite.
+VERSION = sqlite3.sqlite_version_info
+HAS_GEOPOLY = ("geopoly",) in sqlite3.connect("").execute("PRAGMA module_list")
 
 
 def quoted(name: str, mark: str = '"') -> str:
@@ -192,6 +196,10 @@ class Generator:
         content = "own" if module == "fts3" else pick(["own", "own", "none", "other"])
         if content == "none":
             options.append(pick(["content=''", 'content=""', "content=[]"]))
+            if module == "fts5" and VERSION >= (3, 43) and "columnsize=0" not in options:
+                options += self.some("contentless_delete=1")
+            if module == "fts5" and VERSION >= (3, 47):
+                options += self.some("contentless_unindexed=1", "locale=1")
         elif content == "other":
             options.append(self.content_of(module, columns, rows))
             rows = rows[:: pick([1, 2])]  # an index may leave out rows
@@ -202,7 +210,7 @@ class Generator:
         self.add(f"CREATE VIRTUAL TABLE {table} USING {spelled}({', '.join(parts)})")
         self.insert(table, ["rowid", *columns], rows[::2])
         self.insert(table, ["rowid", *columns], rows[1::2])
-        if content == "own":
+        if content == "own" or "contentless_delete=1" in options:
             self.add(*self.some(f"DELETE FROM {table} WHERE rowid % 4 = 0"))
         if content != "other":
             self.made.later.append(
@@ -215,12 +223,15 @@ class Generator:
         self.add(*self.some(f"INSERT INTO {table}({table}) VALUES ('optimize')"))
         shown, language = "rowid", " AND lang = 3" if "languageid=lang" in options else ""
         if module == "fts5":
-            for setting in self.some("'rank', 'bm25(9.0, 2.0)'", "'automerge', 8"):
+            later = ["'secure-delete', 1"] if VERSION >= (3, 43) else []
+            for setting in self.some("'rank', 'bm25(9.0, 2.0)'", "'automerge', 8", *later):
                 self.add(f"INSERT INTO {table}({table}, rank) VALUES ({setting})")
             for kind in self.some("row", "instance"):
                 words = quoted(self.name())
                 self.add(f"CREATE VIRTUAL TABLE {words} USING fts5vocab({table}, {kind})")
                 self.made.searches.append(f"SELECT hex(term), doc FROM {words} ORDER BY 1, 2")
+            config = quoted(name + "_config")
+            self.made.searches.append(f"SELECT * FROM {config} WHERE k <> 'version'")
             shown = "rowid, printf('%.9g', rank)"
         else:
             self.add(*self.some(f"INSERT INTO {table}({table}) VALUES ('automerge=4')"))
@@ -243,6 +254,14 @@ class Generator:
         self.made.searches.append(f"SELECT id FROM {table} WHERE b0 < -40 ORDER BY id")
         self.made.later.append(f"DELETE FROM {table} WHERE id % 2")
 
+    def geopoly(self) -> None:
+        table = quoted(self.name())
+        self.add(f"CREATE VIRTUAL TABLE {table} USING geopoly(more)")
+        rows = [[i, f"geopoly_regular({i % 9}, 0, 2, 5)", self.value()] for i in self.ids()]
+        self.insert(table, ["rowid", "_shape", "more"], rows)
+        near = "geopoly_overlap(_shape, geopoly_regular(0, 0, 1, 4))"
+        self.made.searches.append(f"SELECT rowid FROM {table} WHERE {near} ORDER BY 1")
+
     # ---- All of it ---------------------------------------------------------------------
 
     def keys(self) -> None:
@@ -251,8 +270,9 @@ class Generator:
             self.made.keys[key] = self.random.choice(TEXTS), self.random.choice([0, 30])
 
     def run(self) -> Database:
-        makers = [self.table, self.search_table, self.rtree, self.references]
-        for make in self.random.choices(makers, [4, 5, 1, 1], k=self.random.randint(1, 7)):
+        makers = [self.table, self.search_table, self.rtree, self.references, self.geopoly]
+        weights = [4, 5, 1, 1, HAS_GEOPOLY]
+        for make in self.random.choices(makers, weights, k=self.random.randint(1, 7)):
             make()
         self.add(*self.some("ANALYZE", "PRAGMA user_version = 7", "PRAGMA application_id = -2"))
         self.keys()

@@ -54,6 +54,7 @@ fuzz_targets = [
   'seat',
   'secret',
   'segment',
+  'source',
   'splitter',
   'sql',
   'sql_token',

@@ -1,7 +1,7 @@
 /* The trailer of a backup: one page behind the end of the database, where SQLite does not
  * look. In it, the member that has made the backup signs the digest of all other pages.
- * So a restore finds any damage. And a leader can know that these pages are those of a namespace of its own cluster,
- * before SQLite reads any of them. docs/internals/disk-format.md has the layout. */
+ * So a restore finds any damage, and a leader knows where the pages come from before
+ * SQLite reads any of them. docs/internals/disk-format.md has the layout. */
 #ifndef DBR_DB_BACKUP_FILE_H
 #define DBR_DB_BACKUP_FILE_H
 

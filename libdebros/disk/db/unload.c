@@ -303,7 +303,8 @@ static int read_table(struct dbr_unload *u)
     u->group = n * GROUP_ROWS <= GROUP_CELLS ? GROUP_ROWS
                : n < GROUP_CELLS             ? GROUP_CELLS / n
                                              : 1;
-    const char *insert = t->kind == DBR_SOURCE_SHADOW ? DBR_SHADOW_INSERT : "INSERT INTO ";
+    const char *insert =
+        t->kind == DBR_SOURCE_SHADOW ? DBR_SHADOW_INSERT : "INSERT INTO ";
     char *text = sqlite3_mprintf("SELECT %s FROM %s", t->list, t->from);
     u->one = insert_text(insert, t->name, t->list, 1, n);
     u->many = insert_text(insert, t->name, t->list, u->group, n);

@@ -359,7 +359,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     progress.bytes = 0;
     bool is_backup = dbr_unload_pages(from)->is_backup;
     struct target target = {0};
-    /* A damaged file leaves no namespace. The checksums of a backup are checked already. */
+    /* A damaged file leaves no namespace. A backup has passed its checksums already. */
     err = is_backup ? 0 : dbr_unload_begin_all(from, detail);
     err = err == 0 ? prepare(&t, &target, from) : err;
     backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
