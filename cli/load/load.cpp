@@ -12,7 +12,6 @@
 #include <map>
 #include <numeric>
 #include <optional>
-#include <set>
 
 #include <poll.h>
 
@@ -91,26 +90,18 @@ class Loader
         }
     }
 
-    // A virtual table goes first: it may need another table for that.
+    // A virtual table goes first: it may need another table for that. It takes its shadow
+    // tables along, but not a table that only has such a name.
     void drop_old(std::vector<debros::Statement> &last)
     {
-        auto there = target_
-                         .query("SELECT name, type = 'view' FROM pragma_table_list WHERE "
-                                "schema = 'main' AND type <> 'shadow' AND name NOT GLOB "
-                                "'sqlite_*' AND name NOT GLOB '_debros_*' "
-                                "ORDER BY type <> 'virtual'")
-                         .get();
-        std::set<std::string> own;
-        for (const LoadTable &table : schema_.tables) {
-            own.insert(table.staging);
-        }
-        for (const auto &row : there) {
-            const std::string &name = row[0].as<std::string>();
-            if (own.count(name) == 0) {
-                last.emplace_back(
-                    (row[1].as<std::int64_t>() != 0 ? "DROP VIEW " : "DROP TABLE ") +
-                    quoted_name(name));
-            }
+        const char *sql =
+            "SELECT name, type = 'view' FROM pragma_table_list WHERE schema = 'main' AND "
+            "name NOT GLOB 'sqlite_*' AND name NOT GLOB '_debros_*' AND name NOT GLOB ? "
+            "ORDER BY type <> 'virtual'";
+        for (const auto &row : target_.query({sql, {schema_.prefix + "*"}}).get()) {
+            bool is_view = row[1].as<std::int64_t>() != 0;
+            last.emplace_back((is_view ? "DROP VIEW " : "DROP TABLE IF EXISTS ") +
+                              quoted_name(row[0].as<std::string>()));
         }
         last.emplace_back("PRAGMA user_version = 0");
         last.emplace_back("PRAGMA application_id = 0");

@@ -31,7 +31,7 @@ class Planner
 {
   public:
     Planner(Database &source, bool may_index)
-        : plan_{source.schema(), {}, {}, {}}, may_index_(may_index)
+        : plan_{source.schema(), staging_prefix(), {}, {}, {}}, may_index_(may_index)
     {
         model_.defend();
         model_.run("PRAGMA foreign_keys = OFF; PRAGMA legacy_alter_table = ON");
@@ -79,7 +79,7 @@ class Planner
             }
             LoadTable &table = plan_.tables.emplace_back();
             table.source = source;
-            table.staging = prefix_ + std::to_string(plan_.tables.size());
+            table.staging = plan_.prefix + std::to_string(plan_.tables.size());
             if (source->kind == DBR_SOURCE_SHADOW || !stage_by_rename(table)) {
                 stage_by_copy(table);
             }
@@ -135,7 +135,6 @@ class Planner
 
     LoadSchema plan_;
     bool may_index_;
-    std::string prefix_ = staging_prefix();
     Database model_ = Database::temporary();
     // By their tables: those that no staging table has.
     std::map<std::string, std::vector<std::string>> indexes_;

@@ -20,6 +20,7 @@ struct LoadTable {
 
 struct LoadSchema {
     Schema source;
+    std::string prefix;             // of all staging tables
     std::vector<std::string> names; // of the tables, without shadow tables
     std::vector<LoadTable> tables;
     // Makes the database of the staging tables, while foreign keys are off.
