@@ -18,6 +18,8 @@ static void parents(void **state)
     assert_string_equal(path, "log");
     dbr_path_parent(path, "a/b/c");
     assert_string_equal(path, "a/b");
+    dbr_path_parent(path, "/file");
+    assert_string_equal(path, "/");
     dbr_path_parent(path, "file");
     assert_string_equal(path, ".");
 }

@@ -20,6 +20,8 @@ void dbr_path_parent(char out[DBR_PATH_MAX], const char *path)
     const char *slash = strrchr(path, '/');
     if (slash == NULL) {
         dbr_path_format(out, ".");
+    } else if (slash == path) {
+        dbr_path_format(out, "/");
     } else {
         dbr_path_format(out, "%.*s", (int)(slash - path), path);
     }

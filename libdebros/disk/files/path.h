@@ -11,7 +11,7 @@
 __attribute__((format(printf, 2, 3)))
 #endif
 void dbr_path_format(char out[DBR_PATH_MAX], const char *format, ...);
-/* The folder that contains `path`; "." for the data folder itself. */
+/* The folder that contains `path`; "." for the data folder itself, "/" for "/a". */
 void dbr_path_parent(char out[DBR_PATH_MAX], const char *path);
 
 #endif
