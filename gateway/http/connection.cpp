@@ -84,7 +84,22 @@ void Connection::check_head(Clock::time_point now)
 void Connection::cut()
 {
     is_cut_ = true;
+    if (resets_) { // see connect(2): it resets the connection, and keeps the descriptor
+        sockaddr nobody{};
+        nobody.sa_family = AF_UNSPEC;
+        // NOLINTNEXTLINE(bugprone-unused-return-value): it is shut down in any case
+        (void)::connect(fd_, &nobody, sizeof nobody);
+    }
     ::shutdown(fd_, SHUT_RDWR);
+}
+
+void Connection::reset_at_close(bool is_on)
+{
+    if (resets_ != is_on) {
+        resets_ = is_on;
+        const linger at_once{is_on ? 1 : 0, 0};
+        ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    }
 }
 
 Lingering::Lingering(Loop &loop, int fd, Task ended)

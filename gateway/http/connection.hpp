@@ -33,6 +33,9 @@ class Connection
     void check_head(Clock::time_point now);
     // libmicrohttpd notices it, and closes the connection.
     void cut();
+    // While this is on, the client gets an error in place of the end of the stream, also
+    // if this process is killed.
+    void reset_at_close(bool is_on);
     bool is_cut() const
     {
         return is_cut_;
@@ -62,6 +65,7 @@ class Connection
     Timer hang_up_;
     bool is_in_request_ = false;
     bool has_hung_up_ = false;
+    bool resets_ = false;
     bool is_cut_ = false;
     std::optional<std::uint64_t> bytes_before_head_ = 0;
     std::optional<Clock::time_point> head_began_;

@@ -30,6 +30,11 @@ class Source
     virtual ~Source() = default;
     // Appends the next part. It is called only when the part before was sent.
     virtual State read(std::string &out) = 0;
+    // Of the whole body, if that is known before it is sent.
+    virtual std::optional<std::uint64_t> size() const
+    {
+        return std::nullopt;
+    }
 };
 
 // Takes the body of a request that does not fit into memory.

@@ -43,7 +43,7 @@ Request::Request(Entrance &entrance, MHD_Connection *http, Connection &connectio
 {
 }
 
-bool Request::advance(const char *method, std::string_view part)
+bool Request::advance(const char *method, std::string_view version, std::string_view part)
 {
     if (is_gone()) {
         return false;
@@ -57,6 +57,7 @@ bool Request::advance(const char *method, std::string_view part)
             }
         });
         phase_ = Phase::token;
+        has_chunks_ = version != MHD_HTTP_VERSION_1_0;
         guard([&] { read_head(method); });
         [[fallthrough]];
     case Phase::token:
@@ -144,14 +145,23 @@ bool Request::send_answer()
     auto read = [](void *self, std::uint64_t, char *out, std::size_t room) {
         return static_cast<Request *>(self)->read_source(out, room);
     };
-    const std::size_t block_bytes = 4096; // only for HTTP/1.0, which has no chunks
+    std::optional<std::uint64_t> size =
+        answer.source ? answer.source->size() : answer.body.size();
+    // Without a length and without chunks, a closed connection is a complete answer.
+    connection_.reset_at_close(!size && !has_chunks_ && !is_head_method_);
+    const std::size_t block_bytes = size ? uncounted_bytes : 4096; // not used for chunks
     Response response(
-        answer.source && !is_head_method_
-            ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, block_bytes, read, this,
-                                                nullptr)
+        answer.source
+            ? MHD_create_response_from_callback(size.value_or(MHD_SIZE_UNKNOWN),
+                                                block_bytes, read, this, nullptr)
             : MHD_create_response_from_buffer(answer.body.size(), answer.body.data(),
                                               MHD_RESPMEM_PERSISTENT),
         MHD_destroy_response);
+    if (response && !size && is_head_method_) {
+        // Else libmicrohttpd 0.9.75 sends a last chunk, although HEAD has no body.
+        MHD_set_response_options(response.get(), MHD_RF_HTTP_VERSION_1_0_ONLY,
+                                 MHD_RO_END);
+    }
     context()
         .counts.requests[{route_ != nullptr ? route_->path : "none", answer.status}]++;
     return response && add_headers(response.get(), answer) &&
@@ -185,6 +195,7 @@ ssize_t Request::read_source(char *out, std::size_t room)
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (source_state_ == Source::State::end) {
+        connection_.reset_at_close(false);
         return MHD_CONTENT_READER_END_OF_STREAM;
     }
     if (source_state_ == Source::State::wait && !is_woken_) {

@@ -33,7 +33,7 @@ class Request final : public Exchange
 
     // libmicrohttpd calls for the head, for each part of the body, and then until there
     // is an answer. False: it must close the connection.
-    bool advance(const char *method, std::string_view part);
+    bool advance(const char *method, std::string_view version, std::string_view part);
     bool has_head() const
     {
         return phase_ != Phase::head;
@@ -76,6 +76,7 @@ class Request final : public Exchange
     const Route *route_ = nullptr;
     Phase phase_ = Phase::head;
     bool is_head_method_ = false;
+    bool has_chunks_ = true; // its version of HTTP
     bool is_listed_page_ = false;
     bool is_confirming_ = false;
     bool is_suspended_ = false;

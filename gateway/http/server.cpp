@@ -69,14 +69,15 @@ Server::~Server()
 void Server::start_daemon()
 {
     MHD_AccessHandlerCallback advance = [](void *, MHD_Connection *, const char *,
-                                           const char *method, const char *,
+                                           const char *method, const char *version,
                                            const char *part, std::size_t *size,
                                            void **state) {
         auto *client = static_cast<Client *>(*state);
         try {
             std::string_view bytes(part, std::exchange(*size, 0));
-            return client != nullptr && client->request->advance(method, bytes) ? MHD_YES
-                                                                                : MHD_NO;
+            return client != nullptr && client->request->advance(method, version, bytes)
+                       ? MHD_YES
+                       : MHD_NO;
         } catch (const std::bad_alloc &) {
             return MHD_NO;
         }

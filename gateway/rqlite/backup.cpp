@@ -13,16 +13,22 @@ namespace
 class Download final : public Source
 {
   public:
-    explicit Download(Transfers::Folder folder) : folder_(std::move(folder))
+    explicit Download(Transfers::Folder folder)
+        : folder_(std::move(folder)), size_(folder_->size())
     {
     }
     State read(std::string &out) override
     {
         return folder_->read(out) ? State::more : State::end;
     }
+    std::optional<std::uint64_t> size() const override
+    {
+        return size_;
+    }
 
   private:
     Transfers::Folder folder_;
+    std::uint64_t size_;
 };
 
 std::vector<std::string> backup_words(const Target &target)

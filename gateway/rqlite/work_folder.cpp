@@ -158,6 +158,16 @@ bool WorkFolder::read(std::string &out)
     return size > 0;
 }
 
+std::uint64_t WorkFolder::size()
+{
+    open_file(O_RDONLY);
+    struct stat status = {};
+    if (::fstat(fd_, &status) != 0) {
+        refuse_for_errno("measure a temporary file");
+    }
+    return static_cast<std::uint64_t>(status.st_size);
+}
+
 void remove_work_folders(const Settings &settings)
 {
     DIR *folder = ::opendir(settings.temporary_folder.c_str());

@@ -33,6 +33,7 @@ class WorkFolder
     void append(std::string_view bytes);
     // Appends the next part of the file. False: there is none.
     bool read(std::string &out);
+    std::uint64_t size();
 
   private:
     void open_file(int flags);

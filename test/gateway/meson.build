@@ -16,6 +16,7 @@ foreach name : [
   'rest',
   'rqlite',
   'server',
+  'streamed',
 ]
   test('gateway_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: gateway_env, suite: 'gateway', timeout: 600)
