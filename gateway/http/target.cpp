@@ -1,5 +1,6 @@
 #include "gateway/http/target.hpp"
 
+#include "gateway/http/header_text.hpp"
 #include "gateway/http/refusal.hpp"
 
 #include <algorithm>
@@ -80,6 +81,30 @@ std::optional<std::uint64_t> Target::number(std::string_view name,
                                          std::to_string(max));
     }
     return value;
+}
+
+bool Target::flag(std::string_view name) const
+{
+    bool is_on = false;
+    bool is_off = false;
+    for (const auto &[found, value] : query) {
+        if (found != name) {
+            continue;
+        }
+        if (value.empty() || value == "1" || is_same_word(value, "true")) {
+            is_on = true;
+        } else if (value == "0" || is_same_word(value, "false")) {
+            is_off = true;
+        } else {
+            throw Refusal(DEBROS_EINVAL,
+                          found + " is " + in_quotes(value) + ": give true or false");
+        }
+    }
+    if (is_on && is_off) {
+        throw Refusal(DEBROS_EINVAL,
+                      std::string(name) + " is both true and false: give it once");
+    }
+    return is_on;
 }
 
 std::string percent_decode(std::string_view text)

@@ -19,6 +19,9 @@ struct Target {
     std::optional<std::string_view> parameter(std::string_view name) const;
     // Throws Refusal if the value is not a whole number from 0 to `max`.
     std::optional<std::uint64_t> number(std::string_view name, std::uint64_t max) const;
+    // True for the name alone, "true" and "1"; false without it, for "false" and "0".
+    // Throws Refusal for other values, and for two that disagree.
+    bool flag(std::string_view name) const;
 };
 
 // Throws Refusal. It does not resolve "." and "..", because keys are in paths.

@@ -15,6 +15,7 @@ namespace
 
 struct Upload final : Sink {
     Transfers::Folder folder;
+    std::vector<std::string> words = {job::load};
     bool is_empty = true;
 
     bool is_ready() const override
@@ -53,6 +54,11 @@ std::uint64_t announced_length(const Exchange &exchange)
 std::shared_ptr<Sink> open_upload(Exchange &exchange, Transfers &transfers)
 {
     auto upload = std::make_shared<Upload>();
+    for (const char *flag : {job::replace, job::no_keys}) {
+        if (exchange.target().flag(flag)) {
+            upload->words.emplace_back(flag);
+        }
+    }
     debros_ns req{};
     req.base.timeout = read_options(exchange.target()).timeout;
     auto admit = [&exchange, &transfers, upload](const debros_ns &result,
@@ -80,13 +86,7 @@ void load_upload(Exchange &exchange, Transfers &transfers)
     if (upload.is_empty) {
         throw Refusal(DEBROS_EINVAL, "the body is empty: send an SQLite file or a dump");
     }
-    std::vector<std::string> words = {job::load};
-    for (const char *flag : {job::replace, job::no_keys}) {
-        if (exchange.target().parameter(flag)) {
-            words.emplace_back(flag);
-        }
-    }
-    transfers.run(exchange, std::move(folder), std::move(words),
+    transfers.run(exchange, std::move(folder), std::move(upload.words),
                   [&exchange](const std::string &rows) {
                       exchange.reply_json(rows.empty()
                                               ? R"({"results":[]})"

@@ -89,6 +89,17 @@ class FileTests(RqliteCase):
         self.results("/db/load?replace&no_keys", binary)
         self.await_no_files()
 
+    def test_false_means_false_in_a_load(self) -> None:
+        self.execute("CREATE TABLE a(x)")
+        self.results("/db/load?replace=False", b"CREATE TABLE b(x);")
+        for query in ("replace=no", "replace&replace=0", "no_keys=off"):
+            self.refused(self.call(f"/db/load?{query}", b"CREATE TABLE c(x);"), 400, "false")
+        self.assertEqual(self.rows(TABLES), [["a"], ["b"]])
+        self.debros("kv", "put", "-n", self.ns, "color", "green")
+        backup = self.call("/db/backup").body
+        self.refused(self.call("/db/load?replace=1&no_keys=false", backup), 409, "no_keys")
+        self.results("/db/load?replace=true&no_keys=true", backup)
+
     def test_an_empty_namespace_has_a_backup(self) -> None:
         # White space in a token does not count, also for the process of the backup.
         wrapped = base64.b64encode(f":{self.key[:20]}\n{self.key[20:]}\n".encode()).decode()
