@@ -49,6 +49,7 @@ fuzz_targets = [
   'replica_folders',
   'replica_marks',
   'report',
+  'retention',
   'rewrite',
   'seal',
   'seat',

@@ -5,7 +5,7 @@ large = get_option('b_sanitize') == 'thread' ? [] : ['kv_parts']
 test_programs += {'runtime_tests': {
   'files': large + ['addresses', 'backup_schedule', 'call', 'cluster_file', 'completion', 'config', 'effects', 'failpoints', 'feed',
             'folder_address', 'fork', 'identity', 'key_source', 'kv_answer', 'kv_statement', 'lifecycle',
-            'local_read', 'log_sink', 'readers', 'restore_keys', 'restore_numbers', 'seal_cache', 'seal_call', 'seal_feed', 'seal_list', 'seal_table',
+            'local_read', 'log_sink', 'readers', 'restore_keys', 'restore_numbers', 'retention', 'seal_cache', 'seal_call', 'seal_feed', 'seal_list', 'seal_table',
             'seal_values', 'settings', 'start', 'worker_apply', 'workers'],
   'dependencies': dep_api_test, 'run': runtime_tests_run,
   'run_otherwise': {'kv_parts': {'suite': ['api', 'large']}}}}

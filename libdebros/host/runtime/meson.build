@@ -35,6 +35,7 @@ runtime_sources = files(
   'replicas.c',
   'request_info.c',
   'results.c',
+  'retention.c',
   'seal_cache.c',
   'seal_call.c',
   'seal_feed.c',
