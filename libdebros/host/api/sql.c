@@ -211,6 +211,20 @@ int dbr_sql_query_with_count(debros_node *node, debros_sql *req, uint32_t partit
     return dbr_call_submit(node, call);
 }
 
+int dbr_sql_query_system(debros_node *node, debros_sql *req)
+{
+    struct dbr_call *call =
+        dbr_call_begin(DBR_CALL_SQL, &req->base, DBR_REQUEST_QUERY, false);
+    if (call == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    call->request.ns = req->ns;
+    call->request.reads_system = true;
+    call->request.statements = req->statements;
+    call->request.n_statements = req->n_statements;
+    return dbr_call_submit(node, call);
+}
+
 uint32_t dbr_sql_missed_partitions(const debros_sql *req)
 {
     const struct dbr_call *call = req->base.reserved[0];

@@ -15,6 +15,8 @@ int dbr_sql_exec_as_is(debros_node *node, debros_sql *req);
 /* A query for a step of a backup. `req->ns` is one of so many `partitions`, or their
  * parent. The member refuses it if the namespace has another count. */
 int dbr_sql_query_with_count(debros_node *node, debros_sql *req, uint32_t partitions);
+/* A query about `req->ns` in the tables of the cluster. Only for threads of a member. */
+int dbr_sql_query_system(debros_node *node, debros_sql *req);
 /* After an error: the count of partitions that the request should have named, or 0. */
 uint32_t dbr_sql_missed_partitions(const debros_sql *req);
 

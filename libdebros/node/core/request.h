@@ -124,6 +124,7 @@ struct dbr_request {
     const debros_post *posts;    /* PUBLISH */
     size_t n_posts;
     bool describes; /* QUERY, TX_RUN: its one statement is described, and does not run */
+    bool reads_system; /* QUERY: see dbr_sql_query_system(). It is never on the wire */
     debros_tx tx;
     unsigned tx_flags;
     bool is_write;       /* TX_RUN: it is certain, so no reader is asked first */

@@ -78,6 +78,12 @@ void dbr_sql_request_run(struct dbr_core *core, struct dbr_operation *op, dbr_ti
         dbr_operation_done(core, op, DEBROS_EINVAL, detail.text, now);
         return;
     }
+    if (request->reads_system) {
+        op->then = dbr_operation_sql_done;
+        dbr_operation_query(core, op, DBR_SQL_SYSTEM_NAMESPACE, *request->statements,
+                            now);
+        return;
+    }
     if (request->type == DBR_REQUEST_EXEC && request->n_statements == 0) {
         dbr_operation_done(core, op, 0, NULL, now);
         return;

@@ -39,6 +39,10 @@ const char dbr_listing_show[] =
     "UNION ALL VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
     "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
 
+const char dbr_listing_origin[] =
+    "SELECT created, (SELECT ifnull(sum(value), 0) FROM cluster WHERE key = 'at:' || ?1 "
+    "OR " IS_PARTITION_OF("key", "'at:' || ?1") ") FROM namespaces WHERE name = ?1";
+
 /* BY is the third word of the value. */
 const char dbr_listing_grants[] =
     "WITH grants(key, value) AS (" ADMIN_KEYS " UNION ALL " GRANTS "key GLOB 'may:*') "

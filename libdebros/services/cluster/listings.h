@@ -18,6 +18,9 @@ extern const char dbr_listing_whoami[];
 /* Settings and grants; only an admin sees those of others. ?3 to ?5 come back as the
  * settings size, tables and keys. No rows: there is no such namespace. */
 extern const char dbr_listing_show[];
+/* Two numbers, of which one changes when the name ?1 may get other data: the log index of
+ * its creation, and the sum of its groups. No row: there is no such namespace. */
+extern const char dbr_listing_origin[];
 /* All grants, or if the peer is not NULL, those that it has or has given. */
 extern const char dbr_listing_grants[];
 /* The dropped namespaces; if the peer is not NULL, those in which it has a role. */
