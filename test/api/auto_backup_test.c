@@ -65,7 +65,7 @@ static debros_check check_of(debros_node *node, char text[512])
     return found;
 }
 
-static void the_latest_ones_are_kept_and_can_be_restored(void **state)
+static void a_backup_spares_other_files_and_is_restored(void **state)
 {
     (void)state;
     char name[HARNESS_PATH] = "";
@@ -83,22 +83,24 @@ static void the_latest_ones_are_kept_and_can_be_restored(void **state)
     touch("backups/default-20200101.db");             /* somebody's own */
     node = start(3600000, NULL);
     time_t end = time(NULL) + DEADLINE;
-    while (count("default-2020", name) != 1 || count(".unfinished", name) != 0) {
+    while (count("T000001Z.db.unfinished", name) != 0 || count("Z.db", name) != 4 ||
+           count(".unfinished", name) != 0) {
         assert_true(time(NULL) < end);
         pause_a_moment();
     }
     assert_int_equal(count("default-old-2020", name), 1);
     assert_int_equal(count("default-2021", name), 1);
-    assert_int_equal(count("Z.db", name), 3);
+    assert_int_equal(count("Z.db", name), 4);
     assert_int_equal(check_of(node, text).state, DEBROS_HEALTHY);
     debros_node_destroy(node);
     /* The next one is due in an hour. */
     node = start(3600000, NULL);
     assert_int_equal(harness_count(node, "SELECT a FROM t"), 7);
-    assert_int_equal(count("Z.db", name), 3);
+    assert_int_equal(count("Z.db", name), 4);
     DIR *dir = opendir(harness_path(&folder, "backups"));
     for (struct dirent *entry; (entry = readdir(dir)) != NULL;) {
-        if (strncmp(entry->d_name, "default-20", 10) == 0 && entry->d_name[10] > '1') {
+        if (strncmp(entry->d_name, "default-2", 9) == 0 &&
+            strcmp(entry->d_name, "default-2022") > 0) {
             snprintf(name, sizeof(name), "%s", entry->d_name);
         }
     }
@@ -128,6 +130,42 @@ static void a_failure_is_told_and_harms_nobody(void **state)
     assert_non_null(strstr(text, dir));
     assert_int_equal(harness_exec(node, "CREATE TABLE t (a)"), 0);
     assert_int_equal(harness_stop(node), 0);
+    debros_node_destroy(node);
+}
+
+static int64_t last_backup_of(debros_node *node)
+{
+    debros_ns show = {.ns = "default"};
+    assert_int_equal(debros_ns_show(node, &show, NULL), 0);
+    assert_int_equal(debros_wait(node, &show.base), 0);
+    int64_t last = show.info->last_backup;
+    debros_release(node, &show.base);
+    return last;
+}
+
+static void a_last_backup_in_the_future_is_corrected(void **state)
+{
+    (void)state;
+    char name[HARNESS_PATH];
+    debros_ns sets[] = {{.ns = "default", .setting = "last_backup", .value = INT64_MAX},
+                        {.ns = "default", .setting = "backup", .value = 7200000}};
+    debros_node_destroy(harness_lead(&folder));
+    debros_node *node = start(3600000, NULL);
+    time_t end = time(NULL) + DEADLINE;
+    while (last_backup_of(node) == 0) {
+        assert_true(time(NULL) < end);
+        pause_a_moment();
+    }
+    for (size_t i = 0; i < 2; i++) { /* the second one wakes the thread */
+        assert_int_equal(debros_ns_set(node, &sets[i], NULL), 0);
+        assert_int_equal(debros_wait(node, &sets[i].base), 0);
+        debros_release(node, &sets[i].base);
+    }
+    while (last_backup_of(node) > end) {
+        assert_true(time(NULL) < end);
+        pause_a_moment();
+    }
+    assert_int_equal(count("Z.db", name), 1);
     debros_node_destroy(node);
 }
 
@@ -169,9 +207,11 @@ static void the_thread_ends_when_the_node_stops(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_latest_ones_are_kept_and_can_be_restored,
+        cmocka_unit_test_setup_teardown(a_backup_spares_other_files_and_is_restored,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failure_is_told_and_harms_nobody, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_last_backup_in_the_future_is_corrected, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_thread_ends_when_the_node_stops, set_up,
                                         tear_down),

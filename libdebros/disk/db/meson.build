@@ -42,6 +42,7 @@ lib_db = static_library('dbr_db', files(
   'supplied.c',
   'temp.c',
   'tokenizers.c',
+  'unfinished.c',
   'unload.c',
   'unreadable.c',
   'usage.c',

@@ -1,128 +1,183 @@
 #include "api/auto_backup.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "api/backup.h"
+#include "api/backup_folder.h"
+#include "api/sql.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/hash.h"
+#include "cluster/listings.h"
+#include "db/unfinished.h"
 #include "driver/thread.h"
-#include "files/atomic_file.h"
-#include "files/fs.h"
-#include "files/path.h"
 #include "runtime/node.h"
 
-#define MODULE    "backup"
+#define MODULE "backup"
 /* Wait after a failed backup, unless the next one is due earlier. */
-#define RETRY_MS 300000
-#define LOOK_MS 60000 /* longest sleep, because the clock may be changed */
+#define RETRY_MS   300000U
+#define LOOK_MS    60000U /* longest sleep, because files may go and clocks may change */
+#define ROUNDS_MAX 10U    /* in that time, or in a shorter interval */
+#define RESTORE_MS 3600000U /* a restore that takes longer appears in the health */
 /* Bytes that must stay free, the same limit as in the health check. */
-#define KEEP_FREE (256ull << 20)
-#define ENDING    "-20261231T235959Z.db"
+#define KEEP_FREE (256ULL << 20)
 #define NOTE_MS   2000
-#define TIME_SIZE 32
 
-/* ---- Files ------------------------------------------------------------------------ */
-
-static void format_time(char out[TIME_SIZE], int64_t wall_ms)
-{
-    struct tm utc;
-    time_t seconds = (time_t)(wall_ms / 1000);
-    (void)strftime(out, TIME_SIZE, "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &utc));
-}
-
-/* Returns the time in a file name like "20261231T235959Z.db"; NULL: it is not a backup of
- * `ns` (NULL: of any namespace). */
-static const char *time_of(const char *name, const char *ns)
-{
-    size_t len = strlen(name);
-    size_t end = sizeof(ENDING) - 1;
-    if (len <= end || (ns != NULL && (strlen(ns) != len - end ||
-                                      strncmp(name, ns, len - end) != 0))) {
-        return NULL;
-    }
-    const char *at = name + len - end;
-    for (size_t i = 0; i < end; i++) {
-        bool is_digit = at[i] >= '0' && at[i] <= '9';
-        if (ENDING[i] >= '0' && ENDING[i] <= '9' ? !is_digit : at[i] != ENDING[i]) {
-            return NULL;
-        }
-    }
-    return at + 1;
-}
-
-struct files {
-    const char *ns;
-    size_t n;
-    char oldest[DBR_PATH_MAX];
-    char newest[DBR_PATH_MAX];
+/* A namespace of which this member makes backups. */
+struct ward {
+    UT_hash_handle hh;
+    struct dbr_backup_plan plan;
+    struct dbr_retention record;
+    dbr_time look_at;
+    uint64_t round;    /* the last one whose plans had it */
+    bool knows_origin; /* since its plan has changed */
+    bool is_stuck;     /* in a restore */
+    bool must_thin_out;
+    int save_err;
+    struct dbr_backup_trouble trouble;
 };
 
-static void note(char out[DBR_PATH_MAX], const char *name, const char *ns, int sign)
-{
-    const char *time = time_of(out, ns);
-    if (time == NULL || strcmp(time_of(name, ns), time) * sign > 0) {
-        (void)snprintf(out, DBR_PATH_MAX, "%s", name);
-    }
-}
-
-static void see(void *data, const char *name)
-{
-    struct files *files = data;
-    if (strlen(name) < DBR_PATH_MAX && time_of(name, files->ns) != NULL) {
-        files->n++;
-        note(files->oldest, name, files->ns, -1);
-        note(files->newest, name, files->ns, 1);
-    }
-}
-
-static void look(struct dbr_fs *fs, const char *ns, struct files *files)
-{
-    *files = (struct files){.ns = ns};
-    (void)fs->ops->list(fs, ".", see, files);
-}
-
-struct crashed {
-    struct dbr_fs *fs;
-    const char *ns;
+struct keeper {
+    debros_node *node;
+    struct ward *wards;
+    uint64_t round;
+    dbr_time clean_at;
+    /* A namespace of other members that has no recent backup, and since when. */
+    struct dbr_backup_plan forgotten;
+    dbr_time forgotten_since;
 };
-
-/* Another member may be writing to the same folder. */
-static void clean(void *data, const char *name)
-{
-    const struct crashed *crashed = data;
-    char whole[DBR_PATH_MAX];
-    if (dbr_atomic_file_name_of(whole, name) && time_of(whole, crashed->ns) != NULL) {
-        dbr_atomic_file_clean(crashed->fs, name);
-    }
-}
-
-/* Removes unfinished files of a crash, and the oldest backups above the limit. */
-static void thin_out(struct dbr_fs *fs, const char *ns, uint32_t keep)
-{
-    struct files files;
-    struct crashed crashed = {fs, ns};
-    (void)fs->ops->list(fs, ".", clean, &crashed);
-    look(fs, ns, &files);
-    for (size_t left = files.n; left > keep; left--) {
-        if (fs->ops->remove(fs, files.oldest) != 0) {
-            return;
-        }
-        look(fs, ns, &files);
-    }
-}
-
-/* ---- One round -------------------------------------------------------------------- */
 
 struct round {
     debros_node *node;
-    struct dbr_fs *to;
-    struct dbr_fs *home; /* the folder of the copy */
-    const char *lacks;   /* the folder without enough room; NULL: none */
-    debros_detail why;   /* message of the first backup that failed */
-    bool failed;
+    struct dbr_backup_folder folder;
+    const char *ns;    /* whose turn it is */
+    const char *lacks; /* the folder without enough room; NULL: none */
+    /* The cluster has not answered. The other namespaces do not wait for it again. */
+    int cut_off;
+    debros_detail why_cut_off;
+    struct dbr_backup_trouble trouble; /* the first of the worst */
+    dbr_time next_at;
 };
+
+static bool is_quitting(const struct round *r)
+{
+    return dbr_backup_schedule_is_quitting(&r->node->backup_schedule);
+}
+
+static struct dbr_retention_policy policy_of(const struct round *r, const struct ward *w)
+{
+    const debros_config *c = &r->node->config.c;
+    return (struct dbr_retention_policy){.node_interval_ms = c->backup_interval,
+                                         .own_interval_ms = (uint32_t)w->plan.interval_ms,
+                                         .keep = c->backup_keep};
+}
+
+/* The shortest of `ms` and the intervals that are set. */
+static uint64_t within_interval(const struct dbr_retention_policy *policy, uint64_t ms)
+{
+    ms = policy->own_interval_ms != 0 ? dbr_time_min(ms, policy->own_interval_ms) : ms;
+    return policy->node_interval_ms != 0 ? dbr_time_min(ms, policy->node_interval_ms)
+                                         : ms;
+}
+
+/* ---- Troubles --------------------------------------------------------------------- */
+
+static struct dbr_backup_trouble trouble_of(enum dbr_backup_state state, const char *ns,
+                                            const char *why)
+{
+    struct dbr_backup_trouble trouble = {.state = state};
+    (void)dbr_detail_set(&trouble.why, DEBROS_EIO, "%s: %s", ns, why);
+    return trouble;
+}
+
+static void warn(const struct round *r, const struct dbr_backup_trouble *trouble)
+{
+    if (trouble->state != DBR_BACKUPS_FINE && !is_quitting(r)) {
+        dbr_log(&r->node->logger, DEBROS_LOG_WARN, MODULE, "%s%s",
+                trouble->state == DBR_BACKUPS_MISSING ? "no backup of " : "",
+                trouble->why.text);
+    }
+}
+
+/* At once, because a round can be long. */
+static void report(struct round *r, const struct dbr_backup_trouble *trouble)
+{
+    if (trouble->state > r->trouble.state && !is_quitting(r)) {
+        r->trouble = *trouble;
+        dbr_backup_schedule_report(&r->node->backup_schedule, trouble);
+    }
+}
+
+static void fail(struct round *r, const char *ns, const char *why)
+{
+    struct dbr_backup_trouble trouble = trouble_of(DBR_BACKUPS_MISSING, ns, why);
+    warn(r, &trouble);
+    report(r, &trouble);
+}
+
+/* ---- Requests --------------------------------------------------------------------- */
+
+/* The tables of this member can be behind the data that it copies, so it asks the leader.
+ * ESTATE: the namespace is dropped. */
+static int ask_origin(struct dbr_backup_origin *out, struct round *r, debros_detail *why)
+{
+    const debros_value name = dbr_sql_text(r->ns);
+    const debros_statement statement = {dbr_listing_origin, &name, 1};
+    debros_sql req = {.ns = r->ns, .statements = &statement, .n_statements = 1};
+    if (r->cut_off != 0) {
+        *why = r->why_cut_off;
+        return r->cut_off;
+    }
+    dbr_completion_mark_inner(&req.base);
+    int err = dbr_sql_query_system(r->node, &req);
+    err = err == 0 ? debros_wait(r->node, &req.base) : err;
+    if (err != 0) {
+        const char *text =
+            req.base.detail != NULL ? req.base.detail : debros_strerror(err);
+        r->cut_off = dbr_detail_set(why, err, "%s", text);
+        r->why_cut_off = *why;
+    } else if (req.n_results == 1 && req.results->n_rows == 1 &&
+               req.results->n_columns == 2) {
+        memcpy(out->cluster_id, r->node->cluster.cluster_id, sizeof(out->cluster_id));
+        out->created = (uint64_t)req.results->cells[0].as.integer;
+        out->groups = (uint64_t)req.results->cells[1].as.integer;
+    } else {
+        err = dbr_detail_set(why, DEBROS_ESTATE, "it was dropped a moment ago");
+    }
+    debros_release(r->node, &req.base);
+    return err;
+}
+
+static bool has_finished_restore(const struct round *r)
+{
+    const debros_statement statement = {.sql = DBR_UNFINISHED_QUERY};
+    debros_sql req = {.ns = r->ns, .statements = &statement, .n_statements = 1};
+    dbr_completion_mark_inner(&req.base);
+    bool has_finished = debros_sql_query(r->node, &req, NULL) == 0 &&
+                        debros_wait(r->node, &req.base) == 0 && req.n_results == 1 &&
+                        req.results->n_rows == 1 && req.results->n_columns == 1 &&
+                        req.results->cells->as.integer == 0;
+    debros_release(r->node, &req.base);
+    return has_finished;
+}
+
+/* For `debros ns show`. The backup is good without it. */
+static void note_backup(const struct round *r, uint64_t wall_ms)
+{
+    debros_ns set = {.base.timeout = NOTE_MS,
+                     .ns = r->ns,
+                     .setting = "last_backup",
+                     .value = wall_ms / 1000};
+    dbr_completion_mark_inner(&set.base);
+    if (debros_ns_set(r->node, &set, NULL) == 0) {
+        (void)debros_wait(r->node, &set.base);
+    }
+    debros_release(r->node, &set.base);
+}
+
+/* ---- One backup ------------------------------------------------------------------- */
 
 static bool has_room(struct dbr_fs *fs, uint64_t bytes)
 {
@@ -133,172 +188,353 @@ static bool has_room(struct dbr_fs *fs, uint64_t bytes)
 static bool may_go_on(void *data, uint64_t bytes, uint64_t total)
 {
     struct round *r = data;
-    if (!has_room(r->to, total - bytes)) {
-        r->lacks = r->to->root;
-    } else if (!has_room(r->home, 0)) {
-        r->lacks = r->home->root;
+    dbr_backup_schedule_progress(r->node, r->ns);
+    if (!has_room(r->folder.fs, total - bytes)) {
+        r->lacks = r->folder.fs->root;
+    } else if (!has_room(r->folder.home, 0)) {
+        r->lacks = r->folder.home->root;
     }
-    return r->lacks == NULL &&
-           !dbr_backup_schedule_is_quitting(&r->node->backup_schedule);
+    return r->lacks == NULL && !is_quitting(r);
 }
 
-static void fail(struct round *r, const char *ns, const char *why)
+static int file_failed(const struct dbr_atomic_file *file, int err, debros_detail *why)
 {
-    if (dbr_backup_schedule_is_quitting(&r->node->backup_schedule)) {
-        return;
-    }
-    dbr_log(&r->node->logger, DEBROS_LOG_WARN, MODULE, "no backup of %s: %s", ns, why);
-    if (!r->failed) {
-        (void)dbr_detail_set(&r->why, DEBROS_EIO, "%s: %s", ns, why);
-    }
-    r->failed = true;
+    (void)dbr_detail_set(why, err, "%s/%s: %s", file->fs->root, file->name,
+                         debros_strerror(err));
+    return dbr_fs_posix_explain(file->fs, err, why);
 }
 
-/* For `debros ns show`. The backup is good without it. */
-static void note_backup(debros_node *node, const char *name)
-{
-    debros_ns set = {.base.timeout = NOTE_MS,
-                     .ns = name,
-                     .setting = "last_backup",
-                     .value = (uint64_t)dbr_loop_wall_ms() / 1000};
-    dbr_completion_mark_inner(&set.base);
-    if (debros_ns_set(node, &set, NULL) == 0) {
-        (void)debros_wait(node, &set.base);
-    }
-    debros_release(node, &set.base);
-}
-
-static void back_up(struct round *r, const char *ns)
-{
-    char path[DBR_PATH_MAX];
-    char when[TIME_SIZE];
-    debros_detail detail = {.text = ""};
-    format_time(when, dbr_loop_wall_ms());
-    dbr_path_format(path, "%s/%s-%s.db", r->to->root, ns, when);
-    debros_backup backup = {
-        .ns = ns, .path = path, .replace = true, .progress = may_go_on, .data = r};
-    r->lacks = NULL;
-    int err = dbr_backup_make(r->node, &backup, true, &detail);
-    if (err == 0) {
-        thin_out(r->to, ns, r->node->config.c.backup_keep);
-        dbr_log(&r->node->logger, DEBROS_LOG_INFO, MODULE, "made %s: %llu bytes", path,
-                (unsigned long long)backup.bytes);
-        note_backup(r->node, ns);
-    } else if (r->lacks != NULL) {
-        (void)dbr_detail_set(&detail, DEBROS_ENOSPC,
-                             "a backup would leave less than %llu MiB free in '%s': make "
-                             "room, or choose another backup_dir",
-                             KEEP_FREE >> 20, r->lacks);
-        fail(r, ns, detail.text);
-    } else if (dbr_backup_schedule_interval(r->node, ns) != 0) {
-        fail(r, ns, detail.text); /* else it has moved away meanwhile */
-    }
-}
-
-/* The names of the files are the schedule, so it survives a restart. */
-static bool is_due(const struct round *r, const char *ns)
-{
-    struct files files;
-    char limit[TIME_SIZE];
-    int64_t interval = dbr_backup_schedule_interval(r->node, ns);
-    if (interval == 0) {
-        return false;
-    }
-    look(r->to, ns, &files);
-    format_time(limit, dbr_loop_wall_ms() - interval);
-    return files.n == 0 || strncmp(time_of(files.newest, ns), limit, strlen(limit)) <= 0;
-}
-
-static void back_up_all(struct round *r)
-{
-    debros_net names = {.target = NULL};
-    dbr_completion_mark_inner(&names.base);
-    int err = debros_ns_list(r->node, &names, NULL);
-    err = err == 0 ? debros_wait(r->node, &names.base) : err;
-    if (err != 0) {
-        fail(r, "all namespaces",
-             names.base.detail != NULL ? names.base.detail : debros_strerror(err));
-    }
-    for (size_t i = 0; err == 0 && i < names.n_names; i++) {
-        if (!dbr_backup_schedule_is_quitting(&r->node->backup_schedule) &&
-            is_due(r, names.names[i])) {
-            back_up(r, names.names[i]);
-        }
-    }
-    debros_release(r->node, &names.base);
-}
-
-/* A namespace of other members that has no recent backup, and since when. */
-struct forgotten {
-    struct dbr_backup_plan plan;
-    dbr_time since;
+struct copy {
+    struct dbr_atomic_file file;
+    uint64_t bytes;
+    bool is_unfinished;
 };
 
-/* Its members get some time: the namespace may be new, or they may have just started. */
-static void look_for_forgotten(struct round *r, struct forgotten *known)
+static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
+                     debros_detail *why)
 {
-    struct dbr_backup_plan plan;
-    uint64_t interval = r->node->config.c.backup_interval;
-    if (!dbr_backup_schedule_find_forgotten(&plan, r->node, dbr_loop_wall_ms())) {
-        *known = (struct forgotten){0};
-    } else if (strcmp(plan.ns, known->plan.ns) != 0) {
-        *known = (struct forgotten){plan, dbr_loop_now()};
-    } else if (dbr_loop_now() - known->since >=
-               2 * (interval < RETRY_MS ? interval : RETRY_MS)) {
-        fail(r, plan.ns,
-             "only other members hold it, and they make no backups of it: give all "
-             "members the same backup_interval, or the namespace an interval of its own");
+    char path[2 * DBR_PATH_MAX];
+    const char *root = r->folder.fs->root;
+    dbr_backup_folder_name(path, r->ns, wall_ms / 1000);
+    int err = dbr_atomic_file_open(&out->file, r->folder.fs, path);
+    if (err != 0) {
+        return file_failed(&out->file, err, why);
+    }
+    /* SQLite must not take it for a URI. */
+    int len = snprintf(path, sizeof(path), "%s%s/%s", root[0] == '/' ? "" : "./", root,
+                       out->file.temporary);
+    if (len < 0 || (size_t)len >= sizeof(path) - DBR_ATOMIC_FILE_ROOM) {
+        return dbr_detail_set(why, DEBROS_EINVAL,
+                              "backup_dir has %zu bytes: choose a shorter one",
+                              strlen(root));
+    }
+    debros_backup backup = {.ns = r->ns, .path = path, .progress = may_go_on, .data = r};
+    r->lacks = NULL;
+    err = dbr_backup_fill(&out->file, r->node, &backup, why);
+    out->bytes = backup.bytes;
+    if (r->lacks != NULL) {
+        return dbr_detail_set(
+            why, DEBROS_ENOSPC,
+            "a backup would leave less than %llu MiB free in '%s': make "
+            "room, or choose another backup_dir",
+            KEEP_FREE >> 20, r->lacks);
+    }
+    return err == 0 ? dbr_unfinished_check(&out->is_unfinished, path, why) : err;
+}
+
+static int back_up(struct round *r, struct ward *w, debros_detail *why)
+{
+    struct copy copy = {0};
+    struct dbr_backup_origin origin = {0};
+    const struct dbr_retention_policy policy = policy_of(r, w);
+    int err = make_copy(&copy, r, w->record.at.wall_ms, why);
+    err = err == 0 ? ask_origin(&origin, r, why) : err;
+    if (err == 0 && memcmp(&origin, &w->record.origin, sizeof(origin)) != 0) {
+        err = dbr_detail_set(why, DEBROS_ESTATE,
+                             "it has moved or begun anew during the backup: the node "
+                             "tries again");
+    }
+    if (err == 0) {
+        err = dbr_retention_add(&w->record, &policy, copy.is_unfinished) == NULL
+                  ? DEBROS_ENOMEM
+                  : dbr_backup_folder_commit(&w->save_err, &r->folder, r->ns, &w->record,
+                                             &copy.file);
+        err = err == 0 ? 0 : file_failed(&copy.file, err, why);
+    }
+    dbr_atomic_file_abort(&copy.file);
+    if (err != 0) {
+        return err;
+    }
+    w->must_thin_out = true;
+    dbr_log(&r->node->logger, DEBROS_LOG_INFO, MODULE, "made %s/%s: %" PRIu64 " bytes%s",
+            r->folder.fs->root, copy.file.name, copy.bytes,
+            copy.is_unfinished ? " of an unfinished restore" : "");
+    return 0;
+}
+
+/* ---- One namespace ---------------------------------------------------------------- */
+
+/* The first of the copies of an unfinished restore at the end; NULL: there is none. */
+static const struct dbr_kept_backup *first_unfinished(const struct dbr_retention *record)
+{
+    size_t i = record->n_files;
+    while (i > 0 && record->files[i - 1].is_unfinished) {
+        i--;
+    }
+    return i < record->n_files ? &record->files[i] : NULL;
+}
+
+static int learn_origin(struct round *r, struct ward *w, debros_detail *why)
+{
+    struct dbr_backup_origin origin = {0};
+    int err = ask_origin(&origin, r, why);
+    w->knows_origin = err == 0;
+    if (err == 0 && dbr_retention_set_origin(&w->record, &origin) > 0) {
+        dbr_log(&r->node->logger, DEBROS_LOG_INFO, MODULE,
+                "%s has moved or begun anew: its earlier backups stay in %s until you "
+                "delete them",
+                r->ns, r->folder.fs->root);
+    }
+    return err;
+}
+
+static int back_up_if_due(bool *is_made, struct round *r, struct ward *w,
+                          debros_detail *why)
+{
+    const struct dbr_retention_policy policy = policy_of(r, w);
+    dbr_backup_folder_check_last(&r->folder, r->ns, &w->record);
+    bool is_due = dbr_retention_wait_ms(&w->record, &policy) == 0 ||
+                  (first_unfinished(&w->record) != NULL && has_finished_restore(r));
+    int err = is_due || !w->knows_origin ? learn_origin(r, w, why) : 0;
+    if (err == 0 && (is_due || w->record.n_files == 0)) {
+        err = back_up(r, w, why);
+        *is_made = err == 0;
+    }
+    return err;
+}
+
+static int tidy_up(const struct round *r, struct ward *w, debros_detail *why)
+{
+    int err = 0;
+    if (w->must_thin_out) {
+        err = dbr_backup_folder_thin_out(&r->folder, r->ns, &w->record,
+                                         policy_of(r, w).keep, why);
+        w->must_thin_out = err != 0;
+    }
+    if (w->save_err != 0) {
+        w->save_err = dbr_backup_folder_save(&r->folder, r->ns, &w->record);
+    }
+    if (w->save_err != 0) {
+        err = dbr_detail_set(why, w->save_err,
+                             "%s/" DBR_BACKUP_RECORDS "/%s cannot be written: %s: check "
+                             "its rights and the disk",
+                             r->folder.home->root, r->ns, debros_strerror(w->save_err));
+    }
+    return err;
+}
+
+/* A time in the future would hide it from the monitoring when backups stop. */
+static void note_last(const struct round *r, const struct ward *w, bool is_made)
+{
+    const struct dbr_retention *record = &w->record;
+    if (is_made) {
+        note_backup(r, (uint64_t)dbr_loop_wall_ms());
+    } else if (dbr_backup_plan_is_ahead(&w->plan, record->at.wall_ms)) {
+        uint64_t age_ms = record->files[record->n_files - 1].max_age_ms;
+        dbr_log(&r->node->logger, DEBROS_LOG_WARN, MODULE,
+                "last_backup of %s was %" PRIu64 ", which is in the future: compare the "
+                "clocks of the members",
+                r->ns, w->plan.last_s);
+        note_backup(r, record->at.wall_ms - dbr_time_min(age_ms, record->at.wall_ms));
     }
 }
 
-/* Makes the backups that are due. False: at least one is missing. */
-static bool make_round(debros_node *node, struct forgotten *forgotten)
+static void look_after(struct round *r, struct ward *w)
 {
-    struct round r = {.node = node};
-    const debros_config *c = &node->config.c;
-    if (dbr_fs_posix_create(&r.to, c->backup_dir, &r.why) != 0 ||
-        dbr_fs_posix_create(&r.home, c->data_dir, &r.why) != 0) {
-        debros_detail why = r.why;
+    debros_detail why = {.text = ""};
+    const struct dbr_retention_policy policy = policy_of(r, w);
+    const struct dbr_retention_time now = {(uint64_t)dbr_loop_wall_ms(), dbr_loop_now()};
+    bool is_made = false;
+    dbr_retention_advance(&w->record, now);
+    w->trouble.state = DBR_BACKUPS_FINE;
+    int err = back_up_if_due(&is_made, r, w, &why);
+    if (err != 0) {
+        w->look_at = dbr_loop_now() +
+                     within_interval(&policy, r->cut_off != 0 ? LOOK_MS : RETRY_MS);
+        if (dbr_backup_schedule_has(r->node, &w->plan)) { /* else it has gone meanwhile */
+            w->trouble = trouble_of(DBR_BACKUPS_MISSING, r->ns, why.text);
+        }
+        return;
+    }
+    const struct dbr_kept_backup *unfinished = first_unfinished(&w->record);
+    bool is_good = unfinished == NULL;
+    w->is_stuck = !is_good && (w->is_stuck || unfinished->min_age_ms >=
+                                                  within_interval(&policy, RESTORE_MS));
+    if (tidy_up(r, w, &why) != 0) {
+        w->trouble = trouble_of(DBR_BACKUPS_UNTIDY, r->ns, why.text);
+    }
+    if (w->is_stuck) {
+        w->trouble =
+            trouble_of(DBR_BACKUPS_MISSING, r->ns,
+                       "it has the table " DBR_SCRIPT_RESTORING ", so its copies "
+                       "cannot be restored: finish or repeat the restore, or "
+                       "drop the table");
+    } else if (is_good && w->record.n_files > 0) {
+        note_last(r, w, is_made);
+    }
+    w->look_at = now.monotonic_ms +
+                 dbr_time_min(dbr_retention_wait_ms(&w->record, &policy), LOOK_MS);
+}
+
+/* ---- One round -------------------------------------------------------------------- */
+
+/* NULL: out of memory. */
+static struct ward *ward_of(struct keeper *k, const struct round *r,
+                            const struct dbr_backup_plan *plan)
+{
+    struct ward *w = NULL;
+    HASH_FIND_STR(k->wards, plan->ns, w);
+    if (w != NULL) {
+        return w;
+    }
+    w = dbr_calloc(1, sizeof(*w));
+    if (w == NULL) {
+        return NULL;
+    }
+    w->plan = *plan;
+    HASH_ADD_STR(k->wards, plan.ns, w);
+    if (!dbr_hash_added(w)) {
+        dbr_free(w);
+        return NULL;
+    }
+    int err = dbr_backup_folder_load(&w->record, &r->folder, plan->ns);
+    if (err != 0) {
+        dbr_log(&r->node->logger, DEBROS_LOG_WARN, MODULE,
+                "%s/" DBR_BACKUP_RECORDS "/%s cannot be read: %s: the earlier backups of "
+                "this namespace stay until you delete them",
+                r->folder.home->root, plan->ns,
+                err == DEBROS_EPROTO ? "it is damaged" : debros_strerror(err));
+    }
+    return w;
+}
+
+/* Those that the present round has not visited. */
+static void release_wards(struct keeper *k)
+{
+    struct ward *w = NULL;
+    struct ward *next = NULL;
+    HASH_ITER(hh, k->wards, w, next)
+    {
+        if (w->round != k->round) {
+            HASH_DEL(k->wards, w);
+            dbr_retention_finish(&w->record);
+            dbr_free(w);
+        }
+    }
+}
+
+static void visit(struct keeper *k, struct round *r, const struct dbr_backup_plan *plan)
+{
+    dbr_backup_schedule_progress(r->node, plan->ns);
+    struct ward *w = ward_of(k, r, plan);
+    if (w == NULL) {
+        fail(r, plan->ns, "out of memory");
+        return;
+    }
+    if (!dbr_backup_plan_is_same(&w->plan, plan)) {
+        w->knows_origin = false;
+        w->look_at = 0;
+    }
+    w->plan = *plan;
+    w->round = k->round;
+    if (w->look_at <= dbr_loop_now()) {
+        bool was_cut_off = r->cut_off != 0;
+        r->ns = w->plan.ns;
+        look_after(r, w);
+        if (!was_cut_off) {
+            warn(r, &w->trouble);
+        }
+    }
+    report(r, &w->trouble);
+    r->next_at = dbr_time_min(r->next_at, w->look_at);
+}
+
+/* Its members get some time: the namespace may be new, or they may have just started. */
+static void look_for_forgotten(struct keeper *k, struct round *r)
+{
+    struct dbr_backup_plan plan;
+    uint64_t wall_ms = (uint64_t)dbr_loop_wall_ms();
+    uint64_t patience_ms = 2 * dbr_time_min(r->node->config.c.backup_interval, RETRY_MS);
+    if (!dbr_backup_schedule_find_forgotten(&plan, r->node, wall_ms)) {
+        k->forgotten = (struct dbr_backup_plan){0};
+    } else if (strcmp(plan.ns, k->forgotten.ns) != 0) {
+        k->forgotten = plan;
+        k->forgotten_since = dbr_loop_now();
+    } else if (dbr_loop_now() - k->forgotten_since >= patience_ms) {
+        fail(
+            r, plan.ns,
+            dbr_backup_plan_is_ahead(&plan, wall_ms)
+                ? "only other members hold it, and its last_backup is in the future: "
+                  "compare their clocks, and check that they make backups"
+                : "only other members hold it, and they make no backups of it: give all "
+                  "members the same backup_interval, or the namespace an interval of its "
+                  "own");
+    }
+}
+
+/* Makes the backups that are due. Returns the time of the next round. */
+static dbr_time make_round(struct keeper *k)
+{
+    const debros_config *c = &k->node->config.c;
+    uint64_t shortest = dbr_backup_schedule_interval(k->node);
+    uint64_t pause = shortest != 0 ? dbr_time_min(shortest, LOOK_MS) : LOOK_MS;
+    struct round r = {.node = k->node, .next_at = DBR_TIME_NEVER};
+    struct dbr_backup_plan plan = {.ns = ""};
+    debros_detail why = {.text = ""};
+    dbr_backup_schedule_progress(k->node, "all namespaces");
+    if (dbr_fs_posix_create(&r.folder.fs, c->backup_dir, &why) != 0 ||
+        dbr_fs_posix_create(&r.folder.home, c->data_dir, &why) != 0) {
         fail(&r, "all namespaces", why.text);
     } else {
-        back_up_all(&r);
-        look_for_forgotten(&r, forgotten);
+        if (k->clean_at <= dbr_loop_now()) {
+            dbr_backup_folder_clean(&r.folder);
+            k->clean_at = dbr_loop_now() + RETRY_MS;
+        }
+        k->round++;
+        while (!is_quitting(&r) && dbr_backup_schedule_next(&plan, k->node)) {
+            visit(k, &r, &plan);
+        }
+        release_wards(k);
+        look_for_forgotten(k, &r);
     }
-    dbr_fs_posix_destroy(r.to);
-    dbr_fs_posix_destroy(r.home);
-    dbr_backup_schedule_report(&node->backup_schedule, r.failed ? &r.why : NULL);
-    return !r.failed;
+    dbr_fs_posix_destroy(r.folder.fs);
+    dbr_fs_posix_destroy(r.folder.home);
+    dbr_backup_schedule_report(&k->node->backup_schedule, &r.trouble);
+    /* Many namespaces with a long interval share their rounds. */
+    dbr_time now = dbr_loop_now();
+    dbr_time earliest = now + pause / ROUNDS_MAX;
+    return dbr_time_min(r.next_at > earliest ? r.next_at : earliest, now + pause);
 }
 
 /* ---- The thread ------------------------------------------------------------------- */
 
 /* New plans end the wait too. False: the node is stopping. */
-static bool wait_until(debros_node *node, int64_t wall_ms)
+static bool wait_until(debros_node *node, dbr_time due)
 {
     struct dbr_backup_schedule *b = &node->backup_schedule;
-    for (;;) {
-        int64_t left = wall_ms - dbr_loop_wall_ms();
-        int ms = left > LOOK_MS ? LOOK_MS : left > 0 ? (int)left : 0;
-        bool has_new_plans = dbr_backup_schedule_wait(b, ms);
-        if (dbr_backup_schedule_is_quitting(b) || debros_node_check(node, NULL) != 0) {
-            return false;
-        }
-        if (left <= 0 || has_new_plans) {
-            return true;
-        }
-    }
+    dbr_time now = dbr_loop_now();
+    dbr_backup_schedule_wait(b, due > now ? (int)(due - now) : 0);
+    return !dbr_backup_schedule_is_quitting(b) && debros_node_check(node, NULL) == 0;
 }
 
 static void *run(void *data)
 {
-    debros_node *node = data;
-    int64_t due = dbr_loop_wall_ms();
-    struct forgotten forgotten = {0};
-    while (wait_until(node, due)) {
-        int64_t pause = make_round(node, &forgotten) ? LOOK_MS : RETRY_MS;
-        int64_t shortest = dbr_backup_schedule_interval(node, NULL);
-        due = dbr_loop_wall_ms() + (shortest != 0 && shortest < pause ? shortest : pause);
+    struct keeper k = {.node = data};
+    for (dbr_time due = 0; wait_until(k.node, due);) {
+        due = make_round(&k);
     }
+    k.round++;
+    release_wards(&k);
     return NULL;
 }
 

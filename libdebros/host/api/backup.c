@@ -49,9 +49,6 @@ static int open_folder(const struct dbr_talk *t, struct dbr_fs **fs, const char 
                               "shop.db");
     }
     dbr_path_parent(folder, path);
-    if (folder[0] == '\0') {
-        dbr_path_format(folder, "/");
-    }
     if (access(folder, F_OK) != 0) { /* otherwise opening would create it */
         return dbr_detail_set(t->detail, DEBROS_ENOTFOUND, "the folder %s does not exist",
                               folder);
@@ -232,16 +229,39 @@ static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_
 
 /* ---- The calls --------------------------------------------------------------------- */
 
-int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
+static int fill(struct dbr_talk *t, struct dbr_atomic_file *to)
+{
+    int err = download(t, to, true);
+    /* Members refuse a backup that would lack the keys of partitions. */
+    if (err != 0 && t->progress->missed_partitions != 0) {
+        t->partitions = t->progress->missed_partitions;
+        err = download_with_partitions(t, to);
+    }
+    return err;
+}
+
+int dbr_backup_fill(struct dbr_atomic_file *to, debros_node *node, debros_backup *backup,
                     debros_detail *detail)
 {
+    struct dbr_talk_progress progress = {0};
+    struct dbr_talk t = {.node = node,
+                         .backup = backup,
+                         .detail = detail,
+                         .ns = backup->ns,
+                         .is_inner = true,
+                         .progress = &progress};
+    return fill(&t, to);
+}
+
+int debros_backup_make(debros_node *node, debros_backup *backup, debros_detail *detail)
+{
+    dbr_assert(node != NULL && backup != NULL && backup->path != NULL);
     struct dbr_talk_progress progress = {0};
     const char *ns = backup->ns == NULL ? DBR_TALK_DEFAULT_NS : backup->ns;
     struct dbr_talk t = {.node = node,
                          .backup = backup,
                          .detail = detail,
                          .ns = ns,
-                         .is_inner = is_inner,
                          .progress = &progress};
     struct dbr_atomic_file to = {0};
     backup->index = backup->bytes = 0;
@@ -251,12 +271,7 @@ int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
                               ns);
     }
     int err = open_target(&t, &to);
-    err = err == 0 ? download(&t, &to, true) : err;
-    /* Members refuse a backup that would lack the keys of partitions. */
-    if (err != 0 && progress.missed_partitions != 0) {
-        t.partitions = progress.missed_partitions;
-        err = download_with_partitions(&t, &to);
-    }
+    err = err == 0 ? fill(&t, &to) : err;
     if (err == 0) {
         err = dbr_atomic_file_commit(&to, backup->replace);
         err = err == 0 ? 0 : file_failed(&t, &to, err);
@@ -264,10 +279,4 @@ int dbr_backup_make(debros_node *node, debros_backup *backup, bool is_inner,
     dbr_atomic_file_abort(&to);
     dbr_fs_posix_destroy(to.fs);
     return err;
-}
-
-int debros_backup_make(debros_node *node, debros_backup *backup, debros_detail *detail)
-{
-    dbr_assert(node != NULL && backup != NULL && backup->path != NULL);
-    return dbr_backup_make(node, backup, false, detail);
 }

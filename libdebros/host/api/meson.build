@@ -1,6 +1,7 @@
 lib_api = static_library('dbr_api', files(
   'auto_backup.c',
   'backup.c',
+  'backup_folder.c',
   'cluster.c',
   'config.c',
   'dht.c',

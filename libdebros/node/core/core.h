@@ -205,6 +205,7 @@ struct dbr_host {
     const char *apply_detail; /* the reason */
     bool lacks_memory_limit;  /* SQLite does not use our allocator */
     bool makes_backups;
+    bool has_all_backups;      /* the trouble is another one, such as a deletion */
     uint64_t backup_late_ms;   /* since a backup has failed; 0: the last one succeeded */
     const char *backup_detail; /* the reason */
     uint32_t pending;         /* requests of the application */

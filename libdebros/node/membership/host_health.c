@@ -94,7 +94,9 @@ void dbr_health_check_backup(struct dbr_checks *v)
         return;
     }
     dbr_checks_add(v, "backup", "ms", v->host->backup_late_ms, 0);
-    if (v->host->backup_late_ms > 0) {
+    if (v->host->backup_late_ms > 0 && v->host->has_all_backups) {
+        dbr_checks_judge(v, DEBROS_DEGRADED, "%s", v->host->backup_detail);
+    } else if (v->host->backup_late_ms > 0) {
         dbr_checks_judge(v, DEBROS_DEGRADED,
                          "no backup could be made for %" PRIu64 " ms: %s",
                          v->host->backup_late_ms, v->host->backup_detail);

@@ -1,0 +1,16 @@
+/* Tells whether a backup is the copy of a restore that had not finished. */
+#ifndef DBR_DB_UNFINISHED_H
+#define DBR_DB_UNFINISHED_H
+
+#include "db/script.h"
+#include "debros.h"
+
+/* Its one number is 0 unless a restore would refuse the database. */
+#define DBR_UNFINISHED_QUERY                                                             \
+    "SELECT count(*) FROM sqlite_schema WHERE type <> 'trigger' AND "                    \
+    "lower(name) = '" DBR_SCRIPT_RESTORING "'"
+
+/* The caller has locked the file. EIO: SQLite cannot read it. */
+int dbr_unfinished_check(bool *is_unfinished, const char *path, debros_detail *detail);
+
+#endif
