@@ -85,8 +85,8 @@ database:
   # none)
   backup_dir: ""
 
-  # Number of automatic backups that are kept for each namespace. From 1 to 10000.
-  # (default: 7)
+  # Number of intervals for which a node keeps its automatic backups of each namespace.
+  # From 1 to 10000. (default: 7)
   backup_keep: 7
 
   # Limit for the database of each namespace in bytes, without the free space of deleted

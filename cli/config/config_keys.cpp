@@ -112,7 +112,8 @@ const Setting working[] = {
      "NAME-20261231T235959Z.db. If not set: backups/ in the folder of the node.",
      Use::works, 0, 0, "backup_dir", true, false, false},
     {"database.backup_keep", Kind::number, "7",
-     "Number of automatic backups that are kept for each namespace. From 1 to 10000.",
+     "Number of intervals for which a node keeps its automatic backups of each "
+     "namespace. From 1 to 10000.",
      Use::works, 1, 10000, "backup_keep", true, false, false},
     {"database.max_database_size", Kind::bytes, "",
      "Limit for the database of each namespace in bytes, without the free space of "

@@ -82,8 +82,8 @@ export interface NodeSettings {
   /** Folder for automatic backups. They are SQLite files with names such as
    * NAME-20261231T235959Z.db. If not set: backups/ in the folder of the node. */
   backupDir?: string;
-  /** Number of automatic backups that are kept for each namespace. From 1 to 10000.
-   * Default: 7. */
+  /** Number of intervals for which a node keeps its automatic backups of each namespace.
+   * From 1 to 10000. Default: 7. */
   backupKeep?: number;
   /** Limit for the database of each namespace in bytes, without the free space of deleted
    * rows. Above it, SQL that can make the database grow is refused (ENOSPC); DELETE and
