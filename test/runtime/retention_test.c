@@ -40,7 +40,7 @@ struct world {
     uint64_t booted_ms;
     struct dbr_retention_time clocks;
     struct dbr_retention_policy policy;
-    struct dbr_backup_origin origin;
+    struct dbr_retention_origin origin;
     uint64_t data;
     bool is_restoring;
     struct dbr_retention record;

@@ -121,7 +121,7 @@ static void fail(struct round *r, const char *ns, const char *why)
 
 /* The tables of this member can be behind the data that it copies, so it asks the leader.
  * ESTATE: the namespace is dropped. */
-static int ask_origin(struct dbr_backup_origin *out, struct round *r, debros_detail *why)
+static int ask_origin(struct dbr_retention_origin *out, struct round *r, debros_detail *why)
 {
     const debros_value name = dbr_sql_text(r->ns);
     const debros_statement statement = {dbr_listing_origin, &name, 1};
@@ -245,7 +245,7 @@ static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
 static int back_up(struct round *r, struct ward *w, debros_detail *why)
 {
     struct copy copy = {0};
-    struct dbr_backup_origin origin = {0};
+    struct dbr_retention_origin origin = {0};
     const struct dbr_retention_policy policy = policy_of(r, w);
     int err = make_copy(&copy, r, w->record.at.wall_ms, why);
     err = err == 0 ? ask_origin(&origin, r, why) : err;
@@ -286,7 +286,7 @@ static const struct dbr_kept_backup *first_unfinished(const struct dbr_retention
 
 static int learn_origin(struct round *r, struct ward *w, debros_detail *why)
 {
-    struct dbr_backup_origin origin = {0};
+    struct dbr_retention_origin origin = {0};
     int err = ask_origin(&origin, r, why);
     w->knows_origin = err == 0;
     if (err == 0 && dbr_retention_set_origin(&w->record, &origin) > 0) {

@@ -51,7 +51,7 @@ void dbr_retention_advance(struct dbr_retention *r, struct dbr_retention_time no
 }
 
 size_t dbr_retention_set_origin(struct dbr_retention *r,
-                                const struct dbr_backup_origin *origin)
+                                const struct dbr_retention_origin *origin)
 {
     size_t forgotten = memcmp(&r->origin, origin, sizeof(*origin)) != 0 ? r->n_files : 0;
     r->n_files -= forgotten;

@@ -15,7 +15,7 @@
 #define DBR_RETENTION_BYTES_MAX (4U << 20) /* encoded */
 
 /* Backups with the same origin are copies of the same data at different times. */
-struct dbr_backup_origin {
+struct dbr_retention_origin {
     uint8_t cluster_id[16];
     uint64_t created; /* the log index of the namespace */
     uint64_t groups;  /* the sum of its group and those of its partitions; they rise */
@@ -53,7 +53,7 @@ struct dbr_retention_policy {
 
 /* A zeroed one is empty. */
 struct dbr_retention {
-    struct dbr_backup_origin origin;
+    struct dbr_retention_origin origin;
     struct dbr_retention_time at;  /* the ages are those of this moment */
     bool is_running;               /* this process has read the clocks of `at` */
     struct dbr_kept_backup *files; /* in the order in which they were made */
@@ -65,7 +65,7 @@ void dbr_retention_finish(struct dbr_retention *r);
 void dbr_retention_advance(struct dbr_retention *r, struct dbr_retention_time now);
 /* With another origin it forgets all files, which then stay. Returns their number. */
 size_t dbr_retention_set_origin(struct dbr_retention *r,
-                                const struct dbr_backup_origin *origin);
+                                const struct dbr_retention_origin *origin);
 /* The time until the next backup; 0: it is due. */
 uint64_t dbr_retention_wait_ms(const struct dbr_retention *r,
                                const struct dbr_retention_policy *policy);
