@@ -12,7 +12,7 @@ struct sqlite3;
 
 struct dbr_backup_origin {
     char ns[DBR_SQL_MAX_NAME + 1];
-    char cluster_id[33]; /* hex; "": a backup of 0.9 or earlier, which names no group */
+    char cluster_id[33]; /* hex; "": a backup before 0.9.2, which names no group */
     uint64_t group;      /* of its tables */
     int64_t time_ms;
     uint32_t partitions;
