@@ -38,6 +38,10 @@ test('sim-ranges', ranges_sim, suite: 'sim', timeout: 300, args: ['--first', '2'
 test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--count', '60'])
 test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
+# A bad disk. `disks_sim SEED 1 verbose` replays one run.
+disks_sim = executable('disks_sim', 'disks_sim.c', dependencies: dep_sim)
+test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', '12'])
+test('sim-disks-many', disks_sim, suite: ['sim', 'soak'], timeout: 900, args: ['100', '400'])
 
 # Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
 groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)

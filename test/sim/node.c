@@ -95,6 +95,15 @@ void sim_crash_node(struct sim_world *w, int i, bool torn)
     end_node(w, i);
 }
 
+void sim_close_node(struct sim_world *w, int i)
+{
+    struct sim_node *node = &w->nodes[i];
+    struct sim_disk *disk = node->disk;
+    node->disk = NULL; /* so its power stays */
+    sim_crash_node(w, i, false);
+    node->disk = disk;
+}
+
 void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
@@ -300,7 +309,7 @@ static void look_into(struct sim_world *w, int i)
 {
     char wrong[160];
     if ((w->now + (dbr_time)i) % LOOK_EACH != 0 || !w->nodes[i].has_cluster ||
-        !sim_stamps_may_lose(w, i)) {
+        w->nodes[i].has_bad_disk || !sim_stamps_may_lose(w, i)) {
         return;
     }
     sim_seen(w, SIM_SEEN_LOOK);

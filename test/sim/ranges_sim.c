@@ -137,16 +137,6 @@ static void play_round(void)
 
 /* ---- With --repair ---- */
 
-/* After a stop, the files have all pages. */
-static void stop_node(int i)
-{
-    struct sim_node *node = &w.nodes[i];
-    struct sim_disk *disk = node->disk;
-    node->disk = NULL; /* so its power stays */
-    sim_crash_node(&w, i, false);
-    node->disk = disk;
-}
-
 static void create_forged(void)
 {
     struct sim_op *op = sim_test_op(&w, 0, DBR_REQUEST_NS_CREATE);
@@ -167,7 +157,7 @@ static void forge(int i)
     struct dbr_vfs_clock clock = {0};
     struct dbr_vfs *vfs = NULL;
     struct dbr_db *db = NULL;
-    stop_node(i);
+    sim_close_node(&w, i);
     if (dbr_vfs_create(&vfs, sim_disk_fs(w.nodes[i].disk), &clock) != 0 ||
         dbr_db_open(&db, vfs, DBR_DB_APPLIER, "db/" FORGED ".db", false, NULL) != 0 ||
         dbr_builtin_exec(db, i == 0   ? "UPDATE r SET b = b || 'x'"
@@ -242,7 +232,7 @@ static void compare_files(void)
     const char *const paths[] = {"db/_system.db", "db/default.db",
                                  repairs ? "db/" FORGED ".db" : "db/default.db"};
     for (int i = 0; i < NODES; i++) {
-        stop_node(i);
+        sim_close_node(&w, i);
     }
     for (size_t k = 0; k < DBR_COUNT(paths) * (NODES - 1); k++) {
         const char *path = paths[k % DBR_COUNT(paths)];

@@ -276,6 +276,7 @@ struct sim_node {
     bool is_doomed; /* it has met the failpoint */
     bool was_full;  /* its log waits for room */
     bool apply_lacks_room;
+    bool has_bad_disk;
     bool may_lack_pages; /* of a stamp, by no fault of its own */
     char *invite;
     struct dbr_multiaddr members[8];
@@ -384,6 +385,7 @@ void sim_short(struct sim_world *w);
 void sim_enough(struct sim_world *w);
 
 /* node.c */
+void sim_close_node(struct sim_world *w, int i); /* its files then have all pages */
 void sim_start_node(struct sim_world *w, int i);
 /* Makes a cluster of this node alone, with the id that the world has now. */
 void sim_bootstrap_node(struct sim_world *w, int i);

@@ -133,3 +133,14 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, s
     fs->ops->close(fs, file);
     return err;
 }
+
+void dbr_fs_write_cache(struct dbr_fs *fs, const char *path,
+                        const struct dbr_buf *content)
+{
+    struct dbr_file *file = NULL;
+    if (!content->failed && fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
+        (void)fs->ops->write(fs, file, content->data, content->len, 0);
+        (void)fs->ops->truncate(fs, file, content->len);
+        fs->ops->close(fs, file);
+    }
+}

@@ -94,6 +94,9 @@ bool dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
  * and others. */
 struct dbr_buf;
 int dbr_fs_write_file(struct dbr_fs *fs, const char *path, debros_bytes content);
+/* In its place and without a flush, so the file can be old or torn. No error counts. */
+void dbr_fs_write_cache(struct dbr_fs *fs, const char *path,
+                        const struct dbr_buf *content);
 int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
                      size_t max);
 /* The same as dbr_fs_read(), without the zero bytes at the end of the file, which take no

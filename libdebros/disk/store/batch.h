@@ -111,6 +111,8 @@ void dbr_tx_drop(struct dbr_namespace *ns);
 
 /* batch_error.c: they set the job's detail, and return the error. */
 int dbr_apply_storage_error(struct dbr_apply *a, const struct dbr_namespace *ns, int rc);
+/* The same for the pages of a committed entry. ENOTFOUND: the database differs. */
+int dbr_apply_pages_error(struct dbr_apply *a, struct dbr_namespace *ns, int rc);
 /* ECANCELED: the other writes of the batch run again. */
 int dbr_apply_abandon(struct dbr_apply *a, const struct dbr_namespace *ns);
 

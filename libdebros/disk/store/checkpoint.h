@@ -4,6 +4,9 @@
  *
  *   "DBCHECK1" | le32 databases | for each: le32 length of the name | name | le64 index |
  *   and at the end le32 CRC-32C of everything before
+ *
+ * The folder db/ can be lost or old as a whole. So log/ has a copy of the file. It is not
+ * flushed: an earlier copy is true too, and one that cannot be read says nothing.
  */
 #ifndef DBR_STORE_CHECKPOINT_H
 #define DBR_STORE_CHECKPOINT_H
@@ -13,6 +16,7 @@
 #include "command/codec.h"
 
 #define DBR_CHECKPOINT_PATH "db/checkpoint"
+#define DBR_CHECKPOINT_COPY "log/checkpoint"
 #define DBR_CHECKPOINT_MAX  (8u << 20) /* bytes of the file */
 
 struct dbr_fs;
@@ -33,7 +37,8 @@ int dbr_checkpoint_decode(struct dbr_checkpoint *out, debros_bytes bytes);
 bool dbr_checkpoint_next(struct dbr_checkpoint *checkpoint,
                          struct dbr_checkpoint_item *out);
 
-/* Applier thread: notes where the databases are. The caller finishes `out`. */
+/* Applier thread: notes where the databases are. The caller finishes `out`. `store` is
+ * NULL for a new folder whose log begins with a snapshot: its first start notes them. */
 void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store);
 /* Any thread, after this state of the databases is durable. */
 int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,

@@ -36,9 +36,7 @@ static int load_entry(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t in
         return dbr_detail_set(&a->job->detail, err, "entry %llu: out of memory",
                               (unsigned long long)index);
     }
-    return rc == SQLITE_OK         ? 0
-           : rc == SQLITE_MISMATCH ? DEBROS_ENOTFOUND
-                                   : dbr_apply_storage_error(a, ns, rc);
+    return rc == SQLITE_OK ? 0 : dbr_apply_pages_error(a, ns, rc);
 }
 
 /* Moves *next on, at most to `end`. */

@@ -82,6 +82,7 @@ struct dbr_namespace {
         bool is_deferred; /* deferred.h */
         bool is_kept;     /* a copy of the database that it replaces was tried: keep.c */
         bool has_image;
+        bool is_damaged; /* a page that they change */
         uint64_t due_ms;
         uint64_t clock_ms;
         struct dbr_buf keys; /* of the entry whose end is missing: Pages.keys */

@@ -2,6 +2,7 @@
 #include "replicate.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/detail.h"
 #include "base/failpoint.h"
@@ -59,6 +60,17 @@ void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                    "the database of the namespace %s differs from the leader's since "
                    "entry %llu",
                    ns->name, (unsigned long long)index);
+    begin_to_differ(store, ns);
+}
+
+/* The entry is committed, so a leader has had the right page. */
+static void note_damage(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char words[DBR_VFS_DAMAGE];
+    (void)dbr_vfs_damage(store->vfs, words);
+    (void)snprintf(store->differs, sizeof(store->differs), "%.*s (check the disk)",
+                   (int)strcspn(words, ":"), words);
+    (void)dbr_vfs_error(store->vfs, true);
     begin_to_differ(store, ns);
 }
 
@@ -208,9 +220,7 @@ static int take_pages(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t in
     }
     int err = in->is_deferred ? dbr_deferred_load(a, ns, index, part) : 0;
     int rc = err == 0 ? dbr_incoming_add(dbr_pages_of(ns->db), index, part) : SQLITE_OK;
-    return rc == SQLITE_OK         ? err
-           : rc == SQLITE_MISMATCH ? DEBROS_ENOTFOUND
-                                   : dbr_apply_storage_error(a, ns, rc);
+    return rc == SQLITE_OK ? err : dbr_apply_pages_error(a, ns, rc);
 }
 
 /* Whether the database can take the part. If it differs, it needs all pages.
@@ -262,7 +272,9 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     }
     int err = take_pages(a, ns, index, part);
     if (err == DEBROS_ENOTFOUND) {
-        if (part->staged.number != 0 && ns->lost != DBR_LOST_NOTHING) {
+        if (ns->incoming.is_damaged) {
+            note_damage(a->store, ns);
+        } else if (part->staged.number != 0 && ns->lost != DBR_LOST_NOTHING) {
             lack_pages(a->store, ns, index);
         } else {
             dbr_replicate_differs(a->store, ns, index);

@@ -85,19 +85,9 @@ void dbr_sums_encode(struct dbr_buf *out, struct dbr_store *store)
     *out = buf;
 }
 
-static void write_file(struct dbr_fs *fs, const char *path, const struct dbr_buf *content)
-{
-    struct dbr_file *file = NULL;
-    if (!content->failed && fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
-        (void)fs->ops->write(fs, file, content->data, content->len, 0);
-        (void)fs->ops->truncate(fs, file, content->len);
-        fs->ops->close(fs, file);
-    }
-}
-
 void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content)
 {
-    write_file(fs, DBR_SUMS_PATH, content);
+    dbr_fs_write_cache(fs, DBR_SUMS_PATH, content);
 }
 
 static bool read_stamped(struct dbr_reader *items, struct dbr_buf *file,
@@ -124,7 +114,7 @@ void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns)
     }
     encode_namespace(&buf, ns);
     dbr_buf_le32(&buf, dbr_crc32c(0, buf.data, buf.len));
-    write_file(store->fs, DBR_SUMS_STAMPED_PATH, &buf);
+    dbr_fs_write_cache(store->fs, DBR_SUMS_STAMPED_PATH, &buf);
     dbr_buf_finish(&buf);
     dbr_buf_finish(&old);
 }

@@ -7,6 +7,7 @@
 #include "db/namespace_file.h"
 #include "runtime/heir_log.h"
 #include "runtime/replica_folders.h"
+#include "store/checkpoint.h"
 #include "store/folder.h"
 
 struct work {
@@ -60,7 +61,11 @@ static int take_seed(struct work *w)
                         (const char *)name.data);
         err = w->home->ops->rename(w->home, seed->group != 0 ? from : file, to);
     }
-    err = err != 0 ? err : w->config.fs->ops->sync_dir(w->config.fs, DBR_DB_FOLDER);
+    /* A start refuses a folder without this file. It also syncs the new names. */
+    struct dbr_buf checkpoint;
+    dbr_checkpoint_encode(&checkpoint, NULL);
+    err = err != 0 ? err : dbr_checkpoint_write(w->config.fs, &checkpoint, NULL);
+    dbr_buf_finish(&checkpoint);
     return explain(w, err, "filled");
 }
 
