@@ -198,6 +198,14 @@ Schema Database::schema()
     return {schema, dbr_source_schema_destroy};
 }
 
+void Database::check(const Schema &schema)
+{
+    debros_detail detail{};
+    if (dbr_source_schema_check(schema.get(), sql_.get(), true, &detail) != 0) {
+        throw Failure(exit_failed, detail.text);
+    }
+}
+
 void Database::defend()
 {
     dbr_source_defend(sql_.get());

@@ -49,6 +49,7 @@ class Database
     void run(const std::string &sql);
     bool try_run(const std::string &sql); // false instead of the Failure
     Schema schema();
+    void check(const Schema &schema); // see dbr_source_schema_check()
     void defend();          // see dbr_source_defend()
     void renew_checksums(); // see dbr_source_renew_checksums()
     // Adds an SQL function without arguments that returns `text`.

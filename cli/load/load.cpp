@@ -265,6 +265,9 @@ class Loader
             may_be_loaded_ = exit_code(error.err()) == exit_unavailable &&
                              error.err() != DEBROS_ENOSPC;
             std::string text = describe(error);
+            if (text.find("may not be modified") != text.npos) {
+                text += " (for such a full-text index, the leader needs version 0.9.2)";
+            }
             size_t begin =
                 text.compare(0, 10, "statement ") == 0 ? text.find(": ") : text.npos;
             throw Failure(exit_code(error.err()),

@@ -1,7 +1,5 @@
 #include "load/load_schema.hpp"
 
-#include "errors.hpp"
-
 #include <map>
 #include <random>
 
@@ -33,6 +31,7 @@ class Planner
     Planner(Database &source, bool may_index)
         : plan_{source.schema(), staging_prefix(), {}, {}, {}}, may_index_(may_index)
     {
+        source.check(plan_.source);
         model_.defend();
         model_.run("PRAGMA foreign_keys = OFF; PRAGMA legacy_alter_table = ON");
     }
@@ -40,9 +39,6 @@ class Planner
     LoadSchema run()
     {
         const dbr_source_schema &source = *plan_.source;
-        if (source.unreadable != nullptr) {
-            throw Failure(exit_failed, source.unreadable);
-        }
         for (auto *index = source.indexes; index != nullptr; index = index->next) {
             indexes_[index->table].emplace_back(index->sql);
         }

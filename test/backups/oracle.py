@@ -88,16 +88,23 @@ class Trial:
         self.bring(backup, "restore", is_tenant=True)
         restored = self.bring(backup, "restore", is_tenant=False)
         self.bring(backup, "load", self.toss())
-        form = self.random.choice(["", "?fmt=delete", "?vacuum"])
-        download = self.save("download.db", source.http("/db/backup" + form))
-        # VACUUM may give other rowids to a table without a key.
-        if form != "?vacuum" or not self.fault_of_file(download):
-            self.bring(download, self.random.choice(["/db/load", "restore"]), self.toss())
-            backup = self.random.choice([backup, download])
         self.try_damage(backup.name, self.damaged(backup.read_bytes()), [*WAYS_IN])
         copy = Namespace(self.new, self.new.new_name())
         self.new.run("ns", "copy", restored.name, copy.name)
         self.note("ns copy", self.fault_of(copy))
+
+    def try_download(self, source: Namespace) -> None:
+        """It comes last, because VACUUM may give other rowids to a table without a key."""
+        form = self.random.choice(["", "?fmt=delete", "?vacuum"])
+        if form == "?vacuum":
+            with closing(judge.connect(self.plain)) as db:
+                db.execute("VACUUM")
+            self.wanted = judge.state_of(self.plain, self.made)
+        whole = source.http("/db/backup" + form)
+        way = self.random.choice(["/db/load", "restore"])
+        self.bring(self.save("download.db", whole), way, self.toss())
+        forms = self.random.sample([*self.damaged(whole).items()], 2)
+        self.try_damage("download.db", dict(forms), [*WAYS_IN])
 
     def try_dumps(self, source: Namespace) -> None:
         text = source.run("dump") if self.toss() else source.http("/db/backup?fmt=sql")
@@ -147,7 +154,12 @@ class Trial:
         source = self.old.create(self.toss(), self.random.choice([0, 0, 0, 2]))
         source.sql("/db/execute", self.made.statements)
         source.put(self.made.keys)
-        for step in (self.try_backups, self.try_dumps, self.try_foreign_file):
+        for step in (
+            self.try_backups,
+            self.try_dumps,
+            self.try_foreign_file,
+            self.try_download,
+        ):
             try:
                 step(source)
             except (RefusalError, sqlite3.Error) as error:

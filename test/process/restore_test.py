@@ -73,7 +73,10 @@ class Restore(NamespaceCase):
         for whole in (newer, newer[:-PAGE]):  # 0.8 wrote no trailer
             self.assert_refused(whole.replace(b"EUR 2", b"EUR 3"), "wrong checksum")
             self.assert_refused(whole.replace(b"amount", b"amounu"), "page 1 ")
+            self.assert_refused(whole.replace(b"amou", b"amov").replace(b"EUR", b"USD"))
             self.assert_refused(whole[:-50], "incomplete")
+        with_old_label = newer.replace(b"DBR0", b"\0\0\0\3").replace(b"cluster_id", b"x" * 10)
+        self.assert_refused(with_old_label, "page 1 ")
         at = older.index(b"EUR 1000") // PAGE * PAGE
         mixed = newer[:at] + older[at : at + PAGE] + newer[at + PAGE :]
         self.assert_refused(mixed, "several backups")
@@ -86,7 +89,7 @@ class Restore(NamespaceCase):
             ["CREATE TABLE more AS SELECT zeroblob(99999)"],
             ["PRAGMA journal_mode = WAL", "CREATE TABLE more(a)"],
             ["VACUUM"],
-            [".backup copy.db"],
+            [".backup copy.db"] * 3,
             ["VACUUM INTO 'copy.db'", ".open copy.db", "CREATE TABLE x(a)", "DROP TABLE x"],
         ):
             path, copy = Path(self.file("edited.db", whole)), self.file("copy.db", "")
@@ -102,7 +105,7 @@ class Restore(NamespaceCase):
         self.assertEqual(self.tables(), [])
         self.fails(self.call("restore", path), 6, "1 of the 2 rows")
         unfinished = self.backup("DELETE FROM t")
-        self.fails(self.call("restore", unfinished, ns="other"), 2, "unfinished restore")
+        self.assert_refused(unfinished.read_bytes(), "unfinished restore")
         said = self.ok("load", self.file("t.jsonl", '{"a": 1}\n{"a": null}')).stderr
         self.assertIn("has taken 1 of the 2 rows", said)
 
@@ -124,6 +127,28 @@ class Restore(NamespaceCase):
             INSERT INTO note(note) VALUES ('rebuild')""")
         for ns in self.copies(path):
             self.assertEqual(self.rows("SELECT body FROM note('tee')", ns), [["grüner Tee"]])
+
+    def test_names_that_hide_those_of_sqlite(self):
+        path = self.foreign("""
+            CREATE TABLE pragma_user_version AS SELECT 5 AS user_version;
+            CREATE VIRTUAL TABLE ids USING fts4(rowid, oid, _rowid_);
+            INSERT INTO ids(docid) VALUES (9);
+            CREATE TABLE f_content AS SELECT 'tea' AS a;
+            CREATE VIRTUAL TABLE f USING fts4(content=f_content); PRAGMA user_version = 2""")
+        for ns in self.copies(path):
+            self.assertEqual(self.rows("SELECT ids.docid, a FROM ids, f", ns), [[9, "tea"]])
+            self.assertEqual(self.rows("PRAGMA user_version", ns), [[2]])
+
+    def test_a_damaged_index_does_not_travel(self):
+        path = self.foreign(SEARCH + "UPDATE words_data SET block = x'00' WHERE id > 10")
+        self.assert_refused(Path(path).read_bytes(), "words", "damaged")
+
+    def test_free_pages_do_not_pass_the_limit(self):
+        file = self.backup("CREATE TABLE t AS SELECT zeroblob(3000000); DELETE FROM t;")
+        ns = self.namespace()
+        self.cluster.json(1, "ns", "set", ns, "max_size=1MiB")
+        self.ok("restore", file, ns=ns)
+        self.assertLess(self.rows("PRAGMA page_count", ns)[0][0], 256)
 
     def test_a_table_with_our_prefix_is_not_left_out(self):
         path = self.foreign("CREATE TABLE t(a); CREATE TABLE _debros_notes AS SELECT 1")

@@ -16,6 +16,9 @@
 #define PAGE_COUNT   28
 #define VALID_FOR    92 /* SQLite writes CHANGES here too */
 
+#define MARK        0x44425230U /* CHANGES of a backup: "DBR0" */
+#define OLD_CHANGES 3U          /* up to 0.9.1 */
+
 /* ---- The file ---------------------------------------------------------------------- */
 
 static sqlite3_file *file_of(sqlite3 *sql)
@@ -93,10 +96,11 @@ static int read_part(const struct check *c, size_t len, uint64_t at)
 
 static int refuse_page(const struct check *c, uint32_t page)
 {
-    return dbr_detail_set(c->detail, DEBROS_EINVAL,
-                          "%s is damaged: page %" PRIu32 " has a wrong checksum. Use "
-                          "another backup",
-                          c->source->path, page);
+    return dbr_detail_set(
+        c->detail, DEBROS_EINVAL,
+        "%s is damaged: page %" PRIu32 " has a wrong checksum. Use "
+        "another backup. Only if sqlite3 has written this file, run VACUUM there",
+        c->source->path, page);
 }
 
 /* The pages from `at` to `end`. `digest` can be NULL. */
@@ -164,18 +168,26 @@ static int check_backup(struct dbr_backup_pages *out, const struct check *c,
     return err;
 }
 
-/* Page 1 has no right checksum, and no write of SQLite explains that. It is damaged if
- * the rest of the file is a backup. */
-static int check_rest(const struct check *c)
+/* Its label names no cluster. A copy by SQLite can have its counter too, by chance. */
+static bool may_be_old_backup(sqlite3 *sql, const uint8_t *first)
 {
-    struct dbr_backup_trailer trailer;
-    uint64_t end = c->file_size - c->file_size % DBR_PAGE_SIZE;
-    int err = read_part(c, DBR_PAGE_SIZE, end - DBR_PAGE_SIZE);
-    if (err == 0 &&
-        !dbr_backup_trailer_decode(&trailer, dbr_bytes(c->part, DBR_PAGE_SIZE))) {
-        err = check_checksums(c, NULL, DBR_PAGE_SIZE, end);
+    return (field(first, CHANGES) == OLD_CHANGES ||
+            field(first, VALID_FOR) == OLD_CHANGES) &&
+           sqlite3_table_column_metadata(sql, "main", "_debros_backup", "cluster_id",
+                                         NULL, NULL, NULL, NULL, NULL) != SQLITE_OK;
+}
+
+/* Page 1 has a wrong checksum. It is damaged if most of the next pages have right ones. */
+static int check_next_pages(const struct check *c)
+{
+    size_t len = c->file_size < DBR_BACKUP_PART ? (size_t)c->file_size : DBR_BACKUP_PART;
+    size_t n_pages = len / DBR_PAGE_SIZE;
+    size_t n_right = 0;
+    int err = read_part(c, len, 0);
+    for (size_t i = 1; err == 0 && i < n_pages; i++) {
+        n_right += dbr_page_ok(c->part + i * DBR_PAGE_SIZE, (uint32_t)i + 1);
     }
-    return err == 0 ? refuse_page(c, 1) : err == DEBROS_EINVAL ? 0 : err;
+    return 2 * n_right >= n_pages ? refuse_page(c, 1) : err;
 }
 
 static int check_file(struct dbr_backup_pages *out, const struct check *c)
@@ -190,9 +202,10 @@ static int check_file(struct dbr_backup_pages *out, const struct check *c)
         uint64_t size = (uint64_t)field(first, PAGE_COUNT) * DBR_PAGE_SIZE;
         return first[READ_VERSION] == DBR_PAGE_OPEN ? 0 : check_backup(out, c, size);
     }
-    uint32_t changes = field(first, CHANGES);
-    bool is_edited = changes != DBR_BACKUP_CHANGES && changes == field(first, VALID_FOR);
-    return is_edited ? 0 : check_rest(c);
+    if (field(first, CHANGES) == MARK || field(first, VALID_FOR) == MARK) {
+        return refuse_page(c, 1);
+    }
+    return may_be_old_backup(c->source->sql, first) ? check_next_pages(c) : 0;
 }
 
 int dbr_backup_pages_check(struct dbr_backup_pages *out, const struct dbr_source *source,
@@ -213,18 +226,24 @@ int dbr_backup_pages_check(struct dbr_backup_pages *out, const struct dbr_source
 
 /* ---- Renewing ---------------------------------------------------------------------- */
 
+void dbr_backup_pages_mark(uint8_t first[DBR_PAGE_SIZE])
+{
+    for (size_t i = 0; i < sizeof(uint32_t); i++) {
+        first[CHANGES + i] = first[VALID_FOR + i] = (uint8_t)(MARK >> (24 - 8 * i));
+    }
+    dbr_page_seal(first, 1);
+}
+
 static int renew_part(sqlite3 *sql, struct dbr_backup_digest *digest, uint8_t *part,
                       uint64_t at)
 {
-    static const uint8_t changes[] = {0, 0, 0, DBR_BACKUP_CHANGES};
     size_t len = dbr_backup_digest_part(digest, at);
     int rc = transfer(sql, part, len, at, false);
     if (rc != SQLITE_OK) {
         return rc;
     }
     if (at == 0) {
-        memcpy(part + CHANGES, changes, sizeof(changes));
-        memcpy(part + VALID_FOR, changes, sizeof(changes));
+        dbr_backup_pages_mark(part);
     }
     for (size_t i = 0; i < len; i += DBR_PAGE_SIZE) {
         dbr_page_seal(part + i, page_at(at + i));

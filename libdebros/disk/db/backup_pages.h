@@ -6,9 +6,6 @@
 #include "db/backup_file.h"
 #include "db/source.h"
 
-/* SQLite's change counter in a backup: the copy, its journal mode and its label. */
-#define DBR_BACKUP_CHANGES 3U
-
 struct dbr_backup_pages {
     bool is_backup;                    /* nobody has changed it, and each page is right */
     bool is_signed;                    /* a trailer follows its pages */
@@ -21,6 +18,9 @@ bool dbr_backup_pages_read(sqlite3 *sql, uint8_t *out, size_t len, uint64_t at);
  * backup that SQLite has changed. EINVAL: it is damaged; ECANCELED, ENOMEM, EIO. */
 int dbr_backup_pages_check(struct dbr_backup_pages *out, const struct dbr_source *source,
                            debros_detail *detail);
+/* Gives page 1 of a new backup a change counter that no other file has, and its checksum.
+ * Each write of SQLite raises the counter, so damage cannot pass for an edit. */
+void dbr_backup_pages_mark(uint8_t first[DBR_PAGE_SIZE]);
 /* See dbr_source_renew_checksums(). SQLite's code. */
 int dbr_backup_pages_renew(sqlite3 *sql);
 

@@ -192,6 +192,9 @@ static void change_file(struct work *w, const struct dbr_restore *from)
                              "SELECT page_count - freelist_count FROM pragma_page_count, "
                              "pragma_freelist_count");
     require(w, from->max_size == 0 || n_used * DBR_PAGE_SIZE < from->max_size);
+    /* Free pages do not count for the limit, but they take room. */
+    uint64_t n_free = number(w, w->file, "PRAGMA freelist_count");
+    require(w, from->max_size == 0 || n_free * DBR_PAGE_SIZE < from->max_size);
 }
 
 /* SQLite counts the version of the schema on, so readers notice the new one. */

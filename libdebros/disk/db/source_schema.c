@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "db/script.h"
 #include "db/supplied.h"
 
 /* Another name with our prefix is the user's. The node refuses it, so it is not lost. */
@@ -97,13 +98,14 @@ static const char *text_of(struct reading *r, sqlite3_stmt *stmt, int column)
     return format(r, "%s", text);
 }
 
-/* The rows of a PRAGMA about a table that meet a condition. */
+/* The rows of a PRAGMA about a table that meet a condition. With `temp.`, no table of the
+ * file can take its place. */
 static size_t count(struct reading *r, const char *pragma, const char *table,
                     const char *condition)
 {
     size_t n = 0;
-    const char *text = format(r, "SELECT 1 FROM pragma_%s(%Q, 'main') WHERE %s", pragma,
-                              table, condition);
+    const char *text = format(r, "SELECT 1 FROM temp.pragma_%s(%Q, 'main') WHERE %s",
+                              pragma, table, condition);
     for (sqlite3_stmt *stmt = query(r, r->sql, text); next_row(r, stmt);) {
         n++;
     }
@@ -166,8 +168,9 @@ static void describe_rows(struct reading *r, struct dbr_source_table *t)
     if (t->has_rowid) {
         t->columns[t->n_columns++] = rowid;
     }
-    const char *text = format(
-        r, "SELECT name FROM pragma_table_xinfo(%Q, 'main') WHERE hidden = 0", t->name);
+    const char *text =
+        format(r, "SELECT name FROM temp.pragma_table_xinfo(%Q, 'main') WHERE hidden = 0",
+               t->name);
     for (sqlite3_stmt *stmt = query(r, r->sql, text); next_row(r, stmt);) {
         dbr_assert(t->n_columns < room);
         t->columns[t->n_columns++] = format(r, "\"%w\"", text_of(r, stmt, 0));
@@ -221,12 +224,13 @@ static bool stores_its_rows(struct reading *r, const char *table)
 /* Lists the shadow tables by their names: TABLE_ENDING. */
 static sqlite3_stmt *query_shadows(struct reading *r, sqlite3 *sql, const char *table)
 {
-    return query(r, sql,
-                 format(r,
-                        "SELECT name FROM pragma_table_list WHERE schema = 'main' AND "
-                        "type = 'shadow' AND rtrim(name, replace(name, '_', '')) = '%q_' "
-                        "COLLATE NOCASE ORDER BY name",
-                        table));
+    return query(
+        r, sql,
+        format(r,
+               "SELECT name FROM temp.pragma_table_list WHERE schema = 'main' AND "
+               "type = 'shadow' AND rtrim(name, replace(name, '_', '')) = '%q_' "
+               "COLLATE NOCASE ORDER BY name",
+               table));
 }
 
 static void add_virtual_table(struct reading *r, const char *name, const char *create)
@@ -239,7 +243,8 @@ static void add_virtual_table(struct reading *r, const char *name, const char *c
     }
     /* It fails for an FTS4 table that takes its columns from another table. */
     bool has_model = attempt(r, r->model, create);
-    if (opens && has_model && stores_its_rows(r, name)) {
+    if (opens && has_model && stores_its_rows(r, name) &&
+        name_of_rowid(r, name) != NULL) {
         add_table(r, DBR_SOURCE_VIRTUAL, name, create);
         return;
     }
@@ -247,6 +252,10 @@ static void add_virtual_table(struct reading *r, const char *name, const char *c
     sqlite3_stmt *stmt = query_shadows(r, has_model ? r->model : r->sql, name);
     while (next_row(r, stmt)) {
         const char *shadow = text_of(r, stmt, 0);
+        if (opens && !has_model &&
+            sqlite3_stricmp(strrchr(shadow, '_'), "_content") == 0) {
+            continue; /* that other table may have this name */
+        }
         add_table(r, DBR_SOURCE_SHADOW, shadow, NULL);
         if (!has_model) {
             (void)attempt(r, r->model, format(r, "CREATE TABLE \"%w\"(x)", shadow));
@@ -338,9 +347,9 @@ static const char statistics[] =
     "SELECT 'ANALYZE sqlite_schema'";
 
 static const char numbers[] =
-    "SELECT 'PRAGMA user_version = ' || user_version FROM pragma_user_version WHERE "
+    "SELECT 'PRAGMA user_version = ' || user_version FROM temp.pragma_user_version WHERE "
     "user_version <> 0 UNION ALL SELECT 'PRAGMA application_id = ' || application_id "
-    "FROM pragma_application_id WHERE application_id <> 0";
+    "FROM temp.pragma_application_id WHERE application_id <> 0";
 
 static void add_settings(struct reading *r)
 {
@@ -390,6 +399,51 @@ int dbr_source_schema_create(struct dbr_source_schema **out, sqlite3 *sql,
     }
     *out = schema;
     return 0;
+}
+
+/* Reads all words of a full-text index. One of the two modules fits it. */
+static int check_index(sqlite3 *sql, const char *table, debros_detail *detail)
+{
+    static const char *const modules[] = {"fts5vocab(main, %Q, row)",
+                                          "fts4aux(main, %Q)"};
+    int rc = SQLITE_ERROR;
+    for (size_t i = 0; i < DBR_COUNT(modules) && rc == SQLITE_ERROR; i++) {
+        char *text = sqlite3_mprintf("CREATE VIRTUAL TABLE temp._debros_words USING %z;"
+                                     "SELECT count(*) FROM temp._debros_words",
+                                     sqlite3_mprintf(modules[i], table));
+        rc = text != NULL ? sqlite3_exec(sql, text, NULL, NULL, NULL) : SQLITE_NOMEM;
+        (void)sqlite3_exec(sql, "DROP TABLE temp._debros_words", NULL, NULL, NULL);
+        sqlite3_free(text);
+    }
+    return (rc & 0xff) != SQLITE_CORRUPT
+               ? 0
+               : dbr_detail_set(
+                     detail, DEBROS_EINVAL,
+                     "the full-text index %.60s is damaged in the file: use another "
+                     "copy, or 'rebuild' the index with sqlite3",
+                     table);
+}
+
+int dbr_source_schema_check(const struct dbr_source_schema *schema, sqlite3 *sql,
+                            bool by_rows, debros_detail *detail)
+{
+    for (const struct dbr_source_table *t = schema->tables; t != NULL; t = t->next) {
+        if (sqlite3_stricmp(t->name, DBR_SCRIPT_RESTORING) == 0) {
+            return dbr_detail_set(
+                detail, DEBROS_EINVAL,
+                "the source is an unfinished restore, and can lack rows: use "
+                "another one, or drop its table " DBR_SCRIPT_RESTORING);
+        }
+    }
+    if (by_rows && schema->unreadable != NULL) {
+        return dbr_detail_set(detail, DEBROS_ESQL, "%s", schema->unreadable);
+    }
+    int err = 0;
+    const struct dbr_source_table *t = by_rows ? schema->virtual_tables : NULL;
+    for (; err == 0 && t != NULL; t = t->next) {
+        err = t->kind == DBR_SOURCE_DERIVED ? check_index(sql, t->name, detail) : 0;
+    }
+    return err;
 }
 
 void dbr_source_schema_destroy(struct dbr_source_schema *schema)

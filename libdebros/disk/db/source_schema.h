@@ -62,6 +62,10 @@ struct dbr_source_schema {
 /* Leaves out the tables of a node. ENOMEM; EINVAL, with SQLite's message. */
 int dbr_source_schema_create(struct dbr_source_schema **out, sqlite3 *sql,
                              debros_detail *detail);
+/* Refuses the copy of an unfinished restore. `by_rows`: also a virtual table that cannot
+ * be read, since its shadow tables would travel unseen. EINVAL, ESQL. */
+int dbr_source_schema_check(const struct dbr_source_schema *schema, sqlite3 *sql,
+                            bool by_rows, debros_detail *detail);
 void dbr_source_schema_destroy(struct dbr_source_schema *schema); /* NULL is allowed */
 
 #ifdef __cplusplus

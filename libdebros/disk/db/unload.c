@@ -12,7 +12,6 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "db/backup_origin.h"
-#include "db/script.h"
 
 #define STATEMENTS  900u         /* of one batch; a transaction takes 1,000 */
 #define BATCH_BYTES (1u << 20)   /* or so: one row more, whatever its size */
@@ -87,12 +86,11 @@ int dbr_unload_open(struct dbr_unload **out, const struct dbr_source *source,
     u->source = *source;
     int err = dbr_source_open(&u->source, &u->pages, detail);
     err = err == 0 ? dbr_source_schema_create(&u->schema, u->source.sql, detail) : err;
-    if (err == 0 && has(u, DBR_SCRIPT_RESTORING, NULL)) {
-        err = dbr_detail_set(detail, DEBROS_EINVAL,
-                             "%s is a copy of an unfinished restore: use an earlier "
-                             "backup, or drop its table " DBR_SCRIPT_RESTORING,
-                             source->path);
+    if (err == 0) { /* only a backup may travel by its pages */
+        err = dbr_source_schema_check(u->schema, u->source.sql, !u->pages.is_backup,
+                                      detail);
     }
+    err = err == 0 && !u->pages.is_backup ? dbr_unload_check(u, detail) : err;
     if (err == 0 && has(u, DBR_BACKUP_PARTITIONS, NULL)) {
         err = dbr_unload_count(u, &n, "SELECT count(*) FROM " DBR_BACKUP_PARTITIONS,
                                detail);
@@ -182,10 +180,10 @@ static void begin_part(struct dbr_unload *u, enum part part)
 
 int dbr_unload_begin_all(struct dbr_unload *u, debros_detail *detail)
 {
-    int err = u->schema->unreadable == NULL
-                  ? dbr_unload_check(u, detail)
-                  : dbr_detail_set(detail, DEBROS_ESQL, "%s: %s", u->source.path,
-                                   u->schema->unreadable);
+    int err = dbr_unload_check(u, detail);
+    if (err == 0 && u->pages.is_backup) {
+        err = dbr_source_schema_check(u->schema, u->source.sql, true, detail);
+    }
     begin_part(u, err == 0 ? TABLES : ENDED);
     u->last_part = SETTINGS;
     u->done = 0;

@@ -7,6 +7,7 @@
 #include "access/partitions.h"
 #include "base/alloc.h"
 #include "base/detail.h"
+#include "db/backup_pages.h"
 #include "db/copy.h"
 #include "db/dedup.h"
 #include "db/run.h"
@@ -255,11 +256,23 @@ static int label(const struct step *s, const struct dbr_backup *b, const char *p
     return rc == SQLITE_OK ? closed : rc;
 }
 
+static bool mark(struct dbr_fs *fs, struct dbr_file *file)
+{
+    uint8_t first[DBR_PAGE_SIZE];
+    if (fs->ops->read(fs, file, first, sizeof(first), 0) != DBR_PAGE_SIZE ||
+        !dbr_page_ok(first, 1)) {
+        return false;
+    }
+    dbr_backup_pages_mark(first);
+    return fs->ops->write(fs, file, first, sizeof(first), 0) == 0;
+}
+
 static int finish_copy(struct step *s, struct dbr_backup *b, const char *path)
 {
     struct dbr_fs *fs = s->store->fs;
     int rc = label(s, b, path);
     if (rc == SQLITE_OK && (fs->ops->open(fs, &b->file, path, 0) != 0 ||
+                            !mark(fs, b->file) ||
                             dbr_signer_begin(&b->signer, b->file, &b->size) != 0)) {
         rc = SQLITE_IOERR;
     }

@@ -311,7 +311,9 @@ static int fill(const struct dbr_talk *t, const struct target *target,
 {
     bool has_pages = false;
     int err = 0;
-    if (dbr_unload_pages(from)->is_backup) {
+    const struct dbr_source_schema *schema = dbr_unload_schema(from);
+    bool has_tables = schema->tables != NULL || schema->virtual_tables != NULL;
+    if (dbr_unload_pages(from)->is_backup && has_tables) { /* keys travel as puts */
         debros_detail why = {{0}}; /* the caller does not see a refusal */
         struct dbr_talk pages = *t;
         pages.detail = &why;
@@ -359,9 +361,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
     progress.bytes = 0;
     bool is_backup = dbr_unload_pages(from)->is_backup;
     struct target target = {0};
-    /* A damaged file leaves no namespace. A backup has passed its checksums already. */
-    err = is_backup ? 0 : dbr_unload_begin_all(from, detail);
-    err = err == 0 ? prepare(&t, &target, from) : err;
+    err = prepare(&t, &target, from);
     backup->numbers_may_fall = err == 0 && dbr_restore_numbers_may_fall(&t, from);
     err = err == 0 ? fill(&t, &target, from) : err;
     dbr_unload_close(from);
