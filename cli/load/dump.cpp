@@ -145,6 +145,10 @@ void write_statements(const dbr_source_statement *statement, const Write &write)
     }
 }
 
+const char *const triggers_on_shadows =
+    "SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name COLLATE NOCASE IN "
+    "(SELECT name FROM temp.pragma_table_list WHERE type = 'shadow')";
+
 void write_database(Database &source, const Write &write)
 {
     Schema schema = source.schema();
@@ -154,8 +158,12 @@ void write_database(Database &source, const Write &write)
     write_tables(source, schema->virtual_tables, rebuilds, write);
     write_statements(schema->indexes, write);
     write(rebuilds);
-    write_statements(schema->triggers, write);
     write_statements(schema->settings, write);
+    // A full-text table keeps new words in memory until a savepoint or the commit.
+    if (!source.texts(triggers_on_shadows).empty()) {
+        write("SAVEPOINT words;\nRELEASE words;\n");
+    }
+    write_statements(schema->triggers, write);
 }
 
 } // namespace

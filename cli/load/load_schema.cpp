@@ -50,8 +50,8 @@ class Planner
         for (const auto &[table, indexes] : indexes_) {
             plan_.last.insert(plan_.last.end(), indexes.begin(), indexes.end());
         }
-        add(source.triggers);
         add(source.settings);
+        add(source.triggers);
         return std::move(plan_);
     }
 

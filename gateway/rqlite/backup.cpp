@@ -35,9 +35,9 @@ std::vector<std::string> backup_words(const Target &target)
 {
     std::vector<std::string> words;
     std::string_view format = target.parameter("fmt").value_or("");
-    if (format == job::sql || format == job::delete_journal) {
+    if (format == job::sql) {
         words.emplace_back(format);
-    } else if (!format.empty() && format != "binary") {
+    } else if (!format.empty() && format != "binary" && format != "delete") { // the same
         throw Refusal(DEBROS_EINVAL, "fmt must be binary, delete or sql");
     }
     if (target.parameter("tables")) {

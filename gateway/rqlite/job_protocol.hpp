@@ -21,7 +21,6 @@ constexpr const char *load = "load"; // without it: a backup
 constexpr const char *replace = "replace";
 constexpr const char *no_keys = "no_keys";
 constexpr const char *sql = "sql";
-constexpr const char *delete_journal = "delete";
 constexpr const char *vacuum = "vacuum";
 constexpr const char *compress = "compress";
 

@@ -217,6 +217,14 @@ class Generator:
                 f"INSERT INTO {table}(rowid, {columns[0]}) VALUES (7000, 'tea')"
             )
         self.use_search_table(module, name, options)
+        # sqlite-utils counts rows so. A later SQLite refuses it in defensive mode.
+        if content == "other" and VERSION < (3, 41) and self.chance(0.3):
+            log, shadow = quoted(self.name()), "_data" if module == "fts5" else "_segdir"
+            self.add(
+                f"CREATE TABLE {log}(n)",
+                f"CREATE TRIGGER {log} AFTER INSERT ON {quoted(name + shadow)} BEGIN "
+                f"INSERT INTO {log} VALUES (1); END",
+            )
 
     def use_search_table(self, module: str, name: str, options: list[str]) -> None:
         table = quoted(name)

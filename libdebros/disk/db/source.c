@@ -22,8 +22,9 @@ int dbr_source_error(const struct dbr_source *source, int rc, debros_detail *det
                               "%s is damaged or incomplete: %s. Use another copy",
                               source->path, sqlite3_errmsg(source->sql));
     case SQLITE_NOTADB:
-        err = DEBROS_EINVAL;
-        break;
+        return dbr_detail_set(detail, DEBROS_EINVAL,
+                              "%s: %s (a dump needs `debros load`)", source->path,
+                              sqlite3_errmsg(source->sql));
     case SQLITE_CANTOPEN:
         err = DEBROS_ENOTFOUND;
         break;

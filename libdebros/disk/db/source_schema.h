@@ -43,7 +43,7 @@ struct dbr_source_table {
 struct dbr_source_statement {
     const struct dbr_source_statement *next;
     const char *sql;
-    const char *table; /* of an index */
+    const char *table; /* of an index or a trigger */
 };
 
 /* In the order in which to make them: a virtual table can read a table or a view. */
@@ -52,9 +52,9 @@ struct dbr_source_schema {
     const struct dbr_source_statement *views;
     const struct dbr_source_table *virtual_tables;
     const struct dbr_source_statement *indexes;
-    const struct dbr_source_statement *triggers;
     /* Of full-text tables, the counters of AUTOINCREMENT, statistics, and PRAGMAs. */
     const struct dbr_source_statement *settings;
+    const struct dbr_source_statement *triggers; /* also shadow tables can have some */
     /* Why this SQLite cannot open one of the virtual tables; NULL: it can open all. */
     const char *unreadable;
 };

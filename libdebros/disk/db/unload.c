@@ -31,8 +31,8 @@ enum part {
     PAIRS,
     EXPIRING,
     INDEXES,
-    TRIGGERS,
     SETTINGS,
+    TRIGGERS,
     ENDED
 };
 
@@ -185,7 +185,7 @@ int dbr_unload_begin_all(struct dbr_unload *u, debros_detail *detail)
         err = dbr_source_schema_check(u->schema, u->source.sql, true, detail);
     }
     begin_part(u, err == 0 ? TABLES : ENDED);
-    u->last_part = SETTINGS;
+    u->last_part = TRIGGERS;
     u->done = 0;
     return err;
 }

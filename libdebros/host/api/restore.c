@@ -158,7 +158,16 @@ static int unmark(const struct dbr_talk *t, bool is_backup)
 {
     const debros_statement end[] = {{.sql = "PRAGMA foreign_keys = OFF"},
                                     {.sql = "DROP TABLE " UNFINISHED}};
-    return is_backup ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
+    int err = is_backup ? write_now(t, &end[1], 1) : write_now(t, end, DBR_COUNT(end));
+    if (err != DEBROS_ESQL || t->detail == NULL) {
+        return err;
+    }
+    const debros_detail why = *t->detail;
+    dbr_detail_set(
+        t->detail, err,
+        "%.160s. All rows have arrived: to keep them so, DROP TABLE " UNFINISHED,
+        why.text);
+    return dbr_detail_reason(t->detail, debros_detail_reason(&why), err);
 }
 
 static int look_at(const struct dbr_talk *t, struct target *target, bool *is_missing)
@@ -243,7 +252,7 @@ static int prepare(const struct dbr_talk *t, struct target *target,
         err = dbr_detail_set(t->detail, DEBROS_EEXISTS,
                              n[1] > 0
                                  ? "the namespace %s has the result of an unfinished "
-                                   "restore: use another namespace"
+                                   "restore: erase it, or use another namespace"
                                  : "the namespace %s is not empty: use another namespace",
                              t->ns);
     }
