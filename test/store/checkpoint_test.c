@@ -42,6 +42,27 @@ static void it_says_where_each_database_is(void **state)
     fixture_finish(&f);
 }
 
+/* As the founder of a group has it: databases, and a log that begins behind them. */
+static void a_first_start_notes_what_the_log_cannot_give(void **state)
+{
+    (void)state;
+    struct fixture f;
+    init(&f);
+    const struct dbr_log_op snapshot = {.type = DBR_LOG_SNAPSHOT,
+                                        .index = f.index,
+                                        .term = 1,
+                                        .keep_from = f.index + 1};
+    assert_int_equal(dbr_log_write(f.log, &snapshot, NULL), 0);
+    fixture_reopen(&f);
+    fixture_close(&f);
+    sim_disk_revive(f.disk);
+    struct dbr_fs *fs = sim_disk_fs(f.disk);
+    assert_int_equal(fs->ops->remove(fs, "db/default.db"), 0);
+    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
+    assert_non_null(strstr(f.detail.text, "sim/db/default.db: is missing"));
+    fixture_finish(&f);
+}
+
 static void each_flipped_bit_is_damage(void **state)
 {
     (void)state;
@@ -157,6 +178,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_says_where_each_database_is),
+        cmocka_unit_test(a_first_start_notes_what_the_log_cannot_give),
         cmocka_unit_test(each_flipped_bit_is_damage),
         cmocka_unit_test(a_wal_that_lost_its_end_is_an_error),
         cmocka_unit_test(pages_held_back_by_a_reader_count_on_the_wal),
