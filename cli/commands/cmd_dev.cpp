@@ -58,9 +58,9 @@ void add_commands(Command app)
         .type("N");
     command
         .option("--data-dir", args->data_dir,
-                "the folders of the nodes are DIR/node1, DIR/node2, ...")
-        .type("DIR")
-        .required();
+                "the folders of the nodes are DIR/node1, DIR/node2, ... (default: "
+                "data/dev)")
+        .type("DIR");
     command
         .option("--base-port", args->base_port,
                 "port of node1; node2 uses the next port, and so on (default: any free "

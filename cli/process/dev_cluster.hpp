@@ -15,7 +15,7 @@ namespace cli
 
 struct DevArgs {
     unsigned nodes = 3;
-    std::string data_dir;
+    std::string data_dir = "data/dev";
     unsigned base_port = 0; // 0: the kernel chooses the ports
     bool open = false;
     std::string config; // the nodes' configuration file; "": none

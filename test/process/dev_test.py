@@ -4,7 +4,7 @@ import signal
 import time
 import unittest
 
-from harness import Cluster, FolderCase, run
+from harness import Cluster, FolderCase, Process, run
 
 
 def is_alive(pid):
@@ -39,6 +39,14 @@ class Dev(FolderCase):
         self.assertEqual(addresses, [cluster.read(n, "peer.info") for n in cluster.numbers()])
         for n in cluster.numbers():
             self.assertEqual(cluster.cell(n, "SELECT a FROM t"), "kept")
+
+    def test_the_default_folder_is_where_other_commands_look(self) -> None:
+        here = ("env", "--chdir", self.folder)
+        dev = Process("dev", "--nodes", 1, inside=here).wait_ready()
+        self.addCleanup(dev.stop)
+        done = run("query", "SELECT 1", inside=here)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("using the node in data/dev/node1", done.stderr)
 
     def test_each_node_answers_and_three_vote(self):
         cluster = self.cluster("five", nodes=5)
