@@ -6,6 +6,7 @@ crash leaves them, with something of each kind in them.
     DEBROS=PROGRAM make.py cluster FOLDER.tar.xz     three members, as 0.4/ has them
     DEBROS=PROGRAM make.py tenants FOLDER.tar.xz     three members with roles, as 0.7/ and 0.8/
     DEBROS=PROGRAM make.py groups FOLDER.tar.xz      the same with groups, as 0.9/ has them
+    DEBROS=PROGRAM make.py backup FOLDER.tar.xz      the same and a backup file, as 0.9.1/
 """
 import os
 import pathlib
@@ -243,7 +244,20 @@ def databases_have(folder: pathlib.Path, text: str) -> bool:
     return any(text.encode() in path.read_bytes() for path in folder.rglob("db/*"))
 
 
-def make_groups(out: str) -> None:
+def write_backup(out: pathlib.Path) -> None:
+    """Of a cluster that is lost: tables, a full-text table and keys."""
+    with tempfile.TemporaryDirectory() as parent:
+        cluster = harness.Cluster(parent + "/data", nodes=1).start()
+        try:
+            fill(cluster, parent)
+            for sql in STATEMENTS:
+                must("query", "--node", cluster.dir(1), sql)
+            must("backup", "--node", cluster.dir(1), out)
+        finally:
+            cluster.stop()
+
+
+def make_groups(out: str, with_backup: bool = False) -> None:
     """In each group, the pages of the last writes were only in the memory and in the logs."""
     with tempfile.TemporaryDirectory() as parent:
         folder = pathlib.Path(parent, "data")
@@ -267,6 +281,8 @@ def make_groups(out: str) -> None:
             sys.exit("the files have the last writes, or lack the earlier ones: try again")
         for n in cluster.numbers():
             os.remove(folder / f"node{n}" / "node.log")
+        if with_backup:
+            write_backup(folder / "backup.db")
         # Most of a log is zeros. As holes, they take no time to extract.
         for segment in folder.rglob("log/*"):
             subprocess.run(["fallocate", "--dig-holes", segment], check=True)
@@ -276,4 +292,5 @@ def make_groups(out: str) -> None:
 
 if __name__ == "__main__":
     {"node": make_node, "cluster": make_cluster, "tenants": make_tenants,
-     "groups": make_groups}[sys.argv[1]](sys.argv[2])
+     "groups": make_groups,
+     "backup": lambda out: make_groups(out, with_backup=True)}[sys.argv[1]](sys.argv[2])

@@ -299,5 +299,37 @@ class Cluster09(Tenants07, unittest.TestCase):
             self.assertGreater(int(done["version"], 16), int(row["version"], 16))
 
 
+class Cluster091(Cluster09):
+    version = "0.9.1"
+
+    def test_a_client_of_then_runs(self) -> None:
+        done = subprocess.run([os.environ["CLIENT_0_9_1"], self.folder / "keys" / "deputy.key",
+                               self.cluster.read(2, "peer.info").splitlines()[0]], text=True,
+                              capture_output=True, timeout=60, check=False)
+        self.assertEqual((done.stdout.splitlines(), done.returncode),
+                         (["group 1 is open: 1 2 3", "group 2 is open: 4 5 6",
+                           "group 3 is open: 7 8 9", "partitions: 1 3 1 1", "USERS/7/NAME",
+                           "committed 42"], 0), done.stderr)
+
+    def test_its_backup_restores_into_a_new_cluster(self) -> None:
+        new = harness.Cluster(str(self.folder / "new"), nodes=1).start()
+        self.addCleanup(new.stop)
+        done = new.run(1, "restore", self.folder / "backup.db")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        new.query(1, "UPDATE account SET balance = 0 WHERE owner = 'Ada'")
+        for sql, cell in (
+            ("SELECT group_concat(name || hex(photo)) FROM person", "Ada00FF,Grace,Zoë"),
+            ("SELECT sum(id) FROM bulk", 201000),
+            ("SELECT count(*) FROM visit", 3),
+            ("SELECT title FROM page WHERE page MATCH 'analytical'", "Engine"),
+            ("SELECT group_concat(owner) FROM rich", "Grace"),
+            ("SELECT group_concat(balance) FROM history", "50"),  # by the trigger
+            ("PRAGMA integrity_check", "ok"),
+        ):
+            self.assertEqual(new.cell(1, sql), cell, sql)
+        for key, value in (("greeting", "hello"), ("visits", "41"), ("lasting", "49 days")):
+            self.assertEqual(new.run(1, "kv", "get", "--raw", key).stdout, value)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -178,6 +178,14 @@ class From09LeaderLast(From09LeaderFirst):
     leader_first = False
 
 
+class From091LeaderFirst(From09LeaderFirst):
+    commit = "b3773bee"
+
+
+class From091LeaderLast(From091LeaderFirst):
+    leader_first = False
+
+
 def main() -> None:
     """Runs the tests of the script that was started."""
     if not PREBUILT:

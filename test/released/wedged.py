@@ -349,6 +349,6 @@ if __name__ == "__main__":
         update.build(V04)
         update.build(V07)
     if not released(V07).exists():
-        namespaces.skip("0.7 is not built: run test/released/update.py build")
+        sys.exit("0.7 is not built: run test/released/update.py build")
     namespaces.enter()
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)
