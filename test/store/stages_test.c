@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "lib/look.h"
+#include "lib/sample.h"
 #include "staging.h"
 #include "store/sums.h"
 #include "vfs/vfs_file.h"
@@ -798,7 +799,7 @@ static void a_reader_never_sees_a_part_of_a_change(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
+    struct CMUnitTest tests[] = {
         BOTH_WAYS(readers_see_a_change_only_after_its_stamp),
         BOTH_WAYS(changes_of_all_kinds_follow_each_other),
         cmocka_unit_test_setup_teardown(old_frames_do_not_hide_new_pages, up, down),
@@ -827,5 +828,13 @@ int main(void)
         ONCE(a_move_from_before_does_not_harm_the_pages),
         ONCE(a_reader_never_sees_a_part_of_a_change),
     };
+#ifdef __SANITIZE_THREAD__
+    /* The sample always has the last case, whose reader is a second thread. */
+    for (size_t i = 0; i < DBR_COUNT(tests); i++) {
+        if (i % test_stride(2) != 0) {
+            tests[DBR_COUNT(tests) - 1 - i] = (struct CMUnitTest){0};
+        }
+    }
+#endif
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,10 +4,12 @@
     lint.py clang-format|clang-tidy|ruff|shellcheck ROOT BUILD [FILE]...
 
 BUILD is a build folder in which the library is built. With FILEs, only these are read.
-With DEBROS_BRIEF, clang-tidy runs without its static analyzer.
+With DEBROS_BRIEF, clang-tidy runs without its static analyzer. It does not read files again
+that have passed, unless they, their includes, their flags or its settings have changed.
 scripts/setup installs the linters. `.deps/lint/bin/clang-format -i FILE` formats a file.
 """
 
+import hashlib
 import json
 import os
 import pathlib
@@ -99,9 +101,29 @@ def groups_of(files):
     return [sorted(one, key=lambda path: path.endswith(".hpp")) for one in groups.values()]
 
 
+def digest_of(source: pathlib.Path, options: list[str], flags: list[str]) -> str | None:
+    """Covers all that the result of clang-tidy depends on. None if an include is missing."""
+    language, directory, *others = flags
+    folder = pathlib.Path(directory.partition("=")[2])
+    command = ["cc", "-M", language, *others, str(source)]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        return None
+    names = re.findall(r"(?:\\.|[^\s\\])+", done.stdout)[1:]  # a rule of make
+    paths = [folder / name.replace("\\", "") for name in names]
+    settings = [parent / ".clang-tidy" for parent in source.parents]
+    paths += filter(pathlib.Path.exists, [*settings, DEPS / "lint-requirements.txt"])
+    digest = hashlib.sha256(repr((options, flags, paths)).encode())
+    for path in paths:
+        digest.update(path.read_bytes() + b"\0")
+    return digest.hexdigest()
+
+
 def clang_tidy(root, build, files):
     commands = json.loads((build / "compile_commands.json").read_text())
-    passed = True
+    passed, n_kept = True, 0
+    results = build / "clang-tidy-passed"
+    results.mkdir(exist_ok=True)
     for first, *others in groups_of(files):
         options = ["--quiet", "--header-filter=" + ("|".join(map(re.escape, others)) or "^$")]
         flags = flags_of(first, files[first], commands)
@@ -111,7 +133,14 @@ def clang_tidy(root, build, files):
             flags += [f"-include{root / path}" for path in others]
         elif "DEBROS_BRIEF" in os.environ:
             options.append("--checks=-clang-analyzer-*")  # it needs as long as all the rest
-        passed &= run(root, "clang-tidy", *options, root / first, "--", *flags)
+        digest = digest_of(root / first, options, flags)
+        if digest and (results / digest).exists():
+            n_kept += 1 + len(others)
+        elif not run(root, "clang-tidy", *options, root / first, "--", *flags):
+            passed = False
+        elif digest:
+            (results / digest).touch()
+    print(f"{n_kept} of them had passed before")
     return passed
 
 

@@ -73,6 +73,18 @@ class Linters(unittest.TestCase):
         (self.root / "src/x.c").write_text('#include "x.h"\n')
         self.check("clang-tidy", "src/x.h", good, bad, "bugprone-macro-parentheses")
 
+    def test_clang_tidy_keeps_a_result_until_an_include_or_a_setting_changes(self) -> None:
+        header = self.root / "src/y.h"
+        header.write_text("enum { N = 1 };\n")
+        (self.root / "src/x.c").write_text('#include "y.h"\n' + function("return *p / N;"))
+        for n_kept in (0, 2):
+            self.assertIn(f"{n_kept} of them had passed", self.lint("clang-tidy")[1])
+        (self.root / "src/.clang-tidy").write_text("InheritParentConfig: true\n")
+        self.assertIn("0 of them had passed", self.lint("clang-tidy")[1])
+        header.write_text("enum { N = 0 };\n")
+        for _ in range(2):
+            self.assertIn("core.DivideZero", self.lint("clang-tidy")[1])
+
     def test_ruff_reads_a_script_without_an_ending(self):
         head = "#!/usr/bin/env python3\n"
         self.check("ruff", "src/tool", head + "print(1)\n", head + "print(x)\n", "F821")
