@@ -4,7 +4,8 @@
 
 Before that: how long the tests of each suite took, the slowest ones, and the phases of
 scripts/test, which has run for SECONDS. Exits with 1 when a
-test failed, when a folder has no log (it did not build), or when no test ran.
+test failed, when a folder has no log (it did not build), or when all tests of a suite were
+skipped.
 """
 import collections
 import json
@@ -81,7 +82,14 @@ def main(words):
     passed = sum(test.result in PASSED for test in tests)
     skipped = sum(test.result == 'SKIP' for test in tests)
     failed += len(tests) - passed - skipped
-    print(f'{passed} passed, {failed} failed' + (f', {skipped} skipped' if skipped else ''))
+    suites = {(test.folder, test.suite) for test in tests}
+    ran = {(test.folder, test.suite) for test in tests if test.result != 'SKIP'}
+    for folder, suite in sorted(suites - ran):
+        print(f'{folder}: no test of the suite {suite} could run')
+        failed += 1
+    if skipped:
+        print(f'{skipped} skipped: this system does not allow them')
+    print(f'{passed} passed, {failed} failed')
     return 1 if failed or not passed else 0
 
 

@@ -20,7 +20,7 @@ poor_env = dep_raft.type_name() == 'internal' ? {'LSAN_OPTIONS': 'suppressions='
 # flags are one program, and each file is a test of its own: <program> <name>. In
 # test/<folder>/meson.build `test_programs` says which files it has, how it is built, and how
 # its tests are run, some of them otherwise than the rest.
-foreach folder : ['lib', 'base', 'crypto', 'multi', 'access', 'conn', 'quic', 'swarm', 'consensus', 'command', 'sql', 'cluster', 'transfer', 'staging',
+foreach folder : ['lib', 'scripts', 'base', 'crypto', 'multi', 'access', 'conn', 'quic', 'swarm', 'consensus', 'command', 'sql', 'cluster', 'transfer', 'staging',
                   'dht', 'pubsub', 'gossip', 'group', 'core', 'requests', 'messaging', 'client', 'membership', 'discovery', 'directory', 'seal', 'files', 'log', 'store',
                   'vfs', 'pages', 'db', 'snapshot', 'peer_cache', 'driver', 'api', 'runtime', 'cpp', 'cli', 'sim', 'mutants', 'headers',
                   'tidy', 'process', 'backups', 'gateway', 'released', 'readme', 'interop', 'fuzz', 'python', 'node', 'languages', 'anchat']

@@ -13,7 +13,6 @@ TOOLS = ROOT / ".deps/check/bin"
 
 class Source(unittest.TestCase):
 
-    @unittest.skipUnless(TOOLS.exists(), "scripts/setup test installs mypy and ruff")
     def test_mypy_and_ruff_find_nothing(self):
         cache = pathlib.Path(os.environ["DEBROS"]).with_name("anchat-mypy-cache")
         for tool, *args in (["mypy", "--python-executable", sys.executable, "--cache-dir", cache,

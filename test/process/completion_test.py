@@ -1,6 +1,5 @@
 """What Tab gives in bash, and the man page."""
 import re
-import shutil
 import subprocess
 import unittest
 
@@ -36,8 +35,7 @@ class Completion(unittest.TestCase):
         for shell in ("zsh", "fish"):
             script = run("completion", shell).stdout
             self.assertIn("completion words", script)
-            if shutil.which(shell):
-                subprocess.run([shell, "-n"], input=script, text=True, check=True)
+            subprocess.run([shell, "-n"], input=script, text=True, check=True)
         done = run("completion", "csh")
         self.assertEqual(done.returncode, 2)
         self.assertIn("csh is not one of bash, zsh, fish and man", done.stderr)
@@ -48,11 +46,10 @@ class Completion(unittest.TestCase):
         self.assertGreater(len(known), 25)
         for name in known:
             self.assertIn(f'.SS "debros {name}', page)
-        if shutil.which("groff"):
-            said = subprocess.run(["groff", "-man", "-ww", "-Tutf8"], input=page, text=True,
-                                  capture_output=True, check=True)
-            self.assertEqual(said.stderr, "")
-            self.assertIn("debros migrate DIR", re.sub(".\x08", "", said.stdout))
+        said = subprocess.run(["groff", "-man", "-ww", "-Tutf8"], input=page, text=True,
+                              capture_output=True, check=True)
+        self.assertEqual(said.stderr, "")
+        self.assertIn("debros migrate DIR", re.sub(".\x08", "", said.stdout))
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@
 import base64
 import json
 import os
-import shutil
 import subprocess
 import time
 import unittest
@@ -54,7 +53,6 @@ class Dump(NamespaceCase):
         self.ok("load", backup, ns=backed_up)
         self.assert_copy(backed_up)
 
-    @unittest.skipUnless(shutil.which("sqlite3"), "needs sqlite3")
     def test_the_keys_pass_through_sqlite3(self):
         self.fill()
         database = self.file("copy.db", "")

@@ -153,12 +153,7 @@ class TwoHomes(HomesCase):
         eventually(lambda: time.sleep(1) or cluster.route(2, 3) == "tcp", timeout=600)
 
     def test_homes_with_only_quic(self) -> None:
-        try:
-            cluster = self.build([PUBLIC, *KEEPS], listen=QUIC)
-        except AssertionError as error:
-            if "has no QUIC" in str(error):
-                self.skipTest("this build has no QUIC")
-            raise
+        cluster = self.build([PUBLIC, *KEEPS], listen=QUIC)
         cluster.wait_route(2, 3, "quic")
         cluster.kill(1)
         self.works(2, 3)

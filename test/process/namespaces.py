@@ -8,6 +8,7 @@ Links are cut with static neighbor entries: who sends to a wrong hardware addres
 told that nobody listens, and each direction of each pair is a link of its own.
 """
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -31,17 +32,17 @@ def enter():
     if INSIDE in os.environ:
         ip("link", "set", "lo", "up")
         return
+    for program in ("unshare", "ip"):
+        if not shutil.which(program):
+            sys.exit(f"{program} is not installed: run scripts/setup test")
     said = []
     for way in WAYS:
-        try:
-            done = subprocess.run([*way, "sh", "-c", PROBE], capture_output=True, text=True,
-                                  timeout=60, check=False)
-        except FileNotFoundError as error:
-            skip(f"{error.filename} is not installed (util-linux)")
+        done = subprocess.run([*way, "sh", "-c", PROBE], capture_output=True, text=True,
+                              timeout=60, check=False)
         if done.returncode == 0:
             os.execvpe(way[0], [*way, sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
         said += done.stderr.strip().splitlines()[-1:]
-    skip("no rights for network namespaces, or no iproute2: " + "; ".join(said))
+    skip("no rights for network namespaces: " + "; ".join(said))
 
 
 def ip(*words, inside=()):

@@ -41,7 +41,7 @@ def enter() -> None:
     """Like namespaces.enter(). It also skips the test if there can be no routers."""
     namespaces.enter()
     if not NFT:
-        namespaces.skip("nft is not installed (nftables)")
+        raise SystemExit("nft is not installed: run scripts/setup test")
     done = subprocess.run(
         ["unshare", "-n", NFT, "-f", "-"],
         input=rules(keeps_ports=False, resets=True),

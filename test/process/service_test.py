@@ -2,7 +2,6 @@
 import configparser
 import os
 import re
-import shutil
 import subprocess
 import unittest
 
@@ -68,8 +67,6 @@ class Service(FolderCase):
             self.assertIn(str(done.returncode), codes.split(), done.stderr)
 
     def test_systemd_verifies_it(self):
-        if not shutil.which("systemd-analyze"):
-            self.skipTest("systemd-analyze is not installed")
         unit = os.path.join(self.folder, "debros.service")
         with open(unit, "w", encoding="utf-8") as file:
             file.write(read_unit().replace("/usr/bin/debros", os.path.abspath(DEBROS)))

@@ -10,7 +10,6 @@ from harness import FolderCase, Process, run
 from nodes import eventually
 
 
-@unittest.skipUnless(shutil.which("sqlite3"), "the program sqlite3 is not installed")
 class Sqlite3(FolderCase):
     def setUp(self):
         self.dir = os.path.join(self.folder, self._testMethodName)

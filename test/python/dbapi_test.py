@@ -86,11 +86,9 @@ class Dbapi(unittest.TestCase):
             self.assertEqual(cursor.fetchone(),
                              ("2024-01-02", "03:04:05", "2024-01-02 03:04:05", b"a"))
 
+    @package_test.with_pandas
     def test_pandas_reads_a_query(self):
-        try:
-            import pandas
-        except ImportError:
-            self.skipTest("pandas is not installed")
+        import pandas
         with dbapi.connect(package_test.folder) as connection:
             with self.assertWarnsRegex(UserWarning, "SQLAlchemy"):
                 frame = pandas.read_sql("SELECT 1 AS a, 'x' AS b UNION SELECT 2, NULL",

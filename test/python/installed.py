@@ -14,8 +14,7 @@ VENV = ROOT / ".deps/check"
 
 if pathlib.Path(sys.prefix).resolve() != VENV.resolve():
     if not (VENV / "bin/python").exists():
-        print("SQLAlchemy is missing: scripts/setup test installs it")
-        sys.exit(77)
+        sys.exit("SQLAlchemy is missing: scripts/setup test installs it")
     os.execv(VENV / "bin/python", [VENV / "bin/python", *sys.argv])
 
 # What pip writes for the entry points of pyproject.toml.

@@ -20,6 +20,8 @@ import uuid
 import debros
 import debros.dbapi
 
+with_pandas = unittest.skipUnless("DEBROS_PANDAS" in os.environ, "scripts/soak runs it")
+
 LISTEN = ["/ip4/127.0.0.1/tcp/0"]
 
 
@@ -131,12 +133,10 @@ class Blocking(unittest.TestCase):
                 with self.assertRaisesRegex(TypeError, hint):
                     db.execute("SELECT ?", (value,))
 
+    @with_pandas
     def test_what_numpy_and_pandas_have(self):
-        try:
-            import numpy as np
-            import pandas as pd
-        except ImportError:
-            self.skipTest("numpy and pandas are not installed")
+        import numpy as np
+        import pandas as pd
         stored = (
             (np.bool_(True), 1), (np.int16(-5), -5), (np.uint8(5), 5), (np.float32(1.5), 1.5),
             (np.float64(1.5), 1.5), (np.str_("a"), "a"), (np.bytes_(b"a"), b"a"), (pd.NA, None),

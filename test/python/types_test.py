@@ -59,8 +59,7 @@ def run(tools, *args, cwd, good=True):
 def main(source, build):
     tools = os.path.join(source, '.deps/check/bin')
     if not os.path.exists(os.path.join(tools, 'mypy')):
-        print('mypy is missing: scripts/setup test installs it')
-        sys.exit(77)
+        sys.exit('mypy is missing: scripts/setup test installs it')
     package = os.path.join(build, 'bindings/python')
     config = os.path.join(source, 'pyproject.toml')
     os.environ['MYPYPATH'] = package

@@ -5,7 +5,6 @@
 """
 import glob
 import os
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -62,10 +61,7 @@ def main(meson, build):
             with open(f'{folder}/{name}', 'w', encoding='utf-8') as file:
                 file.write(text)
         with_pkg_config(top, folder, version)
-        if shutil.which('cmake'):
-            with_cmake(top, folder, version)
-        else:
-            print('cmake is not installed: its package is not tested')
+        with_cmake(top, folder, version)
 
 
 if __name__ == '__main__':

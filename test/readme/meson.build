@@ -24,7 +24,7 @@ if with_cli and get_option('b_sanitize') == 'none'
   test('install_test', find_program('install_test.py'), suite: 'process',
     args: [find_program('meson').full_path(), meson.project_build_root()], depends: [debros, libdebros, completions], timeout: 180)
   # The package is made from Debian's libraft.
-  if find_program('dpkg-shlibdeps', required: false).found() and dep_raft.type_name() != 'internal'
+  if import('fs').exists('/etc/debian_version') and dep_raft.type_name() != 'internal'
     test('deb_test', find_program('deb_test.py'), suite: 'process', timeout: 180,
       args: [meson.project_source_root(), debros_whole])
   endif
