@@ -35,7 +35,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     /* Only the exact words delete a folder, or choose the data of an heir. */
-    dbr_assert((seat.state == DBR_SEAT_LEFT) == (memcmp(data, "left ", 5) == 0));
+    bool has_left = size >= 5 && memcmp(data, "left ", 5) == 0;
+    dbr_assert((seat.state == DBR_SEAT_LEFT) == has_left);
     dbr_assert(seat.founds_heir ? has_number(dbr_bytes(data, size), seat.heir_of)
                                 : seat.heir_of == 0);
     return 0;
