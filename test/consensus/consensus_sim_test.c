@@ -78,7 +78,7 @@ static void nothing_goes_wrong_under_faults(void **state)
     (void)state;
     struct sim_counts sum = {0};
     uint64_t seeds = seeds_wanted();
-    assert_int_equal(run_seeds(1, seeds, false, &sum), 0);
+    assert_int_equal(run_seeds(test_first_seed(), seeds, false, &sum), 0);
     print_sum(&sum);
     /* The simulation does what it says. */
     assert_true(sum.crashes > seeds && sum.installs > 0 && sum.snapshots > seeds);
@@ -92,7 +92,7 @@ static void nothing_goes_wrong_without_memory(void **state)
     (void)state;
     struct sim_counts sum = {0};
     uint64_t seeds = seeds_wanted() / 4 + 1;
-    assert_int_equal(run_seeds(1000001, seeds, true, &sum), 0);
+    assert_int_equal(run_seeds(1000001 + test_first_seed() / 4, seeds, true, &sum), 0);
     print_sum(&sum);
     assert_true(sum.poor > seeds && sum.ended > seeds);
 }

@@ -27,6 +27,13 @@ static inline unsigned test_stride(unsigned brief)
     return TEST_SANITIZED ? 3 * brief : brief;
 }
 
+/* Each stage of the soak begins at another seed. */
+static inline unsigned long long test_first_seed(void)
+{
+    const char *text = getenv("DEBROS_FIRST_SEED");
+    return text != NULL ? strtoull(text, NULL, 10) : 1;
+}
+
 /* For an entry of a cmocka group that only the soak runs. cmocka skips an empty one. */
 #define TEST_SOAK(...)                                                                   \
     (test_is_brief() ? (struct CMUnitTest){0} : (struct CMUnitTest)__VA_ARGS__)

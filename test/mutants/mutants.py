@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plants the bugs of mutants.toml, one at a time, and expects a test to fail of each.
 
-    mutants.py BUILD [--quick] [--only NAME]... [--list]
+    mutants.py BUILD [--quick] [--only NAME]... [--part K/N] [--list]
 
 BUILD is a build folder that is up to date. Only the file with the bug is compiled, with
 the flags that the build has for it; its archive is copied with that one member replaced,
@@ -135,6 +135,7 @@ def main():
     parser.add_argument('--quick', action='store_true')
     parser.add_argument('--only', action='append', default=[])
     parser.add_argument('--list', action='store_true')
+    parser.add_argument('--part', default='1/1', help='each Nth mutant, from the Kth on')
     options = parser.parse_args()
     table = tomllib.loads((ROOT / 'test/mutants/mutants.toml').read_text())['mutant']
     names = [mutant['name'] for mutant in table]
@@ -143,6 +144,8 @@ def main():
         return 1
     chosen = [m for m in table if (not options.only or m['name'] in options.only)
               and (not options.quick or m.get('quick'))]
+    k, n = map(int, options.part.split('/'))
+    chosen = chosen[k - 1::n]
     if options.list:
         print('\n'.join(m['name'] for m in chosen))
         return 0

@@ -18,6 +18,7 @@ from nodes import NodesCase, eventually, main
 PEER = os.environ.get("DEBROS_PEER", "peer")
 CONNECTIONS = int(os.environ.get("DEBROS_CONNECTIONS", "1000"))
 SECONDS = int(os.environ.get("DEBROS_GARBAGE_SECONDS", "3" if BRIEF else "20"))
+FIRST_SEED = int(os.environ.get("DEBROS_FIRST_SEED", "0"))
 MAX_GROWTH = 2 << 20  # bytes, from the second quarter to the last
 # What a write may leave in memory until the log is cut, and all of them together.
 PER_WRITE, ALL_WRITES = 512, 32 << 20
@@ -155,8 +156,8 @@ class Strangers(NodesCase):
         load = self.load(pace_ms=30)
         ending = threading.Event()
         attackers = [Attacker(self.port, attack, seed, ending)
-                     for seed, attack in enumerate(ATTACKS)]
-        peers = [self.peer("yamux", self.port, SECONDS, seed) for seed in range(2)]
+                     for seed, attack in enumerate(ATTACKS, FIRST_SEED)]
+        peers = [self.peer("yamux", self.port, SECONDS, FIRST_SEED + i) for i in range(2)]
         samples = Samples(self.pid)
         for attacker in attackers:
             attacker.start()

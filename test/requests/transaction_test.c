@@ -1,5 +1,6 @@
 #include "base/check.h"
 #include "command/tx.h"
+#include "lib/sample.h"
 #include "sim/tenant.h"
 #include "sql/applier.h"
 
@@ -224,8 +225,9 @@ static void histories_are_serializable_while_leaders_die(void **state)
 {
     (void)state;
     const char *seeds = getenv("DEBROS_TX_SEEDS");
-    for (uint64_t seed = 1; seed <= (seeds != NULL ? strtoull(seeds, NULL, 10) : 3);
-         seed++) {
+    uint64_t first = test_first_seed();
+    uint64_t count = seeds != NULL ? strtoull(seeds, NULL, 10) : 3;
+    for (uint64_t seed = first; seed < first + count; seed++) {
         record_history(seed);
         assert_true(h.n_commits >= 10);
         if (!is_serializable(&h)) {

@@ -47,8 +47,10 @@ test('sim-disks-many', disks_sim, suite: ['sim', 'soak'], timeout: 900, args: ['
 groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)
 test('sim-groups', groups_sim, suite: ['sim', 'large'], timeout: 120, args: ['--nodes', '4', '--first', '2'])
 foreach nodes : ['3', '6', '12']
-  test('sim-groups-' + nodes, groups_sim, suite: ['sim', 'soak'], timeout: 1800,
-    args: ['--nodes', nodes, '--count', '100'])
+  foreach first : ['1', '51']
+    test('sim-groups-@0@-from-@1@'.format(nodes, first), groups_sim, suite: ['sim', 'soak'],
+      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', '50'])
+  endforeach
 endforeach
 test('sim-groups-poor', groups_sim, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
   args: ['--nodes', '4', '--count', '50', '--poor', '1'])
@@ -97,8 +99,10 @@ endforeach
 spread_sim = executable('spread_sim', 'spread_sim.c', 'trial_erasures.c', 'trial_partitions.c',
   dependencies: dep_sim)
 foreach nodes : ['3', '5', '8', '12']
-  test('sim-spread-' + nodes, spread_sim, suite: ['sim', 'soak'], timeout: 3600,
-    args: ['--nodes', nodes, '--count', '60'])
+  foreach first : ['1', '11', '21', '31', '41', '51']
+    test('sim-spread-@0@-from-@1@'.format(nodes, first), spread_sim, suite: ['sim', 'soak'],
+      timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', '10'])
+  endforeach
 endforeach
 # All members but the first ones are behind routers, and need relays.
 foreach homes : [['4', '1'], ['7', '2']]

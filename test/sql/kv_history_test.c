@@ -233,10 +233,11 @@ static const char *run(uint64_t seed, enum debros_level level)
 static void keys_are_linearizable(void **state)
 {
     const char *more = getenv("DEBROS_KV_SEEDS");
-    uint64_t last = more != NULL ? strtoull(more, NULL, 10) : 40 / test_stride(3);
+    uint64_t first = test_first_seed();
+    uint64_t count = more != NULL ? strtoull(more, NULL, 10) : 40 / test_stride(3);
     size_t n = 0;
     (void)state;
-    for (uint64_t seed = 1; seed <= last; seed++) {
+    for (uint64_t seed = first; seed < first + count; seed++) {
         const char *wrong = run(seed, DEBROS_LINEARIZABLE);
         if (wrong != NULL) {
             fail_msg("seed %llu: %s", (unsigned long long)seed, wrong);
@@ -245,7 +246,7 @@ static void keys_are_linearizable(void **state)
             n += is_known(&records[i]);
         }
     }
-    assert_true(n > last * OPS / 3); /* else it says little */
+    assert_true(n > count * OPS / 3); /* else it says little */
 }
 
 /* Reads that ask nobody are stale, and some history shows it. */
