@@ -1,0 +1,231 @@
+"""The stages of scripts/soak. The checks of a stage should take about 10 minutes on two cores,
+and at most 15. The rest of its 25 minutes is for the first build."""
+
+import os
+import pathlib
+from collections.abc import Iterator, Sequence
+
+from stage import Stage
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+BUILD = "scripts/build build -Dtests=true -Dwerror=true --"
+ALL = ["scripts/setup test", f"{BUILD} all"]
+PROGRAM = ["scripts/setup test", f"{BUILD} product test/process/load"]
+CLIENTS = ["scripts/setup test soak", f"{BUILD} all"]
+DEBROS = 'DEBROS="$PWD/build/cli/debros"'
+PACKAGE = 'PYTHONPATH="$PWD/build/bindings/python"'
+MESON = "meson test -C build --no-rebuild --print-errorlogs --timeout-multiplier 1000"
+SIM = "build/test/sim"
+CHECK_SECONDS = 900
+FUZZ_SECONDS = 1200  # of all targets of a stage; two run at a time
+
+
+def slices(first: int, count: int, size: int) -> list[tuple[int, int]]:
+    """The beginning and the length of each."""
+    return [(first + i, min(size, count - i)) for i in range(0, count, size)]
+
+
+def family(name: str, about: str, needs: list[str], parts: Sequence[list[str]]) -> list[Stage]:
+    return [Stage(f"{name}-{n}", about, needs, part) for n, part in enumerate(parts, 1)]
+
+
+def in_parallel(commands: Sequence[str]) -> list[str]:
+    quoted = " ".join(f"'{command}'" for command in commands)
+    return [f"printf '%s\\0' {quoted} | xargs -0 -n 1 -P \"$(nproc)\" bash -xc"]
+
+
+def seed_runs(command: str, count: int, size: int) -> list[str]:
+    return [f"{command} --first {at} --count {n}" for at, n in slices(1000, count, size)]
+
+
+def simulated(name: str, about: str, runs: list[str], per_stage: int) -> list[Stage]:
+    """Each run is a program of test/sim with its arguments."""
+    programs = " ".join(sorted({"test/sim/" + run.split()[0] for run in runs}))
+    commands = [f"{SIM}/{run}" for run in runs]
+    parts = [in_parallel(commands[at : at + n]) for at, n in slices(0, len(runs), per_stage)]
+    return family(name, about, ["scripts/setup build", f"{BUILD} {programs}"], parts)
+
+
+def suites() -> Iterator[Stage]:
+    for name, run, n, about in (
+        ("whole", "whole", 10, "every test, without samples"),
+        ("long", "long", 12, "the long forms: more rounds, bytes, rows and nodes"),
+        ("future", "future", 10, "every test, with the clock two years ahead"),
+        ("address", "address-all", 40, "every test, under the address sanitizer"),
+        ("thread", "thread-all", 6, "the tests with threads, under the thread sanitizer"),
+    ):
+        parts = [[f"TEST_PART={k}/{n} scripts/test {run}"] for k in range(1, n + 1)]
+        yield from family(name, about, [], parts)
+
+
+def whole_nodes(seeds: int) -> Iterator[Stage]:
+    batches = [
+        "--nodes 3 --count 560 --twice",
+        "--nodes 3 --first 561 --count 560 --twice",
+        "--nodes 7 --count 40 --twice",
+        "--nodes 3 --first 700001 --count 80 --poor",
+        "--nodes 5 --count 624 --twice",
+        "--voters 5 --nodes 6 --count 60",
+        "--voters 7 --nodes 8 --count 30",
+        "--matrix --count 4",
+    ]
+    runs = [f"sim_test {batch}" for batch in batches]
+    yield from simulated("first-seeds", "the first seeds, most of them twice", runs, 4)
+    # A batch of at least 450 seeds also fails if it has not met each rare event.
+    runs = []
+    for at, size in slices(100000 + int(os.environ.get("FIRST", "1")), seeds, 1000):
+        half = max(size // 2, 1)
+        for nodes, n in ((5, half), (3, half), (7, half // 5 + 1)):
+            runs.append(f"sim_test --nodes {nodes} --first {at} --count {n}")
+    yield from simulated("seeds", "simulated clusters of 3, 5 and 7 under faults", runs, 6)
+    runs = seed_runs("sim_test --matrix", seeds // 640 + 1, 20)
+    yield from simulated("matrix", "each kind of faults with each load", runs, 2)
+    runs = []
+    for nodes, public in ((3, 1), (5, 2), (7, 1), (7, 2)):
+        homes = f"--nodes {nodes} --public {public}"
+        runs += seed_runs(f"sim_test {homes} --stop", seeds // 100 + 1, 340)
+        runs += seed_runs(f"topics_sim {homes}", seeds // 1000 + 1, 340)
+    yield from simulated("homes", "simulated members behind routers", runs, 4)
+    runs = ["room_sim --nodes 1 --count 4", "room_sim --nodes 3 --count 4"]
+    for nodes in (1, 3, 5):
+        runs += seed_runs(f"room_sim --nodes {nodes}", seeds // 1000 + 5, 120)
+    yield from simulated("room", "large writes on small simulated disks", runs, 6)
+
+
+def topics(seeds: int) -> Iterator[Stage]:
+    runs = ["topics_sim --nodes 5 --count 6"]
+    for nodes in (3, 5, 12):
+        runs += seed_runs(f"topics_sim --nodes {nodes}", seeds // 500 + 1, 210)
+    yield from simulated("topics", "messages under faults", runs, 4)
+    runs = ["churn_sim --count 2", "churn_sim --replaced 0 --seconds 5"]
+    runs += seed_runs("churn_sim --seconds 120", seeds // 4000 + 5, 3)
+    runs += seed_runs("churn_sim --hubs 8 --seconds 120", seeds // 4000 + 1, 3)
+    yield from simulated("churn", "messages while members come and go", runs, 4)
+    runs = [
+        "tree_sim --hubs 64 --members 1000 --clients 200 --sends 105",
+        "tree_sim --hubs 64 --members 1000 --clients 200 --sparse 1 --sends 350",
+        "tree_sim --hubs 64 --members 400 --clients 80 --cuts 30 --seconds 100",
+        "tree_sim --hubs 64 --members 60 --changes 1",
+    ]
+    yield from simulated("tree", "messages among up to 1,000 members", runs, 4)
+
+
+def histories(seeds: int) -> Iterator[Stage]:
+    for name, variable, count, size, command in (
+        ("keys", "KV", seeds // 20, 2500, "sql_tests kv_history"),
+        ("transactions", "TX", seeds // 100 + 3, 1500, "requests_tests transaction"),
+        ("consensus", "SIM", seeds // 5, 10000, "consensus/consensus_sim_test"),
+    ):
+        needs = ["scripts/setup build", f"{BUILD} test/{command.split()[0]}"]
+        program = f"build/test/{command}"
+        # A few seeds do not meet all events that these tests expect.
+        parts = [
+            [f"DEBROS_FIRST_SEED={at} DEBROS_{variable}_SEEDS={max(n, 30)} {program}"]
+            for at, n in slices(1, count, size)
+        ]
+        yield from family(name, f"simulated histories of {name}", needs, parts)
+
+
+def faults(garbage: int) -> Iterator[Stage]:
+    parts = [[f"python3 test/mutants/mutants.py build --part {k}/4"] for k in range(1, 5)]
+    yield from family("mutants", "the tests notice each inserted bug", ALL, parts)
+    build = "scripts/build build/failpoints -Dfailpoints=true -Dcli=false -- test/sim/sim_test"
+    check = "python3 test/sim/points_test.py build/failpoints/test/sim/sim_test libdebros 200"
+    needs = ["scripts/setup build", build]
+    yield Stage("failpoints", "a node dies at each failpoint", needs, [check])
+    check = f"{MESON} process_strangers --test-args Strangers.test_garbage_beside_load"
+    parts = [
+        [f"DEBROS_FIRST_SEED={at} DEBROS_GARBAGE_SECONDS={max(n, 20)} {check}"]
+        for at, n in slices(0, garbage, CHECK_SECONDS)
+    ]
+    yield from family("garbage", "strangers send garbage to a node under load", ALL, parts)
+    oracle = f"{DEBROS} /usr/bin/python3 test/backups/oracle.py"
+    parts = [[f"{oracle} --first {at} --count {n}"] for at, n in slices(1, 1000, 500)]
+    yield from family("backups", "generated databases come back unchanged", PROGRAM, parts)
+
+
+def fuzzers(seconds: int) -> Iterator[Stage]:
+    names = sorted(path.stem.removesuffix("_fuzz") for path in TESTS.glob("fuzz/*_fuzz.c*"))
+    # A later round goes on with the inputs that the earlier ones have found.
+    parts = [
+        [f"test/soak/fuzz {each} {' '.join(names[at : at + n])}"]
+        for _, each in slices(0, seconds, FUZZ_SECONDS // 2)
+        for at, n in slices(0, len(names), FUZZ_SECONDS // each)
+    ]
+    about = "libFuzzer on each decoder, in C and C++"
+    yield from family("fuzz", about, ["scripts/setup fuzz"], parts)
+
+
+def applications() -> Iterator[Stage]:
+    check = f'{DEBROS} {PACKAGE} python3 test/soak/sqlite_cases.py "$(test/soak/sqlite-tests)"'
+    needs = [*ALL, "test/soak/sqlite-tests"]
+    yield Stage("sqlite", "the SQL of SQLite's own tests, compared with SQLite", needs, [check])
+    python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
+    programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
+    checks = [f"{python}/{name}.py" for name in programs]
+    yield Stage("python-tools", "SQLAlchemy's suite, pandas, Alembic and more", CLIENTS, checks)
+    names = sorted(x.stem.removesuffix("_app") for x in TESTS.glob("soak/python_apps/*_app.py"))
+    for name, flag, about in (
+        ("python-apps", "", "an application from PyPI, while the leader dies"),
+        ("python-groups", " --groups", "the same, while namespaces and replicas move"),
+    ):
+        parts = [[f"test/soak/python_apps.py build{flag} {app}"] for app in names]
+        yield from family(name, about, ALL, parts)
+    names = sorted(x.stem.removesuffix("_test") for x in TESTS.glob("soak/node/*_test.js"))
+    parts = [[f"test/soak/node/run build {app}"] for app in names]
+    needs = [*PROGRAM, f"{BUILD} bindings/node/debros.node"]
+    yield from family("node-apps", "better-auth, Next.js, Prisma, Deno and Bun", needs, parts)
+    check = f'{DEBROS} PYTHONPATH="$PWD/test/gateway" test/soak/prometheus.py'
+    yield Stage("prometheus", "Prometheus with the alert rules", CLIENTS, [check])
+    for name, program, about in (
+        ("libsql", "libsql_clients", "libSQL's clients, drizzle-kit and Prisma"),
+        ("rqlite", "rqlite_clients", "gorqlite"),
+        ("libp2p", "libp2p_peers", "go-libp2p and rust-libp2p over QUIC"),
+    ):
+        yield Stage(name, about, CLIENTS, [f"test/soak/{program}.py build"])
+
+
+def released() -> Iterator[Stage]:
+    update = "test/released/update.py build"
+    parts = [[f"{update} -k From{name}Leader"] for name in ("04", "07", "08", "09", "091")]
+    yield from family("update", "a released version is updated under load", PROGRAM, parts)
+    check = "test/released/mixed.py build"
+    yield Stage("mixed", "old members and clients beside groups", PROGRAM, [check])
+    check = "DEBROS_LONG=1 test/released/wedged.py build"
+    yield Stage("wedged", "0.7 fills disks or memory; this version recovers", PROGRAM, [check])
+    needs = [*ALL, f"{update} From04LeaderFirst"]  # it builds 0.4, which one act needs
+    check = "bench/compare-sizes --mb 200 --folder build/soak"
+    yield Stage("sizes", "changes of 200 MB on nodes with 256 MiB", needs, [check])
+
+
+def systems() -> Iterator[Stage]:
+    wheel = "scripts/package wheel && /usr/bin/python3 test/python/try_wheel.py"
+    for name, check, about in (
+        ("subproject", "test/readme/try_subproject.py", "the library as a subproject of Meson"),
+        ("from-git", "test/readme/try_git.py", "pip and npm build from the repository"),
+        ("wheel", wheel, "the wheel of the Python package"),
+        ("coverage", "scripts/coverage", "the tests in C run enough lines of each file"),
+        ("docs", "scripts/docs", "the manual builds as a site"),
+        ("arm64", "scripts/test-arm64", "quick tests and a mixed cluster under qemu-user"),
+    ):
+        yield Stage(name, about, PROGRAM, [check])
+    for version in (12, 13):
+        # After a failure the chroot stays, with its logs.
+        steps = ["create", "run ./scripts/demo", "run ./scripts/test", "remove"]
+        needs = ["scripts/setup chroot", *(f"test/soak/debian {version} {x}" for x in steps)]
+        about = "the demo, then the tests, in a fresh chroot; 25 minutes for each"
+        yield Stage(f"debian-{version}", about, needs, [], limit_per_command=True)
+
+
+def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[Stage]:
+    return [
+        *suites(),
+        *faults(garbage),
+        *fuzzers(seconds),
+        *applications(),
+        *released(),
+        *systems(),
+        *histories(seeds),
+        *topics(seeds),
+        *whole_nodes(seeds),
+    ]
