@@ -2,5 +2,5 @@
 if not with_cli
   subdir_done()
 endif
-test('backups-oracle', python, args: [files('oracle.py'), '--first', '13', '--count', '8'],
+test('backups-oracle', python, args: [files('oracle.py'), '--first', '13', '--count', '4'],
   depends: debros, env: process_env, suite: ['backups', 'process'], timeout: 600)

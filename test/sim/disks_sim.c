@@ -21,7 +21,7 @@
 
 enum fault { MISSING, EMPTY, OLD, FLIPPED_BIT, WRONG_PLACE, FAULTS };
 
-static const char *const files[] = {DATABASE,        DATABASE "-wal",
+static const char *const files[] = {DATABASE,        "db/default.db-wal",
                                     "db/_system.db", "db/_system.db-wal",
                                     "db/checkpoint", "db/sums"};
 

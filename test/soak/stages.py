@@ -196,6 +196,8 @@ def released() -> Iterator[Stage]:
     needs = [*ALL, f"{update} From04LeaderFirst"]  # it builds 0.4, which one act needs
     check = "bench/compare-sizes --mb 200 --folder build/soak"
     yield Stage("sizes", "changes of 200 MB on nodes with 256 MiB", needs, [check])
+    check = "bench/compare-restore --folder build/soak"
+    yield Stage("restore", "a backup of 2 GB into a new cluster with 256 MiB", ALL, [check])
 
 
 def systems() -> Iterator[Stage]:

@@ -177,7 +177,7 @@ static bool may_be_old_backup(sqlite3 *sql, const uint8_t *first)
                                          NULL, NULL, NULL, NULL, NULL) != SQLITE_OK;
 }
 
-/* Page 1 has a wrong checksum. It is damaged if most of the next pages have right ones. */
+/* Page 1 has a wrong checksum. It is damaged if most later pages have right ones. */
 static int check_next_pages(const struct check *c)
 {
     size_t len = c->file_size < DBR_BACKUP_PART ? (size_t)c->file_size : DBR_BACKUP_PART;
