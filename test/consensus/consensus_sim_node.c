@@ -340,6 +340,17 @@ static void check_memory(struct sim *s, int i)
     }
 }
 
+/* These disks keep what they have acknowledged, however late a message comes. */
+static void check_no_loss(struct sim *s, int i)
+{
+    struct dbr_consensus_status st;
+    dbr_consensus_status(s->nodes[i].c, &st);
+    if (st.lost_index != 0) {
+        sim_fail(s, "n%d takes entry %llu for lost", i + 1,
+                 (unsigned long long)st.lost_index);
+    }
+}
+
 void sim_drain(struct sim *s, int i)
 {
     struct node *node = &s->nodes[i];
@@ -349,6 +360,7 @@ void sim_drain(struct sim *s, int i)
     }
     check_members(s, i);
     check_memory(s, i);
+    check_no_loss(s, i);
     dbr_time deadline = dbr_consensus_deadline(node->c);
     if (deadline != node->timer && deadline != DBR_TIME_NEVER) {
         node->timer = deadline;

@@ -10,7 +10,7 @@ test('consensus-sim', executable('consensus_sim_test', 'consensus_sim_test.c',
   suite: ['consensus', 'sim'], timeout: 300, env: poor_env)
 test_programs += {'consensus_tests': {'files': ['absence', 'backlog', 'configuration', 'consensus', 'divergence', 'entries', 'events',
                 'followers', 'inbox',
-                'lag', 'log_bytes', 'log_queue', 'log_state', 'message', 'old_entries', 'outbox', 'post', 'reads', 'repair_append',
+                'lag', 'log_bytes', 'log_queue', 'log_state', 'lost_log', 'message', 'old_entries', 'outbox', 'post', 'reads', 'repair_append',
                 'repair_commit', 'repair_election', 'repair_refuse', 'replication', 'requests', 'retention',
                 'slow_disk', 'snapshot', 'start', 'status',
                 'step', 'stop', 'writes'],

@@ -153,10 +153,17 @@ void dbr_health_check_copies(struct dbr_checks *v)
         dbr_short_ids_add(&duplicates, dbr_peer_id_text(&twice[i], id));
     }
     dbr_checks_add(v, "copies", "members",
-                   others.n + duplicates.n +
+                   others.n + duplicates.n + (raft->lost_index != 0) +
                        dbr_duplicate_is_listed(&v->core->advertised->duplicate, v->now),
                    0);
     judge_duplicates(v, &duplicates);
+    if (raft->lost_index != 0) {
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "this node has lost entry %" PRIu64
+                         ", which it had acknowledged: its folder went back to an older "
+                         "state; keep all members running until it has caught up",
+                         raft->lost_index);
+    }
     if (others.n > 0) {
         dbr_short_ids_add(&self, dbr_peer_id_text(&v->core->self, id));
         dbr_checks_judge(

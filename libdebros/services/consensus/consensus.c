@@ -47,6 +47,7 @@ void dbr_consensus_settle(struct dbr_consensus *c)
         dbr_entries_evict(&c->entries, c->view.stored, c->config.cache_bytes);
         dbr_snapshot_settle(c);
         dbr_stop_settle(c);
+        dbr_lost_log_settle(c);
     } else {
         dbr_requests_settle(c); /* who waits is answered */
         dbr_reads_settle(c);
@@ -286,7 +287,7 @@ dbr_time dbr_consensus_deadline(const struct dbr_consensus *c)
 static void look_at_clock(struct dbr_consensus *c)
 {
     bool is_due = dbr_step_is_due(c);
-    if (!dbr_slow_disk_holds_back(c, is_due) && is_due) {
+    if (!dbr_slow_disk_holds_back(c, is_due) && is_due && c->lost_log.index == 0) {
         dbr_repair_new_term(c);
         dbr_step_timeout(c, dbr_repair_stands(c));
     }
@@ -297,6 +298,7 @@ static void tick(struct dbr_consensus *c)
     c->next_tick = dbr_time_add(c->now, c->config.heartbeat_ms);
     dbr_repair_forget_leader(c);
     look_at_clock(c);
+    dbr_lost_log_tick(c);
     dbr_reads_tick(c);
     dbr_lag_tick(c);
     if (dbr_consensus_is_running(c)) {

@@ -264,6 +264,7 @@ struct dbr_consensus_status {
     bool changing; /* a configuration change is under way */
     const struct dbr_divergence *divergences; /* with the leader; a leader's: with all */
     size_t n_divergences;
+    uint64_t lost_index; /* it has acknowledged this entry, and lacks it; 0: none */
 };
 /* Views are valid until the next call. */
 void dbr_consensus_status(const struct dbr_consensus *c,

@@ -151,6 +151,7 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
         return;
     }
     dbr_divergence_note(c, m, 0);
+    dbr_lost_log_check(c, m);
     bool stops = dbr_stop_cut(c, &taken);
     dbr_repair_append(c, m);
     if (stops) {
@@ -240,6 +241,10 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
     if (f != NULL && dbr_consensus_leads(c)) {
         dbr_snapshot_refetches(c, m->server, m->append_result.refetches);
     }
+    if (f != NULL && dbr_consensus_is_running(c) && dbr_consensus_leads(c) &&
+        m->append_result.lost != 0) {
+        dbr_lost_log_heard(c, m);
+    }
 }
 
 static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
@@ -259,7 +264,9 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         break;
     case DBR_MESSAGE_VOTE:
         dbr_repair_forget_leader(c);
-        dbr_step_receive(c, m, dbr_repair_is_guest(c));
+        if (!dbr_lost_log_denies(c, m)) {
+            dbr_step_receive(c, m, dbr_repair_is_guest(c));
+        }
         break;
     case DBR_MESSAGE_VOTE_RESULT:
         deliver_vote_result(c, m);

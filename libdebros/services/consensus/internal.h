@@ -16,6 +16,7 @@
 #include "consensus/lag.h"
 #include "consensus/log_bytes.h"
 #include "consensus/log_queue.h"
+#include "consensus/lost_log.h"
 #include "consensus/old_entries.h"
 #include "consensus/outbox.h"
 #include "consensus/post.h"
@@ -102,6 +103,7 @@ struct dbr_consensus {
     struct dbr_repairs repairs;
     struct dbr_absence absence;
     struct dbr_divergences divergences;
+    struct dbr_lost_log lost_log;
     struct dbr_snapshots snapshots;
     struct dbr_requests requests;
     struct dbr_reads reads;

@@ -12,6 +12,7 @@ consensus_sources = files(
   'log_bytes.c',
   'log_queue.c',
   'log_state.c',
+  'lost_log.c',
   'message.c',
   'old_entries.c',
   'outbox.c',

@@ -44,6 +44,8 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.prev_sum = a->prev_sum;
     body.lagging = a->lagging;
     body.keep_from = a->keep_from;
+    body.match_index = a->match_index;
+    body.match_term = a->match_term;
     body.n_entry_term = body.n_entry_type = body.n_entry_size = n;
     body.entry_term = terms;
     body.entry_type = types;
@@ -113,6 +115,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.busy = m->append_result.is_busy;
         result.needs_snapshot = m->append_result.needs_snapshot;
         result.refetches = m->append_result.refetches;
+        result.lost = m->append_result.lost;
         result.free_bytes = m->append_result.room.free_bytes;
         result.owed_bytes = m->append_result.room.owed_bytes;
         result.returning_bytes = m->append_result.room.returning_bytes;
@@ -240,7 +243,8 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
 {
     m->type = DBR_MESSAGE_APPEND;
     if (!position_ok(b->prev_index, b->prev_term, m->term) ||
-        b->commit >= DBR_MESSAGE_NUMBER_MAX) {
+        (b->commit | b->match_index) >= DBR_MESSAGE_NUMBER_MAX ||
+        b->match_term > m->term) {
         return DEBROS_EPROTO;
     }
     int rv = check_entries(b, m->term, payload.len, limits);
@@ -252,7 +256,9 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
                                             .commit = b->commit,
                                             .prev_sum = b->prev_sum,
                                             .lagging = b->lagging,
-                                            .keep_from = b->keep_from};
+                                            .keep_from = b->keep_from,
+                                            .match_index = b->match_index,
+                                            .match_term = b->match_term};
     rv = take_entries(&m->append, b, payload);
     return rv != 0 ? rv : check_changes(&m->append);
 }
@@ -295,6 +301,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                     .is_busy = b->busy,
                                     .needs_snapshot = b->needs_snapshot,
                                     .refetches = b->refetches,
+                                    .lost = b->lost,
                                     .room = {.free_bytes = b->free_bytes,
                                              .owed_bytes = b->owed_bytes,
                                              .returning_bytes = b->returning_bytes,
@@ -303,7 +310,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                              .is_full = b->full}};
     uint64_t all = b->rejected | b->differs | b->last_index | b->free_bytes |
                    b->owed_bytes | b->returning_bytes | b->reserve_bytes |
-                   b->needs_snapshot | b->refetches;
+                   b->needs_snapshot | b->refetches | b->lost;
     return all < DBR_MESSAGE_NUMBER_MAX ? 0 : DEBROS_EPROTO;
 }
 

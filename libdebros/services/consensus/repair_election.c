@@ -18,19 +18,12 @@ uint64_t dbr_repair_first_term(const struct dbr_consensus *c, uint64_t term)
     return is_sole_voter(c) ? term + 1 : term;
 }
 
-/* libraft takes a new term from a message alone: one that asks for a vote, and names a
- * log that is too short to get it. */
 void dbr_repair_new_term(struct dbr_consensus *c)
 {
     DBR_FAILPOINT("consensus.repair_election.new_term");
-    const struct dbr_message message = {.type = DBR_MESSAGE_VOTE,
-                                        .server = c->config.id,
-                                        .address = c->address,
-                                        .term = c->view.term + 1,
-                                        .vote = {.disrupt_leader = true}};
     if (is_sole_voter(c) && c->view.role == DBR_CONSENSUS_FOLLOWER &&
         !c->view.installing && c->view.stored == dbr_entries_last(&c->entries)) {
-        dbr_step_receive(c, &message, false);
+        dbr_step_raise_term(c);
     }
 }
 

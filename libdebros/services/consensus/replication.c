@@ -61,6 +61,7 @@ static void post(struct dbr_consensus *c, struct dbr_follower *f,
                  const struct dbr_log_entry *entries, size_t n)
 {
     struct dbr_replication *r = &f->replication;
+    uint64_t match = dbr_step_match_index(c, f->id);
     const struct dbr_message m = {
         .type = DBR_MESSAGE_APPEND,
         .server = f->id,
@@ -72,7 +73,9 @@ static void post(struct dbr_consensus *c, struct dbr_follower *f,
                    .n_entries = n,
                    .prev_sum = dbr_entries_sum(&c->entries, r->sent),
                    .lagging = dbr_consensus_lagging_voters(c),
-                   .keep_from = c->retention.keep_from}};
+                   .keep_from = c->retention.keep_from,
+                   .match_index = match,
+                   .match_term = dbr_consensus_term_of(c, match)}};
     uint64_t size = 0;
     for (size_t i = 0; i < n; i++) {
         size += dbr_entry_size(&entries[i]);

@@ -50,7 +50,8 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .n_servers = members->n,
         .changing = is_changing(c),
         .divergences = divergences->items,
-        .n_divergences = divergences->n};
+        .n_divergences = divergences->n,
+        .lost_index = c->lost_log.index};
 }
 
 uint64_t dbr_consensus_match_index(const struct dbr_consensus *c, uint64_t id)

@@ -263,6 +263,7 @@ static void send_message(struct dbr_consensus *c, const struct raft_message *fro
         m.append_result.is_busy = dbr_backlog_is_busy(c);
         m.append_result.room = c->room;
         m.append_result.refetches = dbr_refetch_index(c);
+        m.append_result.lost = dbr_lost_log_report(c);
         dbr_stop_tell(c, &m.append_result);
         dbr_post(c, &m);
         break;
@@ -512,6 +513,35 @@ void dbr_step_hasten(struct dbr_consensus *c)
     struct raft *r = &c->step->raft;
     dbr_assert(r->state == RAFT_FOLLOWER);
     r->follower_state.randomized_election_timeout = 0;
+}
+
+/* libraft takes a new term from a message alone: one that asks for a vote, and names a
+ * log that is too short to get it. */
+void dbr_step_raise_term(struct dbr_consensus *c)
+{
+    const struct dbr_message message = {.type = DBR_MESSAGE_VOTE,
+                                        .server = c->config.id,
+                                        .address = c->address,
+                                        .term = c->view.term + 1,
+                                        .vote = {.disrupt_leader = true}};
+    dbr_step_receive(c, &message, false);
+}
+
+/* libraft takes TimeoutNow only from its leader. */
+void dbr_step_stand(struct dbr_consensus *c)
+{
+    struct raft *r = &c->step->raft;
+    uint64_t last = dbr_entries_last(&c->entries);
+    const struct dbr_message message = {
+        .type = DBR_MESSAGE_TIMEOUT,
+        .server = c->config.id,
+        .address = c->address,
+        .term = c->view.term,
+        .timeout = {.last_index = last, .last_term = dbr_consensus_term_of(c, last)}};
+    dbr_assert(r->state == RAFT_FOLLOWER);
+    r->follower_state.current_leader.id = r->id;
+    dbr_step_receive(c, &message, false);
+    dbr_step_forget_leader(c, true);
 }
 
 /* ---- What has come to be ---------------------------------------------------- */

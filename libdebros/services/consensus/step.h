@@ -41,6 +41,11 @@ void dbr_step_timeout(struct dbr_consensus *c, bool as_voter);
 void dbr_step_forget_leader(struct dbr_consensus *c, bool is_gone);
 /* As a follower: its clock has run out now. */
 void dbr_step_hasten(struct dbr_consensus *c);
+/* Enters the next term as a follower without a leader. */
+void dbr_step_raise_term(struct dbr_consensus *c);
+/* As such a follower, whose log is durable: stands at once, as after a handover. A sole
+ * voter leads the term that it is in. */
+void dbr_step_stand(struct dbr_consensus *c);
 
 /* Entries up to `index`, above what was told before, are durable. */
 void dbr_step_stored(struct dbr_consensus *c, uint64_t index);
