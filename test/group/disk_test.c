@@ -4,6 +4,7 @@
 #include "core/request.h"
 #include "group/internal.h"
 #include "sql/room.h"
+#include "store/internal.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define LARGE                                                                            \
@@ -102,6 +103,99 @@ static void a_leader_with_a_full_disk_hands_over(void **state)
     fixture_down(&f);
 }
 
+static uint64_t term_of(uint32_t id)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(groups_at(&f, leader, id), &status);
+    return status.term;
+}
+
+/* Leaves so many eighths of the reserve. With one of them, the disk counts as filled. */
+static void leave_eighths(int node, uint64_t eighths)
+{
+    const struct dbr_group *group = groups_at(&f, node, 0);
+    struct sim_disk *disk = f.world.nodes[node].disk;
+    f.world.nodes[node].store->config.disk_reserve = 8 * MIB;
+    if (groups_at(&f, node, 1) != NULL) {
+        sim_replica_store(&f.world, node, 1)->config.disk_reserve = 8 * MIB;
+    }
+    sim_disk_set_size(disk,
+                      sim_disk_used(disk) + group->config.commons->owed + eighths * MIB);
+}
+
+static void a_leader_with_a_nearly_full_disk_hands_over_each_group(void **state)
+{
+    (void)state;
+    struct dbr_group_seat seats[3];
+    begin();
+    groups_up(&f, 1);
+    assert_int_equal(groups_leader(&f, 1), leader);
+    leave_eighths(leader, 1);
+    groups_pass(&f, 6000);
+    assert_false(groups_at(&f, leader, 0)->disk.measured.is_full);
+    assert_int_not_equal(groups_leader(&f, 0), leader);
+    assert_int_not_equal(groups_leader(&f, 1), leader);
+    /* It stays so, although this replica should lead. */
+    uint64_t terms = term_of(0) + term_of(1);
+    for (int i = 0; i < 3; i++) {
+        seats[i] = (struct dbr_group_seat){.number = 10 + (uint64_t)i,
+                                           .peer = f.world.nodes[i].id,
+                                           .should_lead = i == leader};
+    }
+    int next = groups_leader(&f, 1);
+    for (int i = 0; i < 40; i++) {
+        dbr_group_fill_seats(groups_at(&f, next, 1), seats, 3, f.world.now);
+        sim_drain(&f.world, next);
+        groups_pass(&f, 500);
+    }
+    assert_int_equal(term_of(0) + term_of(1), terms);
+    assert_true(groups_write(&f, 1, "INSERT INTO t VALUES(zeroblob(9000))"));
+    assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_EXEC, LARGE), 0);
+    groups_pass(&f, 500);
+    assert_int_equal(groups_rows(&f, next, 1), 1);
+    fixture_down(&f);
+}
+
+static void a_leader_stays_if_another_one_could_not_write_either(void **state)
+{
+    (void)state;
+    /* The leader comes first. 0: the member is down. */
+    static const uint64_t cases[][3] = {{1, 1, 1}, {1, 1, 60}, {3, 60, 60}, {1, 60, 0}};
+    for (size_t k = 0; k < DBR_COUNT(cases); k++) {
+        begin();
+        uint64_t term = term_of(0);
+        for (int i = 0; i < 3; i++) {
+            if (cases[k][i] == 0) {
+                sim_crash_node(&f.world, (leader + i) % 3, false);
+            } else {
+                leave_eighths((leader + i) % 3, cases[k][i]);
+            }
+        }
+        groups_pass(&f, 15000);
+        assert_int_equal(term_of(0), term);
+        assert_int_equal(fixture_status(&f, leader, DBR_REQUEST_EXEC,
+                                        "INSERT INTO big VALUES(zeroblob(9000))"),
+                         DEBROS_ENOSPC);
+        fixture_down(&f);
+    }
+}
+
+/* The first one may give the leadership back, for example because its disk is slow. */
+static void a_second_handover_goes_to_another_voter(void **state)
+{
+    (void)state;
+    begin();
+    leave_eighths(leader, 1);
+    groups_pass(&f, 6000);
+    int first = groups_leader(&f, 0);
+    uint64_t server = groups_at(&f, leader, 0)->server;
+    assert_int_equal(dbr_group_transfer(groups_at(&f, first, 0), server, f.world.now), 0);
+    sim_drain(&f.world, first);
+    groups_pass(&f, 6000);
+    assert_int_equal(groups_leader(&f, 0), 3 - leader - first);
+    fixture_down(&f);
+}
+
 static void the_reserve_is_for_deletions(void **state)
 {
     (void)state;
@@ -134,6 +228,9 @@ int main(void)
         cmocka_unit_test(a_write_gets_only_the_share_of_its_group),
         cmocka_unit_test(one_group_can_use_most_of_a_large_disk),
         cmocka_unit_test(a_leader_with_a_full_disk_hands_over),
+        cmocka_unit_test(a_leader_with_a_nearly_full_disk_hands_over_each_group),
+        cmocka_unit_test(a_leader_stays_if_another_one_could_not_write_either),
+        cmocka_unit_test(a_second_handover_goes_to_another_voter),
         cmocka_unit_test(the_reserve_is_for_deletions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -171,6 +171,46 @@ static uint64_t term(void)
     return status.term;
 }
 
+static void fill_disk(int node)
+{
+    struct sim_disk *disk = f.world.nodes[node].disk;
+    sim_disk_set_size(disk, sim_disk_used(disk) + sim_disk_used(disk) / 32);
+}
+
+static void the_oldest_sqlite_does_not_lead_without_room(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    for (int i = 0; i < 3; i++) {
+        restart_as(i, i == 0 ? OLDER : NEWER);
+    }
+    fill_disk(0);
+    sim_step_until(&f.world, f.world.now + 15000);
+    uint64_t before = term();
+    sim_step_until(&f.world, f.world.now + 25000);
+    assert_int_equal(term(), before);
+    assert_int_not_equal(fixture_leader(&f), 0);
+    sim_disk_set_size(f.world.nodes[0].disk, 0);
+    sim_step_until(&f.world, f.world.now + 15000);
+    assert_int_equal(fixture_leader(&f), 0);
+    fixture_down(&f);
+}
+
+static void a_leader_without_room_passes_over_who_cannot_read_a_schema(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    restart_as(1, "debros/0.6.0 schema/unreadable");
+    restart_as(2, "debros/0.6.0 schema/unreadable");
+    fill_disk(0);
+    sim_step_until(&f.world, f.world.now + 10000);
+    assert_int_equal(fixture_leader(&f), 0);
+    restart_as(2, NEWER);
+    sim_step_until(&f.world, f.world.now + 10000);
+    assert_int_equal(fixture_leader(&f), 2);
+    fixture_down(&f);
+}
+
 static void a_member_that_cannot_read_a_schema_does_not_lead(void **state)
 {
     (void)state;
@@ -217,6 +257,8 @@ int main(void)
         cmocka_unit_test(unequal_processors_refuse_mathematics),
         cmocka_unit_test(older_members_are_counted),
         cmocka_unit_test(the_oldest_sqlite_leads),
+        cmocka_unit_test(the_oldest_sqlite_does_not_lead_without_room),
+        cmocka_unit_test(a_leader_without_room_passes_over_who_cannot_read_a_schema),
         cmocka_unit_test(a_member_that_cannot_read_a_schema_does_not_lead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,27 +1,72 @@
 #include "group/disk.h"
 
+#include <inttypes.h>
+
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/internal.h"
+#include "group/sqlite_builds.h"
 #include "sql/room.h"
 #include "sql/sql.h"
 #include "transfer/transfer.h"
 
-/* A leader with a full disk refuses all writes. The others may do without it. */
-static void hand_over(struct dbr_group *group, dbr_time now)
+/* The place of the voter that should lead instead; n_servers: none. A full disk refuses
+ * even the writes that keep the cluster alive, so then each other disk is better. */
+static size_t find_next(const struct dbr_group *group,
+                        const struct dbr_consensus_status *status)
 {
-    struct dbr_consensus_status status;
-    dbr_consensus_status(group->consensus, &status);
-    for (size_t i = 0; status.ready && i < status.n_servers; i++) {
-        uint64_t id = status.servers[i].id;
-        struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, id);
-        if (id != group->server && !room.is_full &&
-            dbr_consensus_match_index(group->consensus, id) != 0 &&
-            !dbr_consensus_lags(group->consensus, id) &&
-            dbr_consensus_transfer(group->consensus, id, now) == 0) {
-            return;
+    struct dbr_room_debts none = {0};
+    struct dbr_room room;
+    size_t found = status->n_servers;
+    dbr_room_look(&room, group->consensus, &none);
+    for (size_t i = 0; status->ready && i < status->n_servers; i++) {
+        size_t at = (group->disk.turn + i) % status->n_servers;
+        const struct dbr_server *server = &status->servers[at];
+        if (server->id == group->server || server->role != DBR_SERVER_VOTER ||
+            dbr_consensus_match_index(group->consensus, server->id) == 0 ||
+            dbr_consensus_lags(group->consensus, server->id)) {
+            continue;
+        }
+        if (dbr_room_is_better_at(&room, server->address) &&
+            !dbr_sqlite_builds_cannot_read(group, server->address)) {
+            return at;
+        }
+        if (found == status->n_servers && group->disk.measured.is_full &&
+            !dbr_consensus_room_of(group->consensus, server->id).is_full) {
+            found = at;
         }
     }
+    return found;
+}
+
+static void hand_over(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_disk_part *part = &group->disk;
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    size_t at = find_next(group, &status);
+    if (at == status.n_servers) {
+        part->hand_over_at = 0;
+        return;
+    }
+    if (part->hand_over_at == 0) {
+        part->hand_over_at = dbr_time_add(now, DBR_DISK_HAND_OVER_MS);
+    }
+    if ((part->measured.is_full || part->hand_over_at <= now) &&
+        dbr_consensus_transfer(group->consensus, status.servers[at].id, now) == 0) {
+        part->hand_over_at = 0;
+        part->turn = at + 1;
+        dbr_log(group->config.logger, DEBROS_LOG_WARN, "store",
+                "the disk of this leader has only %" PRIu64
+                " bytes free: another voter takes over; make room on this disk",
+                part->measured.free);
+    }
+}
+
+static bool is_filled(const struct dbr_group *group)
+{
+    struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, group->server);
+    return dbr_disk_room_is_filled(&room);
 }
 
 static void tell_operator(const struct dbr_group *group, const struct dbr_disk *disk)
@@ -45,8 +90,10 @@ void dbr_disk_part_measured(struct dbr_group *group, const struct dbr_disk *disk
     group->disk.measured = *disk;
     group->disk.measure_at = dbr_time_add(now, DBR_DISK_MEASURE_MS);
     dbr_disk_part_tell(group);
-    if (disk->is_full && group->consensus != NULL) {
+    if (group->consensus != NULL && is_filled(group)) {
         hand_over(group, now);
+    } else {
+        group->disk.hand_over_at = 0;
     }
 }
 

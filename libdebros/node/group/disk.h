@@ -1,6 +1,9 @@
 /* The room on the disk of this member. Each job of the applier measures it, and a member
  * without work has it measured every second. The log reports it to the leader, and keeps
- * old entries only while there is room for them. A replica reports only its share. */
+ * old entries only while there is room for them. A replica reports only its share.
+ *
+ * A leader whose disk something else has filled hands over, if writes go on then. It
+ * first waits for new figures of the others, whose disks may be filling too. */
 #ifndef DBR_GROUP_DISK_H
 #define DBR_GROUP_DISK_H
 
@@ -8,13 +11,16 @@
 #include "command/job.h"
 
 #define DBR_DISK_MEASURE_MS   1000u
+#define DBR_DISK_HAND_OVER_MS 3000u       /* before each try */
 #define DBR_DISK_RETAINED_MIN (64u << 20) /* of log, unless the operator sets a limit */
 
 struct dbr_group;
 
 struct dbr_disk_part {
     struct dbr_disk measured;
-    dbr_time measure_at; /* NEVER: a job is on its way */
+    dbr_time measure_at;   /* NEVER: a job is on its way */
+    dbr_time hand_over_at; /* 0: no other leader would help */
+    size_t turn; /* the next try begins at this server: the last one may hand back */
 };
 
 void dbr_disk_part_measured(struct dbr_group *group, const struct dbr_disk *disk,

@@ -14,6 +14,7 @@
 #define PART_MAX     1000u  /* largest part of a version number */
 #define LAG_MAX      100u   /* entries that the next leader may lack */
 #define HAND_OVER_MS 10000u /* between two tries */
+#define UNREADABLE   " schema/unreadable"
 
 /* Returns the text after " NAME/" in an agent string; NULL: none. */
 static const char *find_word(const char *agent, const char *name)
@@ -111,7 +112,10 @@ static uint64_t find_next(struct dbr_group *group,
             version = dbr_sqlite_version_of(info.agent);
         }
         uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
-        if (version > above && version < oldest &&
+        struct dbr_disk_room room = dbr_consensus_room_of(group->consensus, server->id);
+        /* Its first answer tells its room. Without room, it would hand back. */
+        bool stays = match != 0 && !dbr_disk_room_is_filled(&room);
+        if (version > above && version < oldest && (stays || is_too_old) &&
             match + LAG_MAX >= status->last_index) {
             oldest = version;
             found = server->id;
@@ -144,7 +148,7 @@ void dbr_sqlite_builds_set_unreadable(struct dbr_group *group,
     }
     uint32_t *n_groups = &group->config.commons->n_unreadable;
     *n_groups = was_unreadable ? *n_groups - 1 : *n_groups + 1;
-    (void)snprintf(agent, sizeof(agent), "%.*s schema/unreadable",
+    (void)snprintf(agent, sizeof(agent), "%.*s" UNREADABLE,
                    (int)strcspn(ours, " "), ours);
     dbr_swarm_set_agent(group->config.swarm, *n_groups == 0 ? ours : agent, now);
     if (!was_unreadable) {
@@ -179,4 +183,13 @@ bool dbr_sqlite_builds_is_ours(const struct dbr_group *group,
     return dbr_swarm_peer_info(group->config.swarm, peer, &info) &&
            dbr_sqlite_version_of(info.agent) ==
                dbr_sqlite_version_of(group->config.agent);
+}
+
+bool dbr_sqlite_builds_cannot_read(const struct dbr_group *group, const char *address)
+{
+    struct dbr_peer_info info;
+    struct dbr_peer_id peer;
+    return dbr_peer_id_parse(&peer, address, strlen(address)) == 0 &&
+           dbr_swarm_peer_info(group->config.swarm, &peer, &info) &&
+           find_word(info.agent, UNREADABLE) != NULL;
 }

@@ -31,5 +31,7 @@ void dbr_sqlite_builds_hand_over(struct dbr_group *group,
 /* Whether the member has the SQLite of this one, so that it would not hand back. */
 bool dbr_sqlite_builds_is_ours(const struct dbr_group *group,
                                const struct dbr_peer_id *peer);
+/* Whether the member says that it cannot read a schema, so that it would hand back. */
+bool dbr_sqlite_builds_cannot_read(const struct dbr_group *group, const char *address);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "command/full.h"
 
 #define DEBT_BYTES (1u << 20)  /* smaller debts share an item */
@@ -202,6 +203,31 @@ bool dbr_room_fits(struct dbr_room_refusal *out, const struct dbr_room *room,
     return bytes <= TINY_BYTES || fits_all(out, room, DBR_ROOM_SMALL, bytes) ||
            (out->outlook == DBR_ROOM_LACKS &&
             bytes <= room->voters[0].disk.reserve_bytes / 4);
+}
+
+bool dbr_room_is_better_at(const struct dbr_room *room, const char *address)
+{
+    static const enum dbr_room_rank ranks[] = {DBR_ROOM_SMALL, DBR_ROOM_SPARING,
+                                               DBR_ROOM_ORDINARY};
+    struct dbr_room_refusal refusal;
+    size_t at = 1;
+    while (at < room->n && strcmp(room->voters[at].address, address) != 0) {
+        at++;
+    }
+    if (at == room->n || !dbr_disk_room_is_filled(&room->voters[0].disk) ||
+        dbr_disk_room_is_filled(&room->voters[at].disk)) {
+        return false;
+    }
+    struct dbr_room there = *room;
+    there.voters[0] = room->voters[at];
+    there.voters[at] = room->voters[0];
+    for (size_t i = 0; i < DBR_COUNT(ranks); i++) {
+        if (!fits_all(&refusal, room, ranks[i], 0) &&
+            fits_all(&refusal, &there, ranks[i], 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *room)

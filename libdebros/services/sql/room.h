@@ -5,7 +5,7 @@
  *
  * Each member keeps a reserve, so that writes which make room still fit when others do
  * not. A voter whose disk something else has filled is left out like one that is down, if
- * the others are a majority. */
+ * the others are a majority. The leader cannot be left out, so it hands over. */
 #ifndef DBR_SQL_ROOM_H
 #define DBR_SQL_ROOM_H
 
@@ -73,6 +73,9 @@ void dbr_room_look(struct dbr_room *out, const struct dbr_consensus *consensus,
 /* Whether a write of this rank may use `bytes`. If not, `out` names the member. */
 bool dbr_room_fits(struct dbr_room_refusal *out, const struct dbr_room *room,
                    enum dbr_room_rank rank, uint64_t bytes);
+/* Whether this leader's disk is filled, and the voter at `address` as the leader would
+ * accept writes that this one refuses. That voter's disk is not filled, so it stays. */
+bool dbr_room_is_better_at(const struct dbr_room *room, const char *address);
 /* The refusal of a write that has filled this member's disk while it ran. */
 void dbr_room_explain_own(struct dbr_room_refusal *out, const struct dbr_room *room);
 /* The refusal of a write whose `bytes` have not fitted at `server`. */
