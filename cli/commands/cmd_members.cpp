@@ -375,6 +375,32 @@ void tell_next_steps(const Args &args, const std::string &folder,
     }
 }
 
+// The years of services/cluster/leap.h.
+void warn_of_clock()
+{
+    constexpr std::int64_t first_s = 1735689600;
+    constexpr std::int64_t last_s = 3786912000;
+    std::int64_t now_s = std::time(nullptr);
+    if (now_s < first_s || now_s > last_s) {
+        std::cerr << "debros: warning: the clock says " << time_text(now_s * 1000)
+                  << ", which is not in the years 2025 to 2089. New versions and lock "
+                     "numbers come from it. Set the clock, and recover from the folder "
+                     "as it was before\n";
+    }
+}
+
+// Without a leap, a recovery only adds two entries.
+void warn_without_leap(const debros::Config &config, std::uint64_t index_before)
+{
+    if (debros::recover(config, true).index <= index_before + 2) {
+        std::cerr << "debros: warning: a database in this folder is damaged or differs, "
+                     "and `debros health` will name it. Its namespace does not work. In "
+                     "the others, versions and lock numbers can fall. Recover from "
+                     "another folder, or restore backups into a cluster from `debros "
+                     "init --for-restore`\n";
+    }
+}
+
 int recover(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -383,6 +409,7 @@ int recover(const Args &args)
     debros::Config config;
     config.data_dir = node.data_dir;
     config.identity_path = node.identity_path;
+    warn_of_clock();
     if (group != 0) {
         return recover_group(args, config, group);
     }
@@ -408,6 +435,7 @@ int recover(const Args &args)
     sheet.cells.emplace_back(debros::Value(copy));
     write_stdout(render_record(format, sheet));
     tell_next_steps(args, config.data_dir, found);
+    warn_without_leap(config, found.index);
     return exit_done;
 }
 

@@ -116,6 +116,7 @@ static int write_beginning(struct folder *f, debros_detail *detail)
                                c->wall_ms);
     if (err == 0) {
         err = dbr_log_leap(f->log, f->store, ops, leap, detail);
+        err = err == DBR_LOG_LEAP_DIFFERS ? 0 : err; /* the other databases can go on */
     } else {
         dbr_detail_set(detail, err, "%s: recovery failed: %s", f->fs->root,
                        debros_strerror(err));
@@ -128,10 +129,14 @@ static int write_beginning(struct folder *f, debros_detail *detail)
  * between would claim to belong to the old cluster, but with the new log. */
 static int begin_anew(struct folder *f, debros_detail *detail)
 {
+    int err = dbr_log_leap_mark(f->fs, true, detail);
+    if (err != 0) {
+        return err;
+    }
     dbr_rng_fill(f->config->rng, f->file.cluster_id, DBR_CLUSTER_ID_CHANGES);
     f->file.n_members = 0;
     /* Clients of this folder must not go to the members of the old cluster. */
-    int err = dbr_folder_address_write(f->fs, dbr_bytes(NULL, 0));
+    err = dbr_folder_address_write(f->fs, dbr_bytes(NULL, 0));
     if (err != 0) {
         return dbr_detail_set(detail, err, "cannot remove '%s/%s': %s", f->fs->root,
                               DBR_FOLDER_MEMBERS_FILE, debros_strerror(err));
@@ -166,6 +171,9 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
         /* No group of a new cluster can return before this member runs. */
         int64_t wall_ms = recovery->group != 0 ? config->wall_ms : 0;
         err = dbr_recovered_groups_wish(&f.groups, f.fs, wall_ms, detail);
+    }
+    if (err == 0 && !recovery->only_look && recovery->group == 0) {
+        err = dbr_log_leap_mark(f.fs, false, detail);
     }
     dbr_recovered_groups_finish(&f.groups);
     dbr_storage_close(&f.log, &f.store, &f.peer_cache);

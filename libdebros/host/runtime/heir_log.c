@@ -35,7 +35,8 @@ static int write_all(struct work *w)
         return dbr_detail_set(&w->job->detail, DEBROS_ENOMEM,
                               "out of memory for the recovery of a group");
     }
-    return dbr_log_leap(w->log, w->store, ops, index, &w->job->detail);
+    int err = dbr_log_leap(w->log, w->store, ops, index, &w->job->detail);
+    return err == DBR_LOG_LEAP_DIFFERS ? DEBROS_EBUSY : err;
 }
 
 int dbr_heir_log_write(struct dbr_replica_job *job, const struct dbr_store_config *config)

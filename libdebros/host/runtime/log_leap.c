@@ -5,6 +5,8 @@
 
 #define READ_BYTES    (4U << 20)
 #define FIRST_ENTRIES 2 /* of dbr_bootstrap_begin() */
+/* `join --keep-groups` moves it away with the log. */
+#define MARK DBR_LOG_FOLDER "/recovering"
 
 struct work {
     struct dbr_log *log;
@@ -28,6 +30,9 @@ static int run(const struct work *w, struct dbr_apply_job *apply)
     int err = apply->status;
     if (err != 0) {
         dbr_detail_set(w->detail, err, "%s", apply->detail.text);
+    } else if (apply->type == DBR_APPLY_SKIP_LOST && apply->differs[0] != '\0') {
+        dbr_detail_set(w->detail, DEBROS_EBUSY, "%s", apply->differs);
+        err = DBR_LOG_LEAP_DIFFERS;
     }
     dbr_apply_job_destroy(apply);
     return err;
@@ -69,6 +74,8 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
         first += read.n_entries;
         dbr_log_read_finish(&read);
     }
+    /* This replica is the only server now. */
+    err = err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_SKIP_LOST));
     return err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_CHECKPOINT));
 }
 
@@ -95,4 +102,24 @@ int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
     int err = dbr_log_write(log, ops, detail);
     err = err != 0 ? err : apply_up_to(&w, first, append->index + append->n_entries - 1);
     return err != 0 ? err : dbr_log_write(log, &leap, detail);
+}
+
+int dbr_log_leap_mark(struct dbr_fs *fs, bool is_under_way, debros_detail *detail)
+{
+    int err = is_under_way ? dbr_fs_write_file(fs, MARK, dbr_bytes_str(""))
+                           : fs->ops->remove(fs, MARK);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, DBR_LOG_FOLDER);
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s/" MARK ": %s", fs->root,
+                                     debros_strerror(err));
+}
+
+int dbr_log_leap_check(struct dbr_fs *fs, debros_detail *detail)
+{
+    if (!fs->ops->exists(fs, MARK)) {
+        return 0;
+    }
+    return dbr_detail_set(
+        detail, DEBROS_ESTATE,
+        "the recovery of %s has not finished: repeat `debros cluster recover`", fs->root);
 }

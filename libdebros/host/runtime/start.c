@@ -16,6 +16,7 @@
 #include "runtime/datagrams.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
+#include "runtime/log_leap.h"
 #include "runtime/node.h"
 #include "runtime/rejoin.h"
 #include "runtime/replica_folders.h"
@@ -401,6 +402,7 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
     } else if (err == 0) {
         err = dbr_cluster_file_read(&node->cluster, node->fs, detail);
         err = dbr_fs_posix_explain(node->fs, err, detail);
+        err = err != 0 ? err : dbr_log_leap_check(node->fs, detail);
     }
     if (err == 0) {
         err = load_identity(node, c->invite != NULL, detail);
