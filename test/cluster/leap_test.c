@@ -52,12 +52,26 @@ static void an_heir_of_0_9_keeps_its_high_lock_numbers(void **state)
     }
 }
 
+static void one_leap_catches_up_with_group_0_on_each_scale(void **state)
+{
+    (void)state;
+    const uint64_t logs[] = {100, (NOW_MS / 1000 - 5) * DBR_RECOVERY_LEAP,
+                             dbr_recovery_index_at(NOW_MS - 1)};
+    uint64_t home = dbr_recovery_index_at(NOW_MS);
+    for (size_t i = 0; i < sizeof(logs) / sizeof(*logs); i++) {
+        assert_false(dbr_leap_is_behind(logs[i], 0));
+        assert_true(dbr_leap_is_behind(logs[i], home));
+        assert_false(dbr_leap_is_behind(dbr_leap_index(logs[i], home, NOW_MS), home));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_rise_with_the_years_and_fit_into_signed_integers),
         cmocka_unit_test(a_clock_that_is_behind_skips_a_million_of_what_is_known),
         cmocka_unit_test(an_heir_of_0_9_keeps_its_high_lock_numbers),
+        cmocka_unit_test(one_leap_catches_up_with_group_0_on_each_scale),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

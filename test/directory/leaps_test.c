@@ -3,6 +3,7 @@
 
 #include "command/change.h"
 #include "sim/disaster.h"
+#include "store/attempt.h"
 
 static struct sim_world *const w = &f.world;
 static int n_puts;
@@ -93,9 +94,18 @@ static void a_new_replica_knows_no_position_before_the_leap(void **state)
     assert_watch_goes_on(0, "default", 1);
 }
 
-static void a_move_after_a_recovery_leaps_from_a_group_that_has_survived(void **state)
+/* These two return the index of a write afterwards. */
+static uint64_t move_shop(void)
 {
-    (void)state;
+    struct sim_op *move = sim_ns_op(w, 0, DBR_REQUEST_NS_MOVE, "");
+    move->request.subject = "shop";
+    sim_op_must(w, move);
+    groups_pass(&f, 8000);
+    return put(0, "shop", 1);
+}
+
+static uint64_t recover_only_group_0(void)
+{
     for (int i = 0; i < 3; i++) {
         sim_turn_off(w, i);
     }
@@ -104,13 +114,32 @@ static void a_move_after_a_recovery_leaps_from_a_group_that_has_survived(void **
     sim_rejoin(w, 1, 0);
     sim_rejoin(w, 2, 0);
     groups_pass(&f, 8000);
-    uint64_t home = put(0, "default", 1);
+    return put(0, "default", 1);
+}
+
+static void a_move_after_a_recovery_leaps_from_a_group_that_has_survived(void **state)
+{
+    (void)state;
+    uint64_t home = recover_only_group_0();
     assert_true(put(0, "shop", 1) < home);
-    struct sim_op *move = sim_ns_op(w, 0, DBR_REQUEST_NS_MOVE, "");
-    move->request.subject = "shop";
-    sim_op_must(w, move);
-    groups_pass(&f, 8000);
-    assert_true(put(0, "shop", 1) > home);
+    assert_true(move_shop() > home);
+}
+
+static void a_move_leaps_once_for_each_recovery_and_forgets_no_request(void **state)
+{
+    (void)state;
+    uint64_t first = put(0, "shop", 1);
+    for (int i = 0; i < 2; i++) {
+        uint64_t home = recover_only_group_0();
+        uint64_t leapt = move_shop();
+        assert_true(leapt > home);
+        assert_in_range(move_shop(), leapt, leapt + 100);
+        const struct dbr_directory *all = directory_at(0);
+        uint32_t group = all->groups[all->n_groups - 1].id;
+        const struct dbr_apply a = {.store = sim_replica_store(w, 0, group)};
+        const struct dbr_apply_item next = {.index = leapt + 100};
+        assert_true(dbr_attempt_oldest(&a, &next) <= first);
+    }
 }
 
 static void a_watch_that_begins_ahead_of_the_log_lists_again(void **state)
@@ -155,6 +184,7 @@ int main(void)
         SHOP_TEST(a_recovered_group_0_and_later_groups_begin_above_the_lost_log),
         SHOP_TEST(a_new_replica_knows_no_position_before_the_leap),
         SHOP_TEST(a_move_after_a_recovery_leaps_from_a_group_that_has_survived),
+        SHOP_TEST(a_move_leaps_once_for_each_recovery_and_forgets_no_request),
         SHOP_TEST(a_watch_that_begins_ahead_of_the_log_lists_again),
         SHOP_TEST(a_replica_that_is_behind_is_no_reason_to_list_again),
         SHOP_TEST(a_watch_whose_namespace_returns_in_a_shorter_log_lists_again),

@@ -178,6 +178,8 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
     struct dbr_reader names;
     dbr_reader_init(&names, dbr_bytes(job->descriptor.data, job->descriptor.len));
     job->batch.entry.clock_ms = dbr_store_clock(store);
+    job->gap_from = store->gap_from;
+    job->gap_to = store->gap_to;
     while (dbr_reader_left(&names) > 0 && *count < HASH_COUNT(store->namespaces)) {
         debros_bytes name = dbr_reader_until(&names, ' ');
         struct dbr_namespace *ns = NULL;

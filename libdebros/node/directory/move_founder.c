@@ -273,11 +273,27 @@ static bool reaches_seats(const struct founding *f)
            (2 * n_reached > n && dbr_time_add(f->seat->began_at, CONNECT_MS) <= f->now);
 }
 
+/* A store knows one gap. So a new gap also gets the length of that of the source. */
+static void add_gap(struct dbr_commands *first, const struct dbr_export *export,
+                    uint64_t index)
+{
+    bool has_gap = export->gap_from < export->gap_to && export->gap_to <= export->index;
+    uint64_t skipped = has_gap ? export->gap_to - export->gap_from : 0;
+    if (index > export->index) {
+        dbr_ns_move_skip(first, export->index - skipped, index);
+    } else if (has_gap) {
+        dbr_ns_move_skip(first, export->gap_from, export->gap_to);
+    }
+}
+
 static bool create(const struct founding *f, const struct dbr_group *source,
                    const struct dbr_export *export)
 {
     uint64_t home = f->core->directory->index;
-    uint64_t index = f->move->leaps || dbr_leap_is_made(home)
+    /* A recovered group 0 may not know of an earlier move, whose target is lost. */
+    bool is_behind = dbr_leap_is_behind(export->index, f->move->recovered_to) ||
+                     (dbr_leap_is_made(home) && !dbr_leap_is_made(export->index));
+    uint64_t index = f->move->leaps || is_behind
                          ? dbr_leap_index(export->index, home, f->core->wall_ms)
                          : export->index;
     const struct dbr_replica_seed seed = {.group = f->move->source,
@@ -294,9 +310,7 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     uint64_t clock_ms = f->seat->clock_ms;
     dbr_ns_move_found(&first, seed.names,
                       export->clock_ms < clock_ms ? export->clock_ms : clock_ms);
-    if (seed.index > export->index) {
-        dbr_ns_move_skip(&first, export->index, seed.index);
-    }
+    add_gap(&first, export, index);
     bool is_created =
         !first.failed && dbr_replicas_seed(f->core, f->move->target, f->seat->number,
                                            &first, &seed, f->now) == 0;

@@ -76,6 +76,8 @@ void dbr_export_frozen(struct dbr_group *group, const struct dbr_apply_job *job)
     struct dbr_export *export = &group->export;
     export->bytes = job->need.bytes;
     export->index = job->applied;
+    export->gap_from = job->gap_from;
+    export->gap_to = job->gap_to;
     uint64_t clock_ms = job->batch.entry.clock_ms;
     export->clock_ms = clock_ms != 0 ? clock_ms : job->expiry.clock_ms;
     if (job->status != 0) { /* there is no view */

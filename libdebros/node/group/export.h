@@ -25,6 +25,8 @@ struct dbr_export {
     uint64_t clock_ms; /* of the group; never ahead of the time that has passed */
     int status;        /* EAGAIN: the replica is not ready, so begin again */
     debros_detail detail;
+    uint64_t gap_from; /* the indexes that the log has skipped */
+    uint64_t gap_to;
     struct dbr_bulk_job *job; /* NULL: it needs none, or the bulk thread has it */
     bool is_due;              /* `job` is to be polled */
     uint64_t n_begun;

@@ -43,6 +43,15 @@ uint64_t dbr_leap_index(uint64_t last, uint64_t home, int64_t wall_ms)
     return by_time > known ? by_time : known + DBR_RECOVERY_LEAP;
 }
 
+bool dbr_leap_is_behind(uint64_t index, uint64_t home)
+{
+    if (home >= FIRST_INDEX && index < FIRST_INDEX) {
+        int64_t ms = (int64_t)((home - FIRST_INDEX) / ENTRIES_PER_MS);
+        return index < old_index_at(DBR_LEAP_FIRST_MS + ms);
+    }
+    return index < home;
+}
+
 bool dbr_leap_numbers_rise(uint64_t before, uint64_t index)
 {
     return index >= before && index % LOCK_SPAN >= before % LOCK_SPAN;

@@ -24,6 +24,8 @@ bool dbr_leap_is_made(uint64_t index);
 /* Where a log goes on. `last` is its last index, and `home` one of group 0; each can be
  * 0. They count if the clock is behind. */
 uint64_t dbr_leap_index(uint64_t last, uint64_t home, int64_t wall_ms);
+/* Whether a log with this index has not leapt since group 0 has leapt to `home`. */
+bool dbr_leap_is_behind(uint64_t index, uint64_t home);
 /* Whether the entries after `index` have higher versions and lock numbers than the entry
  * `before`. */
 bool dbr_leap_numbers_rise(uint64_t before, uint64_t index);

@@ -15,6 +15,7 @@ enum {
     BYTES,
     STATUS,
     LEAPS,
+    RECOVERED_TO,
     STATE,
     NOTE,
     NAMES,
@@ -63,6 +64,7 @@ enum {
 const char dbr_ns_move_query[] =
     "SELECT target, src, holder, " CHANGED("holder") ", " CHANGED("src") ", attempts, "
     "bytes, status, target IN (SELECT value FROM cluster WHERE key GLOB 'emptied:*'), "
+    "ifnull(" VALUE_OF("'gap_to'") ", 0), "
     "state, note, ifnull(names, '') FROM (SELECT *, "
     "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " NAMES_OF("target") "), source) AS src, "
     "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " GONE " WHERE taker = target), target) "
@@ -133,6 +135,7 @@ bool dbr_ns_move_read(struct dbr_ns_move *out, struct dbr_arena *arena,
                              .source = (uint32_t)row[SOURCE].as.integer,
                              .holder = (uint32_t)row[HOLDER].as.integer,
                              .leaps = row[LEAPS].as.integer != 0,
+                             .recovered_to = (uint64_t)row[RECOVERED_TO].as.integer,
                              .state = (enum dbr_ns_move_state)state,
                              .target_changed = (uint64_t)row[TARGET_CHANGED].as.integer,
                              .source_changed = (uint64_t)row[SOURCE_CHANGED].as.integer,

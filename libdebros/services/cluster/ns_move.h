@@ -47,6 +47,7 @@ struct dbr_ns_move {
     enum dbr_ns_move_state state;
     uint64_t target_changed; /* of the holder; 0: the group has no row */
     uint64_t source_changed; /* the same */
+    uint64_t recovered_to;   /* the index of group 0 after its last recovery; 0: none */
     uint32_t attempts;       /* founders that it has had */
     uint64_t bytes;          /* of the files; 0: not known yet */
     int status;              /* why it was canceled, or the last founder has given up */

@@ -171,6 +171,7 @@ struct dbr_apply_job {
     struct dbr_apply_outcome *outcomes;
     struct dbr_changes changes; /* of keys, as committed */
     uint64_t changes_from;      /* those of entries up to this one are not known here */
+    uint64_t gap_from, gap_to;  /* EXPORT: the indexes that the log has skipped */
     uint64_t applied;           /* index of the last entry that the databases hold */
     bool system_changed;        /* _system was written */
     struct dbr_access *access;  /* if so: the new table; NULL: it could not be read */
