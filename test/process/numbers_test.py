@@ -65,6 +65,16 @@ class Numbers(FolderCase):
             words = re.findall(r"\b\d{16}\b", self.ok(command))
             self.assertTrue(any(0 <= int(word) - index < 100 for word in words), command)
 
+    def test_a_restore_beside_a_namespace_that_has_moved_on_warns(self) -> None:
+        self.up("--for-restore")
+        self.ok("ns create shop")
+        file = self.back_up("shop")
+        self.assertFalse(self.warns("beside", file))
+        self.ok("ns move shop")
+        last = [self.number("shop") for _ in range(20)][-1]
+        self.assertTrue(self.warns("lower", file))
+        self.assertLess(self.number("lower"), last)
+
     def test_a_plain_cluster_warns_and_tells_a_watch_to_list_again(self) -> None:
         self.up()
         file = self.back_up("default")

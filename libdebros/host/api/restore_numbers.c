@@ -61,9 +61,10 @@ static uint64_t ask_index(const struct dbr_talk *t, const struct dbr_restore_pla
     struct dbr_talk_question q = {.params = {dbr_sql_blob("", 1)}};
     const char *text = "SELECT ?";
     quiet.detail = NULL;
+    quiet.ns = place->ns;
     quiet.partitions = place->partitions;
     if (place->partitions != 0) {
-        quiet.ns = dbr_partition_name(name, dbr_bytes_str(t->ns), place->number);
+        quiet.ns = dbr_partition_name(name, dbr_bytes_str(place->ns), place->number);
         text = DBR_COMMAND(DBR_CMD_KV_GET);
     }
     if (dbr_talk_send(&quiet, &q, text, 1) != 0) {
@@ -72,6 +73,20 @@ static uint64_t ask_index(const struct dbr_talk *t, const struct dbr_restore_pla
     uint64_t index = debros_wait(t->node, &q.req.base) == 0 ? q.req.index : 0;
     debros_release(t->node, &q.req.base);
     return index;
+}
+
+/* The namespace of the backup may have moved since, and its new log may be further. So
+ * the indexes in `out` are its present ones. False: it does not answer. */
+static bool ask_source(struct dbr_backup_origin *out, const struct dbr_talk *t)
+{
+    struct dbr_restore_place source = {.ns = out->ns, .partitions = out->partitions};
+    bool answers = source.partitions == 0 || strlen(source.ns) <= DBR_PARENT_NAME_MAX;
+    for (uint32_t i = 0; answers && (i == 0 || i < source.partitions); i++) {
+        source.number = i;
+        out->indexes[i] = ask_index(t, &source);
+        answers = out->indexes[i] != 0;
+    }
+    return answers;
 }
 
 static bool all_rise(const struct dbr_talk *t, const struct dbr_backup_origin *from,
@@ -84,11 +99,14 @@ static bool all_rise(const struct dbr_talk *t, const struct dbr_backup_origin *f
         strlen(t->ns) <= DBR_PARENT_NAME_MAX) {
         to.partitions = (uint32_t)info->n_partitions;
     }
-    bool rise = true;
+    struct dbr_backup_origin now = *from;
+    bool is_beside = is_same_cluster(from->cluster_id, to.cluster_id) &&
+                     (strcmp(from->ns, to.ns) != 0 || from->partitions != to.partitions);
+    bool rise = !is_beside || ask_source(&now, t);
     for (; rise && (to.number == 0 || to.number < to.partitions); to.number++) {
         to.group = to.partitions != 0 ? info->partition_groups[to.number] : info->group;
         to.index = ask_index(t, &to);
-        rise = dbr_restore_numbers_rise(from, &to);
+        rise = dbr_restore_numbers_rise(from, &to) && dbr_restore_numbers_rise(&now, &to);
     }
     return rise;
 }
