@@ -96,6 +96,30 @@ class Retention(FolderCase):
         self.ok("query", "DROP TABLE restore_is_not_finished")
         eventually(self.check_says, " healthy")
 
+    def test_an_empty_copy_does_not_put_off_the_first_good_one(self) -> None:
+        self.start("24h")
+        self.ok("ns", "create", "bare")
+        self.ok("ns", "create", "carts", "--partitions", 2)
+        self.ok("ns", "create", "shop")
+        eventually(lambda: all(map(self.files, ("bare", "carts", "default", "shop"))))
+        self.ok("kv", "put", "-n", "carts", "item", ITEM)
+        self.ok("kv", "put", "item", ITEM)
+        self.ok("query", "-n", "shop", f"CREATE TABLE t AS SELECT '{ITEM}' AS a")
+        self.process.stop()
+        self.start("24h")  # the node looks at once, and not after a minute
+        eventually(lambda: all(map(self.has_item, ("carts", "default", "shop"))))
+        self.assertEqual(len(self.files("bare")), 1)
+
+    def test_an_unfinished_restore_hides_no_other_trouble(self) -> None:
+        (self.home / "backup-records/shop").mkdir(parents=True)
+        self.start()
+        self.ok("query", "CREATE TABLE restore_is_not_finished(a)")
+        eventually(self.check_says, "erase the namespace")
+        self.assertFalse(self.check_says("no backup"))
+        self.ok("ns", "create", "shop")
+        eventually(self.check_says, "(and 1 more)")
+        self.assertTrue(self.check_says("shop cannot be written"))
+
     def test_a_short_interval_of_a_tenant_and_restarts_spare_the_daily_backup(self) -> None:
         self.start("24h")
         daily = eventually(self.files)

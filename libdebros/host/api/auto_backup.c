@@ -24,6 +24,8 @@
 /* Bytes that must stay free, the same limit as in the health check. */
 #define KEEP_FREE (256ULL << 20)
 #define NOTE_MS   2000
+/* Empty namespaces for which one round waits in vain. */
+#define SILENT_MAX 5U
 
 /* A namespace of which this member makes backups. */
 struct ward {
@@ -44,6 +46,7 @@ struct keeper {
     struct ward *wards;
     uint64_t round;
     dbr_time clean_at;
+    enum dbr_backup_state state; /* of the last round */
     /* A namespace of other members that has no recent backup, and since when. */
     struct dbr_backup_plan forgotten;
     dbr_time forgotten_since;
@@ -57,7 +60,10 @@ struct round {
     /* The cluster has not answered. The other namespaces do not wait for it again. */
     int cut_off;
     debros_detail why_cut_off;
+    uint32_t n_silent;
     struct dbr_backup_trouble trouble; /* the first of the worst */
+    uint32_t n_troubles;
+    enum dbr_backup_state state_before;
     dbr_time next_at;
 };
 
@@ -101,13 +107,26 @@ static void warn(const struct round *r, const struct dbr_backup_trouble *trouble
     }
 }
 
-/* At once, because a round can be long. */
+/* A worse state appears at once, because a round can be long. */
 static void report(struct round *r, const struct dbr_backup_trouble *trouble)
 {
+    r->n_troubles += trouble->state != DBR_BACKUPS_FINE;
     if (trouble->state > r->trouble.state && !is_quitting(r)) {
         r->trouble = *trouble;
-        dbr_backup_schedule_report(&r->node->backup_schedule, trouble);
+        if (trouble->state > r->state_before) {
+            dbr_backup_schedule_report(&r->node->backup_schedule, trouble);
+        }
     }
+}
+
+static void report_all(const struct round *r)
+{
+    struct dbr_backup_trouble all = r->trouble;
+    if (r->n_troubles > 1) {
+        (void)dbr_detail_set(&all.why, DEBROS_EIO, "%s (and %" PRIu32 " more)",
+                             r->trouble.why.text, r->n_troubles - 1);
+    }
+    dbr_backup_schedule_report(&r->node->backup_schedule, &all);
 }
 
 static void fail(struct round *r, const char *ns, const char *why)
@@ -121,7 +140,8 @@ static void fail(struct round *r, const char *ns, const char *why)
 
 /* The tables of this member can be behind the data that it copies, so it asks the leader.
  * ESTATE: the namespace is dropped. */
-static int ask_origin(struct dbr_retention_origin *out, struct round *r, debros_detail *why)
+static int ask_origin(struct dbr_retention_origin *out, struct round *r,
+                      debros_detail *why)
 {
     const debros_value name = dbr_sql_text(r->ns);
     const debros_statement statement = {dbr_listing_origin, &name, 1};
@@ -150,17 +170,48 @@ static int ask_origin(struct dbr_retention_origin *out, struct round *r, debros_
     return err;
 }
 
-static bool has_finished_restore(const struct round *r)
+/* The one number of a query; -1: there is no answer. */
+static int64_t ask_count(const struct round *r, const char *sql, enum debros_level level)
 {
-    const debros_statement statement = {.sql = DBR_UNFINISHED_QUERY};
-    debros_sql req = {.ns = r->ns, .statements = &statement, .n_statements = 1};
+    const debros_statement statement = {.sql = sql};
+    debros_sql req = {
+        .ns = r->ns, .statements = &statement, .n_statements = 1, .level = level};
     dbr_completion_mark_inner(&req.base);
-    bool has_finished = debros_sql_query(r->node, &req, NULL) == 0 &&
-                        debros_wait(r->node, &req.base) == 0 && req.n_results == 1 &&
-                        req.results->n_rows == 1 && req.results->n_columns == 1 &&
-                        req.results->cells->as.integer == 0;
+    bool has_answer = debros_sql_query(r->node, &req, NULL) == 0 &&
+                      debros_wait(r->node, &req.base) == 0 && req.n_results == 1 &&
+                      req.results->n_rows == 1 && req.results->n_columns == 1;
+    int64_t count = has_answer ? req.results->cells->as.integer : -1;
     debros_release(r->node, &req.base);
-    return has_finished;
+    return count;
+}
+
+/* It asks no leader, because there can be thousands of empty namespaces. */
+static bool has_data(struct round *r)
+{
+    debros_kv list = {
+        .base.timeout = NOTE_MS, .ns = r->ns, .limit = 1, .level = DEBROS_NONE};
+    if (r->n_silent >= SILENT_MAX) {
+        return false;
+    }
+    dbr_completion_mark_inner(&list.base);
+    int err = debros_kv_list(r->node, &list, NULL);
+    err = err == 0 ? debros_wait(r->node, &list.base) : err;
+    bool has_keys = err == 0 && list.n_pairs > 0;
+    debros_release(r->node, &list.base);
+    r->n_silent += err == DEBROS_ETIMEDOUT;
+    return has_keys ||
+           (err == 0 && ask_count(r, DBR_UNFINISHED_TABLES_QUERY, DEBROS_NONE) > 0);
+}
+
+/* The last copy is empty or of an unfinished restore, and a new one would be better. */
+static bool has_better_state(struct round *r, const struct dbr_retention *record)
+{
+    if (record->n_files == 0) {
+        return false;
+    }
+    const struct dbr_kept_backup *last = &record->files[record->n_files - 1];
+    return (last->is_unfinished || (last->is_empty && has_data(r))) &&
+           ask_count(r, DBR_UNFINISHED_QUERY, DEBROS_LINEARIZABLE) == 0;
 }
 
 /* For `debros ns show`. The backup is good without it. */
@@ -208,6 +259,7 @@ struct copy {
     struct dbr_atomic_file file;
     uint64_t bytes;
     bool is_unfinished;
+    bool is_empty;
 };
 
 static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
@@ -239,7 +291,8 @@ static int make_copy(struct copy *out, struct round *r, uint64_t wall_ms,
             "room, or choose another backup_dir",
             KEEP_FREE >> 20, r->lacks);
     }
-    return err == 0 ? dbr_unfinished_check(&out->is_unfinished, path, why) : err;
+    return err == 0 ? dbr_unfinished_check(&out->is_unfinished, &out->is_empty, path, why)
+                    : err;
 }
 
 static int back_up(struct round *r, struct ward *w, debros_detail *why)
@@ -255,7 +308,12 @@ static int back_up(struct round *r, struct ward *w, debros_detail *why)
                              "tries again");
     }
     if (err == 0) {
-        err = dbr_retention_add(&w->record, &policy, copy.is_unfinished) == NULL
+        struct dbr_kept_backup *kept =
+            dbr_retention_add(&w->record, &policy, copy.is_unfinished);
+        if (kept != NULL) {
+            kept->is_empty = copy.is_empty;
+        }
+        err = kept == NULL
                   ? DEBROS_ENOMEM
                   : dbr_backup_folder_commit(&w->save_err, &r->folder, r->ns, &w->record,
                                              &copy.file);
@@ -304,7 +362,7 @@ static int back_up_if_due(bool *is_made, struct round *r, struct ward *w,
     const struct dbr_retention_policy policy = policy_of(r, w);
     dbr_backup_folder_check_last(&r->folder, r->ns, &w->record);
     bool is_due = dbr_retention_wait_ms(&w->record, &policy) == 0 ||
-                  (first_unfinished(&w->record) != NULL && has_finished_restore(r));
+                  has_better_state(r, &w->record);
     int err = is_due || !w->knows_origin ? learn_origin(r, w, why) : 0;
     if (err == 0 && (is_due || w->record.n_files == 0)) {
         err = back_up(r, w, why);
@@ -372,14 +430,13 @@ static void look_after(struct round *r, struct ward *w)
                                                   within_interval(&policy, RESTORE_MS));
     if (tidy_up(r, w, &why) != 0) {
         w->trouble = trouble_of(DBR_BACKUPS_UNTIDY, r->ns, why.text);
+    } else if (w->is_stuck) {
+        w->trouble = trouble_of(DBR_BACKUPS_UNFINISHED, r->ns,
+                                "it has the table " DBR_SCRIPT_RESTORING ", so its "
+                                "copies cannot be restored: if no restore runs, erase "
+                                "the namespace and restore again, or drop the table");
     }
-    if (w->is_stuck) {
-        w->trouble =
-            trouble_of(DBR_BACKUPS_MISSING, r->ns,
-                       "it has the table " DBR_SCRIPT_RESTORING ", so its copies "
-                       "cannot be restored: finish or repeat the restore, or "
-                       "drop the table");
-    } else if (is_good && w->record.n_files > 0) {
+    if (is_good && w->record.n_files > 0) {
         note_last(r, w, is_made);
     }
     w->look_at = now.monotonic_ms +
@@ -488,7 +545,8 @@ static dbr_time make_round(struct keeper *k)
     const debros_config *c = &k->node->config.c;
     uint64_t shortest = dbr_backup_schedule_interval(k->node);
     uint64_t pause = shortest != 0 ? dbr_time_min(shortest, LOOK_MS) : LOOK_MS;
-    struct round r = {.node = k->node, .next_at = DBR_TIME_NEVER};
+    struct round r = {
+        .node = k->node, .state_before = k->state, .next_at = DBR_TIME_NEVER};
     struct dbr_backup_plan plan = {.ns = ""};
     debros_detail why = {.text = ""};
     dbr_backup_schedule_progress(k->node, "all namespaces");
@@ -509,7 +567,8 @@ static dbr_time make_round(struct keeper *k)
     }
     dbr_fs_posix_destroy(r.folder.fs);
     dbr_fs_posix_destroy(r.folder.home);
-    dbr_backup_schedule_report(&k->node->backup_schedule, &r.trouble);
+    report_all(&r);
+    k->state = r.trouble.state;
     /* Many namespaces with a long interval share their rounds. */
     dbr_time now = dbr_loop_now();
     dbr_time earliest = now + pause / ROUNDS_MAX;

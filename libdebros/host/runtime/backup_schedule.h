@@ -32,7 +32,12 @@ bool dbr_backup_plan_is_same(const struct dbr_backup_plan *a,
 bool dbr_backup_plan_is_ahead(const struct dbr_backup_plan *plan, uint64_t wall_ms);
 
 /* From good to bad. */
-enum dbr_backup_state { DBR_BACKUPS_FINE, DBR_BACKUPS_UNTIDY, DBR_BACKUPS_MISSING };
+enum dbr_backup_state {
+    DBR_BACKUPS_FINE,
+    DBR_BACKUPS_UNFINISHED, /* a tenant can cause it, so it must hide nothing */
+    DBR_BACKUPS_UNTIDY,
+    DBR_BACKUPS_MISSING
+};
 
 struct dbr_backup_trouble {
     enum dbr_backup_state state;

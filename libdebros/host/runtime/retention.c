@@ -13,6 +13,8 @@
 #define FILE_BYTES  38U
 #define CRC_BYTES   4U
 
+enum content { GOOD, UNFINISHED, EMPTY };
+
 static uint64_t minus(uint64_t a, uint64_t b)
 {
     return a > b ? a - b : 0;
@@ -176,7 +178,7 @@ void dbr_retention_encode(struct dbr_buf *out, const struct dbr_retention *r)
         dbr_buf_le64(out, file->max_age_ms);
         dbr_buf_le32(out, file->interval_ms);
         dbr_buf_u8(out, (uint8_t)file->rank);
-        dbr_buf_u8(out, file->is_unfinished);
+        dbr_buf_u8(out, file->is_unfinished ? UNFINISHED : file->is_empty ? EMPTY : GOOD);
     }
     if (!out->failed) {
         dbr_buf_le32(out, dbr_crc32c(0, out->data + begin, out->len - begin));
@@ -191,13 +193,14 @@ static void read_file(struct dbr_kept_backup *out, struct dbr_reader *in)
     out->max_age_ms = dbr_reader_le64(in);
     out->interval_ms = dbr_reader_le32(in);
     uint8_t rank = dbr_reader_u8(in);
-    uint8_t is_unfinished = dbr_reader_u8(in);
-    if (rank >= DBR_BACKUP_RANKS || is_unfinished > 1) {
+    uint8_t content = dbr_reader_u8(in);
+    if (rank >= DBR_BACKUP_RANKS || content > EMPTY) {
         dbr_reader_fail(in);
         return;
     }
     out->rank = (enum dbr_backup_rank)rank;
-    out->is_unfinished = is_unfinished == 1;
+    out->is_unfinished = content == UNFINISHED;
+    out->is_empty = content == EMPTY;
 }
 
 int dbr_retention_decode(struct dbr_retention *out, debros_bytes bytes)

@@ -36,6 +36,7 @@ struct dbr_kept_backup {
     uint32_t interval_ms; /* that was set when it was made */
     enum dbr_backup_rank rank;
     bool is_unfinished; /* a copy of an unfinished restore */
+    bool is_empty;      /* it has no tables and no keys */
     bool may_go;        /* see dbr_retention_mark() */
 };
 
