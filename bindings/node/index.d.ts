@@ -132,6 +132,8 @@ export class Lock {
    * you write to, and let them reject lower tokens.
    */
   readonly number: number;
+  /** The same, and exact above 2^53, as after a recovery. Use it in SQL and in texts. */
+  readonly exactNumber: bigint;
   /** Time in milliseconds for which nobody else can take the lock; 0: it may be lost. */
   readonly left: number;
   /** Aborted with a LockLostError if the lock is lost. Pass it to the calls that need the lock. */

@@ -86,6 +86,21 @@ test('keys are cleared by their beginning', async () => {
   assert.equal(await db.kv.clear('old/'), 0);
 });
 
+test('a lock number above 2^53 reaches SQL exactly', async () => {
+  const restored = await Nodes.start(1, { forRestore: true });
+  const other = await debros.connect(restored.folders[0]);
+  try {
+    const lock = await other.kv.lock('high');
+    assert(lock.exactNumber > 2n ** 53n);
+    assert.equal(Number(lock.exactNumber), lock.number);
+    const [row] = await other.query('SELECT CAST(? AS TEXT) AS digits', [lock.exactNumber]);
+    assert.equal(row.digits, String(lock.exactNumber));
+  } finally {
+    await other.close();
+    await restored.stop();
+  }
+});
+
 test('one at a time has a lock', async () => {
   const other = await debros.connect(nodes.folders[0]);
   const first = await db.kv.lock('one');

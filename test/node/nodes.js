@@ -1,7 +1,7 @@
 'use strict';
 // Real nodes for tests: the program, in a folder that goes with them.
 
-const { spawn } = require('node:child_process');
+const { execFileSync, spawn } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
@@ -15,10 +15,14 @@ class Nodes {
   }
 
   /** `count` of them, which answer. */
-  static async start(count = 1) {
+  static async start(count = 1, { forRestore = false } = {}) {
     const nodes = new Nodes(count);
     const env = Object.fromEntries(Object.entries(process.env)
       .filter(([name]) => !name.startsWith('DEBROS_')));
+    if (forRestore) {
+      execFileSync(process.env.DEBROS ?? 'debros',
+        ['init', '--for-restore', '--data-dir', nodes.folders[0]], { env, stdio: 'pipe' });
+    }
     nodes.process = spawn(process.env.DEBROS ?? 'debros',
       ['dev', '--nodes', count, '--data-dir', nodes.top],
       { env, stdio: ['ignore', 'pipe', 'inherit'] });

@@ -21,12 +21,17 @@ class Lock {
   }
 
   static async take(link, ns, name, { ttl = 10_000, wait = -1, ...options } = {}) {
-    const [lock, number] = await link.apart('lock', [ns, name, ttl, wait], options);
-    return new Lock(link, lock, number);
+    const [lock, high, low] = await link.apart('lock', [ns, name, ttl, wait], options);
+    return new Lock(link, lock, (BigInt(high) << 32n) | BigInt(low));
   }
 
   /** A fencing token, which increases each time that the lock is taken. */
   get number() {
+    return Number(this.#number);
+  }
+
+  /** The same as a BigInt, which is exact above 2^53 too. */
+  get exactNumber() {
     return this.#number;
   }
 

@@ -418,7 +418,9 @@ class Connection
                 keys, name, ttl, std::chrono::milliseconds(patience),
                 [&caller] { return caller.is_wanted(); });
             std::uint64_t number = lock->number();
-            return std::vector<std::uint64_t>{locks_.add(std::move(lock)), number};
+            // Each half fits into a number of JavaScript.
+            return std::vector<std::uint64_t>{locks_.add(std::move(lock)), number >> 32,
+                                              number & UINT32_MAX};
         };
         return apart_.begin(told, std::move(work));
     }
