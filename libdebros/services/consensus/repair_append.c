@@ -54,7 +54,7 @@ void dbr_repair_append(struct dbr_consensus *c, const struct dbr_message *messag
         dbr_step_receive(c, &part, false);
         part.append.prev_index += n;
         part.append.prev_term = n > 0 ? entries[n - 1].term : part.append.prev_term;
-        entries += n;
+        entries = n > 0 ? entries + n : entries; /* NULL in a heartbeat */
         left -= n;
     } while (left > 0 && dbr_consensus_is_running(c) &&
              dbr_consensus_term_of(c, part.append.prev_index) == part.append.prev_term);
