@@ -186,6 +186,8 @@ class Generator:
     def search_table(self) -> None:
         pick, name = self.random.choice, self.name()
         module = pick(["fts3", "fts4", "fts4", "fts5", "fts5", "fts5"])
+        if module == "fts4":  # SQLite cannot drop some of these with a line end in the name
+            name = name.replace("\n", " ")
         table, options = quoted(name), self.search_options(module)
         columns = [c for c in self.columns(name, []) if module == "fts5" or "=" not in c]
         rows = [[i, *(self.sentence() for _ in columns)] for i in self.ids()]

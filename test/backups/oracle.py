@@ -152,7 +152,8 @@ class Trial:
 
     def run(self) -> list[str]:
         source = self.old.create(self.toss(), self.random.choice([0, 0, 0, 2]))
-        source.sql("/db/execute", self.made.statements)
+        for sql in self.made.statements:  # each in its own transaction, as in SQLite
+            source.sql("/db/execute", [sql])
         source.put(self.made.keys)
         for step in (
             self.try_backups,
