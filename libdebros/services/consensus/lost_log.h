@@ -12,7 +12,7 @@
  * votes only for a log that may have it.
  *
  * Nothing protects the time from its start to the first append. A leader that has got no
- * acknowledgement from it, or one of version 0.9 or before, names no entry. */
+ * acknowledgement from it, or one before version 0.9.2, names no entry. */
 #ifndef DBR_CONSENSUS_LOST_LOG_H
 #define DBR_CONSENSUS_LOST_LOG_H
 
