@@ -140,7 +140,7 @@ def faults(garbage: int) -> Iterator[Stage]:
     ]
     yield from family("garbage", "strangers send garbage to a node under load", ALL, parts)
     oracle = f"{DEBROS} /usr/bin/python3 test/backups/oracle.py"
-    parts = [[f"{oracle} --first {at} --count {n}"] for at, n in slices(1, 1000, 500)]
+    parts = [[f"{oracle} --first {at} --count {n}"] for at, n in slices(1, 1000, 250)]
     yield from family("backups", "generated databases come back unchanged", PROGRAM, parts)
 
 
