@@ -11,7 +11,7 @@ static void strip(const struct dbr_consensus *c, struct dbr_message_append *a)
     size_t n = snapshot - a->prev_index < a->n_entries
                    ? (size_t)(snapshot - a->prev_index)
                    : a->n_entries;
-    a->entries += n;
+    a->entries = n > 0 ? a->entries + n : a->entries; /* NULL in a heartbeat */
     a->n_entries -= n;
     a->prev_index = snapshot;
     a->prev_term = c->snapshot.term;
