@@ -179,7 +179,9 @@ enum debros_reason_code {
     /* EINVAL: the request needs one partition, and its keys can be in several. */
     DEBROS_REASON_SEVERAL_PARTITIONS = 1000028,
     /* EBUSY: the time ran out while the namespace moved to another group. */
-    DEBROS_REASON_MOVING = 1000029
+    DEBROS_REASON_MOVING = 1000029,
+    /* EIO: a file of the namespace is damaged, and no replica could repair it. */
+    DEBROS_REASON_DAMAGED = 1000030
 };
 
 /* Explains to people why a synchronous call failed: what failed, with which value, and

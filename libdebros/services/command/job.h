@@ -8,6 +8,7 @@
 #include "access/access.h"
 #include "base/buf.h"
 #include "command/change.h"
+#include "command/damage.h"
 #include "command/full.h"
 #include "command/staged.h"
 #include "command/statement_limits.h"
@@ -86,6 +87,9 @@ enum dbr_apply_job_type {
     DBR_APPLY_FREEZE,    /* keep the present state of all databases readable: `freeze` */
     /* The same for the namespaces in `descriptor`, which move: store/snapshot_jobs.h */
     DBR_APPLY_EXPORT,
+    /* Databases that differ try to go on, after their pages were repaired: damage.h.
+     * The outputs are those of ENTRIES. */
+    DBR_APPLY_RESUME,
     DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
     DBR_APPLY_MEASURE /* only `disk` */
 };
@@ -168,6 +172,10 @@ struct dbr_apply_job {
     char resync[DBR_SQL_MAX_NAME + 1]; /* a namespace whose database is not known to be
                                           equal on all replicas; "": none */
     char differs[DBR_DIFFERS];         /* how it differs, in words; "": it may not */
+    struct dbr_damage damage; /* MEASURE, RESUME */
+    /* EXECUTE, HOLD, LONG: the status is ECANCELED and nothing has changed, because this
+     * namespace differs, or a page of it is damaged; "": no. `detail` names the file. */
+    char damaged[DBR_SQL_MAX_NAME + 1];
     struct dbr_apply_outcome *outcomes;
     struct dbr_changes changes; /* of keys, as committed */
     uint64_t changes_from;      /* those of entries up to this one are not known here */
@@ -232,6 +240,7 @@ struct dbr_query_job {
     struct dbr_query_lane lane;  /* the executor's */
     uint8_t n_evictions;         /* the executor's: it has lost its only slot so often */
     struct dbr_sql_reply *reply; /* out */
+    bool is_damaged; /* out: it has failed by a fault of this replica: damage.h */
     struct dbr_arena arena;      /* owns ns, statement and signers */
 };
 

@@ -40,7 +40,18 @@ enum dbr_bulk_job_type {
     DBR_BULK_WRITE_PAGES, /* as WRITE */
     DBR_BULK_SEAL,        /* as VERIFY, with the sums */
     /* Copies more of what DBR_APPLY_EXPORT has frozen. `offset` counts the bytes. */
-    DBR_BULK_EXPORT
+    DBR_BULK_EXPORT,
+    /* A want that names pages by their checksums (want.h), for command/damage.h. */
+    DBR_BULK_WANT_DAMAGED, /* `data` gets it, and `ns` its namespace: the first one with
+                              damaged pages behind `ns`, by name. Both empty: none */
+    DBR_BULK_READ_NAMED,   /* as READ; `data` is the want first. A page that this replica
+                              lacks is all zeros. EPROTO: it is malformed */
+    DBR_BULK_WRITE_NAMED,  /* the records in `data` repair `ns`, if they are right. Then
+                              `n_pages` are repaired and durable, `n_damaged` remain */
+    /* Checks up to `len` pages of `ns`, or of the next database by name if there is no
+     * such one. `offset` says where it goes on; 0 at first. After the last page `done` is
+     * set, and `next_ns` is the next database, or "". ENOTFOUND: there is none. */
+    DBR_BULK_SCRUB
 };
 
 struct dbr_bulk_job {
@@ -57,7 +68,13 @@ struct dbr_bulk_job {
     uint64_t receiver;   /* PLAN, READ */
     bool is_damaged;     /* DROP: a receiver has said so */
     struct dbr_staged staged;
+    char ns[DBR_SQL_MAX_NAME + 1];
     /* Outputs. */
+    char next_ns[DBR_SQL_MAX_NAME + 1]; /* SCRUB */
+    uint32_t n_pages;                   /* SCRUB: that it has checked */
+    uint32_t n_damaged;                 /* SCRUB: of these */
+    uint64_t n_total;                   /* SCRUB: pages in the files of `ns` */
+    bool differs;                       /* SCRUB: `ns` does, and `detail` says how */
     bool done;      /* COPY, VERIFY */
     uint64_t index; /* COPY: the log index in the descriptor */
     uint64_t missing; /* STAGE, WRITE: after ENOSPC, the bytes that the disk lacks, */

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/reader.h"
+#include "command/damage.h"
 
 #define DBR_TRANSFER_PAGE 4096U
 /* le32 file, le32 page, and the page with its checksum. */
@@ -32,5 +33,27 @@ void dbr_want_reader_init(struct dbr_want_reader *reader, debros_bytes bytes,
                           uint32_t n_files);
 /* False at the end, and after malformed bytes. */
 bool dbr_want_next(struct dbr_want_reader *reader, struct dbr_want *out);
+
+/* ---- Pages by their checksums: command/damage.h ----
+ *
+ * A varint and the name of a namespace, then for each page le32 number, le32 checksum.
+ * The plan has one record for each, with the file 0. */
+
+struct dbr_named_page {
+    uint32_t number;
+    uint32_t checksum;
+};
+
+struct dbr_named_want {
+    char ns[DBR_SQL_MAX_NAME + 1];
+    uint32_t n_pages;   /* from 1 to DBR_DAMAGE_PAGES */
+    debros_bytes pages; /* borrowed */
+};
+
+void dbr_named_want_encode(struct dbr_buf *out, const char *ns,
+                           const struct dbr_named_page *pages, size_t n);
+/* False: it is malformed. */
+bool dbr_named_want_decode(struct dbr_named_want *out, debros_bytes bytes);
+struct dbr_named_page dbr_named_want_page(const struct dbr_named_want *want, uint32_t i);
 
 #endif
