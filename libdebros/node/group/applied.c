@@ -156,6 +156,7 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
         }
     } else if (job->type == DBR_APPLY_MEASURE) {
+        dbr_repair_measured(group, job);
         if (job->differs[0] != '\0') { /* the start has found it, and no entry came */
             dbr_resync_look(group, job, now);
         }

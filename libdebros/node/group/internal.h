@@ -13,6 +13,7 @@
 #include "group/lead.h"
 #include "group/news.h"
 #include "group/raft_link.h"
+#include "group/repair.h"
 #include "group/resync.h"
 #include "group/sql_part.h"
 #include "group/status.h"
@@ -45,6 +46,7 @@ struct dbr_group {
     struct dbr_raft_links raft;
     struct dbr_applier applier;
     struct dbr_disk_part disk;
+    struct dbr_repair repair;
     struct dbr_resync resync;
     struct dbr_export export;
     struct dbr_feature_level feature_level;

@@ -10,6 +10,7 @@ lib_group = static_library('dbr_group', files(
   'quorum.c',
   'raft_link.c',
   'raft_part.c',
+  'repair.c',
   'resync.c',
   'seats.c',
   'snapshots.c',

@@ -88,6 +88,8 @@ void dbr_group_replica_status(const struct dbr_group *group,
                                        .feature_level = group->feature_level.used,
                                        .bad_index = applier->bad_index,
                                        .differs = group->resync.why,
+                                       .damage = &group->repair.damage,
+                                       .has_no_source = group->repair.has_no_source,
                                        .unreadable = &applier->unreadable,
                                        .disk = &group->disk.measured,
                                        .has_bad_disk =

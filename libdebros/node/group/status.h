@@ -25,6 +25,8 @@ struct dbr_replica_status {
     uint32_t feature_level;
     const char *bad_index; /* see command/job.h */
     const char *differs;   /* how the databases differ from the leader's; "": not */
+    const struct dbr_damage *damage;
+    bool has_no_source; /* all other replicas were asked in vain, or there are none */
     const struct dbr_unreadable_schemas *unreadable;
     const struct dbr_disk *disk;
     bool has_bad_disk; /* see consensus/slow_disk.h */
