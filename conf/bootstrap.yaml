@@ -106,6 +106,10 @@ database:
   # disk, from 32MiB to 1GiB, but at most an eighth of the disk. (default: none)
   disk_reserve: ""
 
+  # Hours in which a member reads all pages of its databases once, to find and repair
+  # damage. With 0 it checks only the pages that it uses. From 0 to 8760. (default: 168)
+  scrub_hours: 168
+
   # If http.listen is not set, the node serves HTTP at this port of 127.0.0.1. If the port
   # is taken, the node runs without HTTP. From 0 to 65535. (default: none)
   rqlite_port: ""

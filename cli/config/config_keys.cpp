@@ -132,6 +132,10 @@ const Setting working[] = {
      " locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: "
      "5 % of the disk, from 32MiB to 1GiB, but at most an eighth of the disk.",
      Use::works, 1048576, 17592186044416, "disk_reserve", true, false, false},
+    {"database.scrub_hours", Kind::number, "168",
+     "Hours in which a member reads all pages of its databases once, to find and "
+     "repair damage. With 0 it checks only the pages that it uses. From 0 to 8760.",
+     Use::works, 0, 8760, "scrub_hours", true, false, false},
     {"database.rqlite_port", Kind::number, "",
      "If http.listen is not set, the node serves HTTP at this port of 127.0.0.1. If "
      "the port is taken, the node runs without HTTP. From 0 to 65535.",

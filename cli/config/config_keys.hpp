@@ -78,6 +78,7 @@ enum class Key {
     max_database_size,
     max_retained_log,
     disk_reserve,
+    scrub_hours,
     rqlite_port,
     bootstrap,
     mdns,
@@ -105,7 +106,7 @@ enum class Key {
     http_origins,
     http_max_connections,
 };
-constexpr std::size_t key_count = 48;
+constexpr std::size_t key_count = 49;
 // END keys
 // clang-format on
 

@@ -71,7 +71,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.9.2"
+#define DEBROS_VERSION "0.9.3"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -388,6 +388,10 @@ typedef struct debros_config {
     /* Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
      * them are down. The value of the leader counts. From 3 to 7. Default: 3. */
     uint32_t voters;
+    /* Hours in which a member reads all pages of its databases once, to find and repair
+     * damage. With 0 it checks only the pages that it uses. From 0 to 8760. Default:
+     * 168. */
+    uint32_t scrub_hours;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -1027,8 +1031,8 @@ DEBROS_API int debros_status_get(debros_node *node, debros_net *req, debros_net_
  *   schema          namespaces whose schema this member's SQLite cannot read; indexes on
  *                   the current time, from version 0.1, which make writes fail
  *   copies          members whose folders were copied, or restored to an older state
- *   replica         only while a database differs from the leader's: it answers no reads
- *                   here until the leader has sent its pages
+ *   replica         only while pages or databases are damaged, here or elsewhere
+ *   repairs         only after a repair: pages and databases repaired since the start
  *   backup          with `backup_interval`: ms since a backup has failed, until one
  *                   succeeds
  *   sqlite          members that do not report their SQLite version; degraded if the
@@ -1534,6 +1538,45 @@ DEBROS_API int debros_cluster_remove(debros_node *node, debros_cluster *req,
  * continues. */
 DEBROS_API int debros_cluster_transfer(debros_node *node, debros_cluster *req,
                                        debros_cluster_cb cb);
+
+enum debros_verify_state {
+    DEBROS_VERIFY_CHECKING,
+    DEBROS_VERIFY_REPAIRING,
+    DEBROS_VERIFY_OK,       /* all pages are right, maybe after a repair */
+    DEBROS_VERIFY_DAMAGED,  /* damage remains */
+    DEBROS_VERIFY_UNCHECKED /* its member does not answer, or is too old */
+};
+
+typedef struct debros_verify_replica {
+    const char *member; /* a peer id */
+    uint32_t group;
+    enum debros_verify_state state;
+    uint64_t pages;     /* checked so far */
+    uint64_t damaged;   /* pages; a database that is wrong as a whole counts as one */
+    uint64_t repaired;  /* of these */
+    const char *detail; /* for people: why it is damaged or unchecked; or "" */
+    uint64_t reserved[4];
+} debros_verify_replica;
+
+typedef struct debros_verify debros_verify;
+typedef void (*debros_verify_cb)(debros_verify *req, int status);
+
+struct debros_verify {
+    debros_req base;
+    const char *ns; /* NULL: all namespaces, and the tables of the cluster */
+    uint64_t run;   /* in: 0 begins a run. out: its number, for the next call */
+    /* out; valid until the callback returns */
+    const debros_verify_replica *replicas;
+    size_t n_replicas;
+    debros_verify_cb cb; /* for the library */
+    uint64_t reserved[4];
+};
+
+/* Makes all replicas check their pages now, and tells how far they are. Repeat the call
+ * while one is CHECKING or REPAIRING: a run ends 15 s after its last call. It needs an
+ * admin of `*`, and no quorum. ENOTFOUND: there is no such namespace. */
+DEBROS_API int debros_cluster_verify(debros_node *node, debros_verify *req,
+                                     debros_verify_cb cb);
 
 /* ---- DHT (distributed hash table) ------------------------------------------------- */
 

@@ -107,6 +107,9 @@ class NodeSettings(ClientSettings, total=False):
     """Disk space that writes must leave free on this node, in bytes. Only deletions,
     locks and changes of the cluster may use it. From 1MiB to 16TiB. If not set: 5 % of
     the disk, from 32MiB to 1GiB, but at most an eighth of the disk."""
+    scrub_hours: int
+    """Hours in which a member reads all pages of its databases once, to find and repair
+    damage. With 0 it checks only the pages that it uses. From 0 to 8760. Default: 168."""
     bootstrap: Sequence[str]
     """Nodes to dial again and again. Each address ends in /p2p/PEER_ID. At most 64
     multiaddrs."""

@@ -65,6 +65,8 @@ static const struct setting settings[] = {
      .min = 1048576u, .max = 17592186044416u, .unit = " bytes"},
     {NUMBER(disk_reserve, 0u),
      .min = 1048576u, .max = 17592186044416u, .unit = " bytes"},
+    {NUMBER(scrub_hours, 168u),
+     .min = 0u, .max = 8760u, .unit = " hours"},
     {LIST(bootstrap), .max = 64u},
     {TEXT(kad_protocol)},
     {NUMBER(discovery_interval, 10000u),

@@ -184,6 +184,7 @@ static struct dbr_core_config core_config(debros_node *node, enum dbr_core_mode 
         .max_per_key = c->max_connections_per_key,
         .max_memory = dbr_config_memory(c),
         .max_retained_log = c->max_retained_log,
+        .scrub_ms = c->scrub_hours * UINT64_C(3600000),
         .snapshot_rate = c->snapshot_rate,
         .snapshot_chunk = c->snapshot_chunk,
         .election_ms = c->election_timeout,

@@ -89,6 +89,7 @@ struct dbr_core_config {
     size_t log_cache_bytes;      /* 0: default; half of it is a follower's window */
     uint64_t max_retained_log;   /* bytes; 0: by the size of the databases */
     uint64_t snapshot_rate;      /* bytes per second for sent snapshots; 0: default */
+    uint64_t scrub_ms;           /* for one pass over all pages; 0: none */
     uint32_t snapshot_chunk;     /* bytes in one chunk; 0: default */
     uint32_t staging_chunk;      /* pages in one message; 0: default */
     /* MEMBER: the state of the store; borrowed for create. */

@@ -110,6 +110,7 @@ static struct dbr_group_config config_of(struct dbr_core *core)
                                      .election_ms = core->config.election_ms,
                                      .replace_ms = core->config.replace_ms,
                                      .voters = core->config.voters,
+                                     .scrub_ms = core->config.scrub_ms,
                                      .max_retained_log = core->config.max_retained_log};
 }
 

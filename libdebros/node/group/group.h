@@ -65,6 +65,7 @@ struct dbr_group_config {
     uint32_t election_ms;
     uint32_t replace_ms;       /* a voter that is silent so long is replaced */
     uint32_t voters;           /* that this node wants as the leader */
+    uint64_t scrub_ms;         /* see scrub.h; 0: only on request */
     uint64_t max_retained_log; /* bytes; 0: by the size of the databases */
 };
 

@@ -164,6 +164,9 @@ struct Config {
     // Number of members that vote: 3, 5 or 7. The cluster works while fewer than half of
     // them are down. The value of the leader counts. From 3 to 7. Default: 3.
     std::uint32_t voters = 0;
+    // Hours in which a member reads all pages of its databases once, to find and repair
+    // damage. With 0 it checks only the pages that it uses. From 0 to 8760. Default: 168.
+    int scrub_hours = -1;
     // END settings
     // clang-format on
 };
@@ -208,6 +211,7 @@ template <typename Visit> void for_each_setting(Visit visit)
     visit("max_retained_log", &Config::max_retained_log,
           &debros_config::max_retained_log);
     visit("disk_reserve", &Config::disk_reserve, &debros_config::disk_reserve);
+    visit("scrub_hours", &Config::scrub_hours, &debros_config::scrub_hours);
     visit("bootstrap", &Config::bootstrap, &debros_config::bootstrap,
           &debros_config::n_bootstrap);
     visit("mdns", &Config::mdns, &debros_config::mdns);
