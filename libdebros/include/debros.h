@@ -1552,6 +1552,7 @@ typedef struct debros_verify_replica {
     uint32_t group;
     enum debros_verify_state state;
     uint64_t pages;     /* checked so far */
+    uint64_t total;     /* an estimate of `pages` at the end */
     uint64_t damaged;   /* pages; a database that is wrong as a whole counts as one */
     uint64_t repaired;  /* of these */
     const char *detail; /* for people: why it is damaged or unchecked; or "" */
@@ -1574,7 +1575,7 @@ struct debros_verify {
 
 /* Makes all replicas check their pages now, and tells how far they are. Repeat the call
  * while one is CHECKING or REPAIRING: a run ends 15 s after its last call. It needs an
- * admin of `*`, and no quorum. ENOTFOUND: there is no such namespace. */
+ * admin of `*`. ENOTFOUND: there is no such namespace. */
 DEBROS_API int debros_cluster_verify(debros_node *node, debros_verify *req,
                                      debros_verify_cb cb);
 
