@@ -34,6 +34,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     at = dbr_time_min(at, dbr_leases_deadline(sql));
     at = dbr_time_min(at, dbr_lanes_deadline(sql));
     at = dbr_time_min(at, dbr_moving_deadline(sql));
+    at = dbr_time_min(at, dbr_damaged_deadline(sql));
     if (sql->table != NULL) {
         at = dbr_time_min(at, sql->slow.look_at);
     }
@@ -111,7 +112,7 @@ static void time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (p->state == DBR_PENDING_WATCHING) {
         dbr_sql_watch_ends(sql, p, now);
-    } else if (lacks_majority(sql, p, now)) {
+    } else if (dbr_damaged_time_out(sql, p, now) || lacks_majority(sql, p, now)) {
         return;
     } else if (p->sent && !p->is_query) {
         dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT, DEBROS_REASON_OUTCOME_UNKNOWN,
@@ -184,6 +185,7 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
     }
     dbr_sql_expire_log(sql, now);
     dbr_moving_expire(sql, now);
+    dbr_damaged_expire(sql, now);
     if (sql->log.budgets != NULL) {
         dbr_request_log_expire(sql, now);
     }

@@ -460,6 +460,9 @@ void dbr_sql_executed(struct dbr_sql *sql, const struct dbr_apply_job *job, dbr_
     }
     if (job->status == DEBROS_EAGAIN) {
         give_back(sql, now);
+    } else if (job->status != 0 && job->damaged[0] != '\0') {
+        dbr_damaged_batch(sql, job->damaged, now);
+        give_back(sql, dbr_time_add(now, SHORT_MS));
     } else if (job->status == 0 && job->is_trial) {
         tried(sql, job, now);
     } else if (job->status == 0 && dbr_cancel_forbids(sql, job)) {

@@ -50,6 +50,17 @@ void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p)
     }
 }
 
+void dbr_sql_doubt_damage(const struct dbr_pending *p, struct dbr_sql_reply *reply)
+{
+    if (reply->reason == DEBROS_REASON_DAMAGED && !p->is_query &&
+        dbr_sql_tx_step(p) != DBR_TX_TRY) {
+        dbr_sql_reply_fail(reply, DEBROS_ETIMEDOUT,
+                           "an earlier copy of the write may have happened; %s",
+                           reply->detail);
+        reply->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
+    }
+}
+
 static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
                         struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -59,6 +70,9 @@ static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
         (reply->reason == DEBROS_REASON_LOCKED || reply->reason == DEBROS_REASON_MOVING ||
          (reply->reason == DEBROS_REASON_QUOTA && !p->is_query))) {
         reply->reason = 0;
+    }
+    if (!p->takes_notices) {
+        dbr_sql_doubt_damage(p, reply);
     }
     if (dbr_sql_has_groups(sql)) {
         dbr_route_hints_add(sql, p, reply);

@@ -15,8 +15,8 @@ void dbr_sql_batch_head(struct dbr_sql *sql, struct dbr_sql_entry *head, dbr_tim
 bool dbr_sql_may_join(struct dbr_sql *sql, struct dbr_pending *p, uint64_t clock_ms,
                       dbr_time now)
 {
-    return !p->is_query && p->retry_at <= now && dbr_sql_authorize(sql, p, now) &&
-           !dbr_sql_refuse_write(sql, p, now) &&
+    return !p->is_query && p->retry_at <= now && dbr_damaged_admits(sql, p, now) &&
+           dbr_sql_authorize(sql, p, now) && !dbr_sql_refuse_write(sql, p, now) &&
            !dbr_sql_lacks_clock(sql, p, clock_ms, now);
 }
 
@@ -76,7 +76,8 @@ bool dbr_sql_gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
             break; /* it gets its lane when those before it have run */
         }
         /* Its trial is gone if a neighbour makes the batch run again. */
-        bool is_alone = dbr_tx_commits_open_trial(p->transaction.statements);
+        bool is_alone = dbr_tx_commits_open_trial(p->transaction.statements) ||
+                        p->fault == DBR_FAULT_SUSPECT;
         size_t size = dbr_sql_transaction_size(&p->transaction);
         if (entry->n_transactions > 0 &&
             (is_alone || work->size + size > DBR_SQL_MAX_REQUEST)) {

@@ -8,6 +8,7 @@
 #include "sql/answers.h"
 #include "sql/batch_size.h"
 #include "sql/cancel.h"
+#include "sql/damaged.h"
 #include "sql/delays.h"
 #include "sql/lane.h"
 #include "sql/lease_table.h"
@@ -146,6 +147,7 @@ struct dbr_sql {
     struct dbr_leases leases;
     struct dbr_lanes lanes;
     struct dbr_moving moving;
+    struct dbr_damaged damaged;
     struct dbr_sessions sessions;
     struct dbr_cancels cancels;
     struct dbr_slow slow;
@@ -240,6 +242,8 @@ void dbr_sql_answer(struct dbr_sql *sql, uint64_t stream, uint64_t id,
 /* Ends `p` with `reply` (taken; NULL: out of memory). */
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now);
+/* `p` may have been sent before. A damaged database cannot tell what became of it. */
+void dbr_sql_doubt_damage(const struct dbr_pending *p, struct dbr_sql_reply *reply);
 /* Frees what dbr_sql_take_share() has taken. */
 void dbr_sql_give_share(struct dbr_sql *sql, struct dbr_pending *p);
 #ifdef __GNUC__

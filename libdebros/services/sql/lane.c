@@ -419,6 +419,15 @@ static void answer_trial(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time no
     lane->since = now > 0 ? now : 1;
 }
 
+static void has_failed(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
+{
+    struct dbr_pending *p = dbr_lane_own(lane);
+    take_off(sql, lane, now);
+    if (p != NULL && lane->job->damaged[0] != '\0') {
+        dbr_damaged_meet(sql, p, now);
+    }
+}
+
 static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
 {
     const struct dbr_apply_job *job = lane->job;
@@ -431,7 +440,7 @@ static void has_run(struct dbr_sql *sql, struct dbr_lane *lane, dbr_time now)
     dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions,
                        lane->run_ms >= DBR_LANE_BUDGET_MS || job->is_staged, now);
     if (job->status != 0) {
-        take_off(sql, lane, now);
+        has_failed(sql, lane, now);
     } else if (job->needs_release) { /* the room is back when the caller hears of it */
         lane->state = DBR_LANE_RELEASING;
         submit(sql, lane, DBR_APPLY_RELEASE);
@@ -469,6 +478,6 @@ void dbr_sql_lane_done(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time 
     if (job->status != 0 && dbr_lane_own(lane) != NULL) {
         dbr_lane_own(lane)->is_long = false;
         dbr_lane_note_text(&sql->lanes, job->batch.entry.transactions, false, now);
-        take_off(sql, lane, now);
+        has_failed(sql, lane, now);
     }
 }

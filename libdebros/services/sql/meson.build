@@ -6,6 +6,7 @@ sql_sources = files(
   'batch_size.c',
   'cancel.c',
   'connection_state.c',
+  'damaged.c',
   'deadlines.c',
   'delays.c',
   'describe.c',

@@ -14,13 +14,22 @@
 enum dbr_pending_state {
     DBR_PENDING_WAITING,   /* for a route, or for its retry time */
     DBR_PENDING_QUEUED,    /* for its turn: see lease.h */
-    DBR_PENDING_HELD,      /* for a long write (lane.h) or a move (moving.h) */
+    DBR_PENDING_HELD,      /* see lane.h, moving.h and damaged.h */
     DBR_PENDING_FORWARDED, /* a peer has it */
     DBR_PENDING_PROPOSED,  /* it runs, or is in the log at (index, term) */
     DBR_PENDING_READING,   /* for its read index */
     DBR_PENDING_CATCHING,  /* for the databases to reach `index` */
     DBR_PENDING_QUERYING,  /* a reader has it */
     DBR_PENDING_WATCHING   /* for a key to change */
+};
+
+/* See damaged.h. */
+enum dbr_pending_fault {
+    DBR_FAULT_NONE,
+    DBR_FAULT_SUSPECT, /* its batch has met one, so it runs alone */
+    DBR_FAULT_PASSED,  /* a read that the leader answers for this follower */
+    DBR_FAULT_MET,     /* it waits for the repair */
+    DBR_FAULT_BEHIND   /* it waits for an earlier write that does */
 };
 
 struct dbr_lease;
@@ -91,6 +100,8 @@ struct dbr_pending {
     bool is_logged;      /* as slow, before its end */
     bool is_heir;        /* it came while a copy of it ran */
     bool has_heir;
+    enum dbr_pending_fault fault;
+    uint64_t n_repairs; /* of this replica, before it ran */
     dbr_time deadline;
     dbr_time gives_up_at; /* without a deadline and a route; 0: not known yet */
     dbr_time retry_at;

@@ -33,6 +33,7 @@ struct dbr_pending *dbr_sql_admit(struct dbr_sql *sql,
         return NULL;
     }
     p->deadline = deadline;
+    p->n_repairs = sql->damaged.known.n_repaired;
     p->transaction.caller = (struct dbr_caller){.peer = sql->config.self};
     p->state = DBR_PENDING_WAITING;
     dbr_list_push_back(&sql->waiting, &p->link);

@@ -221,6 +221,9 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
         p->job = NULL;
         p->is_parked = true;
         dbr_sql_wait(sql, p, now + sql->config.limits.retry_ms / 10);
+    } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->is_damaged) {
+        p->job = NULL;
+        dbr_damaged_query(sql, p, job, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING) {
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;

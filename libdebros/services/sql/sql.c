@@ -52,6 +52,7 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
     dbr_leases_init(&sql->leases);
     dbr_lanes_init(&sql->lanes);
     dbr_list_init(&sql->moving.held);
+    dbr_list_init(&sql->damaged.held);
     dbr_sessions_init(&sql->sessions);
     sql->slow.look_at = DBR_TIME_NEVER;
     sql->requests.kind = DBR_POOL_REQUESTS;
@@ -400,6 +401,7 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
     } else if (old == DBR_SQL_ROUTE_PEER) {
         dbr_upstream_leave(sql, &old_peer, now);
     }
+    dbr_damaged_release(sql, now);
     if (route == DBR_SQL_ROUTE_PEER) {
         dbr_sql_hurry_lost(sql, now);
     } else if (route == DBR_SQL_ROUTE_SELF) {
@@ -461,6 +463,7 @@ void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *tmp;
     dbr_moving_access_changed(sql, now);
     dbr_leases_end_moving(sql, now);
+    dbr_damaged_release(sql, now); /* their namespace may be dropped */
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
@@ -490,6 +493,19 @@ static void settle_auto(const struct dbr_sql *sql, struct dbr_pending *p)
     }
 }
 
+/* Whether a read that needs no leader stays here. */
+static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
+                     bool has_groups)
+{
+    if (!p->is_query || (sql->route == DBR_SQL_ROUTE_PEER &&
+                         (p->fault == DBR_FAULT_PASSED || sql->damaged.lacks_system))) {
+        return false;
+    }
+    /* Our own look at our own file is always possible. */
+    return (sql->has_replica && !(has_groups && dbr_router_needs_leader(sql, p))) ||
+           (p->is_local && p->internal && sql->config.consensus != NULL);
+}
+
 void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_list *item;
@@ -512,18 +528,14 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
             continue;
         }
         settle_auto(sql, p);
-        /* Our own look at our own file is always possible. */
-        bool has_data =
-            sql->has_replica && !(has_groups && dbr_router_needs_leader(sql, p));
-        bool may_be_here =
-            has_data || (p->is_local && p->internal && sql->config.consensus != NULL);
+        bool stays = may_stay(sql, p, has_groups);
         if (p->only.len > 0) {
             dbr_sql_ask_directly(sql, p, now);
         } else if (p->transaction.lease == DBR_LEASE_ANNOUNCED) {
             dbr_lease_announced(sql, p, now);
-        } else if (p->is_query && has_data && dbr_sql_is_watch(p)) {
+        } else if (stays && dbr_sql_is_watch(p)) {
             dbr_sql_watch(sql, p, now);
-        } else if (p->is_query && p->level == DEBROS_NONE && may_be_here) {
+        } else if (stays && p->level == DEBROS_NONE) {
             dbr_sql_read_here(sql, p, now);
         } else if (p->is_expiry && sql->route != DBR_SQL_ROUTE_SELF) {
             dbr_sql_finish(sql, p, NULL, now); /* the next leader has its own clock */

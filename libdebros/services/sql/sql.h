@@ -119,6 +119,12 @@ void dbr_sql_set_crowded(struct dbr_sql *sql, bool is_crowded);
 /* The databases that have reached their limit (taken). As the leader it refuses what can
  * make them grow. */
 void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);
+/* The faults of this replica (damaged.h); both are copied. `hopeless` is "", or at most
+ * 511 bytes for the callers of `damage->ns` if no replica can help: the members, the
+ * file, and the next commands. These are `debros ns drop NAME --now --yes`, and then
+ * `debros restore -n NAME FILE`. For a partition, NAME is that of its namespace. */
+void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
+                        const char *hopeless, dbr_time now);
 /* How the members' SQLite versions differ. As the leader it refuses functions that would
  * give unequal results. */
 void dbr_sql_set_builds(struct dbr_sql *sql, const struct dbr_sql_builds *builds);

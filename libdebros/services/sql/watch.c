@@ -409,6 +409,20 @@ bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_tim
     return true;
 }
 
+/* Whether the log may lack changes of the watch, because a database has differed. A
+ * follower need not know which one it was: it can ask the leader. */
+static bool meets_gap(const struct dbr_sql *sql, const struct wish *wish)
+{
+    const struct dbr_watch_log *log = &sql->changes;
+    const struct dbr_damaged *damaged = &sql->damaged;
+    bool follows = sql->route == DBR_SQL_ROUTE_PEER;
+    if (log->differs[0] == '\0') {
+        return follows && wish->after.index < log->gap_end;
+    }
+    return follows || is_wanted(wish, log->differs) || damaged->lacks_system ||
+           (damaged->known.n_differing != 1 && damaged->hopeless[0] == '\0');
+}
+
 void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct wish wish;
@@ -418,6 +432,9 @@ void dbr_sql_watch(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     if (!read_wish(&wish, sql, p)) {
         dbr_sql_fail(sql, p, now, DEBROS_EINVAL, "this is no way to watch keys");
+    } else if (meets_gap(sql, &wish)) {
+        p->n_repairs = sql->damaged.known.n_repaired; /* it had no job */
+        dbr_damaged_meet(sql, p, now);
     } else if (has_news(&sql->changes, &wish)) {
         answer(sql, p, &wish, now);
     } else if (dbr_sql_take_watch(sql, p, now)) {
@@ -481,12 +498,42 @@ void dbr_sql_begin(struct dbr_sql *sql, uint64_t applied)
     sql->changes.upto = dbr_moment_after(applied);
 }
 
+/* Before the log goes on: the watches that wait look again whether they can stay. */
+static void note_gap(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
+{
+    struct dbr_watch_log *log = &sql->changes;
+    const char *differs = job->differs[0] != '\0' ? job->resync : "";
+    struct dbr_list *item;
+    struct dbr_list *tmp;
+    if (strcmp(differs, log->differs) == 0 && job->type != DBR_APPLY_RESUME) {
+        return;
+    }
+    if (log->differs[0] != '\0') {
+        log->gap_end = job->applied;
+        job->changes_from =
+            job->changes_from > job->applied ? job->changes_from : job->applied;
+    }
+    memcpy(log->differs, differs, strlen(differs) + 1);
+    DBR_LIST_FOREACH(item, tmp, &sql->busy)
+    {
+        struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
+        if (p->state == DBR_PENDING_WATCHING) {
+            dbr_pool_remove(&log->waiting, p->watch, 1);
+            p->watch = NULL;
+            dbr_sql_wait(sql, p, now);
+        }
+    }
+}
+
 void dbr_sql_changed(struct dbr_sql *sql, struct dbr_apply_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.watch.changed");
     struct dbr_watch_log *log = &sql->changes;
     struct dbr_moment old = is_ready(log) ? log->upto : (struct dbr_moment){0};
     bool is_news = job->changes.first != NULL || !is_ready(log);
+    if (job->differs[0] != '\0' || log->differs[0] != '\0') {
+        note_gap(sql, job, now);
+    }
     if (!sort(&job->changes)) {
         dbr_changes_cut(&job->changes, NULL);
         job->changes_from = job->applied;

@@ -23,6 +23,7 @@
 
 #include "access/pools.h"
 #include "command/change.h"
+#include "command/types.h"
 
 #define DBR_WATCH_PARAMS    5u
 #define DBR_WATCH_COLUMNS   3u
@@ -43,6 +44,9 @@ struct dbr_watch_log {
     struct dbr_change *table; /* by path */
     struct dbr_list order;
     size_t size;
+    /* A database that differs leaves out changes: command/damage.h. */
+    char differs[DBR_SQL_MAX_NAME + 1]; /* one of them; "": there is none now */
+    uint64_t gap_end;                   /* the last index at which there was one */
     struct dbr_pool waiting;
     struct dbr_moment from; /* what is behind it is here, */
     struct dbr_moment upto; /* up to this one; earlier than `from`: not yet */

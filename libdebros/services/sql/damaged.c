@@ -1,0 +1,236 @@
+#include "sql/damaged.h"
+
+#include <stdio.h>
+
+#include "sql/internal.h"
+#include "sql/lease_notices.h"
+
+#define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
+
+static bool concerns(const char *ns, const struct dbr_pending *p)
+{
+    return strcmp(ns, p->transaction.ns) == 0 ||
+           strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+}
+
+/* ---- Failing ----------------------------------------------------------------------- */
+
+/* Words about another namespace would mislead, and a tenant must not see them. */
+static void explain(struct dbr_sql_reply *reply, const struct dbr_damaged *damaged,
+                    const struct dbr_pending *p)
+{
+    bool is_known = concerns(damaged->known.ns, p);
+    if (is_known && damaged->hopeless[0] != '\0') {
+        (void)dbr_sql_reply_fail(reply, DEBROS_EIO, "%s", damaged->hopeless);
+    } else {
+        (void)dbr_sql_reply_fail(reply, DEBROS_EIO,
+                                 "the namespace %s is damaged, and no replica has "
+                                 "repaired it in time%s%s; see `debros health`",
+                                 p->transaction.ns, is_known ? ": " : "",
+                                 is_known ? damaged->known.what : "");
+    }
+    reply->reason = DEBROS_REASON_DAMAGED;
+}
+
+static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_sql_reply *reply = dbr_sql_reply_create();
+    if (reply != NULL) {
+        explain(reply, &sql->damaged, p);
+        if (p->sent || p->transaction.is_repeated || p->is_heir) {
+            dbr_sql_doubt_damage(p, reply);
+        }
+    }
+    dbr_sql_finish(sql, p, reply, now);
+}
+
+bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->fault != DBR_FAULT_MET && p->fault != DBR_FAULT_BEHIND) {
+        return false;
+    }
+    fail(sql, p, now);
+    return true;
+}
+
+/* ---- Waiting ----------------------------------------------------------------------- */
+
+static void hold(struct dbr_sql *sql, struct dbr_pending *p, enum dbr_pending_fault fault,
+                 dbr_time now)
+{
+    if (dbr_list_is_empty(&sql->damaged.held)) {
+        sql->damaged.look_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+    }
+    p->fault = fault;
+    dbr_list_remove(&p->batch);
+    dbr_list_push_back(&sql->damaged.held, &p->batch);
+    dbr_sql_set_busy(sql, p, DBR_PENDING_HELD);
+}
+
+static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_damaged *damaged = &sql->damaged;
+    if (p->n_repairs != damaged->known.n_repaired) { /* one has overtaken its job */
+        p->n_repairs = damaged->known.n_repaired;
+    } else if (p->is_expiry) {
+        dbr_sql_finish(sql, p, NULL, now);
+    } else if (damaged->hopeless[0] != '\0' && concerns(damaged->known.ns, p)) {
+        fail(sql, p, now);
+    } else {
+        hold(sql, p, DBR_FAULT_MET, now);
+    }
+}
+
+void dbr_damaged_meet(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (sql->route != DBR_SQL_ROUTE_PEER) {
+        await_repair(sql, p, now);
+    } else if (p->is_query) {
+        p->fault = DBR_FAULT_PASSED;
+    }
+}
+
+void dbr_damaged_query(struct dbr_sql *sql, struct dbr_pending *p,
+                       const struct dbr_query_job *job, dbr_time now)
+{
+    enum dbr_command_type type = dbr_command_type(job->statement.sql);
+    dbr_sql_wait(sql, p, now);
+    if (p->internal && p->min_index < sql->applied) {
+        p->min_index = sql->applied; /* the node looks for what it has just applied */
+    }
+    if (dbr_command_is_rows(type) && type != DBR_CMD_ROWS_BEGIN) {
+        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
+                     "stopped: the member that had the rest of the result has a damaged "
+                     "copy of the namespace %s: ask again",
+                     job->ns);
+    } else if (type == DBR_CMD_BACKUP_COPY && job->reply != NULL &&
+               job->reply->reason == DEBROS_REASON_DAMAGED) {
+        await_repair(sql, p, now); /* no other member has begun this copy */
+    } else {
+        dbr_damaged_meet(sql, p, now);
+    }
+}
+
+void dbr_damaged_batch(struct dbr_sql *sql, const char *ns, dbr_time now)
+{
+    struct dbr_list *items = &dbr_sql_running(sql)->items;
+    bool has_suspect = false;
+    if (dbr_list_is_empty(items)) {
+        return;
+    }
+    struct dbr_pending *first = PENDING_OF(items->next);
+    for (struct dbr_list *item = items->next; item != items; item = item->next) {
+        struct dbr_pending *p = PENDING_OF(item);
+        p->sent = p->attempts > 0;
+        p->fault = concerns(ns, p) ? DBR_FAULT_SUSPECT : DBR_FAULT_NONE;
+        has_suspect = has_suspect || concerns(ns, p);
+    }
+    if (!has_suspect) { /* the same batch must not run again */
+        first->fault = DBR_FAULT_SUSPECT;
+    }
+    dbr_sql_wait_first(sql, items, now);
+    if (!sql->execution.is_shared) {
+        dbr_damaged_meet(sql, first, now);
+    }
+}
+
+/* The writes of one caller to one namespace keep their order. */
+static bool must_follow(const struct dbr_pending *p, const struct dbr_pending *held)
+{
+    const struct dbr_sql_transaction *a = &p->transaction;
+    const struct dbr_sql_transaction *b = &held->transaction;
+    return !held->is_query &&
+           memcmp(a->key.client, b->key.client, sizeof(a->key.client)) == 0 &&
+           strcmp(a->ns, b->ns) == 0 &&
+           dbr_peer_id_equal(&a->caller.peer, &b->caller.peer);
+}
+
+bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    const struct dbr_list *held = &sql->damaged.held;
+    if (sql->damaged.lacks_system) {
+        await_repair(sql, p, now);
+        return false;
+    }
+    if (dbr_list_is_empty(held) || p->internal || dbr_sql_members_command(p) != NULL) {
+        return true;
+    }
+    for (struct dbr_list *item = held->next; item != held; item = item->next) {
+        if (must_follow(p, PENDING_OF(item))) {
+            hold(sql, p, DBR_FAULT_BEHIND, now);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- Going on ---------------------------------------------------------------------- */
+
+static void release(struct dbr_sql *sql, struct dbr_list *list, dbr_time now)
+{
+    for (struct dbr_list *item = list->next; item != list; item = item->next) {
+        PENDING_OF(item)->fault = DBR_FAULT_NONE;
+        PENDING_OF(item)->n_repairs = sql->damaged.known.n_repaired;
+    }
+    dbr_sql_wait_first(sql, list, now);
+}
+
+void dbr_damaged_release(struct dbr_sql *sql, dbr_time now)
+{
+    release(sql, &sql->damaged.held, now);
+}
+
+/* A write that was behind another one looks again, for that one may have ended. The
+ * notices keep a client from turning to another member. */
+static void look(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_damaged *damaged = &sql->damaged;
+    bool has_fault = damaged->known.n_pages > 0 || damaged->known.n_differing > 0;
+    struct dbr_list *item = NULL;
+    struct dbr_list *tmp = NULL;
+    struct dbr_list again;
+    dbr_list_init(&again);
+    damaged->look_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
+    DBR_LIST_FOREACH(item, tmp, &damaged->held)
+    {
+        struct dbr_pending *p = PENDING_OF(item);
+        dbr_sql_send_notice(sql, p, now);
+        if (p->fault == DBR_FAULT_BEHIND || !has_fault) {
+            dbr_list_remove(item);
+            dbr_list_push_back(&again, item);
+        } else if (damaged->hopeless[0] != '\0') {
+            fail(sql, p, now);
+        }
+    }
+    release(sql, &again, now);
+}
+
+void dbr_sql_set_damage(struct dbr_sql *sql, const struct dbr_damage *damage,
+                        const char *hopeless, dbr_time now)
+{
+    struct dbr_damaged *damaged = &sql->damaged;
+    bool is_repaired = damage->n_repaired != damaged->known.n_repaired;
+    bool gives_up = hopeless[0] != '\0' && damaged->hopeless[0] == '\0';
+    damaged->known = *damage;
+    damaged->lacks_system =
+        damage->n_differing > 0 && strcmp(damage->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+    (void)snprintf(damaged->hopeless, sizeof(damaged->hopeless), "%s", hopeless);
+    if (is_repaired) {
+        sql->clock.retry_at = dbr_time_min(sql->clock.retry_at, now);
+        dbr_damaged_release(sql, now);
+    } else if (gives_up) {
+        look(sql, now);
+    }
+}
+
+dbr_time dbr_damaged_deadline(const struct dbr_sql *sql)
+{
+    return dbr_list_is_empty(&sql->damaged.held) ? DBR_TIME_NEVER : sql->damaged.look_at;
+}
+
+void dbr_damaged_expire(struct dbr_sql *sql, dbr_time now)
+{
+    if (dbr_damaged_deadline(sql) <= now) {
+        look(sql, now);
+    }
+}
