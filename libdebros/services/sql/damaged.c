@@ -46,7 +46,7 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 
 bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->fault != DBR_FAULT_MET && p->fault != DBR_FAULT_BEHIND) {
+    if (p->fault != DBR_DAMAGED_WAITS && p->fault != DBR_DAMAGED_BEHIND) {
         return false;
     }
     fail(sql, p, now);
@@ -77,7 +77,7 @@ static void await_repair(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     } else if (damaged->hopeless[0] != '\0' && concerns(damaged->known.ns, p)) {
         fail(sql, p, now);
     } else {
-        hold(sql, p, DBR_FAULT_MET, now);
+        hold(sql, p, DBR_DAMAGED_WAITS, now);
     }
 }
 
@@ -86,7 +86,7 @@ void dbr_damaged_meet(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     if (sql->route != DBR_SQL_ROUTE_PEER) {
         await_repair(sql, p, now);
     } else if (p->is_query) {
-        p->fault = DBR_FAULT_PASSED;
+        p->fault = DBR_DAMAGED_PASSED;
     }
 }
 
@@ -122,11 +122,11 @@ void dbr_damaged_batch(struct dbr_sql *sql, const char *ns, dbr_time now)
     for (struct dbr_list *item = items->next; item != items; item = item->next) {
         struct dbr_pending *p = PENDING_OF(item);
         p->sent = p->attempts > 0;
-        p->fault = concerns(ns, p) ? DBR_FAULT_SUSPECT : DBR_FAULT_NONE;
+        p->fault = concerns(ns, p) ? DBR_DAMAGED_SUSPECT : DBR_DAMAGED_NONE;
         has_suspect = has_suspect || concerns(ns, p);
     }
     if (!has_suspect) { /* the same batch must not run again */
-        first->fault = DBR_FAULT_SUSPECT;
+        first->fault = DBR_DAMAGED_SUSPECT;
     }
     dbr_sql_wait_first(sql, items, now);
     if (!sql->execution.is_shared) {
@@ -157,7 +157,7 @@ bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     }
     for (struct dbr_list *item = held->next; item != held; item = item->next) {
         if (must_follow(p, PENDING_OF(item))) {
-            hold(sql, p, DBR_FAULT_BEHIND, now);
+            hold(sql, p, DBR_DAMAGED_BEHIND, now);
             return false;
         }
     }
@@ -169,7 +169,7 @@ bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
 static void release(struct dbr_sql *sql, struct dbr_list *list, dbr_time now)
 {
     for (struct dbr_list *item = list->next; item != list; item = item->next) {
-        PENDING_OF(item)->fault = DBR_FAULT_NONE;
+        PENDING_OF(item)->fault = DBR_DAMAGED_NONE;
         PENDING_OF(item)->n_repairs = sql->damaged.known.n_repaired;
     }
     dbr_sql_wait_first(sql, list, now);
@@ -195,7 +195,7 @@ static void look(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = PENDING_OF(item);
         dbr_sql_send_notice(sql, p, now);
-        if (p->fault == DBR_FAULT_BEHIND || !has_fault) {
+        if (p->fault == DBR_DAMAGED_BEHIND || !has_fault) {
             dbr_list_remove(item);
             dbr_list_push_back(&again, item);
         } else if (damaged->hopeless[0] != '\0') {

@@ -77,7 +77,7 @@ bool dbr_sql_gather(struct dbr_sql *sql, struct dbr_sql_batch *batch,
         }
         /* Its trial is gone if a neighbour makes the batch run again. */
         bool is_alone = dbr_tx_commits_open_trial(p->transaction.statements) ||
-                        p->fault == DBR_FAULT_SUSPECT;
+                        p->fault == DBR_DAMAGED_SUSPECT;
         size_t size = dbr_sql_transaction_size(&p->transaction);
         if (entry->n_transactions > 0 &&
             (is_alone || work->size + size > DBR_SQL_MAX_REQUEST)) {

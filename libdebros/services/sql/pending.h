@@ -25,11 +25,11 @@ enum dbr_pending_state {
 
 /* See damaged.h. */
 enum dbr_pending_fault {
-    DBR_FAULT_NONE,
-    DBR_FAULT_SUSPECT, /* its batch has met one, so it runs alone */
-    DBR_FAULT_PASSED,  /* a read that the leader answers for this follower */
-    DBR_FAULT_MET,     /* it waits for the repair */
-    DBR_FAULT_BEHIND   /* it waits for an earlier write that does */
+    DBR_DAMAGED_NONE,
+    DBR_DAMAGED_SUSPECT, /* its batch has met one, so it runs alone */
+    DBR_DAMAGED_PASSED,  /* a read that the leader answers for this follower */
+    DBR_DAMAGED_WAITS,   /* it waits for the repair */
+    DBR_DAMAGED_BEHIND   /* it waits for an earlier write that does */
 };
 
 struct dbr_lease;

@@ -498,7 +498,7 @@ static bool may_stay(const struct dbr_sql *sql, const struct dbr_pending *p,
                      bool has_groups)
 {
     if (!p->is_query || (sql->route == DBR_SQL_ROUTE_PEER &&
-                         (p->fault == DBR_FAULT_PASSED || sql->damaged.lacks_system))) {
+                         (p->fault == DBR_DAMAGED_PASSED || sql->damaged.lacks_system))) {
         return false;
     }
     /* Our own look at our own file is always possible. */
