@@ -127,6 +127,22 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full."
           action: Make room on the disk, or make it larger.
 
+      - alert: DebrosDamageRemains
+        expr: sum by (job, instance) (debros_damage) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Data of {{ $labels.instance }} is damaged, and is not repaired yet."
+          action: Run `debros health` there. It names the file and the next step.
+
+      # A start can find damage before the first sample, so this is no increase().
+      - alert: DebrosDamageFound
+        expr: debros_damage_found_total > 0 unless debros_damage_found_total == debros_damage_found_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged data on its disk."
+          action: Run `debros cluster verify`. Replace the disk if it happens again.
+
       - alert: DebrosDiskFillsUp
         expr: predict_linear(debros_disk_free_bytes[1h], 4 * 3600) < 0
         for: 30m

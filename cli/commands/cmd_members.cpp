@@ -464,6 +464,8 @@ void add_commands(Command app)
     add_client_options(command, *args);
     command.run(transfer, args);
 
+    cmd_verify::add_commands(group);
+
     command = group.command("add-admin",
                             "make a key an admin, through the folder of a stopped node");
     command.option("PEER", args->peer, "the peer id of the key").required();

@@ -35,6 +35,7 @@ namespace cmd_move
 {
 void add_commands(Command ns);
 } // namespace cmd_move
+namespace cmd_verify { void add_commands(Command cluster); } // cluster verify
 namespace cmd_roles { void add_commands(Command ns); }       // ns role ...
 namespace cmd_seal { void add_commands(Command app); }       // seal create, add, ...
 namespace cmd_identity { void add_commands(Command app); }   // identity show

@@ -71,6 +71,7 @@ fuzz_targets = [
   'transfer',
   'tx',
   'uvarint',
+  'verify',
   'vote',
   'yamux',
   'yamux_frame',

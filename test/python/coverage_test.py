@@ -66,6 +66,7 @@ HAVE = {
 # Those that Python does without, and why.
 WITHOUT = {
     'gossip_peers': 'a matter for the program `debros`',
+    'cluster_verify': 'a matter for the program `debros`',
     'init_for_restore': 'a matter for the program `debros`',
     'ns_move': 'a matter for the program `debros`', 'ns_move_cancel': 'the same',
     'err_name': 'Error.code', 'strerror': 'the text of an Error',

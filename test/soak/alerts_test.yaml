@@ -230,6 +230,30 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'debros_damage{job="debros", instance="bad", kind="page"}', values: '2x90'}
+      - {series: 'debros_damage{job="debros", instance="good", kind="page"}', values: '0x90'}
+      - {series: 'debros_damage_found_total{job="debros", instance="bad"}', values: '2x90'}
+      - {series: 'debros_damage_found_total{job="debros", instance="good"}', values: '0x90'}
+    alert_rule_test:
+      - {alertname: DebrosDamageRemains, eval_time: 9m, exp_alerts: []}
+      - alertname: DebrosDamageRemains
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: debros, instance: bad}
+            exp_annotations:
+              summary: "Data of bad is damaged, and is not repaired yet."
+              action: Run `debros health` there. It names the file and the next step.
+      - {alertname: DebrosDamageFound, eval_time: 70m, exp_alerts: []}
+      - alertname: DebrosDamageFound
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: debros, instance: bad}
+            exp_annotations:
+              summary: "bad has found damaged data on its disk."
+              action: Run `debros cluster verify`. Replace the disk if it happens again.
+
+  - interval: 1m
+    input_series:
       - {series: 'debros_health_state{job="debros", instance="bad", check="disk_free"}', values: '1x30'}
       - {series: 'debros_health_state{job="debros", instance="good", check="disk_free"}', values: '0x30'}
       - {series: 'debros_health_state{job="debros", instance="good", check="loop_lag"}', values: '1x30'}

@@ -383,6 +383,14 @@ class Node
         return cluster<Done, detail::read_nothing>(debros_cluster_transfer,
                                                    std::move(peer));
     }
+    // All replicas check the pages of `ns`; "": all pages. Repeat it with the `run` of
+    // the result while one is checking or repairing.
+    Operation<Verification> verify(std::string ns = "", std::uint64_t run = 0)
+    {
+        return {detail::make_call(node_.get(), debros_cluster_verify,
+                                  detail::VerifyInputs{std::move(ns), run}),
+                detail::answer<Verification, debros_verify, detail::read_verification>};
+    }
 
     // The running requests and open transactions of the cluster that this key may see;
     // "": of all namespaces.

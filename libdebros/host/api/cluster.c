@@ -35,3 +35,22 @@ int debros_cluster_transfer(debros_node *node, debros_cluster *req, debros_clust
 {
     return submit(node, req, cb, DBR_REQUEST_TRANSFER);
 }
+
+int debros_cluster_verify(debros_node *node, debros_verify *req, debros_verify_cb cb)
+{
+    dbr_assert(node != NULL && req != NULL);
+    const char *ns = req->ns != NULL ? req->ns : "";
+    if (strlen(ns) > DBR_SQL_MAX_NAME) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL,
+                               "the name of a namespace has at most 63 bytes");
+    }
+    struct dbr_call *call =
+        dbr_call_begin(DBR_CALL_VERIFY, &req->base, DBR_REQUEST_VERIFY, cb != NULL);
+    if (call == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    call->callback.verify = cb;
+    call->request.target = ns;
+    call->request.number = req->run;
+    return dbr_call_submit(node, call);
+}

@@ -26,6 +26,7 @@ enum dbr_call_kind {
     DBR_CALL_SEAL,
     DBR_CALL_NS,
     DBR_CALL_REQUESTS,
+    DBR_CALL_VERIFY,
     DBR_CALL_START,
     DBR_CALL_STOP
 };
@@ -72,6 +73,7 @@ struct dbr_call {
         debros_stream_cb stream;
         debros_ns_cb ns;
         debros_requests_cb requests;
+        debros_verify_cb verify;
         debros_sealed_cb sealed;
     } callback;
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/secret.h"
 #include "requests/metrics_codec.h"
+#include "requests/verify.h"
 #include "runtime/call.h"
 #include "runtime/kv_answer.h"
 #include "runtime/ns_info.h"
@@ -81,6 +82,13 @@ static void show_cluster(debros_cluster *out, const struct dbr_request *from)
     out->n_members = from->n_members;
 }
 
+static void show_verify(debros_verify *out, const struct dbr_call *call)
+{
+    out->run = call->request.number;
+    out->replicas = call->status == 0 ? call->request.verify->rows : NULL;
+    out->n_replicas = call->status == 0 ? call->request.verify->n_rows : 0;
+}
+
 static void show_metrics(debros_metrics *out, const struct dbr_metrics *from)
 {
     out->node_id = from != NULL ? from->node_id : NULL;
@@ -134,6 +142,8 @@ void dbr_call_show(struct dbr_call *call)
             call->http_token != NULL ? token : call->request.text;
     } else if (call->kind == DBR_CALL_REQUESTS) {
         dbr_request_info_show(call);
+    } else if (call->kind == DBR_CALL_VERIFY) {
+        show_verify((debros_verify *)call->req, call);
     } else if (call->kind == DBR_CALL_WATCH) {
         ((debros_watch *)call->req)->feed = call->status == 0 ? call->request.feed : 0;
     } else if (call->kind == DBR_CALL_STREAM) {
@@ -183,6 +193,9 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_REQUESTS:
         call->callback.requests((debros_requests *)call->req, call->status);
+        break;
+    case DBR_CALL_VERIFY:
+        call->callback.verify((debros_verify *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:

@@ -70,6 +70,9 @@ static void add_transfers(struct dbr_group_stats *stats,
     stats->snapshots_received += more->snapshots_received;
     stats->snapshot_bytes_sent += more->snapshot_bytes_sent;
     stats->snapshot_bytes_received += more->snapshot_bytes_received;
+    stats->pages_scrubbed += more->pages_scrubbed;
+    stats->damage_found += more->damage_found;
+    stats->damage_repaired += more->damage_repaired;
     staging->offered += more_staging->offered;
     staging->received += more_staging->received;
     staging->missed += more_staging->missed;

@@ -71,6 +71,7 @@ enum dbr_request_type {
     DBR_REQUEST_GROUP_MOVE,
     DBR_REQUEST_NS_MOVE,
     DBR_REQUEST_NS_MOVE_CANCEL,
+    DBR_REQUEST_VERIFY,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -148,6 +149,7 @@ struct dbr_request {
     uint32_t step;           /* STREAM */
     struct dbr_survey *survey;          /* ACTIVITY_*; in `arena` */
     struct dbr_activity_call *activity; /* the same; it has their results too */
+    struct dbr_verify_call *verify;     /* VERIFY: the same */
     /* Out. Everything is in `arena` or in `sql`. api/ frees both after the callback. */
     int status;
     int reason;                /* the reason of `status`: DEBROS_REASON_*, a code of

@@ -22,6 +22,7 @@
 #include "requests/status.h"
 #include "requests/system_requests.h"
 #include "requests/transaction.h"
+#include "requests/verify.h"
 
 #define DHT_CALL                                                                         \
     .run = dbr_dht_request_run, .is_remote = true, .prepare = dbr_dht_request_prepare
@@ -82,6 +83,12 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN, COPIED},
     [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true,
                                    .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_VERIFY]        = {.run = dbr_verify_run, .is_remote = true,
+                                   .may_repeat = true, .needs = DBR_RIGHT_ADMIN,
+                                   .write_arguments = dbr_verify_write_arguments,
+                                   .read_arguments = dbr_verify_read_arguments,
+                                   .write_result = dbr_verify_write_result,
+                                   .read_result = dbr_verify_read_result},
 
     [DBR_REQUEST_FIND_PEER]     = {DHT_CALL, .may_repeat = true, .needs = DBR_RIGHT_READ},
     [DBR_REQUEST_DHT_PUT]       = {DHT_CALL, .may_repeat = true,

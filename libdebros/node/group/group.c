@@ -50,6 +50,7 @@ static int start_replica(struct dbr_group *group, const struct dbr_group_replica
     group->applier.applied = replica->log_state->snapshot_index;
     group->had_rows = replica->has_rows;
     group->raft.leader_heard_at = group->applier.moved_at = group->voters.look_at = now;
+    dbr_scrub_init(group, now);
     dbr_feature_level_set(group, replica->feature_level);
     dbr_sql_set_expiry(group->sql, &replica->expiry);
     dbr_sqlite_builds_set_unreadable(group, &replica->unreadable, now);
@@ -94,6 +95,7 @@ void dbr_group_destroy(struct dbr_group *group)
     dbr_raft_links_finish(group);
     dbr_applier_finish(group);
     dbr_bulk_job_destroy(group->export.job);
+    dbr_bulk_job_destroy(group->scrub.job);
     dbr_consensus_destroy(group->consensus);
     dbr_free(group);
 }
@@ -336,6 +338,8 @@ void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_
     job_is_back(group, job->group);
     if (dbr_staging_part_owns(job)) {
         dbr_staging_bulk_done(group->staging, job, now);
+    } else if (job->type == DBR_BULK_SCRUB) {
+        dbr_scrub_job_done(group, job, now);
     } else if (dbr_export_owns(job)) {
         dbr_export_bulk_done(group, job);
     } else {
@@ -379,7 +383,7 @@ bool dbr_group_poll(struct dbr_group *group, struct dbr_group_event *event, dbr_
 {
     event->type = DBR_GROUP_NOTHING;
     while (!dbr_group_take_news(group, event) && !dbr_applier_take_job(group, event) &&
-           !dbr_export_take_job(group, event)) {
+           !dbr_export_take_job(group, event) && !dbr_scrub_take_job(group, event)) {
         if (group->stage == DBR_STAGES) {
             return false;
         }
@@ -407,6 +411,7 @@ dbr_time dbr_group_deadline(const struct dbr_group *group)
     at = dbr_time_min(at, dbr_consensus_deadline(group->consensus));
     at = dbr_time_min(at, dbr_transfer_deadline(group->transfer));
     at = dbr_time_min(at, dbr_staging_deadline(group->staging));
+    at = dbr_time_min(at, dbr_scrub_deadline(group));
     at = dbr_time_min(at, dbr_voters_deadline(group));
     at = dbr_time_min(at, dbr_applier_deadline(group));
     at = dbr_time_min(at, dbr_disk_part_deadline(group));
@@ -427,6 +432,7 @@ void dbr_group_expire(struct dbr_group *group, dbr_time now)
     if (dbr_transfer_deadline(group->transfer) <= now) {
         dbr_transfer_expire(group->transfer, now);
     }
+    dbr_scrub_expire(group, now);
     dbr_voters_expire(group, now);
     dbr_applier_expire(group, now);
     dbr_disk_part_expire(group, now);

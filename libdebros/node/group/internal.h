@@ -15,6 +15,7 @@
 #include "group/raft_link.h"
 #include "group/repair.h"
 #include "group/resync.h"
+#include "group/scrub.h"
 #include "group/sql_part.h"
 #include "group/status.h"
 #include "group/voters.h"
@@ -49,6 +50,7 @@ struct dbr_group {
     struct dbr_repair repair;
     struct dbr_resync resync;
     struct dbr_export export;
+    struct dbr_scrub scrub;
     struct dbr_feature_level feature_level;
     struct dbr_voters voters;
     struct dbr_lead lead;

@@ -12,6 +12,7 @@ lib_group = static_library('dbr_group', files(
   'raft_part.c',
   'repair.c',
   'resync.c',
+  'scrub.c',
   'seats.c',
   'snapshots.c',
   'sql_part.c',

@@ -46,6 +46,9 @@ struct dbr_group_stats {
     uint64_t snapshots_received;
     uint64_t snapshot_bytes_sent;
     uint64_t snapshot_bytes_received;
+    uint64_t pages_scrubbed;
+    uint64_t damage_found; /* see command/damage.h */
+    uint64_t damage_repaired;
 };
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group);

@@ -32,6 +32,7 @@ requests_sources = files(
   'transaction.c',
   'tx_history.c',
   'tx_steps.c',
+  'verify.c',
   'views.c',
   'watch.c',
 )

@@ -212,6 +212,11 @@ static const struct series outcomes[] = {
     {"failed",    AT(sql.transactions[DBR_TX_FAILED])},
     {0}};
 
+static const struct series damage[] = {
+    {"page",     AT(damaged_pages)},
+    {"database", AT(damaged_databases)},
+    {0}};
+
 static const struct series snapshots[] = {
     {"sent",     AT(group.snapshots_sent)},
     {"received", AT(group.snapshots_received)},
@@ -299,6 +304,14 @@ static const struct row rows[] = {
      .help = "Voters that this member can reach, including itself."},
     {GAUGE("debros_member_lag_entries"), .write = member_lags, .needs_all = true,
      .help = "Entries of this leader that a voter or standby does not have yet."},
+    {GAUGE("debros_damage"), BY("kind", damage),
+     .help = "Pages and whole databases of this member that wait for a repair."},
+    {COUNTER("debros_damage_found_total"), .at = AT(group.damage_found),
+     .help = "Damaged pages and databases that this member has found on its disk."},
+    {COUNTER("debros_damage_repaired_total"), .at = AT(group.damage_repaired),
+     .help = "Damaged pages and databases that this member has repaired."},
+    {COUNTER("debros_scrubbed_pages_total"), .at = AT(group.pages_scrubbed),
+     .help = "Pages that this member has read only to check them."},
     {COUNTER("debros_snapshots_total"), BY("direction", snapshots),
      .help = "Snapshots that were transferred to their end."},
     {COUNTER("debros_snapshot_bytes_total"), BY("direction", snapshot_bytes),

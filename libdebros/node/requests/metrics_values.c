@@ -5,7 +5,7 @@
 #include "group/quorum.h"
 #include "messaging/pubsub_link.h"
 
-/* Adds the size of its WALs to `out`. */
+/* Adds the size of its WALs and its damage to `out`. */
 static struct dbr_metrics_replica collect_replica(struct dbr_metrics_values *out,
                                                   const struct dbr_group *group,
                                                   dbr_time now)
@@ -18,6 +18,8 @@ static struct dbr_metrics_replica collect_replica(struct dbr_metrics_values *out
     dbr_group_replica_status(group, &replica);
     dbr_quorum_count(group, &reachable, &voters, now);
     out->wal_size += replica.disk->wal;
+    out->damaged_pages += replica.damage->n_pages;
+    out->damaged_databases += replica.damage->n_differing;
     bool leads = raft.role == DBR_CONSENSUS_LEADER;
     /* A member outside the group hears no leader and no voter, so no alert should see a
      * 0 for it. */

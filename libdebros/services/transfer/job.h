@@ -49,8 +49,9 @@ enum dbr_bulk_job_type {
     DBR_BULK_WRITE_NAMED,  /* the records in `data` repair `ns`, if they are right. Then
                               `n_pages` are repaired and durable, `n_damaged` remain */
     /* Checks up to `len` pages of `ns`, or of the next database by name if there is no
-     * such one. `offset` says where it goes on; 0 at first. After the last page `done` is
-     * set, and `next_ns` is the next database, or "". ENOTFOUND: there is none. */
+     * such one; `ns` gets its name. It begins behind `offset` pages, which can be any
+     * number, and advances that. After the last page `done` is set, and `next_ns` is the
+     * next database, or "". ENOTFOUND: there is none. */
     DBR_BULK_SCRUB
 };
 

@@ -23,6 +23,23 @@ struct Member {
     std::uint32_t leads = 0;          // and how many of these it leads
 };
 
+// See debros_verify_replica.
+struct VerifiedReplica {
+    std::string member;
+    std::uint32_t group = 0;
+    debros_verify_state state = DEBROS_VERIFY_CHECKING;
+    std::uint64_t pages = 0;
+    std::uint64_t total = 0;
+    std::uint64_t damaged = 0;
+    std::uint64_t repaired = 0;
+    std::string detail;
+};
+
+struct Verification {
+    std::uint64_t run = 0;
+    std::vector<VerifiedReplica> replicas;
+};
+
 namespace detail
 {
 
@@ -58,6 +75,28 @@ inline std::vector<Member> read_members(const debros_cluster &req)
 inline Done read_nothing(const debros_cluster &)
 {
     return Done{};
+}
+
+struct VerifyInputs {
+    std::string ns;
+    std::uint64_t run;
+
+    void fill(debros_verify &req)
+    {
+        req.ns = ns.c_str();
+        req.run = run;
+    }
+};
+
+inline VerifiedReplica from_c(const debros_verify_replica &r)
+{
+    return {text(r.member), r.group,   r.state,    r.pages,
+            r.total,        r.damaged, r.repaired, text(r.detail)};
+}
+
+inline Verification read_verification(const debros_verify &req)
+{
+    return {req.run, list<VerifiedReplica>(req.replicas, req.n_replicas, from_c)};
 }
 
 } // namespace detail
