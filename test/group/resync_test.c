@@ -351,7 +351,8 @@ static void a_snapshot_between_two_parts_fits(void **state)
     }
     sim_step_until(&f.world, f.world.now + 5000);
     assert_true(f.result.seen[SIM_SEEN_RESTORE] > 0);
-    assert_string_equal(f.world.nodes[node].store->differs, "");
+    assert_false(dbr_namespace_find(f.world.nodes[node].store, "default")->differs);
+    assert_int_equal(f.world.nodes[node].store->n_repaired, 0);
     fixture_down(&f);
 }
 

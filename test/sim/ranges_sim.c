@@ -179,7 +179,7 @@ static int count_differing(void)
         for (; ns != NULL; ns = ns->hh.next) {
             n += ns->differs;
             if (ns->differs && strcmp(ns->name, FORGED) != 0) {
-                sim_fail(&w, "n%d: %s", i, store->differs);
+                sim_fail(&w, "n%d: %s", i, ns->fault.why);
             }
         }
     }

@@ -174,7 +174,8 @@ static void what_a_lost_leader_has_run_runs_at_the_next(void **state)
     sim_step_until(&f.world, f.world.now + 1000);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(count_here(i), DBR_COUNT(ops));
-        assert_string_equal(f.world.nodes[i].store->differs, "");
+        assert_false(dbr_namespace_find(f.world.nodes[i].store, "default")->differs);
+        assert_int_equal(f.world.nodes[i].store->n_repaired, 0);
     }
     fixture_down(&f);
 }

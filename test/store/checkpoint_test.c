@@ -34,7 +34,7 @@ static void it_says_where_each_database_is(void **state)
     while (dbr_checkpoint_next(&checkpoint, &item)) {
         bool system = strcmp(item.name, "_system") == 0;
         assert_true(system || strcmp(item.name, "default") == 0);
-        assert_int_equal(item.applied, system ? 2 : f.index);
+        assert_int_equal(item.state.index, system ? 2 : f.index);
         n++;
     }
     assert_int_equal(n, 2);

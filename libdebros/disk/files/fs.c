@@ -84,6 +84,18 @@ int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out
     return err != 0 ? err : got < 0 ? (int)got : 0;
 }
 
+int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out)
+{
+    struct dbr_file *file = NULL;
+    *out = 0;
+    int err = fs->ops->open(fs, &file, path, DBR_FS_READONLY);
+    if (err == 0) {
+        err = fs->ops->size(fs, file, out);
+        fs->ops->close(fs, file);
+    }
+    return err == DEBROS_ENOTFOUND ? 0 : err;
+}
+
 int dbr_fs_write_again(struct dbr_fs *fs, struct dbr_file *file, uint64_t from,
                        uint64_t to)
 {

@@ -103,6 +103,9 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
  * memory. For files that are much longer than the data written to them. */
 int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out);
 
+/* A file that is missing has 0 bytes. */
+int dbr_fs_size_of(struct dbr_fs *fs, const char *path, uint64_t *out);
+
 /* Reads the bytes from `from` to `to` and writes them again at the same place. Call it
  * after a failed sync: Linux keeps the pages that it could not write but marks them as
  * clean, so later syncs succeed without writing them. ("Can Applications Recover from

@@ -1,4 +1,5 @@
 lib_pages = static_library('dbr_pages', files(
+  'examine.c',
   'incoming.c',
   'journal.c',
   'leader_file.c',

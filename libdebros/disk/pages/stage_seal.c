@@ -67,9 +67,12 @@ static int compact(struct dbr_stage *stage)
 static int count_committed(struct dbr_stage *stage, uint32_t number)
 {
     uint8_t page[DBR_PAGE_SIZE];
-    int err = dbr_tail_read_committed(&stage->tail, number, page);
+    uint32_t checksum = dbr_tail_checksum(&stage->tail, number);
+    int err = checksum == 0 ? dbr_tail_read_committed(&stage->tail, number, page) : 0;
     if (err == 0) {
-        stage->sum += stage->has_sum ? -sum_of(number, page) : sum_of(number, page);
+        uint64_t sum =
+            checksum == 0 ? sum_of(number, page) : dbr_page_sum_of(number, checksum);
+        stage->sum += stage->has_sum ? -sum : sum;
     }
     return err;
 }
@@ -123,7 +126,7 @@ static int count_new(struct dbr_stage *stage)
     uint32_t number = (uint32_t)stage->at++;
     int err = dbr_tail_read_page(&stage->tail, number, page);
     stage->record.sum_of_own += err == 0 ? sum_of(number, page) : 0;
-    return err;
+    return err == 0 ? dbr_tail_expect(&stage->tail, number, page) : err;
 }
 
 /* With the old sum: the pages that are cut. Without it: those that stay. */

@@ -189,7 +189,7 @@ static int move_in(struct dbr_fs *fs, const struct dbr_descriptor *d, size_t i)
         int err = d->by_ranges ? 0 : guard(fs, from);
         return err == 0 ? fs->ops->rename(fs, from, to) : err;
     }
-    return fs->ops->exists(fs, to) ? 0 : DEBROS_EIO;
+    return d->by_ranges || fs->ops->exists(fs, to) ? 0 : DEBROS_EIO;
 }
 
 static bool is_in(void *data, const char *name)
@@ -206,6 +206,14 @@ static int end_swap(struct dbr_fs *fs, struct dbr_descriptor *d)
     return err == 0 ? fs->ops->sync_dir(fs, DBR_IMAGE_FOLDER) : err;
 }
 
+static int forget_checkpoint(struct dbr_fs *fs)
+{
+    char folder[DBR_PATH_MAX];
+    dbr_path_parent(folder, DBR_CHECKPOINT_COPY);
+    int err = fs->ops->remove(fs, DBR_CHECKPOINT_COPY);
+    return err == 0 || err == DEBROS_ENOTFOUND ? fs->ops->sync_dir(fs, folder) : err;
+}
+
 /* Only kept databases are open. Removals are durable before the first new file: an old
  * WAL must never meet a new database. */
 static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
@@ -213,6 +221,7 @@ static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
     struct clear clear = {.fs = fs, .d = d};
     int err = fs->ops->list(fs, DBR_DB_FOLDER, remove_file, &clear);
     err = err == 0 ? clear.err : err;
+    err = err == 0 ? forget_checkpoint(fs) : err;
     if (err == 0) {
         err = fs->ops->sync_dir(fs, DBR_DB_FOLDER);
     }

@@ -21,7 +21,7 @@ struct dbr_snapshot_store {
     pthread_cond_t changed; /* `copying` has become false */
     struct dbr_snapshot_targets targets;
     atomic_uint n_doublings; /* of what a view may save */
-    atomic_bool doubts_sums; /* a receiver has found a wrong one: views count their own */
+    atomic_bool doubts_sums; /* a receiver has found a wrong one */
     /* guarded by lock */
     struct dbr_snapshot_view *views;
     struct dbr_snapshot_take *takes;

@@ -9,6 +9,7 @@
 #include "snapshot/receive.h"
 #include "transfer/message.h"
 #include "transfer/want.h"
+#include "vfs/checks.h"
 #include "vfs/vfs.h"
 
 #define STAGED_PAGE  (DBR_PAGE_SIZE + 24U) /* bytes: a frame of the WAL */
@@ -120,6 +121,11 @@ static int give_up_stage(struct dbr_snapshot_store *store, size_t file, const ch
     return dbr_detail_set(detail, DEBROS_EAGAIN,
                           "the namespace %s %s: all its pages are fetched",
                           store->targets.descriptor.files[file].name, why);
+}
+
+static bool is_damage(int err)
+{
+    return err == DEBROS_EIO && dbr_checks_met() != NULL;
 }
 
 /* ---- WANT ---- */
@@ -242,6 +248,9 @@ static int write_page(struct dbr_snapshot_store *store, size_t file, uint32_t nu
         }
         err = dbr_stage_write(stage, number, page);
         store->config.give_back_stage(store->config.data, stage);
+        if (is_damage(err)) {
+            return give_up_stage(store, file, "is damaged", detail);
+        }
     }
     return err == 0 ? 0 : failed(store, file, err, detail);
 }
@@ -304,6 +313,7 @@ static int seal_stage(struct dbr_snapshot_store *store, size_t file,
         dbr_stage_seal(stage, &staged, true, store->config.bulk_step / DBR_PAGE_SIZE + 1);
     target->is_durable = err == 0 && dbr_stage_sealed(stage) != NULL;
     store->config.give_back_stage(store->config.data, stage);
+    err = is_damage(err) ? DEBROS_EPROTO : err;
     target->must_be_whole = err == DEBROS_EPROTO;
     return err == 0 || err == DEBROS_EPROTO ? 0 : failed(store, file, err, detail);
 }

@@ -36,8 +36,6 @@ struct dbr_snapshot_view {
     struct dbr_descriptor_file *files;
     struct dbr_selection_source *sources;
     uint32_t *n_uncounted; /* pages of each file that its sum lacks */
-    uint64_t known_sums;   /* added up, as the applier had them */
-    bool has_doubts;       /* so it counts all sums itself */
     bool has_exports;
     uint64_t n_uses;
     /* The bulk thread changes these with the lock of `frozen`, but for `sent`. */
@@ -87,7 +85,7 @@ static uint64_t max_saved(struct dbr_snapshot_store *store,
 }
 
 static int add_file(struct dbr_snapshot_view *view,
-                    const struct dbr_snapshot_source *source, bool has_sum)
+                    const struct dbr_snapshot_source *source)
 {
     struct dbr_wal_frames frames = {0};
     size_t i = view->n_files++;
@@ -96,9 +94,8 @@ static int add_file(struct dbr_snapshot_view *view,
     memcpy(file->name, source->name, strlen(source->name) + 1);
     file->size = (uint64_t)source->n_pages * DBR_PAGE_SIZE;
     file->index = source->ranges->index;
-    file->sum = has_sum ? source->sum : 0;
-    view->known_sums += source->sum;
-    view->n_uncounted[i] = has_sum ? 0 : source->n_pages;
+    file->sum = source->has_sum ? source->sum : 0;
+    view->n_uncounted[i] = source->has_sum ? 0 : source->n_pages;
     view->sources[i].n_pages = source->n_pages;
     int err = dbr_ranges_copy(&view->sources[i].ranges, source->ranges);
     err = err == 0 ? dbr_wal_list_frames(&frames, source->wal) : err;
@@ -115,7 +112,6 @@ static int freeze(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vi
                                                  max_saved(store, sources, count),
                                              .is_needed = is_needed,
                                              .data = view};
-    view->has_doubts = atomic_load(&store->doubts_sums);
     view->files = dbr_calloc(count, sizeof(*view->files));
     view->sources = dbr_calloc(count, sizeof(*view->sources));
     view->n_uncounted = dbr_calloc(count, sizeof(*view->n_uncounted));
@@ -123,7 +119,7 @@ static int freeze(struct dbr_snapshot_store *store, struct dbr_snapshot_view *vi
                   ? DEBROS_ENOMEM
                   : dbr_frozen_create(&view->frozen, store->config.vfs, &config);
     for (size_t i = 0; err == 0 && i < count; i++) {
-        err = add_file(view, &sources[i], sources[i].has_sum && !view->has_doubts);
+        err = add_file(view, &sources[i]);
     }
     return err;
 }
@@ -159,6 +155,11 @@ int dbr_snapshot_view_begin(struct dbr_snapshot_store *store, uint64_t number,
         destroy(view);
     }
     return err == 0 ? 0 : dbr_detail_set(detail, err, "freeze: %s", debros_strerror(err));
+}
+
+bool dbr_snapshot_view_take_doubts(struct dbr_snapshot_store *store)
+{
+    return atomic_exchange(&store->doubts_sums, false);
 }
 
 void dbr_snapshot_view_cancel(struct dbr_snapshot_store *store)
@@ -214,7 +215,6 @@ static int describe(struct dbr_snapshot_store *store, struct dbr_snapshot_view *
 {
     uint8_t data[DBR_PAGE_SIZE];
     size_t budget = store->config.bulk_step / DBR_PAGE_SIZE + 1;
-    uint64_t sums = 0;
     for (size_t i = 0; i < view->n_files; i++) {
         for (uint32_t *left = &view->n_uncounted[i]; *left > 0; --*left) {
             uint32_t page = view->sources[i].n_pages - *left + 1;
@@ -227,10 +227,6 @@ static int describe(struct dbr_snapshot_store *store, struct dbr_snapshot_view *
             }
             view->files[i].sum += dbr_page_sum_of(page, dbr_page_checksum(data, page));
         }
-        sums += view->files[i].sum;
-    }
-    if (view->has_doubts && sums == view->known_sums) {
-        atomic_store(&store->doubts_sums, false); /* the fault was the receiver's */
     }
     job->done = true;
     job->index = view->index;

@@ -15,6 +15,8 @@ int dbr_snapshot_view_begin(struct dbr_snapshot_store *store, uint64_t number,
                             uint64_t index, const struct dbr_snapshot_source *sources,
                             size_t count, debros_detail *detail);
 void dbr_snapshot_view_cancel(struct dbr_snapshot_store *store);
+/* Whether a receiver has found a wrong sum since the last call. */
+bool dbr_snapshot_view_take_doubts(struct dbr_snapshot_store *store);
 /* Any thread, when the disk is full: ends the views that have saved pages. */
 void dbr_snapshot_view_give_room(struct dbr_snapshot_store *store);
 /* Bulk thread: COPY, PLAN, READ, EXPORT and DROP. False: job->freeze is not a view. */

@@ -17,6 +17,9 @@
 #include "files/path.h"
 #include "transfer/descriptor.h"
 
+/* Of store/checkpoint.h. A swap ends what it says. */
+#define DBR_CHECKPOINT_COPY "log/checkpoint"
+
 #define DBR_IMAGE_FOLDER "image"
 #define DBR_SWAP_PATH    DBR_IMAGE_FOLDER "/swap"
 

@@ -81,9 +81,10 @@ int dbr_whole_file_check(struct dbr_whole_file *f, uint8_t *buffer, size_t size)
     uint64_t left = bytes_of(f->n_pages - f->n_checked);
     size = left < size ? (size_t)left : size;
     int64_t got = f->fs->ops->read(f->fs, f->file, buffer, size, bytes_of(f->n_checked));
-    if (got < 0) {
+    if (got < 0 && got != DEBROS_EIO) {
         return (int)got;
     }
+    got = got < 0 ? 0 : got;
     for (size_t at = 0; at < size; at += DBR_PAGE_SIZE) {
         uint32_t number = f->n_checked + 1;
         if (at + DBR_PAGE_SIZE > (size_t)got || !dbr_page_ok(buffer + at, number) ||

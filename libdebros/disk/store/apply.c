@@ -105,7 +105,7 @@ void dbr_apply_entries(struct dbr_store *store, struct dbr_apply_job *job)
     dbr_vfs_error(store->vfs, true);
     int err = dbr_apply_retry(&a, apply_all);
     if (err == 0 && job->system_changed && store->registry_stale) {
-        err = dbr_namespaces_reload(store, &job->detail);
+        err = dbr_namespaces_follow(store, &job->detail);
     }
     if (err != 0) {
         dbr_apply_rollback(&a);

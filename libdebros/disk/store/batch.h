@@ -38,7 +38,7 @@ struct dbr_apply_item;
 struct dbr_apply_mode {
     int (*run)(struct dbr_apply *a, const struct dbr_apply_item *item);
     /* Before a transaction of SQLite: 0, or why there is none. May be NULL. */
-    int (*admit)(struct dbr_apply *a, const struct dbr_namespace *ns);
+    int (*admit)(struct dbr_apply *a, struct dbr_namespace *ns);
     /* The first work in it. SQLite's code. */
     int (*begun)(struct dbr_apply *a, struct dbr_namespace *ns);
     void (*committed)(struct dbr_apply *a, struct dbr_namespace *ns);

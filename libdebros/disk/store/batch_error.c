@@ -20,13 +20,9 @@ int dbr_apply_storage_error(struct dbr_apply *a, const struct dbr_namespace *ns,
                           a->store->fs->root, ns->name, dbr_db_message(ns->db, words));
 }
 
-/* A node cannot go on without _system. */
 int dbr_apply_pages_error(struct dbr_apply *a, struct dbr_namespace *ns, int rc)
 {
-    ns->incoming.is_damaged = rc == SQLITE_IOERR_DATA && ns != a->store->system;
-    return rc == SQLITE_MISMATCH || ns->incoming.is_damaged
-               ? DEBROS_ENOTFOUND
-               : dbr_apply_storage_error(a, ns, rc);
+    return rc == SQLITE_MISMATCH ? DEBROS_ENOTFOUND : dbr_apply_storage_error(a, ns, rc);
 }
 
 int dbr_apply_abandon(struct dbr_apply *a, const struct dbr_namespace *ns)

@@ -48,8 +48,9 @@ static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespac
 {
     uint32_t n_pages = 0;
     uint64_t sum = 0;
-    if (ns == NULL || ns->hold != NULL || ns->differs || !ns->is_paged ||
-        ns->applied == 0 || ns->applied > file->index) {
+    if (ns == NULL || ns->hold != NULL || !ns->is_paged || ns->applied == 0 ||
+        ns->applied > file->index || atomic_load(&ns->checks.is_lost) ||
+        (ns->differs && (!ns->fault.is_behind || ns->applied == file->index))) {
         return DBR_SNAPSHOT_WHOLE;
     }
     struct dbr_pages *pages = dbr_pages_of(ns->db);
@@ -126,6 +127,26 @@ static int prepare_file(struct dbr_store *store, size_t i, debros_detail *detail
     return err;
 }
 
+/* The log says what is right, not the leader's disk. */
+static int check_sums(struct dbr_store *store, const struct dbr_descriptor *d,
+                      debros_detail *detail)
+{
+    for (size_t i = 0; i < d->n_files; i++) {
+        const struct dbr_descriptor_file *file = &d->files[i];
+        const struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
+        struct dbr_committed known =
+            ns != NULL ? dbr_fault_committed(ns) : (struct dbr_committed){0};
+        if (known.has_sum && known.index <= d->index && file->index <= known.index &&
+            file->sum != known.sum) {
+            return dbr_detail_set(detail, DEBROS_EPROTO,
+                                  "a snapshot is refused: its namespace %s is not what "
+                                  "entry %llu has committed; check the leader's disk",
+                                  file->name, (unsigned long long)known.index);
+        }
+    }
+    return 0;
+}
+
 static int prepare_all(struct dbr_store *store, debros_bytes descriptor,
                        debros_detail *detail)
 {
@@ -135,7 +156,8 @@ static int prepare_all(struct dbr_store *store, debros_bytes descriptor,
         return dbr_detail_set(detail, err, "the description of a snapshot: %s",
                               debros_strerror(err));
     }
-    err = write_bases(store, detail);
+    err = check_sums(store, &targets->descriptor, detail);
+    err = err == 0 ? write_bases(store, detail) : err;
     store->expects_snapshot = true;
     for (size_t i = 0; err == 0 && i < targets->descriptor.n_files; i++) {
         err = prepare_file(store, i, detail);
@@ -144,7 +166,7 @@ static int prepare_all(struct dbr_store *store, debros_bytes descriptor,
     if (err != 0) {
         dbr_catch_up_cancel(store);
     }
-    return err;
+    return dbr_fault_met(err) != NULL ? DEBROS_EBUSY : err;
 }
 
 /* The same snapshot again: only the stages that were given up lose their pages. */
@@ -227,36 +249,14 @@ static void note_pages(struct dbr_store *store, struct dbr_namespace *ns,
     }
 }
 
-static void lost_path(char out[DBR_PATH_MAX], const struct dbr_namespace *ns)
-{
-    dbr_path_format(out, DBR_DB_FOLDER "/%s.lost", ns->name);
-}
-
-/* Another SQLite has opened the files of the stopped node, and has dropped the stage. No
- * entry of the log shows this, so a file has the index that the database lacks. */
-static int note_loss(struct dbr_store *store, const struct dbr_namespace *ns,
-                     uint64_t index, debros_detail *detail)
-{
-    char path[DBR_PATH_MAX];
-    struct dbr_buf content = {0};
-    lost_path(path, ns);
-    dbr_buf_le64(&content, index);
-    int err = content.failed ? DEBROS_ENOMEM
-                             : dbr_fs_write_file(store->fs, path,
-                                                 dbr_bytes(content.data, content.len));
-    dbr_buf_finish(&content);
-    return err == 0 ? 0
-                    : dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, path,
-                                     debros_strerror(err));
-}
-
+/* Up to 0.9.2, this file had the index that a database lacks after a snapshot. */
 static int find_loss(struct dbr_store *store, struct dbr_namespace *ns,
                      debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
     struct dbr_buf content = {0};
     struct dbr_reader r;
-    lost_path(path, ns);
+    dbr_path_format(path, DBR_DB_FOLDER "/%s.lost", ns->name);
     if (!store->fs->ops->exists(store->fs, path)) {
         return 0;
     }
@@ -266,37 +266,45 @@ static int find_loss(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_buf_finish(&content);
     if (err == 0 && ns->applied < index) {
         dbr_replicate_differs(store, ns, index);
+        dbr_fault_miss(ns, (struct dbr_committed){.index = index});
     }
     return err == 0 ? 0
                     : dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, path,
                                      debros_strerror(err));
 }
 
+/* Its stage may be gone: damaged, or dropped by another SQLite while the node was down.
+ * Then it differs, and the checkpoint has the state that it lacks. */
 static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
                        const struct dbr_descriptor_file *file, debros_detail *detail)
 {
     DBR_FAILPOINT("store.catch_up.commit");
     struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
-    if (ns != NULL && is_staged(store, ns, d)) {
+    uint64_t sum = 0;
+    if (is_staged(store, ns, d)) {
         note_pages(store, ns, d, file);
         int err = dbr_stages_commit(store, ns, detail);
-        if (err != 0) {
+        if (err != 0 && dbr_fault_met(err) != ns) {
             return err;
         }
-        ns->applied = ns->reached = file->index;
-    }
-    if (ns == NULL) {
-        return dbr_detail_set(detail, DEBROS_EIO,
-                              "%s/" DBR_DB_FOLDER "/%s.db: is missing: restore this node "
-                              "from the others (a new folder, then join)",
-                              store->fs->root, file->name);
-    }
-    if (ns->is_paged && ns->applied < file->index) {
-        return note_loss(store, ns, file->index, detail);
+        ns->applied = ns->reached = err == 0 ? file->index : ns->applied;
     }
     dbr_stages_drop(store, ns);
-    dbr_page_sum_set(dbr_pages_of(ns->db), file->sum);
-    return dbr_namespace_renew(store, ns, detail);
+    (void)dbr_vfs_error(store->vfs, true);
+    if (ns->fault.is_closed || !dbr_page_sum_get(dbr_pages_of(ns->db), &sum) ||
+        sum != file->sum) {
+        if (!ns->differs) {
+            dbr_replicate_differs(store, ns, file->index);
+        }
+        ns->fault.committed = (struct dbr_committed){file->index, true, file->sum};
+        return 0;
+    }
+    if (ns->differs) {
+        dbr_fault_end(store, ns);
+    }
+    int err = dbr_namespace_renew(store, ns, detail);
+    (void)dbr_vfs_error(store->vfs, true);
+    return dbr_fault_met(err) == ns ? 0 : err;
 }
 
 /* The WALs may have the only copy of the snapshot, so a start must check them. */

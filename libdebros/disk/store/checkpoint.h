@@ -2,21 +2,20 @@
  * reached. The log may forget what it says, so a database that holds less at the next
  * start has lost something: SQLite takes a damaged WAL for one that ended there.
  *
- *   "DBCHECK1" | le32 databases | for each: le32 length of the name | name | le64 index |
- *   and at the end le32 CRC-32C of everything before
+ *   "DBCHECK2" | le32 databases | for each: le32 length of the name | name | le64 index |
+ *   le64 sum, 0 if it is not known | and at the end le32 CRC-32C of everything before
  *
- * The folder db/ can be lost or old as a whole. So log/ has a copy of the file. It is not
- * flushed: an earlier copy is true too, and one that cannot be read says nothing.
- */
+ * "DBCHECK1" has no sums. The folder db/ can be lost or old as a whole. So log/ has a
+ * copy of the file, and the newer one counts. */
 #ifndef DBR_STORE_CHECKPOINT_H
 #define DBR_STORE_CHECKPOINT_H
 
 #include "base/buf.h"
 #include "base/reader.h"
 #include "command/codec.h"
+#include "store/fault.h"
 
 #define DBR_CHECKPOINT_PATH "db/checkpoint"
-#define DBR_CHECKPOINT_COPY "log/checkpoint"
 #define DBR_CHECKPOINT_MAX  (8u << 20) /* bytes of the file */
 
 struct dbr_fs;
@@ -24,12 +23,13 @@ struct dbr_store;
 
 struct dbr_checkpoint {
     uint32_t n_left; /* databases to read */
+    bool has_sums;
     struct dbr_reader rest;
 };
 
 struct dbr_checkpoint_item {
     char name[DBR_SQL_MAX_NAME + 1];
-    uint64_t applied;
+    struct dbr_committed state;
 };
 
 /* 0, or EIO: not a whole file. Checks everything. */
@@ -43,7 +43,9 @@ void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store);
 /* Any thread, after this state of the databases is durable. */
 int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,
                          debros_detail *detail);
-/* At open, when all files are open: none is missing, none holds less. EIO names it. */
-int dbr_checkpoint_check(struct dbr_store *store, debros_detail *detail);
+/* `out` points into `content`, which the caller finishes. ENOTFOUND: none was made. EIO:
+ * no copy can be read. After an error `out` is empty. */
+int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
+                        struct dbr_fs *fs);
 
 #endif

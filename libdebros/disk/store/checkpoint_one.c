@@ -23,6 +23,7 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
     }
     int rc = SQLITE_IOERR;
     dbr_vfs_error(store->vfs, true);
+    dbr_checks_set_met(NULL);
     if (dbr_wal_exclude_moves(wal)) {
         rc = cuts ? dbr_checkpointer_cut(db->checkpointer, &db->wal_pages)
                   : dbr_db_checkpoint(db, &why, words);
@@ -34,6 +35,9 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
         return 0;
     }
     err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
+    if (dbr_fault_met(err) == ns) {
+        return 0; /* the WAL keeps its pages until they are repaired */
+    }
     return dbr_detail_set(detail, err == 0 ? DEBROS_EIO : err,
                           "%s/db/%s.db: checkpoint: %s", store->fs->root, ns->name, why);
 }

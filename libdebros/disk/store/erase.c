@@ -3,6 +3,27 @@
 #include <stdio.h>
 
 #include "db/dedup.h"
+#include "pages/proposals.h"
+#include "store/quarantine.h"
+#include "store/replicate.h"
+
+#define FAR_STEP (1U << 29)
+
+/* This is the way out for a namespace without a good copy. So it needs no old page. */
+static int give_up(struct dbr_store *store, struct dbr_namespace *ns,
+                   debros_detail *detail)
+{
+    if ((!ns->differs && ns->checks.n_damaged == 0) || ns->fault.is_erased || ns->begun ||
+        dbr_proposals_exist(dbr_pages_of(ns->db))) {
+        return 0;
+    }
+    dbr_fault_begin(store, ns, "%s is damaged, and is being erased",
+                    ns->checks.checksums.database);
+    int err = dbr_quarantine(store, ns, detail);
+    err = err == 0 ? dbr_keep_and_empty(store, ns, detail) : err;
+    ns->fault.is_erased = err == 0;
+    return err;
+}
 
 int dbr_erase_find(struct dbr_apply *a, const char *name, struct dbr_namespace **out)
 {
@@ -19,13 +40,14 @@ int dbr_erase_find(struct dbr_apply *a, const char *name, struct dbr_namespace *
         *out = NULL;
         return rc == SQLITE_DONE ? 0 : dbr_apply_storage_error(a, store->system, rc);
     }
-    return a->is_inline ? DBR_APPLY_LATER
-                        : dbr_namespace_open(store, name, 0, out, &a->job->detail);
+    int err = a->is_inline ? DBR_APPLY_LATER
+                           : dbr_namespace_open(store, name, 0, out, &a->job->detail);
+    return err == 0 ? give_up(store, *out, &a->job->detail) : err;
 }
 
 /* As sqlite3.h describes it for SQLITE_DBCONFIG_RESET_DATABASE. The schema version goes
  * on counting, because readers notice a new schema by it. */
-static int reset(struct dbr_db *db)
+static int reset(struct dbr_db *db, uint64_t step)
 {
     char pragma[48];
     sqlite3_stmt *stmt = NULL;
@@ -37,7 +59,7 @@ static int reset(struct dbr_db *db)
         return rc;
     }
     (void)snprintf(pragma, sizeof(pragma), "PRAGMA schema_version = %lld",
-                   (long long)version + 1);
+                   (long long)version + (long long)step);
     (void)sqlite3_limit(db->sql, SQLITE_LIMIT_ATTACHED, 1);
     (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL);
     (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_RESET_DATABASE, 1, NULL);
@@ -59,6 +81,7 @@ int dbr_erase_run(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     ns->db->proposes = a->proposes;
     ns->is_stale = true; /* no statement of a user may run with the settings of reset() */
-    int rc = reset(ns->db);
+    /* An emptied database has lost its count, and must not meet that of the others. */
+    int rc = reset(ns->db, ns->fault.is_erased ? FAR_STEP + a->proposes % FAR_STEP : 1);
     return rc == SQLITE_OK ? dbr_apply_begin(a, ns) : dbr_apply_storage_error(a, ns, rc);
 }

@@ -101,6 +101,13 @@ static bool stages_image(const struct dbr_apply *a, const struct dbr_apply_item 
 static int run_new(struct dbr_apply *a, const struct dbr_apply_item *item,
                    struct dbr_namespace *ns)
 {
+    if (is_command(item, DBR_CMD_IMAGE)) {
+        int err = a->is_inline ? DBR_APPLY_LATER
+                               : dbr_fault_look(a->store, ns, &a->job->detail);
+        if (err != 0) {
+            return err;
+        }
+    }
     if (stages_image(a, item, ns)) {
         return DBR_APPLY_LATER;
     }
@@ -161,12 +168,10 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
 
 /* ---- Transactions of SQLite -------------------------------------------------------- */
 
-static int admit(struct dbr_apply *a, const struct dbr_namespace *ns)
+static int admit(struct dbr_apply *a, struct dbr_namespace *ns)
 {
-    if (ns->differs) { /* all others would get what it holds */
-        return dbr_detail_set(&a->job->detail, DEBROS_ECANCELED,
-                              "%s: nothing is written until another member leads",
-                              a->store->differs);
+    if (ns->differs && !ns->fault.is_erased) { /* all others would get what it holds */
+        return dbr_fault_refuse(ns, &a->job->detail);
     }
     return a->is_inline && !dbr_namespace_has_sum(ns) ? DBR_APPLY_LATER : 0;
 }
@@ -293,7 +298,7 @@ static int run_batch(struct dbr_apply *a)
     dbr_vfs_set_proposing(a->store->vfs, true);
     int err = a->job->is_trial ? dbr_tx_try(a, &a->job->batch.entry) : propose(a);
     dbr_vfs_set_proposing(a->store->vfs, false);
-    if (err == DEBROS_ESQL) {
+    if (err == DEBROS_ESQL || dbr_fault_met(err) != NULL) {
         distrust(a->store);
     }
     if (err != 0) {
@@ -322,6 +327,9 @@ static int execute_batch(struct dbr_apply *a)
     if (err == 0 && store->proposed == NULL) {
         err = dbr_replicate_settle(a);
     }
+    if (err == 0 && store->system->differs) { /* the rights may be old */
+        err = dbr_fault_refuse(store->system, &a->job->detail);
+    }
     err = err == 0 ? run_batch(a) : err;
     a->job->is_staged = false;
     if (err == 0 && a->hold != NULL && a->hold->is_staged &&
@@ -333,6 +341,17 @@ static int execute_batch(struct dbr_apply *a)
     return err;
 }
 
+/* Nothing is in the log, so damage ends only these requests. */
+static void tell_damage(struct dbr_apply_job *job)
+{
+    const struct dbr_namespace *ns = dbr_fault_met(job->status);
+    job->damaged[0] = '\0';
+    if (ns != NULL) {
+        memcpy(job->damaged, ns->name, sizeof(job->damaged));
+        job->status = DEBROS_ECANCELED;
+    }
+}
+
 void dbr_execute_long(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_apply a = {.store = store,
@@ -341,6 +360,7 @@ void dbr_execute_long(struct dbr_store *store, struct dbr_apply_job *job)
                           .is_long = job->type == DBR_APPLY_LONG,
                           .proposes = DBR_PROPOSAL_UNNUMBERED};
     if (a.is_long) {
+        dbr_checks_set_met(NULL);
         job->status = dbr_long_write_run(&a);
         return;
     }
@@ -363,5 +383,6 @@ bool dbr_execute(struct dbr_store *store, struct dbr_apply_job *job, bool is_inl
     } else {
         job->status = dbr_encode_run(&a);
     }
+    tell_damage(job);
     return !is_inline || job->status == 0;
 }

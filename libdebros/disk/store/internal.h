@@ -17,10 +17,12 @@
 #include "pages/ranges.h"
 #include "slots.h"
 #include "store.h"
+#include "store/fault.h"
 #include "store/moves.h"
 #include "store/lost_stage.h"
 #include "store/stage_list.h"
 #include "store/wal_plan.h"
+#include "vfs/checks.h"
 
 #define DBR_STORE_READERS_KEPT 64u /* connections of one reader, at most */
 #define DBR_STORE_PARTITION_READERS                                                      \
@@ -61,7 +63,9 @@ struct dbr_namespace {
     uint64_t proposed_at; /* the newest entry that may have a proposal for it */
     uint64_t image_at;    /* the entry that has all of its pages */
     bool is_paged;        /* all replicas hold the same pages */
-    bool differs;         /* this one does not; guarded by the store's lock */
+    atomic_bool differs;  /* this one does not; changed under the store's lock */
+    struct dbr_fault fault;
+    struct dbr_checks checks;
     enum dbr_lost_stage lost;
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
     struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */
@@ -82,7 +86,7 @@ struct dbr_namespace {
         bool is_deferred; /* deferred.h */
         bool is_kept;     /* a copy of the database that it replaces was tried: keep.c */
         bool has_image;
-        bool is_damaged; /* a page that they change */
+        uint64_t sum; /* what the sum becomes */
         uint64_t due_ms;
         uint64_t clock_ms;
         struct dbr_buf keys; /* of the entry whose end is missing: Pages.keys */
@@ -110,7 +114,12 @@ struct dbr_store {
     struct dbr_vfs *vfs;
     uint64_t applied_at_open;
     uint64_t committed_at_open;
+    uint64_t logged_at_open; /* the last entry of the log */
+    uint64_t durable;        /* the log's snapshot at open, or the last one installed */
     _Atomic uint64_t applied; /* all files hold everything up to here, committed */
+    /* The applier holds it while it opens or closes databases, and repair_jobs.h while
+     * it uses one. Recursive; take it before `lock`. */
+    pthread_mutex_t opening;
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct dbr_namespace *namespaces; /* hash; the applier alone changes it, under lock */
@@ -146,7 +155,7 @@ struct dbr_store {
     uint32_t feature_level;         /* that the cluster uses */
     uint64_t gap_from, gap_to;      /* the indexes that the log of an heir has skipped */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
-    char differs[DBR_DIFFERS];      /* the last namespace that did */
+    uint64_t n_repaired;            /* databases, and pages of those that are gone */
     char bad_index[DBR_BAD_INDEX];  /* on the current time, from before DBR_FEATURE_DATES;
                                        "": none is known */
     /* No answer of an entry behind it says that there is no such namespace: requests need
@@ -210,6 +219,15 @@ struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *na
  * `applied`. */
 int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t applied,
                        struct dbr_namespace **out, debros_detail *detail);
+/* The same for one that must have a file. Without it, it differs. */
+int dbr_namespace_require(struct dbr_store *store, const char *name,
+                          debros_detail *detail);
+/* For one that differs, and that nobody uses: see `is_closed` in fault.h. If its files
+ * are damaged, it stays closed without an error. */
+int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
+                              debros_detail *detail);
+int dbr_namespace_open_files(struct dbr_store *store, struct dbr_namespace *ns,
+                             bool creates, debros_detail *detail);
 /* Another connection in the applier's place, with other date functions. No transaction is
  * under way. */
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
@@ -226,6 +244,10 @@ void dbr_namespaces_close(struct dbr_store *store);
 int dbr_namespaces_open(struct dbr_store *store, debros_detail *detail);
 /* Reads `created` of all anew, from the applier's view of _system. */
 int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail);
+/* The same for committed entries. If it meets damage, _system differs. */
+int dbr_namespaces_follow(struct dbr_store *store, debros_detail *detail);
+/* _system has its committed state again: it ends to differ, if it can be read. */
+int dbr_namespaces_resume(struct dbr_store *store, debros_detail *detail);
 /* The access table, as _system has it now. NULL: it cannot be read. */
 struct dbr_access *dbr_namespaces_access(struct dbr_store *store);
 /* Shows readers what _system knows, after a commit. */

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "base/detail.h"
 #include "db/copy.h"
 #include "files/path.h"
 #include "pages/pages.h"
@@ -77,15 +78,52 @@ static int move(struct dbr_fs *fs, const char *name, const char *suffix)
     return fs->ops->exists(fs, from) ? fs->ops->rename(fs, from, to) : 0;
 }
 
-/* The swap removes what stays behind. */
-void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
+static bool has_file(struct dbr_fs *fs, const char *name)
 {
-    char name[sizeof(ns->name)];
-    memcpy(name, ns->name, sizeof(name));
-    dbr_namespace_remove(store, ns);
+    char path[DBR_PATH_MAX];
+    uint64_t size = 0;
+    dbr_namespace_path(path, name);
+    return dbr_fs_size_of(fs, path, &size) != 0 || size > 0;
+}
+
+static void move_files(struct dbr_store *store, const char *name)
+{
+    if (!has_file(store->fs, name)) {
+        return;
+    }
     int err = dbr_disk_is_short(&store->config, store->log) ? DEBROS_ENOSPC
                                                             : make_place(store->fs, name);
     err = err == 0 ? move(store->fs, name, ".db") : err;
     err = err == 0 ? move(store->fs, name, ".db-wal") : err;
     tell(store, name, err);
+}
+
+/* The swap removes what stays behind. */
+void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char name[sizeof(ns->name)];
+    bool is_empty = !ns->fault.is_closed && ns->applied == 0;
+    memcpy(name, ns->name, sizeof(name));
+    dbr_namespace_remove(store, ns);
+    if (!is_empty) {
+        move_files(store, name);
+    }
+}
+
+int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
+                       debros_detail *detail)
+{
+    static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums"};
+    struct dbr_fs *fs = store->fs;
+    char path[DBR_PATH_MAX];
+    int err = 0;
+    move_files(store, ns->name);
+    for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
+        dbr_path_format(path, DBR_DB_FOLDER "/%s%s", ns->name, suffixes[i]);
+        err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;
+    }
+    err = err == 0 ? fs->ops->sync_dir(fs, DBR_DB_FOLDER) : err;
+    return err == 0 ? dbr_namespace_open_files(store, ns, true, detail)
+                    : dbr_detail_set(detail, err, "%s/%s: cannot be removed: %s",
+                                     fs->root, path, debros_strerror(err));
 }

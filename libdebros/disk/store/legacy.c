@@ -20,10 +20,29 @@ static int vacuum(struct dbr_apply *a, const struct dbr_apply_item *item,
     return err != 0 ? err : dbr_attempt_run(a, item, ns, DBR_ATTEMPT_DONE);
 }
 
+/* Statements need their database, and _system to find it. */
+static bool leaves_out(struct dbr_store *store, const struct dbr_apply_item *item)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, item->transaction->ns);
+    if (!store->system->differs && (ns == NULL || !ns->differs)) {
+        return false;
+    }
+    if (ns != NULL && item->index > ns->applied) {
+        if (!ns->differs) {
+            dbr_replicate_differs(store, ns, item->index);
+        }
+        dbr_fault_miss(ns, (struct dbr_committed){.index = item->index});
+    }
+    return true;
+}
+
 static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_namespace *ns = NULL;
     bool is_answered = false;
+    if (leaves_out(a->store, item)) {
+        return 0;
+    }
     int err = dbr_namespace_for(a->store, item->transaction->ns, item->index, &ns,
                                 &a->job->detail);
     if (err == 0) {

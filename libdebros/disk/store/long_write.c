@@ -217,6 +217,7 @@ int dbr_long_write_run(struct dbr_apply *a)
     }
     a->hold = hold;
     a->job->is_staged = false;
+    a->job->damaged[0] = '\0';
     vfs.is_awaited = &hold->ends;
     dbr_vfs_enter(&vfs);
     dbr_vfs_set_time(a->store->vfs, item.time_ms);
@@ -229,6 +230,11 @@ int dbr_long_write_run(struct dbr_apply *a)
         dbr_assert(!hold->has_run);
         hold->status = run_write(a, &item);
         hold->detail = a->job->detail;
+        hold->met = dbr_checks_met();
+    }
+    if (err != 0 && dbr_checks_met() != NULL) {
+        memcpy(a->job->damaged, hold->ns.name, sizeof(a->job->damaged));
+        err = DEBROS_ECANCELED;
     }
     hold->has_run = true;
     dbr_vfs_leave();
@@ -274,6 +280,7 @@ int dbr_long_write_stamp(struct dbr_apply *a, const struct dbr_apply_item *item,
     if (hold->status != 0) {
         ns->is_stale = true;
         a->job->detail = hold->detail;
+        dbr_checks_set_met(hold->met);
         return hold->status;
     }
     dbr_proposals_number(dbr_pages_of(ns->db), a->proposes);

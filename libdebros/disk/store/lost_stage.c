@@ -6,7 +6,7 @@
 void dbr_lost_stage_skip(struct dbr_store *store)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        if (ns->lost != DBR_LOST_STAMP) {
+        if (ns->lost != DBR_LOST_STAMP || !ns->differs || ns->fault.is_closed) {
             continue;
         }
         dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
@@ -15,9 +15,7 @@ void dbr_lost_stage_skip(struct dbr_store *store)
                 "acknowledged none of them",
                 ns->name, (unsigned long long)ns->applied);
         ns->lost = DBR_LOST_SKIPPED;
-        (void)pthread_mutex_lock(&store->lock);
-        ns->differs = false;
-        (void)pthread_mutex_unlock(&store->lock);
+        dbr_fault_end(store, ns);
     }
 }
 

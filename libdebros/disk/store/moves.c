@@ -67,7 +67,8 @@ static int explain(struct dbr_store *store, const struct dbr_wal_move *move, int
                    debros_detail *detail)
 {
     char damage[DBR_VFS_DAMAGE];
-    bool is_damaged = err == DEBROS_EIO && dbr_vfs_damage(store->vfs, damage)[0] != '\0';
+    bool is_damaged =
+        !dbr_is_exhaustion(err) && dbr_vfs_damage(store->vfs, damage)[0] != '\0';
     return dbr_detail_set(detail, err, "%s/%s: checkpoint: %s", store->fs->root,
                           dbr_wal_move_path(move),
                           is_damaged ? damage : debros_strerror(err));
@@ -98,7 +99,7 @@ static bool step_checkpoint(struct dbr_store *store, struct checkpoint *c,
     if (c->at < c->n_flushes) {
         struct dbr_wal_move *flush = &c->flushes[c->at++];
         int err = dbr_wal_move_step(flush, 1);
-        err = c->is_write && dbr_is_exhaustion(err) ? 0 : err;
+        err = c->is_write && dbr_wal_move_is_put_off(err) ? 0 : err;
         job->status = err == 0 ? 0 : explain(store, flush, err, &job->detail);
         return err != 0;
     }
@@ -246,7 +247,7 @@ int dbr_moves_complete(struct dbr_store *store, struct dbr_namespace *ns,
         has_ended = step_move(store, move);
     }
     int err = finish(store, move, &why);
-    if (err == 0 || dbr_is_exhaustion(err)) {
+    if (err == 0 || dbr_wal_move_is_put_off(err)) {
         return 0;
     }
     *detail = why;

@@ -4,6 +4,7 @@
 #include "access/partitions.h"
 #include "base/check.h"
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "db/dedup.h"
 #include "db/run.h"
@@ -28,8 +29,16 @@ struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *na
     return ns;
 }
 
-static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
+static void path_of(char out[DBR_PATH_MAX], const struct dbr_namespace *ns,
+                    bool is_stand_in)
 {
+    dbr_path_format(out, "%s/%s.db", is_stand_in ? DBR_VFS_TEMPORARY : DBR_DB_FOLDER,
+                    ns->name);
+}
+
+static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    char stand_in[DBR_PATH_MAX];
     if (ns->db != NULL) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
@@ -37,15 +46,30 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
         (void)dbr_leftovers_cut_pages(dbr_pages_of(ns->db)->wal.database, UINT64_MAX);
         (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
     }
+    /* The applier's connection is the last: it alone may checkpoint. */
+    for (size_t i = 0; ns->readers != NULL && i < dbr_store_connections(store); i++) {
+        if (ns->readers[i] != NULL) {
+            dbr_db_close(ns->readers[i]);
+            ns->readers[i] = NULL;
+        }
+    }
+    dbr_db_close(ns->db);
+    ns->db = NULL;
+    if (ns->fault.is_closed) {
+        path_of(stand_in, ns, true);
+        (void)store->fs->ops->remove(store->fs, stand_in);
+    }
+}
+
+static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    close_connections(store, ns);
+    store->n_repaired += ns->checks.n_repaired + ns->checks.n_damaged + ns->differs;
+    dbr_checks_finish(&ns->checks);
     dbr_changes_cut(&ns->incoming.changes, NULL);
     dbr_buf_finish(&ns->incoming.keys);
     dbr_ranges_finish(&ns->ranges);
-    /* The applier's connection is the last: it alone may checkpoint. */
-    for (size_t i = 0; ns->readers != NULL && i < dbr_store_connections(store); i++) {
-        dbr_db_close(ns->readers[i]);
-    }
     dbr_free(ns->readers);
-    dbr_db_close(ns->db);
     dbr_free(ns);
 }
 
@@ -56,6 +80,9 @@ static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *
         return NULL;
     }
     (void)snprintf(ns->name, sizeof(ns->name), "%s", name);
+    char path[DBR_PATH_MAX];
+    dbr_namespace_path(path, name);
+    dbr_checks_init(&ns->checks, store->vfs, path);
     ns->is_partition = strchr(name, DBR_PARTITION_MARK) != NULL;
     ns->readers = dbr_calloc(dbr_store_connections(store), sizeof(struct dbr_db *));
     if (ns->readers != NULL) {
@@ -72,11 +99,13 @@ static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *
 
 void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
 {
+    (void)pthread_mutex_lock(&store->opening);
     (void)pthread_mutex_lock(&store->lock);
     HASH_DEL(store->namespaces, ns);
     (void)pthread_mutex_unlock(&store->lock);
     store->system = store->system == ns ? NULL : store->system;
     namespace_close(store, ns);
+    (void)pthread_mutex_unlock(&store->opening);
 }
 
 /* Pages count for the limit of staging when they leave SQLite's cache. Without memory
@@ -95,32 +124,134 @@ void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db
     }
 }
 
-/* The applier's connection. */
+/* A connection of the applier, and what it has found. */
+struct opened {
+    bool is_stand_in;
+    struct dbr_db *db; /* also after an error */
+    uint64_t applied;  /* at first: what a new file gets */
+    bool is_paged;
+};
+
 static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
-                        struct dbr_dates_set dates, uint64_t applied, uint64_t *reached,
-                        struct dbr_db **out, debros_detail *detail)
+                        struct dbr_dates_set dates, struct opened *out,
+                        debros_detail *detail)
 {
     char path[DBR_PATH_MAX];
-    dbr_namespace_path(path, ns->name);
+    path_of(path, ns, out->is_stand_in);
     bool system = strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) == 0;
-    int err = dbr_db_open_applier(out, store->vfs, path, system, dates, detail);
+    int err = dbr_db_open_applier(&out->db, store->vfs, path, system, dates, detail);
     if (err == 0) {
-        (*out)->max_steps = store->config.max_steps;
-        (*out)->ns = ns->name;
-        dbr_namespace_limit_cache(ns, *out, store->config.stage_pages);
-        err = dbr_dedup_open(*out, applied, reached, detail);
+        out->db->max_steps = store->config.max_steps;
+        out->db->ns = ns->name;
+        dbr_namespace_limit_cache(ns, out->db, store->config.stage_pages);
+        err = dbr_dedup_open(out->db, out->applied, &out->applied, detail);
     }
-    if (err == 0 && (dbr_kv_open(*out) != SQLITE_OK ||
-                     dbr_dedup_is_paged(*out, &ns->is_paged) != SQLITE_OK)) {
+    if (err == 0 && (dbr_kv_open(out->db) != SQLITE_OK ||
+                     dbr_dedup_is_paged(out->db, &out->is_paged) != SQLITE_OK)) {
         char words[DBR_VFS_DAMAGE];
         err = dbr_detail_set(detail, DEBROS_EIO, "%s: %s", path,
-                             dbr_db_message(*out, words));
+                             dbr_db_message(out->db, words));
     }
     return err;
 }
 
-int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t applied,
-                       struct dbr_namespace **out, debros_detail *detail)
+/* It takes the place of all connections. */
+static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct opened *o)
+{
+    if (ns->db != NULL) {
+        dbr_moves_cancel(store);
+        close_connections(store, ns);
+    }
+    ns->db = o->db;
+    ns->applied = ns->reached = o->applied;
+    ns->is_paged = o->is_paged;
+    ns->fault.is_closed = o->is_stand_in;
+    if (dbr_namespace_limit(store, ns) != 0) {
+        (void)dbr_db_size(ns->db, &ns->size); /* or with the next commit */
+    }
+    if (strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
+        dbr_wal_let_wait(&dbr_pages_of(ns->db)->wal);
+    }
+}
+
+int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
+                              debros_detail *detail)
+{
+    struct opened o = {.is_stand_in = true};
+    dbr_assert(ns->differs);
+    (void)dbr_vfs_error(store->vfs, true);
+    int err = ns->fault.is_closed
+                  ? 0
+                  : open_applier(store, ns, DBR_DATES_FIRST_SET, &o, detail);
+    if (err != 0) {
+        dbr_db_close(o.db);
+        return err;
+    }
+    (void)pthread_mutex_lock(&store->opening);
+    if (o.db != NULL) {
+        use(store, ns, &o);
+    }
+    ns->fault.is_behind = false;
+    ns->checks.is_trusted = true; /* a repair has nothing better */
+    atomic_store(&ns->checks.is_lost, false);
+    (void)pthread_mutex_unlock(&store->opening);
+    (void)dbr_vfs_error(store->vfs, true);
+    dbr_checks_set_met(NULL);
+    return 0;
+}
+
+/* Not for a write that fails, a refused file, or another format. */
+static bool is_damaged(struct dbr_store *store, const struct dbr_namespace *ns,
+                       const struct opened *o, int err)
+{
+    return err == DEBROS_EIO && !ns->checks.is_trusted &&
+           (dbr_fault_met(err) == ns || ns->checks.n_damaged > 0 ||
+            (dbr_vfs_error(store->vfs, false) == 0 &&
+             (o->db == NULL || sqlite3_errcode(o->db->sql) == SQLITE_CORRUPT)));
+}
+
+static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool creates,
+                      uint64_t applied, debros_detail *detail)
+{
+    const char *path = ns->checks.checksums.database;
+    struct opened o = {.applied = applied};
+    debros_detail why = {.text = ""};
+    int err = dbr_checks_load(&ns->checks);
+    if (err != 0) {
+        return dbr_detail_set(detail, dbr_is_exhaustion(err) ? err : DEBROS_EIO,
+                              "%s: cannot be opened: %s", path, dbr_exhaustion_text(err));
+    }
+    if (ns->checks.checksums.n_pages == 0 && !creates) {
+        dbr_fault_begin(store, ns, "%s is missing or empty", path);
+        return dbr_namespace_close_files(store, ns, detail);
+    }
+    err = open_applier(store, ns, DBR_DATES_FIRST_SET, &o, &why);
+    if (err == 0) {
+        use(store, ns, &o);
+        return 0;
+    }
+    bool is_bad = is_damaged(store, ns, &o, err);
+    dbr_db_close(o.db);
+    if (!is_bad) {
+        return dbr_detail_set(detail, err, "%s", why.text);
+    }
+    dbr_fault_begin(store, ns, "%s", why.text);
+    return dbr_namespace_close_files(store, ns, detail);
+}
+
+int dbr_namespace_open_files(struct dbr_store *store, struct dbr_namespace *ns,
+                             bool creates, debros_detail *detail)
+{
+    dbr_assert(ns->fault.is_closed);
+    (void)pthread_mutex_lock(&store->opening);
+    int err = open_files(store, ns, creates, 0, detail);
+    (void)pthread_mutex_unlock(&store->opening);
+    return err;
+}
+
+static int find_or_open(struct dbr_store *store, const char *name, bool creates,
+                        uint64_t applied, struct dbr_namespace **out,
+                        debros_detail *detail)
 {
     DBR_FAILPOINT("store.namespace.open");
     dbr_assert(dbr_namespace_name_ok(name));
@@ -128,39 +259,47 @@ int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t appli
     if (*out != NULL) {
         return 0;
     }
+    (void)pthread_mutex_lock(&store->opening);
     struct dbr_namespace *ns = namespace_add(store, name);
-    if (ns == NULL) {
-        return dbr_detail_set(detail, DEBROS_ENOMEM, "namespace %s: out of memory", name);
-    }
-    int err = open_applier(store, ns, DBR_DATES_FIRST_SET, applied, &ns->applied, &ns->db,
-                           detail);
-    if (err != 0) {
+    int err = ns != NULL ? open_files(store, ns, creates, applied, detail)
+                         : dbr_detail_set(detail, DEBROS_ENOMEM,
+                                          "namespace %s: out of memory", name);
+    if (err != 0 && ns != NULL) {
         dbr_namespace_remove(store, ns);
-        return err;
+    } else if (err == 0 && store->ready) { /* an earlier attempt has made its file */
+        ns->checks.is_trusted = true;
     }
-    if (dbr_namespace_limit(store, ns) != 0) {
-        (void)dbr_db_size(ns->db, &ns->size); /* or with the next commit */
-    }
-    if (strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
-        dbr_wal_let_wait(&dbr_pages_of(ns->db)->wal);
-    }
-    *out = ns;
-    return 0;
+    (void)pthread_mutex_unlock(&store->opening);
+    *out = err == 0 ? ns : NULL;
+    return err;
+}
+
+int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t applied,
+                       struct dbr_namespace **out, debros_detail *detail)
+{
+    return find_or_open(store, name, true, applied, out, detail);
+}
+
+int dbr_namespace_require(struct dbr_store *store, const char *name,
+                          debros_detail *detail)
+{
+    struct dbr_namespace *ns = NULL;
+    return find_or_open(store, name, false, 0, &ns, detail);
 }
 
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
                              struct dbr_dates_set dates, debros_detail *detail)
 {
-    struct dbr_db *db = NULL;
-    uint64_t applied = 0;
-    int err = open_applier(store, ns, dates, 0, &applied, &db, detail);
+    struct opened o = {.is_stand_in = ns->fault.is_closed};
+    int err = open_applier(store, ns, dates, &o, detail);
     if (err != 0) {
-        dbr_db_close(db);
+        dbr_db_close(o.db);
         return err;
     }
-    db->wal_pages = ns->db->wal_pages;
+    o.db->wal_pages = ns->db->wal_pages;
     dbr_db_close(ns->db);
-    ns->db = db;
+    ns->db = o.db;
+    ns->is_paged = o.is_paged;
     return 0;
 }
 
@@ -360,7 +499,7 @@ static int reload_moving(struct dbr_store *store)
     return rc;
 }
 
-struct dbr_access *dbr_namespaces_access(struct dbr_store *store)
+static struct dbr_access *read_access(struct dbr_store *store)
 {
     struct dbr_access *access = NULL;
     sqlite3_stmt *stmt = NULL;
@@ -387,6 +526,16 @@ struct dbr_access *dbr_namespaces_access(struct dbr_store *store)
     }
     dbr_rows_finish(&rows);
     dbr_arena_finish(&arena);
+    return access;
+}
+
+struct dbr_access *dbr_namespaces_access(struct dbr_store *store)
+{
+    dbr_checks_set_met(NULL);
+    struct dbr_access *access = store->system->differs ? NULL : read_access(store);
+    if (access == NULL && dbr_fault_met(DEBROS_EIO) == store->system) {
+        dbr_fault_stall(store, store->system);
+    }
     return access;
 }
 
@@ -436,7 +585,18 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-void dbr_namespaces_publish(struct dbr_store *store)
+int dbr_namespaces_follow(struct dbr_store *store, debros_detail *detail)
+{
+    int err = dbr_namespaces_reload(store, detail);
+    if (dbr_fault_met(err) != store->system) {
+        return err;
+    }
+    dbr_fault_stall(store, store->system);
+    store->registry_stale = true;
+    return 0;
+}
+
+static void publish(struct dbr_store *store)
 {
     bool has_moving = false;
     (void)pthread_mutex_lock(&store->lock);
@@ -450,6 +610,23 @@ void dbr_namespaces_publish(struct dbr_store *store)
     }
     atomic_store(&store->has_moving, has_moving);
     (void)pthread_mutex_unlock(&store->lock);
+}
+
+void dbr_namespaces_publish(struct dbr_store *store)
+{
+    if (!store->system->differs) {
+        publish(store);
+    }
+}
+
+int dbr_namespaces_resume(struct dbr_store *store, debros_detail *detail)
+{
+    int err = dbr_namespaces_follow(store, detail);
+    if (err == 0 && !store->registry_stale) {
+        publish(store);
+        dbr_fault_end(store, store->system);
+    }
+    return err;
 }
 
 int dbr_namespace_for(struct dbr_store *store, const char *name, uint64_t index,

@@ -87,6 +87,7 @@ static bool enter(struct dbr_store *store, const struct dbr_query_job *job, bool
         ns = NULL;
     }
     (void)pthread_mutex_unlock(&store->lock);
+    dbr_checks_set_met(NULL);
     *out = ns;
     return is_in;
 }
@@ -216,6 +217,27 @@ static int answer(struct dbr_store *store, struct dbr_query_job *job,
     return 0;
 }
 
+/* Between enter() and leave(). _system says which namespaces exist, and who may read. */
+static bool differs(const struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    return store->ready && (store->system->differs || (ns != NULL && ns->differs));
+}
+
+/* SQLite may go on after a read that has failed, and remember what it has made of it. */
+static void fail_by_damage(struct dbr_store *store, struct dbr_query_job *job,
+                           struct dbr_namespace *ns, size_t reader)
+{
+    char words[DBR_VFS_DAMAGE];
+    dbr_db_close(ns->readers[reader]);
+    ns->readers[reader] = NULL;
+    job->is_damaged = true;
+    (void)dbr_sql_reply_fail(job->reply, DEBROS_EIO, "%s",
+                             dbr_vfs_damage(store->vfs, words));
+    job->reply->reason = DEBROS_REASON_DAMAGED;
+    job->reply->n_results = 0;
+    job->reply->failed = 0;
+}
+
 void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t reader)
 {
     dbr_assert(reader < store->config.n_readers);
@@ -231,7 +253,8 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
     (void)enter(store, job, true, &ns);
     debros_detail detail = {{0}};
     int err = 0;
-    if (ns == NULL) {
+    job->is_damaged = differs(store, ns);
+    if (ns == NULL && !job->is_damaged) {
         /* _system is missing only after a swap that failed. */
         err = dbr_detail_set(&detail, store->ready ? DEBROS_ENOTFOUND : DEBROS_ESTATE,
                              store->ready ? "there is no namespace '%s'"
@@ -240,7 +263,7 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
         (void)dbr_detail_reason(&detail,
                                 store->ready ? DEBROS_REASON_NO_SUCH_NAMESPACE : 0, err);
         reply->index = store->ready ? atomic_load(&store->applied) : 0;
-    } else if (ns->differs) {
+    } else if (job->is_damaged) {
         err = dbr_detail_set(&detail, DEBROS_ESTATE,
                              "this node's copy of the namespace '%s' differs from the "
                              "leader's and is replaced: ask another member; if all "
@@ -253,6 +276,9 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
     if (err != 0) {
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
         reply->reason = debros_detail_reason(&detail);
+    }
+    if (ns != NULL && dbr_checks_met() != NULL) {
+        fail_by_damage(store, job, ns, reader);
     }
     if (!leave(store, job, ns, false) && (job->reply = dbr_sql_reply_create()) != NULL) {
         (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOTFOUND,
@@ -287,6 +313,7 @@ static bool try_query(struct dbr_store *store, struct dbr_query_job *job,
     db->pages_read = 0;
     run_query(store, job, db, job->reply);
     db->quick = false;
+    db->stopped = db->stopped || dbr_checks_met() != NULL;
     if (db->stopped) {
         dbr_sql_reply_destroy(job->reply);
         job->reply = NULL;
@@ -312,7 +339,7 @@ bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job)
         return false;
     }
     struct dbr_db *db = ns == NULL ? NULL : find_quick(store, ns, job->statement.sql);
-    bool done = db != NULL && !ns->differs && has_small_params(&job->statement);
+    bool done = db != NULL && !differs(store, ns) && has_small_params(&job->statement);
     if (done) {
         db->quick_bytes = QUICK_BYTES;
         done = try_query(store, job, db);
@@ -332,9 +359,13 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
         !enter(store, job, false, &ns)) {
         return;
     }
-    if (ns != NULL && !ns->differs && open_reader(store, ns, i, &detail) == 0 &&
+    if (ns != NULL && !differs(store, ns) && open_reader(store, ns, i, &detail) == 0 &&
         !dbr_db_was_slow(ns->readers[i], job->statement.sql)) {
         (void)try_query(store, job, ns->readers[i]);
+    }
+    if (ns != NULL && dbr_checks_met() != NULL) {
+        dbr_db_close(ns->readers[i]);
+        ns->readers[i] = NULL;
     }
     (void)leave(store, job, ns, true);
 }

@@ -29,49 +29,53 @@ static bool is_partial(const struct dbr_namespace *ns)
     return ns->incoming.is_deferred || dbr_incoming_is_partial(dbr_pages_of(ns->db));
 }
 
-static void set_differs(struct dbr_store *store, struct dbr_namespace *ns, bool differs)
+void dbr_replicate_leave_out(struct dbr_namespace *ns)
 {
-    (void)pthread_mutex_lock(&store->lock);
-    ns->differs = differs;
-    (void)pthread_mutex_unlock(&store->lock);
+    dbr_fault_miss(ns, dbr_fault_committed(ns));
+    if (ns->incoming.number != 0) {
+        dbr_fault_miss(
+            ns, (struct dbr_committed){ns->incoming.number, true, ns->incoming.sum});
+    }
+    dbr_replicate_forget(ns);
 }
 
-static void begin_to_differ(struct dbr_store *store, struct dbr_namespace *ns)
+static bool needs_image(const struct dbr_namespace *ns)
 {
-    dbr_log(store->config.logger, DEBROS_LOG_ERROR, "store", "%s", store->differs);
-    set_differs(store, ns, true);
-    dbr_replicate_forget(ns);
+    return ns->differs && !ns->fault.is_replaying;
 }
 
 static void lack_pages(struct dbr_store *store, struct dbr_namespace *ns, uint64_t index)
 {
-    (void)snprintf(store->differs, sizeof(store->differs),
-                   "the namespace %s differs: the pages of entry %llu are lost (if no "
-                   "member has them, run `debros cluster recover`)",
-                   ns->name, (unsigned long long)index);
+    dbr_fault_begin(store, ns,
+                    "the namespace %s differs: the pages of entry %llu are lost (if no "
+                    "member has them, run `debros cluster recover`)",
+                    ns->name, (unsigned long long)index);
     ns->lost = DBR_LOST_STAMP;
-    begin_to_differ(store, ns);
+    dbr_replicate_leave_out(ns);
 }
 
 void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                            uint64_t index)
 {
-    (void)snprintf(store->differs, sizeof(store->differs),
-                   "the database of the namespace %s differs from the leader's since "
-                   "entry %llu",
-                   ns->name, (unsigned long long)index);
-    begin_to_differ(store, ns);
+    if (!ns->fault.is_replaying) { /* else the first cause says more */
+        dbr_fault_begin(store, ns,
+                        "the database of the namespace %s differs from the leader's "
+                        "since entry %llu",
+                        ns->name, (unsigned long long)index);
+    }
+    ns->fault.is_replaying = false;
+    dbr_replicate_leave_out(ns);
 }
 
-/* The entry is committed, so a leader has had the right page. */
-static void note_damage(struct dbr_store *store, struct dbr_namespace *ns)
+/* Damage stops only this database. */
+static int survive(struct dbr_store *store, struct dbr_namespace *ns, int err)
 {
-    char words[DBR_VFS_DAMAGE];
-    (void)dbr_vfs_damage(store->vfs, words);
-    (void)snprintf(store->differs, sizeof(store->differs), "%.*s (check the disk)",
-                   (int)strcspn(words, ":"), words);
-    (void)dbr_vfs_error(store->vfs, true);
-    begin_to_differ(store, ns);
+    if (dbr_fault_met(err) != ns) {
+        return err;
+    }
+    dbr_fault_stall(store, ns);
+    dbr_replicate_leave_out(ns);
+    return 0;
 }
 
 /* A member that cannot read the schema must know that before it is asked to lead. The
@@ -97,6 +101,23 @@ static void hide_before_image(const struct dbr_apply *a, struct dbr_namespace *n
     }
 }
 
+/* It has got an image. After a start, the log may have later changes of it too. */
+static int end_fault(struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    struct dbr_store *store = a->store;
+    ns->fault.is_behind = ns->fault.is_due = true;
+    if (ns->applied < ns->fault.committed.index) {
+        return 0;
+    }
+    store->changes_from =
+        ns->applied > store->changes_from ? ns->applied : store->changes_from;
+    if (ns == store->system) {
+        return dbr_namespaces_resume(store, &a->job->detail);
+    }
+    dbr_fault_end(store, ns);
+    return 0;
+}
+
 static int show(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     struct dbr_namespace_incoming *in = &ns->incoming;
@@ -106,7 +127,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
                          dbr_namespace_is_staged(ns))) {
         return DBR_APPLY_LATER;
     }
-    if (ns->differs && !in->is_kept) {
+    if (needs_image(ns) && ns->applied != 0 && !in->is_kept) {
         in->is_kept = true;
         dbr_keep_different(a->store, ns);
     }
@@ -127,9 +148,6 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     ns->is_stale = ns->is_paged = true;
     ns->is_replaced = ns->is_replaced || in->has_image;
-    if (ns->differs) {
-        set_differs(a->store, ns, false);
-    }
     if (dbr_namespace_limit(a->store, ns) != 0) {
         (void)dbr_pages_used(dbr_pages_of(ns->db), &ns->size); /* or with the next one */
     }
@@ -144,7 +162,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     if (has_new_schema) {
         read_schema(a->store, ns);
     }
-    return 0;
+    return needs_image(ns) ? end_fault(a, ns) : 0;
 }
 
 static int lack_memory(struct dbr_apply *a, uint64_t index)
@@ -199,6 +217,7 @@ static int take_keys(struct dbr_apply *a, struct dbr_namespace *ns,
     if (part->is_last) {
         dbr_buf_finish(&in->keys);
         in->number = part->number;
+        in->sum = part->sum_after;
         in->has_image = in->has_image || part->is_image;
         in->due_ms = part->due_ms;
         in->clock_ms = part->clock_ms;
@@ -239,18 +258,21 @@ static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t
         }
         return false;
     }
-    return !ns->differs || part->is_image ||
+    if (ns->fault.is_closed || (ns->differs && atomic_load(&ns->checks.is_lost))) {
+        return false;
+    }
+    return !needs_image(ns) || part->is_image ||
            (has_image && dbr_stage_id_equal(staged->id, part->staged));
 }
 
 /* A job that was short of something comes again: what was taken stays taken. */
-static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
-                     const struct dbr_sql_pages *part)
+static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
+                    const struct dbr_sql_pages *part)
 {
     if (part->number <= ns->applied || index <= ns->incoming.taken) {
         return 0;
     }
-    if (ns->differs && ns->incoming.taken != 0 && !is_partial(ns)) {
+    if (needs_image(ns) && ns->incoming.taken != 0 && !is_partial(ns)) {
         int err = show(a, ns); /* it has got all pages */
         if (err != 0) {
             return err;
@@ -272,9 +294,7 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     }
     int err = take_pages(a, ns, index, part);
     if (err == DEBROS_ENOTFOUND) {
-        if (ns->incoming.is_damaged) {
-            note_damage(a->store, ns);
-        } else if (part->staged.number != 0 && ns->lost != DBR_LOST_NOTHING) {
+        if (part->staged.number != 0 && ns->lost != DBR_LOST_NOTHING) {
             lack_pages(a->store, ns, index);
         } else {
             dbr_replicate_differs(a->store, ns, index);
@@ -287,6 +307,37 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     err = err == 0 ? take_keys(a, ns, part) : err;
     ns->incoming.taken = err == 0 ? index : ns->incoming.taken;
     return err;
+}
+
+/* The files of a closed database may still be repaired. An old image is no reason to give
+ * them up: the log may lack the pages of later changes. */
+static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
+                     const struct dbr_sql_pages *part)
+{
+    struct dbr_store *store = a->store;
+    bool replaces = ns->fault.is_closed && part->is_image && part->is_first &&
+                    index > store->logged_at_open;
+    int err = replaces ? dbr_keep_and_empty(store, ns, &a->job->detail) : 0;
+    err = err == 0 ? survive(store, ns, try_part(a, ns, index, part)) : err;
+    if (err == 0 && needs_image(ns) && part->is_last) {
+        dbr_fault_miss(ns, (struct dbr_committed){part->number, true, part->sum_after});
+        const struct dbr_staged *staged =
+            dbr_namespace_is_staged(ns) ? dbr_stages_sealed(store, ns) : NULL;
+        if (ns->incoming.taken == 0 && staged != NULL &&
+            dbr_stage_id_equal(staged->id, part->staged)) {
+            dbr_stage_list_drop(store, ns);
+        }
+    }
+    return err;
+}
+
+int dbr_replicate_again(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
+                        const struct dbr_sql_pages *part)
+{
+    if (part->is_first && is_partial(ns)) {
+        dbr_replicate_forget(ns);
+    }
+    return take_part(a, ns, index, part);
 }
 
 /* ---- Entries ---------------------------------------------------------------------- */
@@ -330,7 +381,7 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
             return DBR_APPLY_LATER; /* the registry has to be read */
         }
         if (err == 0 && a->is_inline &&
-            (!dbr_namespace_has_sum(ns) || dbr_namespace_is_staged(ns))) {
+            (!dbr_namespace_has_sum(ns) || ns->differs || dbr_namespace_is_staged(ns))) {
             return DBR_APPLY_LATER;
         }
         if (err == 0) {
@@ -348,7 +399,7 @@ int dbr_replicate_show(struct dbr_apply *a)
 {
     for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
         bool is_whole = ns->incoming.taken != 0 && !is_partial(ns);
-        int err = is_whole ? show(a, ns) : 0;
+        int err = is_whole ? survive(a->store, ns, show(a, ns)) : 0;
         if (err != 0) {
             return err;
         }
@@ -373,5 +424,5 @@ int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job
     return ns == NULL
                ? 0
                : dbr_detail_set(&job->detail, DEBROS_EBUSY,
-                                "%s: it waits for the leader's pages", store->differs);
+                                "%s: it waits for the leader's pages", ns->fault.why);
 }

@@ -16,6 +16,11 @@ int dbr_replicate_settle(struct dbr_apply *a);
 /* Forgets what entries have brought for `ns`, and readers do not see yet. */
 void dbr_replicate_forget(struct dbr_namespace *ns);
 
+/* The same for one that differs. It notes the state that it has missed. */
+void dbr_replicate_leave_out(struct dbr_namespace *ns);
+/* Takes a part that `ns` has left out, for resume.h. */
+int dbr_replicate_again(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
+                        const struct dbr_sql_pages *part);
 /* Readers are refused, and nothing is written, until all pages have come. */
 void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
                            uint64_t index);
@@ -30,5 +35,8 @@ int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job
 void dbr_keep_different(struct dbr_store *store, const struct dbr_namespace *ns);
 /* A snapshot replaces it: dbr_namespace_remove(), and its files move there. */
 void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns);
+/* An image replaces one that is closed: its files move there, and it gets empty ones. */
+int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
+                       debros_detail *detail);
 
 #endif

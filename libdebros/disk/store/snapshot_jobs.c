@@ -19,6 +19,8 @@
 #include "store/write_back.h"
 #include "vfs/wal_waiting.h"
 #include "replicate.h"
+#include "store/inventory.h"
+#include "store/quarantine.h"
 
 #define PAGE_COUNT 28  /* in page 1: be32, the size of the database */
 #define CELL_COUNT 103 /* the same: be16, the rows of its schema if they fit there */
@@ -123,6 +125,12 @@ static bool can_use_ranges(const struct dbr_store *store,
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
 {
     dbr_assert(job->type == DBR_APPLY_FREEZE && store->ready);
+    if (dbr_snapshot_view_take_doubts(store->snapshots)) {
+        DBR_FOREACH_NOT_HELD(ns, store)
+        {
+            (void)dbr_fault_look(store, ns, &job->detail);
+        }
+    }
     job->status = dbr_replicate_check(store, job);
     if (job->status != 0) {
         return;
@@ -169,7 +177,8 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
 /* Entries of the log may be missing in a file: after a start, _system can be ahead. */
 static bool holds_all_of_system(const struct dbr_store *store)
 {
-    return store->partial == 0 && atomic_load(&store->applied) >= store->system->applied;
+    return store->partial == 0 && !store->system->differs &&
+           atomic_load(&store->applied) >= store->system->applied;
 }
 
 static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
@@ -249,12 +258,12 @@ static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *d
 
 static int open_again(struct dbr_store *store, debros_detail *detail)
 {
-    int err = dbr_namespaces_open(store, detail);
+    int err = dbr_inventory_open(store, false, detail);
     if (err == 0) {
         err = dbr_catch_up_commit(store, detail);
     }
     if (err == 0) {
-        err = dbr_namespaces_reload(store, detail);
+        err = dbr_namespaces_follow(store, detail);
     }
     if (err == 0) {
         dbr_namespaces_publish(store);
@@ -269,12 +278,8 @@ void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job
     (void)dbr_vfs_error(store->vfs, true);
     dbr_proposed_drop(store, 1);
     store->partial = 0;
-    dbr_moves_cancel(store);
-    dbr_store_stop_queries(store);
-    dbr_snapshot_take_cancel(store->snapshots);
-    dbr_snapshot_view_cancel(store->snapshots);
-    dbr_backups_cancel(store);
-    dbr_cursors_cancel(store);
+    store->durable = index;
+    dbr_quarantine_begin(store);
     int err = swap_files(store, &index, &job->detail);
     if (err == 0) {
         err = open_again(store, &job->detail);

@@ -100,7 +100,13 @@ bool dbr_stages_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
     if (stage != NULL) {
         dbr_stages_give_back(store, stage);
     }
-    if (job->status != 0) {
+    if (dbr_fault_met(job->status) != NULL) {
+        char words[DBR_VFS_DAMAGE];
+        job->status = dbr_detail_set(
+            &job->detail,
+            job->type == DBR_BULK_READ_STAGED ? DEBROS_ENOTFOUND : DEBROS_EPROTO, "%s/%s",
+            store->fs->root, dbr_vfs_damage(store->vfs, words));
+    } else if (job->status != 0) {
         (void)dbr_detail_set(&job->detail, job->status, "%s/%s/%s.db: staged pages: %s",
                              store->fs->root, DBR_DB_FOLDER, job->staged.ns,
                              job->status == DEBROS_EPROTO

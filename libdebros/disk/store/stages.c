@@ -28,28 +28,35 @@ static int explain(struct dbr_store *store, const struct dbr_namespace *ns, int 
                                      debros_strerror(err));
 }
 
+int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
+                           debros_detail *detail)
+{
+    struct dbr_pages *pages = dbr_pages_of(ns->db);
+    struct dbr_stage *stage = NULL;
+    int err = dbr_stage_recover(&stage, pages, ns->applied);
+    if (dbr_stage_record_is_lost(store->fs, pages->wal.database->path)) {
+        ns->lost = DBR_LOST_PAGES;
+    }
+    if (stage != NULL) {
+        struct dbr_staged staged = *dbr_stage_sealed(stage);
+        memcpy(staged.ns, ns->name, sizeof(staged.ns));
+        err = dbr_stage_list_add(store, stage, &staged);
+    }
+    if (stage != NULL && err != 0) {
+        dbr_stage_close(stage, pages);
+    }
+    (void)dbr_vfs_error(store->vfs, true);
+    dbr_checks_set_met(NULL);
+    return explain(store, ns, err, detail);
+}
+
 int dbr_stages_recover(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
-        struct dbr_pages *pages = dbr_pages_of(ns->db);
-        struct dbr_stage *stage = NULL;
-        err = dbr_stage_recover(&stage, pages, ns->applied);
-        if (dbr_stage_record_is_lost(store->fs, pages->wal.database->path)) {
-            ns->lost = DBR_LOST_PAGES;
-        }
-        if (stage != NULL) {
-            struct dbr_staged staged = *dbr_stage_sealed(stage);
-            memcpy(staged.ns, ns->name, sizeof(staged.ns));
-            err = dbr_stage_list_add(store, stage, &staged);
-        }
-        if (stage != NULL && err != 0) {
-            dbr_stage_close(stage, pages);
-        }
-        err = explain(store, ns, err, detail);
+        err = dbr_stages_recover_one(store, ns, detail);
     }
-    (void)dbr_vfs_error(store->vfs, true);
     return err;
 }
 
@@ -162,7 +169,8 @@ int dbr_stages_shorten_wal(struct dbr_store *store, struct dbr_namespace *ns,
                               "large change that was dropped",
                               ns->name);
     }
-    if (dbr_stage_of(pages) != NULL ||
+    /* A damaged frame cannot move. */
+    if (dbr_stage_of(pages) != NULL || ns->checks.n_damaged > 0 ||
         dbr_wal_count_frames(&pages->wal) / LONG_WAL < store->config.stage_pages) {
         return 0;
     }
@@ -263,6 +271,9 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
         return DEBROS_EBUSY;
     }
     int err = check_base(ns, staged, &job->detail);
+    if (err == 0 && ns->fault.is_closed) {
+        err = dbr_keep_and_empty(store, ns, &job->detail);
+    }
     if (err != 0) {
         return err;
     }
@@ -278,6 +289,7 @@ void dbr_stages_apply(struct dbr_store *store, struct dbr_apply_job *job)
     job->is_staged = false;
     if (job->type == DBR_APPLY_STAGE) {
         job->status = stage(store, job);
+        job->status = dbr_fault_met(job->status) != NULL ? DEBROS_ESTATE : job->status;
         return;
     }
     const struct dbr_stage_item *item = dbr_stage_list_find(store, job->staged.ns);

@@ -11,6 +11,8 @@
 
 /* At a start, for all namespaces. */
 int dbr_stages_recover(struct dbr_store *store, debros_detail *detail);
+int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
+                           debros_detail *detail);
 /* Then, while the log has its state: sets `had_no_stamp`. */
 void dbr_stages_look_for_stamps(struct dbr_store *store);
 /* An empty stage for `ns`, in the place of the one that it has. It ends a hold and an

@@ -20,6 +20,9 @@
 #include "vfs/leftovers.h"
 #include "vfs/page.h"
 #include "internal.h"
+#include "store/inventory.h"
+#include "store/repair_jobs.h"
+#include "store/resume.h"
 #include "store/stages.h"
 
 #define DEFAULT_SEGMENT_SIZE (16u << 20)
@@ -52,10 +55,7 @@ void dbr_store_config_default(struct dbr_store_config *config)
 static int open_databases(struct dbr_store *store, debros_detail *detail)
 {
     DBR_FAILPOINT("store.store.open_databases");
-    int err = dbr_namespaces_open(store, detail);
-    if (err == 0) {
-        err = dbr_checkpoint_check(store, detail);
-    }
+    int err = dbr_inventory_open(store, true, detail);
     if (err == 0) {
         err = dbr_stages_recover(store, detail);
     }
@@ -67,7 +67,7 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
         err = dbr_shrink_for_room(store, detail);
     }
     if (err == 0) {
-        err = dbr_namespaces_reload(store, detail);
+        err = dbr_namespaces_follow(store, detail);
     }
     if (err == 0) {
         dbr_namespaces_publish(store);
@@ -81,13 +81,18 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
 static bool init_lock(struct dbr_store *store)
 {
     pthread_condattr_t clock;
-    if (pthread_mutex_init(&store->lock, NULL) != 0) {
+    pthread_mutexattr_t kind;
+    if (pthread_mutex_init(&store->lock, NULL) != 0 ||
+        pthread_mutexattr_init(&kind) != 0) {
         return false;
     }
     bool ok = pthread_condattr_init(&clock) == 0 &&
+              pthread_mutexattr_settype(&kind, PTHREAD_MUTEX_RECURSIVE) == 0 &&
+              pthread_mutex_init(&store->opening, &kind) == 0 &&
               pthread_condattr_setclock(&clock, CLOCK_MONOTONIC) == 0 &&
               pthread_cond_init(&store->changed, &clock) == 0;
     (void)pthread_condattr_destroy(&clock);
+    (void)pthread_mutexattr_destroy(&kind);
     return ok;
 }
 
@@ -145,8 +150,12 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
     atomic_fetch_add(&store->slots->n_stores, 1);
     int err = create_parts(store, detail);
     if (err == 0) {
-        uint64_t snapshot = dbr_log_state(log)->snapshot_index;
-        err = dbr_snapshot_install_recover(store->snapshots, snapshot, detail);
+        const struct dbr_log_state *state = dbr_log_state(log);
+        store->durable = state->snapshot_index;
+        store->logged_at_open =
+            state->n_entries > 0 ? state->first_index + state->n_entries - 1 : 0;
+        dbr_checks_set_met(NULL);
+        err = dbr_snapshot_install_recover(store->snapshots, store->durable, detail);
     }
     if (err == 0) {
         err = open_databases(store, detail);
@@ -162,7 +171,6 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
 int dbr_store_start(struct dbr_store *store, debros_detail *detail)
 {
     dbr_assert(store->ready);
-    dbr_sums_load(store);
     dbr_stages_look_for_stamps(store);
     /* What a checkpoint has made durable may be gone from the log. */
     uint64_t snapshot = dbr_log_state(store->log)->snapshot_index;
@@ -195,6 +203,7 @@ void dbr_store_close(struct dbr_store *store)
     dbr_vfs_destroy(store->vfs);
     (void)pthread_cond_destroy(&store->changed);
     (void)pthread_mutex_destroy(&store->lock);
+    (void)pthread_mutex_destroy(&store->opening);
     dbr_free(store);
 }
 
@@ -206,6 +215,11 @@ uint64_t dbr_store_applied(const struct dbr_store *store)
 uint64_t dbr_store_committed(const struct dbr_store *store)
 {
     return store->committed_at_open;
+}
+
+const char *dbr_store_system_fault(const struct dbr_store *store)
+{
+    return store->system->fault.why;
 }
 
 uint32_t dbr_store_feature_level(const struct dbr_store *store)
@@ -225,7 +239,7 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
         if (newest_ms > expiry.clock_ms) {
             expiry.clock_ms = newest_ms;
         }
-        if (ns->visible && due_ms != 0 &&
+        if (ns->visible && !ns->differs && due_ms != 0 &&
             (first == NULL || due_ms < first->db->kv.due_ms)) {
             first = ns;
         }
@@ -282,6 +296,7 @@ static void set_applying(struct dbr_store *store, bool is_applying)
 {
     bool was_applying = atomic_exchange(&store->is_applying, is_applying);
     dbr_assert(was_applying != is_applying);
+    dbr_checks_set_met(NULL);
 }
 
 int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
@@ -336,6 +351,9 @@ static void run_job(struct dbr_store *store, struct dbr_apply_job *job)
     case DBR_APPLY_SKIP_LOST:
         dbr_lost_stage_skip(store);
         break;
+    case DBR_APPLY_RESUME:
+        dbr_resume_all(store, job);
+        break;
     case DBR_APPLY_CHECKPOINT:
         dbr_apply_checkpoint(store, job);
         break;
@@ -370,7 +388,8 @@ void dbr_store_write_long(struct dbr_store *store, struct dbr_apply_job *job)
 
 void dbr_store_bulk(struct dbr_store *store, struct dbr_bulk_job *job)
 {
-    if (!dbr_stages_bulk(store, job)) {
+    dbr_checks_set_met(NULL);
+    if (!dbr_stages_bulk(store, job) && !dbr_repair_jobs_run(store, job)) {
         dbr_snapshot_store_run(store->snapshots, job);
     }
 }
@@ -415,7 +434,7 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
         other = is_equal || !dbr_namespace_exists(store, ns) ? other : ns;
     }
     if (ns != NULL) {
-        memcpy(job->differs, store->differs, sizeof(job->differs));
+        memcpy(job->differs, ns->fault.why, sizeof(job->differs));
     }
     ns = ns == NULL ? other : ns;
     if (ns != NULL) {
@@ -447,6 +466,9 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     job->has_moves =
         job->has_moves || store->moves.has_news || dbr_leftovers_have_files(store->vfs);
     store->moves.has_news = false;
+    if (job->type == DBR_APPLY_RESUME) {
+        dbr_resume_tell(store, job);
+    }
     tell_resync(store, job);
     dbr_stage_list_tell(store, job);
     job->database_size = dbr_vfs_size(store->vfs);
@@ -491,6 +513,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
     if (job->type == DBR_APPLY_MEASURE) {
         dbr_disk_measure(store, true);
         tell_disk(store, job);
+        dbr_resume_tell(store, job);
         tell_resync(store, job);
         set_applying(store, false);
         return;
@@ -509,7 +532,8 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
         note_failure(store, job);
     }
     bool has_new_system = job->type == DBR_APPLY_RESTORE ||
-                          (job->type == DBR_APPLY_ENTRIES && job->system_changed);
+                          (job->system_changed && (job->type == DBR_APPLY_ENTRIES ||
+                                                   job->type == DBR_APPLY_RESUME));
     if (job->status == 0 && has_new_system) {
         dbr_access_destroy(job->access);
         job->access = dbr_namespaces_access(store);

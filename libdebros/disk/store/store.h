@@ -73,8 +73,8 @@ struct dbr_store_config {
 void dbr_store_config_default(struct dbr_store_config *config);
 
 /* Opens or creates the databases in a folder that folder.h has prepared, and finishes an
- * interrupted swap. Damage is an error that names file and offset (EIO), never repaired
- * by forgetting. `log` stays open as long as the store, which reads large entries from it
+ * interrupted swap. A database that is damaged, old or missing is no error: it differs
+ * (fault.h). `log` stays open as long as the store, which reads large entries from it
  * and counts its size. */
 int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config,
                    struct dbr_log *log, debros_detail *detail);
@@ -89,6 +89,8 @@ void dbr_store_close(struct dbr_store *store);
 uint64_t dbr_store_applied(const struct dbr_store *store);
 /* The newest entry that any of them holds, at open: all up to it were committed. */
 uint64_t dbr_store_committed(const struct dbr_store *store);
+/* Why _system differs, at open; "": it does not. */
+const char *dbr_store_system_fault(const struct dbr_store *store);
 /* The feature level that the cluster uses, as _system said at open; see
  * command/types.h. */
 uint32_t dbr_store_feature_level(const struct dbr_store *store);

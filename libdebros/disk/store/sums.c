@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/exhaustion.h"
 #include "crypto/hash.h"
 #include "files/denied.h"
 #include "files/path.h"
@@ -63,6 +64,9 @@ static void encode_namespace(struct dbr_buf *out, struct dbr_namespace *ns)
     struct dbr_buf ranges = {0};
     struct dbr_sums_item item = {.applied = ns->applied,
                                  .sum = ns->hold != NULL ? ns->hold->sum : 0};
+    if (ns->fault.is_closed) {
+        return;
+    }
     if (ns->hold != NULL ? ns->hold->has_sum
                          : dbr_page_sum_get(dbr_pages_of(ns->db), &item.sum)) {
         memcpy(item.name, ns->name, sizeof(item.name));
@@ -153,7 +157,7 @@ static void warn_denied(struct dbr_store *store)
     (void)snprintf(path, sizeof(path), "%s/" DBR_SUMS_PATH, store->fs->root);
     (void)dbr_denied(path, &why);
     dbr_log(store->config.logger, DEBROS_LOG_WARN, "store",
-            "%s; until then, the first write to a database reads all of it", why.text);
+            "%s; until then, members that are behind fetch whole databases", why.text);
 }
 
 static bool load_file(struct dbr_store *store)
@@ -253,6 +257,42 @@ static uint64_t newest_missing(const struct dbr_store *store)
     return newest;
 }
 
+/* EAGAIN: the last part of its change is still to come. */
+static int find_in_entry(struct dbr_namespace *ns, const struct dbr_log_entry *logged)
+{
+    struct dbr_arena arena;
+    struct dbr_sql_entry entry;
+    if (logged->type != DBR_ENTRY_COMMAND) {
+        return DEBROS_EAGAIN;
+    }
+    dbr_arena_init(&arena, 0);
+    int err = dbr_sql_entry_decode(&entry, &arena, logged->data);
+    for (size_t i = 0; err == 0 && i < entry.n_pages; i++) {
+        const struct dbr_sql_pages *part = &entry.pages[i];
+        if (part->is_last && part->number == ns->applied &&
+            strcmp(part->ns, ns->name) == 0) {
+            dbr_page_sum_set(dbr_pages_of(ns->db), part->sum_after);
+        }
+    }
+    dbr_arena_finish(&arena);
+    return err == 0 && entry.has_more ? DEBROS_EAGAIN : err;
+}
+
+int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    int err = ns->is_paged ? DEBROS_EAGAIN : 0;
+    for (uint64_t at = ns->applied; err == DEBROS_EAGAIN && dbr_log_has(store->log, at);
+         at++) {
+        struct dbr_log_read read = {
+            .range = {.first = at, .last = at, .max_bytes = READ_BYTES}};
+        dbr_log_read(store->log, &read);
+        err = read.status == 0 && read.n_entries > 0 ? find_in_entry(ns, read.entries)
+                                                     : read.status;
+        dbr_log_read_finish(&read);
+    }
+    return dbr_is_exhaustion(err) ? err : 0;
+}
+
 void dbr_sums_load(struct dbr_store *store)
 {
     const struct dbr_log_state *log = dbr_log_state(store->log);
@@ -261,7 +301,7 @@ void dbr_sums_load(struct dbr_store *store)
             (void)store->fs->ops->remove(store->fs, DBR_SUMS_STAMPED_PATH);
         }
         dbr_sums_save(store);
-        return; /* so an operator can have all pages counted */
+        return;
     }
     load_stamped(store);
     bool must_read = newest_missing(store) > log->snapshot_index;

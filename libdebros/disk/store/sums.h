@@ -1,5 +1,5 @@
-/* The sums of pages (pages/page_sum.h) over a restart. Without its sum, the first write
- * to a database reads all of it. A checkpoint notes the sums in a file, and the entries
+/* The sums of pages (pages/page_sum.h) over a restart. Without its sum, a start reads
+ * all pages of a database. A checkpoint notes the sums in a file, and the entries
  * in the log have the newer ones. The file is only a cache: it is not flushed, and a sum
  * counts only if its database is at exactly that entry. The same holds for the changed
  * ranges (pages/ranges.h).
@@ -44,6 +44,9 @@ void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content); /* any th
 void dbr_sums_save(struct dbr_store *store);
 /* Applier thread: `ns` has just committed a stamp, which is durable. */
 void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns);
+/* Takes the sum from the entry that has last changed `ns`, if the log has it. 0 or a
+ * shortage. */
+int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns);
 void dbr_sums_load(struct dbr_store *store); /* at open, while the log has its state */
 
 #endif

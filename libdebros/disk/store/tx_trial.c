@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/detail.h"
 #include "base/reader.h"
 #include "command/description.h"
 #include "db/build.h"
@@ -345,7 +346,7 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
                   const struct dbr_apply_item *item, struct dbr_sql_reply *reply)
 {
     if (ns->differs) {
-        return fail(t, DEBROS_EBUSY, a->store->differs);
+        return fail(t, dbr_fault_refuse(ns, NULL), ns->fault.why);
     }
     bool has_begun = a->is_long && a->hold->must_replay && !a->hold->has_run;
     bool is_open = !has_begun && can_resume(t, ns, item);
@@ -364,7 +365,7 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
                                             : run_call(t, a, ns, item, is_open, reply);
 }
 
-/* Gives the job the outcome of the item. 0, ENOMEM, or DBR_APPLY_LATER. */
+/* Gives the job the outcome of the item. 0, ENOMEM, EIO for damage, or DBR_APPLY_LATER. */
 static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
                     const struct dbr_apply_item *item)
 {
@@ -385,6 +386,10 @@ static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
     if (err == DBR_APPLY_LATER) {
         dbr_apply_drop_outcomes(a);
         return err;
+    }
+    if (dbr_fault_met(err) != NULL) {
+        dbr_apply_drop_outcomes(a);
+        return dbr_detail_set(&a->job->detail, DEBROS_EIO, "%s", t.run.detail);
     }
     if (err == DEBROS_ENOSPC && t.run.reason != DEBROS_REASON_DATABASE_FULL) {
         debros_detail unused; /* SQLite keeps its temporary files until then */

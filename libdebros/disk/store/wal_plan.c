@@ -309,7 +309,7 @@ void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job)
     while (job->status == 0 &&
            (ns = dbr_moves_take_done(store, &err, &job->detail)) != NULL) {
         if (err != 0) { /* after a shortage, later writes try again */
-            job->status = dbr_is_exhaustion(err) ? 0 : err;
+            job->status = dbr_wal_move_is_put_off(err) ? 0 : err;
         } else if (ns->hold != NULL) {
             ns->wal.look_at = 0;
         } else {

@@ -27,7 +27,7 @@ bool dbr_write_back_is_due(const struct dbr_store *store)
 static int explain(const struct dbr_store *store, const char *path, int err,
                    debros_detail *detail)
 {
-    return dbr_detail_set(detail, dbr_is_exhaustion(err) ? err : DEBROS_EIO,
+    return dbr_detail_set(detail, dbr_wal_move_is_put_off(err) ? err : DEBROS_EIO,
                           "%s/%s-wal: cannot be written: %s", store->fs->root, path,
                           debros_strerror(err));
 }
@@ -54,7 +54,7 @@ static int move_frames(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_wal_move_pages(&move, wal_of(ns), &state);
     int err = run_move(&move);
     dbr_wal_move_finish(&move);
-    return err;
+    return err == DEBROS_EBUSY ? DEBROS_ENOSPC : err;
 }
 
 int dbr_write_back_one(struct dbr_store *store, struct dbr_namespace *ns,
@@ -134,7 +134,7 @@ int dbr_write_back_start(struct dbr_store *store, enum dbr_wal_choice which,
     } else {
         err = dbr_write_back_all(store, &why);
     }
-    if (err == 0 || dbr_is_exhaustion(err)) {
+    if (err == 0 || dbr_wal_move_is_put_off(err)) {
         return 0;
     }
     *detail = why;

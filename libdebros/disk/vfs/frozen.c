@@ -279,16 +279,19 @@ static int read_page(struct open_files *files, const struct frozen_file *f, uint
     if (err != 0) {
         return err;
     }
-    uint64_t at = kind == SAVED    ? number * DBR_PAGE_SIZE
-                  : kind == IN_WAL ? VFS_WAL_HEAD + number * VFS_FRAME - DBR_PAGE_SIZE
-                                   : (uint64_t)(page - 1) * DBR_PAGE_SIZE;
-    int64_t got = fs->ops->read(fs, file, out, DBR_PAGE_SIZE, at);
-    if (got == 0 && kind == IN_DATABASE) { /* it was never written */
-        memset(out, 0, DBR_PAGE_SIZE);
+    if (kind == SAVED) {
+        int64_t got = fs->ops->read(fs, file, out, DBR_PAGE_SIZE, number * DBR_PAGE_SIZE);
+        return got < 0                                          ? (int)got
+               : got == DBR_PAGE_SIZE && dbr_page_ok(out, page) ? 0
+                                                                : DEBROS_EIO;
+    }
+    err = kind == IN_WAL ? dbr_vfs_read_frame(f->node, file, (uint32_t)number, out)
+                         : dbr_vfs_read_page(f->node, file, page, out);
+    if (err == DEBROS_ENOTFOUND) { /* it was never written */
         dbr_page_seal(out, page);
         return 0;
     }
-    return got < 0 ? (int)got : got < DBR_PAGE_SIZE ? DEBROS_EIO : 0;
+    return err;
 }
 
 int dbr_frozen_read(struct dbr_frozen *frozen, size_t file, uint32_t page,
@@ -300,7 +303,7 @@ int dbr_frozen_read(struct dbr_frozen *frozen, size_t file, uint32_t page,
     int err = frozen->status != 0 ? DEBROS_ENOTFOUND
                                   : read_page(&frozen->reading, f, page, out);
     dbr_frozen_unlock(frozen);
-    return err == 0 && !dbr_page_ok(out, page) ? DEBROS_EIO : err;
+    return err;
 }
 
 /* ---- Saving ---- */
@@ -413,15 +416,27 @@ static void save_all(struct vfs_file *file, uint64_t from, uint64_t to)
     }
 }
 
+static int write_bytes(struct vfs_file *file, const void *data, size_t len,
+                       uint64_t offset)
+{
+    struct dbr_fs *fs = file->side->vfs->fs;
+    if (file->kind != VFS_DATABASE) {
+        return fs->ops->write(fs, file->file, data, len, offset);
+    }
+    dbr_assert(len == DBR_PAGE_SIZE && offset % DBR_PAGE_SIZE == 0);
+    return dbr_vfs_store_page(file->node, file->file,
+                              (uint32_t)(offset / DBR_PAGE_SIZE) + 1, data);
+}
+
 int dbr_frozen_write(struct vfs_file *file, const void *data, size_t len, uint64_t offset)
 {
     struct dbr_vfs *vfs = file->side->vfs;
     if (!is_protected(file, offset)) {
-        return vfs->fs->ops->write(vfs->fs, file->file, data, len, offset);
+        return write_bytes(file, data, len, offset);
     }
     (void)pthread_mutex_lock(&vfs->frozen_lock);
     save_all(file, offset, offset + len);
-    int err = vfs->fs->ops->write(vfs->fs, file->file, data, len, offset);
+    int err = write_bytes(file, data, len, offset);
     bool has_pages =
         err == 0 && file->kind == VFS_DATABASE && offset % DBR_PAGE_SIZE == 0;
     for (size_t at = 0; has_pages && at + DBR_PAGE_SIZE <= len; at += DBR_PAGE_SIZE) {
@@ -443,6 +458,9 @@ int dbr_frozen_truncate(struct vfs_file *file, uint64_t size)
         save_all(file, size, UINT64_MAX);
         protect(file->node);
         (void)pthread_mutex_unlock(&vfs->frozen_lock);
+    }
+    if (file->kind == VFS_DATABASE) {
+        dbr_vfs_forget_pages(file->node, size);
     }
     return vfs->fs->ops->truncate(vfs->fs, file->file, size);
 }

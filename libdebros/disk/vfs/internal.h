@@ -7,6 +7,7 @@
 
 #include <pthread.h>
 
+#include "vfs/checks.h"
 #include "vfs/vfs_file.h"
 
 #define VFS_CHUNKS_KEPT 8u
@@ -19,6 +20,8 @@ struct dbr_vfs {
     pthread_mutex_t lock;
     pthread_mutex_t frozen_lock; /* frozen.c */
     struct vfs_node *nodes;
+    struct dbr_checks *checks;
+    _Atomic size_t n_cached_checksums;
     sqlite3_vfs applier;
     sqlite3_vfs overlay; /* zName is NULL until it is registered */
     sqlite3_vfs reader;
@@ -71,24 +74,22 @@ int dbr_vfs_write_page(struct vfs_file *file, const void *data, size_t len,
                        uint64_t offset);
 /* Makes the file `end` bytes long, with empty pages. */
 int dbr_vfs_fill(struct vfs_file *file, uint64_t end);
-/* What was read is what was written: SQLITE_OK, or SQLITE_IOERR_DATA and noted. */
-int dbr_vfs_check_page(struct vfs_file *file, const void *data, size_t len,
-                       uint64_t offset);
-/* Some bytes of one page, which is looked at as a whole. The same. */
-int dbr_vfs_read_part(struct vfs_file *file, void *out, size_t len, uint64_t offset);
-int dbr_vfs_damaged(struct vfs_file *file, uint64_t offset);
 
-/* vfs_wal.c, the same. */
+/* checks.c. Whether `page` is what the frame holds; it gets its seal. */
+bool dbr_vfs_is_frame(struct vfs_frame known, uint8_t page[DBR_PAGE_SIZE]);
+
+/* vfs_wal.c. DEBROS_E*. */
 /* The applier has opened a WAL that an earlier process may have left. */
 int dbr_vfs_renew_wal(struct vfs_file *file);
 int dbr_vfs_write_wal(struct vfs_file *file, const void *data, size_t len,
                       uint64_t offset);
 int dbr_vfs_write_head(struct vfs_file *file);
-int dbr_vfs_check_wal(struct vfs_file *file, const void *data, size_t len,
-                      uint64_t offset);
+/* SQLite has read a frame with its head. */
+int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t offset);
 
-/* What a frame of the WAL holds, counted from 0: readers are not served anything else. */
-int dbr_vfs_remember_frame(struct vfs_file *file, const void *page, size_t frame);
+/* What the frame `at` holds, counted from 0: readers are not served anything else.
+ * `frame` has its head, and its page has its seal. */
+int dbr_vfs_remember_frame(struct vfs_file *file, const uint8_t *frame, size_t at);
 /* SQLite's sum of a WAL, of `len` bytes, a multiple of 8. */
 void dbr_vfs_add_to_sum(uint32_t sum[2], const uint8_t *data, size_t len);
 void dbr_vfs_put_be32(uint8_t *out, uint32_t value);

@@ -74,6 +74,9 @@ void dbr_leftovers_cut(struct vfs_file *file, uint64_t size)
     (void)pthread_mutex_lock(&vfs->lock);
     bool gets_no_moves = node->has_old_wal;
     (void)pthread_mutex_unlock(&vfs->lock);
+    if (file->kind == VFS_DATABASE) {
+        dbr_vfs_forget_pages(node, size);
+    }
     if (gets_no_moves) {
         (void)cut_piece(vfs->fs, file->file, size, UINT64_MAX);
         return;

@@ -1,8 +1,11 @@
 lib_vfs = static_library('dbr_vfs', files(
+  'checks.c',
+  'checksums.c',
   'frozen.c',
   'leftovers.c',
   'meter.c',
   'page.c',
+  'repair.c',
   'room.c',
   'scratch.c',
   'spill.c',

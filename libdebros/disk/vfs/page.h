@@ -16,6 +16,18 @@ uint32_t dbr_page_checksum(const uint8_t page[DBR_PAGE_SIZE], uint32_t number);
 void dbr_page_seal(uint8_t page[DBR_PAGE_SIZE], uint32_t number);
 bool dbr_page_ok(const uint8_t page[DBR_PAGE_SIZE], uint32_t number);
 
+static inline uint32_t dbr_page_checksum_at(const uint8_t le32[4])
+{
+    return (uint32_t)le32[0] | (uint32_t)le32[1] << 8 | (uint32_t)le32[2] << 16 |
+           (uint32_t)le32[3] << 24;
+}
+
+/* The checksum that the page says it has. */
+static inline uint32_t dbr_page_seal_of(const uint8_t page[DBR_PAGE_SIZE])
+{
+    return dbr_page_checksum_at(page + DBR_PAGE_SIZE - DBR_PAGE_RESERVED);
+}
+
 /* Page 1 says which version of the format a writer must know. In the node's files it is
  * one that no SQLite knows: other programs read them, and cannot write. The node's own
  * SQLite and copies for other members have the real one. The checksum is the same for

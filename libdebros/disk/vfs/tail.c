@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/exhaustion.h"
 #include "base/reader.h"
 #include "vfs/internal.h"
 #include "vfs/leftovers.h"
@@ -82,7 +83,8 @@ static int end_moves(struct dbr_tail *tail)
                                  .commit = tail->commit,
                                  .dirty_from = UINT64_MAX};
     atomic_fetch_add(&flush.node->n_tails, 1);
-    return dbr_wal_move_step(&flush, 1);
+    int err = dbr_wal_move_step(&flush, 1);
+    return err == DEBROS_EBUSY ? DEBROS_EIO : err;
 }
 
 static int find_base(struct dbr_tail *tail)
@@ -257,7 +259,9 @@ void dbr_tail_make_frame(const struct dbr_tail *tail, uint8_t frame[VFS_FRAME],
 int dbr_tail_write_frame(struct dbr_tail *tail, uint32_t place, const uint8_t *frame,
                          size_t len)
 {
-    return write_bytes(tail, &tail->file, frame, len, offset_of(tail, place));
+    int err = dbr_vfs_remember_frame(&tail->file, frame, tail->base.last + place - 1);
+    return err == 0 ? write_bytes(tail, &tail->file, frame, len, offset_of(tail, place))
+                    : err;
 }
 
 int dbr_tail_write_page(struct dbr_tail *tail, uint32_t from, uint32_t number,
@@ -278,24 +282,31 @@ int dbr_tail_write_page(struct dbr_tail *tail, uint32_t from, uint32_t number,
 
 /* ---- Reading ---- */
 
+/* No repair brings a staged frame back, so its page is not noted. */
 int dbr_tail_read_frame(struct dbr_tail *tail, uint32_t place, uint8_t frame[VFS_FRAME],
                         uint32_t *number)
 {
     struct dbr_reader r;
+    const uint8_t *page = frame + VFS_FRAME_HEAD;
+    struct vfs_frame known = dbr_vfs_frame(tail->file.node, tail->base.last + place);
     int err = read_bytes(tail, &tail->file, frame, VFS_FRAME, offset_of(tail, place));
-    if (err != 0) {
+    if (dbr_is_exhaustion(err)) {
         return err;
     }
-    dbr_reader_init(&r, dbr_bytes(frame, VFS_FRAME_HEAD));
+    dbr_reader_init(&r, dbr_bytes(frame, err == 0 ? VFS_FRAME_HEAD : 0));
     *number = dbr_reader_be32(&r);
-    return dbr_page_ok(frame + VFS_FRAME_HEAD, *number) ? 0 : DEBROS_ENOTFOUND;
+    if (err == 0 && dbr_page_ok(page, *number) &&
+        (known.page == 0 || known.checksum == dbr_page_seal_of(page))) {
+        return 0;
+    }
+    (void)dbr_vfs_note_damage(tail->file.node, 0, true, offset_of(tail, place));
+    return DEBROS_ENOTFOUND;
 }
 
 int dbr_tail_read_page(struct dbr_tail *tail, uint32_t number, uint8_t *out)
 {
-    int err = read_bytes(tail, &tail->database, out, DBR_PAGE_SIZE,
-                         (uint64_t)(number - 1) * DBR_PAGE_SIZE);
-    return err != 0 || dbr_page_ok(out, number) ? err : DEBROS_ENOTFOUND;
+    int err = dbr_vfs_read_page(tail->database.node, tail->database.file, number, out);
+    return err == DEBROS_EIO ? DEBROS_ENOTFOUND : err;
 }
 
 int dbr_tail_read_committed(struct dbr_tail *tail, uint32_t number, uint8_t *out)
@@ -304,12 +315,26 @@ int dbr_tail_read_committed(struct dbr_tail *tail, uint32_t number, uint8_t *out
     if (frame == 0) {
         return dbr_tail_read_page(tail, number, out);
     }
-    int err =
-        read_bytes(tail, &tail->file, out, DBR_PAGE_SIZE,
-                   VFS_WAL_HEAD + (uint64_t)(frame - 1) * VFS_FRAME + VFS_FRAME_HEAD);
-    return err != 0 || dbr_page_ok(out, number) || dbr_wal_is_old(&tail->wal)
-               ? err
-               : DEBROS_ENOTFOUND;
+    int err = dbr_vfs_read_frame(tail->file.node, tail->file.file, frame, out);
+    return err == DEBROS_EIO ? DEBROS_ENOTFOUND : err;
+}
+
+int dbr_tail_expect(struct dbr_tail *tail, uint32_t number, const uint8_t *page)
+{
+    struct dbr_checks *c = tail->database.node->checks;
+    return c == NULL ? 0
+                     : dbr_checksums_set(&c->checksums, number, dbr_page_seal_of(page));
+}
+
+uint32_t dbr_tail_checksum(struct dbr_tail *tail, uint32_t number)
+{
+    struct vfs_node *node = tail->database.node;
+    uint32_t frame = dbr_wal_find_frame(&tail->wal, number);
+    uint32_t checksum = frame != 0 ? dbr_vfs_frame(node, frame).checksum : 0;
+    if (frame == 0 && node->checks != NULL) {
+        (void)dbr_checksums_get(&node->checks->checksums, number, &checksum);
+    }
+    return checksum;
 }
 
 /* ---- The commit ---- */
@@ -318,7 +343,7 @@ int dbr_tail_index(struct dbr_tail *tail, uint32_t place, uint32_t number,
                    const uint8_t frame[VFS_FRAME])
 {
     uint32_t at = tail->base.last + place;
-    int err = dbr_vfs_remember_frame(&tail->file, frame + VFS_FRAME_HEAD, at - 1);
+    int err = dbr_vfs_remember_frame(&tail->file, frame, at - 1);
     return err == 0 ? dbr_wal_index_frame(&tail->wal, at, number) : err;
 }
 

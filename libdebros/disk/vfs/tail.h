@@ -60,6 +60,10 @@ int dbr_tail_read_frame(struct dbr_tail *tail, uint32_t place, uint8_t frame[VFS
                         uint32_t *number);
 int dbr_tail_read_page(struct dbr_tail *tail, uint32_t number, uint8_t *out);
 int dbr_tail_read_committed(struct dbr_tail *tail, uint32_t number, uint8_t *out);
+/* The database file has this page, perhaps from an earlier process. */
+int dbr_tail_expect(struct dbr_tail *tail, uint32_t number, const uint8_t *page);
+/* What the committed page must have, also if it is damaged; 0: not known. */
+uint32_t dbr_tail_checksum(struct dbr_tail *tail, uint32_t number);
 
 /* Puts a frame into the index of the WAL, behind the end that readers see. Places must
  * come in their order. */

@@ -8,6 +8,7 @@
 #include "vfs/meter.h"
 
 #define SECTOR_SIZE     4096
+#define FILE_HEAD       100U
 #define TEMPORARY_TRIES 100
 
 static struct vfs_file *self(sqlite3_file *base)
@@ -22,40 +23,77 @@ static struct dbr_fs *fs_of(const struct vfs_file *file)
 
 /* ---- As SQLite uses it ----------------------------------------------------------- */
 
+/* ENOTFOUND: the file ends before, and the rest of `out` has zeros. */
+static int read_bytes(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
+{
+    int64_t got = fs_of(file)->ops->read(fs_of(file), file->file, out, len, offset);
+    if (got == DEBROS_EIO && file->node != NULL) {
+        bool is_wal = file->kind == VFS_WAL;
+        return dbr_vfs_note_damage(file->node, is_wal ? 0 : 1, is_wal, offset);
+    }
+    if (got >= 0 && (size_t)got < len) {
+        memset(out + got, 0, len - (size_t)got);
+        return DEBROS_ENOTFOUND;
+    }
+    return got < 0 ? (int)got : 0;
+}
+
+static int read_part(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
+{
+    uint8_t page[DBR_PAGE_SIZE];
+    uint32_t number = (uint32_t)(offset / DBR_PAGE_SIZE) + 1;
+    size_t from = (size_t)(offset % DBR_PAGE_SIZE);
+    /* SQLite looks at the head of the file when it opens it, and reads page 1 later. */
+    if (offset + len <= FILE_HEAD) {
+        return read_bytes(file, out, len, offset);
+    }
+    if (from + len > DBR_PAGE_SIZE) { /* the head has told it a wrong size of pages */
+        return dbr_vfs_note_damage(file->node, 1, false, 0);
+    }
+    int err = dbr_vfs_read_page(file->node, file->file, number, page);
+    if (err == 0 || err == DEBROS_ENOTFOUND) {
+        memcpy(out, page + from, len);
+    }
+    return err;
+}
+
+static int read_kind(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
+{
+    if (file->kind == VFS_DATABASE) {
+        return len == DBR_PAGE_SIZE && offset % DBR_PAGE_SIZE == 0
+                   ? dbr_vfs_read_page(file->node, file->file,
+                                       (uint32_t)(offset / DBR_PAGE_SIZE) + 1, out)
+                   : read_part(file, out, len, offset);
+    }
+    uint32_t frame = (uint32_t)(offset / VFS_FRAME) + 1;
+    bool is_in_frame = file->kind == VFS_WAL &&
+                       offset + len == dbr_vfs_frame_offset(frame) + DBR_PAGE_SIZE;
+    if (is_in_frame && len == DBR_PAGE_SIZE) {
+        file->read_at = 0;
+        return dbr_vfs_read_frame(file->node, file->file, frame, out);
+    }
+    int err = read_bytes(file, out, len, offset);
+    return err == 0 && is_in_frame && len == VFS_FRAME
+               ? dbr_vfs_recover_frame(file, out, offset)
+               : err;
+}
+
 static int read_file(struct vfs_file *file, void *out, int len, sqlite3_int64 offset)
 {
     int err = dbr_vfs_write_head(file);
     if (err != 0) {
         return dbr_vfs_failure(file->side, err, SQLITE_IOERR_READ);
     }
-    bool is_part = len < (int)DBR_PAGE_SIZE && offset >= DBR_PAGE_SIZE;
-    if (file->kind == VFS_DATABASE && is_part) {
-        int rc = dbr_vfs_read_part(file, out, (size_t)len, (uint64_t)offset);
-        return rc == SQLITE_OK ? rc : dbr_vfs_failure(file->side, DEBROS_EIO, rc);
-    }
-    int64_t got = fs_of(file)->ops->read(fs_of(file), file->file, out, (size_t)len,
-                                         (uint64_t)offset);
-    if (got < 0) {
-        return dbr_vfs_failure(file->side, (int)got, SQLITE_IOERR_READ);
-    }
-    if (got < len) {
-        memset((uint8_t *)out + got, 0, (size_t)(len - got));
-        /* Half a page has no checksum, and with zeroes behind it may look like one. */
-        bool is_half = file->kind == VFS_DATABASE && got > 0 && len == DBR_PAGE_SIZE;
-        return is_half ? dbr_vfs_failure(file->side, DEBROS_EIO,
-                                         dbr_vfs_damaged(file, (uint64_t)offset))
-                       : SQLITE_IOERR_SHORT_READ;
-    }
-    int rc = SQLITE_OK;
-    if (file->kind == VFS_DATABASE) {
-        rc = dbr_vfs_check_page(file, out, (size_t)len, (uint64_t)offset);
-    } else if (file->kind == VFS_WAL) {
-        rc = dbr_vfs_check_wal(file, out, (size_t)len, (uint64_t)offset);
-    }
-    if (file->kind == VFS_DATABASE || file->kind == VFS_WAL) {
+    err = read_kind(file, out, (size_t)len, (uint64_t)offset);
+    if (err == 0 && file->node != NULL && (len == DBR_PAGE_SIZE || offset == 0)) {
         dbr_page_unguard(out, (size_t)len);
     }
-    return rc == SQLITE_OK ? rc : dbr_vfs_failure(file->side, DEBROS_EIO, rc);
+    if (err == 0 || err == DEBROS_ENOTFOUND) {
+        return err == 0 ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
+    }
+    bool is_damaged = err == DEBROS_EIO && file->node != NULL;
+    return dbr_vfs_failure(file->side, err,
+                           is_damaged ? SQLITE_IOERR_DATA : SQLITE_IOERR_READ);
 }
 
 static int file_read(sqlite3_file *base, void *out, int len, sqlite3_int64 offset)
@@ -146,17 +184,13 @@ static bool reads_back(struct vfs_file *file)
     uint64_t first = is_wal ? VFS_WAL_HEAD + VFS_FRAME_HEAD : 0;
     uint64_t step = is_wal ? VFS_FRAME : DBR_PAGE_SIZE;
     uint64_t skip = file->dirty_from > first ? (file->dirty_from - first) / step : 0;
-    int rc = SQLITE_OK;
-    for (uint64_t at = first + skip * step; rc == SQLITE_OK && at < file->dirty_to &&
-                                            at + sizeof(page) <= file->size;
-         at += step) {
-        int64_t got =
-            fs_of(file)->ops->read(fs_of(file), file->file, page, sizeof(page), at);
-        rc = got != (int64_t)sizeof(page) ? SQLITE_IOERR
-             : is_wal ? dbr_vfs_check_wal(file, page, sizeof(page), at)
-                      : dbr_vfs_check_page(file, page, sizeof(page), at);
+    int err = 0;
+    for (uint64_t at = first + skip * step;
+         err == 0 && at < file->dirty_to && at + sizeof(page) <= file->size; at += step) {
+        err = read_kind(file, page, sizeof(page), at);
     }
-    return rc == SQLITE_OK;
+    dbr_checks_set_met(NULL); /* it is a failed write, and no repair can help */
+    return err == 0;
 }
 
 /* After a failure SQLite takes what it wrote before for written, and the next sync must
@@ -188,6 +222,9 @@ int dbr_vfs_sync_file(struct vfs_file *file)
     if (err == 0) {
         err = sync_bytes(file);
     }
+    if (err == 0 && file->kind == VFS_DATABASE && file->node->checks != NULL) {
+        dbr_checksums_flush(&file->node->checks->checksums);
+    }
     if (err == 0 && file->fresh) {
         char folder[DBR_PATH_MAX];
         dbr_path_parent(folder, file->path);
@@ -214,7 +251,9 @@ static int file_size(sqlite3_file *base, sqlite3_int64 *out)
     uint64_t size = 0;
     int err = dbr_vfs_write_head(file);
     if (err == 0) {
-        err = fs_of(file)->ops->size(fs_of(file), file->file, &size);
+        err = file->kind == VFS_DATABASE
+                  ? dbr_vfs_database_size(file->node, file->file, &size)
+                  : fs_of(file)->ops->size(fs_of(file), file->file, &size);
     }
     *out = (sqlite3_int64)size;
     return err == 0 ? SQLITE_OK : dbr_vfs_failure(file->side, err, SQLITE_IOERR_FSTAT);

@@ -17,15 +17,24 @@
 struct dbr_incoming;
 struct dbr_proposal;
 struct dbr_stage;
+struct dbr_checks;
 struct frozen_file;
 struct leader;
 
 struct vfs_file;
 
+/* What a frame of the WAL holds. */
+struct vfs_frame {
+    uint32_t page; /* 0: not known */
+    uint32_t checksum;
+};
+
 /* One database file, whoever has it open. Guarded by the vfs' mutex. */
 struct vfs_node {
     struct vfs_node *next;
     char path[DBR_PATH_MAX];
+    struct dbr_vfs *vfs;
+    struct dbr_checks *checks; /* may be NULL */
     size_t refs;
     /* locks of the file */
     size_t n_shared;
@@ -37,8 +46,7 @@ struct vfs_node {
     size_t n_regions;
     unsigned shm_shared[SQLITE_SHM_NLOCK];
     const struct vfs_file *shm_exclusive[SQLITE_SHM_NLOCK];
-    /* CRC-32C of the WAL's pages by frame, 0: not known */
-    uint32_t *frames;
+    struct vfs_frame *frames;
     size_t n_frames;
     bool has_old_wal; /* with pages without checksums, as earlier versions left them */
     /* frozen.h */
@@ -95,6 +103,14 @@ enum vfs_kind { VFS_OTHER, VFS_DATABASE, VFS_WAL, VFS_TEMPORARY };
 #define VFS_WAL_HEAD   32u
 #define VFS_FRAME_HEAD 24u
 #define VFS_FRAME      (VFS_FRAME_HEAD + DBR_PAGE_SIZE)
+
+/* Where the page of a frame begins. Frames count from 1. */
+static inline uint64_t dbr_vfs_frame_offset(uint32_t frame)
+{
+    return VFS_WAL_HEAD + (uint64_t)frame * VFS_FRAME - DBR_PAGE_SIZE;
+}
+
+struct vfs_frame dbr_vfs_frame(struct vfs_node *node, uint32_t frame);
 
 struct vfs_file {
     sqlite3_file base;

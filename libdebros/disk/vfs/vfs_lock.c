@@ -53,6 +53,19 @@ bool dbr_vfs_is_staged(const struct vfs_file *database)
     return fs->ops->exists(fs, path);
 }
 
+static void join_checks(struct dbr_vfs *vfs, struct vfs_node *node)
+{
+    struct dbr_checks *checks = vfs->checks;
+    while (checks != NULL && strcmp(checks->checksums.database, node->path) != 0) {
+        checks = checks->next;
+    }
+    if (checks != NULL) {
+        checks->node = node;
+    }
+    node->vfs = vfs;
+    node->checks = checks;
+}
+
 int dbr_vfs_node_acquire(struct vfs_file *file)
 {
     struct dbr_vfs *vfs = file->side->vfs;
@@ -72,6 +85,7 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
         (void)pthread_mutex_init(&node->moving, NULL);
         (void)pthread_mutex_init(&node->cutting, NULL);
         dbr_waiting_init(&node->waiting, &vfs->waiting);
+        join_checks(vfs, node);
         node->next = vfs->nodes;
         vfs->nodes = node;
     }
@@ -104,6 +118,9 @@ void dbr_vfs_node_release(struct vfs_file *file)
             at = &(*at)->next;
         }
         *at = node->next;
+        if (node->checks != NULL) {
+            node->checks->node = NULL;
+        }
         dbr_assert(node->proposals == NULL && node->incoming == NULL);
         dbr_assert(atomic_load(&node->frozen_database_end) == 0);
         free_regions(node);

@@ -1,29 +1,8 @@
 /* What SQLite reads of a database is what was written: its pages carry a checksum
  * (page.h), put there on their way to the file. */
-#include <stdio.h>
 #include <string.h>
 
 #include "vfs/internal.h"
-
-static struct dbr_fs *fs_of(const struct vfs_file *file)
-{
-    return file->side->vfs->fs;
-}
-
-int dbr_vfs_damaged(struct vfs_file *file, uint64_t offset)
-{
-    struct dbr_vfs *vfs = file->side->vfs;
-    (void)pthread_mutex_lock(&vfs->lock);
-    (void)snprintf(vfs->damage, sizeof(vfs->damage),
-                   "%s is damaged at offset %llu: restore this node from the others "
-                   "(a new folder, then join)",
-                   file->path, (unsigned long long)offset);
-    (void)pthread_mutex_unlock(&vfs->lock);
-    return SQLITE_IOERR_DATA;
-}
-
-/* ---- Databases ----------------------------------------------------------------------
- */
 
 static bool is_page(size_t len, uint64_t offset)
 {
@@ -79,35 +58,6 @@ int dbr_vfs_guard(struct dbr_fs *fs, struct dbr_file *file)
     }
     head[DBR_PAGE_WRITER] = DBR_PAGE_GUARDED;
     return fs->ops->write(fs, file, head + DBR_PAGE_WRITER, 1, DBR_PAGE_WRITER);
-}
-
-int dbr_vfs_read_part(struct vfs_file *file, void *out, size_t len, uint64_t offset)
-{
-    uint8_t page[DBR_PAGE_SIZE];
-    uint64_t at = offset - offset % DBR_PAGE_SIZE;
-    int64_t got = fs_of(file)->ops->read(fs_of(file), file->file, page, sizeof(page), at);
-    if (got < 0) {
-        return SQLITE_IOERR_READ;
-    }
-    if (got < (int64_t)sizeof(page) || offset - at + len > sizeof(page) ||
-        !dbr_page_ok(page, page_number(at))) {
-        return dbr_vfs_damaged(file, at);
-    }
-    memcpy(out, page + (offset - at), len);
-    return SQLITE_OK;
-}
-
-int dbr_vfs_check_page(struct vfs_file *file, const void *data, size_t len,
-                       uint64_t offset)
-{
-    /* SQLite looks at the first page's head alone when it opens a file, and reads the
-     * page then. */
-    if (len < 512) {
-        return SQLITE_OK;
-    }
-    return is_page(len, offset) && dbr_page_ok(data, page_number(offset))
-               ? SQLITE_OK
-               : dbr_vfs_damaged(file, offset);
 }
 
 const char *dbr_vfs_damage(struct dbr_vfs *vfs, char out[DBR_VFS_DAMAGE])

@@ -11,7 +11,6 @@
 
 #include "base/alloc.h"
 #include "base/reader.h"
-#include "crypto/hash.h"
 #include "vfs/internal.h"
 
 #define HEAD_SUM  24 /* where the file's head has its sum */
@@ -41,20 +40,13 @@ int dbr_vfs_renew_wal(struct vfs_file *file)
 /* ---- What a frame was ---------------------------------------------------------------
  */
 
-/* 0 means: not known. */
-static uint32_t frame_crc(const void *page)
-{
-    uint32_t crc = dbr_crc32c(0, page, DBR_PAGE_SIZE);
-    return crc == 0 ? 1 : crc;
-}
-
 static int grow(struct vfs_node *node, size_t count)
 {
     if (count <= node->n_frames) {
         return 0;
     }
     size_t cap = 2 * node->n_frames > count ? 2 * node->n_frames : count + 256;
-    uint32_t *frames = dbr_realloc_array(node->frames, cap, sizeof(*frames));
+    struct vfs_frame *frames = dbr_realloc_array(node->frames, cap, sizeof(*frames));
     if (frames == NULL) {
         return DEBROS_ENOMEM;
     }
@@ -64,57 +56,48 @@ static int grow(struct vfs_node *node, size_t count)
     return 0;
 }
 
-int dbr_vfs_remember_frame(struct vfs_file *file, const void *page, size_t frame)
-{
-    struct vfs_node *node = file->node;
-    uint32_t crc = frame_crc(page);
-    (void)pthread_mutex_lock(&file->side->vfs->lock);
-    int err = grow(node, frame + 1);
-    if (err == 0) {
-        node->frames[frame] = crc;
-    }
-    (void)pthread_mutex_unlock(&file->side->vfs->lock);
-    return err;
-}
-
-static bool is_sealed(const uint8_t *frame)
+static uint32_t page_in(const uint8_t *frame)
 {
     struct dbr_reader r;
     dbr_reader_init(&r, dbr_bytes(frame, VFS_FRAME_HEAD));
-    return dbr_page_ok(frame + VFS_FRAME_HEAD, dbr_reader_be32(&r));
+    return dbr_reader_be32(&r);
 }
 
-/* A frame with its head is read by a recovery, which checks it: what it sees is
- * remembered. */
-int dbr_vfs_check_wal(struct vfs_file *file, const void *data, size_t len,
-                      uint64_t offset)
+static int remember(struct vfs_node *node, struct vfs_frame frame, size_t at)
+{
+    (void)pthread_mutex_lock(&node->vfs->lock);
+    int err = grow(node, at + 1);
+    if (err == 0) {
+        node->frames[at] = frame;
+    }
+    (void)pthread_mutex_unlock(&node->vfs->lock);
+    return err;
+}
+
+int dbr_vfs_remember_frame(struct vfs_file *file, const uint8_t *frame, size_t at)
+{
+    uint32_t checksum = dbr_page_seal_of(frame + VFS_FRAME_HEAD);
+    return remember(file->node, (struct vfs_frame){page_in(frame), checksum}, at);
+}
+
+/* A recovery checks the frame by SQLite's sums: what it sees is remembered. */
+int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t offset)
 {
     struct vfs_node *node = file->node;
-    if (offset < VFS_WAL_HEAD) {
-        return SQLITE_OK;
+    uint32_t at = (uint32_t)(offset / VFS_FRAME);
+    const uint8_t *page = frame + VFS_FRAME_HEAD;
+    struct vfs_frame seen = {page_in(frame), dbr_page_seal_of(page)};
+    struct vfs_frame known = dbr_vfs_frame(node, at + 1);
+    if (!dbr_page_ok(page, seen.page)) {
+        seen.checksum = dbr_page_checksum(page, seen.page);
+        (void)pthread_mutex_lock(&node->vfs->lock);
+        node->has_old_wal = true;
+        (void)pthread_mutex_unlock(&node->vfs->lock);
     }
-    size_t frame = (size_t)((offset - VFS_WAL_HEAD) / VFS_FRAME);
-    size_t within = (size_t)((offset - VFS_WAL_HEAD) % VFS_FRAME);
-    bool page = len == DBR_PAGE_SIZE && within == VFS_FRAME_HEAD;
-    bool whole = len == VFS_FRAME && within == 0;
-    if (!page && !whole) {
-        return SQLITE_OK;
-    }
-    uint32_t crc = frame_crc((const uint8_t *)data + (whole ? VFS_FRAME_HEAD : 0));
-    bool is_old = whole && !is_sealed(data);
-    file->read_at = whole ? offset : 0;
-    (void)pthread_mutex_lock(&file->side->vfs->lock);
-    int err = whole ? grow(node, frame + 1) : 0;
-    node->has_old_wal = node->has_old_wal || is_old;
-    uint32_t known = frame < node->n_frames ? node->frames[frame] : 0;
-    if (err == 0 && whole && known == 0) {
-        node->frames[frame] = crc;
-    }
-    (void)pthread_mutex_unlock(&file->side->vfs->lock);
-    if (err != 0) {
-        return SQLITE_IOERR_NOMEM;
-    }
-    return known == 0 || known == crc ? SQLITE_OK : dbr_vfs_damaged(file, offset);
+    file->read_at = offset;
+    return known.page == 0                   ? remember(node, seen, at)
+           : known.checksum == seen.checksum ? 0
+                                             : dbr_vfs_note_damage(node, 0, true, offset);
 }
 
 /* ---- Sums of frames ------------------------------------------------------------------
@@ -227,7 +210,7 @@ static int write_page(struct vfs_file *file, const void *page, uint64_t frame_at
     dbr_page_seal(frame + VFS_FRAME_HEAD, number);
     err = sum_frame(file, frame, frame_at);
     if (err == 0) {
-        err = dbr_vfs_remember_frame(file, frame + VFS_FRAME_HEAD,
+        err = dbr_vfs_remember_frame(file, frame,
                                      (size_t)((frame_at - VFS_WAL_HEAD) / VFS_FRAME));
     }
     return err == 0 ? dbr_vfs_write_bytes(file, frame, sizeof(frame), frame_at) : err;

@@ -404,7 +404,7 @@ static int finish_frame(struct dbr_wal *wal, size_t i, uint32_t n_pages)
     dbr_vfs_add_to_sum(end->frame_sum, data, DBR_PAGE_SIZE);
     dbr_vfs_put_be32(frame + 16, end->frame_sum[0]);
     dbr_vfs_put_be32(frame + 20, end->frame_sum[1]);
-    int err = dbr_vfs_remember_frame(wal->file, data, end->last++);
+    int err = dbr_vfs_remember_frame(wal->file, frame, end->last++);
     return err == 0 ? index_frame(wal, end->last, page) : err;
 }
 
@@ -528,8 +528,7 @@ int dbr_wal_count_pages(struct dbr_wal *wal, uint32_t *out)
     /* The file may have staged pages behind its end. So page 1 decides. */
     uint8_t said[4];
     struct dbr_reader r;
-    rc = wal->database->base.pMethods->xRead(&wal->database->base, said, sizeof(said),
-                                             PAGE1_SIZE);
+    rc = dbr_wal_read(wal, said, 1, PAGE1_SIZE, sizeof(said));
     dbr_reader_init(&r, dbr_bytes(said, rc == SQLITE_OK ? sizeof(said) : 0));
     uint32_t n_pages = dbr_reader_be32(&r);
     atomic_store(&node->had_no_tail, n_pages == *out);
@@ -542,6 +541,11 @@ int dbr_wal_count_pages(struct dbr_wal *wal, uint32_t *out)
 uint32_t dbr_wal_find_frame(struct dbr_wal *wal, uint32_t page)
 {
     return find_frame(wal, page, dbr_wal_count_frames(wal));
+}
+
+uint32_t dbr_wal_find_older(struct dbr_wal *wal, uint32_t page, uint32_t frame)
+{
+    return find_frame(wal, page, frame - 1);
 }
 
 int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page)

@@ -75,6 +75,7 @@ uint32_t dbr_wal_count_frames(struct dbr_wal *wal);
 
 /* The newest committed frame of the page; 0: none. */
 uint32_t dbr_wal_find_frame(struct dbr_wal *wal, uint32_t page);
+uint32_t dbr_wal_find_older(struct dbr_wal *wal, uint32_t page, uint32_t frame);
 /* For a frame behind the committed ones. 0 or ENOMEM. */
 int dbr_wal_index_frame(struct dbr_wal *wal, uint32_t frame, uint32_t page);
 

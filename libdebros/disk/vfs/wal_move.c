@@ -24,6 +24,7 @@ struct step {
     struct vfs_file database;
     struct vfs_file file;
     struct dbr_wal wal;
+    bool is_damaged; /* a read has failed */
 };
 
 static uint64_t end_of_frames(uint32_t n)
@@ -144,11 +145,15 @@ static int open_file(struct step *s, struct vfs_file *file, enum vfs_kind kind)
                               .dirty_from = UINT64_MAX};
     dbr_path_format(file->path, "%s%s", move->node->path, kind == VFS_WAL ? "-wal" : "");
     int err = s->fs->ops->open(s->fs, &file->file, file->path, 0);
+    if (err == DEBROS_ENOTFOUND && move->node->checks != NULL) {
+        dbr_checks_lose(move->node->checks);
+    }
     if (err != 0) {
         file->file = NULL;
         return err;
     }
-    return s->fs->ops->size(s->fs, file->file, &file->size);
+    return kind == VFS_WAL ? s->fs->ops->size(s->fs, file->file, &file->size)
+                           : dbr_vfs_database_size(move->node, file->file, &file->size);
 }
 
 static int open_step(struct step *s)
@@ -244,17 +249,10 @@ static int make_list(struct step *s)
 static int copy_page(struct step *s, uint32_t page, uint32_t frame)
 {
     uint8_t data[DBR_PAGE_SIZE];
-    uint64_t at = end_of_frames(frame - 1) + VFS_FRAME_HEAD;
-    int64_t got = s->fs->ops->read(s->fs, s->file.file, data, sizeof(data), at);
-    if (got < 0) {
-        return (int)got;
-    }
-    if (got < (int64_t)sizeof(data)) {
-        (void)dbr_vfs_damaged(&s->file, at);
-        return DEBROS_EIO;
-    }
-    if (dbr_vfs_check_wal(&s->file, data, sizeof(data), at) != SQLITE_OK) {
-        return DEBROS_EIO;
+    int err = dbr_vfs_read_frame(s->move->node, s->file.file, frame, data);
+    if (err != 0) {
+        s->is_damaged = true;
+        return err;
     }
     return dbr_vfs_write_page(&s->database, data, sizeof(data),
                               (uint64_t)(page - 1) * DBR_PAGE_SIZE);
@@ -388,12 +386,20 @@ int dbr_wal_move_step(struct dbr_wal_move *move, size_t n_pages)
         err = err == 0 ? run_step(&s, n_pages) : err;
         close_step(&s);
     }
-    if (err != 0 && !dbr_is_exhaustion(err)) {
+    if (err != 0 && node->checks != NULL &&
+        (s.is_damaged || atomic_load(&node->checks->is_lost))) {
+        err = dbr_is_exhaustion(err) ? err : DEBROS_EBUSY;
+    } else if (err != 0 && !dbr_is_exhaustion(err)) {
         atomic_store(&node->is_broken, true);
         err = DEBROS_EIO;
     }
     (void)pthread_mutex_unlock(&node->moving);
     return err;
+}
+
+bool dbr_wal_move_is_put_off(int err)
+{
+    return err == DEBROS_EBUSY || dbr_is_exhaustion(err);
 }
 
 /* ---- The applier ---- */

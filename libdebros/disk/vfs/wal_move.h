@@ -72,8 +72,10 @@ int dbr_wal_move_flushes(struct dbr_wal_move **out, size_t *n, struct dbr_vfs *v
 
 /* Any thread. Does a part of the work, with about `n_pages`, and sets `is_done` with the
  * last one. After an error no step must follow. A shortage has lost nothing. EIO: the
- * files must not be trusted any more. */
+ * files must not be trusted any more. EBUSY: they need a repair first (checks.h). */
 int dbr_wal_move_step(struct dbr_wal_move *move, size_t n_pages);
+/* Whether a later move can do what a step with this error could not. */
+bool dbr_wal_move_is_put_off(int err);
 const char *dbr_wal_move_path(const struct dbr_wal_move *move); /* of its database */
 /* Whether a step of this FLUSH or WRITE has work. */
 bool dbr_wal_move_needs_flush(const struct dbr_wal_move *move);

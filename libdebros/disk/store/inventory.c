@@ -1,0 +1,213 @@
+#include "store/inventory.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/detail.h"
+#include "base/exhaustion.h"
+#include "base/failpoint.h"
+#include "pages/examine.h"
+#include "pages/page_sum.h"
+#include "snapshot/install.h"
+#include "store/checkpoint.h"
+#include "store/internal.h"
+#include "store/sums.h"
+
+/* What the databases must hold. */
+struct inventory {
+    struct dbr_buf content;
+    struct dbr_checkpoint checkpoint;
+    int status;                     /* of dbr_checkpoint_read() */
+    struct dbr_descriptor snapshot; /* if it has files, it counts instead */
+};
+
+struct cursor {
+    struct dbr_checkpoint checkpoint;
+    size_t file;
+};
+
+static int read_inventory(struct inventory *inv, struct dbr_store *store,
+                          debros_detail *detail)
+{
+    *inv = (struct inventory){0};
+    if (dbr_snapshot_install_has_begun(store->snapshots)) {
+        return dbr_snapshot_install_read(store->snapshots, &inv->snapshot, detail);
+    }
+    inv->status = dbr_checkpoint_read(&inv->checkpoint, &inv->content, store->fs);
+    return inv->status == 0 || inv->status == DEBROS_ENOTFOUND ||
+                   inv->status == DEBROS_EIO
+               ? 0
+               : dbr_detail_set(detail, inv->status, "%s/%s: cannot be read: %s",
+                                store->fs->root, DBR_CHECKPOINT_PATH,
+                                debros_strerror(inv->status));
+}
+
+static void finish(struct inventory *inv)
+{
+    dbr_buf_finish(&inv->content);
+    dbr_descriptor_finish(&inv->snapshot);
+}
+
+static bool next(const struct inventory *inv, struct cursor *at,
+                 struct dbr_checkpoint_item *out)
+{
+    if (at->file == inv->snapshot.n_files) {
+        return dbr_checkpoint_next(&at->checkpoint, out);
+    }
+    const struct dbr_descriptor_file *file = &inv->snapshot.files[at->file++];
+    memcpy(out->name, file->name, sizeof(out->name));
+    out->state = (struct dbr_committed){file->index, true, file->sum};
+    return true;
+}
+
+/* ---- One database ---- */
+
+static bool is_new(const struct dbr_namespace *ns)
+{
+    return ns != NULL && !ns->fault.is_closed && !ns->checks.is_trusted;
+}
+
+static void take_sum(struct dbr_namespace *ns, struct dbr_committed state)
+{
+    if (state.has_sum && state.index == ns->applied && ns->is_paged) {
+        dbr_page_sum_set(dbr_pages_of(ns->db), state.sum);
+    }
+}
+
+static void take_sums(struct dbr_store *store, const struct inventory *inv)
+{
+    struct dbr_checkpoint_item item;
+    for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
+        struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
+        if (is_new(ns)) {
+            take_sum(ns, item.state);
+        }
+    }
+}
+
+static int examine(struct dbr_store *store, struct dbr_namespace *ns,
+                   debros_detail *detail)
+{
+    const char *path = ns->checks.checksums.database;
+    take_sum(ns, ns->fault.committed);
+    int err = dbr_namespace_has_sum(ns) ? 0 : dbr_sums_find(store, ns);
+    err = err == 0 ? dbr_examine(dbr_pages_of(ns->db)) : err;
+    if (err != DEBROS_EPROTO) {
+        return err == 0 ? 0
+                        : dbr_detail_set(detail, err, "%s/%s: cannot be checked: %s",
+                                         store->fs->root, path, dbr_exhaustion_text(err));
+    }
+    dbr_fault_begin(store, ns,
+                    "%s is damaged: its pages are not those of entry %" PRIu64
+                    " (check the disk)",
+                    path, ns->applied);
+    atomic_store(&ns->checks.is_lost, true); /* so SQLite leaves the files alone */
+    return dbr_namespace_close_files(store, ns, detail);
+}
+
+/* SQLite takes a damaged WAL for one that has ended there. */
+static void check_index(struct dbr_store *store, const struct dbr_checkpoint_item *item)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, item->name);
+    if (!ns->differs && ns->applied < item->state.index) {
+        dbr_fault_begin(store, ns,
+                        "%s is old, or its WAL is damaged: it ends at entry %" PRIu64
+                        ", and entry %" PRIu64 " was durable (check the disk)",
+                        ns->checks.checksums.database, ns->applied, item->state.index);
+        ns->fault.is_behind = ns->fault.is_due = true;
+    }
+    if (ns->differs) {
+        dbr_fault_miss(ns, item->state);
+    }
+}
+
+/* ---- All ---- */
+
+static int open_all(struct dbr_store *store, const struct inventory *inv,
+                    debros_detail *detail)
+{
+    struct dbr_checkpoint_item item;
+    /* A log that does not begin with entry 1 cannot make the databases again. */
+    int err = inv->status != 0 && store->durable != 0
+                  ? dbr_namespace_require(store, DBR_SQL_SYSTEM_NAMESPACE, detail)
+                  : 0;
+    for (struct cursor at = {inv->checkpoint, 0}; err == 0 && next(inv, &at, &item);) {
+        err = dbr_namespace_require(store, item.name, detail);
+    }
+    return err == 0 ? dbr_namespaces_open(store, detail) : err;
+}
+
+/* For the founder of a group, and after a snapshot of whole files. Without room, the next
+ * checkpoint writes the file. */
+static int write_first(struct dbr_store *store, debros_detail *detail)
+{
+    struct dbr_buf content;
+    int err = dbr_vfs_sync(store->vfs);
+    dbr_checkpoint_encode(&content, store);
+    err = err == 0 ? dbr_checkpoint_write(store->fs, &content, detail)
+                   : dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root,
+                                    DBR_DB_FOLDER, debros_strerror(err));
+    dbr_buf_finish(&content);
+    return dbr_is_exhaustion(err) ? 0 : err;
+}
+
+static int check_indexes(struct dbr_store *store, const struct inventory *inv,
+                         debros_detail *detail)
+{
+    struct dbr_checkpoint_item item;
+    for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
+        check_index(store, &item);
+    }
+    if (inv->status == DEBROS_EIO && store->durable != 0) {
+        /* Each database may be old. A snapshot compares all of them. */
+        dbr_fault_begin(store, store->system, "%s is damaged (check the disk)",
+                        DBR_CHECKPOINT_PATH);
+        store->system->fault.committed.index = UINT64_MAX;
+    }
+    return inv->checkpoint.n_left == 0 && store->durable != 0 && !store->system->differs
+               ? write_first(store, detail)
+               : 0;
+}
+
+int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *detail)
+{
+    DBR_FAILPOINT("store.checkpoint.check");
+    struct inventory inv;
+    (void)pthread_mutex_lock(&store->opening);
+    int err = read_inventory(&inv, store, detail);
+    err = err == 0 ? open_all(store, &inv, detail) : err;
+    if (err == 0 && is_start) {
+        dbr_sums_load(store);
+    }
+    if (err == 0) {
+        take_sums(store, &inv);
+    }
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
+         ns = ns->hh.next) {
+        err = is_new(ns) ? examine(store, ns, detail) : 0;
+    }
+    if (err == 0 && inv.snapshot.n_files == 0) { /* else catch_up.h compares them */
+        err = check_indexes(store, &inv, detail);
+    }
+    (void)pthread_mutex_unlock(&store->opening);
+    finish(&inv);
+    return err;
+}
+
+int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
+                             debros_detail *detail)
+{
+    struct inventory inv;
+    (void)pthread_mutex_lock(&store->opening);
+    int err = read_inventory(&inv, store, detail);
+    if (err == 0 && ns->fault.is_closed) {
+        err = dbr_namespace_open_files(store, ns, false, detail);
+    }
+    if (err == 0 && is_new(ns)) {
+        take_sums(store, &inv);
+        err = examine(store, ns, detail);
+    }
+    (void)pthread_mutex_unlock(&store->opening);
+    finish(&inv);
+    return err;
+}
