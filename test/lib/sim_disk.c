@@ -31,6 +31,8 @@ struct inode {
     bool has_forgotten; /* a sync failed: `now` may hold what no later sync writes */
     int refs;
     const struct dbr_file *holder;
+    char path[96];
+    uint64_t bad_at; /* as in struct sim_disk_io */
 };
 
 struct name {
@@ -68,6 +70,9 @@ struct sim_disk {
     uint64_t n_syncs;
     bool ends_at_sync, is_gone;
     bool counts_reads;
+    bool keeps_cache;
+    void (*hook)(void *data, struct sim_disk_io *io);
+    void *hook_data;
 };
 
 static struct sim_disk *disk_of(struct dbr_fs *fs)
@@ -276,7 +281,9 @@ static struct name **find(struct name **list, const char *path)
 static void set_name(struct name **list, const char *path, struct inode *inode)
 {
     struct name **at = find(list, path);
-    inode_hold(inode);
+    if (inode_hold(inode) != NULL) {
+        (void)snprintf(inode->path, sizeof(inode->path), "%s", path);
+    }
     if (*at != NULL) {
         struct name *name = *at;
         inode_drop(name->inode);
@@ -401,6 +408,43 @@ static int look_allowed(struct sim_disk *disk)
     return disk->is_dead ? DEBROS_EIO : 0;
 }
 
+static bool meets_bad_sector(const struct inode *inode, uint64_t offset, size_t len)
+{
+    uint64_t start = (inode->bad_at - 1) / SECTOR * SECTOR;
+    return inode->bad_at != 0 && offset < start + SECTOR && start < offset + len;
+}
+
+static struct sim_disk_io ask_hook(struct sim_disk *disk, struct inode *inode,
+                                   bool is_write, uint64_t offset, size_t len)
+{
+    struct sim_disk_io io = {.path = inode->path,
+                             .is_write = is_write,
+                             .len = len,
+                             .file_len = inode->now.len,
+                             .offset = offset,
+                             .bad_at = inode->bad_at};
+    if (disk->hook != NULL) {
+        disk->hook(disk->hook_data, &io);
+    }
+    inode->bad_at = io.bad_at;
+    return io;
+}
+
+static void write_inode(struct sim_disk *disk, struct inode *inode, const void *data,
+                        size_t len, uint64_t offset)
+{
+    struct sim_disk_io io = ask_hook(disk, inode, true, offset, len);
+    if ((io.fails || io.offset != offset) && offset + len > inode->now.len) {
+        content_resize(&inode->now, offset + len);
+        pending_add(inode, NULL, 0, offset + len);
+    }
+    if (!io.fails) {
+        content_write(&inode->now, data, len, io.offset);
+        inode_dirty(inode, len, io.offset);
+        inode->bad_at = meets_bad_sector(inode, io.offset, len) ? 0 : inode->bad_at;
+    }
+}
+
 /* ---- Operations ------------------------------------------------------------------ */
 
 static int locked_open(struct sim_disk *disk, struct dbr_file **out, const char *path,
@@ -471,7 +515,10 @@ static int64_t sim_read(struct dbr_fs *fs, struct dbr_file *file, void *out, siz
     if (n == 0) {
         n = offset < c->len ? (int64_t)(c->len - offset < len ? c->len - offset : len)
                             : 0;
-        if (n > 0) {
+        if (n > 0 && (ask_hook(disk, file->inode, false, offset, (size_t)n).fails ||
+                      meets_bad_sector(file->inode, offset, (size_t)n))) {
+            n = DEBROS_EIO;
+        } else if (n > 0) {
             memcpy(out, c->data + offset, (size_t)n);
         }
     }
@@ -525,14 +572,12 @@ static int sim_write(struct dbr_fs *fs, struct dbr_file *file, const void *data,
 {
     struct sim_disk *disk = disk_of(fs);
     pthread_mutex_lock(&disk->mutex);
-    struct content *c = &file->inode->now;
     int err = change_allowed(disk);
     if (err == 0 && !fits(disk, file, offset + len)) {
         err = DEBROS_ENOSPC;
     }
     if (err == 0 && len > 0) {
-        content_write(c, data, len, offset);
-        inode_dirty(file->inode, len, offset);
+        write_inode(disk, file->inode, data, len, offset);
     }
     pthread_mutex_unlock(&disk->mutex);
     return err;
@@ -569,6 +614,7 @@ static int sim_truncate(struct dbr_fs *fs, struct dbr_file *file, uint64_t size)
     if (err == 0) {
         content_resize(&file->inode->now, size);
         pending_add(file->inode, NULL, 0, size);
+        file->inode->bad_at = file->inode->bad_at > size ? 0 : file->inode->bad_at;
     }
     pthread_mutex_unlock(&disk->mutex);
     return err;
@@ -894,6 +940,11 @@ void sim_disk_crash(struct sim_disk *disk)
     disk->is_dead = true;
 }
 
+void sim_disk_kill(struct sim_disk *disk)
+{
+    disk->is_dead = disk->keeps_cache = true;
+}
+
 /* Of each folder the first changes have made it, however many. */
 static void settle_some(struct sim_disk *disk)
 {
@@ -921,7 +972,7 @@ static void settle_some(struct sim_disk *disk)
 
 void sim_disk_revive(struct sim_disk *disk)
 {
-    if (disk->is_dead) {
+    if (disk->is_dead && !disk->keeps_cache) {
         settle_some(disk);
         clear_names(&disk->names);
         for (struct name *name = disk->stable_names; name != NULL; name = name->next) {
@@ -929,7 +980,7 @@ void sim_disk_revive(struct sim_disk *disk)
             set_name(&disk->names, name->path, name->inode);
         }
     }
-    disk->is_dead = disk->is_locked = disk->is_gone = false;
+    disk->is_dead = disk->is_locked = disk->is_gone = disk->keeps_cache = false;
     disk->crash_in = disk->fail_in = disk->fail_sync_in = UINT64_MAX;
 }
 
@@ -938,4 +989,36 @@ uint8_t *sim_disk_data(struct sim_disk *disk, const char *path, size_t *len)
     struct name *name = *find(&disk->names, path);
     *len = name != NULL ? name->inode->now.len : 0;
     return name != NULL ? name->inode->now.data : NULL;
+}
+
+const char *sim_disk_path(const struct sim_disk *disk, size_t i)
+{
+    const struct name *name = disk->names;
+    for (; name != NULL && i > 0; i--) {
+        name = name->next;
+    }
+    return name != NULL ? name->path : NULL;
+}
+
+void sim_disk_put(struct sim_disk *disk, const char *path, debros_bytes content)
+{
+    struct dbr_file *file = NULL;
+    if (sim_open(&disk->fs, &file, path, DBR_FS_CREATE) != 0) {
+        abort();
+    }
+    struct inode *inode = file->inode;
+    pending_clear(inode);
+    content_resize(&inode->stable, content.len);
+    if (content.len > 0) {
+        memcpy(inode->stable.data, content.data, content.len);
+    }
+    content_copy(&inode->now, &inode->stable);
+    sim_close(&disk->fs, file);
+}
+
+void sim_disk_set_hook(struct sim_disk *disk,
+                       void (*hook)(void *data, struct sim_disk_io *io), void *data)
+{
+    disk->hook = hook;
+    disk->hook_data = data;
 }

@@ -41,10 +41,32 @@ uint64_t sim_disk_least_free(const struct sim_disk *disk);
 
 /* The power goes. Every operation fails until revive. */
 void sim_disk_crash(struct sim_disk *disk);
+/* The same for a process that is killed: the cache of the system stays. */
+void sim_disk_kill(struct sim_disk *disk);
 /* The power is back: files as the crash left them, no locks. */
 void sim_disk_revive(struct sim_disk *disk);
 
 /* A file's content, to look at and to damage; NULL: no such file. */
 uint8_t *sim_disk_data(struct sim_disk *disk, const char *path, size_t *len);
+
+/* ---- A bad disk ---- */
+
+/* The path of file `i`; NULL: there are not so many. */
+const char *sim_disk_path(const struct sim_disk *disk, size_t i);
+/* The file has this content now, durably, also for those who have it open. */
+void sim_disk_put(struct sim_disk *disk, const char *path, debros_bytes content);
+
+struct sim_disk_io {
+    const char *path; /* the last one that the file has had */
+    bool is_write;
+    size_t len, file_len;
+    uint64_t offset; /* the hook may send a write to another place */
+    /* Out. */
+    bool fails;      /* a read with EIO, a write silently */
+    uint64_t bad_at; /* from 1: the sector of this byte is unreadable until its write */
+};
+/* `hook` sees each read and write before it happens, and must not use the disk. */
+void sim_disk_set_hook(struct sim_disk *disk,
+                       void (*hook)(void *data, struct sim_disk_io *io), void *data);
 
 #endif

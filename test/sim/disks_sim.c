@@ -1,248 +1,325 @@
-/* One member of three has a bad disk. It stops, a fault hits its folder db/, and it
- * starts again. It may refuse to start. Otherwise it follows some writes or leads at
- * once. No acknowledged write is lost, no read is wrong, and no running member ends.
+/* A minority of three or five members has bad disks. No acknowledged write is lost, no
+ * read is wrong, no request fails, no member ends, and the replicas become equal again.
+ * Only a member whose log, vote or identity was hit may end.
+ *
+ * In each eighth run, all three members have a damaged page instead, each another one.
+ * Then requests may fail until the cluster has healed.
  *
  *   disks_sim FIRST_SEED COUNT [verbose] */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/check.h"
-#include "core/request.h"
-#include "runtime/storage.h"
-#include "store/internal.h"
+#include "core/frame.h"
+#include "core/groups.h"
+#include "disks.h"
+#include "files/path.h"
+#include "group/group.h"
+#include "group/status.h"
 #include "vfs/page.h"
-#include "world.h"
 
-#define NODES      3
-#define ROWS       60
-#define FORGOTTEN  60 /* entries: more than the log keeps */
-#define TIMEOUT_MS 60000
-#define DATABASE   "db/default.db"
+#define ROUNDS      2
+#define STAGE_PAGES 12
+#define ABSENT_MS   2500 /* the log forgets what a member has missed */
+#define WAIT_MS     1500 /* for a file that lives shortly */
+#define STARTS      3    /* an operator tries so often */
+#define MANY_SEEDS  200  /* they meet each fault */
 
-enum fault { MISSING, EMPTY, OLD, FLIPPED_BIT, WRONG_PLACE, FAULTS };
+enum scene { PLAIN, STAGING, RECEIVING, MOVING, SENDING, EACH, SCENES };
+enum stop { RUNNING, CLEAN, KILL, POWER_CUT, BLACKOUT, STOPS };
 
-static const char *const files[] = {DATABASE,        "db/default.db-wal",
-                                    "db/_system.db", "db/_system.db-wal",
-                                    "db/checkpoint", "db/sums"};
+static struct {
+    unsigned scenes[SCENES], stops[STOPS];
+    unsigned at_leaders, ended;
+} counts;
 
-static struct sim_world w;
-static struct sim_result result;
-static struct dbr_rng rng;
-static int64_t total; /* of the column n, by the acknowledged writes */
+static struct sim_op *moves[ROUNDS];
 
-static bool is_good(void)
+/* ---- Members ---- */
+
+static void on_give_up(struct sim_world *w, int node, const char *why)
 {
-    return result.why[0] == '\0';
-}
-
-static size_t below(size_t n)
-{
-    return (size_t)dbr_rng_below(&rng, n);
-}
-
-/* ---- Requests ---- */
-
-static int end_op(struct sim_op *op)
-{
-    int status = sim_test_run(&w, op, TIMEOUT_MS);
-    if (op->done) {
-        sim_op_free(op);
-    }
-    return status;
-}
-
-static int run_sql(int node, enum dbr_request_type type, const char *ns, const char *sql)
-{
-    struct sim_op *op = sim_test_op(&w, node, type);
-    op->request.ns = ns;
-    op->request.level = DEBROS_NONE;
-    op->statements[0].sql = sql;
-    return end_op(op);
-}
-
-static void must_write(const char *ns, const char *sql)
-{
-    int status = is_good() ? run_sql(NODES, DBR_REQUEST_EXEC, ns, sql) : 0;
-    if (status != 0) {
-        sim_fail(&w, "%s: %s", sql, debros_err_name(status));
+    struct disks_member *m = &DBR_CONTAINER_OF(w, struct disks, w)->members[node];
+    sim_trace(w, "n%d gives up: %s", node, why);
+    if (!m->may_end) {
+        sim_fail(w, "%s: n%d: %s", w->nodes[node].core != NULL ? "ended" : "no start",
+                 node, why);
+    } else if (++m->n_ends == STARTS) {
+        w->nodes[node].is_lost = true;
+        counts.ended++;
     }
 }
 
-/* Each one changes all pages with rows. */
-static void write_some(int count)
+static void stop_member(struct disks *d, int node, enum stop stop)
 {
-    for (int i = 0; i < count; i++) {
-        must_write("default", "UPDATE r SET n = n + 1");
-        total += ROWS;
+    if (stop == RUNNING || d->w.nodes[node].core == NULL) {
+        return;
     }
-    sim_step_until(&w, w.now + 2000);
-}
-
-/* Afterwards no entry of the log tells what the rows should be. */
-static void write_elsewhere(int count)
-{
-    for (int i = 0; i < count; i++) {
-        must_write("other", "PRAGMA user_version = 1");
+    if (stop == KILL) {
+        sim_disk_kill(d->w.nodes[node].disk);
     }
-    write_some(0);
-}
-
-static void fill(void)
-{
-    struct sim_op *op = sim_test_op(&w, 0, DBR_REQUEST_NS_CREATE);
-    op->request.target = op->request.ns = "other";
-    (void)end_op(op);
-    must_write("default",
-               "CREATE TABLE r AS WITH RECURSIVE k(i) AS (SELECT 1 UNION ALL SELECT "
-               "i + 1 FROM k LIMIT 60) SELECT 0 AS n, printf('%.1800c', 'r') FROM k");
-}
-
-/* abs() fails for the lowest integer. ESTATE: the replica is being repaired. */
-static void check_rows(int node)
-{
-    char sql[120];
-    int status = DEBROS_ESTATE;
-    (void)snprintf(sql, sizeof(sql),
-                   "SELECT abs(iif(sum(n) = %lld, 0, -9223372036854775808)) FROM r",
-                   (long long)total);
-    for (int i = 0; i < TIMEOUT_MS / 2000 && status == DEBROS_ESTATE && is_good(); i++) {
-        sim_step_until(&w, w.now + 2000);
-        status = run_sql(node, DBR_REQUEST_QUERY, "default", sql);
-    }
-    if (status != 0 && is_good()) {
-        sim_fail(&w, "n%d does not have the acknowledged rows: %s", node,
-                 debros_err_name(status));
-    }
-}
-
-static void hand_over_to(int node)
-{
-    char name[DBR_PEER_ID_TEXT_SIZE];
-    struct dbr_peer_id id;
-    dbr_peer_id_from_key(&id, w.nodes[node].key.public_key);
-    struct sim_op *op = sim_test_op(&w, NODES, DBR_REQUEST_TRANSFER);
-    op->request.target = dbr_peer_id_text(&id, name);
-    (void)end_op(op);
-}
-
-/* ---- Faults ---- */
-
-static void damage_page(struct sim_disk *disk, enum fault fault)
-{
-    size_t len = 0;
-    uint8_t *data = sim_disk_data(disk, DATABASE, &len);
-    /* The table was made first, so these pages have rows. Each write reads them. */
-    size_t at = (10 + below(20)) * DBR_PAGE_SIZE;
-    dbr_assert(at < len);
-    if (fault == FLIPPED_BIT) {
-        data[at + below(DBR_PAGE_SIZE)] ^= (uint8_t)(1U << below(8));
+    if (stop <= KILL) {
+        sim_close_node(&d->w, node);
     } else {
-        memcpy(data + at, data + at - DBR_PAGE_SIZE, DBR_PAGE_SIZE);
+        sim_crash_node(&d->w, node, true);
     }
+    sim_disk_revive(d->w.nodes[node].disk);
 }
 
-/* The fault hits all files, or some. */
-static void damage_files(struct sim_disk *disk, struct sim_disk *old, enum fault fault)
+static void start_all(struct disks *d)
 {
-    struct dbr_fs *fs = sim_disk_fs(disk);
-    bool hits_all = below(3) == 0;
-    for (size_t i = 0; i < DBR_COUNT(files); i++) {
-        size_t len = 0;
-        const uint8_t *data = fault == OLD ? sim_disk_data(old, files[i], &len) : NULL;
-        if (!hits_all && below(2) == 0) {
-            continue;
-        }
-        sim_trace(&w, "fault %d hits %s", (int)fault, files[i]);
-        (void)fs->ops->remove(fs, files[i]);
-        if (fault == EMPTY || data != NULL) {
-            (void)dbr_fs_write_file(fs, files[i], dbr_bytes(data, len));
+    for (int i = 0; i < d->w.config.n_nodes && disks_is_good(d); i++) {
+        if (d->w.nodes[i].core == NULL) {
+            sim_start_node(&d->w, i);
         }
     }
 }
 
-/* An operator tries twice. */
-static bool refuses_to_start(int i)
+/* In all its groups. It may refuse, or hand over again. */
+static void make_leader(struct disks *d, int node)
 {
-    struct sim_node *node = &w.nodes[i];
-    struct dbr_store_config config;
-    debros_detail detail = {{0}};
-    int err = 0;
-    sim_store_config(&config, &w, i);
-    for (int k = 0; k < 2; k++) {
-        sim_disk_revive(node->disk);
-        err = dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config,
-                               &detail);
-        dbr_storage_close(&node->log, &node->store, &node->peer_cache);
+    struct sim_world *w = &d->w;
+    if (!sim_is_usable(w, node)) {
+        return;
     }
-    if (err != 0 && strstr(detail.text, "db/") == NULL) {
-        sim_fail(&w, "the refusal names no file: %s", detail.text);
+    DBR_FOREACH_GROUP(group, w->nodes[node].core)
+    {
+        uint32_t id = dbr_group_id(group);
+        int leader = sim_group_leader(w, id);
+        if (leader >= 0 && leader != node && sim_is_usable(w, leader)) {
+            (void)dbr_group_transfer(dbr_groups_find(w->nodes[leader].core, id),
+                                     dbr_group_server(group), w->now);
+            sim_drain(w, leader);
+        }
     }
-    return err != 0;
+    disks_pass(d, 200, true);
+}
+
+static void make_bad(struct disks *d, int node)
+{
+    struct sim_node *n = &d->w.nodes[node];
+    n->has_bad_disk = n->may_lack_pages = true;
+    stop_member(d, node, disks_pick(d, 2) == 0 ? CLEAN : RUNNING);
+    d->members[node] =
+        (struct disks_member){.run = d, .node = node, .old = sim_disk_clone(n->disk, 1)};
+    start_all(d);
+}
+
+/* ---- Rounds ---- */
+
+static void wait_for_file(struct disks_member *m, enum disks_kind kind)
+{
+    if (disks_pick(m->run, 3) == 0) {
+        disks_set_trap(m, kind);
+    }
+    for (int ms = 0; ms < WAIT_MS && !disks_has_kind(m, kind); ms += 10) {
+        disks_pass(m->run, 10, true);
+    }
+}
+
+static void be_absent(struct disks *d, int node)
+{
+    stop_member(d, node, CLEAN + disks_pick(d, 3));
+    disks_pass(d, ABSENT_MS, true);
+    start_all(d);
+}
+
+static void begin_move(struct disks *d, int round)
+{
+    const char *ns = disks_spaces[1 + disks_pick(d, DISKS_SPACES - 1)];
+    moves[round] = sim_ns_op(&d->w, d->w.n_nodes - 1, DBR_REQUEST_NS_MOVE, ns);
+    moves[round]->request.subject = ns;
+    sim_op_begin(&d->w, moves[round], 60000);
+}
+
+static void set_scene(struct disks_member *m, enum scene scene, int round)
+{
+    struct disks *d = m->run;
+    counts.scenes[scene]++;
+    d->writes_large = scene == STAGING;
+    if (scene == STAGING) {
+        wait_for_file(m, KIND_STAGE);
+    } else if (scene == RECEIVING) {
+        be_absent(d, m->node);
+        wait_for_file(m, disks_pick(d, 3) == 0 ? KIND_IMAGE : KIND_RECEIVED);
+    } else if (scene == SENDING) {
+        be_absent(d, (m->node + 2) % d->w.config.n_nodes);
+        disks_set_trap(m, KIND_TMP);
+    } else if (scene == MOVING) {
+        begin_move(d, round);
+        if (disks_pick(d, 2) == 0) {
+            wait_for_file(m, KIND_TMP);
+        }
+    }
+    if (disks_pick(d, 2) == 0) {
+        disks_pass(d, (dbr_time)disks_pick(d, scene == MOVING ? 1200 : 400), true);
+    }
+    d->writes_large = false;
+}
+
+static void hit(struct disks_member *m)
+{
+    struct disks *d = m->run;
+    enum stop stop = (enum stop)disks_pick(d, STOPS + 2) % STOPS;
+    counts.stops[stop]++;
+    counts.at_leaders += sim_group_leader(&d->w, 0) == m->node;
+    sim_trace(&d->w, "n%d FAULTS after stop %d", m->node, (int)stop);
+    for (int i = 0; i < d->w.config.n_nodes; i++) {
+        stop_member(d, i, i == m->node || stop == BLACKOUT ? stop : RUNNING);
+    }
+    for (int n = disks_pick(d, 2) == 0 ? 1 : 1 + disks_pick(d, 3); n > 0; n--) {
+        disks_strike(m);
+    }
+    start_all(d);
+}
+
+static void play_round(struct disks *d, int bad, int n_bad, int round)
+{
+    /* A good member is absent only before the first fault. */
+    enum scene scene = (enum scene)disks_pick(d, round == 0 ? SENDING + 1 : SENDING);
+    if (scene == MOVING && n_bad > 1) {
+        scene = PLAIN; /* they could be the majority of the new group */
+    }
+    sim_trace(&d->w, "FAULTS in scene %d", (int)scene);
+    if (scene == SENDING || disks_pick(d, 2) == 0) {
+        make_leader(d, bad);
+    }
+    set_scene(&d->members[bad], scene, round);
+    for (int i = 0; i < n_bad && disks_is_good(d); i++) {
+        hit(&d->members[(bad + i) % d->w.config.n_nodes]);
+    }
+    disks_pass(d, (dbr_time)disks_pick(d, 1200), disks_pick(d, 3) > 0);
+    if (disks_pick(d, 3) > 0) {
+        make_leader(d, bad);
+    }
+    d->resting = disks_pick(d, DISKS_SPACES + 1);
+    disks_pass(d, 800, true);
+}
+
+static void play_minority(struct disks *d)
+{
+    int n = d->w.config.n_nodes;
+    int bad = disks_pick(d, (size_t)n);
+    int n_bad = n == 5 && disks_pick(d, 3) > 0 ? 2 : 1;
+    for (int i = 0; i < n_bad; i++) {
+        make_bad(d, (bad + i) % n);
+    }
+    disks_pass(d, 1200, true);
+    d->resting = disks_pick(d, DISKS_SPACES + 1);
+    for (int round = 0; round < ROUNDS && disks_is_good(d); round++) {
+        play_round(d, bad, n_bad, round);
+    }
+    for (int i = 0; i < n; i++) {
+        sim_disk_set_hook(d->w.nodes[i].disk, NULL, NULL);
+    }
+}
+
+static void play_each(struct disks *d)
+{
+    char path[DBR_PATH_MAX];
+    size_t len = 0;
+    int space = disks_pick(d, DISKS_SPACES + 1);
+    bool is_at_rest = disks_pick(d, 2) == 0;
+    counts.scenes[EACH]++;
+    (void)snprintf(path, sizeof(path), "db/%s.db",
+                   space < DISKS_SPACES ? disks_spaces[space] : DBR_SQL_SYSTEM_NAMESPACE);
+    for (int i = 0; i < 3; i++) {
+        make_bad(d, i);
+    }
+    disks_pass(d, 2000, true);
+    if (disks_pick(d, 2) == 0) {
+        disks_load_drain(d);
+        disks_pass(d, 500, false);
+    }
+    for (int i = 0; i < 3; i++) {
+        stop_member(d, i, CLEAN);
+    }
+    (void)sim_disk_data(d->w.nodes[0].disk, path, &len);
+    if (!is_at_rest) {
+        start_all(d);
+        disks_pass(d, 1500, false);
+    }
+    d->may_refuse = true;
+    int turn = disks_pick(d, 3);
+    for (int i = 0; i < 3 && disks_is_good(d); i++) {
+        int page = 3 * disks_pick(d, len / DBR_PAGE_SIZE / 3) + (i + turn) % 3;
+        disks_damage_page(&d->members[i], path, (size_t)page);
+    }
+    start_all(d);
+    disks_pass(d, 3000, disks_pick(d, 4) > 0);
 }
 
 /* ---- Runs ---- */
 
-/* False: the member has refused to start. */
-static bool play(enum fault fault)
+/* Afterwards no power cut takes the tables from a replica. */
+static void warm_up(struct disks *d)
 {
-    int bad = (int)below(NODES);
-    struct sim_disk *disk = w.nodes[bad].disk;
-    w.nodes[bad].has_bad_disk = true;
-    write_elsewhere((int)below(2) * FORGOTTEN);
-    sim_close_node(&w, bad);
-    struct sim_disk *old = sim_disk_clone(disk, 1);
-    sim_start_node(&w, bad);
-    write_some(3);
-    write_elsewhere(below(4) == 0 ? 0 : FORGOTTEN);
-    sim_close_node(&w, bad);
-    if (fault < FLIPPED_BIT) {
-        damage_files(disk, old, fault);
-    } else if (is_good()) {
-        damage_page(disk, fault);
-        write_some(1); /* so another member leads */
+    disks_load_create(d);
+    for (int i = 0; i < d->w.config.n_nodes; i++) {
+        stop_member(d, i, CLEAN);
     }
-    sim_disk_destroy(old);
-    bool runs = !refuses_to_start(bad);
-    if (runs) {
-        sim_start_node(&w, bad);
-        write_some((int)below(2));
-        hand_over_to(bad);
+    start_all(d);
+    disks_pass(d, 1500, true);
+}
+
+static bool run(uint64_t seed, bool verbose)
+{
+    struct disks *d = calloc(1, sizeof(*d));
+    dbr_rng_seed(&d->rng, seed);
+    bool hits_each = disks_pick(d, 8) == 0;
+    struct sim_config config = {.seed = seed, .verbose = verbose};
+    config.n_nodes = config.voters = !hits_each && disks_pick(d, 5) == 0 ? 5 : 3;
+    config.stage_pages = disks_pick(d, 4) > 0 ? STAGE_PAGES : 0;
+    config.scrub_ms = DISKS_SCRUB_MS;
+    config.is_lean = disks_pick(d, 8) > 0;
+    d->spares_logs = disks_pick(d, 4) > 0;
+    d->resting = DISKS_SPACES;
+    sim_init(&d->w, &config, &d->result);
+    sim_bring_up(&d->w);
+    d->w.gives_up = on_give_up;
+    warm_up(d);
+    (hits_each ? play_each : play_minority)(d);
+    disks_check_end(d);
+    bool is_good = disks_is_good(d);
+    if (!is_good) {
+        printf("seed %llu: %s; after%s\n", (unsigned long long)seed, d->result.why,
+               d->story);
     }
-    write_some(3);
-    for (int i = 0; i < NODES; i++) {
-        if (i != bad || runs) {
-            check_rows(i);
+    sim_finish(&d->w);
+    disks_load_destroy(d);
+    for (int i = 0; i < ROUNDS; i++) {
+        if (moves[i] != NULL) {
+            sim_op_free(moves[i]);
+            moves[i] = NULL;
         }
     }
-    return runs;
+    for (int i = 0; i < DISKS_NODES; i++) {
+        sim_disk_destroy(d->members[i].old);
+    }
+    sim_result_finish(&d->result);
+    free(d);
+    return is_good;
 }
 
 int main(int argc, char **argv)
 {
     uint64_t first = argc > 1 ? strtoull(argv[1], NULL, 10) : 1;
     uint64_t count = argc > 2 ? strtoull(argv[2], NULL, 10) : 1;
-    int failed = 0;
-    int refused = 0;
+    unsigned failed = 0;
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
     for (uint64_t seed = first; seed < first + count; seed++) {
-        const struct sim_config config = {
-            .seed = seed, .n_nodes = NODES, .max_retained_log = 1, .verbose = argc > 3};
-        result = (struct sim_result){0};
-        total = 0;
-        dbr_rng_seed(&rng, seed);
-        sim_init(&w, &config, &result);
-        sim_bring_up(&w);
-        fill();
-        enum fault fault = (enum fault)below(FAULTS);
-        refused += is_good() && !play(fault);
-        if (!is_good()) {
-            printf("seed %llu, fault %d, failed: %s\n", (unsigned long long)seed,
-                   (int)fault, result.why);
-            failed++;
-        }
-        sim_finish(&w);
-        sim_result_finish(&result);
+        failed += !run(seed, argc > 3);
     }
-    printf("%llu seeds: %d refused starts; %d failed\n", (unsigned long long)count,
-           refused, failed);
-    return failed != 0;
+    bool has_all = disks_print_hits();
+    printf(
+        "rounds: %u plain, %u staging, %u receiving, %u sending, %u moving, %u on each "
+        "member\n",
+        counts.scenes[PLAIN], counts.scenes[STAGING], counts.scenes[RECEIVING],
+        counts.scenes[SENDING], counts.scenes[MOVING], counts.scenes[EACH]);
+    printf("members: %u running, %u stopped, %u killed, %u without power, %u with all "
+           "others; %u leaders; %u gave up\n",
+           counts.stops[RUNNING], counts.stops[CLEAN], counts.stops[KILL],
+           counts.stops[POWER_CUT], counts.stops[BLACKOUT], counts.at_leaders,
+           counts.ended);
+    printf("%llu seeds: %u failed\n", (unsigned long long)count, failed);
+    return failed != 0 || (count >= MANY_SEEDS && !has_all);
 }

@@ -70,6 +70,7 @@ static void log_refused(struct sim_world *w, int i, int err, const debros_detail
     }
     sim_trace(w, "n%d fail-stop: %s", i, detail->text);
     sim_seen(w, SIM_SEEN_EIO_STOP);
+    (void)sim_gives_up(w, i, detail->text);
     sim_crash_node(w, i, false);
     sim_restart_in(w, i, 300);
 }
@@ -239,7 +240,8 @@ static void end_of_life(struct sim_world *w, int i, const struct dbr_effect *eff
 {
     sim_trace(w, "n%d %s %s", i, effect->type == DBR_CORE_FATAL ? "fatal:" : "stopped",
               effect->detail);
-    if (effect->type == DBR_CORE_FATAL && effect->status == DEBROS_EINTERNAL) {
+    if (effect->type == DBR_CORE_FATAL && !sim_gives_up(w, i, effect->detail) &&
+        effect->status == DEBROS_EINTERNAL) {
         sim_fail(w, "node %d: %s", i, effect->detail);
     }
     w->nodes[i].is_stopping = true;

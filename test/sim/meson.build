@@ -39,9 +39,12 @@ test('sim-ranges-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: 
 test('sim-repair', ranges_sim, suite: 'sim', timeout: 300, args: ['--repair', '--count', '1'])
 test('sim-repair-many', ranges_sim, suite: ['sim', 'soak'], timeout: 900, args: ['--repair', '--first', '2', '--count', '60'])
 # A bad disk. `disks_sim SEED 1 verbose` replays one run.
-disks_sim = executable('disks_sim', 'disks_sim.c', dependencies: dep_sim)
-test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', '12'])
-test('sim-disks-many', disks_sim, suite: ['sim', 'soak'], timeout: 900, args: ['100', '400'])
+disks_sim = executable('disks_sim', 'disks_sim.c', 'disks_end.c', 'disks_faults.c', 'disks_load.c',
+  dependencies: dep_sim)
+test('sim-disks', disks_sim, suite: 'sim', timeout: 300, args: ['1', few == '1' ? '4' : '24'])
+foreach first : ['1', '501', '1001', '1501']
+  test('sim-disks-from-' + first, disks_sim, suite: ['sim', 'soak'], timeout: 1800, args: [first, '500'])
+endforeach
 
 # Namespaces in several groups. `groups_sim --nodes N --first S --verbose 1` replays one run.
 groups_sim = executable('groups_sim', 'groups_sim.c', dependencies: dep_sim)

@@ -20,6 +20,14 @@ void sim_restart_in(struct sim_world *w, int i, dbr_time delay)
                                    .incarnation = w->nodes[i].incarnation});
 }
 
+bool sim_gives_up(struct sim_world *w, int i, const char *why)
+{
+    if (w->gives_up != NULL) {
+        w->gives_up(w, i, why);
+    }
+    return w->gives_up != NULL;
+}
+
 /* Effects that were never polled belong to the core; what it lent is back here. */
 static void end_node(struct sim_world *w, int i)
 {
@@ -151,6 +159,9 @@ static int open_store(struct sim_world *w, int i)
     sim_store_config(&config, w, i);
     int err =
         dbr_storage_open(&node->log, &node->store, &node->peer_cache, &config, &detail);
+    if (err != 0 && sim_gives_up(w, i, detail.text)) {
+        return err;
+    }
     if ((err == DEBROS_EIO || err == DEBROS_EINTERNAL) && !node->is_doomed) {
         sim_fail(w, "node %d: the store does not open: %s", i, detail.text);
     }
@@ -211,12 +222,13 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
         set_small_limits(w, config);
     }
     config->logger = &w->logger;
+    config->scrub_ms = w->config.scrub_ms;
     config->bare = w->config.bare;
     config->mdns = w->config.mdns;
     config->discovery.mesh = w->config.mesh;
     int err =
         dbr_core_create(&node->core, config, &node->rng, w->now, sim_wall(w, i), &detail);
-    if (err != 0) {
+    if (err != 0 && !sim_gives_up(w, i, detail.text)) {
         sim_fail(w, "node %d: core: %s %s", i, debros_err_name(err), detail.text);
     }
     return err;
@@ -227,7 +239,8 @@ static int find_replicas(struct dbr_replica_folders *out, struct sim_world *w, i
     struct sim_node *node = &w->nodes[i];
     debros_detail detail;
     int err = dbr_replica_folders_find(out, sim_disk_fs(node->disk), &detail);
-    if (err != 0 && err != DEBROS_ENOSPC && !node->is_doomed) {
+    if (err != 0 && err != DEBROS_ENOSPC && !node->is_doomed &&
+        !sim_gives_up(w, i, detail.text)) {
         sim_fail(w, "node %d: %s", i, detail.text);
     }
     if (err != 0) {
@@ -275,6 +288,8 @@ static void start_member(struct sim_world *w, int i)
     dbr_staged_list_destroy(stages);
     dbr_replica_folders_finish(&folders);
     if (err != 0) {
+        dbr_storage_close(&node->log, &node->store, &node->peer_cache);
+        sim_restart_in(w, i, 500);
         return;
     }
     dbr_log_forget_state(node->log);

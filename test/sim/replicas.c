@@ -197,6 +197,7 @@ static void store_event(struct sim_world *w, int i, struct sim_replica *replica,
     } else if (dbr_is_exhaustion(err)) {
         push(w, i, replica->life, kind, RETRY_MS);
     } else if (err != 0) {
+        (void)sim_gives_up(w, i, "the log of a group cannot be written");
         sim_crash_node(w, i, false);
         sim_restart_in(w, i, 300);
     } else {

@@ -89,6 +89,7 @@ struct sim_config {
     uint64_t max_retained_log;  /* 0: by the seed */
     uint64_t disk_size;         /* of each member; 0: any */
     uint32_t stage_pages;       /* a larger change is staged; 0: default */
+    uint32_t scrub_ms;          /* for one pass over all pages; 0: none */
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
@@ -366,6 +367,8 @@ struct sim_world {
     /* What a feed of node `node` gives a test. */
     void (*event)(void *data, int node, const debros_event *event);
     void *event_data;
+    /* A node ends by an error, or refuses to start. The test judges that. */
+    void (*gives_up)(struct sim_world *w, int node, const char *why);
 };
 
 /* world.c */
@@ -390,6 +393,8 @@ void sim_start_node(struct sim_world *w, int i);
 /* Makes a cluster of this node alone, with the id that the world has now. */
 void sim_bootstrap_node(struct sim_world *w, int i);
 void sim_crash_node(struct sim_world *w, int i, bool torn);
+/* False: no test has taken this news. */
+bool sim_gives_up(struct sim_world *w, int i, const char *why);
 void sim_restart_in(struct sim_world *w, int i, dbr_time delay);
 int64_t sim_wall(const struct sim_world *w, int i);
 
