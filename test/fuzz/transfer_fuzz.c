@@ -1,6 +1,6 @@
 /* Messages of /debros/snapshot/1.0.0 to a node that receives one snapshot and offers
  * another: byte 0 of each is the stream, byte 1 its length. All input is played
- * twice: with whole files, and by ranges. */
+ * three times: with whole files, by ranges, and while the node fetches named pages. */
 #include "base/check.h"
 #include "base/reader.h"
 #include "fuzz.h"
@@ -19,6 +19,18 @@ static void describe(struct dbr_buf *out)
                           : dbr_descriptor_encode(out, 5, &file, 1)) == 0);
 }
 
+/* 0: the want is malformed. */
+static uint32_t count_named(debros_bytes bytes)
+{
+    struct dbr_named_want want;
+    if (!dbr_named_want_decode(&want, bytes)) {
+        return 0;
+    }
+    dbr_assert(want.n_pages > 0 && want.n_pages <= DBR_DAMAGE_PAGES);
+    (void)dbr_named_want_page(&want, want.n_pages - 1);
+    return want.n_pages;
+}
+
 static void carry_out(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
     if (job->type == DBR_BULK_COPY) {
@@ -29,6 +41,9 @@ static void carry_out(struct dbr_transfer *t, struct dbr_bulk_job *job)
     } else if (job->type == DBR_BULK_READ) {
         dbr_assert(job->offset < 3000 && job->len <= DBR_TRANSFER_CHUNK);
         dbr_buf_extend(&job->data, 1 + job->offset % 100);
+    } else if (job->type == DBR_BULK_READ_NAMED) {
+        uint32_t n = count_named(dbr_bytes(job->data.data, job->data.len));
+        dbr_assert(job->offset < (uint64_t)n * DBR_TRANSFER_RECORD);
     } else if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
         job->status = DEBROS_EPROTO;
     }
@@ -51,7 +66,7 @@ static void drain(struct dbr_transfer *t)
     }
 }
 
-static void play(const uint8_t *data, size_t size)
+static void play(const uint8_t *data, size_t size, bool is_named)
 {
     struct dbr_transfer *t;
     struct dbr_transfer_config config = {0};
@@ -63,12 +78,15 @@ static void play(const uint8_t *data, size_t size)
     dbr_assert(dbr_transfer_create(&t, &config, 1000) == 0);
     describe(&bytes);
     dbr_transfer_ask(t, 5, 1000);
-    dbr_assert(dbr_transfer_fetch(t, &peer, 5, dbr_bytes(bytes.data, bytes.len), 1000) ==
-               0);
+    int err = is_named
+                  ? dbr_transfer_fetch_named(t, &peer, dbr_bytes_str("\1a12345678"), 1000)
+                  : dbr_transfer_fetch(t, &peer, 5, dbr_bytes(bytes.data, bytes.len),
+                                       1000);
+    dbr_assert(err == 0);
     drain(t);
     dbr_reader_init(&r, dbr_bytes(data, size));
     while (dbr_reader_left(&r) > 1) {
-        uint64_t stream = dbr_reader_u8(&r) % 4;
+        uint64_t stream = (dbr_reader_u8(&r) + 3U) % 4 + 1;
         size_t len = dbr_reader_u8(&r) * 8u;
         len = len < dbr_reader_left(&r) ? len : dbr_reader_left(&r);
         if (dbr_transfer_recv(t, stream, &peer, dbr_reader_bytes(&r, len), 1000) != 0) {
@@ -83,8 +101,10 @@ static void play(const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     by_ranges = false;
-    play(data, size);
+    play(data, size, false);
     by_ranges = true;
-    play(data, size);
+    play(data, size, false);
+    play(data, size, true);
+    (void)count_named(dbr_bytes(data, size));
     return 0;
 }

@@ -1,2 +1,2 @@
-test_programs += {'transfer_tests': {'files': ['descriptor', 'events', 'job', 'message', 'receiver', 'sender', 'transfer', 'want', 'window'],
+test_programs += {'transfer_tests': {'files': ['descriptor', 'events', 'job', 'message', 'named', 'receiver', 'sender', 'transfer', 'want', 'window'],
   'dependencies': [dep_inside, dep_test]}}

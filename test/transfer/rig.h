@@ -25,8 +25,10 @@ struct side {
     struct dbr_bulk_job *jobs[256];
     size_t n_jobs;
     size_t counts[DBR_TRANSFER_BROKEN + 1]; /* number of events */
-    size_t n_bulk[DBR_BULK_SEAL + 1];       /* number of jobs */
+    size_t n_bulk[DBR_BULK_SCRUB + 1];      /* number of jobs */
     int status;                             /* of the last OFFER or FETCHED */
+    int named_status;                       /* of the last REPAIRED */
+    uint32_t n_repaired;
     uint64_t index;
     struct dbr_buf descriptor; /* of the last OFFER */
     uint8_t disk[TOTAL];
@@ -168,6 +170,10 @@ static inline void rig_event(struct rig *rig, struct side *side,
     case DBR_TRANSFER_FETCHED:
         side->status = event->status;
         break;
+    case DBR_TRANSFER_REPAIRED:
+        side->named_status = event->status;
+        side->n_repaired = event->n_pages;
+        break;
     case DBR_TRANSFER_FINISH:
     case DBR_TRANSFER_SERVED:
     case DBR_TRANSFER_LOST:
@@ -223,6 +229,23 @@ static inline void rig_verify(struct rig *rig, struct side *side,
     }
 }
 
+static inline void rig_named(struct side *side, struct dbr_bulk_job *job)
+{
+    struct dbr_named_want want;
+    debros_bytes data = dbr_bytes(job->data.data, job->data.len);
+    if (job->type == DBR_BULK_READ_NAMED) {
+        assert_true(dbr_named_want_decode(&want, data));
+        dbr_buf_clear(&job->data);
+        dbr_buf_add(&job->data, side->disk + job->offset, job->len);
+        job->status = side->fail_read;
+    } else {
+        assert_string_equal(job->ns, "a");
+        memcpy(side->disk + job->offset, data.data, data.len);
+        job->n_pages = (uint32_t)(data.len / DBR_TRANSFER_RECORD);
+        job->status = side->fail_write;
+    }
+}
+
 static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_job *job)
 {
     switch (job->type) {
@@ -245,6 +268,10 @@ static inline void rig_job(struct rig *rig, struct side *side, struct dbr_bulk_j
         break;
     case DBR_BULK_READ:
         dbr_buf_add(&job->data, side->disk + job->offset, job->len);
+        break;
+    case DBR_BULK_READ_NAMED:
+    case DBR_BULK_WRITE_NAMED:
+        rig_named(side, job);
         break;
     case DBR_BULK_DROP:
         break;

@@ -54,6 +54,7 @@ struct dbr_outgoing {
     uint64_t total;   /* of the copy, or of its plan; 0: it has no plan yet */
     uint64_t receiver; /* names the peer in jobs */
     bool has_wanted;
+    struct dbr_buf named; /* its want, if that names the pages; then it has no copy */
     dbr_time used;
 };
 
@@ -87,8 +88,16 @@ enum dbr_receiver_state {
     DBR_RECEIVER_VERIFYING
 };
 
+/* A fetch of named pages has only the state FETCHING. */
+struct dbr_named_fetch {
+    char ns[DBR_SQL_MAX_NAME + 1]; /* "": there is none */
+    uint32_t n_repaired;
+    int status; /* it has failed, and waits for its jobs */
+};
+
 struct dbr_receiver {
     enum dbr_receiver_state state;
+    struct dbr_named_fetch named;
     struct dbr_peer_id peer;
     struct dbr_descriptor descriptor;
     struct dbr_buf bytes; /* the descriptor, encoded */

@@ -46,10 +46,14 @@ int dbr_transfer_encode(struct dbr_buf *out, const struct dbr_transfer_message *
         frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_PLAN;
         frame.plan = &plan;
         break;
+    case DBR_TRANSFER_NAMED:
+        frame.body_case = DBR_PB__TRANSFER_FRAME__BODY_NAMED;
+        frame.named = &plan;
+        break;
     }
     dbr_proto_pack_frame(&frame.base, out);
     if (message->type == DBR_TRANSFER_CHUNK_OF || message->type == DBR_TRANSFER_WANT ||
-        message->type == DBR_TRANSFER_PLAN) {
+        message->type == DBR_TRANSFER_PLAN || message->type == DBR_TRANSFER_NAMED) {
         dbr_buf_add(out, message->data.data, message->data.len);
     }
     return out->failed ? DEBROS_ENOMEM : 0;
@@ -85,9 +89,12 @@ static int take(struct dbr_transfer_message *out, const DbrPb__TransferFrame *fr
         id = frame->damaged->id;
         break;
     case DBR_PB__TRANSFER_FRAME__BODY_WANT:
+    case DBR_PB__TRANSFER_FRAME__BODY_NAMED:
     case DBR_PB__TRANSFER_FRAME__BODY_PLAN: /* the same type, in a union */
         out->type = frame->body_case == DBR_PB__TRANSFER_FRAME__BODY_WANT
                         ? DBR_TRANSFER_WANT
+                    : frame->body_case == DBR_PB__TRANSFER_FRAME__BODY_NAMED
+                        ? DBR_TRANSFER_NAMED
                         : DBR_TRANSFER_PLAN;
         id = frame->want->id;
         out->offset = frame->want->offset;

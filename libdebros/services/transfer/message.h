@@ -18,7 +18,8 @@ enum dbr_transfer_type {
     DBR_TRANSFER_GONE,
     DBR_TRANSFER_DAMAGED,
     DBR_TRANSFER_WANT,
-    DBR_TRANSFER_PLAN
+    DBR_TRANSFER_PLAN,
+    DBR_TRANSFER_NAMED
 };
 
 struct dbr_transfer_message {
@@ -26,7 +27,7 @@ struct dbr_transfer_message {
     uint8_t id[DBR_SNAPSHOT_ID_SIZE];
     uint64_t offset;   /* FETCH, CHUNK_OF, WANT, PLAN */
     uint32_t length;   /* FETCH: 1 to DBR_TRANSFER_CHUNK */
-    debros_bytes data; /* CHUNK_OF, WANT, PLAN; borrowed */
+    debros_bytes data; /* CHUNK_OF, WANT, PLAN, NAMED; borrowed */
     bool takes_more;   /* CHUNK_OF: the receiver may grow its window */
 };
 

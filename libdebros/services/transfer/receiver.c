@@ -9,8 +9,19 @@
 #define TELL_MS 5000 /* between two progress messages in the log */
 #define WARN_MS 60000 /* between two warnings that the snapshot waits */
 #define AGAIN_SHARE 10    /* of retry_ms: the pause before the next want */
+#define NAMED_MS    2000U /* of silence; then another replica is the better source */
 
 static void ended(struct dbr_transfer *t, int status);
+
+static bool is_named(const struct dbr_receiver *r)
+{
+    return r->named.ns[0] != '\0';
+}
+
+static bool has_snapshot(const struct dbr_receiver *r)
+{
+    return r->state != DBR_RECEIVER_IDLE && !is_named(r);
+}
 
 /* ---- Jobs ------------------------------------------------------------------------ */
 
@@ -23,6 +34,7 @@ static void give_job(struct dbr_transfer *t, enum dbr_bulk_job_type type, uint64
         return;
     }
     job->offset = offset;
+    memcpy(job->ns, t->receiver.named.ns, sizeof(job->ns));
     dbr_buf_add(&job->data, data.data, data.len);
     if (job->data.failed) {
         dbr_bulk_job_destroy(job);
@@ -162,6 +174,9 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
     r->open_at =
         fetches ? dbr_time_add(t->now, t->config.limits.retry_ms) : DBR_TIME_NEVER;
     if (status != 0) {
+        if (is_named(r)) {
+            ended(t, status);
+        }
         return;
     }
     if (!fetches || !dbr_peer_id_equal(&r->peer, &r->opening_peer)) {
@@ -178,7 +193,8 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
     r->window = (struct dbr_transfer_window){0};
     r->may_fetch = !r->descriptor.by_ranges;
     if (!r->may_fetch) {
-        struct dbr_transfer_message want = {.type = DBR_TRANSFER_WANT,
+        struct dbr_transfer_message want = {.type = is_named(r) ? DBR_TRANSFER_NAMED
+                                                                : DBR_TRANSFER_WANT,
                                             .offset = r->received,
                                             .data = dbr_bytes(r->want.data, r->want.len)};
         memcpy(want.id, r->descriptor.id, sizeof(want.id));
@@ -199,7 +215,9 @@ void dbr_receiver_stream_closed(struct dbr_transfer *t)
     struct dbr_receiver *r = &t->receiver;
     r->stream = 0;
     r->asked = r->received; /* what was given to the disk still counts */
-    if (r->state == DBR_RECEIVER_FETCHING) {
+    if (is_named(r)) {
+        ended(t, DEBROS_EUNREACHABLE);
+    } else if (r->state == DBR_RECEIVER_FETCHING) {
         r->open_at = dbr_time_add(t->now, t->config.limits.retry_ms);
     }
 }
@@ -217,6 +235,28 @@ static void forget(struct dbr_transfer *t)
     r->stage_at = DBR_TIME_NEVER;
     r->written = r->received = r->asked = r->missing = r->total = 0;
     r->damages = 0;
+    r->named = (struct dbr_named_fetch){0};
+}
+
+static void report_named(struct dbr_transfer *t, int status)
+{
+    const struct dbr_transfer_event event = {.type = DBR_TRANSFER_REPAIRED,
+                                             .status = status,
+                                             .peer = t->receiver.peer,
+                                             .n_pages = t->receiver.named.n_repaired};
+    dbr_transfer_push(t, &event, NULL);
+    forget(t);
+}
+
+/* It waits for its jobs, so that their pages count, and the next fetch can begin. */
+static void end_named(struct dbr_transfer *t, int status)
+{
+    struct dbr_receiver *r = &t->receiver;
+    r->named.status = r->named.status != 0 ? r->named.status : status;
+    hang_up(t, r->named.status == 0 ? DBR_TRANSFER_FINISH : DBR_TRANSFER_RESET);
+    if (r->jobs == 0) {
+        report_named(t, r->named.status);
+    }
 }
 
 static void ended(struct dbr_transfer *t, int status)
@@ -227,6 +267,10 @@ static void ended(struct dbr_transfer *t, int status)
     char size[32];
     char fetched[32];
     if (r->state == DBR_RECEIVER_IDLE) {
+        return;
+    }
+    if (is_named(r)) {
+        end_named(t, status);
         return;
     }
     if (status == 0) {
@@ -257,6 +301,9 @@ static void begin(struct dbr_transfer *t, const struct dbr_peer_id *peer,
     char id[DBR_PEER_ID_TEXT_SIZE];
     char size[32];
     DBR_FAILPOINT("transfer.receiver.begin");
+    if (is_named(r)) {
+        report_named(t, DEBROS_ECANCELED);
+    }
     forget(t);
     r->peer = *peer;
     r->descriptor = *descriptor;
@@ -280,7 +327,7 @@ int dbr_transfer_fetch(struct dbr_transfer *t, const struct dbr_peer_id *peer,
     struct dbr_descriptor descriptor;
     struct dbr_buf copy = {0};
     t->now = now > t->now ? now : t->now;
-    if (r->state != DBR_RECEIVER_IDLE && dbr_peer_id_equal(&r->peer, peer) &&
+    if (has_snapshot(r) && dbr_peer_id_equal(&r->peer, peer) &&
         dbr_bytes_equal(bytes, dbr_bytes(r->bytes.data, r->bytes.len))) {
         return 0;
     }
@@ -299,11 +346,39 @@ int dbr_transfer_fetch(struct dbr_transfer *t, const struct dbr_peer_id *peer,
     return 0;
 }
 
+int dbr_transfer_fetch_named(struct dbr_transfer *t, const struct dbr_peer_id *peer,
+                             debros_bytes want, dbr_time now)
+{
+    struct dbr_receiver *r = &t->receiver;
+    struct dbr_named_want named;
+    t->now = now > t->now ? now : t->now;
+    if (r->state != DBR_RECEIVER_IDLE || r->jobs > 0 || r->sweep || r->opening) {
+        return DEBROS_EBUSY;
+    }
+    if (!dbr_named_want_decode(&named, want)) {
+        return DEBROS_EPROTO;
+    }
+    dbr_buf_add(&r->want, want.data, want.len);
+    if (r->want.failed) {
+        dbr_buf_finish(&r->want);
+        return DEBROS_ENOMEM;
+    }
+    memcpy(r->named.ns, named.ns, sizeof(r->named.ns));
+    r->peer = *peer;
+    r->descriptor = (struct dbr_descriptor){.by_ranges = true};
+    r->total = (uint64_t)named.n_pages * DBR_TRANSFER_RECORD;
+    r->has_total = r->has_room = true;
+    r->state = DBR_RECEIVER_FETCHING;
+    r->heard = t->now;
+    open_stream(t);
+    return 0;
+}
+
 void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now)
 {
     t->now = now > t->now ? now : t->now;
     unprepare(t);
-    if (t->receiver.state == DBR_RECEIVER_IDLE) {
+    if (!has_snapshot(&t->receiver)) {
         return;
     }
     forget(t);
@@ -315,7 +390,7 @@ void dbr_transfer_abandon(struct dbr_transfer *t, dbr_time now)
 void dbr_transfer_stop(struct dbr_transfer *t)
 {
     unprepare(t);
-    if (t->receiver.state != DBR_RECEIVER_IDLE) {
+    if (has_snapshot(&t->receiver)) {
         forget(t);
     }
 }
@@ -338,7 +413,10 @@ static int take_chunk(struct dbr_transfer *t, const struct dbr_transfer_message 
     r->fetched += message->data.len;
     r->n_asked--;
     r->may_grow = message->takes_more;
-    give_job(t, r->descriptor.by_ranges ? DBR_BULK_WRITE_PAGES : DBR_BULK_WRITE,
+    give_job(t,
+             is_named(r)               ? DBR_BULK_WRITE_NAMED
+             : r->descriptor.by_ranges ? DBR_BULK_WRITE_PAGES
+                                       : DBR_BULK_WRITE,
              message->offset, message->data);
     return 0;
 }
@@ -380,6 +458,7 @@ int dbr_receiver_recv(struct dbr_transfer *t, const struct dbr_transfer_message 
         return take_plan(t, message);
     case DBR_TRANSFER_FETCH:
     case DBR_TRANSFER_WANT:
+    case DBR_TRANSFER_NAMED:
     case DBR_TRANSFER_DAMAGED:
         break;
     }
@@ -562,13 +641,38 @@ static bool check_job(struct dbr_transfer *t, const struct dbr_bulk_job *job)
     return false;
 }
 
+/* A page that cannot be written stays damaged, and the node goes on. */
+static void named_written(struct dbr_transfer *t, const struct dbr_bulk_job *job)
+{
+    struct dbr_receiver *r = &t->receiver;
+    if (!is_named(r)) { /* a snapshot has taken its place */
+        stage(t);
+        return;
+    }
+    if (job->status != 0 && r->named.status == 0) {
+        dbr_log(t->config.logger, DEBROS_LOG_WARN, DBR_TRANSFER_MODULE,
+                "pages of the namespace %s cannot be repaired: %s", r->named.ns,
+                job->detail.text);
+    }
+    r->named.n_repaired += job->status == 0 ? job->n_pages : 0;
+    r->written += chunk_at(t, r->written);
+    r->heard = t->now; /* a slow disk here is no silence of the peer */
+    if (job->status != 0 || r->named.status != 0 || r->written == r->total) {
+        end_named(t, job->status);
+    } else {
+        ask_for_more(t);
+    }
+}
+
 void dbr_receiver_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
     DBR_FAILPOINT("transfer.receiver.job_done");
     struct dbr_receiver *r = &t->receiver;
     dbr_assert(r->jobs > 0);
     r->jobs--;
-    if (!check_job(t, job)) {
+    if (job->type == DBR_BULK_WRITE_NAMED) {
+        named_written(t, job);
+    } else if (!check_job(t, job)) {
         stage(t);
     } else if (job->status == DEBROS_EPROTO) {
         if (job->type == DBR_BULK_VERIFY || job->type == DBR_BULK_SEAL) {
@@ -608,6 +712,9 @@ static dbr_time stall_at(const struct dbr_transfer *t)
     if (!waits) {
         return DBR_TIME_NEVER;
     }
+    if (is_named(r)) {
+        return dbr_time_add(r->heard, NAMED_MS);
+    }
     dbr_time give_up = dbr_time_add(r->heard, t->config.limits.give_up_ms);
     return r->stream == 0
                ? give_up
@@ -635,7 +742,7 @@ void dbr_receiver_expire(struct dbr_transfer *t)
     if (stall_at(t) > t->now) {
         return;
     }
-    if (dbr_time_add(r->heard, t->config.limits.give_up_ms) <= t->now) {
+    if (is_named(r) || dbr_time_add(r->heard, t->config.limits.give_up_ms) <= t->now) {
         ended(t, DEBROS_ETIMEDOUT);
     } else {
         hang_up(t, DBR_TRANSFER_RESET);
@@ -654,8 +761,8 @@ void dbr_transfer_progress(const struct dbr_transfer *t,
                            struct dbr_transfer_progress *out)
 {
     const struct dbr_receiver *r = &t->receiver;
-    *out = (struct dbr_transfer_progress){.in_done = r->written,
-                                          .in_total = r->total,
+    *out = (struct dbr_transfer_progress){.in_done = is_named(r) ? 0 : r->written,
+                                          .in_total = is_named(r) ? 0 : r->total,
                                           .in_missing = r->missing,
                                           .in_free = r->free};
     for (size_t i = 0; i < t->config.limits.streams; i++) {

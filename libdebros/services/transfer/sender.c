@@ -8,6 +8,8 @@
 /* The rate's amount for this time may be sent at once after a pause. */
 #define CREDIT_MS 100
 
+static const uint8_t named_id[DBR_SNAPSHOT_ID_SIZE] = {0};
+
 /* ---- Copies ------------------------------------------------------------------------ */
 
 static struct dbr_copy *copy_by_number(struct dbr_transfer *t, uint64_t number)
@@ -276,8 +278,8 @@ static void tell_gone(struct dbr_transfer *t, struct dbr_outgoing *out, const ui
     struct dbr_transfer_message message = {.type = DBR_TRANSFER_GONE};
     memcpy(message.id, id, sizeof(message.id));
     dbr_transfer_push_message(t, out->stream, &message);
-    if (out->is_lost) {
-        return; /* its window of fetches is full */
+    if (out->is_lost || out->named.len > 0) {
+        return; /* the log knows it already, or has no part in it */
     }
     out->is_lost = true;
     struct dbr_transfer_event lost = {.type = DBR_TRANSFER_LOST, .peer = out->peer};
@@ -288,11 +290,16 @@ static void serve_one(struct dbr_transfer *t, const struct dbr_fetch *fetch)
 {
     struct dbr_outgoing *out = outgoing(t, fetch->stream);
     struct dbr_copy *copy = copy_by_number(t, fetch->copy);
-    if (out == NULL || copy == NULL) {
+    if (out == NULL || (copy == NULL && out->named.len == 0)) {
         return; /* the next fetch on the stream will be told that the copy is gone */
     }
-    struct dbr_bulk_job *job = dbr_bulk_job_create(DBR_BULK_READ);
-    if (job == NULL) {
+    struct dbr_bulk_job *job =
+        dbr_bulk_job_create(copy != NULL ? DBR_BULK_READ : DBR_BULK_READ_NAMED);
+    if (job != NULL && copy == NULL) {
+        dbr_buf_add(&job->data, out->named.data, out->named.len);
+    }
+    if (job == NULL || job->data.failed) {
+        dbr_bulk_job_destroy(job);
         return; /* the receiver will ask again */
     }
     job->freeze = fetch->copy;
@@ -300,7 +307,9 @@ static void serve_one(struct dbr_transfer *t, const struct dbr_fetch *fetch)
     job->len = fetch->length;
     job->stream = fetch->stream;
     job->receiver = out->receiver;
-    copy->used = t->now;
+    if (copy != NULL) {
+        copy->used = t->now;
+    }
     t->sender.reading++;
     t->sender.credit -= fetch->length;
     dbr_transfer_push_job(t, job);
@@ -377,6 +386,18 @@ static void plan_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
     }
 }
 
+static void send_chunk(struct dbr_transfer *t, const struct dbr_bulk_job *job,
+                       const uint8_t *id)
+{
+    struct dbr_transfer_message message = {
+        .type = DBR_TRANSFER_CHUNK_OF,
+        .offset = job->offset,
+        .takes_more = t->config.limits.fetches >= DBR_TRANSFER_ASKED_MAX,
+        .data = dbr_bytes(job->data.data, job->data.len)};
+    memcpy(message.id, id, sizeof(message.id));
+    dbr_transfer_push_message(t, job->stream, &message);
+}
+
 static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
     DBR_FAILPOINT("transfer.sender.read_done");
@@ -387,14 +408,14 @@ static void read_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
     if (out != NULL) {
         out->waiting -= out->waiting > 0;
     }
-    if (copy != NULL && job->status == 0 && out != NULL) {
-        struct dbr_transfer_message message = {
-            .type = DBR_TRANSFER_CHUNK_OF,
-            .offset = job->offset,
-            .takes_more = t->config.limits.fetches >= DBR_TRANSFER_ASKED_MAX,
-            .data = dbr_bytes(job->data.data, job->data.len)};
-        memcpy(message.id, copy->id, sizeof(message.id));
-        dbr_transfer_push_message(t, out->stream, &message);
+    if (job->type == DBR_BULK_READ_NAMED && out != NULL) {
+        if (job->status == 0) {
+            send_chunk(t, job, named_id);
+        } else {
+            tell_gone(t, out, named_id);
+        }
+    } else if (copy != NULL && job->status == 0 && out != NULL) {
+        send_chunk(t, job, copy->id);
         out->sent = job->offset + job->data.len;
         struct dbr_transfer_event event = {.type = DBR_TRANSFER_SERVED,
                                            .is_last = out->sent == out->total,
@@ -422,18 +443,19 @@ static int fetch(struct dbr_transfer *t, struct dbr_outgoing *out,
 {
     struct dbr_copy *copy =
         out->has_wanted ? copy_by_number(t, out->copy) : copy_by_id(t, message->id);
-    if (copy == NULL) {
+    if (copy == NULL && out->named.len == 0) {
         tell_gone(t, out, message->id);
         return 0;
     }
-    out->total = copy->by_ranges ? out->total : copy->total;
-    if (copy->by_ranges &&
+    bool has_plan = copy == NULL || copy->by_ranges;
+    out->total = has_plan ? out->total : copy->total;
+    if (has_plan &&
         (!out->has_wanted || message->offset % DBR_TRANSFER_RECORD != 0 ||
          message->length % DBR_TRANSFER_RECORD != 0)) {
         return DEBROS_EPROTO;
     }
     struct dbr_fetch fetch = {.stream = out->stream,
-                              .copy = copy->number,
+                              .copy = copy != NULL ? copy->number : 0,
                               .offset = message->offset,
                               .length = message->length};
     if (message->offset >= out->total || out->waiting >= t->config.limits.fetches ||
@@ -441,7 +463,7 @@ static int fetch(struct dbr_transfer *t, struct dbr_outgoing *out,
         return DEBROS_EPROTO;
     }
     out->waiting++;
-    out->copy = copy->number;
+    out->copy = fetch.copy;
     serve(t);
     return 0;
 }
@@ -486,6 +508,31 @@ static int want(struct dbr_transfer *t, struct dbr_outgoing *out,
     return 0;
 }
 
+/* The plan has one record for each page, so it needs no job. */
+static int want_named(struct dbr_transfer *t, struct dbr_outgoing *out, debros_bytes want)
+{
+    struct dbr_named_want named;
+    struct dbr_buf plan = {0};
+    if (out->has_wanted || out->copy != 0 || !dbr_named_want_decode(&named, want)) {
+        return DEBROS_EPROTO;
+    }
+    dbr_buf_add(&out->named, want.data, want.len);
+    dbr_buf_uvarint(&plan, named.n_pages);
+    if (out->named.failed || plan.failed) {
+        dbr_buf_finish(&out->named); /* the receiver will ask another replica */
+    } else {
+        out->has_wanted = true;
+        out->total = (uint64_t)named.n_pages * DBR_TRANSFER_RECORD;
+        const struct dbr_transfer_message message = {
+            .type = DBR_TRANSFER_PLAN,
+            .offset = out->total,
+            .data = dbr_bytes(plan.data, plan.len)};
+        dbr_transfer_push_message(t, out->stream, &message);
+    }
+    dbr_buf_finish(&plan);
+    return 0;
+}
+
 int dbr_sender_recv(struct dbr_transfer *t, uint64_t stream,
                     const struct dbr_peer_id *peer,
                     const struct dbr_transfer_message *message)
@@ -494,11 +541,15 @@ int dbr_sender_recv(struct dbr_transfer *t, uint64_t stream,
     struct dbr_outgoing *out = NULL;
     struct dbr_copy *copy = copy_by_id(t, message->id);
     char text[DBR_PEER_ID_TEXT_SIZE];
-    if (asks || message->type == DBR_TRANSFER_DAMAGED) {
+    if (message->type == DBR_TRANSFER_DAMAGED || message->type == DBR_TRANSFER_NAMED ||
+        asks) {
         out = outgoing_add(t, stream, peer);
     }
     if (out == NULL) {
         return DEBROS_EPROTO;
+    }
+    if (message->type == DBR_TRANSFER_NAMED) {
+        return want_named(t, out, message->data);
     }
     if (asks) {
         return message->type == DBR_TRANSFER_WANT ? want(t, out, message)
@@ -516,6 +567,7 @@ void dbr_sender_stream_closed(struct dbr_transfer *t, uint64_t stream)
 {
     struct dbr_outgoing *out = outgoing(t, stream);
     if (out != NULL) {
+        dbr_buf_finish(&out->named);
         *out = (struct dbr_outgoing){.stream = 0};
     }
 }
@@ -524,7 +576,7 @@ void dbr_sender_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job)
 {
     if (job->type == DBR_BULK_COPY) {
         copy_done(t, job);
-    } else if (job->type == DBR_BULK_READ) {
+    } else if (job->type == DBR_BULK_READ || job->type == DBR_BULK_READ_NAMED) {
         read_done(t, job);
     } else if (job->type == DBR_BULK_PLAN) {
         plan_done(t, job);
@@ -568,6 +620,9 @@ void dbr_sender_finish(struct dbr_transfer *t)
 {
     for (size_t i = 0; i < DBR_TRANSFER_COPIES_MAX; i++) {
         dbr_buf_finish(&t->sender.copies[i].descriptor);
+    }
+    for (size_t i = 0; i < DBR_TRANSFER_STREAMS_MAX; i++) {
+        dbr_buf_finish(&t->sender.streams[i].named);
     }
     dbr_ring_finish(&t->sender.fetches);
 }

@@ -95,6 +95,7 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job, dbr
     switch (job->type) {
     case DBR_BULK_COPY:
     case DBR_BULK_READ:
+    case DBR_BULK_READ_NAMED:
     case DBR_BULK_DROP:
     case DBR_BULK_PLAN:
         dbr_sender_job_done(t, job);
@@ -105,6 +106,7 @@ void dbr_transfer_job_done(struct dbr_transfer *t, struct dbr_bulk_job *job, dbr
     case DBR_BULK_WANT:
     case DBR_BULK_ROOM:
     case DBR_BULK_WRITE_PAGES:
+    case DBR_BULK_WRITE_NAMED:
     case DBR_BULK_SEAL:
         dbr_receiver_job_done(t, job);
         break;

@@ -9,7 +9,8 @@
  *             all files hashed at the end
  *
  * A snapshot by ranges has no copy. Its receiver first says what it wants (want.h), and
- * the chunks have only these pages.
+ * the chunks have only these pages. A want can also name pages by their checksums. That
+ * needs no snapshot, so any replica answers it, and the log hears nothing of it.
  *
  * Memory: a window of chunks on each side, never a whole file. */
 #ifndef DBR_TRANSFER_TRANSFER_H
@@ -79,6 +80,11 @@ void dbr_transfer_drop_copies(struct dbr_transfer *t);
  * older than entry `index`; ENOMEM. */
 int dbr_transfer_fetch(struct dbr_transfer *t, const struct dbr_peer_id *peer,
                        uint64_t index, debros_bytes descriptor, dbr_time now);
+/* Fetches the pages that `want` names (want.h) from `peer`, on one stream. REPAIRED
+ * follows; with ECANCELED if dbr_transfer_fetch() comes first. EBUSY: the receiver has
+ * other work; EPROTO: the want is malformed; ENOMEM. */
+int dbr_transfer_fetch_named(struct dbr_transfer *t, const struct dbr_peer_id *peer,
+                             debros_bytes want, dbr_time now);
 /* The applier's answer to a PREPARE with a descriptor. */
 void dbr_transfer_prepared(struct dbr_transfer *t, int status,
                            const debros_detail *detail, dbr_time now);
@@ -117,6 +123,7 @@ enum dbr_transfer_event_type {
     DBR_TRANSFER_LOST,    /* `peer` wants a snapshot that this node no longer has */
     DBR_TRANSFER_FETCHED, /* `status`; `data`: the descriptor. With status 0 the snapshot
                              is on the disk */
+    DBR_TRANSFER_REPAIRED, /* `status`; `peer` has sent `n_pages` right ones */
     DBR_TRANSFER_BROKEN   /* the disk fails; `data` is a message for people */
 };
 
@@ -127,6 +134,7 @@ struct dbr_transfer_event {
     uint64_t stream;
     uint64_t index;
     int status;
+    uint32_t n_pages;
     bool is_last; /* SERVED: the chunk is the end of the snapshot */
     struct dbr_peer_id peer;
     debros_bytes data; /* valid until the next call */
@@ -134,7 +142,7 @@ struct dbr_transfer_event {
 
 bool dbr_transfer_poll(struct dbr_transfer *t, struct dbr_transfer_event *event);
 
-/* The progress of transfers; all zero when none runs. */
+/* The progress of snapshots; all zero when none runs. */
 struct dbr_transfer_progress {
     uint64_t in_done, in_total;   /* bytes */
     uint64_t in_missing;          /* bytes that the disk lacks for it, */
