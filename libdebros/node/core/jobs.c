@@ -65,7 +65,18 @@ static void apply_done(struct dbr_core *core, void *data, dbr_time now)
     if (dbr_group_job_changed_system(job)) { /* before anybody hears of the new state */
         take_access(core, job, now);
     }
-    dbr_group_apply_done(dbr_groups_find(core, job->group), job, now);
+    struct dbr_group *group = dbr_groups_find(core, job->group);
+    bool lacked_system = dbr_group_lacks_system(group);
+    dbr_group_apply_done(group, job, now);
+    if (dbr_group_lacks_system(group) == lacked_system) {
+        return;
+    }
+    /* Without _system it would miss a revocation. So it asks the leader for the tables,
+     * as a member without a replica does. */
+    if (group == core->group) {
+        dbr_membership_changed(core, now);
+    }
+    dbr_wake_all(core);
 }
 
 static void destroy_apply(void *job)

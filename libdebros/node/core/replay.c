@@ -35,9 +35,10 @@ bool dbr_core_are_replicas_ready(const struct dbr_core *core)
         const struct dbr_group_slot *slot = dbr_groups_slot(core, info->group);
         if (info->state == DBR_REPLICA_STARTING ||
             (info->state == DBR_REPLICA_RUNNING &&
-             dbr_group_applied(slot->group) < slot->replay_end)) {
+             (dbr_group_may_lack_system(slot->group) ||
+              dbr_group_applied(slot->group) < slot->replay_end))) {
             return false;
         }
     }
-    return true;
+    return !dbr_group_may_lack_system(core->group);
 }

@@ -28,7 +28,9 @@ static void entries_done(struct dbr_group *group, struct dbr_apply_job *job, dbr
     group->applier.moved_at = now;
     dbr_applier_plan_shrink(group, now);
     group->applier.database_size = job->database_size;
-    dbr_feature_level_set(group, job->feature_level);
+    if (job->feature_level != 0 || job->differs[0] == '\0') { /* _system has told it */
+        dbr_feature_level_set(group, job->feature_level);
+    }
     dbr_resync_look(group, job, now);
     dbr_sqlite_builds_set_unreadable(group, &job->unreadable, now);
     memcpy(group->applier.bad_index, job->bad_index, sizeof(group->applier.bad_index));
@@ -55,6 +57,8 @@ static bool may_fail(const struct dbr_apply_job *job)
     case DBR_APPLY_MOVE:
     case DBR_APPLY_PREPARE:
         return job->status != DEBROS_EIO;
+    case DBR_APPLY_RESUME:
+        return dbr_is_exhaustion(job->status);
     case DBR_APPLY_EXECUTE:
         return job->status == DEBROS_ECANCELED || job->status == DEBROS_ESQL ||
                job->status == DEBROS_EAGAIN || dbr_is_exhaustion(job->status);
@@ -119,6 +123,13 @@ static void checkpoint_done(struct dbr_group *group, const struct dbr_apply_job 
 
 static void tell_operator(const struct dbr_group *group, const struct dbr_apply_job *job)
 {
+    /* The store has logged a fault when it found it. */
+    bool waits = job->status == DEBROS_EAGAIN || job->damaged[0] != '\0' ||
+                 (job->status == DEBROS_EBUSY &&
+                  (job->is_partial || job->differs[0] != '\0'));
+    if (job->status != 0 && !waits) {
+        dbr_log(group->config.logger, DEBROS_LOG_WARN, "core", "%s", job->detail.text);
+    }
     if (job->status == 0 && job->type == DBR_APPLY_RESTORE) {
         dbr_log(group->config.logger, DEBROS_LOG_INFO, "raft",
                 "installed a snapshot from the leader, up to entry %" PRIu64,
@@ -128,7 +139,6 @@ static void tell_operator(const struct dbr_group *group, const struct dbr_apply_
 
 void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_time now)
 {
-    bool waits_for_parts = job->status == DEBROS_EBUSY && job->is_partial;
     if (job->lane != 0 && job->type != DBR_APPLY_EXECUTE) {
         lane_done(group, job, now);
         return;
@@ -156,7 +166,6 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
         }
     } else if (job->type == DBR_APPLY_MEASURE) {
-        dbr_repair_measured(group, job);
         if (job->differs[0] != '\0') { /* the start has found it, and no entry came */
             dbr_resync_look(group, job, now);
         }
@@ -165,9 +174,6 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
             job->system_changed = true;
         }
         entries_done(group, job, now);
-    }
-    if (job->status != 0 && job->status != DEBROS_EAGAIN && !waits_for_parts) {
-        dbr_log(group->config.logger, DEBROS_LOG_WARN, "core", "%s", job->detail.text);
     }
     tell_operator(group, job);
     dbr_applier_move(group, job);

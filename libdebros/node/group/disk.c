@@ -28,6 +28,7 @@ static size_t find_next(const struct dbr_group *group,
             continue;
         }
         if (dbr_room_is_better_at(&room, server->address) &&
+            !dbr_repair_is_worse(group, server->id) &&
             !dbr_sqlite_builds_cannot_read(group, server->address)) {
             return at;
         }
@@ -173,6 +174,6 @@ void dbr_disk_part_expire(struct dbr_group *group, dbr_time now)
 {
     if (dbr_disk_part_deadline(group) <= now) {
         group->disk.measure_at = DBR_TIME_NEVER;
-        dbr_applier_job(group, DBR_APPLY_MEASURE, 0, 0);
+        dbr_repair_look_now(group);
     }
 }

@@ -75,6 +75,9 @@ int dbr_group_create(struct dbr_group **out, const struct dbr_group_config *conf
     wake(group);
     dbr_sql_begin(group->sql, group->applier.applied);
     dbr_sql_applied(group->sql, NULL, group->applier.applied, now);
+    if (replica != NULL) {
+        dbr_repair_look_now(group);
+    }
     *out = group;
     return 0;
 }
@@ -96,6 +99,7 @@ void dbr_group_destroy(struct dbr_group *group)
     dbr_applier_finish(group);
     dbr_bulk_job_destroy(group->export.job);
     dbr_bulk_job_destroy(group->scrub.job);
+    dbr_bulk_job_destroy(group->repair.job);
     dbr_consensus_destroy(group->consensus);
     dbr_free(group);
 }
@@ -272,6 +276,7 @@ void dbr_group_connected(struct dbr_group *group, const struct dbr_peer_id *peer
     if (server != 0) {
         dbr_raft_connection(group, server, peer, now);
         dbr_sql_server_connected(group->sql, server);
+        dbr_repair_connected(group, peer);
     }
 }
 
@@ -321,6 +326,7 @@ void dbr_group_apply_done(struct dbr_group *group, struct dbr_apply_job *job,
                           dbr_time now)
 {
     job_is_back(group, job->group);
+    dbr_repair_applied(group, job, now);
     if (!dbr_staging_part_applied(group, job, now)) {
         dbr_applied_take(group, job, now);
     }
@@ -330,12 +336,18 @@ void dbr_group_query_done(struct dbr_group *group, struct dbr_query_job *job,
                           dbr_time now)
 {
     job_is_back(group, job->group);
+    if (job->is_damaged) {
+        dbr_repair_look_now(group);
+    }
     dbr_sql_query_done(group->sql, job, now);
 }
 
 void dbr_group_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_time now)
 {
     job_is_back(group, job->group);
+    if (dbr_repair_bulk_done(group, job, now)) {
+        return;
+    }
     if (dbr_staging_part_owns(job)) {
         dbr_staging_bulk_done(group->staging, job, now);
     } else if (job->type == DBR_BULK_SCRUB) {
@@ -383,7 +395,8 @@ bool dbr_group_poll(struct dbr_group *group, struct dbr_group_event *event, dbr_
 {
     event->type = DBR_GROUP_NOTHING;
     while (!dbr_group_take_news(group, event) && !dbr_applier_take_job(group, event) &&
-           !dbr_export_take_job(group, event) && !dbr_scrub_take_job(group, event)) {
+           !dbr_export_take_job(group, event) && !dbr_scrub_take_job(group, event) &&
+           !dbr_repair_take_job(group, event)) {
         if (group->stage == DBR_STAGES) {
             return false;
         }
@@ -415,6 +428,7 @@ dbr_time dbr_group_deadline(const struct dbr_group *group)
     at = dbr_time_min(at, dbr_voters_deadline(group));
     at = dbr_time_min(at, dbr_applier_deadline(group));
     at = dbr_time_min(at, dbr_disk_part_deadline(group));
+    at = dbr_time_min(at, dbr_repair_deadline(group));
     return dbr_time_min(at, dbr_resync_deadline(group));
 }
 
@@ -436,5 +450,6 @@ void dbr_group_expire(struct dbr_group *group, dbr_time now)
     dbr_voters_expire(group, now);
     dbr_applier_expire(group, now);
     dbr_disk_part_expire(group, now);
+    dbr_repair_expire(group, now);
     dbr_resync_expire(group, now);
 }

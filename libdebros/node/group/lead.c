@@ -21,7 +21,7 @@ static bool is_fit(const struct dbr_group *group, const struct dbr_group_seat *s
            dbr_consensus_match_index(group->consensus, seat->number) != 0 &&
            !dbr_consensus_lags(group->consensus, seat->number) &&
            room.index + DBR_VOTERS_LAG_MAX >= group->applier.applied &&
-           !dbr_disk_room_is_filled(&room) &&
+           !dbr_disk_room_is_filled(&room) && !dbr_repair_is_worse(group, seat->number) &&
            dbr_sqlite_builds_is_ours(group, &seat->peer);
 }
 

@@ -1,23 +1,425 @@
 #include "group/repair.h"
 
+#include <stdio.h>
+
+#include "access/partitions.h"
+#include "consensus/faults.h"
 #include "group/internal.h"
+#include "sql/damaged.h"
+
+#define MODULE        "repair"
+#define LOOK_MS       1000U /* between two looks of a replica that has work */
+#define TICK_MS       100U  /* while it has a fault */
+#define PAUSE_MS      250U  /* after the first round in vain */
+#define PAUSE_MAX_MS  30000U
+#define REST_MS       2000U
+#define QUICK_PER_MS  8U /* so many rounds in a row add a millisecond before the next, */
+#define QUICK_MAX     8000U /* because a disk may lose each repair at once */
+#define HAND_OVER_MS  400U  /* the others have told their faults by then */
+#define HOPE_PAGES_MS 1000U
+#define HOPE_IMAGE_MS 4000U /* an image has begun by then */
+
+static uint32_t faults_of(const struct dbr_group *group)
+{
+    const struct dbr_damage *damage = &group->repair.damage;
+    return (damage->n_pages > 0 ? DBR_FAULT_PAGES : 0) +
+           (damage->n_differing * DBR_FAULT_DATABASE) +
+           (dbr_group_lacks_system(group) ? DBR_FAULT_SYSTEM : 0);
+}
+
+static bool is_running(const struct dbr_group *group)
+{
+    return !group->is_stopping && !group->has_failed;
+}
+
+static bool gets_snapshot(const struct dbr_group *group)
+{
+    struct dbr_consensus_progress progress;
+    dbr_consensus_progress(group->consensus, &progress);
+    return progress.is_offered || group->resync.n_restores > 0;
+}
+
+static bool reaches(struct dbr_peer_id *peer, const struct dbr_group *group,
+                    const struct dbr_server *server)
+{
+    return server->id != group->server &&
+           dbr_peer_id_parse(peer, server->address, strlen(server->address)) == 0 &&
+           dbr_swarm_is_connected(group->config.swarm, peer);
+}
+
+static bool is_alone(const struct dbr_group *group,
+                     const struct dbr_consensus_status *status)
+{
+    return status->n_servers == 1 && status->servers[0].id == group->server;
+}
+
+static uint32_t doubled(uint32_t ms)
+{
+    if (ms == 0) {
+        return PAUSE_MS;
+    }
+    return ms < PAUSE_MAX_MS / 2 ? 2 * ms : PAUSE_MAX_MS;
+}
+
+/* ---- What callers hear ------------------------------------------------------------- */
+
+/* Nobody is told to drop a namespace while a good copy may only be away. The members come
+ * last, because a long text is cut. */
+static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
+{
+    const char *ns = group->repair.damage.ns;
+    struct dbr_consensus_status status;
+    struct dbr_peer_id peer;
+    char next[DBR_HOPELESS_SIZE / 2] = "see `debros cluster verify`";
+    size_t n_reached = 0;
+    dbr_consensus_status(group->consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        n_reached += reaches(&peer, group, &status.servers[i]);
+    }
+    bool has_all = n_reached + 1 >= status.n_servers;
+    int parent = (int)dbr_partition_parent(dbr_bytes_str(ns)).len;
+    if (!has_all) {
+        (void)snprintf(next, sizeof(next), "start the members that are away");
+    } else if (strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) != 0) {
+        (void)snprintf(next, sizeof(next),
+                       "if `debros cluster verify` agrees, run `debros ns drop %.*s "
+                       "--now --yes` and `debros restore -n %.*s FILE`",
+                       parent, ns, parent, ns);
+    }
+    (void)snprintf(out, DBR_HOPELESS_SIZE, "no replica can repair db/%s.db: %s; %s:", ns,
+                   next, has_all ? "members" : "these are");
+    for (size_t i = 0; i < status.n_servers; i++) {
+        const struct dbr_server *server = &status.servers[i];
+        size_t len = strlen(out);
+        if (has_all || (server->id != group->server && !reaches(&peer, group, server))) {
+            (void)snprintf(out + len, DBR_HOPELESS_SIZE - len, " %s", server->address);
+        }
+    }
+}
+
+static void tell(struct dbr_group *group, bool is_hopeless, dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    char words[DBR_HOPELESS_SIZE] = "";
+    if (is_hopeless) {
+        explain(words, group);
+    }
+    if (is_hopeless && !repair->is_hopeless) {
+        dbr_log(group->config.logger, DEBROS_LOG_ERROR, MODULE, "%s", words);
+    }
+    repair->is_hopeless = is_hopeless;
+    repair->has_no_source =
+        is_hopeless || (repair->pause_ms > PAUSE_MS && repair->damage.n_differing == 0);
+    dbr_sql_set_damage(group->sql, &repair->damage, words, now);
+}
+
+/* ---- Rounds ------------------------------------------------------------------------ */
+
+static void end_round(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    bool is_in_vain = !repair->has_news && faults_of(group) != 0;
+    repair->state = DBR_REPAIR_IDLE;
+    repair->ended_at = now;
+    repair->pause_ms = is_in_vain ? doubled(repair->pause_ms) : 0;
+}
+
+static void end_asking(struct dbr_group *group)
+{
+    group->repair.state = DBR_REPAIR_LOOKING;
+    dbr_repair_look_now(group);
+}
+
+static void ask_disk(struct dbr_group *group)
+{
+    struct dbr_repair *repair = &group->repair;
+    repair->state = DBR_REPAIR_ASKING;
+    repair->job = is_running(group) ? dbr_bulk_job_create(DBR_BULK_WANT_DAMAGED) : NULL;
+    if (repair->job == NULL) {
+        end_asking(group);
+        return;
+    }
+    repair->job->group = group->config.id;
+    memcpy(repair->job->ns, repair->done, sizeof(repair->done));
+}
+
+static void begin_round(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    bool has_rested = dbr_time_add(repair->ended_at, REST_MS) <= now;
+    repair->n_quick = has_rested ? 0 : repair->n_quick + (repair->n_quick < QUICK_MAX);
+    repair->has_news = false;
+    repair->done[0] = repair->ns[0] = '\0';
+    ask_disk(group);
+}
+
+static void ask_replica(struct dbr_group *group, const struct dbr_bulk_job *want,
+                        dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    struct dbr_consensus_status status;
+    struct dbr_peer_id peer;
+    dbr_consensus_status(group->consensus, &status);
+    if (strcmp(repair->ns, want->ns) != 0) {
+        memcpy(repair->ns, want->ns, sizeof(repair->ns));
+        repair->n_asked = 0;
+    }
+    while (repair->n_asked < status.n_servers) {
+        /* The first question goes to the one that was asked last: it may have helped. */
+        repair->turn = (repair->turn + (repair->n_asked++ > 0)) % status.n_servers;
+        if (reaches(&peer, group, &status.servers[repair->turn]) &&
+            dbr_transfer_fetch_named(group->transfer, &peer,
+                                     dbr_bytes(want->data.data, want->data.len),
+                                     now) == 0) {
+            return;
+        }
+    }
+    memcpy(repair->done, repair->ns, sizeof(repair->done));
+    ask_disk(group);
+}
+
+bool dbr_repair_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_time now)
+{
+    if (job->type != DBR_BULK_WANT_DAMAGED) {
+        /* A page that another replica lacks may be damaged here too. */
+        if (job->type == DBR_BULK_READ_NAMED || job->status != 0) {
+            dbr_repair_look_now(group);
+        }
+        return false;
+    }
+    if (job->status != 0 || job->data.len == 0 || group->resync.n_restores > 0) {
+        end_asking(group);
+    } else {
+        ask_replica(group, job, now);
+    }
+    dbr_bulk_job_destroy(job);
+    return true;
+}
+
+void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event *event)
+{
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    if (event->n_pages > 0) {
+        dbr_peer_id_text(&event->peer, peer);
+        dbr_log_peer(group->config.logger, DEBROS_LOG_WARN, MODULE, peer,
+                     "repaired %u page%s of the namespace %s from %s", event->n_pages,
+                     event->n_pages == 1 ? "" : "s", group->repair.ns, peer);
+        dbr_repair_look_now(group);
+    }
+    ask_disk(group);
+}
+
+void dbr_repair_connected(struct dbr_group *group, const struct dbr_peer_id *peer)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    if (group->repair.damage.n_pages > 0 &&
+        dbr_group_find(&status, dbr_group_server_of(group, peer)) != NULL) {
+        group->repair.has_news = true;
+    }
+}
+
+bool dbr_repair_take_job(struct dbr_group *group, struct dbr_group_event *event)
+{
+    if (group->repair.job == NULL) {
+        return false;
+    }
+    *event = (struct dbr_group_event){.type = DBR_GROUP_BULK, .job = group->repair.job};
+    group->repair.job = NULL;
+    return true;
+}
+
+bool dbr_repair_is_trying(const struct dbr_group *group)
+{
+    return group->repair.pause_ms == 0 || group->repair.has_news;
+}
+
+/* ---- Looks ------------------------------------------------------------------------- */
 
 void dbr_repair_look_now(struct dbr_group *group)
 {
     struct dbr_repair *repair = &group->repair;
     repair->looks_again = repair->is_looking;
-    if (!repair->is_looking && !group->is_stopping && !group->has_failed) {
+    if (!repair->is_looking && is_running(group)) {
         repair->is_looking = true;
-        dbr_applier_job(group, DBR_APPLY_MEASURE, 0, 0);
+        dbr_applier_job(group, DBR_APPLY_MEASURE, group->resync.turn, 0);
     }
 }
 
-void dbr_repair_measured(struct dbr_group *group, const struct dbr_apply_job *job)
+static void take_damage(struct dbr_group *group, const struct dbr_damage *damage,
+                        dbr_time now)
 {
     struct dbr_repair *repair = &group->repair;
-    repair->damage = job->damage;
+    struct dbr_consensus_status status;
+    uint32_t before = faults_of(group);
+    bool is_new = damage->n_found != repair->damage.n_found ||
+                  damage->n_repaired != repair->damage.n_repaired;
+    repair->damage = *damage;
+    repair->has_looked = true;
+    repair->looked_at = now;
+    if (before == 0) {
+        repair->hand_over_at = dbr_time_add(now, HAND_OVER_MS);
+        repair->hand_over_ms = 0;
+    }
+    is_new = is_new || faults_of(group) != before;
+    if (is_new) {
+        repair->has_news = true;
+        repair->pause_ms = 0;
+        repair->hoped_at = now;
+    }
+    dbr_faults_set(group->consensus, faults_of(group));
+    tell(group, repair->is_hopeless && !is_new, now);
+    dbr_consensus_status(group->consensus, &status);
+    if (dbr_group_lacks_system(group) && is_alone(group, &status)) {
+        dbr_group_fail(group, DEBROS_EIO,
+                       "%s; no other server can repair db/_system.db: restore this "
+                       "folder from a copy",
+                       damage->what);
+    }
+}
+
+static void looked(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
     repair->is_looking = false;
+    /* Requests that fail can ask for looks without an end, so the round does not wait for
+     * the last one. If that brings news, another round follows. */
+    if (repair->state == DBR_REPAIR_LOOKING) {
+        if (repair->damage.can_resume && is_running(group) && !gets_snapshot(group)) {
+            repair->state = DBR_REPAIR_RESUMING;
+            dbr_applier_job(group, DBR_APPLY_RESUME, 0, 0);
+        } else {
+            end_round(group, now);
+        }
+    }
     if (repair->looks_again) {
         dbr_repair_look_now(group);
+    }
+}
+
+void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job,
+                        dbr_time now)
+{
+    if (job->type == DBR_APPLY_MEASURE) {
+        take_damage(group, &job->damage, now);
+        looked(group, now);
+    } else if (job->type == DBR_APPLY_RESUME) {
+        if (job->status == 0) {
+            take_damage(group, &job->damage, now);
+        }
+        end_round(group, now);
+    } else if (job->damaged[0] != '\0' || job->type == DBR_APPLY_RESTORE ||
+               (!group->repair.is_looking &&
+                dbr_time_add(group->repair.looked_at, LOOK_MS) <= now)) {
+        dbr_repair_look_now(group);
+    }
+}
+
+/* ---- The leadership ---------------------------------------------------------------- */
+
+bool dbr_repair_is_worse(const struct dbr_group *group, uint64_t server)
+{
+    uint32_t faults = dbr_faults_of(group->consensus, server);
+    return faults != DBR_FAULTS_UNKNOWN && faults > faults_of(group);
+}
+
+/* The voter with the fewest faults, if these are fewer than here; 0: none. Equal ones take
+ * turns, because an older version does not tell its faults, and hands back. */
+static uint64_t find_heir(const struct dbr_group *group,
+                          const struct dbr_consensus_status *status)
+{
+    uint32_t fewest = faults_of(group);
+    uint64_t heir = 0;
+    for (size_t i = 0; i < status->n_servers; i++) {
+        const struct dbr_server *server =
+            &status->servers[(group->repair.heir_turn + i) % status->n_servers];
+        uint32_t faults = dbr_faults_of(group->consensus, server->id);
+        if (faults < fewest && server->role == DBR_SERVER_VOTER &&
+            dbr_consensus_match_index(group->consensus, server->id) != 0 &&
+            !dbr_consensus_lags(group->consensus, server->id) &&
+            !dbr_consensus_room_of(group->consensus, server->id).is_full) {
+            fewest = faults;
+            heir = server->id;
+        }
+    }
+    return heir;
+}
+
+static void hand_over(struct dbr_group *group, const struct dbr_consensus_status *status,
+                      dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    uint64_t heir = repair->hand_over_at <= now ? find_heir(group, status) : 0;
+    if (heir != 0 && dbr_consensus_transfer(group->consensus, heir, now) == 0) {
+        repair->heir_turn++;
+        repair->hand_over_ms = doubled(repair->hand_over_ms);
+        repair->hand_over_at = dbr_time_add(now, repair->hand_over_ms);
+        dbr_log(group->config.logger, DEBROS_LOG_WARN, "cluster",
+                "another member leads from now on: %s", repair->damage.what);
+    }
+}
+
+/* A better replica leads, or will. Or an image may be on its way, which makes one. */
+static bool has_hope(const struct dbr_group *group,
+                     const struct dbr_consensus_status *status)
+{
+    for (size_t i = 0; i < status->n_servers; i++) {
+        if (status->servers[i].role == DBR_SERVER_VOTER &&
+            dbr_faults_of(group->consensus, status->servers[i].id) == 0) {
+            return true;
+        }
+    }
+    bool has_leader = status->role == DBR_CONSENSUS_LEADER || status->leader != 0;
+    bool may_get_image =
+        group->repair.damage.n_differing > 0 &&
+        (!dbr_staging_is_idle(group->staging) || dbr_sql_has_long_writes(group->sql));
+    return dbr_repair_is_trying(group) ||
+           (!group->repair.is_hopeless && (!has_leader || may_get_image));
+}
+
+static void tick(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_repair *repair = &group->repair;
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    uint32_t hope_ms = repair->damage.n_differing > 0 ? HOPE_IMAGE_MS : HOPE_PAGES_MS;
+    hope_ms = is_alone(group, &status) ? TICK_MS : hope_ms;
+    repair->tick_at = dbr_time_add(now, TICK_MS);
+    repair->hoped_at = has_hope(group, &status) ? now : repair->hoped_at;
+    tell(group, dbr_time_add(repair->hoped_at, hope_ms) <= now, now);
+    if (status.role == DBR_CONSENSUS_LEADER) {
+        hand_over(group, &status, now);
+    }
+}
+
+/* ---- Time -------------------------------------------------------------------------- */
+
+static dbr_time round_at(const struct dbr_repair *repair)
+{
+    if (repair->state != DBR_REPAIR_IDLE) {
+        return DBR_TIME_NEVER;
+    }
+    return dbr_time_add(repair->ended_at, repair->has_news
+                                              ? repair->n_quick / QUICK_PER_MS
+                                              : repair->pause_ms);
+}
+
+dbr_time dbr_repair_deadline(const struct dbr_group *group)
+{
+    return faults_of(group) != 0 && is_running(group)
+               ? dbr_time_min(group->repair.tick_at, round_at(&group->repair))
+               : DBR_TIME_NEVER;
+}
+
+void dbr_repair_expire(struct dbr_group *group, dbr_time now)
+{
+    if (dbr_repair_deadline(group) > now) {
+        return;
+    }
+    if (round_at(&group->repair) <= now) {
+        begin_round(group, now);
+    }
+    if (group->repair.tick_at <= now) {
+        tick(group, now);
     }
 }

@@ -4,10 +4,14 @@
  * database comes as a whole. If it gets none, if it differs again after it, and before
  * DBR_FEATURE_STAGED, it asks for an image: a write that sends all pages of the database
  * to all members. That needs no room for a second file, and works although the leader
- * differs in another namespace.
+ * differs in another namespace. repair.h has the first try, and chooses the leader.
+ *
+ * A replica applies nothing while it waits for a snapshot. So it does not wait for a
+ * leader that differs, and only shortly for one with a damaged page. Such a leader may
+ * have no image either: the pauses between the questions double.
  *
  * The leader itself asks for an image where the replicas still hold what each has made of
- * older entries. A leader whose own database differs gives the leadership away. */
+ * older entries. */
 #ifndef DBR_GROUP_RESYNC_H
 #define DBR_GROUP_RESYNC_H
 
@@ -25,7 +29,15 @@ struct dbr_resync {
     dbr_time ask_at;
     uint32_t waited_ms;   /* in vain for a snapshot */
     unsigned images_left; /* questions for an image that come before a snapshot */
-    unsigned turn;        /* among the servers: who is asked to lead next */
+    uint32_t tried_ms;    /* by repair.h */
+    bool was_restored;    /* a snapshot has made the last repair */
+    /* The databases that differ take turns. A job MEASURE names the one of `turn`. */
+    unsigned turn;
+    char next[DBR_SQL_MAX_NAME + 1];
+    unsigned n_in_vain; /* questions for an image, since one of these has changed: */
+    uint64_t term;
+    uint32_t faults, leader_faults;
+    dbr_time image_at;
     unsigned n_restores;  /* jobs RESTORE that are out */
 };
 

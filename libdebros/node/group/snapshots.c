@@ -161,6 +161,9 @@ static void transfer_event(struct dbr_group *group,
         group->stats.snapshots_received += event->status == 0;
         dbr_consensus_fetched(group->consensus, event->status, event->data, now);
         break;
+    case DBR_TRANSFER_REPAIRED:
+        dbr_repair_fetched(group, event);
+        break;
     case DBR_TRANSFER_BROKEN:
         dbr_group_fail(group, event->status, "a snapshot cannot be received: %.*s",
                        (int)event->data.len, (const char *)event->data.data);

@@ -116,7 +116,8 @@ static void route_member(struct dbr_group *group, dbr_time now)
         group->route.gateway_votes = false;
     }
     if (status.role == DBR_CONSENSUS_LEADER) {
-        route = status.ready ? DBR_SQL_ROUTE_SELF : DBR_SQL_ROUTE_NONE;
+        bool is_ready = status.ready && !dbr_group_may_lack_system(group);
+        route = is_ready ? DBR_SQL_ROUTE_SELF : DBR_SQL_ROUTE_NONE;
     } else if (status.leader != 0) {
         if (find_leader(&group->route, &status) &&
             dbr_swarm_is_connected(group->config.swarm, peer)) {

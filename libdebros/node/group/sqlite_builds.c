@@ -116,7 +116,8 @@ static uint64_t find_next(struct dbr_group *group,
         /* Its first answer tells its room. Without room, it would hand back. */
         bool stays = match != 0 && !dbr_disk_room_is_filled(&room);
         if (version > above && version < oldest && (stays || is_too_old) &&
-            match + LAG_MAX >= status->last_index) {
+            match + LAG_MAX >= status->last_index &&
+            !dbr_repair_is_worse(group, server->id)) {
             oldest = version;
             found = server->id;
         }

@@ -145,10 +145,22 @@ bool dbr_group_is_replaced(const struct dbr_group *group)
     return group->is_replaced;
 }
 
+bool dbr_group_lacks_system(const struct dbr_group *group)
+{
+    const struct dbr_damage *damage = &group->repair.damage;
+    return damage->n_differing > 0 && strcmp(damage->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+}
+
+bool dbr_group_may_lack_system(const struct dbr_group *group)
+{
+    return group->consensus != NULL && !group->repair.has_looked &&
+           group->feature_level.used == 0;
+}
+
 bool dbr_group_has_replica(const struct dbr_group *group)
 {
     return group->consensus != NULL && dbr_group_has_rows(group) &&
-           dbr_group_is_in_group(group);
+           !dbr_group_lacks_system(group) && dbr_group_is_in_group(group);
 }
 
 const struct dbr_server *dbr_group_place(const struct dbr_group *group,
@@ -195,6 +207,7 @@ size_t dbr_group_duplicates(const struct dbr_group *group, struct dbr_peer_id *o
 
 bool dbr_group_job_changed_system(const struct dbr_apply_job *job)
 {
-    return job->status == 0 && (job->type == DBR_APPLY_RESTORE ||
-                                (job->type == DBR_APPLY_ENTRIES && job->system_changed));
+    bool applies = job->type == DBR_APPLY_ENTRIES || job->type == DBR_APPLY_RESUME;
+    return job->status == 0 &&
+           (job->type == DBR_APPLY_RESTORE || (applies && job->system_changed));
 }

@@ -82,7 +82,11 @@ const struct dbr_server *dbr_group_place(const struct dbr_group *group,
 bool dbr_group_is_in_group(const struct dbr_group *group);
 bool dbr_group_is_replaced(const struct dbr_group *group);
 bool dbr_group_has_rows(const struct dbr_group *group);
-/* This node is in the group, and its databases have rows. False on a client. */
+/* Its _system differs (command/damage.h), so the replica can tell nothing. */
+bool dbr_group_lacks_system(const struct dbr_group *group);
+/* The start has found no feature level, and the first job has not said yet why. */
+bool dbr_group_may_lack_system(const struct dbr_group *group);
+/* This node is in the group, and its _system has rows. False on a client. */
 bool dbr_group_has_replica(const struct dbr_group *group);
 
 /* Whether `peer` is this node or connected, and has told a version with this level. */

@@ -175,7 +175,7 @@ static void warn_of_settings(struct dbr_group *group, const struct dbr_members *
 static bool may_change(struct dbr_group *group, const struct dbr_consensus_status *status)
 {
     struct dbr_voters *voters = &group->voters;
-    if (!status->ready || group->is_stopping) {
+    if (!status->ready || group->is_stopping || dbr_group_lacks_system(group)) {
         return false;
     }
     if (voters->ready_term != status->term) {
@@ -236,7 +236,7 @@ static void look(struct dbr_group *group, dbr_time now)
     }
     voters->looked_at = now;
     voters->look_at = dbr_time_add(now, LOOK_MS);
-    if (!status.ready || group->is_stopping) {
+    if (!status.ready || group->is_stopping || dbr_group_lacks_system(group)) {
         return;
     }
     dbr_feature_level_raise(group, &status, now);

@@ -129,7 +129,8 @@ static void look(struct dbr_core *core, dbr_time now)
 {
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_MEMBERS, DBR_TIME_NEVER);
-    bool is_local = dbr_group_is_in_group(core->group);
+    bool is_local =
+        dbr_group_is_in_group(core->group) && !dbr_group_lacks_system(core->group);
     /* A replica gets each later access table from its applier. */
     core->membership->reads_access = !is_local || !core->access->is_current;
     struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,

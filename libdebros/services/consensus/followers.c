@@ -50,20 +50,26 @@ struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id)
     return at < all->n ? &all->items[at] : NULL;
 }
 
-struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id)
+const struct dbr_follower *dbr_follower_heard(const struct dbr_consensus *c, uint64_t id)
 {
     const struct dbr_followers *all = &c->followers;
-    if (id == c->config.id) {
-        return c->room;
-    }
     size_t at = place_of(all, id);
     if (!dbr_consensus_leads(c) || all->term != c->view.term || at == all->n) {
-        return (struct dbr_disk_room){0};
+        return NULL;
     }
     const struct dbr_follower *f = &all->items[at];
     bool is_silent =
         c->now - f->need.heard_at > (uint64_t)SILENT_ELECTIONS * c->config.election_ms;
-    if (is_silent || f->need.is_restoring) {
+    return is_silent || f->need.is_restoring ? NULL : f;
+}
+
+struct dbr_disk_room dbr_consensus_room_of(const struct dbr_consensus *c, uint64_t id)
+{
+    if (id == c->config.id) {
+        return c->room;
+    }
+    const struct dbr_follower *f = dbr_follower_heard(c, id);
+    if (f == NULL) {
         return (struct dbr_disk_room){0};
     }
     bool tells_none = f->room.reserve_bytes == 0 && dbr_step_match_index(c, id) != 0;

@@ -15,6 +15,7 @@ struct dbr_follower {
     struct dbr_replication replication;
     struct dbr_retention_need need;
     struct dbr_disk_room room; /* as it has told last */
+    uint32_t faults;           /* the same: faults.h */
 };
 
 struct dbr_followers {
@@ -27,5 +28,7 @@ struct dbr_followers {
 /* Finds or adds it. NULL: this server does not lead, or `id` is not another member. Valid
  * until the next call. */
 struct dbr_follower *dbr_follower_of(struct dbr_consensus *c, uint64_t id);
+/* NULL also if it is silent, or installs a snapshot. */
+const struct dbr_follower *dbr_follower_heard(const struct dbr_consensus *c, uint64_t id);
 
 #endif

@@ -162,6 +162,8 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
         dbr_absence_note(c, m->server, true);
         dbr_reads_heard(c, m->append.commit);
         dbr_lag_heard(c, &m->append);
+        c->faults.of_leader = m->append.faults;
+        c->faults.term = m->term;
         c->retention.keep_from = m->append.keep_from;
     }
 }
@@ -225,6 +227,7 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
     struct dbr_follower *f = is_ours ? dbr_follower_of(c, m->server) : NULL;
     if (f != NULL) {
         f->room = m->append_result.room;
+        f->faults = m->append_result.faults;
     }
     if (is_ours) {
         dbr_divergence_note(c, m, m->append_result.differs);

@@ -11,6 +11,7 @@
 #include "consensus/consensus.h"
 #include "consensus/divergence.h"
 #include "consensus/entries.h"
+#include "consensus/faults.h"
 #include "consensus/followers.h"
 #include "consensus/inbox.h"
 #include "consensus/lag.h"
@@ -93,6 +94,7 @@ struct dbr_consensus {
     enum dbr_refetch refetch;
     struct dbr_retention retention;
     struct dbr_disk_room room;
+    struct dbr_faults faults;
 
     struct dbr_ring events;          /* struct dbr_event_item */
     struct dbr_buf *offered; /* during a proposal: its buffer, if it may be taken */

@@ -6,6 +6,7 @@ consensus_sources = files(
   'divergence.c',
   'entries.c',
   'events.c',
+  'faults.c',
   'followers.c',
   'inbox.c',
   'lag.c',

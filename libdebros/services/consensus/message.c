@@ -43,6 +43,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.commit = a->commit;
     body.prev_sum = a->prev_sum;
     body.lagging = a->lagging;
+    body.faults = a->faults;
     body.keep_from = a->keep_from;
     body.match_index = a->match_index;
     body.match_term = a->match_term;
@@ -115,6 +116,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.busy = m->append_result.is_busy;
         result.needs_snapshot = m->append_result.needs_snapshot;
         result.refetches = m->append_result.refetches;
+        result.faults = m->append_result.faults;
         result.lost = m->append_result.lost;
         result.free_bytes = m->append_result.room.free_bytes;
         result.owed_bytes = m->append_result.room.owed_bytes;
@@ -256,6 +258,7 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
                                             .commit = b->commit,
                                             .prev_sum = b->prev_sum,
                                             .lagging = b->lagging,
+                                            .faults = b->faults,
                                             .keep_from = b->keep_from,
                                             .match_index = b->match_index,
                                             .match_term = b->match_term};
@@ -301,6 +304,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                     .is_busy = b->busy,
                                     .needs_snapshot = b->needs_snapshot,
                                     .refetches = b->refetches,
+                                    .faults = b->faults,
                                     .lost = b->lost,
                                     .room = {.free_bytes = b->free_bytes,
                                              .owed_bytes = b->owed_bytes,

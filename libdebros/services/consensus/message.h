@@ -39,6 +39,7 @@ struct dbr_message {
             size_t n_entries;
             uint32_t prev_sum; /* see dbr_entries_sum(); 0: not known */
             uint32_t lagging;  /* voters; see lag.h */
+            uint32_t faults;   /* see faults.h */
             uint64_t keep_from; /* see retention.h */
             uint64_t match_index; /* see lost_log.h; 0: none */
             uint64_t match_term;  /* 0: not known */
@@ -51,6 +52,7 @@ struct dbr_message {
             struct dbr_disk_room room;
             uint64_t needs_snapshot; /* see stop.h: of this index or a later one */
             uint64_t refetches;      /* see refetch.h: the same */
+            uint32_t faults;         /* see faults.h */
             uint64_t lost;           /* see lost_log.h: an index; 0: none */
         } append_result;
         struct {

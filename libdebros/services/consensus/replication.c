@@ -73,6 +73,7 @@ static void post(struct dbr_consensus *c, struct dbr_follower *f,
                    .n_entries = n,
                    .prev_sum = dbr_entries_sum(&c->entries, r->sent),
                    .lagging = dbr_consensus_lagging_voters(c),
+                   .faults = c->faults.own,
                    .keep_from = c->retention.keep_from,
                    .match_index = match,
                    .match_term = dbr_consensus_term_of(c, match)}};

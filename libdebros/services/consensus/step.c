@@ -262,6 +262,7 @@ static void send_message(struct dbr_consensus *c, const struct raft_message *fro
         m.append_result.last_index = from->append_entries_result.last_log_index;
         m.append_result.is_busy = dbr_backlog_is_busy(c);
         m.append_result.room = c->room;
+        m.append_result.faults = c->faults.own;
         m.append_result.refetches = dbr_refetch_index(c);
         m.append_result.lost = dbr_lost_log_report(c);
         dbr_stop_tell(c, &m.append_result);
