@@ -276,5 +276,10 @@ size_t dbr_store_log_bytes(const struct dbr_store *store)
 
 struct dbr_disk dbr_store_disk(const struct dbr_store *store)
 {
-    return store->disk;
+    struct dbr_disk disk = store->disk;
+    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        disk.has_fault = disk.has_fault || dbr_namespace_has_fault(ns);
+    }
+    return disk;
 }

@@ -304,4 +304,9 @@ bool dbr_apply_needs_checkpoint(const struct dbr_store *store);
 int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
                              debros_detail *detail);
 
+static inline bool dbr_namespace_has_fault(const struct dbr_namespace *ns)
+{
+    return ns->differs || ns->checks.n_damaged > 0 || ns->checks.is_lost;
+}
+
 #endif

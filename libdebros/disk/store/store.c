@@ -429,7 +429,14 @@ static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
     const struct dbr_namespace *ns = store->namespaces;
     const struct dbr_namespace *other = NULL;
     job->resync[0] = job->differs[0] = '\0';
-    for (; ns != NULL && !ns->differs; ns = ns->hh.next) {
+    bool takes_turns = job->type == DBR_APPLY_MEASURE && job->damage.n_differing > 0 &&
+                       !store->system->differs;
+    uint64_t skip = takes_turns ? job->index % job->damage.n_differing : 0;
+    for (; ns != NULL; ns = ns->hh.next) {
+        job->disk.has_fault = job->disk.has_fault || dbr_namespace_has_fault(ns);
+        if (ns->differs && skip-- == 0) {
+            break;
+        }
         bool is_equal = ns->is_paged && ns->lost != DBR_LOST_SKIPPED;
         other = is_equal || !dbr_namespace_exists(store, ns) ? other : ns;
     }
@@ -469,12 +476,12 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
     if (job->type == DBR_APPLY_RESUME) {
         dbr_resume_tell(store, job);
     }
-    tell_resync(store, job);
     dbr_stage_list_tell(store, job);
     job->database_size = dbr_vfs_size(store->vfs);
     dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
                                 job->type != DBR_APPLY_EXECUTE && job->lane == 0);
     tell_disk(store, job);
+    tell_resync(store, job);
     dbr_full_destroy(job->full); /* of an attempt before */
     job->full = dbr_store_full(store);
     job->tells_full = true;

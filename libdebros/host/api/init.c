@@ -129,6 +129,9 @@ static int init_folder(struct dbr_config *config, bool leaps, debros_detail *det
         err = check_empty(fs, detail);
     }
     if (err == 0) {
+        err = dbr_storage_check_system(store, detail);
+    }
+    if (err == 0) {
         err = make_cluster(fs, log, store, config, leaps, detail);
     }
     err = dbr_fs_posix_explain(fs, err, detail);

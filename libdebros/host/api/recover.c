@@ -85,6 +85,7 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
     alone.move_pages = 0;
     alone.waiting_pages = 0;
     int err = dbr_storage_open(&f->log, &f->store, &f->peer_cache, &alone, detail);
+    err = err != 0 ? err : dbr_storage_check_system(f->store, detail);
     if (err != 0) {
         return err;
     }

@@ -2,6 +2,7 @@
 
 #include "base/detail.h"
 #include "cluster/leap.h"
+#include "runtime/storage.h"
 
 #define READ_BYTES    (4U << 20)
 #define FIRST_ENTRIES 2 /* of dbr_bootstrap_begin() */
@@ -74,6 +75,7 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
         first += read.n_entries;
         dbr_log_read_finish(&read);
     }
+    err = err != 0 ? err : dbr_storage_check_system(w->store, w->detail);
     /* This replica is the only server now. */
     err = err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_SKIP_LOST));
     return err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_CHECKPOINT));
@@ -99,7 +101,8 @@ int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
                                     .keep_from = index + 1,
                                     .configuration_index = index,
                                     .configuration = append->entries[0].data};
-    int err = dbr_log_write(log, ops, detail);
+    int err = dbr_storage_check_system(store, detail);
+    err = err != 0 ? err : dbr_log_write(log, ops, detail);
     err = err != 0 ? err : apply_up_to(&w, first, append->index + append->n_entries - 1);
     return err != 0 ? err : dbr_log_write(log, &leap, detail);
 }

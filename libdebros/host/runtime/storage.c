@@ -35,6 +35,16 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
     return err;
 }
 
+int dbr_storage_check_system(const struct dbr_store *store, debros_detail *detail)
+{
+    const char *why = dbr_store_system_fault(store);
+    return why[0] == '\0' ? 0
+                          : dbr_detail_set(detail, DEBROS_EIO,
+                                           "db/_system.db cannot be used: %s; use the "
+                                           "folder of another member, or a copy",
+                                           why);
+}
+
 void dbr_storage_close(struct dbr_log **log, struct dbr_store **store,
                        struct dbr_peer_cache_db *peer_cache)
 {

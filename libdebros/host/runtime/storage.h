@@ -17,5 +17,7 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
  * before. */
 void dbr_storage_close(struct dbr_log **log, struct dbr_store **store,
                        struct dbr_peer_cache_db *peer_cache);
+/* For work without other servers, which could repair _system. EIO: it differs. */
+int dbr_storage_check_system(const struct dbr_store *store, debros_detail *detail);
 
 #endif

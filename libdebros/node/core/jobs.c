@@ -50,6 +50,9 @@ static void take_access(struct dbr_core *core, struct dbr_apply_job *job, dbr_ti
         dbr_membership_changed(core, now);
     } else if (job->access != NULL) {
         dbr_groups_set_access(dbr_groups_slot(core, job->group), job->access, now);
+    } else if (job->differs[0] != '\0' &&
+               strcmp(job->resync, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
+        dbr_groups_slot(core, job->group)->access.is_current = false; /* until a repair */
     } else {
         dbr_core_fatal(core, DEBROS_ENOMEM,
                        "group %" PRIu32 ": its roles cannot be read; restart the node",

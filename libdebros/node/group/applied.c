@@ -57,8 +57,6 @@ static bool may_fail(const struct dbr_apply_job *job)
     case DBR_APPLY_MOVE:
     case DBR_APPLY_PREPARE:
         return job->status != DEBROS_EIO;
-    case DBR_APPLY_RESUME:
-        return dbr_is_exhaustion(job->status);
     case DBR_APPLY_EXECUTE:
         return job->status == DEBROS_ECANCELED || job->status == DEBROS_ESQL ||
                job->status == DEBROS_EAGAIN || dbr_is_exhaustion(job->status);

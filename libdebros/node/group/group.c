@@ -75,7 +75,7 @@ int dbr_group_create(struct dbr_group **out, const struct dbr_group_config *conf
     wake(group);
     dbr_sql_begin(group->sql, group->applier.applied);
     dbr_sql_applied(group->sql, NULL, group->applier.applied, now);
-    if (replica != NULL) {
+    if (replica != NULL && replica->disk.has_fault) {
         dbr_repair_look_now(group);
     }
     *out = group;

@@ -8,7 +8,7 @@
 #include "sql/damaged.h"
 
 #define MODULE        "repair"
-#define LOOK_MS       1000U /* between two looks of a replica that has work */
+#define LOOK_MS       1000U /* between two looks while it has a fault, and work */
 #define TICK_MS       100U  /* while it has a fault */
 #define PAUSE_MS      250U  /* after the first round in vain */
 #define PAUSE_MAX_MS  30000U
@@ -182,7 +182,7 @@ bool dbr_repair_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr
 {
     if (job->type != DBR_BULK_WANT_DAMAGED) {
         /* A page that another replica lacks may be damaged here too. */
-        if (job->type == DBR_BULK_READ_NAMED || job->status != 0) {
+        if (job->type == DBR_BULK_READ_NAMED || job->status == DEBROS_EIO) {
             dbr_repair_look_now(group);
         }
         return false;
@@ -253,7 +253,8 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     struct dbr_consensus_status status;
     uint32_t before = faults_of(group);
     bool is_new = damage->n_found != repair->damage.n_found ||
-                  damage->n_repaired != repair->damage.n_repaired;
+                  damage->n_repaired != repair->damage.n_repaired ||
+                  (damage->can_resume && !repair->damage.can_resume);
     repair->damage = *damage;
     repair->has_looked = true;
     repair->looked_at = now;
@@ -270,7 +271,8 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     dbr_faults_set(group->consensus, faults_of(group));
     tell(group, repair->is_hopeless && !is_new, now);
     dbr_consensus_status(group->consensus, &status);
-    if (dbr_group_lacks_system(group) && is_alone(group, &status)) {
+    if (dbr_group_lacks_system(group) && !damage->can_resume &&
+        is_alone(group, &status)) {
         dbr_group_fail(group, DEBROS_EIO,
                        "%s; no other server can repair db/_system.db: restore this "
                        "folder from a copy",
@@ -297,6 +299,16 @@ static void looked(struct dbr_group *group, dbr_time now)
     }
 }
 
+static bool is_look_due(const struct dbr_group *group, const struct dbr_apply_job *job,
+                        dbr_time now)
+{
+    if (faults_of(group) == 0) {
+        return job->disk.has_fault;
+    }
+    return job->type == DBR_APPLY_RESTORE ||
+           dbr_time_add(group->repair.looked_at, LOOK_MS) <= now;
+}
+
 void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job,
                         dbr_time now)
 {
@@ -308,9 +320,7 @@ void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job
             take_damage(group, &job->damage, now);
         }
         end_round(group, now);
-    } else if (job->damaged[0] != '\0' || job->type == DBR_APPLY_RESTORE ||
-               (!group->repair.is_looking &&
-                dbr_time_add(group->repair.looked_at, LOOK_MS) <= now)) {
+    } else if (job->damaged[0] != '\0' || is_look_due(group, job, now)) {
         dbr_repair_look_now(group);
     }
 }

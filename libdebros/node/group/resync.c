@@ -28,11 +28,11 @@ void dbr_resync_look(struct dbr_group *group, const struct dbr_apply_job *job,
     struct dbr_resync *resync = &group->resync;
     bool was_needed = resync->ns[0] != '\0';
     bool is_repaired = resync->why[0] != '\0' && job->differs[0] == '\0';
-    if (job->type != DBR_APPLY_MEASURE && strcmp(resync->why, job->differs) != 0) {
-        dbr_repair_look_now(group);
-    }
     if (job->type == DBR_APPLY_MEASURE || resync->why[0] == '\0') {
         memcpy(resync->next, job->resync, sizeof(resync->next));
+    }
+    if (job->type != DBR_APPLY_MEASURE && strcmp(resync->why, job->differs) != 0) {
+        dbr_repair_look_now(group);
     }
     memcpy(resync->ns, job->resync, sizeof(resync->ns));
     memcpy(resync->why, job->differs, sizeof(resync->why));

@@ -153,8 +153,8 @@ bool dbr_group_lacks_system(const struct dbr_group *group)
 
 bool dbr_group_may_lack_system(const struct dbr_group *group)
 {
-    return group->consensus != NULL && !group->repair.has_looked &&
-           group->feature_level.used == 0;
+    return group->feature_level.used == 0 && group->disk.measured.has_fault &&
+           !group->repair.has_looked;
 }
 
 bool dbr_group_has_replica(const struct dbr_group *group)

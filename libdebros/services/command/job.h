@@ -91,7 +91,8 @@ enum dbr_apply_job_type {
      * The outputs are those of ENTRIES. */
     DBR_APPLY_RESUME,
     DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
-    DBR_APPLY_MEASURE /* only `disk` */
+    /* Only `disk`, `damage` and `resync`. `index` picks among databases that differ. */
+    DBR_APPLY_MEASURE
 };
 
 #define DBR_BAD_INDEX 240u /* "index NAME of the namespace NS" */
@@ -126,6 +127,7 @@ struct dbr_disk {
     uint64_t unpaged; /* the largest database, before DBR_FEATURE_PAGES */
     uint64_t index;   /* the databases held this entry */
     bool is_full;     /* almost nothing is free */
+    bool has_fault;   /* a job MEASURE tells which: damage.h */
 };
 
 /* What a change takes of the disk of each member, in bytes. */
