@@ -85,36 +85,41 @@ static void folder_and_port_are_free_while_a_child_lives(void **state)
 }
 
 /* A process with a node, which leaves a child behind and is killed. */
-static _Noreturn void run_and_fork(int out)
+static _Noreturn void run_and_fork(int out, int until_closed)
 {
-    struct child child;
     debros_node *node = harness_lead(&folder);
-    fork_sleeper(&child);
-    const char *address = debros_node_listen_addr(node, 0);
-    (void)!write(out, &child.pid, sizeof(child.pid));
+    char address[128];
+    (void)snprintf(address, sizeof(address), "%s", debros_node_listen_addr(node, 0));
+    if (fork() != 0) {
+        (void)pause();
+        _exit(1);
+    }
     (void)!write(out, address, strlen(address) + 1);
-    (void)pause();
-    _exit(1);
+    (void)!read(until_closed, address, 1);
+    _exit(0);
 }
 
 static void they_are_free_when_the_parent_was_killed(void **state)
 {
     (void)state;
     int ready[2];
-    pid_t child = 0;
+    int alive[2];
     char address[128] = "";
     assert_int_equal(pipe(ready), 0);
+    assert_int_equal(pipe(alive), 0);
     pid_t parent = fork();
     assert_true(parent >= 0);
     if (parent == 0) {
-        run_and_fork(ready[1]);
+        (void)close(alive[1]);
+        run_and_fork(ready[1], alive[0]);
     }
-    assert_int_equal(read(ready[0], &child, sizeof(child)), sizeof(child));
+    (void)close(alive[0]);
     assert_true(read(ready[0], address, sizeof(address)) > 0);
     assert_int_equal(kill(parent, SIGKILL), 0);
     assert_int_equal(waitpid(parent, NULL, 0), parent);
     debros_node_destroy(start_again(address));
-    assert_int_equal(kill(child, SIGKILL), 0);
+    assert_int_equal(write(alive[1], "", 1), 1); /* the child has lived until now */
+    (void)close(alive[1]);
     (void)close(ready[0]);
     (void)close(ready[1]);
 }
