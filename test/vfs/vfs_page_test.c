@@ -89,8 +89,7 @@ static void a_damaged_page_is_named_and_not_served(void **state)
     db_open_reader(&f);
     assert_int_equal(count_of(f.reader, "SELECT count(*) FROM t WHERE b = x'00'"), -1);
     assert_string_equal(dbr_vfs_damage(f.vfs, words),
-                        "db/x.db is damaged at offset 12288: restore this node from the "
-                        "others (a new folder, then join)");
+                        "db/x.db is damaged at offset 12288");
     assert_string_equal(dbr_db_message(f.reader, words),
                         dbr_vfs_damage(f.vfs, (char[DBR_VFS_DAMAGE]){0}));
     assert_int_equal(dbr_vfs_error(f.vfs, true), 0); /* the applier has not met it */

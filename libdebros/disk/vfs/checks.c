@@ -160,10 +160,17 @@ int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
 
 /* ---- Reading ---- */
 
+int64_t dbr_vfs_read_bytes(struct dbr_fs *fs, struct dbr_file *file, void *out,
+                           size_t len, uint64_t offset)
+{
+    int64_t got = fs->ops->read(fs, file, out, len, offset);
+    return got == DEBROS_EIO ? fs->ops->read(fs, file, out, len, offset) : got;
+}
+
 static int read_sealed(struct dbr_fs *fs, struct dbr_file *file, uint32_t page,
                        uint8_t out[DBR_PAGE_SIZE])
 {
-    int64_t got = fs->ops->read(fs, file, out, DBR_PAGE_SIZE, offset_of(page));
+    int64_t got = dbr_vfs_read_bytes(fs, file, out, DBR_PAGE_SIZE, offset_of(page));
     if (got == DBR_PAGE_SIZE) {
         return dbr_page_ok(out, page) ? 0 : DEBROS_EIO;
     }
@@ -193,7 +200,7 @@ static int read_expected(struct dbr_checks *c, struct dbr_file *file, uint32_t p
     return dbr_is_exhaustion(err) ? err : DEBROS_EIO;
 }
 
-/* The first read may have met a write, or an error that passes. */
+/* The first read may have met a write. */
 int dbr_checks_read(struct dbr_checks *c, struct dbr_file *file, uint32_t page,
                     uint8_t out[DBR_PAGE_SIZE])
 {
@@ -239,7 +246,7 @@ int dbr_vfs_read_frame(struct vfs_node *node, struct dbr_file *file, uint32_t fr
     struct dbr_fs *fs = node->vfs->fs;
     uint64_t at = dbr_vfs_frame_offset(frame);
     struct vfs_frame known = dbr_vfs_frame(node, frame);
-    int64_t got = fs->ops->read(fs, file, out, DBR_PAGE_SIZE, at);
+    int64_t got = dbr_vfs_read_bytes(fs, file, out, DBR_PAGE_SIZE, at);
     if (got == DBR_PAGE_SIZE && dbr_vfs_is_frame(known, out)) {
         return 0;
     }

@@ -10,6 +10,7 @@ lib_vfs = static_library('dbr_vfs', files(
   'scratch.c',
   'spill.c',
   'tail.c',
+  'temp_sums.c',
   'vfs.c',
   'vfs_file.c',
   'vfs_io.c',

@@ -26,7 +26,7 @@ static struct dbr_fs *fs_of(const struct vfs_file *file)
 /* ENOTFOUND: the file ends before, and the rest of `out` has zeros. */
 static int read_bytes(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
 {
-    int64_t got = fs_of(file)->ops->read(fs_of(file), file->file, out, len, offset);
+    int64_t got = dbr_vfs_read_bytes(fs_of(file), file->file, out, len, offset);
     if (got == DEBROS_EIO && file->node != NULL) {
         bool is_wal = file->kind == VFS_WAL;
         return dbr_vfs_note_damage(file->node, is_wal ? 0 : 1, is_wal, offset);
@@ -59,6 +59,11 @@ static int read_part(struct vfs_file *file, uint8_t *out, size_t len, uint64_t o
 
 static int read_kind(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
 {
+    if (file->kind == VFS_TEMPORARY) {
+        int err =
+            dbr_temp_sums_read(&file->sums, fs_of(file), file->file, out, len, offset);
+        return err == 0 && offset + len > file->size ? DEBROS_ENOTFOUND : err;
+    }
     if (file->kind == VFS_DATABASE) {
         return len == DBR_PAGE_SIZE && offset % DBR_PAGE_SIZE == 0
                    ? dbr_vfs_read_page(file->node, file->file,

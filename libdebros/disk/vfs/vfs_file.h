@@ -9,6 +9,7 @@
 #include "files/path.h"
 #include "vfs/page.h"
 #include "vfs/spill.h"
+#include "vfs/temp_sums.h"
 #include "vfs/vfs.h"
 #include "vfs/waiting.h"
 #include "vfs/wal_append.h"
@@ -131,6 +132,7 @@ struct vfs_file {
     uint64_t dirty_to;
     bool fresh;      /* its folder's entry may not be durable */
     bool is_metered; /* a temporary file of SQLite, and not of scratch.h: see meter.h */
+    struct dbr_temp_sums sums; /* a temporary one's */
     /* a metered one's */
     bool is_subjournal;      /* SQLite's journal of savepoints */
     uint64_t spilled;        /* bytes of it that are counted */
