@@ -271,7 +271,7 @@ static void a_part_that_failed_comes_again(void **state)
     for (size_t i = 0; i < p.entry.n_parts; i++) {
         int rc = SQLITE_IOERR;
         for (uint64_t n = 0; rc != SQLITE_OK; n++) {
-            sim_disk_fail_after(p.replica.disk, n, DEBROS_EIO);
+            sim_disk_fail_after(p.replica.disk, n, DEBROS_ENOMEM);
             rc = add(i);
             sim_disk_fail_after(p.replica.disk, UINT64_MAX, 0);
             failures += rc != SQLITE_OK;

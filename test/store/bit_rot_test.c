@@ -79,10 +79,12 @@ static const char *judge(struct sim_disk *disk, const struct workload *w,
     f.disk = disk;
     f.config.fs = sim_disk_fs(disk);
     const char *wrong = NULL;
-    if (fixture_try_open(&f) != 0) {
+    bool is_open = fixture_try_open(&f) == 0;
+    if (!is_open || fixture_damage(&f)->n_differing > 0) {
+        const char *why = is_open ? f.job->damage.what : f.detail.text;
         v->at_open++;
-        if (!names(f.detail.text, path)) {
-            (void)snprintf(words, sizeof(words), "not named: %s", f.detail.text);
+        if (!names(why, path) || (!is_open && strncmp(path, "log/", 4) != 0)) {
+            (void)snprintf(words, sizeof(words), "not named, or no start: %s", why);
             wrong = words;
         }
     } else {

@@ -366,7 +366,7 @@ static void a_whole_file_goes_on_after_a_crash_and_damage_is_found(void **state)
     assert_caught_up();
 }
 
-static void after_a_complaint_the_sender_counts_its_sums(void **state)
+static void after_a_complaint_the_sender_checks_its_sums(void **state)
 {
     (void)state;
     struct dbr_pages *pages =
@@ -377,8 +377,19 @@ static void after_a_complaint_the_sender_counts_its_sums(void **state)
     assert_int_equal(receive(), DEBROS_EPROTO);
     drop.freeze = view;
     dbr_store_bulk(leader.store, &drop);
+    assert_int_equal(fixture_job(&leader, DBR_APPLY_FREEZE, 0), DEBROS_EBUSY);
+    assert_non_null(strstr(fixture_damage(&leader)->what, "does not give the sum"));
+}
+
+/* Its pages and its sum agree with each other, as those of an earlier version may. */
+static void a_snapshot_that_lacks_a_committed_change_is_refused(void **state)
+{
+    (void)state;
+    leading_write(&follower, NULL, "PRAGMA user_version = 5");
+    fixture_must(&leader, "_system", "CREATE TABLE later(a)");
     freeze();
-    assert_int_equal(receive(), 0);
+    assert_int_equal(receive(), DEBROS_EPROTO);
+    assert_int_equal(n_fetched, 0);
 }
 
 /* The receiver has 100 pages of "default" when the leader changes _system. */
@@ -611,7 +622,8 @@ int main(void)
         TEST(the_receiver_checks_its_room_first),
         TEST(an_entry_ends_the_stages),
         TEST(a_whole_file_goes_on_after_a_crash_and_damage_is_found),
-        TEST(after_a_complaint_the_sender_counts_its_sums),
+        TEST(after_a_complaint_the_sender_checks_its_sums),
+        TEST(a_snapshot_that_lacks_a_committed_change_is_refused),
         TEST(a_newer_snapshot_keeps_the_files_that_are_the_same),
         TEST(wrong_plans_and_pages_are_refused),
         TEST(a_stage_that_another_program_has_dropped_is_repaired),

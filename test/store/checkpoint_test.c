@@ -58,8 +58,8 @@ static void a_first_start_notes_what_the_log_cannot_give(void **state)
     sim_disk_revive(f.disk);
     struct dbr_fs *fs = sim_disk_fs(f.disk);
     assert_int_equal(fs->ops->remove(fs, "db/default.db"), 0);
-    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
-    assert_non_null(strstr(f.detail.text, "sim/db/default.db: is missing"));
+    assert_int_equal(fixture_try_open(&f), 0);
+    assert_non_null(strstr(fixture_damage(&f)->what, "db/default.db is missing"));
     fixture_finish(&f);
 }
 
@@ -85,8 +85,13 @@ static void each_flipped_bit_is_damage(void **state)
     fixture_close(&f);
     sim_disk_revive(f.disk);
     data[9] ^= 1;
-    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
-    assert_non_null(strstr(f.detail.text, "sim/db/checkpoint: damaged"));
+    assert_int_equal(fixture_try_open(&f), 0);
+    assert_string_equal(fixture_damage(&f)->what, "");
+    fixture_close(&f);
+    sim_disk_revive(f.disk);
+    assert_int_equal(f.config.fs->ops->remove(f.config.fs, "db/default.db"), 0);
+    assert_int_equal(fixture_try_open(&f), 0); /* the copy in log/ knows it */
+    assert_int_equal(fixture_damage(&f)->n_differing, 1);
     fixture_finish(&f);
 }
 
@@ -128,8 +133,8 @@ static void a_wal_that_lost_its_end_is_an_error(void **state)
     sim_disk_revive(f.disk);
     /* Without them it is not. */
     assert_int_equal(fs->ops->remove(fs, "db/default.db"), 0);
-    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
-    assert_non_null(strstr(f.detail.text, "sim/db/default.db: is missing"));
+    assert_int_equal(fixture_try_open(&f), 0);
+    assert_non_null(strstr(fixture_damage(&f)->what, "db/default.db is missing"));
     fixture_finish(&f);
 }
 
@@ -169,8 +174,8 @@ static void pages_held_back_by_a_reader_count_on_the_wal(void **state)
     uint8_t *wal = sim_disk_data(left, "db/default.db-wal", &len);
     assert_true(len > 32 + 5 * 4120);
     wal[32 + 4 * 4120 + 100] ^= 1; /* SQLite ends the WAL before this frame */
-    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
-    assert_non_null(strstr(f.detail.text, "sim/db/default.db-wal: damaged"));
+    assert_int_equal(fixture_try_open(&f), 0);
+    assert_non_null(strstr(fixture_damage(&f)->what, "its WAL is damaged"));
     fixture_finish(&f);
 }
 

@@ -284,3 +284,9 @@ const char *fixture_rows(struct fixture *f, const char *ns, const char *sql)
     assert_int_equal(reply->n_results, 1);
     return fixture_result_text(f, &reply->results[0]);
 }
+
+const struct dbr_damage *fixture_damage(struct fixture *f)
+{
+    assert_int_equal(fixture_job(f, DBR_APPLY_MEASURE, 0), 0);
+    return &f->job->damage;
+}

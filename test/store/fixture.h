@@ -59,6 +59,7 @@ struct dbr_sql_transaction fixture_transaction(struct fixture *f, const char *ns
 /* Runs a job of these entries; its status. They stay in f->job until the next call. */
 int fixture_apply(struct fixture *f, struct dbr_apply_entry *entries);
 int fixture_job(struct fixture *f, enum dbr_apply_job_type type, uint64_t index);
+const struct dbr_damage *fixture_damage(struct fixture *f);
 int fixture_bulk(struct fixture *f, enum dbr_bulk_job_type type, uint64_t offset,
                  debros_bytes data);
 /* Freezes and copies to the end: f->bulk->data describes it. */

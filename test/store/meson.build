@@ -10,7 +10,7 @@ threads = {'suite': ['store', 'threads']}
 test_programs += {'store_tests': {
   'files': ['apply', 'apply_outcomes', 'backup', 'bit_rot', 'catch_up', 'checkpoint', 'crash', 'cursor', 'deferred',
             'disk', 'encode', 'erase', 'execute', 'flush', 'keep', 'long_write', 'moves', 'namespace',
-            'query', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
+            'query', 'repair', 'replicate', 'reserve', 'restore', 'shrink', 'slots', 'stages',
             'store', 'sums', 'transaction', 'vacuum',
             'write_back'],
   'dependencies': dep_store_fixture, 'run': {'timeout': 120},

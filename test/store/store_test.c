@@ -455,11 +455,10 @@ static void a_damaged_database_is_named(void **state)
     fixture_close(&f);
     sim_disk_revive(f.disk);
     memset(sim_disk_data(f.disk, "db/default.db", &len), 'x', 4096);
-    assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
-    assert_string_equal(f.detail.text,
+    assert_int_equal(fixture_try_open(&f), 0);
+    assert_string_equal(fixture_damage(&f)->what,
                         "db/default.db: cannot be opened: db/default.db is damaged at "
-                        "offset 0: restore this node from the others (a new folder, "
-                        "then join)");
+                        "offset 0");
     fixture_finish(&f);
 }
 
