@@ -916,8 +916,12 @@ export const Reason: {
   readonly MAX_TEMP: 1000026;
   /** The namespace holds its whole share of a pool, such as that of snapshots. */
   readonly QUOTA: 1000027;
+  /** The request needs one partition, and its keys can be in several. */
   readonly SEVERAL_PARTITIONS: 1000028;
+  /** The time ran out while the namespace moved to another group. */
   readonly MOVING: 1000029;
+  /** A file of the namespace is damaged, and no replica has repaired it. */
+  readonly DAMAGED: 1000030;
 };
 
 /** `code` is the name of the error in debros.h, such as 'ENOTFOUND'. */

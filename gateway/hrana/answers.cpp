@@ -51,6 +51,8 @@ const char *own_code(const Error &error)
         return "OUTCOME_UNKNOWN";
     case DEBROS_REASON_RESULT_LOST:
         return "RESULT_LOST";
+    case DEBROS_REASON_DAMAGED:
+        return "DAMAGED";
     default:
         return nullptr;
     }

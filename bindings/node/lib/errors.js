@@ -34,6 +34,7 @@ const Reason = Object.freeze({
   QUOTA: 1000027,
   SEVERAL_PARTITIONS: 1000028,
   MOVING: 1000029,
+  DAMAGED: 1000030,
 });
 
 const SQLITE_BUSY = 5;

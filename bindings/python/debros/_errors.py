@@ -62,9 +62,13 @@ class Reason(enum.IntEnum):
     MAX_TEMP = 1000026
     """Its temporary files would be larger than max_temp of its namespace."""
     QUOTA = 1000027
-    SEVERAL_PARTITIONS = 1000028
-    MOVING = 1000029
     """The namespace holds its whole share of a pool, such as that of snapshots."""
+    SEVERAL_PARTITIONS = 1000028
+    """The request needs one partition, and its keys can be in several."""
+    MOVING = 1000029
+    """The time ran out while the namespace moved to another group."""
+    DAMAGED = 1000030
+    """A file of the namespace is damaged, and no replica has repaired it."""
 
 
 class Error(Exception):
