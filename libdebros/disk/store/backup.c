@@ -436,7 +436,9 @@ static int run_step(struct step *s)
         err = type == DBR_CMD_BACKUP_COPY   ? copy_pages(s, *at)
               : type == DBR_CMD_BACKUP_READ ? read_some(s, *at)
                                             : write_part(s, *at);
-        if (err != 0 && (err != DEBROS_EINVAL || (*at)->upload != NULL)) {
+        if (dbr_fault_met(err) != NULL && (*at)->pin != NULL) {
+            dbr_copy_finish(&(*at)->copy); /* it begins again after the repair */
+        } else if (err != 0 && (err != DEBROS_EINVAL || (*at)->upload != NULL)) {
             remove_at(s->store, at);
         }
         return err;

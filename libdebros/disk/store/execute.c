@@ -344,11 +344,16 @@ static int execute_batch(struct dbr_apply *a)
 /* Nothing is in the log, so damage ends only these requests. */
 static void tell_damage(struct dbr_apply_job *job)
 {
-    const struct dbr_namespace *ns = dbr_fault_met(job->status);
+    const struct dbr_sql_entry *entry = &job->batch.entry;
+    struct dbr_namespace *ns = dbr_fault_met(job->status);
     job->damaged[0] = '\0';
     if (ns != NULL) {
         memcpy(job->damaged, ns->name, sizeof(job->damaged));
         job->status = DEBROS_ECANCELED;
+        if (entry->n_transactions == 1 && entry->transactions->n_statements == 1 &&
+            dbr_command_is(entry->transactions->statements, DBR_CMD_KV_EXPIRE)) {
+            ns->expires_after = ns->checks.n_repaired + 1;
+        }
     }
 }
 

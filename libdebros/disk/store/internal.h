@@ -66,6 +66,8 @@ struct dbr_namespace {
     atomic_bool differs;  /* this one does not; changed under the store's lock */
     struct dbr_fault fault;
     struct dbr_checks checks;
+    /* Expired keys need a damaged page. They wait until so many pages are repaired. */
+    uint64_t expires_after;
     enum dbr_lost_stage lost;
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
     struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */

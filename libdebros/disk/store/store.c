@@ -239,7 +239,9 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
         if (newest_ms > expiry.clock_ms) {
             expiry.clock_ms = newest_ms;
         }
-        if (ns->visible && !ns->differs && due_ms != 0 &&
+        bool is_stuck = ns->differs || (ns->checks.n_damaged > 0 &&
+                                        ns->checks.n_repaired < ns->expires_after);
+        if (ns->visible && !is_stuck && due_ms != 0 &&
             (first == NULL || due_ms < first->db->kv.due_ms)) {
             first = ns;
         }
@@ -521,6 +523,7 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_disk_measure(store, true);
         tell_disk(store, job);
         dbr_resume_tell(store, job);
+        job->expiry = dbr_store_expiry(store);
         tell_resync(store, job);
         set_applying(store, false);
         return;

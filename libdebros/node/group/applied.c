@@ -122,9 +122,9 @@ static void checkpoint_done(struct dbr_group *group, const struct dbr_apply_job 
 static void tell_operator(const struct dbr_group *group, const struct dbr_apply_job *job)
 {
     /* The store has logged a fault when it found it. */
-    bool waits = job->status == DEBROS_EAGAIN || job->damaged[0] != '\0' ||
-                 (job->status == DEBROS_EBUSY &&
-                  (job->is_partial || job->differs[0] != '\0'));
+    bool waits =
+        job->status == DEBROS_EAGAIN || job->damaged[0] != '\0' ||
+        (job->status == DEBROS_EBUSY && (job->is_partial || job->differs[0] != '\0'));
     if (job->status != 0 && !waits) {
         dbr_log(group->config.logger, DEBROS_LOG_WARN, "core", "%s", job->detail.text);
     }
@@ -164,6 +164,9 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
         }
     } else if (job->type == DBR_APPLY_MEASURE) {
+        if (job->damage.n_found > 0) { /* damage must not hold up the keys of others */
+            dbr_sql_set_expiry(group->sql, &job->expiry);
+        }
         if (job->differs[0] != '\0') { /* the start has found it, and no entry came */
             dbr_resync_look(group, job, now);
         }
