@@ -7,6 +7,7 @@
 #include "crypto/hash.h"
 #include "internal.h"
 #include "snapshot/snapshot_file.h"
+#include "snapshot/take.h"
 
 #define MAGIC      "DBCHECK2"
 #define OLD_MAGIC  "DBCHECK1"
@@ -73,22 +74,65 @@ bool dbr_checkpoint_next(struct dbr_checkpoint *checkpoint,
 /* ---- The file -------------------------------------------------------------------------
  */
 
+static void begin(struct dbr_buf *out, size_t n)
+{
+    dbr_buf_init(out);
+    dbr_buf_add(out, MAGIC, MAGIC_SIZE);
+    dbr_buf_le32(out, (uint32_t)n);
+}
+
+static void add(struct dbr_buf *out, const struct dbr_namespace *ns)
+{
+    struct dbr_committed state = dbr_fault_committed(ns);
+    dbr_buf_le32(out, (uint32_t)strlen(ns->name));
+    dbr_buf_str(out, ns->name);
+    dbr_buf_le64(out, state.index);
+    dbr_buf_le64(out, state.has_sum ? state.sum : 0);
+}
+
 void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store)
 {
-    struct dbr_buf buf;
     const struct dbr_namespace *ns = store != NULL ? store->namespaces : NULL;
-    dbr_buf_init(&buf);
-    dbr_buf_add(&buf, MAGIC, MAGIC_SIZE);
-    dbr_buf_le32(&buf, (uint32_t)HASH_COUNT(ns));
+    begin(out, HASH_COUNT(ns));
     for (; ns != NULL; ns = ns->hh.next) {
-        dbr_buf_le32(&buf, (uint32_t)strlen(ns->name));
-        dbr_buf_str(&buf, ns->name);
-        struct dbr_committed state = dbr_fault_committed(ns);
-        dbr_buf_le64(&buf, state.index);
-        dbr_buf_le64(&buf, state.has_sum ? state.sum : 0);
+        add(out, ns);
     }
-    dbr_buf_le32(&buf, dbr_crc32c(0, buf.data, buf.len));
-    *out = buf;
+    dbr_buf_le32(out, dbr_crc32c(0, out->data, out->len));
+}
+
+void dbr_checkpoint_encode_some(struct dbr_buf *out, struct dbr_store *store,
+                                const struct dbr_snapshot_source *sources, size_t n)
+{
+    begin(out, n);
+    for (size_t i = 0; i < n; i++) {
+        add(out, dbr_namespace_find(store, sources[i].name));
+    }
+    dbr_buf_le32(out, dbr_crc32c(0, out->data, out->len));
+}
+
+static bool has_state(const struct dbr_namespace *ns, struct dbr_committed wanted)
+{
+    struct dbr_committed own = dbr_fault_committed(ns);
+    return !ns->differs && ns->checks.n_damaged == 0 && own.index == wanted.index &&
+           (!wanted.has_sum || (own.has_sum && own.sum == wanted.sum));
+}
+
+int dbr_checkpoint_compare(struct dbr_store *store, debros_bytes content,
+                           debros_detail *detail)
+{
+    struct dbr_checkpoint checkpoint;
+    struct dbr_checkpoint_item item;
+    int err = dbr_checkpoint_decode(&checkpoint, content);
+    while (err == 0 && dbr_checkpoint_next(&checkpoint, &item)) {
+        const struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
+        if (ns == NULL || !has_state(ns, item.state)) {
+            err = dbr_detail_set(detail, DEBROS_EIO,
+                                 "%s/" DBR_DB_FOLDER "/%s.db: the copy differs from its "
+                                 "source (check the disk)",
+                                 store->fs->root, item.name);
+        }
+    }
+    return err;
 }
 
 int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,

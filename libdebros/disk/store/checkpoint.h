@@ -19,6 +19,7 @@
 #define DBR_CHECKPOINT_MAX  (8u << 20) /* bytes of the file */
 
 struct dbr_fs;
+struct dbr_snapshot_source;
 struct dbr_store;
 
 struct dbr_checkpoint {
@@ -40,6 +41,13 @@ bool dbr_checkpoint_next(struct dbr_checkpoint *checkpoint,
 /* Applier thread: notes where the databases are. The caller finishes `out`. `store` is
  * NULL for a new folder whose log begins with a snapshot: its first start notes them. */
 void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store);
+/* The same for those that move. The folder of their copies begins with this file. */
+void dbr_checkpoint_encode_some(struct dbr_buf *out, struct dbr_store *store,
+                                const struct dbr_snapshot_source *sources, size_t n);
+/* For the first start of that folder, which has read all pages. EIO: a copy is not
+ * exactly what `content` says. */
+int dbr_checkpoint_compare(struct dbr_store *store, debros_bytes content,
+                           debros_detail *detail);
 /* Any thread, after this state of the databases is durable. */
 int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,
                          debros_detail *detail);

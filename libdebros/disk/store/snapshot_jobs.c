@@ -14,6 +14,7 @@
 #include "snapshot/take.h"
 #include "internal.h"
 #include "store/catch_up.h"
+#include "store/checkpoint.h"
 #include "store/hold.h"
 #include "store/proposed.h"
 #include "store/write_back.h"
@@ -223,7 +224,11 @@ void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
                       ? list_exports(store, job, sources, &count)
                       : dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory");
     if (job->status == 0 && job->freeze != 0) {
-        job->status = write_waiting(store, &job->detail);
+        dbr_buf_finish(&job->descriptor);
+        dbr_checkpoint_encode_some(&job->descriptor, store, sources, count);
+        job->status = job->descriptor.failed
+                          ? dbr_detail_set(&job->detail, DEBROS_ENOMEM, "out of memory")
+                          : write_waiting(store, &job->detail);
     }
     if (job->status == 0 && job->freeze != 0) {
         job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze,

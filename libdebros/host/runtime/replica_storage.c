@@ -61,9 +61,13 @@ static int take_seed(struct work *w)
                         (const char *)name.data);
         err = w->home->ops->rename(w->home, seed->group != 0 ? from : file, to);
     }
-    /* A start refuses a folder without this file. It also syncs the new names. */
-    struct dbr_buf checkpoint;
-    dbr_checkpoint_encode(&checkpoint, NULL);
+    /* Each start compares the files with this one. It also syncs the new names. */
+    struct dbr_buf checkpoint = {0};
+    if (seed->checkpoint.len > 0) {
+        dbr_buf_add(&checkpoint, seed->checkpoint.data, seed->checkpoint.len);
+    } else {
+        dbr_checkpoint_encode(&checkpoint, NULL);
+    }
     err = err != 0 ? err : dbr_checkpoint_write(w->config.fs, &checkpoint, NULL);
     dbr_buf_finish(&checkpoint);
     return explain(w, err, "filled");
@@ -155,6 +159,9 @@ static int open_all(struct work *w)
     }
     err = err != 0 ? err
                    : dbr_store_open(&storage->store, &w->config, storage->log, detail);
+    if (err == 0 && w->job->seed.checkpoint.len > 0) {
+        err = dbr_checkpoint_compare(storage->store, w->job->seed.checkpoint, detail);
+    }
     err = err != 0 ? err : dbr_store_start(storage->store, detail);
     return err != 0 ? err : read_content(w);
 }

@@ -155,6 +155,11 @@ static int begin_with_seed(struct dbr_replica_job *job, struct dbr_beginning b,
     struct dbr_log_op *install = op_create(&job->arena, DBR_LOG_INSTALL, 2);
     job->seed = *seed;
     job->seed.names = dbr_arena_strdup(&job->arena, seed->names);
+    if (seed->checkpoint.len > 0) {
+        job->seed.checkpoint.data =
+            dbr_arena_memdup(&job->arena, seed->checkpoint.data, seed->checkpoint.len);
+        install = job->seed.checkpoint.data != NULL ? install : NULL;
+    }
     b.state = &state;
     if (install == NULL || job->seed.names == NULL ||
         dbr_bootstrap_begin(&job->first, &b) != 0) {

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "debros.h"
 
 #define DBR_REPLICAS_MAX 16u /* that run in one member, with that of group 0 */
 
@@ -38,8 +39,9 @@ struct dbr_replica_seed {
     uint32_t group;  /* of the replica that has exported them */
     uint64_t number; /* the same */
     uint64_t export;
-    uint64_t index;    /* the log begins behind it */
-    const char *names; /* with a space between two; NULL: there is no seed */
+    uint64_t index;          /* the log begins behind it */
+    const char *names;       /* with a space between two; NULL: there is no seed */
+    debros_bytes checkpoint; /* what the files must hold; empty without names */
 };
 
 /* The operator has said that this group is lost: see directory/wishes.h. */

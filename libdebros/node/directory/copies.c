@@ -227,6 +227,14 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(reply);
 }
 
+/* The other voters have checked their snapshots. The leader's copy counts too. */
+static bool is_whole(const struct dbr_group *group)
+{
+    struct dbr_replica_status status;
+    dbr_group_replica_status(group, &status);
+    return status.damage->ns[0] == '\0';
+}
+
 /* All seats that can be reached vote, and they are a majority. */
 static bool may_open(const struct dbr_core *core, const struct dbr_copy *own,
                      const struct dbr_consensus_status *status)
@@ -290,7 +298,7 @@ static void report(struct dbr_core *core, struct dbr_copier *copier,
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     dbr_groups_begin(&commands, copier->group, own->copied);
-    if (!own->is_open && (row == NULL || !row->is_ready) &&
+    if (!own->is_open && (row == NULL || !row->is_ready) && is_whole(group) &&
         may_open(core, own, &status)) {
         dbr_groups_open(&commands, copier->group);
     }

@@ -300,7 +300,8 @@ static bool create(const struct founding *f, const struct dbr_group *source,
                                           .number = dbr_group_server(source),
                                           .export = export->number,
                                           .index = index,
-                                          .names = f->move->names};
+                                          .names = f->move->names,
+                                          .checkpoint = dbr_export_checkpoint(export)};
     struct dbr_commands first;
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
@@ -362,9 +363,16 @@ bool dbr_move_founder_is_unborn(const struct dbr_core *core, const struct dbr_se
 
 /* ---- Progress ---------------------------------------------------------------------- */
 
+/* No other replica may be able to repair the new files, and the source has good ones. */
 static void grow(const struct founding *f, struct dbr_group *target)
 {
     struct dbr_consensus_status status;
+    struct dbr_replica_status replica;
+    dbr_group_replica_status(target, &replica);
+    if (replica.damage->ns[0] != '\0') {
+        fail(f, DEBROS_EIO, replica.damage->what);
+        return;
+    }
     dbr_group_raft_status(target, &status);
     go_on(f, DBR_FOUNDER_GROWS, dbr_group_stats(target)->snapshot_bytes_sent);
     if (status.ready && !status.changing) {

@@ -36,6 +36,12 @@ bool dbr_export_begin(struct dbr_group *group, const char *names, bool copies)
     return true;
 }
 
+debros_bytes dbr_export_checkpoint(const struct dbr_export *export)
+{
+    dbr_assert(export->state == DBR_EXPORT_DONE && export->job != NULL);
+    return dbr_bytes(export->job->data.data, export->job->data.len);
+}
+
 /* The one bulk job also drops the view, so the end needs no memory. */
 static void drop(struct dbr_export *export)
 {
@@ -71,7 +77,7 @@ static void go_on(struct dbr_export *export, int status, const debros_detail *de
     }
 }
 
-void dbr_export_frozen(struct dbr_group *group, const struct dbr_apply_job *job)
+void dbr_export_frozen(struct dbr_group *group, struct dbr_apply_job *job)
 {
     struct dbr_export *export = &group->export;
     export->bytes = job->need.bytes;
@@ -83,6 +89,9 @@ void dbr_export_frozen(struct dbr_group *group, const struct dbr_apply_job *job)
     if (job->status != 0) { /* there is no view */
         dbr_bulk_job_destroy(export->job);
         export->job = NULL;
+    } else if (export->job != NULL) { /* it keeps the checkpoint until its end */
+        export->job->data = job->descriptor;
+        job->descriptor = (struct dbr_buf){0};
     }
     go_on(export, job->status, &job->detail, export->number == 0);
 }

@@ -38,12 +38,14 @@ const struct dbr_export *dbr_export_of(const struct dbr_group *group);
 /* `names` has a space between two. To copy them, their writes must be held. The state is
  * NONE. False: out of memory. */
 bool dbr_export_begin(struct dbr_group *group, const char *names, bool copies);
+/* What the copies must hold, as a db/checkpoint. They are DONE, with the status 0. */
+debros_bytes dbr_export_checkpoint(const struct dbr_export *export);
 /* Deletes the copies that are still there. Then the state becomes NONE. */
 void dbr_export_end(struct dbr_group *group);
 
 /* ---- For the group ---- */
 
-void dbr_export_frozen(struct dbr_group *group, const struct dbr_apply_job *job);
+void dbr_export_frozen(struct dbr_group *group, struct dbr_apply_job *job);
 bool dbr_export_owns(const struct dbr_bulk_job *job);
 void dbr_export_bulk_done(struct dbr_group *group, struct dbr_bulk_job *job);
 bool dbr_export_take_job(struct dbr_group *group, struct dbr_group_event *event);
