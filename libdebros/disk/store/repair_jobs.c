@@ -67,6 +67,16 @@ static int want_damaged(struct dbr_store *store, struct dbr_bulk_job *job)
     return err;
 }
 
+/* If it is damaged here too, this replica must not pass for the better leader. */
+static void check_own(struct dbr_page_repair *r, uint32_t number)
+{
+    uint32_t checksum = 0;
+    if (r != NULL && r->checks->node != NULL && number != 0 &&
+        number <= dbr_page_repair_count(r)) {
+        (void)dbr_page_repair_check(r, number, &checksum);
+    }
+}
+
 /* `r` is NULL without files. */
 static void add_record(struct dbr_buf *out, struct dbr_page_repair *r,
                        struct dbr_named_page page)
@@ -74,6 +84,7 @@ static void add_record(struct dbr_buf *out, struct dbr_page_repair *r,
     uint8_t data[DBR_PAGE_SIZE];
     if (r == NULL || !dbr_page_repair_find(r, page.number, page.checksum, data)) {
         memset(data, 0, sizeof(data));
+        check_own(r, page.number);
     }
     dbr_buf_le32(out, 0);
     dbr_buf_le32(out, page.number);
