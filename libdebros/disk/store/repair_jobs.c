@@ -160,7 +160,7 @@ static int scrub_pages(struct dbr_namespace *ns, struct dbr_bulk_job *job)
     struct dbr_page_repair r;
     uint32_t checksum = 0;
     int err = dbr_page_repair_open(&r, &ns->checks);
-    job->n_total = dbr_page_repair_count(&r);
+    job->n_total = err == 0 ? dbr_page_repair_count(&r) : 0;
     while (err == 0 && job->offset < job->n_total && job->n_pages < job->len) {
         err = dbr_page_repair_check(&r, (uint32_t)job->offset + 1, &checksum);
         job->n_damaged += err == DEBROS_EIO;
