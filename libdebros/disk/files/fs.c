@@ -11,6 +11,13 @@
 
 #define READ_STEP 65536
 
+int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
+                    uint64_t offset)
+{
+    int64_t got = fs->ops->read(fs, file, out, len, offset);
+    return got == DEBROS_EIO ? fs->ops->read(fs, file, out, len, offset) : got;
+}
+
 /* Writes and syncs the temporary file. */
 static int write_temporary(struct dbr_fs *fs, const char *path, debros_bytes content)
 {
@@ -103,7 +110,7 @@ int dbr_fs_write_again(struct dbr_fs *fs, struct dbr_file *file, uint64_t from,
     int err = from < to && step == NULL ? DEBROS_ENOMEM : 0;
     while (err == 0 && from < to) {
         size_t len = to - from < READ_STEP ? (size_t)(to - from) : READ_STEP;
-        int64_t got = fs->ops->read(fs, file, step, len, from);
+        int64_t got = dbr_fs_read(fs, file, step, len, from);
         if (got <= 0) {
             err = (int)got;
             break; /* the file ends before this position */
@@ -134,7 +141,7 @@ int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out, s
             err = DEBROS_ENOMEM;
             break;
         }
-        int64_t got = fs->ops->read(fs, file, place, step, offset);
+        int64_t got = dbr_fs_read(fs, file, place, step, offset);
         if (got <= 0) {
             err = got < 0 ? (int)got : 0;
             break; /* the file was shortened */

@@ -86,6 +86,10 @@ int dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 /* Whether this process may open `n` more files. */
 bool dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
 
+/* ops->read(), and once more after EIO, because many errors of a disk pass. */
+int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,
+                    uint64_t offset);
+
 /* ---- Whole files: fs.c ------------------------------------------------------------- */
 
 /* Small files that are replaced as a whole and are durable when the function returns
@@ -99,7 +103,7 @@ void dbr_fs_write_cache(struct dbr_fs *fs, const char *path,
                         const struct dbr_buf *content);
 int dbr_fs_read_file(struct dbr_fs *fs, const char *path, struct dbr_buf *out,
                      size_t max);
-/* The same as dbr_fs_read(), without the zero bytes at the end of the file, which take no
+/* The same as dbr_fs_read_file(), without the zero bytes at its end, which take no
  * memory. For files that are much longer than the data written to them. */
 int dbr_fs_read_written(struct dbr_fs *fs, const char *path, struct dbr_buf *out);
 

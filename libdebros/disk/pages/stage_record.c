@@ -101,10 +101,10 @@ int dbr_stage_record_read(struct dbr_stage_record *out, struct dbr_fs *fs,
     if (err != 0) {
         return err;
     }
-    int64_t got = fs->ops->read(fs, file, content, sizeof(content), 0);
+    int64_t got = dbr_fs_read(fs, file, content, sizeof(content), 0);
     fs->ops->close(fs, file);
     if (got < 0) {
-        return (int)got;
+        return got == DEBROS_EIO ? DEBROS_ENOTFOUND : (int)got;
     }
     return dbr_stage_record_decode(out, dbr_bytes(content, (size_t)got))
                ? 0

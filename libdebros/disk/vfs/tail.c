@@ -25,7 +25,7 @@ static uint64_t offset_of(const struct dbr_tail *tail, uint32_t place)
 static int read_bytes(struct dbr_tail *tail, const struct vfs_file *file, void *out,
                       size_t len, uint64_t offset)
 {
-    int64_t got = fs_of(tail)->ops->read(fs_of(tail), file->file, out, len, offset);
+    int64_t got = dbr_fs_read(fs_of(tail), file->file, out, len, offset);
     return got < 0 ? (int)got : (size_t)got < len ? DEBROS_ENOTFOUND : 0;
 }
 

@@ -34,7 +34,14 @@ int dbr_vfs_renew_wal(struct vfs_file *file)
     (void)pthread_mutex_lock(&file->side->vfs->lock);
     bool is_known = file->node->n_frames > 0; /* to this process */
     (void)pthread_mutex_unlock(&file->side->vfs->lock);
-    return is_known ? 0 : dbr_fs_write_again(fs_of(file), file->file, 0, file->size);
+    int err = is_known ? 0 : dbr_fs_write_again(fs_of(file), file->file, 0, file->size);
+    uint8_t page[DBR_PAGE_SIZE];
+    for (uint64_t at = 0; err == DEBROS_EIO && at < file->size; at += sizeof(page)) {
+        if (dbr_fs_read(fs_of(file), file->file, page, sizeof(page), at) == DEBROS_EIO) {
+            return dbr_vfs_note_damage(file->node, 0, true, at); /* no write has failed */
+        }
+    }
+    return err;
 }
 
 /* ---- What a frame was ---------------------------------------------------------------
