@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/detail.h"
+#include "snapshot/install_note.h"
 #include "snapshot/internal.h"
 #include "vfs/page.h"
 #include "vfs/vfs.h"
@@ -83,7 +84,7 @@ int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
     if (err == 0) {
         remember(store, index, d.id);
         dbr_snapshot_file_noted_path(path, index);
-        err = dbr_fs_write_file(store->fs, path, bytes);
+        err = dbr_install_note_write(store->fs, path, bytes);
         if (err != 0) {
             dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, path,
                            debros_strerror(err));
@@ -199,7 +200,7 @@ static bool is_in(void *data, const char *name)
 
 static int end_swap(struct dbr_fs *fs, struct dbr_descriptor *d)
 {
-    int err = fs->ops->remove(fs, DBR_SWAP_PATH);
+    int err = dbr_install_note_remove(fs);
     if (err == 0) {
         err = dbr_snapshot_file_sweep_in(fs, is_in, d->id);
     }
@@ -237,7 +238,7 @@ static int move_all(struct dbr_fs *fs, struct dbr_descriptor *d)
 int dbr_snapshot_install_read(struct dbr_snapshot_store *store,
                               struct dbr_descriptor *out, debros_detail *detail)
 {
-    return dbr_snapshot_file_read(store->fs, DBR_SWAP_PATH, out, detail);
+    return dbr_install_note_read(store->fs, out, detail);
 }
 
 int dbr_snapshot_install_done(struct dbr_snapshot_store *store, struct dbr_descriptor *d,
@@ -253,7 +254,7 @@ int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
                               debros_detail *detail)
 {
     struct dbr_descriptor d;
-    int err = dbr_snapshot_file_read(store->fs, DBR_SWAP_PATH, &d, detail);
+    int err = dbr_install_note_read(store->fs, &d, detail);
     if (err == 0) {
         err = move_all(store->fs, &d);
         *index = d.index;
@@ -268,7 +269,14 @@ int dbr_snapshot_install_swap(struct dbr_snapshot_store *store, uint64_t *index,
 
 bool dbr_snapshot_install_has_begun(const struct dbr_snapshot_store *store)
 {
-    return store->fs->ops->exists(store->fs, DBR_SWAP_PATH);
+    return dbr_install_note_exists(store->fs, DBR_SWAP_PATH);
+}
+
+bool dbr_snapshot_install_is_noted(const struct dbr_snapshot_store *store, uint64_t index)
+{
+    char path[DBR_PATH_MAX];
+    dbr_snapshot_file_noted_path(path, index);
+    return dbr_install_note_exists(store->fs, path);
 }
 
 int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
@@ -276,10 +284,7 @@ int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
 {
     char path[DBR_PATH_MAX];
     dbr_snapshot_file_noted_path(path, index);
-    int err = store->fs->ops->rename(store->fs, path, DBR_SWAP_PATH);
-    if (err == 0) {
-        err = store->fs->ops->sync_dir(store->fs, DBR_IMAGE_FOLDER);
-    }
+    int err = dbr_install_note_begin(store->fs, path);
     return err == 0
                ? 0
                : dbr_detail_set(detail, err == DEBROS_ENOTFOUND ? DEBROS_EIO : err,
@@ -303,7 +308,6 @@ void dbr_snapshot_install_end(struct dbr_snapshot_store *store, uint64_t index)
 struct look {
     struct dbr_snapshot_store *store;
     char wanted[DBR_PATH_MAX]; /* what the log says is installed, its name */
-    bool found;
 };
 
 /* Noted, but the log never said so; half written; of a sender's last life. */
@@ -313,9 +317,7 @@ static bool is_left_over(void *data, const char *name)
     if (strncmp(name, "in-", 3) == 0 || strcmp(name, "swap") == 0) {
         return strstr(name, ".tmp") != NULL;
     }
-    bool wanted = strcmp(name, look->wanted) == 0;
-    look->found = look->found || wanted;
-    return !wanted;
+    return strcmp(name, look->wanted) != 0;
 }
 
 int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
@@ -325,8 +327,8 @@ int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
     uint64_t index = 0;
     char path[DBR_PATH_MAX];
     int err = 0;
+    dbr_snapshot_file_noted_path(path, snapshot_index);
     if (snapshot_index != 0) {
-        dbr_snapshot_file_noted_path(path, snapshot_index);
         (void)snprintf(look.wanted, sizeof(look.wanted), "%s",
                        path + sizeof(DBR_IMAGE_FOLDER));
     }
@@ -337,11 +339,12 @@ int dbr_snapshot_install_recover(struct dbr_snapshot_store *store,
         return err;
     }
     err = dbr_snapshot_file_sweep(store->fs, is_left_over, &look);
+    err = err == 0 ? dbr_install_note_sweep(store->fs, path) : err;
     if (err != 0) {
         return dbr_detail_set(detail, err, "%s/%s: %s", store->fs->root, DBR_IMAGE_FOLDER,
                               debros_strerror(err));
     }
-    if (look.found) {
+    if (dbr_install_note_exists(store->fs, path)) {
         err = dbr_snapshot_install_begin(store, snapshot_index, detail);
         err = err == 0 ? dbr_snapshot_install_swap(store, &index, detail) : err;
     }

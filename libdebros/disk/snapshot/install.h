@@ -21,6 +21,9 @@ int dbr_snapshot_install_note(struct dbr_snapshot_store *store, uint64_t index,
 
 /* Whether a swap has begun and is not finished. */
 bool dbr_snapshot_install_has_begun(const struct dbr_snapshot_store *store);
+/* dbr_snapshot_install_begin() has work to do, also after its own error. */
+bool dbr_snapshot_install_is_noted(const struct dbr_snapshot_store *store,
+                                   uint64_t index);
 /* After this, the swap to the snapshot of `index` happens, also after a crash. */
 int dbr_snapshot_install_begin(struct dbr_snapshot_store *store, uint64_t index,
                                debros_detail *detail);

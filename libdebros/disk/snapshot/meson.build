@@ -4,6 +4,7 @@ lib_snapshot = static_library('dbr_snapshot', files(
   'install.c',
   'snapshot_file.c',
   'snapshot_store.c',
+  'install_note.c',
   'receive.c',
   'receive_pages.c',
   'selection.c',

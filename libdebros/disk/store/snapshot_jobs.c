@@ -241,7 +241,8 @@ void dbr_snapshot_job_export(struct dbr_store *store, struct dbr_apply_job *job)
 /* After an error the same job comes again, and goes on where this one stopped. */
 static int swap_files(struct dbr_store *store, uint64_t *index, debros_detail *detail)
 {
-    if (!dbr_snapshot_install_has_begun(store->snapshots)) {
+    if (!dbr_snapshot_install_has_begun(store->snapshots) ||
+        (store->ready && dbr_snapshot_install_is_noted(store->snapshots, *index))) {
         if (!store->ready) {
             return 0; /* an earlier attempt has swapped them */
         }
