@@ -21,6 +21,7 @@
 #define FILES_OF_ONE 2u  /* of a connection: database and WAL */
 #define CACHE_PAGES  500u /* SQLite's default */
 #define FILES_SPARE  64u /* for peers, the log, sorts */
+#define STAND_IN_TRIES 3
 
 struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *name)
 {
@@ -36,9 +37,18 @@ static void path_of(char out[DBR_PATH_MAX], const struct dbr_namespace *ns,
                     ns->name);
 }
 
+static void remove_stand_in(struct dbr_fs *fs, const struct dbr_namespace *ns)
+{
+    char path[DBR_PATH_MAX];
+    char wal[DBR_PATH_MAX];
+    path_of(path, ns, true);
+    dbr_path_format(wal, "%s-wal", path);
+    (void)fs->ops->remove(fs, path);
+    (void)fs->ops->remove(fs, wal);
+}
+
 static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    char stand_in[DBR_PATH_MAX];
     if (ns->db != NULL) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
@@ -56,8 +66,7 @@ static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_db_close(ns->db);
     ns->db = NULL;
     if (ns->fault.is_closed) {
-        path_of(stand_in, ns, true);
-        (void)store->fs->ops->remove(store->fs, stand_in);
+        remove_stand_in(store->fs, ns);
     }
 }
 
@@ -174,15 +183,27 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
     }
 }
 
+/* It lies on the same bad disk. */
+static int open_stand_in(struct dbr_store *store, struct dbr_namespace *ns,
+                         struct opened *out, debros_detail *detail)
+{
+    int err = DEBROS_EIO;
+    for (int i = 0; i < STAND_IN_TRIES && err != 0 && !dbr_is_exhaustion(err); i++) {
+        dbr_db_close(out->db);
+        *out = (struct opened){.is_stand_in = true};
+        remove_stand_in(store->fs, ns);
+        (void)dbr_vfs_error(store->vfs, true);
+        err = open_applier(store, ns, DBR_DATES_FIRST_SET, out, detail);
+    }
+    return err;
+}
+
 int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
                               debros_detail *detail)
 {
     struct opened o = {.is_stand_in = true};
     dbr_assert(ns->differs);
-    (void)dbr_vfs_error(store->vfs, true);
-    int err = ns->fault.is_closed
-                  ? 0
-                  : open_applier(store, ns, DBR_DATES_FIRST_SET, &o, detail);
+    int err = ns->fault.is_closed ? 0 : open_stand_in(store, ns, &o, detail);
     if (err != 0) {
         dbr_db_close(o.db);
         return err;
@@ -306,7 +327,7 @@ int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
                         debros_detail *detail)
 {
-    if (!ns->is_stale && !ns->db->is_outdated) {
+    if (ns->fault.is_closed || (!ns->is_stale && !ns->db->is_outdated)) {
         return 0;
     }
     int err = dbr_namespace_open_again(store, ns, ns->db->dates, detail);
@@ -545,6 +566,10 @@ int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail)
     sqlite3_stmt *stmt = NULL;
     for (ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         ns->created = ns->max_size = ns->moving = 0;
+    }
+    if (store->system->fault.is_closed) {
+        store->registry_stale = false;
+        return 0;
     }
     int err = dbr_namespace_renew(store, store->system, detail);
     if (err != 0) {
