@@ -33,6 +33,7 @@ struct call {
     int from, to; /* cells */
     int floor;    /* the oldest version that a read may show */
     bool is_in_doubt;
+    uint64_t n_stops; /* of members, when it was sent */
     char value[KEY_SIZE];
 };
 
@@ -102,6 +103,7 @@ static void send_write(struct disks *d, struct call *c)
     c->op->statements[1] = (debros_statement){
         "UPDATE version SET n = iif(n = ?1 - 1, ?1, NULL)", c->op->params + 2, 1};
     c->op->request.n_statements = c->action == VACUUM ? 1 : 2;
+    c->n_stops = d->result.seen[SIM_SEEN_CRASH];
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -208,7 +210,10 @@ static void end_call(struct disks *d, struct call *c)
     const char *detail = c->op->done && r->detail != NULL ? r->detail : "";
     bool is_ok = c->op->done && r->status == 0;
     bool has_other_version = strstr(detail, "NOT NULL constraint") != NULL;
-    bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node);
+    /* On good disks too, a write gives up after it has lost several members. */
+    bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) ||
+                     (strstr(detail, "each time no answer came") != NULL &&
+                      c->action <= VACUUM && d->result.seen[SIM_SEEN_CRASH] > c->n_stops + 1);
     if (is_ok && c->action >= SELECT) {
         check_read(d, c);
     } else if (c->action < VACUUM && (is_ok || (has_other_version && c->is_in_doubt))) {
