@@ -2,6 +2,8 @@
  * node whose bulk thread is held cannot repair itself. */
 #include "sql/damaged.h"
 
+#include <stdio.h>
+
 #include "sim/spoil.h"
 #include "sim/transactions.h"
 
@@ -309,6 +311,40 @@ static void a_deadline_names_the_damage(void **state)
     assert_int_equal(tx_query(&f, f.client, READ), 7);
 }
 
+/* Damages 40 pages of the leader, at this distance. */
+static void damage_many(const char *step)
+{
+    char sql[300];
+    (void)snprintf(sql, sizeof(sql),
+                   "INSERT INTO frail WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT "
+                   "i + 1 FROM c LIMIT 40 * %s) SELECT 0, printf('%%3000s', iif(i %% %s, "
+                   "'', '" SPOIL_MARK "')) FROM c",
+                   step, step);
+    assert_int_equal(tx_run(&f, leader, 0, sql), 0);
+    settle();
+    assert_true(spoil_marked(&f, leader, FILE_OF_SHOP) >= 40);
+}
+
+static void a_run_of_pages_is_repaired_together(void **state)
+{
+    (void)state;
+    damage_many("1");
+    struct sim_op *read = start_read(f.client, DEBROS_WEAK);
+    for (int ms = 0; ms < 9000 && spoil_damage(&f, leader)->n_repaired == 0; ms++) {
+        tenant_wait(&f, 1);
+    }
+    assert_true(spoil_damage(&f, leader)->n_found >= 40);
+    assert_int_equal(tx_finish(&f, read), 7);
+}
+
+static void a_leader_that_finds_page_after_page_hands_over(void **state)
+{
+    (void)state;
+    damage_many("18");
+    assert_int_equal(tx_query(&f, f.client, READ), 7);
+    assert_int_not_equal(sim_leader(&f.world), leader);
+}
+
 /* ---- Without a good copy ----------------------------------------------------------- */
 
 static void check_erasing(void)
@@ -390,6 +426,8 @@ int main(void)
         TEST(a_long_write_does_not_run_again_before_the_repair),
         TEST(transactions_go_on_after_the_repair),
         TEST(a_deadline_names_the_damage),
+        TEST(a_run_of_pages_is_repaired_together),
+        TEST(a_leader_that_finds_page_after_page_hands_over),
         TEST(a_page_that_nobody_has_is_refused_until_it_is_erased),
         TEST(a_file_that_nobody_has_is_refused_until_it_is_erased),
         TEST(a_write_that_was_sent_before_stays_in_doubt),

@@ -85,7 +85,10 @@ int dbr_snapshot_export_step(struct dbr_snapshot_store *store, struct dbr_frozen
     return err == 0 ? 0
                     : dbr_detail_set(&job->detail, err,
                                      "the namespace %s cannot be copied: %s", file->name,
-                                     dbr_exhaustion_text(err));
+                                     err == DEBROS_EIO
+                                         ? "a page is damaged, or the disk has failed; "
+                                           "see `debros cluster verify`"
+                                         : dbr_exhaustion_text(err));
 }
 
 void dbr_snapshot_export_remove(struct dbr_snapshot_store *store, uint64_t number,

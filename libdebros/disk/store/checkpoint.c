@@ -100,12 +100,19 @@ void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store)
     dbr_buf_le32(out, dbr_crc32c(0, out->data, out->len));
 }
 
+static const struct dbr_namespace *find(const struct dbr_store *store, const char *name)
+{
+    struct dbr_namespace *ns = NULL;
+    HASH_FIND_STR(store->namespaces, name, ns);
+    return ns;
+}
+
 void dbr_checkpoint_encode_some(struct dbr_buf *out, struct dbr_store *store,
                                 const struct dbr_snapshot_source *sources, size_t n)
 {
     begin(out, n);
     for (size_t i = 0; i < n; i++) {
-        add(out, dbr_namespace_find(store, sources[i].name));
+        add(out, find(store, sources[i].name));
     }
     dbr_buf_le32(out, dbr_crc32c(0, out->data, out->len));
 }
@@ -124,7 +131,7 @@ int dbr_checkpoint_compare(struct dbr_store *store, debros_bytes content,
     struct dbr_checkpoint_item item;
     int err = dbr_checkpoint_decode(&checkpoint, content);
     while (err == 0 && dbr_checkpoint_next(&checkpoint, &item)) {
-        const struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
+        const struct dbr_namespace *ns = find(store, item.name);
         if (ns == NULL || !has_state(ns, item.state)) {
             err = dbr_detail_set(detail, DEBROS_EIO,
                                  "%s/" DBR_DB_FOLDER "/%s.db: the copy differs from its "

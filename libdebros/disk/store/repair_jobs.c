@@ -9,6 +9,8 @@
 #include "transfer/want.h"
 #include "vfs/repair.h"
 
+#define GOOD_RUN 16U /* pages that end the search beside a damaged one */
+
 /* The first one behind `name`. */
 static struct dbr_namespace *find_next(struct dbr_store *store, const char *name,
                                        bool must_be_damaged)
@@ -29,19 +31,39 @@ static void name_of(char out[DBR_SQL_MAX_NAME + 1], const struct dbr_namespace *
     (void)snprintf(out, DBR_SQL_MAX_NAME + 1, "%s", ns != NULL ? ns->name : "");
 }
 
+/* Damage comes in runs, and a statement finds only one page each time that it runs.
+ * `step` is 1 or -1. */
+static void check_neighbours(struct dbr_page_repair *r, int64_t page, int step)
+{
+    int64_t last = r->checks->node != NULL ? dbr_page_repair_count(r) : 0;
+    uint32_t checksum = 0;
+    uint32_t n_good = 0;
+    for (uint32_t n = 0; n < DBR_DAMAGE_PAGES && n_good < GOOD_RUN; n++) {
+        page += step;
+        bool is_damaged =
+            page >= 1 && page <= last && !atomic_load(&r->checks->is_lost) &&
+            dbr_page_repair_check(r, (uint32_t)page, &checksum) == DEBROS_EIO;
+        n_good = is_damaged ? 0 : n_good + 1;
+    }
+}
+
 /* Each page is read again: it may have been written meanwhile. */
 static int want_of(struct dbr_namespace *ns, struct dbr_buf *out)
 {
     struct dbr_page_repair r;
-    uint32_t n_noted = ns->checks.n_damaged;
     size_t n = 0;
-    struct dbr_named_page *pages = dbr_calloc(n_noted + 1, sizeof(*pages));
+    struct dbr_named_page *pages = dbr_calloc(DBR_DAMAGE_PAGES, sizeof(*pages));
     if (pages == NULL) {
         return DEBROS_ENOMEM;
     }
     int err = dbr_page_repair_open(&r, &ns->checks);
+    if (err == 0) {
+        uint32_t page = dbr_checks_damaged(&ns->checks, 0);
+        check_neighbours(&r, page, 1);
+        check_neighbours(&r, page, -1);
+    }
     /* From the end, because a page that is good leaves the list. */
-    for (uint32_t at = n_noted; err == 0 && at > 0; at--) {
+    for (uint32_t at = ns->checks.n_damaged; err == 0 && at > 0; at--) {
         pages[n].number = dbr_checks_damaged(&ns->checks, at - 1);
         err = dbr_page_repair_check(&r, pages[n].number, &pages[n].checksum);
         n += err == DEBROS_EIO;

@@ -258,7 +258,8 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     repair->damage = *damage;
     repair->has_looked = true;
     repair->looked_at = now;
-    if (before == 0) {
+    /* A statement may find one damaged page after the other: that is one fault. */
+    if (before == 0 && dbr_time_add(repair->ended_at, REST_MS) <= now) {
         repair->hand_over_at = dbr_time_add(now, HAND_OVER_MS);
         repair->hand_over_ms = 0;
     }
