@@ -56,7 +56,11 @@ int dbr_whole_file_resume(struct dbr_whole_file *f, uint32_t *out)
     if (err == 0 && size != bytes_of(*out)) {
         err = f->fs->ops->truncate(f->fs, f->file, bytes_of(*out));
     }
-    return err == 0 ? write_window_again(f, *out) : err;
+    if (err == 0 && (err = write_window_again(f, *out)) == DEBROS_EIO) {
+        *out = 0; /* it may have a bad sector */
+        err = f->fs->ops->truncate(f->fs, f->file, 0);
+    }
+    return err;
 }
 
 /* The last window waits for the check. So the small files of a snapshot are all written

@@ -160,17 +160,10 @@ int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
 
 /* ---- Reading ---- */
 
-int64_t dbr_vfs_read_bytes(struct dbr_fs *fs, struct dbr_file *file, void *out,
-                           size_t len, uint64_t offset)
-{
-    int64_t got = fs->ops->read(fs, file, out, len, offset);
-    return got == DEBROS_EIO ? fs->ops->read(fs, file, out, len, offset) : got;
-}
-
 static int read_sealed(struct dbr_fs *fs, struct dbr_file *file, uint32_t page,
                        uint8_t out[DBR_PAGE_SIZE])
 {
-    int64_t got = dbr_vfs_read_bytes(fs, file, out, DBR_PAGE_SIZE, offset_of(page));
+    int64_t got = dbr_fs_read(fs, file, out, DBR_PAGE_SIZE, offset_of(page));
     if (got == DBR_PAGE_SIZE) {
         return dbr_page_ok(out, page) ? 0 : DEBROS_EIO;
     }
@@ -246,7 +239,7 @@ int dbr_vfs_read_frame(struct vfs_node *node, struct dbr_file *file, uint32_t fr
     struct dbr_fs *fs = node->vfs->fs;
     uint64_t at = dbr_vfs_frame_offset(frame);
     struct vfs_frame known = dbr_vfs_frame(node, frame);
-    int64_t got = dbr_vfs_read_bytes(fs, file, out, DBR_PAGE_SIZE, at);
+    int64_t got = dbr_fs_read(fs, file, out, DBR_PAGE_SIZE, at);
     if (got == DBR_PAGE_SIZE && dbr_vfs_is_frame(known, out)) {
         return 0;
     }

@@ -75,10 +75,7 @@ int dbr_vfs_write_page(struct vfs_file *file, const void *data, size_t len,
 /* Makes the file `end` bytes long, with empty pages. */
 int dbr_vfs_fill(struct vfs_file *file, uint64_t end);
 
-/* checks.c. An error may pass, so it tries twice. */
-int64_t dbr_vfs_read_bytes(struct dbr_fs *fs, struct dbr_file *file, void *out,
-                           size_t len, uint64_t offset);
-/* Whether `page` is what the frame holds; it gets its seal. */
+/* checks.c. Whether `page` is what the frame holds; it gets its seal. */
 bool dbr_vfs_is_frame(struct vfs_frame known, uint8_t page[DBR_PAGE_SIZE]);
 
 /* vfs_wal.c. DEBROS_E*. */

@@ -26,7 +26,7 @@ static struct dbr_fs *fs_of(const struct vfs_file *file)
 /* ENOTFOUND: the file ends before, and the rest of `out` has zeros. */
 static int read_bytes(struct vfs_file *file, uint8_t *out, size_t len, uint64_t offset)
 {
-    int64_t got = dbr_vfs_read_bytes(fs_of(file), file->file, out, len, offset);
+    int64_t got = dbr_fs_read(fs_of(file), file->file, out, len, offset);
     if (got == DEBROS_EIO && file->node != NULL) {
         bool is_wal = file->kind == VFS_WAL;
         return dbr_vfs_note_damage(file->node, is_wal ? 0 : 1, is_wal, offset);
