@@ -298,6 +298,7 @@ static int run_batch(struct dbr_apply *a)
     dbr_vfs_set_proposing(a->store->vfs, true);
     int err = a->job->is_trial ? dbr_tx_try(a, &a->job->batch.entry) : propose(a);
     dbr_vfs_set_proposing(a->store->vfs, false);
+    dbr_checks_blame(&a->store->system->checks); /* it concerns each request */
     if (err == DEBROS_ESQL || dbr_fault_met(err) != NULL) {
         distrust(a->store);
     }

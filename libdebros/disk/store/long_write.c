@@ -230,8 +230,9 @@ int dbr_long_write_run(struct dbr_apply *a)
         dbr_assert(!hold->has_run);
         hold->status = run_write(a, &item);
         hold->detail = a->job->detail;
-        hold->met = dbr_checks_met();
     }
+    dbr_checks_blame(&hold->home->checks);
+    hold->met = dbr_checks_met();
     if (err != 0 && dbr_checks_met() != NULL) {
         memcpy(a->job->damaged, hold->ns.name, sizeof(a->job->damaged));
         err = DEBROS_ECANCELED;

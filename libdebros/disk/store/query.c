@@ -272,6 +272,7 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
         (void)dbr_detail_reason(&detail, DEBROS_REASON_STALE_READ, err);
     } else {
         err = answer(store, job, ns, reader, &detail);
+        dbr_checks_blame(&ns->checks);
     }
     if (err != 0) {
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);

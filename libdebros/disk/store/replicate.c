@@ -70,6 +70,7 @@ void dbr_replicate_differs(struct dbr_store *store, struct dbr_namespace *ns,
 /* Damage stops only this database. */
 static int survive(struct dbr_store *store, struct dbr_namespace *ns, int err)
 {
+    dbr_checks_blame(&ns->checks);
     if (dbr_fault_met(err) != ns) {
         return err;
     }

@@ -8,6 +8,7 @@
 #include "vfs/internal.h"
 
 static _Thread_local struct dbr_checks *met;
+static _Thread_local bool has_bad_temporary;
 
 struct dbr_checks *dbr_checks_met(void)
 {
@@ -17,6 +18,24 @@ struct dbr_checks *dbr_checks_met(void)
 void dbr_checks_set_met(struct dbr_checks *c)
 {
     met = c;
+    has_bad_temporary = false;
+}
+
+void dbr_checks_blame(struct dbr_checks *c)
+{
+    met = met == NULL && has_bad_temporary ? c : met;
+}
+
+int dbr_vfs_note_temporary(struct dbr_vfs *vfs, int err)
+{
+    if (err == DEBROS_EIO) {
+        has_bad_temporary = true;
+        (void)pthread_mutex_lock(&vfs->lock);
+        (void)snprintf(vfs->damage, sizeof(vfs->damage),
+                       "a file in " DBR_VFS_TEMPORARY "/ is damaged");
+        (void)pthread_mutex_unlock(&vfs->lock);
+    }
+    return err;
 }
 
 static uint64_t offset_of(uint32_t page)

@@ -59,6 +59,8 @@ void dbr_checks_lose(struct dbr_checks *c);
  * damage from other errors, through all layers of SQLite. */
 struct dbr_checks *dbr_checks_met(void);
 void dbr_checks_set_met(struct dbr_checks *c);
+/* A temporary file has no database. If one was damaged since then, this one is met. */
+void dbr_checks_blame(struct dbr_checks *c);
 
 /* Reads a page of the database file. ENOTFOUND: it was never written, and `out` has
  * zeros. EIO: it is damaged, which is not noted. Or a shortage. */
@@ -75,6 +77,8 @@ int dbr_vfs_read_frame(struct vfs_node *node, struct dbr_file *file, uint32_t fr
 /* Notes the page, which may be 0, and the words of dbr_vfs_damage(). Returns EIO. */
 int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
                         uint64_t offset);
+/* Returns `err`, the result of work on a temporary file. */
+int dbr_vfs_note_temporary(struct dbr_vfs *vfs, int err);
 /* The size of the database file. EIO also if it is lost. */
 int dbr_vfs_database_size(struct vfs_node *node, struct dbr_file *file, uint64_t *out);
 /* `data` has its checksum. */

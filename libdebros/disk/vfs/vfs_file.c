@@ -62,7 +62,9 @@ static int read_kind(struct vfs_file *file, uint8_t *out, size_t len, uint64_t o
     if (file->kind == VFS_TEMPORARY) {
         int err =
             dbr_temp_sums_read(&file->sums, fs_of(file), file->file, out, len, offset);
-        return err == 0 && offset + len > file->size ? DEBROS_ENOTFOUND : err;
+        return err == 0 && offset + len > file->size
+                   ? DEBROS_ENOTFOUND
+                   : dbr_vfs_note_temporary(file->side->vfs, err);
     }
     if (file->kind == VFS_DATABASE) {
         return len == DBR_PAGE_SIZE && offset % DBR_PAGE_SIZE == 0
@@ -146,7 +148,8 @@ static int write_kind(struct vfs_file *file, const void *data, size_t len,
         if (!may_grow(file, offset + len)) {
             return DEBROS_ENOSPC;
         }
-        break;
+        return dbr_vfs_note_temporary(file->side->vfs,
+                                      dbr_vfs_write_bytes(file, data, len, offset));
     case VFS_OTHER:
         break;
     }
