@@ -334,8 +334,8 @@ bool dbr_repair_is_worse(const struct dbr_group *group, uint64_t server)
     return faults != DBR_FAULTS_UNKNOWN && faults > faults_of(group);
 }
 
-/* The voter with the fewest faults, if these are fewer than here; 0: none. Equal ones take
- * turns, because an older version does not tell its faults, and hands back. */
+/* The voter with the fewest faults, if these are fewer than here; 0: none. Equal ones
+ * take turns, because an older version does not tell its faults, and hands back. */
 static uint64_t find_heir(const struct dbr_group *group,
                           const struct dbr_consensus_status *status)
 {
