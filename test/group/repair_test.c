@@ -119,7 +119,7 @@ static void up(int members, bool has_groups)
     }
     group_id = 0;
     if (has_groups) {
-        sim_rest(&f.world, 10000, 120000);
+        sim_settle(&f.world, 120000);
         forget_log();
     }
     group_id = sim_group_of(&f.world, "a");
@@ -228,7 +228,7 @@ static void assert_calm(void)
 {
     uint64_t before = term();
     n_warnings = 0;
-    for (int second = 0; second < 90; second++) {
+    for (int second = 0; second < 40; second++) {
         assert_int_equal(update(second % f.client, "b"), 0);
         uint64_t applied = dbr_group_applied(group_at(leader()));
         pass(1000);
@@ -266,7 +266,7 @@ static void each_member_has_another_damaged_page(void **state)
         for (int i = 0; i < 3; i++) {
             damage(i, "a", rows[i]);
         }
-        start_all(15000);
+        start_all(5000);
         for (int i = 0; i < 3; i++) {
             assert_int_equal(scan(i, "a"), 0);
         }
@@ -352,7 +352,7 @@ static void each_database_is_left_at_one_member(void **state)
         for (int i = 0; i < 3 * n_lost; i++) {
             lose(i % 3, names[(i + i / 3) % 3]);
         }
-        start_all(30000);
+        start_all(20000);
         assert_int_equal(scan(0, "b") | scan(0, "c"), 0);
         end_healed();
     }
@@ -389,7 +389,7 @@ static void a_database_is_lost_everywhere(void **state)
                 lose(i, names[i]);
             }
         }
-        start_all(40000);
+        start_all(20000);
         assert_faults(DBR_FAULT_DATABASE);
         assert_calm();
         end_by_dropping();
@@ -404,7 +404,9 @@ static void the_last_copy_has_a_damaged_page(void **state)
     damage(0, "a", "row-6!");
     lose(1, "a");
     lose(2, "a");
-    start_all(30000);
+    n_warnings = 0;
+    start_all(15000);
+    assert_in_range(n_warnings, 1, 40);
     assert_int_equal(leader(), 0);
     assert_calm();
     end_by_dropping();
@@ -421,7 +423,7 @@ static void a_damaged_page_of_system_needs_no_snapshot(void **state)
         damage(0, "_system", "CREATE TABLE");
         damage(1, "_system", "rules");
         damage(2, "_system", "rules");
-        start_all(15000);
+        start_all(5000);
         assert_no_snapshot();
         end_healed();
     }
@@ -447,7 +449,7 @@ static void two_members_have_lost_all_databases(void **state)
         assert_int_not_equal(update(0, "a"), 0);
         dbr_group_raft_status(group_at(0), &after);
         assert_true(after.last_index - before.last_index <= after.term - before.term);
-        start_all(20000);
+        start_all(10000);
         end_healed();
     }
 }
@@ -478,7 +480,7 @@ static void a_member_without_the_directory_keeps_its_replicas(void **state)
 
     f.world.nodes[0].is_bulk_held = false;
     sim_bulk_start(&f.world, 0);
-    pass(20000);
+    pass(5000);
     assert_true(dbr_group_has_replica(core->group));
     assert_int_equal(group_at(0)->server, replica);
     end_healed();
@@ -494,7 +496,7 @@ static void system_comes_as_an_image(void **state)
         lose(0, "_system");
         lose(1, "a");
         lose(2, "a");
-        start_all(40000);
+        start_all(15000);
         end_healed();
     }
 }

@@ -71,7 +71,7 @@ void dbr_repair_fetched(struct dbr_group *group, const struct dbr_transfer_event
 void dbr_repair_connected(struct dbr_group *group, const struct dbr_peer_id *peer);
 bool dbr_repair_take_job(struct dbr_group *group, struct dbr_group_event *event);
 
-/* Pages may still repair the faults. */
+/* False: there is a fault, and the last round was in vain. */
 bool dbr_repair_is_trying(const struct dbr_group *group);
 /* For a leader: `server` has more faults, so it would hand back. */
 bool dbr_repair_is_worse(const struct dbr_group *group, uint64_t server);

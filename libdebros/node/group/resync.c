@@ -106,7 +106,7 @@ static void ask_for_image(struct dbr_group *group, const char *ns, dbr_time now)
     int err = dbr_sql_exec(group->sql, DBR_TOKEN_RESYNC, ns, &statement, 1, NULL,
                            DBR_SQL_OF_NODE, deadline, now);
     resync->is_asking = err == 0;
-    resync->images_left -= resync->images_left > 0;
+    resync->images_left -= resync->images_left > 0 && resync->leader_faults == 0;
 }
 
 /* The log may count on staged pages, and a snapshot would drop them. So it is asked for

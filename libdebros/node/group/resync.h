@@ -7,7 +7,7 @@
  * differs in another namespace. repair.h has the first try, and chooses the leader.
  *
  * A replica applies nothing while it waits for a snapshot. So it does not wait for a
- * leader that differs, and only shortly for one with a damaged page. Such a leader may
+ * leader that differs, and only once for one with a damaged page. Such a leader may
  * have no image either: the pauses between the questions double.
  *
  * The leader itself asks for an image where the replicas still hold what each has made of

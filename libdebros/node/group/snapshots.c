@@ -103,6 +103,16 @@ static void offer(struct dbr_group *group, const struct dbr_transfer_event *even
                         &descriptor, now);
 }
 
+/* A page that nobody repairs would end the next snapshot too. Then the log waits, as for
+ * an offer that was lost. */
+static void offer_again(struct dbr_group *group, const struct dbr_peer_id *peer,
+                        dbr_time now)
+{
+    if (dbr_repair_is_trying(group)) {
+        dbr_consensus_lost(group->consensus, dbr_group_server_of(group, peer), now);
+    }
+}
+
 static void prepare(struct dbr_group *group, debros_bytes descriptor)
 {
     struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_PREPARE);
@@ -154,8 +164,7 @@ static void transfer_event(struct dbr_group *group,
                                now);
         break;
     case DBR_TRANSFER_LOST:
-        dbr_consensus_lost(group->consensus, dbr_group_server_of(group, &event->peer),
-                           now);
+        offer_again(group, &event->peer, now);
         break;
     case DBR_TRANSFER_FETCHED:
         group->stats.snapshots_received += event->status == 0;
