@@ -11,6 +11,7 @@
 #include "group/internal.h"
 #include "groups_cluster.h"
 #include "runtime/replica_folders.h"
+#include "sample.h"
 
 #define ROWS 12
 #define SCAN "SELECT count(*) FROM big WHERE length(hex(b)) = 7800"
@@ -30,6 +31,12 @@ static void count_line(void *data, const debros_log_record *record, const char *
     n_warnings += record->level == DEBROS_LOG_WARN || record->level == DEBROS_LOG_ERROR;
     n_repairs += strstr(record->message, "page of the namespace a from 12D") != NULL;
     sim_trace(data, "log %s: %s", record->module, record->message);
+}
+
+/* Only group 0, and then a group above it. */
+static int n_layouts(void)
+{
+    return test_is_brief() ? 1 : 2;
 }
 
 static void pass(dbr_time ms)
@@ -260,7 +267,7 @@ static void each_member_has_another_damaged_page(void **state)
 {
     static const char *const rows[] = {"row-3!", "row-6!", "row-9!"};
     (void)state;
-    for (int has_groups = 0; has_groups < 2; has_groups++) {
+    for (int has_groups = 0; has_groups < n_layouts(); has_groups++) {
         up(3, has_groups);
         stop_all();
         for (int i = 0; i < 3; i++) {
@@ -417,7 +424,7 @@ static void the_last_copy_has_a_damaged_page(void **state)
 static void a_damaged_page_of_system_needs_no_snapshot(void **state)
 {
     (void)state;
-    for (int has_groups = 0; has_groups < 2; has_groups++) {
+    for (int has_groups = 0; has_groups < n_layouts(); has_groups++) {
         up(3, has_groups);
         stop_all();
         damage(0, "_system", "CREATE TABLE");
@@ -433,7 +440,7 @@ static void a_damaged_page_of_system_needs_no_snapshot(void **state)
 static void two_members_have_lost_all_databases(void **state)
 {
     (void)state;
-    for (int has_groups = 0; has_groups < 2; has_groups++) {
+    for (int has_groups = 0; has_groups < n_layouts(); has_groups++) {
         struct dbr_consensus_status before;
         struct dbr_consensus_status after;
         up(3, has_groups);
@@ -490,7 +497,7 @@ static void a_member_without_the_directory_keeps_its_replicas(void **state)
 static void system_comes_as_an_image(void **state)
 {
     (void)state;
-    for (int has_groups = 0; has_groups < 2; has_groups++) {
+    for (int has_groups = 0; has_groups < n_layouts(); has_groups++) {
         up(3, has_groups);
         stop_all();
         lose(0, "_system");
