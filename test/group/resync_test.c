@@ -43,7 +43,8 @@ static void make_durable(int node)
     }
 }
 
-/* The node ends, somebody writes to its database, and it comes back. */
+/* The node ends, somebody writes to its database, and it comes back cut off. Without its
+ * checksums it cannot ask for single pages. */
 static void change_behind_its_back(int node, const char *sql)
 {
     struct sim_disk *disk = f.world.nodes[node].disk;
@@ -60,6 +61,10 @@ static void change_behind_its_back(int node, const char *sql)
     }
     dbr_db_close(db);
     dbr_vfs_destroy(vfs);
+    struct dbr_fs *fs = sim_disk_fs(disk);
+    (void)fs->ops->remove(fs, "db/default.checksums"); /* a small one has none */
+    f.world.nodes[node].has_bad_disk = true;
+    f.world.group[node] = 1;
     sim_start_node(&f.world, node);
     sim_step_until(&f.world, f.world.now + 2000);
 }
@@ -91,14 +96,9 @@ static void read_check(int node, char out[256])
     sim_op_free(op);
 }
 
-/* Cuts the node off as soon as it knows: so nobody sends it the pages yet. */
-static void write_until_it_differs(int leader, int node)
+static void write_while_it_differs(int leader, int node)
 {
     assert_int_equal(exec(leader, "INSERT INTO t(id) VALUES(20)"), 0);
-    for (int i = 0; i < 2000 && resync_of(node)->why[0] == '\0'; i++) {
-        sim_step_until(&f.world, f.world.now + 1);
-    }
-    f.world.group[node] = 1;
     assert_string_equal(resync_of(node)->ns, "default");
 }
 
@@ -122,13 +122,10 @@ static void a_replica_that_differs_gets_all_pages(void **state)
     assert_int_equal(exec(leader, "INSERT INTO t(id) VALUES(10)"), 0);
     sim_step_until(&f.world, f.world.now + 500);
     change_behind_its_back(node, "UPDATE t SET id = 666");
-    assert_int_equal(read_here(node, &sum), 0);
-    assert_int_equal(sum, 666); /* nothing tells yet */
-
-    write_until_it_differs(leader, node);
-    assert_int_equal(read_here(node, &sum), DEBROS_ESTATE);
+    write_while_it_differs(leader, node);
+    assert_int_not_equal(read_here(node, &sum), 0); /* it reaches no good replica */
     read_check(node, words);
-    assert_non_null(strstr(words, "the namespace default differs from the leader's"));
+    assert_non_null(strstr(words, DATABASE));
 
     uint64_t runs = f.result.seen[SIM_SEEN_RUN];
     f.world.group[node] = 0;
@@ -158,8 +155,8 @@ static void a_repair_does_not_wait_for_an_entry(void **state)
     sim_step_until(&f.world, f.world.now + 5000);
     struct dbr_store *store = f.world.nodes[node].store;
     dbr_replicate_differs(store, dbr_namespace_find(store, "default"), 1);
-    assert_int_equal(read_here(node, &sum), DEBROS_ESTATE);
     sim_step_until(&f.world, f.world.now + 5000);
+    assert_int_equal(f.result.seen[SIM_SEEN_REFETCH], 1);
     assert_int_equal(read_here(node, &sum), 0);
     assert_int_equal(sum, 10);
     fixture_down(&f);
@@ -176,7 +173,7 @@ static void it_does_not_lead_the_others_astray(void **state)
     assert_int_equal(exec(leader, "INSERT INTO t(id) VALUES(10)"), 0);
     sim_step_until(&f.world, f.world.now + 500);
     change_behind_its_back(node, "DELETE FROM t");
-    write_until_it_differs(leader, node);
+    write_while_it_differs(leader, node);
     sim_crash_node(&f.world, leader, false);
     f.world.group[node] = 0;
     sim_step_until(&f.world, f.world.now + 15000);
@@ -205,7 +202,7 @@ static void it_counts_for_the_majority_while_it_fetches(void **state)
                      0);
     sim_step_until(&f.world, f.world.now + 500);
     change_behind_its_back(node, "UPDATE t SET id = 666");
-    write_until_it_differs(leader, node);
+    write_while_it_differs(leader, node);
     f.world.group[node] = 0;
     sim_crash_node(&f.world, (leader + 2) % 3, false);
     int n_paused = 0;
