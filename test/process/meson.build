@@ -20,7 +20,7 @@ process_env = {'DEBROS': debros.full_path(), 'DEBROS_LOAD': load.full_path(),
                'PYTHONDONTWRITEBYTECODE': '1'}
 process_depends = [debros, load, peer, power_loss]
 foreach name : ['abandon', 'admin_keys', 'advertise', 'backup', 'cluster', 'completion', 'config', 'copies', 'dev', 'dht', 'drop', 'failover', 'errors', 'folder', 'full', 'groups', 'kv', 'large', 'load', 'lock', 'lost_system', 'migrate', 'move', 'placement',
-                'output', 'pubsub', 'ranges', 'retention', 'revoke', 'roles', 'row_rules', 'seal', 'secrets', 'service', 'shell_tx', 'snapshot', 'sql', 'staging', 'stop']
+                'output', 'pubsub', 'ranges', 'retention', 'revoke', 'roles', 'row_rules', 'seal', 'secrets', 'service', 'shell_tx', 'snapshot', 'sql', 'staging', 'stop', 'verify']
   test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: process_env, suite: 'process', timeout: 600)
 endforeach
