@@ -198,6 +198,8 @@ def released() -> Iterator[Stage]:
     yield Stage("sizes", "changes of 200 MB on nodes with 256 MiB", needs, [check])
     check = "bench/compare-restore --folder build/soak"
     yield Stage("restore", "a backup of 2 GB into a new cluster with 256 MiB", ALL, [check])
+    check = "bench/compare-repair --mb 200 --folder build/soak"
+    yield Stage("repair", "damaged pages are repaired under writes", ALL, [check])
 
 
 def systems() -> Iterator[Stage]:

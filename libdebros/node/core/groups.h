@@ -17,8 +17,8 @@ struct dbr_group *dbr_groups_find(const struct dbr_core *core, uint32_t id);
 struct dbr_group *dbr_groups_next(const struct dbr_core *core,
                                   const struct dbr_group *after);
 
-/* Adds the snapshots and staged changes of the groups above 0, also of those that have
- * ended. */
+/* Adds the snapshots, repairs and staged changes of the groups above 0, also of those
+ * that have ended. */
 void dbr_groups_count_transfers(const struct dbr_core *core,
                                 struct dbr_group_stats *stats,
                                 struct dbr_staging_stats *staging);

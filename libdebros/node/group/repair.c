@@ -100,7 +100,8 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
 static void tell(struct dbr_group *group, bool is_hopeless, dbr_time now)
 {
     struct dbr_repair *repair = &group->repair;
-    char words[DBR_HOPELESS_SIZE] = "";
+    char *words = repair->advice;
+    words[0] = '\0';
     if (is_hopeless) {
         explain(words, group);
     }
@@ -256,6 +257,8 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
                   damage->n_repaired != repair->damage.n_repaired ||
                   (damage->can_resume && !repair->damage.can_resume);
     repair->damage = *damage;
+    group->stats.damage_found = damage->n_found;
+    group->stats.damage_repaired = damage->n_repaired;
     repair->has_looked = true;
     repair->looked_at = now;
     /* A statement may find one damaged page after the other: that is one fault. */

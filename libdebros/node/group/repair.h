@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "command/job.h"
+#include "sql/damaged.h"
 
 /* The number that a replica tells the others is the sum of these. */
 #define DBR_FAULT_PAGES    1U
@@ -39,6 +40,7 @@ struct dbr_repair {
     bool is_looking;  /* a job MEASURE is out */
     bool looks_again; /* it may be too early for the newest fault */
     dbr_time looked_at;
+    char advice[DBR_HOPELESS_SIZE]; /* "" unless it is hopeless */
 
     enum dbr_repair_state state;
     struct dbr_bulk_job *job;        /* waits for the next poll */

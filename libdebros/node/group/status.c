@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "cluster/server_id.h"
 #include "consensus/slow_disk.h"
+#include "consensus/faults.h"
 #include "group/internal.h"
 
 const struct dbr_group_stats *dbr_group_stats(const struct dbr_group *group)
@@ -89,6 +90,7 @@ void dbr_group_replica_status(const struct dbr_group *group,
                                        .bad_index = applier->bad_index,
                                        .differs = group->resync.why,
                                        .damage = &group->repair.damage,
+                                       .advice = group->repair.advice,
                                        .has_no_source = group->repair.has_no_source,
                                        .unreadable = &applier->unreadable,
                                        .disk = &group->disk.measured,
@@ -100,8 +102,10 @@ void dbr_group_replica_status(const struct dbr_group *group,
 struct dbr_server_status dbr_group_server_status(const struct dbr_group *group,
                                                  uint64_t server)
 {
+    uint32_t faults = dbr_faults_of(group->consensus, server);
     return (struct dbr_server_status){
         .match_index = dbr_consensus_match_index(group->consensus, server),
+        .has_damage = faults != 0 && faults != DBR_FAULTS_UNKNOWN,
         .lags = dbr_consensus_lags(group->consensus, server)};
 }
 

@@ -8,8 +8,8 @@
 #include "group/status.h"
 #include "membership/health.h"
 
-#define DBR_CHECKS_MAX        27U
-#define DBR_CHECK_REASON_SIZE 320
+#define DBR_CHECKS_MAX        28U
+#define DBR_CHECK_REASON_SIZE 768
 #define DBR_SHORT_IDS_MAX     4 /* peers named in a reason; the others are only counted */
 
 struct dbr_checks {
@@ -17,6 +17,7 @@ struct dbr_checks {
     const struct dbr_group *group; /* of which `raft` and `replica` are */
     const struct dbr_health_limits *limits;
     const struct dbr_host *host;
+    const struct dbr_caller *caller;
     struct dbr_arena *arena;
     struct dbr_consensus_status raft; /* no servers: other members have all places */
     struct dbr_replica_status replica;

@@ -122,6 +122,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     struct dbr_checks v = {.core = core,
                            .limits = &core->health->limits,
                            .host = host,
+                           .caller = caller,
                            .arena = &request->arena,
                            .now = now,
                            .election_ms = core->config.election_ms};
@@ -148,6 +149,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     dbr_health_check_bootstrap(&v);
     dbr_health_check_replica(&v);
     check_other_replicas(&v);
+    dbr_health_check_repairs(&v);
     dbr_health_check_voters(&v);
     check_groups(&v);
     check_hubs(&v);

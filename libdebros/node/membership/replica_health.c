@@ -2,9 +2,11 @@
 
 #include <inttypes.h>
 
+#include "access/partitions.h"
 #include "base/check.h"
 #include "cluster/duplicate_identity.h"
 #include "core/frame.h"
+#include "core/groups.h"
 #include "membership/advertised.h"
 #include "sql/sql.h"
 
@@ -175,14 +177,65 @@ void dbr_health_check_copies(struct dbr_checks *v)
     }
 }
 
+static void check_damage_of_others(struct dbr_checks *v)
+{
+    struct dbr_short_ids damaged = {.text = ""};
+    for (size_t i = 0; i < v->raft.n_servers; i++) {
+        if (dbr_group_server_status(v->group, v->raft.servers[i].id).has_damage) {
+            dbr_short_ids_add(&damaged, v->raft.servers[i].address);
+        }
+    }
+    if (damaged.n > 0) {
+        dbr_checks_add(v, "replica", "members", damaged.n, 0);
+        dbr_checks_judge(
+            v, DEBROS_DEGRADED,
+            "members have damaged data: %s; their health names the files: " WAIT_FOR_IT,
+            dbr_short_ids_text(&damaged));
+    }
+}
+
+/* Any role can ask for the health, but not for the names of other namespaces. */
+static bool may_see(const struct dbr_checks *v, const char *ns)
+{
+    return v->caller->kind != DBR_CALLER_TENANT ||
+           dbr_access_rights(v->core->access, &v->caller->peer,
+                             dbr_partition_parent(dbr_bytes_str(ns))) != 0;
+}
+
+/* Never unhealthy: the other namespaces work, so a proxy must not avoid this member. */
 void dbr_health_check_replica(struct dbr_checks *v)
 {
-    const char *why = v->replica.differs;
-    if (why[0] == '\0') {
+    const struct dbr_damage *damage = v->replica.damage;
+    uint64_t n = (uint64_t)damage->n_pages + damage->n_differing;
+    const char *what = n > 0 ? damage->what : v->replica.differs;
+    const char *advice = v->replica.advice;
+    struct dbr_short_ids self = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    if (n == 0 && what[0] == '\0') {
+        check_damage_of_others(v);
         return;
     }
-    dbr_checks_add(v, "replica", "databases", 1, 0);
-    dbr_checks_judge(v, DEBROS_DEGRADED,
-                     "%s: it answers no reads here until the leader has sent its pages",
-                     why);
+    if (!may_see(v, damage->ns)) {
+        what = "a database is damaged";
+        advice = "a key with a role for * sees which one";
+    } else if (advice[0] == '\0') {
+        advice = "it repairs itself from the other replicas: keep all members running";
+    }
+    dbr_short_ids_add(&self, dbr_peer_id_text(&v->core->self, id));
+    dbr_checks_add(v, "replica", "faults", n > 0 ? n : 1, 0);
+    dbr_checks_judge(v, DEBROS_DEGRADED, "on this member, %s: %s; %s", self.text, what,
+                     advice);
+}
+
+void dbr_health_check_repairs(struct dbr_checks *v)
+{
+    struct dbr_group_stats all = *dbr_group_stats(v->core->group);
+    struct dbr_staging_stats unused = {0};
+    dbr_groups_count_transfers(v->core, &all, &unused);
+    if (all.damage_repaired > 0) {
+        dbr_checks_add(v, "repairs", "faults", all.damage_repaired, all.damage_repaired);
+        dbr_checks_judge(v, DEBROS_HEALTHY,
+                         "this member has repaired damaged data since its start, and its "
+                         "log names it: check its disk, and run `debros cluster verify`");
+    }
 }

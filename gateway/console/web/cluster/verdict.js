@@ -26,12 +26,18 @@ export function verdict(status, health) {
     const text = failing[0]?.reason ?? 'Writes wait until the voters have elected one';
     return { state: 'unhealthy', title: 'This member knows no leader', text };
   }
+  const damage = failing.find((check) => check.name === 'replica');
+  if (damage && failing[0].state === 'degraded') {
+    return { state: 'degraded', title: 'A replica is damaged', text: damage.reason };
+  }
   if (failing.length) {
     const { state, reason } = failing[0];
     const title = state === 'degraded' ? 'The cluster works, but needs attention'
       : 'This member does not work';
     return { state, title, text: reason };
   }
+  const repairs = health.checks.find((check) => check.name === 'repairs');
+  if (repairs) return { state: 'healthy', title: 'The cluster is healthy', text: repairs.reason };
   if (status.groups) {
     const text = `All ${health.checks.length} checks pass. ` +
       `Each of the ${status.groups + 1} groups has a leader and all its voters`;
