@@ -15,7 +15,8 @@
 static const struct {
     const char *name;
     uint32_t chunks;
-} databases[] = {{"_system", 1}, {"shop", CHUNKS}, {"shop2", 70}, {"shop~00", 2}, {"z", 1}};
+} databases[] = {
+    {"_system", 1}, {"shop", CHUNKS}, {"shop2", 70}, {"shop~00", 2}, {"z", 1}};
 
 static struct model {
     struct dbr_group group;
@@ -50,7 +51,6 @@ static void begin(uint64_t scrub_ms)
 static void do_job(struct dbr_bulk_job *job)
 {
     size_t i = 0;
-    uint64_t chunk = job->offset / DBR_SCRUB_CHUNK;
     while (i < DBR_COUNT(databases) && strcmp(databases[i].name, job->ns) < 0) {
         i++;
     }
@@ -58,8 +58,10 @@ static void do_job(struct dbr_bulk_job *job)
         job->status = m.status != 0 ? m.status : DEBROS_ENOTFOUND;
         return;
     }
+    job->offset = strcmp(job->ns, databases[i].name) == 0 ? job->offset : 0;
+    uint64_t chunk = job->offset / DBR_SCRUB_CHUNK;
     (void)snprintf(job->ns, sizeof(job->ns), "%s", databases[i].name);
-    if (chunk < databases[i].chunks) {
+    if (job->len > 0 && chunk < databases[i].chunks) {
         m.reads[i][chunk]++;
         job->n_pages = DBR_SCRUB_CHUNK;
         job->n_damaged = i == 1 && m.bad_reads[chunk] > 0;

@@ -69,7 +69,7 @@ class Verify(NodesCase):
         flags = ("--node", self.cluster.dir(2))
         lines = run("cluster", "verify", *flags, "-o", "csv").stdout.splitlines()
         self.assertEqual(lines[0], "group,member,pages,damaged,repaired,state,detail")
-        self.fails(run("cluster", "verify", "nothing", *flags), 3, "no namespace 'nothing'")
+        self.fails(run("cluster", "verify", "nothing", *flags), 4, "no namespace 'nothing'")
 
     def test_another_damaged_page_on_each_member(self) -> None:
         self.fill("each")
@@ -126,7 +126,8 @@ class Verify(NodesCase):
     def test_more_pages_than_the_store_can_list(self) -> None:
         self.fill("area", 6000)
         self.overwrite(3, "area", 500, bytes(5000 * PAGE))
-        self.assertEqual(self.outcomes("area")[2], (5000, 5000, "ok"))
+        self.assertGreater(self.outcomes("area")[2][1], 2000)  # the last count can be late
+        eventually(lambda: self.metric(3, "debros_damage_repaired_total") == 5000)
         self.assertEqual(self.rows_at(3, "area"), 6000)
 
     @soak

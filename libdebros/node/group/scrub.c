@@ -94,11 +94,14 @@ static void count_faults(const struct dbr_group *group, struct dbr_scrub_run *ru
         run->moved_at = now;
     }
     if (n < run->n_open) {
-        run->repaired += run->n_open - n;
+        run->n_healed += run->n_open - n;
         run->n_given_up = 0;
-    } else {
-        run->damaged += n - run->n_open;
     }
+    /* A repair also takes the pages beside a damaged one, before the run sees them. */
+    uint64_t n_all = group->repair.damage.n_repaired - run->repaired_before;
+    uint64_t n_left = run->damaged - run->repaired - run->n_open + n;
+    run->repaired = run->n_healed > 0 && n_all > run->n_healed ? n_all : run->n_healed;
+    run->damaged = run->repaired + n_left;
     run->n_open = n;
     run->fetched = group->stats.snapshot_bytes_received;
 }
@@ -177,6 +180,7 @@ const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
     if (oldest != NULL) {
         begin_run(oldest, scope, now);
         oldest->id = id;
+        oldest->repaired_before = group->repair.damage.n_repaired;
         oldest->until = dbr_time_add(now, DBR_SCRUB_KEEP_MS);
         choose(scrub, now);
         dbr_task_wake(group->config.task);
@@ -230,7 +234,7 @@ static void continue_pass(struct dbr_group *group, const struct dbr_bulk_job *jo
     if (job->n_damaged > 0 && !group->repair.has_no_source) {
         begin_run(&scrub->runs[DBR_SCRUB_RUNS], job->ns, now);
     }
-    if (job->status == 0 && at->ns[0] != '\0' && strcmp(at->ns, job->ns) != 0) {
+    if (job->status == 0 && strcmp(at->ns, job->ns) != 0) {
         move_pass(scrub, job->ns);
     } else if (job->status == 0 && !job->done) {
         move_to(at, job->ns, next);
@@ -275,7 +279,8 @@ void dbr_scrub_job_done(struct dbr_group *group, struct dbr_bulk_job *job, dbr_t
     struct dbr_scrub_cursor *at = cursor_of_owner(scrub);
     bool has_failed = job->status != 0 && job->status != DEBROS_ENOTFOUND;
     group->stats.pages_scrubbed += job->n_pages;
-    if (job->n_damaged > 0 && (scrub->owner == NULL || scrub->owner->n_open == 0)) {
+    if ((job->n_damaged > 0 || job->differs) &&
+        (scrub->owner == NULL || scrub->owner->n_open == 0)) {
         dbr_repair_look_now(group);
     }
     at->due_at = now;
@@ -317,7 +322,7 @@ void dbr_scrub_expire(struct dbr_group *group, dbr_time now)
     memcpy(job->ns, at->ns, sizeof(job->ns));
     job->group = group->config.id;
     job->offset = at->page;
-    job->len = DBR_SCRUB_CHUNK;
+    job->len = at->ns[0] != '\0' ? DBR_SCRUB_CHUNK : 0; /* else it only finds a name */
     scrub->job = job;
     scrub->is_busy = true;
 }

@@ -33,10 +33,12 @@ struct dbr_scrub_run {
     dbr_time until; /* it is free from then on */
     char scope[DBR_SQL_MAX_NAME + 1];
     struct dbr_scrub_cursor at;
-    uint32_t n_open;     /* faults of the chunk at the cursor */
-    uint32_t n_given_up; /* chunks since the last repair */
-    dbr_time moved_at;   /* when the repair last made progress */
-    uint64_t fetched;    /* bytes of snapshots at that time */
+    uint32_t n_open;          /* faults of the chunk at the cursor */
+    uint32_t n_given_up;      /* chunks since the last repair */
+    dbr_time moved_at;        /* when the repair last made progress */
+    uint64_t fetched;         /* bytes of snapshots at that time */
+    uint64_t n_healed;        /* faults that it has seen come and go */
+    uint64_t repaired_before; /* by the replica, when it began */
     /* See debros_verify_replica. */
     enum debros_verify_state state;
     uint64_t pages;
