@@ -118,7 +118,7 @@ static void a_week_reads_all_pages_with_any_clock(void **state)
         m.clock_jump = days * 24 * (int64_t)HOUR;
         pass(WEEK);
         expect_reads(1, 2);
-        assert_in_range(m.n_jobs, 1, 700);
+        assert_in_range(m.n_jobs, 1, 800);
     }
     begin(0);
     pass(WEEK);

@@ -21,11 +21,12 @@ class Verify(NodesCase):
         done = run(*words, "--node", self.cluster.dir(1))
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def restart(self) -> None:
+    def restart(self, *numbers: int) -> None:
         """Afterwards the pages are in the database files, and in no cache."""
         self.cluster.settle()
-        self.cluster.stop()
-        self.cluster.start()
+        for n in numbers or self.cluster.numbers():
+            self.cluster.processes[n].stop()
+            self.cluster.start(n)
         self.cluster.settle()
 
     def fill(self, name: str, rows: int = 600) -> None:
@@ -89,11 +90,12 @@ class Verify(NodesCase):
         self.fill("lost")
         old = self.file(2, "lost").read_bytes()[300 * PAGE : 301 * PAGE]
         self.ok("query", "-n", "lost", "UPDATE big SET b = replace(b, 'a', 'b')")
-        self.restart()
+        self.restart(2)
         self.overwrite(2, "lost", 300, old)
         self.assertEqual(self.outcomes("lost"), [(0, 0, "ok"), (0, 0, "ok"), (1, 1, "ok")])
         self.assertEqual(self.rows_at(2, "lost", "b"), 600)
 
+    @soak
     def test_the_same_page_everywhere(self) -> None:
         self.fill("same")
         for n in self.cluster.numbers():
@@ -141,7 +143,7 @@ class Verify(NodesCase):
     def test_with_groups_and_partitions(self) -> None:
         self.ok("ns", "create", "parts", "--partitions", "2")
         self.ok("ns", "create", "apart", "--group", "new")
-        self.restart()
+        self.restart(2)
         self.overwrite(2, "parts~01", self.file(2, "parts~01").stat().st_size // PAGE - 1)
         self.assertEqual(len(self.verify("apart")), 3)
         self.verify("parts")

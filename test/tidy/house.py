@@ -91,7 +91,7 @@ MAY_ALSO_INCLUDE = {
 
 # Folders that hide their state -> the only headers that other folders may include.
 ENTRANCES = {
-    'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h', 'export.h'],
+    'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h', 'export.h', 'scrub.h'],
     'conn': ['session.h', 'limits.h', 'quic.h'],
     'quic': ['transport.h'],
     'tls': ['tls.h'],
