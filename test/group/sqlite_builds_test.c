@@ -174,7 +174,7 @@ static uint64_t term(void)
 static void fill_disk(int node)
 {
     struct sim_disk *disk = f.world.nodes[node].disk;
-    sim_disk_set_size(disk, sim_disk_used(disk) + sim_disk_used(disk) / 32);
+    sim_disk_set_size(disk, sim_disk_used(disk) + sim_disk_used(disk) / 24);
 }
 
 static void the_oldest_sqlite_does_not_lead_without_room(void **state)

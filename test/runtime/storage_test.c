@@ -52,12 +52,12 @@ static void the_databases_come_before_the_peer_cache(void **state)
     fixture_close(&f);
     sim_disk_revive(f.disk);
     put_garbage(&f, DBR_PEER_CACHE_DB_FILE);
-    put_garbage(&f, "db/other.db");
+    put_garbage(&f, "image/swap");
     assert_int_equal(fixture_try_open(&f), DEBROS_EIO);
     assert_closed(&f);
     assert_false(fs->ops->exists(fs, DBR_PEER_CACHE_DB_OLD));
 
-    assert_int_equal(fs->ops->remove(fs, "db/other.db"), 0);
+    assert_int_equal(fs->ops->remove(fs, "image/swap"), 0);
     fixture_reopen(&f);
     assert_true(fs->ops->exists(fs, DBR_PEER_CACHE_DB_OLD));
     fixture_finish(&f);

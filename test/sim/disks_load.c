@@ -211,9 +211,10 @@ static void end_call(struct disks *d, struct call *c)
     bool is_ok = c->op->done && r->status == 0;
     bool has_other_version = strstr(detail, "NOT NULL constraint") != NULL;
     /* On good disks too, a write gives up after it has lost several members. */
-    bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) ||
-                     (strstr(detail, "each time no answer came") != NULL &&
-                      c->action <= VACUUM && d->result.seen[SIM_SEEN_CRASH] > c->n_stops + 1);
+    bool has_ended =
+        !c->op->done || !sim_is_usable(&d->w, c->op->node) ||
+        (strstr(detail, "each time no answer came") != NULL && c->action <= VACUUM &&
+         d->result.seen[SIM_SEEN_CRASH] > c->n_stops + 1);
     if (is_ok && c->action >= SELECT) {
         check_read(d, c);
     } else if (c->action < VACUUM && (is_ok || (has_other_version && c->is_in_doubt))) {

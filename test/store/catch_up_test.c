@@ -381,6 +381,56 @@ static void after_a_complaint_the_sender_checks_its_sums(void **state)
     assert_non_null(strstr(fixture_damage(&leader)->what, "does not give the sum"));
 }
 
+static void start_with_damage(size_t page, size_t other)
+{
+    size_t len = 0;
+    checkpoint(&follower);
+    fixture_close(&follower);
+    sim_disk_revive(follower.disk);
+    uint8_t *data = sim_disk_data(follower.disk, "db/default.db", &len);
+    data[page * DBR_PAGE_SIZE - 100] ^= 1;
+    data[other * DBR_PAGE_SIZE - 101] ^= 1;
+    fixture_open(&follower);
+    leading_write(&leader, &follower, "INSERT INTO t(b) VALUES(randomblob(9000))");
+    assert_int_equal(fixture_damage(&follower)->n_differing, 1);
+    freeze();
+}
+
+static void a_file_that_cannot_be_opened_gives_its_other_pages(void **state)
+{
+    (void)state;
+    start_with_damage(1, 1);
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, 1, 12);
+    install();
+    assert_caught_up();
+}
+
+static void with_more_damage_all_pages_come(void **state)
+{
+    (void)state;
+    start_with_damage(1, 30);
+    assert_int_equal(receive(), DEBROS_EAGAIN);
+    assert_int_equal(receive(), 0);
+    install();
+    assert_caught_up();
+}
+
+static void a_database_that_has_stalled_gets_the_changed_pages(void **state)
+{
+    (void)state;
+    size_t len = 0;
+    checkpoint(&follower);
+    sim_disk_data(follower.disk, "db/default.db", &len)[2000] ^= 1;
+    leading_write(&leader, &follower, "INSERT INTO t(b) VALUES(randomblob(9000))");
+    assert_int_equal(fixture_damage(&follower)->n_differing, 1);
+    freeze();
+    assert_int_equal(receive(), 0);
+    assert_in_range(n_fetched, 1, 12);
+    install();
+    assert_caught_up();
+}
+
 /* Its pages and its sum agree with each other, as those of an earlier version may. */
 static void a_snapshot_that_lacks_a_committed_change_is_refused(void **state)
 {
@@ -623,6 +673,9 @@ int main(void)
         TEST(an_entry_ends_the_stages),
         TEST(a_whole_file_goes_on_after_a_crash_and_damage_is_found),
         TEST(after_a_complaint_the_sender_checks_its_sums),
+        TEST(a_file_that_cannot_be_opened_gives_its_other_pages),
+        TEST(with_more_damage_all_pages_come),
+        TEST(a_database_that_has_stalled_gets_the_changed_pages),
         TEST(a_snapshot_that_lacks_a_committed_change_is_refused),
         TEST(a_newer_snapshot_keeps_the_files_that_are_the_same),
         TEST(wrong_plans_and_pages_are_refused),

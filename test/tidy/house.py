@@ -79,6 +79,8 @@ MAY_ALSO_INCLUDE = {
     ('store', 'consensus/log_op.h'): 'the same, together with what the databases do',
     ('transfer', 'command/staged.h'): 'the jobs on staged pages',
     ('store', 'transfer/job.h'): 'the jobs on a snapshot\'s files',
+    ('transfer', 'command/damage.h'): 'the limits of a want for damaged pages',
+    ('store', 'transfer/want.h'): 'such a want',
     ('staging', 'transfer/job.h'): 'its pages are work for the bulk thread too',
     ('staging', 'transfer/window.h'): 'its windows grow like those of snapshots',
     ('peer_cache', 'dht/job.h'): 'what the node knows of the network, for its tables',

@@ -162,3 +162,15 @@ int dbr_examine_again(struct dbr_pages *pages)
     dbr_free(e.in_wal);
     return err == 0 && sum != committed ? DEBROS_EPROTO : err;
 }
+
+uint64_t dbr_examine_sum_of_file(struct dbr_checks *checks)
+{
+    uint64_t sum = 0;
+    int err = 0;
+    for (uint32_t page = 1; err == 0 && page <= checks->checksums.n_pages; page++) {
+        uint32_t checksum = 0;
+        err = dbr_checksums_get(&checks->checksums, page, &checksum);
+        sum += dbr_page_sum_of(page, checksum);
+    }
+    return sum;
+}

@@ -3,10 +3,13 @@
 #ifndef DBR_PAGES_EXAMINE_H
 #define DBR_PAGES_EXAMINE_H
 
+#include <stdint.h>
+
+struct dbr_checks;
 struct dbr_pages;
 
-/* For a database that was just opened. Usually this reads no page. If the checksums do not
- * give its sum, or the sum is not known, it reads all pages and notes theirs.
+/* For a database that was just opened. Usually this reads no page. If the checksums do
+ * not give its sum, or the sum is not known, it reads all pages and notes theirs.
  *
  * 0: the checksums are trusted from now on, though pages may be damaged. EPROTO: it must
  * not be used; the pages that differ from their checksums are noted. Or a shortage. */
@@ -14,5 +17,8 @@ int dbr_examine(struct dbr_pages *pages);
 
 /* Later: whether they still give the sum. It reads no page. EPROTO: they do not. */
 int dbr_examine_again(struct dbr_pages *pages);
+
+/* What the checksums of the database file give, without its WAL. */
+uint64_t dbr_examine_sum_of_file(struct dbr_checks *checks);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/detail.h"
 #include "snapshot/install_note.h"
 #include "snapshot/internal.h"
+#include "vfs/checksums.h"
 #include "vfs/page.h"
 #include "vfs/vfs.h"
 
@@ -180,6 +181,17 @@ static int guard(struct dbr_fs *fs, const char *path)
     return err;
 }
 
+static void move_checksums(struct dbr_fs *fs, const char *from, const char *to)
+{
+    char old[DBR_PATH_MAX];
+    char path[DBR_PATH_MAX];
+    dbr_checksums_path(old, from);
+    dbr_checksums_path(path, to);
+    if (fs->ops->exists(fs, old)) {
+        (void)fs->ops->rename(fs, old, path);
+    }
+}
+
 static int move_in(struct dbr_fs *fs, const struct dbr_descriptor *d, size_t i)
 {
     char from[DBR_PATH_MAX];
@@ -188,6 +200,7 @@ static int move_in(struct dbr_fs *fs, const struct dbr_descriptor *d, size_t i)
     dbr_namespace_path(to, d->files[i].name);
     if (fs->ops->exists(fs, from)) {
         int err = d->by_ranges ? 0 : guard(fs, from);
+        move_checksums(fs, from, to);
         return err == 0 ? fs->ops->rename(fs, from, to) : err;
     }
     return d->by_ranges || fs->ops->exists(fs, to) ? 0 : DEBROS_EIO;

@@ -1,6 +1,6 @@
 /* The descriptor of the snapshot that the log installs: INDEX.img, and then swap
- * (snapshot_file.h). Without it the old databases would pass for the snapshot. So log/ has
- * a copy with the same name, which ends with a le32 CRC-32C. A good copy counts. */
+ * (snapshot_file.h). Without it the old databases would pass for the snapshot. So log/
+ * has a copy with the same name, which ends with a le32 CRC-32C. A good copy counts. */
 #ifndef DBR_SNAPSHOT_INSTALL_NOTE_H
 #define DBR_SNAPSHOT_INSTALL_NOTE_H
 

@@ -123,6 +123,11 @@ static int give_up_stage(struct dbr_snapshot_store *store, size_t file, const ch
                           store->targets.descriptor.files[file].name, why);
 }
 
+static bool uses_old_file(const struct dbr_snapshot_target *target)
+{
+    return target->way == DBR_SNAPSHOT_WHOLE && target->since != 0;
+}
+
 static bool is_damage(int err)
 {
     return err == DEBROS_EIO && dbr_checks_met() != NULL;
@@ -192,8 +197,9 @@ static int check_room(struct dbr_snapshot_store *store, struct dbr_bulk_job *job
     uint64_t rest = 0;
     for (size_t i = 0; i < store->targets.descriptor.n_files; i++) {
         const struct dbr_snapshot_target *target = &store->targets.files[i];
-        rest += (uint64_t)target->n_left *
-                (target->way == DBR_SNAPSHOT_WHOLE ? DBR_PAGE_SIZE : STAGED_PAGE);
+        uint64_t n = uses_old_file(target) && !target->is_durable ? count_pages(store, i)
+                                                                  : target->n_left;
+        rest += n * (target->way == DBR_SNAPSHOT_WHOLE ? DBR_PAGE_SIZE : STAGED_PAGE);
     }
     return is_short || (rest > 0 && !dbr_vfs_has_room(store->config.vfs, rest))
                ? dbr_snapshot_receive_lack_room(store, rest, job)
@@ -214,7 +220,7 @@ static int take_plan(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
         if (!target->is_wanted) {
             continue;
         }
-        if (count > most || (target->way == DBR_SNAPSHOT_WHOLE && count != most)) {
+        if (count > most || (target->since == 0 && count != most)) {
             dbr_reader_fail(&counts);
         } else if (target->way == DBR_SNAPSHOT_STAGED && target->last == 0 &&
                    (count == 0 || count * 10 > most * STAGED_TENTH)) {
@@ -264,7 +270,7 @@ static bool is_expected(const struct dbr_snapshot_store *store, size_t file,
     const struct dbr_snapshot_target *target = &store->targets.files[file];
     return target->n_left > 0 && number > target->last &&
            number <= count_pages(store, file) &&
-           (target->way == DBR_SNAPSHOT_STAGED || number == target->last + 1);
+           (target->since != 0 || number == target->last + 1);
 }
 
 static int write_pages(struct dbr_snapshot_store *store, struct dbr_bulk_job *job)
@@ -326,13 +332,24 @@ static int check_whole(struct dbr_snapshot_store *store, size_t file,
     struct dbr_whole_file *whole = &store->whole;
     uint8_t *buffer = dbr_snapshot_buffer(store);
     int err = buffer == NULL ? DEBROS_ENOMEM : open_whole(store, file);
-    err = err == 0 ? dbr_whole_file_check(whole, buffer, DBR_SNAPSHOT_BUFFER) : err;
+    char old[DBR_PATH_MAX];
+    dbr_namespace_path(old, described->name);
+    if (err == 0) {
+        err = dbr_whole_file_check(whole, uses_old_file(target) ? old : NULL, buffer,
+                                   DBR_SNAPSHOT_BUFFER);
+    }
     if (err == 0 && whole->n_checked == whole->n_pages) {
         target->is_durable = whole->sum == described->sum;
         if (whole->sum != described->sum) {
             err = store->fs->ops->truncate(store->fs, whole->file, 0);
             err = err == 0 ? DEBROS_EPROTO : err;
         }
+    }
+    if (err == DEBROS_EPROTO && uses_old_file(target)) {
+        target->since = 0;
+        err = store->fs->ops->truncate(store->fs, whole->file, 0);
+        return err == 0 ? give_up_stage(store, file, "has more damage", detail)
+                        : failed(store, file, err, detail);
     }
     if (err == DEBROS_EPROTO && target->is_resumed) { /* that is nobody's fault */
         target->is_resumed = target->is_whole = false;

@@ -16,7 +16,7 @@ enum dbr_snapshot_way {
 
 struct dbr_snapshot_target {
     enum dbr_snapshot_way way;
-    uint64_t since; /* STAGED: the database is at this entry */
+    uint64_t since; /* the database is at this entry; 0: all pages must come */
     /* The bulk thread's. */
     bool must_be_whole; /* a stage has failed, or would be too large */
     bool is_resumed;    /* its file was here already, so a crash may have torn it */

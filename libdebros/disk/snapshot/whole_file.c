@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "base/exhaustion.h"
 #include "pages/page_sum.h"
+#include "vfs/checksums.h"
 
 static uint64_t bytes_of(uint32_t n_pages)
 {
@@ -80,24 +82,62 @@ int dbr_whole_file_write(struct dbr_whole_file *f, uint32_t number,
     return err == 0 && ends_window ? sync_window(f, number) : err;
 }
 
-int dbr_whole_file_check(struct dbr_whole_file *f, uint8_t *buffer, size_t size)
+static bool is_good(const uint8_t *page, uint32_t number)
 {
+    return dbr_page_ok(page, number) &&
+           (number != 1 || page[DBR_PAGE_WRITER] != DBR_PAGE_OPEN);
+}
+
+/* What cannot be read stays as it is, and the check finds it. */
+static int fill_gaps(struct dbr_whole_file *f, const char *old, uint8_t *buffer,
+                     uint32_t n)
+{
+    struct dbr_fs *fs = f->fs;
+    struct dbr_file *file = NULL;
+    int err = fs->ops->open(fs, &file, old, DBR_FS_READONLY);
+    if (err != 0) {
+        return dbr_is_exhaustion(err) ? err : 0;
+    }
+    for (uint32_t i = 0; err == 0 && i < n; i++) {
+        uint8_t *page = buffer + bytes_of(i);
+        uint32_t number = f->n_checked + i + 1;
+        if (!is_good(page, number)) {
+            (void)dbr_fs_read(fs, file, page, DBR_PAGE_SIZE, bytes_of(number - 1));
+            err = dbr_whole_file_write(f, number, page);
+        }
+    }
+    fs->ops->close(fs, file);
+    return err;
+}
+
+int dbr_whole_file_check(struct dbr_whole_file *f, const char *old, uint8_t *buffer,
+                         size_t size)
+{
+    uint32_t first = f->n_checked + 1;
     uint64_t left = bytes_of(f->n_pages - f->n_checked);
     size = left < size ? (size_t)left : size;
+    uint32_t n = (uint32_t)(size / DBR_PAGE_SIZE);
     int64_t got = f->fs->ops->read(f->fs, f->file, buffer, size, bytes_of(f->n_checked));
     if (got < 0 && got != DEBROS_EIO) {
         return (int)got;
     }
     got = got < 0 ? 0 : got;
+    memset(buffer + got, 0, size - (size_t)got);
+    int err = old != NULL ? fill_gaps(f, old, buffer, n) : 0;
+    if (err != 0) {
+        return err;
+    }
     for (size_t at = 0; at < size; at += DBR_PAGE_SIZE) {
         uint32_t number = f->n_checked + 1;
-        if (at + DBR_PAGE_SIZE > (size_t)got || !dbr_page_ok(buffer + at, number) ||
-            (number == 1 && buffer[DBR_PAGE_WRITER] == DBR_PAGE_OPEN)) {
-            int err = f->fs->ops->truncate(f->fs, f->file, bytes_of(f->n_checked));
+        if (!is_good(buffer + at, number)) {
+            err = f->fs->ops->truncate(f->fs, f->file, bytes_of(f->n_checked));
             return err == 0 ? DEBROS_EPROTO : err;
         }
-        f->sum += dbr_page_sum_of(number, dbr_page_checksum(buffer + at, number));
+        f->sum += dbr_page_sum_of(number, dbr_page_seal_of(buffer + at));
         f->n_checked++;
+    }
+    if (f->n_pages > f->n_window) {
+        dbr_checksums_append(f->fs, f->path, first, buffer, n);
     }
     return f->n_checked == f->n_pages ? sync_window(f, f->n_pages) : 0;
 }

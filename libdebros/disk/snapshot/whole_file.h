@@ -1,5 +1,7 @@
 /* One database of a snapshot by ranges that arrives as a whole: db/in-ID-N. Its pages
- * come in order. Bulk thread. Functions return 0 or DEBROS_E*. */
+ * come in order. Bulk thread. Functions return 0 or DEBROS_E*.
+ *
+ * If the old file is only damaged, the pages that have not changed are taken from it. */
 #ifndef DBR_SNAPSHOT_WHOLE_FILE_H
 #define DBR_SNAPSHOT_WHOLE_FILE_H
 
@@ -26,8 +28,11 @@ void dbr_whole_file_close(struct dbr_whole_file *f);
 int dbr_whole_file_resume(struct dbr_whole_file *f, uint32_t *out);
 int dbr_whole_file_write(struct dbr_whole_file *f, uint32_t number,
                          const uint8_t page[DBR_PAGE_SIZE]);
-/* Reads the next pages, as many as `buffer` takes, and syncs after the last one. EPROTO:
- * a page is damaged, and the file now ends before it. */
-int dbr_whole_file_check(struct dbr_whole_file *f, uint8_t *buffer, size_t size);
+/* Reads the next pages, as many as `buffer` takes, and syncs after the last one. Those
+ * that have not come are copied from the file `old`, which may be NULL. Their checksums
+ * go to a file too (vfs/checksums.h), so that the applier need not read them again.
+ * EPROTO: a page is damaged, and the file now ends before it. */
+int dbr_whole_file_check(struct dbr_whole_file *f, const char *old, uint8_t *buffer,
+                         size_t size);
 
 #endif

@@ -110,6 +110,10 @@ static int prepare_file(struct dbr_store *store, size_t i, debros_detail *detail
     (void)dbr_vfs_error(store->vfs, true);
     if (way != DBR_SNAPSHOT_STAGED || target->must_be_whole) {
         target->way = way == DBR_SNAPSHOT_SAME ? way : DBR_SNAPSHOT_WHOLE;
+        bool has_old_file = ns != NULL && ns->fault.is_closed && !target->must_be_whole &&
+                            ns->checks.checksums.n_pages > 0 &&
+                            ns->fault.base < file->index;
+        target->since = has_old_file ? ns->fault.base : 0;
         return 0;
     }
     struct dbr_staged staged = {.id = dbr_snapshot_stage_id(&targets->descriptor),
@@ -227,7 +231,7 @@ void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
         if (!stays || !is_staged(store, ns, d)) {
             dbr_stages_drop(store, ns);
         }
-        if (!stays && ns->differs && dbr_descriptor_find(d, ns->name) < d->n_files) {
+        if (!stays && ns->differs) {
             dbr_keep_and_remove(store, ns);
         } else if (!stays) {
             dbr_namespace_remove(store, ns);

@@ -88,6 +88,9 @@ void dbr_fault_miss(struct dbr_namespace *ns, struct dbr_committed state)
 {
     struct dbr_committed *known = &ns->fault.committed;
     dbr_assert(ns->differs);
+    if (ns->fault.base == 0 || (state.has_sum && state.sum == ns->fault.sum_of_file)) {
+        ns->fault.base = state.index;
+    }
     if (state.index > known->index || (state.index == known->index && state.has_sum)) {
         *known = state;
     }

@@ -22,6 +22,10 @@ struct dbr_fault {
     /* Its files are not open, and stay as they are. The applier has a connection to an
      * empty stand-in in tmp/. */
     bool is_closed;
+    /* If so: the entry that its database file is taken to have. It is the one with the
+     * sum of its checksums, or else the oldest one known. A snapshot checks the guess. */
+    uint64_t base;
+    uint64_t sum_of_file;
     bool is_behind;      /* it has an earlier committed state */
     bool is_replaying;   /* resume.h */
     bool is_due;         /* for the same */

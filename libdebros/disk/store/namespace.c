@@ -8,6 +8,7 @@
 #include "base/failpoint.h"
 #include "db/dedup.h"
 #include "db/run.h"
+#include "pages/examine.h"
 #include "pages/incoming.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
@@ -168,7 +169,6 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
 static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct opened *o)
 {
     if (ns->db != NULL) {
-        dbr_moves_cancel(store);
         close_connections(store, ns);
     }
     ns->db = o->db;
@@ -213,6 +213,7 @@ int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
         use(store, ns, &o);
     }
     ns->fault.is_behind = false;
+    ns->fault.sum_of_file = dbr_examine_sum_of_file(&ns->checks);
     ns->checks.is_trusted = true; /* a repair has nothing better */
     atomic_store(&ns->checks.is_lost, false);
     (void)pthread_mutex_unlock(&store->opening);

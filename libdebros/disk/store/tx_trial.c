@@ -365,7 +365,8 @@ static int try_in(struct trial *t, struct dbr_apply *a, struct dbr_namespace *ns
                                             : run_call(t, a, ns, item, is_open, reply);
 }
 
-/* Gives the job the outcome of the item. 0, ENOMEM, EIO for damage, or DBR_APPLY_LATER. */
+/* Gives the job the outcome of the item. 0, ENOMEM, EIO for damage, or
+ * DBR_APPLY_LATER. */
 static int try_item(struct dbr_apply *a, struct dbr_namespace *ns,
                     const struct dbr_apply_item *item)
 {

@@ -2,8 +2,8 @@
  * checked by checksums.h, and its WAL by the checksums of the frames in memory. A page
  * that fails is noted as damaged, until repair.h finds it good again.
  *
- * A file without a struct dbr_checks, such as a copy, has only the checksums in its pages.
- */
+ * A file without a struct dbr_checks, such as a copy, has only the checksums in its
+ * pages. */
 #ifndef DBR_VFS_CHECKS_H
 #define DBR_VFS_CHECKS_H
 

@@ -20,7 +20,8 @@ struct dbr_checksums_block {
 
 void dbr_checksums_path(char out[DBR_PATH_MAX], const char *database)
 {
-    size_t len = strlen(database) - strlen(".db");
+    size_t len = strlen(database);
+    len -= len > 3 && strcmp(database + len - 3, ".db") == 0 ? 3 : 0;
     dbr_path_format(out, "%.*s.checksums", (int)len, database);
 }
 
@@ -30,6 +31,26 @@ static uint32_t count_blocks(uint32_t n_pages)
 }
 
 /* ---- The file ---- */
+
+void dbr_checksums_append(struct dbr_fs *fs, const char *database, uint32_t first,
+                          const uint8_t *pages, uint32_t n)
+{
+    uint8_t items[2 * BLOCK_SIZE] = {0}; /* the file has whole blocks */
+    char path[DBR_PATH_MAX];
+    struct dbr_file *file = NULL;
+    size_t from = (first - 1) * ITEM_SIZE;
+    dbr_assert(first > 0 && n <= DBR_CHECKSUMS_BLOCK);
+    for (size_t i = 0; i < n; i++) {
+        memcpy(items + i * ITEM_SIZE, pages + (i + 1) * DBR_PAGE_SIZE - DBR_PAGE_RESERVED,
+               ITEM_SIZE);
+    }
+    dbr_checksums_path(path, database);
+    if (fs->ops->open(fs, &file, path, DBR_FS_CREATE) == 0) {
+        size_t end = count_blocks(first - 1 + n) * BLOCK_SIZE;
+        (void)fs->ops->write(fs, file, items, end - from, from);
+        fs->ops->close(fs, file);
+    }
+}
 
 /* It is not kept open: a node can have thousands of databases. */
 static int open_file(struct dbr_checksums *c, struct dbr_file **out, unsigned flags)

@@ -1,6 +1,6 @@
-/* Checks, finds and repairs the pages of one database, beside all other work on it. A page
- * is known by its number and checksum (checks.h). So none of this needs a transaction,
- * and a repair can only write what the file must have anyway.
+/* Checks, finds and repairs the pages of one database, beside all other work on it. A
+ * page is known by its number and checksum (checks.h). So none of this needs a
+ * transaction, and a repair can only write what the file must have anyway.
  *
  * The database must not be opened or closed meanwhile. If it is closed, its WAL does not
  * count. Functions return 0, a shortage, EBUSY, or what they name. */

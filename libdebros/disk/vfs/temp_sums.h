@@ -1,6 +1,6 @@
-/* Checksums of a temporary file, in memory: 4 bytes for each block. What a leader sorts or
- * journals there becomes pages of all replicas. So a read gives what was written, or EIO.
- */
+/* Checksums of a temporary file, in memory: 4 bytes for each block. What a leader sorts
+ * or journals there becomes pages of all replicas. So a read gives what was written, or
+ * EIO. */
 #ifndef DBR_VFS_TEMP_SUMS_H
 #define DBR_VFS_TEMP_SUMS_H
 

@@ -43,7 +43,6 @@ void dbr_resync_look(struct dbr_group *group, const struct dbr_apply_job *job,
         resync->n_restores--;
     }
     if (is_repaired) {
-        resync->was_restored = job->type == DBR_APPLY_RESTORE;
         resync->images_left = resync->waited_ms = resync->tried_ms = resync->faults = 0;
         dbr_consensus_refetch(group->consensus, false);
     }
@@ -175,12 +174,6 @@ static void ask_leader(struct dbr_group *group, dbr_time now)
     if (resync->is_asking || resync->n_restores > 0 || !look_at_leader(group, now)) {
         return;
     }
-    /* If it differs again and no page is to blame, the sum that the leader keeps may be
-     * wrong. Only an image makes all members count theirs. */
-    if (resync->was_restored && group->repair.damage.n_pages == 0) {
-        resync->images_left = IMAGES;
-    }
-    resync->was_restored = false;
     if (level_of(group) >= DBR_FEATURE_STAGED && resync->images_left == 0 &&
         resync->leader_faults < DBR_FAULT_DATABASE) {
         ask_for_snapshot(group);

@@ -1,7 +1,7 @@
 /* Replication by pages needs equal databases.
  *
  * A replica that differs fetches a snapshot (consensus/refetch.h), of which only this
- * database comes as a whole. If it gets none, if it differs again after it, and before
+ * database comes as a whole. If it gets none, and before
  * DBR_FEATURE_STAGED, it asks for an image: a write that sends all pages of the database
  * to all members. That needs no room for a second file, and works although the leader
  * differs in another namespace. repair.h has the first try, and chooses the leader.
@@ -30,7 +30,6 @@ struct dbr_resync {
     uint32_t waited_ms;   /* in vain for a snapshot */
     unsigned images_left; /* questions for an image that come before a snapshot */
     uint32_t tried_ms;    /* by repair.h */
-    bool was_restored;    /* a snapshot has made the last repair */
     /* The databases that differ take turns. A job MEASURE names the one of `turn`. */
     unsigned turn;
     char next[DBR_SQL_MAX_NAME + 1];

@@ -27,7 +27,7 @@ struct dbr_replica_status {
     const char *differs;   /* how the databases differ from the leader's; "": not */
     const struct dbr_damage *damage;
     bool has_no_source; /* all other replicas were asked in vain, or there are none */
-    const char *advice;    /* what a person must do about the damage; "": nothing */
+    const char *advice; /* what a person must do about the damage; "": nothing */
     const struct dbr_unreadable_schemas *unreadable;
     const struct dbr_disk *disk;
     bool has_bad_disk; /* see consensus/slow_disk.h */
