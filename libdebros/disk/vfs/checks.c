@@ -162,6 +162,26 @@ void dbr_checks_lose(struct dbr_checks *c)
     (void)pthread_mutex_unlock(&c->vfs->lock);
 }
 
+static bool has_open(const struct dbr_checks *c, const char *path)
+{
+    size_t len = strlen(c->checksums.database);
+    return c->node != NULL && strncmp(path, c->checksums.database, len) == 0 &&
+           (path[len] == '\0' || strcmp(path + len, "-wal") == 0);
+}
+
+void dbr_vfs_note_missing(struct dbr_vfs *vfs, const char *path)
+{
+    (void)pthread_mutex_lock(&vfs->lock);
+    struct dbr_checks *c = vfs->checks;
+    while (c != NULL && !has_open(c, path)) {
+        c = c->next;
+    }
+    (void)pthread_mutex_unlock(&vfs->lock);
+    if (c != NULL) {
+        dbr_checks_lose(c);
+    }
+}
+
 int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
                         uint64_t offset)
 {

@@ -77,6 +77,8 @@ int dbr_vfs_read_frame(struct vfs_node *node, struct dbr_file *file, uint32_t fr
 /* Notes the page, which may be 0, and the words of dbr_vfs_damage(). Returns EIO. */
 int dbr_vfs_note_damage(struct vfs_node *node, uint32_t page, bool is_in_wal,
                         uint64_t offset);
+/* If `path` is a database that is open, or its WAL, the database is lost. */
+void dbr_vfs_note_missing(struct dbr_vfs *vfs, const char *path);
 /* Returns `err`, the result of work on a temporary file. */
 int dbr_vfs_note_temporary(struct dbr_vfs *vfs, int err);
 /* The size of the database file. EIO also if it is lost. */

@@ -363,6 +363,7 @@ static int open_path(struct vfs_file *file, const char *name, int flags)
     }
     int err = fs->ops->open(fs, &file->file, name, how);
     if (err == DEBROS_ENOTFOUND) {
+        dbr_vfs_note_missing(file->side->vfs, name);
         return SQLITE_CANTOPEN;
     }
     if (err == 0) {

@@ -20,8 +20,8 @@ int dbr_vfs_fill(struct vfs_file *file, uint64_t end)
 {
     uint8_t page[DBR_PAGE_SIZE];
     int err = 0;
-    for (uint64_t at = file->size; err == 0 && at + DBR_PAGE_SIZE <= end;
-         at += DBR_PAGE_SIZE) {
+    uint64_t at = file->size - file->size % DBR_PAGE_SIZE; /* it may have been cut */
+    for (; err == 0 && at + DBR_PAGE_SIZE <= end; at += DBR_PAGE_SIZE) {
         memset(page, 0, sizeof(page));
         dbr_page_seal(page, page_number(at));
         err = dbr_vfs_write_bytes(file, page, sizeof(page), at);
