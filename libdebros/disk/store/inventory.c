@@ -8,10 +8,13 @@
 #include "base/failpoint.h"
 #include "pages/examine.h"
 #include "pages/page_sum.h"
+#include "pages/stage_record.h"
 #include "snapshot/install.h"
 #include "store/checkpoint.h"
 #include "store/internal.h"
 #include "store/sums.h"
+
+#define LAST_ENTRIES 16U /* before the snapshot of the log, for is_outdated() */
 
 /* What the databases must hold. */
 struct inventory {
@@ -151,6 +154,40 @@ static int write_first(struct dbr_store *store, debros_detail *detail)
     return dbr_is_exhaustion(err) ? 0 : err;
 }
 
+static bool lacks(struct dbr_store *store, const struct dbr_sql_pages *part)
+{
+    const struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
+    uint64_t known = ns != NULL ? dbr_fault_committed(ns).index : 0;
+    return known != 0 && known < part->number &&
+           !dbr_stage_record_is_lost(store->fs, ns->checks.checksums.database);
+}
+
+/* db/ may be old as a whole, and the copy of its checkpoint lost or old too. Then the last
+ * change that the log takes for durable is not there. */
+static bool is_outdated(struct dbr_store *store)
+{
+    bool is_found = false;
+    bool is_old = false;
+    for (uint64_t at = store->durable;
+         !is_found && at > 0 && at + LAST_ENTRIES > store->durable &&
+         dbr_log_has(store->log, at);
+         at--) {
+        struct dbr_log_read read = {.range = {.first = at, .last = at, .max_bytes = 1}};
+        struct dbr_sql_entry entry;
+        struct dbr_arena arena;
+        dbr_arena_init(&arena, 0);
+        dbr_log_read(store->log, &read);
+        is_found = read.status == 0 && read.n_entries > 0 &&
+                   read.entries->type == DBR_ENTRY_COMMAND &&
+                   dbr_sql_entry_decode(&entry, &arena, read.entries->data) == 0 &&
+                   entry.n_pages > 0 && !entry.has_more;
+        is_old = is_found && lacks(store, entry.pages);
+        dbr_log_read_finish(&read);
+        dbr_arena_finish(&arena);
+    }
+    return is_old;
+}
+
 static int check_indexes(struct dbr_store *store, const struct inventory *inv,
                          debros_detail *detail)
 {
@@ -158,10 +195,11 @@ static int check_indexes(struct dbr_store *store, const struct inventory *inv,
     for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
         check_index(store, &item);
     }
-    if (inv->status == DEBROS_EIO && store->durable != 0) {
+    if ((inv->status == DEBROS_EIO && store->durable != 0) || is_outdated(store)) {
         /* Each database may be old. A snapshot compares all of them. */
-        dbr_fault_begin(store, store->system, "%s is damaged (check the disk)",
-                        DBR_CHECKPOINT_PATH);
+        dbr_fault_begin(store, store->system, "%s is %s (check the disk)",
+                        DBR_CHECKPOINT_PATH,
+                        inv->status == DEBROS_EIO ? "damaged" : "old");
         store->system->fault.committed.index = UINT64_MAX;
     }
     return inv->checkpoint.n_left == 0 && store->durable != 0 && !store->system->differs
