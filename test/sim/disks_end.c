@@ -11,6 +11,7 @@
 #define HEAL_MS  120000
 #define CALM_MS  (2 * DISKS_SCRUB_MS + 1000)
 #define LOOK_MS  250
+#define START_MS 1200
 #define FILES    128
 #define FILE_MAX (16U << 20U)
 
@@ -34,13 +35,21 @@ static const char *fault_of(const struct dbr_group *group)
 
 static const char *lag_of(const struct sim_world *w, const struct dbr_group *group)
 {
+    struct dbr_consensus_status own;
+    struct dbr_consensus_status of_leader;
+    struct dbr_replica_status replica;
     uint32_t id = dbr_group_id(group);
     int leader = sim_group_leader(w, id);
     if (leader < 0) {
         return "a group has no leader";
     }
-    uint64_t applied = dbr_group_applied(dbr_groups_find(w->nodes[leader].core, id));
-    return dbr_group_applied(group) != applied ? "a replica is behind" : NULL;
+    dbr_group_raft_status(dbr_groups_find(w->nodes[leader].core, id), &of_leader);
+    dbr_group_raft_status(group, &own);
+    dbr_group_replica_status(group, &replica);
+    return own.commit_index != of_leader.last_index ||
+                   replica.applied < replica.handed_over
+               ? "a replica is behind"
+               : NULL;
 }
 
 static const char *unhealed(const struct sim_world *w, int *node)
@@ -152,6 +161,26 @@ static void stop_and_compare(struct sim_world *w)
     }
 }
 
+/* The other files of a bad disk count only at a start. */
+static void start_again(struct disks *d, int node)
+{
+    struct dbr_replica_status status;
+    sim_start_node(&d->w, node);
+    disks_pass(d, START_MS, false);
+    if (!sim_is_usable(&d->w, node)) {
+        return;
+    }
+    DBR_FOREACH_GROUP(group, d->w.nodes[node].core)
+    {
+        dbr_group_replica_status(group, &status);
+        if (status.damage->n_found > 0) {
+            sim_fail(&d->w, "damage left: a start of n%d finds: %s", node,
+                     status.damage->what);
+        }
+    }
+    sim_close_node(&d->w, node);
+}
+
 void disks_check_end(struct disks *d)
 {
     disks_load_drain(d);
@@ -161,5 +190,10 @@ void disks_check_end(struct disks *d)
     wait_for_calm(d, LOOK_MS);
     if (disks_is_good(d)) {
         stop_and_compare(&d->w);
+    }
+    for (int i = 0; i < d->w.config.n_nodes && disks_is_good(d); i++) {
+        if (d->w.nodes[i].has_bad_disk) {
+            start_again(d, i);
+        }
     }
 }
