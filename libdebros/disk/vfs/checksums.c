@@ -309,9 +309,9 @@ int dbr_checksums_load(struct dbr_checksums *c, uint32_t n_pages)
         return err;
     }
     c->n_pages = n_pages;
-    err = open_file(c, &file, DBR_FS_READONLY);
+    err = open_file(c, &file, 0);
     if (err != 0) {
-        return dbr_is_exhaustion(err) ? err : 0;
+        return err == DEBROS_ENOTFOUND ? 0 : err;
     }
     for (uint32_t i = 0; i < count_blocks(n_pages); i++) {
         if (c->fs->ops->read(c->fs, file, data, BLOCK_SIZE, i * BLOCK_SIZE) ==

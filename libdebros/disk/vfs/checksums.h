@@ -44,7 +44,7 @@ void dbr_checksums_init(struct dbr_checksums *c, struct dbr_fs *fs, const char *
 void dbr_checksums_finish(struct dbr_checksums *c);
 
 /* Forgets all, and reads the file for a database of `n_pages`. What cannot be read is not
- * known. 0 or a shortage. */
+ * known. A file that cannot be opened for writes is an error. */
 int dbr_checksums_load(struct dbr_checksums *c, uint32_t n_pages);
 /* These two return 0, a shortage, or EIO: a block is lost, and so are pages of it. */
 int dbr_checksums_get(struct dbr_checksums *c, uint32_t page, uint32_t *out);
