@@ -16,6 +16,9 @@ static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
     const char *why = "a flush has failed before";
     struct dbr_db *db = ns->db;
     struct dbr_wal *wal = &dbr_pages_of(db)->wal;
+    if (ns->fault.is_closed) {
+        return 0;
+    }
     int err = dbr_moves_complete(store, ns, detail);
     err = err == 0 ? dbr_write_back_one(store, ns, detail) : err;
     if (err != 0 || dbr_namespace_is_staged(ns) || !dbr_disk_fits_checkpoint(store, ns)) {

@@ -43,7 +43,7 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
 {
     const struct dbr_wal_plan *plan = &ns->wal;
     uint32_t n_frames = (uint32_t)ns->db->wal_pages;
-    if (dbr_namespace_is_staged(ns)) {
+    if (dbr_namespace_is_staged(ns) || ns->fault.is_closed) {
         return false;
     }
     if (unit_of(store) == 0) {
@@ -262,7 +262,7 @@ int dbr_wal_plan(struct dbr_store *store, struct dbr_namespace *ns, bool moves_a
                  debros_detail *detail)
 {
     struct dbr_wal_plan *plan = &ns->wal;
-    if (dbr_namespace_is_staged(ns)) {
+    if (dbr_namespace_is_staged(ns) || ns->fault.is_closed) {
         return 0;
     }
     bool has_waiting = dbr_wal_has_waiting(wal_of(ns));

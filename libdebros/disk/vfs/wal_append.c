@@ -230,10 +230,10 @@ static int count_beginnings(struct dbr_wal *wal, uint8_t out[4])
         return 0;
     }
     struct dbr_fs *fs = file->side->vfs->fs;
-    int64_t got = fs->ops->read(fs, file->file, out, 4, FILE_COUNT);
-    dbr_reader_init(&r, dbr_bytes(out, 4));
+    int64_t got = dbr_fs_read(fs, file->file, out, 4, FILE_COUNT);
+    dbr_reader_init(&r, dbr_bytes(out, got == 4 ? 4 : 0));
     dbr_vfs_put_be32(out, dbr_reader_be32(&r) + 1);
-    return got < 0 ? (int)got : got < 4 ? DEBROS_EIO : 0;
+    return got < 0 && got != DEBROS_EIO ? (int)got : 0; /* a damaged head is replaced */
 }
 
 /* Frames that a power cut leaves must never follow the header of the WAL before: hence

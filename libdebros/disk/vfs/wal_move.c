@@ -4,6 +4,7 @@
 #include "vfs/wal_move.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -108,6 +109,9 @@ static bool is_old(struct vfs_node *node)
 
 static bool is_chosen(struct vfs_node *node, enum dbr_wal_choice which)
 {
+    if (strncmp(node->path, DBR_VFS_TEMPORARY "/", sizeof(DBR_VFS_TEMPORARY)) == 0) {
+        return false; /* no start reads it */
+    }
     if (which == DBR_WAL_UNFLUSHED) {
         return dbr_waiting_has_pages(&node->waiting) || atomic_load(&node->is_unflushed);
     }
