@@ -167,9 +167,23 @@ void dbr_sql_read_ready(struct dbr_sql *sql, uint64_t token, int status, uint64_
     dbr_sql_catch_up(sql, now);
 }
 
+/* The index may be of the group to which the namespace has moved. Only a leader knows. */
+static bool may_have_moved(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    bool may_be_old = p->level == DEBROS_NONE || p->level == DEBROS_WEAK;
+    uint64_t since =
+        may_be_old && p->min_index != 0 ? dbr_moving_since(sql, p->transaction.ns) : 0;
+    return since != 0 && p->min_index > since;
+}
+
 void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     if (!dbr_sql_authorize(sql, p, now)) {
+        return;
+    }
+    if (may_have_moved(sql, p)) {
+        p->level = DEBROS_LINEARIZABLE;
+        dbr_sql_wait(sql, p, now);
         return;
     }
     struct dbr_query_job *job =
