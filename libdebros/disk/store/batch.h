@@ -133,4 +133,10 @@ int dbr_apply_save(struct dbr_apply *a, const struct dbr_apply_item *item,
 void dbr_apply_keep_outcomes(struct dbr_apply *a, const struct dbr_namespace *ns);
 void dbr_apply_drop_outcomes(struct dbr_apply *a);
 
+/* ---- checkpoint_one.c ---- */
+
+/* Before `ns` commits an image, which may erase it. After a power cut, _system must not
+ * list a namespace whose rows are gone. */
+int dbr_apply_sync_system(struct dbr_apply *a, const struct dbr_namespace *ns);
+
 #endif

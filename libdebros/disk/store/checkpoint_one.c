@@ -8,6 +8,7 @@
 #include "store/batch.h"
 #include "store/disk.h"
 #include "store/write_back.h"
+#include "vfs/vfs_file.h"
 
 static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
                debros_detail *detail)
@@ -76,4 +77,18 @@ int dbr_apply_checkpoint_one(struct dbr_store *store, struct dbr_namespace *ns,
      * begins it anew. */
     int err = run(store, ns, false, detail);
     return err == 0 && must_cut(store, ns) ? dbr_apply_cut_wal(store, ns, detail) : err;
+}
+
+int dbr_apply_sync_system(struct dbr_apply *a, const struct dbr_namespace *ns)
+{
+    struct dbr_namespace *system = a->store->system;
+    if (ns == system || (ns->created != 0 && !a->job->system_changed)) {
+        return 0;
+    }
+    if (a->is_inline) {
+        return DBR_APPLY_LATER;
+    }
+    sqlite3_file *wal = &dbr_pages_of(system->db)->wal.file->base;
+    int rc = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, system, rc);
 }

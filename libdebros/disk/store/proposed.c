@@ -90,6 +90,10 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
              dbr_pages_must_write_waiting(pages, &proposal->pages, proposal->n_pages))) {
             return DBR_APPLY_LATER;
         }
+        int err = ns->image_at == p->index ? dbr_apply_sync_system(a, ns) : 0;
+        if (err != 0) {
+            return err;
+        }
         dbr_ranges_begin(&ns->ranges, ns->applied, p->index, proposal->n_pages);
         dbr_ranges_note_set(&ns->ranges, &proposal->pages);
         if (dbr_proposals_stamp(pages) != 0) {

@@ -310,6 +310,15 @@ static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t inde
     return err;
 }
 
+/* An image may erase a namespace, after an entry of _system in the same job. */
+static int show_system_before(struct dbr_apply *a, const struct dbr_namespace *ns)
+{
+    struct dbr_namespace *system = a->store->system;
+    bool is_whole = ns != system && system->incoming.taken != 0 && !is_partial(system);
+    int err = is_whole ? survive(a->store, system, show(a, system)) : 0;
+    return err == 0 ? dbr_apply_sync_system(a, ns) : err;
+}
+
 /* The files of a closed database may still be repaired. An old image is no reason to give
  * them up: the log may lack the pages of later changes. */
 static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
@@ -384,6 +393,9 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
         if (err == 0 && a->is_inline &&
             (!dbr_namespace_has_sum(ns) || ns->differs || dbr_namespace_is_staged(ns))) {
             return DBR_APPLY_LATER;
+        }
+        if (err == 0 && part->is_image && part->is_first && ns->is_paged) {
+            err = show_system_before(a, ns);
         }
         if (err == 0) {
             err = take_part(a, ns, entry->index, part);
