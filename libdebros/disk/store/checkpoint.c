@@ -197,3 +197,25 @@ int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
     dbr_buf_finish(&bytes);
     return err;
 }
+
+/* A snapshot can bring databases that are ahead of its index. Then log/ knows that. */
+int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail)
+{
+    struct dbr_checkpoint copy;
+    struct dbr_buf bytes = {0};
+    uint64_t newest = dbr_namespaces_newest(store);
+    uint64_t last =
+        store->durable > store->logged_at_open ? store->durable : store->logged_at_open;
+    if (last == 0 || newest <= last) { /* the core refuses an empty log */
+        return 0;
+    }
+    int err = read_one(&copy, &bytes, store->fs, DBR_CHECKPOINT_COPY);
+    bool is_old = (err == 0 || err == DEBROS_ENOTFOUND) && newest_index(copy) < newest;
+    dbr_buf_finish(&bytes);
+    return is_old ? dbr_detail_set(detail, DEBROS_EIO,
+                                   "%s/log is older than the databases, which have entry "
+                                   "%llu: restore this node from the others (a new "
+                                   "folder, then join)",
+                                   store->fs->root, (unsigned long long)newest)
+                  : 0;
+}

@@ -55,5 +55,8 @@ int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,
  * no copy can be read. After an error `out` is empty. */
 int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
                         struct dbr_fs *fs);
+/* At a start. EIO: the databases have entries behind the end of the log. So it is old,
+ * and the member has forgotten what it has acknowledged. */
+int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail);
 
 #endif

@@ -162,8 +162,8 @@ static bool lacks(struct dbr_store *store, const struct dbr_sql_pages *part)
            !dbr_stage_record_is_lost(store->fs, ns->checks.checksums.database);
 }
 
-/* db/ may be old as a whole, and the copy of its checkpoint lost or old too. Then the last
- * change that the log takes for durable is not there. */
+/* db/ may be old as a whole, and the copy of its checkpoint lost or old too. Then the
+ * last change that the log takes for durable is not there. */
 static bool is_outdated(struct dbr_store *store)
 {
     bool is_found = false;

@@ -162,6 +162,7 @@ static int open_all(struct work *w)
     if (err == 0 && w->job->seed.checkpoint.len > 0) {
         err = dbr_checkpoint_compare(storage->store, w->job->seed.checkpoint, detail);
     }
+    err = err != 0 ? err : dbr_checkpoint_check_log(storage->store, detail);
     err = err != 0 ? err : dbr_store_start(storage->store, detail);
     return err != 0 ? err : read_content(w);
 }

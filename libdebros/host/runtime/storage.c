@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/detail.h"
+#include "store/checkpoint.h"
 #include "store/folder.h"
 
 static int open_peer_cache(struct dbr_peer_cache_db *peer_cache,
@@ -22,6 +23,9 @@ int dbr_storage_open(struct dbr_log **log, struct dbr_store **store,
     }
     if (err == 0) {
         err = dbr_store_open(store, config, *log, detail);
+    }
+    if (err == 0) {
+        err = dbr_checkpoint_check_log(*store, detail);
     }
     if (err == 0) {
         err = open_peer_cache(peer_cache, config, detail);

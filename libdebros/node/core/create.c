@@ -251,7 +251,8 @@ static int take_invite(struct dbr_core *core, debros_detail *detail)
 static int create_parts(struct dbr_core *core, dbr_time now, debros_detail *detail)
 {
     int err = 0;
-    if (core->config.committed > 0 && core->config.log_state->term == 0) {
+    const struct dbr_log_state *log = core->config.log_state;
+    if (core->config.committed > 0 && log->n_entries == 0 && log->snapshot_index == 0) {
         return dbr_detail_set(detail, DEBROS_EIO,
                               "log/ is missing or empty, and db/ has data: this member "
                               "has lost its votes; restore it from the others (a new "
