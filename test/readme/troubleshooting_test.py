@@ -96,6 +96,8 @@ def main(source, build):
             guide.run('init', '--data-dir', 'other')
             guide.node('data')
             environment['DEBROS_NODE'] = 'data'
+            guide.run('ns', 'create', 'shop')
+            guide.run('backup', '-n', 'shop', 'shop.db')
             for script in re.findall(r'^```sh\n(.*?)^```$', text, re.M | re.S):
                 for command in script.strip().split('\n'):
                     print('>', command, flush=True)
