@@ -1,5 +1,6 @@
 #include "sim/fixture.h"
 
+#include "consensus/faults.h"
 #include "core/frame.h"
 #include "core/request.h"
 #include "group/applier.h"
@@ -60,6 +61,28 @@ static void a_calm_cluster_is_healthy(void **state)
         assert_int_equal(find(health, "peers")->value, 2);
         sim_op_free(op);
     }
+    fixture_down(&f);
+}
+
+static void the_leader_names_a_damaged_member(void **state)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    (void)state;
+    fixture_up(&f, 3);
+    int leader = fixture_leader(&f);
+    const struct sim_node *bad = &f.world.nodes[(leader + 1) % 3];
+    for (int ms = 0; ms < 2000; ms++) { /* each look at its good disk clears the fault */
+        dbr_faults_set(bad->core->group->consensus, DBR_FAULT_PAGES);
+        sim_step_until(&f.world, f.world.now + 1);
+    }
+    struct sim_op *op = ask(leader);
+    const debros_check *check = find(op->request.health, "replica");
+    dbr_peer_id_text(&bad->id, id);
+    assert_int_equal(check->state, DEBROS_DEGRADED);
+    assert_non_null(strstr(check->reason, id + strlen(id) - DBR_LOG_PEER_LEN));
+    sim_op_free(op);
+    sim_step_until(&f.world, f.world.now + 3000);
+    assert_int_equal(state_of(leader), DEBROS_HEALTHY);
     fixture_down(&f);
 }
 
@@ -461,6 +484,7 @@ int main(void)
         cmocka_unit_test(nobody_is_healthy_until_a_voter_has_caught_up),
         cmocka_unit_test(silence_is_no_quorum),
         cmocka_unit_test(a_full_disk_is_unhealthy_until_there_is_room),
+        cmocka_unit_test(the_leader_names_a_damaged_member),
         cmocka_unit_test(each_measure_has_its_limit),
         cmocka_unit_test(an_applier_that_stands_still_shows),
         cmocka_unit_test(an_index_that_makes_writes_fail_is_named),

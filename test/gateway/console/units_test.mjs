@@ -101,3 +101,11 @@ test('formats', () => {
   assert.deepEqual([0.25, 1500, 3_720_000].map(duration), ['0.25 ms', '1.5 s', '1 h 2 min']);
   assert.equal(oneLine('a\n\0\u202ebc', 5), 'a↵␀\ufffdb…');
 });
+
+test('the verdict tells of damage, and then of its repair', () => {
+  const of = (name, state) =>
+    verdict({ leader: 'a', voters: 3 }, { checks: [{ name, state, reason: 'why' }] });
+  assert.equal(of('replica', 'degraded').title, 'A replica is damaged');
+  assert.deepEqual(of('repairs', 'healthy'),
+    { state: 'healthy', title: 'The cluster is healthy', text: 'why' });
+});
