@@ -104,7 +104,7 @@ static const struct dbr_scrub_run *verify(const char *scope)
 {
     const struct dbr_scrub_run *run = NULL;
     for (int i = 0; i < 200; i++) {
-        run = dbr_scrub_ask(&m.group, 1, scope, m.now);
+        run = dbr_scrub_ask(&m.group, 1, scope, false, m.now);
         pass(1000);
     }
     return run;
@@ -184,12 +184,24 @@ static void runs_are_few_and_end_without_their_callers(void **state)
     begin(0);
     m.bad_reads[0] = UINT32_MAX;
     for (uint64_t id = 1; id <= DBR_SCRUB_RUNS; id++) {
-        assert_non_null(dbr_scrub_ask(&m.group, id, "", m.now));
+        assert_non_null(dbr_scrub_ask(&m.group, id, "", false, m.now));
     }
-    assert_null(dbr_scrub_ask(&m.group, 99, "", m.now));
+    assert_null(dbr_scrub_ask(&m.group, 99, "", false, m.now));
     pass(DBR_SCRUB_KEEP_MS + 5000);
     assert_int_equal(dbr_scrub_deadline(&m.group), DBR_TIME_NEVER);
-    assert_non_null(dbr_scrub_ask(&m.group, 99, "", m.now));
+    assert_non_null(dbr_scrub_ask(&m.group, 99, "", false, m.now));
+}
+
+static void a_run_waits_for_the_replay(void **state)
+{
+    (void)state;
+    begin(0);
+    const struct dbr_scrub_run *run = dbr_scrub_ask(&m.group, 1, "", true, m.now);
+    pass(5000);
+    assert_int_equal(m.n_jobs, 0);
+    assert_ptr_equal(dbr_scrub_ask(&m.group, 1, "", false, m.now), run);
+    pass(1);
+    assert_int_equal(run->state, DEBROS_VERIFY_OK);
 }
 
 int main(void)
@@ -200,6 +212,7 @@ int main(void)
         cmocka_unit_test(one_finding_heals_a_large_area),
         cmocka_unit_test(a_run_has_the_partitions_and_counts_each_fault_once),
         cmocka_unit_test(a_run_ends_without_repairs_or_a_store),
+        cmocka_unit_test(a_run_waits_for_the_replay),
         cmocka_unit_test(runs_are_few_and_end_without_their_callers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -161,8 +161,15 @@ static void continue_run(struct dbr_group *group, struct dbr_scrub_run *run,
     }
 }
 
+static void schedule_run(struct dbr_group *group, struct dbr_scrub_run *run, dbr_time now)
+{
+    run->at.due_at = run->is_held ? dbr_time_add(now, DBR_SCRUB_WAIT_MS) : now;
+    choose(&group->scrub, now);
+    dbr_task_wake(group->config.task);
+}
+
 const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
-                                          const char *scope, dbr_time now)
+                                          const char *scope, bool replays, dbr_time now)
 {
     struct dbr_scrub *scrub = &group->scrub;
     struct dbr_scrub_run *oldest = NULL;
@@ -170,6 +177,10 @@ const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
         struct dbr_scrub_run *run = &scrub->runs[i];
         if (run->id == id && run->until > now) {
             run->until = dbr_time_add(now, DBR_SCRUB_KEEP_MS);
+            if (run->is_held && !replays) {
+                run->is_held = false;
+                schedule_run(group, run, now);
+            }
             return run;
         }
         if (!is_running(run, now) && run != scrub->owner &&
@@ -182,8 +193,8 @@ const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
         oldest->id = id;
         oldest->repaired_before = group->repair.damage.n_repaired;
         oldest->until = dbr_time_add(now, DBR_SCRUB_KEEP_MS);
-        choose(scrub, now);
-        dbr_task_wake(group->config.task);
+        oldest->is_held = replays;
+        schedule_run(group, oldest, now);
     }
     return oldest;
 }

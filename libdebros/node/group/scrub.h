@@ -33,6 +33,7 @@ struct dbr_scrub_run {
     dbr_time until; /* it is free from then on */
     char scope[DBR_SQL_MAX_NAME + 1];
     struct dbr_scrub_cursor at;
+    bool is_held;             /* until the replay has ended */
     uint32_t n_open;          /* faults of the chunk at the cursor */
     uint32_t n_given_up;      /* chunks since the last repair */
     dbr_time moved_at;        /* when the repair last made progress */
@@ -61,9 +62,11 @@ struct dbr_scrub {
 
 void dbr_scrub_init(struct dbr_group *group, dbr_time now);
 /* Returns the run `id`, and begins it if it is new. It checks the namespace `scope` with
- * its partitions; "": all. NULL: there are too many runs. */
+ * its partitions; "": all. While the replica `replays` its log after a start, pages may
+ * still be missing: the run waits, at most DBR_SCRUB_WAIT_MS. NULL: there are too
+ * many runs. */
 const struct dbr_scrub_run *dbr_scrub_ask(struct dbr_group *group, uint64_t id,
-                                          const char *scope, dbr_time now);
+                                          const char *scope, bool replays, dbr_time now);
 
 /* False: there is none. */
 bool dbr_scrub_take_job(struct dbr_group *group, struct dbr_group_event *event);

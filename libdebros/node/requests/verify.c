@@ -180,12 +180,14 @@ static void add_group(struct dbr_request *request, struct dbr_group *group, dbr_
 {
     struct dbr_consensus_status raft;
     dbr_group_raft_status(group, &raft);
+    bool replays = !raft.ready && dbr_sql_fresh_at(dbr_group_sql_view(group)) == 0;
     for (size_t i = 0; i < raft.n_servers; i++) {
         debros_verify_replica row =
             silent_row(request, dbr_group_id(group), raft.servers[i].address);
         if (raft.servers[i].id == dbr_group_server(group)) {
-            fill_row(&row, request,
-                     dbr_scrub_ask(group, request->number, request->target, now));
+            fill_row(
+                &row, request,
+                dbr_scrub_ask(group, request->number, request->target, replays, now));
         }
         add_row(request, &row);
     }
