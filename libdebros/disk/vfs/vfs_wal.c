@@ -23,7 +23,7 @@ static struct dbr_fs *fs_of(const struct vfs_file *file)
 
 static int read_bytes(struct vfs_file *file, void *out, size_t len, uint64_t offset)
 {
-    int64_t got = fs_of(file)->ops->read(fs_of(file), file->file, out, len, offset);
+    int64_t got = dbr_fs_read(fs_of(file), file->file, out, len, offset);
     return got < 0 ? (int)got : (size_t)got < len ? DEBROS_EIO : 0;
 }
 
@@ -87,6 +87,18 @@ int dbr_vfs_remember_frame(struct vfs_file *file, const uint8_t *frame, size_t a
     return remember(file->node, (struct vfs_frame){page_in(frame), checksum}, at);
 }
 
+static int sum_frame(struct vfs_file *file, uint8_t frame[VFS_FRAME], uint64_t frame_at);
+
+/* A frame that is torn or damaged has no good seal either, but SQLite drops it. */
+static bool is_dropped(struct vfs_file *file, const uint8_t *frame, uint64_t offset)
+{
+    uint8_t copy[VFS_FRAME];
+    memcpy(copy, frame, sizeof(copy));
+    int err = sum_frame(file, copy, offset);
+    file->sum_at = 0;
+    return page_in(frame) == 0 || (err == 0 && memcmp(copy, frame, VFS_FRAME_HEAD) != 0);
+}
+
 /* A recovery checks the frame by SQLite's sums: what it sees is remembered. */
 int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t offset)
 {
@@ -97,8 +109,9 @@ int dbr_vfs_recover_frame(struct vfs_file *file, const uint8_t *frame, uint64_t 
     struct vfs_frame known = dbr_vfs_frame(node, at + 1);
     if (!dbr_page_ok(page, seen.page)) {
         seen.checksum = dbr_page_checksum(page, seen.page);
+        bool is_old = !is_dropped(file, frame, offset);
         (void)pthread_mutex_lock(&node->vfs->lock);
-        node->has_old_wal = true;
+        node->has_old_wal = node->has_old_wal || is_old;
         (void)pthread_mutex_unlock(&node->vfs->lock);
     }
     file->read_at = offset;
