@@ -144,6 +144,8 @@ static int look_at_file(struct dbr_snapshot_store *store, size_t i, bool is_last
     }
     if (err == 0 && is_last) {
         err = dbr_fs_write_again(fs, receive->file, window_of(store, keep), keep);
+        keep = err == DEBROS_EIO ? 0 : keep; /* it may have a bad sector */
+        err = err == DEBROS_EIO ? fs->ops->truncate(fs, receive->file, 0) : err;
     }
     *out = keep;
     if (err != 0 || keep == want) {
@@ -370,6 +372,10 @@ static int hash_some(struct dbr_snapshot_store *store, uint64_t *budget,
     if (err == 0) {
         got = fs->ops->read(fs, receive->reading, bytes, DBR_SNAPSHOT_BUFFER,
                             receive->hashed);
+    }
+    if (got == DEBROS_EIO || got == DEBROS_ENOTFOUND) {
+        close_file(store, &receive->reading);
+        return throw_away(store, receive->hashing, detail);
     }
     if (got < 0) {
         return failed(store, receive->hashing, (int)got, detail);

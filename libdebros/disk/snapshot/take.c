@@ -255,6 +255,17 @@ static int begin_hash(struct dbr_snapshot_store *store, struct dbr_snapshot_take
     return store->fs->ops->open(store->fs, &take->reading, path, DBR_FS_READONLY);
 }
 
+/* The hash would vouch for whatever the disk has made of the copy. */
+static bool are_pages(const uint8_t *bytes, size_t len, uint64_t offset)
+{
+    size_t at = 0;
+    while (at + DBR_PAGE_SIZE <= len &&
+           dbr_page_ok(bytes + at, (uint32_t)((offset + at) / DBR_PAGE_SIZE) + 1)) {
+        at += DBR_PAGE_SIZE;
+    }
+    return at == len;
+}
+
 static int hash_some(struct dbr_snapshot_store *store, struct dbr_snapshot_take *take,
                      uint64_t *budget, debros_detail *detail)
 {
@@ -267,6 +278,7 @@ static int hash_some(struct dbr_snapshot_store *store, struct dbr_snapshot_take 
     if (err == 0) {
         got = store->fs->ops->read(store->fs, take->reading, bytes, DBR_SNAPSHOT_BUFFER,
                                    take->hashed);
+        got = got > 0 && !are_pages(bytes, (size_t)got, take->hashed) ? DEBROS_EIO : got;
     }
     if (got < 0) {
         char path[DBR_PATH_MAX];
