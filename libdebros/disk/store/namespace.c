@@ -38,11 +38,12 @@ static void path_of(char out[DBR_PATH_MAX], const struct dbr_namespace *ns,
                     ns->name);
 }
 
-static void remove_stand_in(struct dbr_fs *fs, const struct dbr_namespace *ns)
+static void remove_files(struct dbr_fs *fs, const struct dbr_namespace *ns,
+                         bool is_stand_in)
 {
     char path[DBR_PATH_MAX];
     char wal[DBR_PATH_MAX];
-    path_of(path, ns, true);
+    path_of(path, ns, is_stand_in);
     dbr_path_format(wal, "%s-wal", path);
     (void)fs->ops->remove(fs, path);
     (void)fs->ops->remove(fs, wal);
@@ -67,7 +68,7 @@ static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_db_close(ns->db);
     ns->db = NULL;
     if (ns->fault.is_closed) {
-        remove_stand_in(store->fs, ns);
+        remove_files(store->fs, ns, true);
     }
 }
 
@@ -191,7 +192,7 @@ static int open_stand_in(struct dbr_store *store, struct dbr_namespace *ns,
     for (int i = 0; i < STAND_IN_TRIES && err != 0 && !dbr_is_exhaustion(err); i++) {
         dbr_db_close(out->db);
         *out = (struct opened){.is_stand_in = true};
-        remove_stand_in(store->fs, ns);
+        remove_files(store->fs, ns, true);
         (void)dbr_vfs_error(store->vfs, true);
         err = open_applier(store, ns, DBR_DATES_FIRST_SET, out, detail);
     }
@@ -247,7 +248,17 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
         dbr_fault_begin(store, ns, "%s is missing or empty", path);
         return dbr_namespace_close_files(store, ns, detail);
     }
+    bool is_new = ns->checks.is_trusted;
     err = open_applier(store, ns, DBR_DATES_FIRST_SET, &o, &why);
+    if (is_new && dbr_fault_met(err) == ns) { /* other files get other sectors */
+        dbr_db_close(o.db);
+        o = (struct opened){.applied = applied};
+        remove_files(store->fs, ns, false);
+        (void)dbr_vfs_error(store->vfs, true);
+        dbr_checks_set_met(NULL);
+        err = dbr_checks_load(&ns->checks);
+        err = err == 0 ? open_applier(store, ns, DBR_DATES_FIRST_SET, &o, &why) : err;
+    }
     if (err == 0) {
         use(store, ns, &o);
         return 0;
