@@ -218,8 +218,10 @@ static void on_io(void *data, struct sim_disk_io *io)
     struct disks_member *m = data;
     enum disks_kind kind = disks_kind_of(io->path);
     enum disks_fault fault = m->traps[kind].fault;
-    if (m->traps[kind].countdown == 0 || io->is_write != (fault < FAULT_READ_ERROR) ||
-        --m->traps[kind].countdown > 0) {
+    if (m->traps[kind].countdown == 0 || io->is_write != (fault < FAULT_READ_ERROR)) {
+        return;
+    }
+    if (--m->traps[kind].countdown > 0) {
         return;
     }
     note_hit(m, fault, io->path, io->offset);
