@@ -206,8 +206,8 @@ int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail)
     uint64_t newest = dbr_namespaces_newest(store);
     uint64_t last =
         store->durable > store->logged_at_open ? store->durable : store->logged_at_open;
-    if (last == 0 || newest <= last) { /* the core refuses an empty log */
-        return 0;
+    if (newest <= last || last == 0 || dbr_log_state(store->log)->term == 0) {
+        return 0; /* the core refuses an empty log */
     }
     int err = read_one(&copy, &bytes, store->fs, DBR_CHECKPOINT_COPY);
     bool is_old = (err == 0 || err == DEBROS_ENOTFOUND) && newest_index(copy) < newest;
