@@ -2,6 +2,7 @@
  * read is then from another log than the one that this member takes it for. */
 #include "shop.h"
 
+#include "core/wake.h"
 #include "sample.h"
 #include "sim/keys.h"
 
@@ -124,10 +125,28 @@ static void a_read_that_waits_for_an_index_follows_a_move(void **state)
     sim_op_free(move);
 }
 
+/* As a member that has asked the leader for the roles while its snapshot came. */
+static void the_directory_catches_up_with_roles_that_came_earlier(void **state)
+{
+    (void)state;
+    int node = fall_behind(8000);
+    int leader = groups_leader(&f, 0);
+    assert_int_equal(create_in(leader, "late", 1), 0);
+    groups_pass(&f, 2000);
+    f.world.nodes[node].core->access->index = f.world.nodes[leader].core->access->index;
+    dbr_wake_all(f.world.nodes[node].core);
+    sim_drain(&f.world, node);
+    groups_pass(&f, 8000);
+    assert_int_equal(dbr_directory_find(directory_at(node), 1)->changed,
+                     dbr_directory_find(directory_at(leader), 1)->changed);
+    assert_true(f.world.nodes[node].core->directory->read_at + 1000 < f.world.now);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(a_new_namespace_has_its_watches_and_its_reads),
+        SHOP_TEST(the_directory_catches_up_with_roles_that_came_earlier),
         SHOP_TEST(a_read_that_waits_for_an_index_follows_a_move)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

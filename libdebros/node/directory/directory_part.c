@@ -52,7 +52,10 @@ static void take(struct dbr_core *core, const struct dbr_operation *op,
     const debros_result *rows = dbr_question_rows(reply);
     (void)op;
     state->is_reading = false;
-    if (rows == NULL || !dbr_directory_part_take(core, rows, reply->index, now)) {
+    /* The access table may be from the leader. Then nothing else tells when the own
+     * replica has come as far. */
+    if (rows == NULL || !dbr_directory_part_take(core, rows, reply->index, now) ||
+        reply->index < state->access_index) {
         state->is_doubted = true;
     }
     dbr_sql_reply_destroy(reply);
