@@ -316,7 +316,10 @@ static void a_role_or_setting_that_only_the_group_knows_can_end(void **state)
     lose_group_0(0, false);
     assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ETIMEDOUT);
     assert_int_equal(set_read_only(0, false), DEBROS_ETIMEDOUT);
+    uint64_t applied = dbr_group_applied(w->nodes[0].core->group);
     rejoin_all(0);
+    /* A leader of long standing gives new standbys the time to answer. */
+    assert_in_range(dbr_group_applied(w->nodes[0].core->group) - applied, 1, 40);
     assert_false(may_write("shop"));
     assert_int_equal(shop_exec(0, INSERT), 0);
     assert_int_equal(tenant_grant(&f, 0, "shop", ""), DEBROS_ENOTFOUND);

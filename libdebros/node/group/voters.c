@@ -33,12 +33,18 @@ static enum dbr_suffrage place_of(const struct dbr_server *server)
     }
 }
 
-/* Silent since this node became the leader, or for longer. */
-static bool is_lost(const struct dbr_group *group, uint64_t server, dbr_time now)
+/* Silent since this node became the leader, or for longer. A standby that has never
+ * answered may be new, and gets the same time. */
+static bool is_lost(const struct dbr_group *group, const struct dbr_server *server,
+                    dbr_time now)
 {
-    dbr_time heard_at = dbr_group_heard_at(group, server);
+    dbr_time heard_at = dbr_group_heard_at(group, server->id);
     dbr_time since = heard_at > group->voters.led_at ? heard_at : group->voters.led_at;
-    return server != group->server &&
+    if (server->role != DBR_SERVER_VOTER && since < group->voters.added_at &&
+        dbr_consensus_match_index(group->consensus, server->id) == 0) {
+        since = group->voters.added_at;
+    }
+    return server->id != group->server &&
            dbr_time_add(since, group->config.replace_ms) <= now;
 }
 
@@ -69,7 +75,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->is_removed = member == NULL;
         c->is_settled = is_settled(group, &c->peer, now);
         c->is_silent = !dbr_quorum_reaches(group, status, server, now);
-        c->is_lost = is_lost(group, server->id, now);
+        c->is_lost = is_lost(group, server, now);
         c->is_online =
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
         c->is_current = match + DBR_VOTERS_LAG_MAX >= status->last_index;
@@ -101,6 +107,7 @@ static int change_place(struct dbr_group *group, enum dbr_voter_change change,
     }
     switch (change) {
     case DBR_CHANGE_ADD:
+        group->voters.added_at = now;
         return dbr_consensus_add(group->consensus, id, dbr_peer_id_text(peer, address),
                                  now);
     case DBR_CHANGE_STANDBY:

@@ -19,6 +19,7 @@ struct dbr_voters {
     dbr_time looked_at;
     uint64_t led_term; /* at the last check */
     dbr_time led_at;   /* since when this node is the leader and can receive messages */
+    dbr_time added_at; /* when it last added a server */
     dbr_time
         hand_over_at;     /* no leadership transfer to an older SQLite before this time */
     uint64_t warned_term; /* the last one with a warning about the settings */
