@@ -256,7 +256,7 @@ static void end_by_dropping(void)
     struct sim_op *op = sim_ns_op(&f.world, 0, DBR_REQUEST_NS_DROP, "a");
     op->request.number = DBR_DROP_ERASE;
     sim_op_must(&f.world, op);
-    pass(40000); /* the files are cut, and the next round finds no damaged page */
+    pass(8000); /* the files are cut, and the next round finds no damaged page */
     assert_faults(0);
     fixture_down(&f);
 }

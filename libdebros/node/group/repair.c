@@ -284,6 +284,15 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     }
 }
 
+/* Damaged pages may have left with their namespace or table. A round finds that out. */
+static void take_size(struct dbr_repair *repair, uint64_t size)
+{
+    if (size < repair->size && repair->pause_ms > LOOK_MS) {
+        repair->pause_ms = LOOK_MS;
+    }
+    repair->size = size;
+}
+
 static void looked(struct dbr_group *group, dbr_time now)
 {
     struct dbr_repair *repair = &group->repair;
@@ -318,6 +327,7 @@ void dbr_repair_applied(struct dbr_group *group, const struct dbr_apply_job *job
 {
     if (job->type == DBR_APPLY_MEASURE) {
         take_damage(group, &job->damage, now);
+        take_size(&group->repair, job->disk.databases);
         looked(group, now);
     } else if (job->type == DBR_APPLY_RESUME) {
         if (job->status == 0) {

@@ -40,6 +40,7 @@ struct dbr_repair {
     bool is_looking;  /* a job MEASURE is out */
     bool looks_again; /* it may be too early for the newest fault */
     dbr_time looked_at;
+    uint64_t size;                  /* of the databases, at that time */
     char advice[DBR_HOPELESS_SIZE]; /* "" unless it is hopeless */
 
     enum dbr_repair_state state;
