@@ -217,7 +217,8 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
     }
     (void)pthread_mutex_unlock(&store->lock);
     job->done = err == DEBROS_EIO || (err == 0 && job->offset >= job->n_total);
-    name_of(job->next_ns, job->done ? find_next(store, ns->name, false) : NULL);
+    bool may_skip = job->done || job->differs || err != 0;
+    name_of(job->next_ns, may_skip ? find_next(store, ns->name, false) : NULL);
     return job->done ? 0 : err;
 }
 

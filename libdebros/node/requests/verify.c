@@ -161,9 +161,23 @@ static bool is_silent(const debros_verify_replica *row)
     return row->state == DEBROS_VERIFY_UNCHECKED && row->detail[0] == '\0';
 }
 
-static void fill_row(debros_verify_replica *row, struct dbr_request *request,
-                     const struct dbr_scrub_run *run)
+static bool is_in_all_groups(const char *ns)
 {
+    return ns[0] == '\0' || strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
+}
+
+/* A run finds no fault in databases that the replica does not know. */
+static void fill_row(debros_verify_replica *row, struct dbr_request *request,
+                     struct dbr_group *group, bool replays, dbr_time now)
+{
+    bool lacks_system = dbr_group_lacks_system(group);
+    bool is_empty = !dbr_group_has_rows(group);
+    if (lacks_system ? !is_in_all_groups(request->target) : is_empty) {
+        row->detail = lacks_system ? "its db/_system.db waits for a repair" : "";
+        return;
+    }
+    const struct dbr_scrub_run *run =
+        dbr_scrub_ask(group, request->number, request->target, replays, now);
     if (run == NULL) {
         row->detail = "too many verifications run: try again later";
         return;
@@ -185,20 +199,13 @@ static void add_group(struct dbr_request *request, struct dbr_group *group, dbr_
         debros_verify_replica row =
             silent_row(request, dbr_group_id(group), raft.servers[i].address);
         if (raft.servers[i].id == dbr_group_server(group)) {
-            fill_row(
-                &row, request,
-                dbr_scrub_ask(group, request->number, request->target, replays, now));
+            fill_row(&row, request, group, replays, now);
         }
         add_row(request, &row);
     }
 }
 
 /* ---- All replicas ---------------------------------------------------------------- */
-
-static bool is_in_all_groups(const char *ns)
-{
-    return ns[0] == '\0' || strcmp(ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
-}
 
 static bool is_in_group(const struct dbr_access *access, const char *name, uint32_t group)
 {

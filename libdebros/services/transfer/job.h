@@ -51,7 +51,8 @@ enum dbr_bulk_job_type {
     /* Checks up to `len` pages of `ns`, or of the next database by name if there is no
      * such one; `ns` gets its name. It begins behind `offset` pages, which can be any
      * number, and advances that. After the last page `done` is set, and `next_ns` is the
-     * next database, or "". ENOTFOUND: there is none. */
+     * next database, or ""; also if this one differs or fails. ENOTFOUND: there is none.
+     */
     DBR_BULK_SCRUB
 };
 
