@@ -123,7 +123,7 @@ static void a_replica_that_differs_gets_all_pages(void **state)
     sim_step_until(&f.world, f.world.now + 500);
     change_behind_its_back(node, "UPDATE t SET id = 666");
     write_while_it_differs(leader, node);
-    assert_int_not_equal(read_here(node, &sum), 0); /* it reaches no good replica */
+    assert_int_equal(read_here(node, &sum), DEBROS_ESTATE);
     read_check(node, words);
     assert_non_null(strstr(words, DATABASE));
 

@@ -9,7 +9,10 @@
 
 #include "core/frame.h"
 #include "group/group.h"
+#include "requests/verify.h"
 #include "sql/internal.h"
+#include "store/internal.h"
+#include "store/replicate.h"
 
 #define FILE_OF_SHOP "db/shop.db"
 #define READ         "SELECT sum(n) FROM frail"
@@ -161,14 +164,14 @@ static void the_leader_reads_for_a_follower_without_the_file(void **state)
 }
 
 /* Returns the number of changes behind `index`. None may be forgotten. */
-static size_t watch(int node, uint64_t index)
+static size_t watch(int node, const char *ns, uint64_t index)
 {
     uint8_t version[DBR_MOMENT_SIZE];
     debros_bytes after = dbr_moment_write(dbr_moment_after(index), version);
     const debros_value params[] = {dbr_sql_blob("", 0), dbr_sql_integer(0),
                                    dbr_sql_blob(after.data, after.len),
                                    dbr_sql_integer(100), dbr_sql_integer(100)};
-    struct sim_op *op = run_command(node, "shop", DBR_CMD_KV_WATCH, params, 5);
+    struct sim_op *op = run_command(node, ns, DBR_CMD_KV_WATCH, params, 5);
     assert_int_equal(op->request.status, 0);
     const debros_result *rows = op->request.sql->results;
     size_t n = rows->n_rows - 1;
@@ -186,11 +189,11 @@ static void a_watch_misses_no_change_that_its_replica_has_left_out(void **state)
     put("shop", "a", 600000);
     tenant_wait(&f, 300);
     assert_int_equal(spoil_damage(&f, follower)->n_differing, 1);
-    assert_int_equal(watch(follower, index), 1);
+    assert_int_equal(watch(follower, "shop", index), 1);
     allow_repair();
     tenant_wait(&f, 5000);
     assert_int_equal(spoil_damage(&f, follower)->n_differing, 0);
-    assert_int_equal(watch(follower, index), 1);
+    assert_int_equal(watch(follower, "shop", index), 1);
 }
 
 static void a_result_that_breaks_says_that_it_can_be_asked_again(void **state)
@@ -411,6 +414,93 @@ static void the_keys_of_other_namespaces_expire(void **state)
     sim_op_free(op);
 }
 
+static void lose_two_files(void)
+{
+    for (int node = 0; node < 3; node++) {
+        spoil_remove(&f, node, "db/default.db");
+        sim_start_node(&f.world, node);
+        spoil_remove(&f, node, FILE_OF_SHOP);
+    }
+    for (int node = 0; node < 3; node++) {
+        sim_start_node(&f.world, node);
+    }
+}
+
+static void each_lost_namespace_has_its_file_and_a_next_command(void **state)
+{
+    (void)state;
+    lose_two_files();
+    tenant_wait(&f, 30000);
+    tx_fails(&f, start(0, "shop", WRITE, 9000), DEBROS_EIO, DEBROS_REASON_DAMAGED,
+             "`debros cluster verify");
+    tx_fails(&f, start(0, "default", WRITE, 9000), DEBROS_EIO, DEBROS_REASON_DAMAGED,
+             "`debros cluster verify");
+}
+
+static void the_watch_of_a_good_namespace_outlasts_the_hope(void **state)
+{
+    (void)state;
+    assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_NS_CREATE, "good"), 0);
+    lose_two_files();
+    put("good", "a", 600000);
+    leader = sim_leader(&f.world);
+    uint64_t index = dbr_group_applied(f.world.nodes[leader].core->group);
+    put("good", "b", 600000);
+    assert_int_equal(watch(leader, "good", index), 1);
+}
+
+/* ---- Verifying --------------------------------------------------------------------- */
+
+/* The row of `node` at the end of a run, without its texts. */
+static debros_verify_replica verify(int node, const char *ns)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    debros_verify_replica row = {0};
+    dbr_peer_id_text(&f.world.nodes[node].id, id);
+    for (int i = 0; i < 100 && row.state <= DEBROS_VERIFY_REPAIRING; i++) {
+        struct sim_op *op = sim_test_op(&f.world, leader, DBR_REQUEST_VERIFY);
+        op->request.target = ns;
+        op->request.number = 1;
+        assert_int_equal(sim_test_run(&f.world, op, 10000), 0);
+        const struct dbr_verify_call *call = op->request.verify;
+        for (size_t k = 0; k < call->n_rows; k++) {
+            row = strcmp(call->rows[k].member, id) == 0 ? call->rows[k] : row;
+        }
+        sim_op_free(op);
+        tenant_wait(&f, 1000);
+    }
+    return row;
+}
+
+static void a_replica_without_its_tables_is_not_called_good(void **state)
+{
+    (void)state;
+    f.world.nodes[leader].is_bulk_held = true;
+    f.world.nodes[(leader + 2) % 3].is_bulk_held = true;
+    spoil_remove(&f, follower, "db/_system.db");
+    sim_start_node(&f.world, follower);
+    tenant_wait(&f, 2000);
+    assert_int_equal(verify(follower, "shop").state, DEBROS_VERIFY_UNCHECKED);
+    assert_true(dbr_group_lacks_system(f.world.nodes[follower].core->group));
+}
+
+static void a_run_goes_on_behind_a_large_database_that_differs(void **state)
+{
+    (void)state;
+    assert_int_equal(tenant_sql(&f, 0, DBR_REQUEST_EXEC, "default",
+                                "CREATE TABLE big AS SELECT zeroblob(1100000)"),
+                     0);
+    settle();
+    assert_true(spoil_marked(&f, follower, FILE_OF_SHOP) > 0);
+    for (int node = 0; node < 3; node++) {
+        struct dbr_store *store = f.world.nodes[node].store;
+        dbr_replicate_differs(store, dbr_namespace_find(store, "default"), 1);
+    }
+    debros_verify_replica row = verify(follower, "");
+    assert_int_equal(row.state, DEBROS_VERIFY_DAMAGED);
+    assert_int_equal(row.repaired, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
@@ -431,6 +521,10 @@ int main(void)
         TEST(a_page_that_nobody_has_is_refused_until_it_is_erased),
         TEST(a_file_that_nobody_has_is_refused_until_it_is_erased),
         TEST(a_write_that_was_sent_before_stays_in_doubt),
+        TEST(each_lost_namespace_has_its_file_and_a_next_command),
+        TEST(the_watch_of_a_good_namespace_outlasts_the_hope),
+        TEST(a_replica_without_its_tables_is_not_called_good),
+        TEST(a_run_goes_on_behind_a_large_database_that_differs),
         TEST(the_keys_of_other_namespaces_expire)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "access/partitions.h"
 #include "sql/internal.h"
 #include "sql/lease_notices.h"
 
@@ -22,6 +23,13 @@ static void explain(struct dbr_sql_reply *reply, const struct dbr_damaged *damag
     bool is_known = concerns(damaged->known.ns, p);
     if (is_known && damaged->hopeless[0] != '\0') {
         (void)dbr_sql_reply_fail(reply, DEBROS_EIO, "%s", damaged->hopeless);
+    } else if (damaged->hopeless[0] != '\0') {
+        debros_bytes parent = dbr_partition_parent(dbr_bytes_str(p->transaction.ns));
+        (void)dbr_sql_reply_fail(reply, DEBROS_EIO,
+                                 "no replica can repair db/%s.db: `debros cluster verify "
+                                 "%.*s` names the members",
+                                 p->transaction.ns, (int)parent.len,
+                                 (const char *)parent.data);
     } else {
         (void)dbr_sql_reply_fail(reply, DEBROS_EIO,
                                  "the namespace %s is damaged, and no replica has "
@@ -46,11 +54,21 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 
 bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->fault != DBR_DAMAGED_WAITS && p->fault != DBR_DAMAGED_BEHIND) {
-        return false;
+    const struct dbr_damage *known = &sql->damaged.known;
+    bool waits = p->fault == DBR_DAMAGED_WAITS || p->fault == DBR_DAMAGED_BEHIND;
+    if (known->n_differing > 0 && (waits || concerns(known->ns, p)) &&
+        sql->route == DBR_SQL_ROUTE_NONE && p->is_query && p->level == DEBROS_NONE &&
+        !dbr_sql_is_watch(p)) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
+                         "this node's copy of the namespace %s waits for a repair, and "
+                         "it reaches no leader: ask another member",
+                         p->transaction.ns);
+        return true;
     }
-    fail(sql, p, now);
-    return true;
+    if (waits) {
+        fail(sql, p, now);
+    }
+    return waits;
 }
 
 /* ---- Waiting ----------------------------------------------------------------------- */
@@ -180,8 +198,9 @@ void dbr_damaged_release(struct dbr_sql *sql, dbr_time now)
     release(sql, &sql->damaged.held, now);
 }
 
-/* A write that was behind another one looks again, for that one may have ended. The
- * notices keep a client from turning to another member. */
+/* A write that was behind another one looks again, for that one may have ended. So does a
+ * watch, whose namespace may be good. The notices keep a client from turning to another
+ * member. */
 static void look(struct dbr_sql *sql, dbr_time now)
 {
     struct dbr_damaged *damaged = &sql->damaged;
@@ -195,7 +214,8 @@ static void look(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = PENDING_OF(item);
         dbr_sql_send_notice(sql, p, now);
-        if (p->fault == DBR_DAMAGED_BEHIND || !has_fault) {
+        if (p->fault == DBR_DAMAGED_BEHIND || !has_fault ||
+            (p->is_query && dbr_sql_is_watch(p))) {
             dbr_list_remove(item);
             dbr_list_push_back(&again, item);
         } else if (damaged->hopeless[0] != '\0') {
