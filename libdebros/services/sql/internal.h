@@ -371,8 +371,12 @@ void dbr_sql_expiry_done(struct dbr_sql *sql, const struct dbr_sql_reply *reply,
                          dbr_time now);
 dbr_time dbr_sql_expiry_deadline(const struct dbr_sql *sql);
 
+static inline bool dbr_sql_is_watch(const struct dbr_pending *p)
+{
+    return dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH);
+}
+
 /* watch.c */
-bool dbr_sql_is_watch(const struct dbr_pending *p);
 /* True: its namespace is gone, and the watch has ended. */
 bool dbr_sql_watch_is_orphan(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* Answers with what has changed, or keeps it until something does. */

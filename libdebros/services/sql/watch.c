@@ -137,11 +137,6 @@ struct wish {
     const uint8_t *set; /* of partitions; NULL: only `ns` */
 };
 
-bool dbr_sql_is_watch(const struct dbr_pending *p)
-{
-    return dbr_command_is(p->transaction.statements, DBR_CMD_KV_WATCH);
-}
-
 /* False: it is malformed. */
 static bool read_wish(struct wish *out, const struct dbr_sql *sql,
                       const struct dbr_pending *p)
