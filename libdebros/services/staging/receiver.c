@@ -350,10 +350,24 @@ void dbr_stage_receiver_lost(struct dbr_staging *s, uint64_t server)
 
 /* ---- Jobs ------------------------------------------------------------------------- */
 
+/* A database that was opened after its repair can have a stage that the start has not
+ * found. True: it is known now, and goes when the log has passed it. */
+static bool adopt(struct dbr_staging *s, const struct dbr_apply_job *job)
+{
+    if (job->status != DEBROS_EBUSY || dbr_staging_find(s, job->staged.id) != NULL) {
+        return false;
+    }
+    struct dbr_staging_change *found = dbr_staging_add(s, &job->staged);
+    if (found != NULL) {
+        found->state = DBR_STAGING_SEALED;
+    }
+    return found != NULL;
+}
+
 static void begun(struct dbr_staging *s, struct dbr_staging_change *change,
                   const struct dbr_apply_job *job)
 {
-    if (job->status == DEBROS_EAGAIN || change->is_doubted) {
+    if (job->status == DEBROS_EAGAIN || change->is_doubted || adopt(s, job)) {
         change->state = DBR_STAGING_WAITING;
         change->retry_at = dbr_time_add(s->now, AGAIN_MS);
     } else if (job->status != 0) {
