@@ -71,10 +71,11 @@ struct disks {
     struct disks_member members[DISKS_NODES];
     struct disks_load *load;
     bool spares_logs;
-    bool may_refuse;   /* no good majority runs */
-    bool writes_large; /* most writes are staged */
-    int resting;       /* this namespace gets no requests; or DISKS_SPACES */
-    char story[200];   /* the faults so far */
+    bool may_refuse;     /* no good majority runs */
+    bool writes_large;   /* most writes are staged */
+    int resting;         /* this namespace gets no requests; or DISKS_SPACES */
+    unsigned n_worn_out; /* requests that have used up their attempts */
+    char story[200];     /* the faults so far */
 };
 
 extern const char *const disks_spaces[DISKS_SPACES];

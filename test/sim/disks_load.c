@@ -148,6 +148,7 @@ static void send_read(struct disks *d, struct call *c, int node, enum debros_lev
     bool is_fresh = level == DEBROS_LINEARIZABLE || level == DEBROS_STRONG ||
                     c->op->request.min_index != 0;
     c->floor = is_fresh ? s->acked : 1;
+    c->n_stops = d->result.seen[SIM_SEEN_CRASH];
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -210,11 +211,11 @@ static void end_call(struct disks *d, struct call *c)
     const char *detail = c->op->done && r->detail != NULL ? r->detail : "";
     bool is_ok = c->op->done && r->status == 0;
     bool has_other_version = strstr(detail, "NOT NULL constraint") != NULL;
-    /* On good disks too, a write gives up after it has lost several members. */
-    bool has_ended =
-        !c->op->done || !sim_is_usable(&d->w, c->op->node) ||
-        (strstr(detail, "each time no answer came") != NULL && c->action <= VACUUM &&
-         d->result.seen[SIM_SEEN_CRASH] > c->n_stops + 1);
+    /* Stops and elections use up the attempts of a client, on good disks too. */
+    bool is_worn_out = strstr(detail, "each time no answer came") != NULL &&
+                       d->result.seen[SIM_SEEN_CRASH] > c->n_stops;
+    bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) || is_worn_out;
+    d->n_worn_out += is_worn_out;
     if (is_ok && c->action >= SELECT) {
         check_read(d, c);
     } else if (c->action < VACUUM && (is_ok || (has_other_version && c->is_in_doubt))) {

@@ -29,7 +29,7 @@ enum stop { RUNNING, CLEAN, KILL, POWER_CUT, BLACKOUT, STOPS };
 
 static struct {
     unsigned scenes[SCENES], stops[STOPS];
-    unsigned at_leaders, ended;
+    unsigned at_leaders, ended, worn_out;
 } counts;
 
 static struct sim_op *moves[ROUNDS];
@@ -284,6 +284,7 @@ static bool run(uint64_t seed, bool verbose)
         printf("seed %llu: %s; after%s\n", (unsigned long long)seed, d->result.why,
                d->story);
     }
+    counts.worn_out += d->n_worn_out;
     sim_finish(&d->w);
     disks_load_destroy(d);
     for (int i = 0; i < ROUNDS; i++) {
@@ -320,6 +321,7 @@ int main(int argc, char **argv)
            counts.stops[RUNNING], counts.stops[CLEAN], counts.stops[KILL],
            counts.stops[POWER_CUT], counts.stops[BLACKOUT], counts.at_leaders,
            counts.ended);
+    printf("%u requests used up their attempts while members stopped\n", counts.worn_out);
     printf("%llu seeds: %u failed\n", (unsigned long long)count, failed);
     return failed != 0 || (count >= MANY_SEEDS && !has_all);
 }
