@@ -286,6 +286,31 @@ static void a_wal_that_is_removed_in_use_loses_nothing(void **state)
     assert_healed();
 }
 
+/* SQLite does not write pages that come and go within one transaction. */
+static void write_with_gaps(void)
+{
+    fixture_open(&bad);
+    write_both("CREATE TRIGGER gaps AFTER INSERT ON t WHEN new.a = 101 "
+               "BEGIN DELETE FROM t WHERE a = 100; END");
+    write_both("INSERT INTO t VALUES (100, randomblob(30000)), (101, randomblob(9000))");
+}
+
+static void a_power_cut_in_a_checkpoint_is_no_damage(void **state)
+{
+    bool is_done = false;
+    for (uint64_t n = 0; !is_done; n++) {
+        assert_true(n < 1000);
+        write_with_gaps();
+        sim_disk_crash_after(bad.disk, n);
+        is_done = fixture_job(&bad, DBR_APPLY_CHECKPOINT, 0) == 0;
+        fixture_crash(&bad);
+        assert_string_equal(fixture_damage(&bad)->what, "");
+        assert_int_equal(scrub(), 0);
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, finish_both)
 
 int main(void)
@@ -301,6 +326,7 @@ int main(void)
         TEST(an_old_folder_is_not_served),
         TEST(a_file_that_is_put_back_counts_again),
         TEST(a_wal_that_is_removed_in_use_loses_nothing),
+        TEST(a_power_cut_in_a_checkpoint_is_no_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
