@@ -311,6 +311,36 @@ static void a_power_cut_in_a_checkpoint_is_no_damage(void **state)
     }
 }
 
+/* False: the start has fewer operations. */
+static bool start_with_error(uint64_t n, int error)
+{
+    uint64_t before = sim_disk_ops(bad.disk);
+    sim_disk_count_reads(bad.disk);
+    sim_disk_fail_after(bad.disk, n, error);
+    int err = fixture_try_open(&bad);
+    sim_disk_fail_after(bad.disk, UINT64_MAX, 0);
+    if (err != 0) {
+        sim_disk_revive(bad.disk);
+        fixture_open(&bad);
+    }
+    return sim_disk_ops(bad.disk) - before >= n;
+}
+
+/* The checksums are old, as after the checkpoint of another SQLite. */
+static void a_shortage_at_the_start_is_no_damage(void **state)
+{
+    const int errors[] = {DEBROS_ENOSPC, DEBROS_ENOMEM, DEBROS_ELIMIT};
+    bool is_hit = true;
+    for (uint64_t n = 0; is_hit; n++) {
+        assert_true(n < 3000);
+        put_old(CHECKSUMS);
+        is_hit = start_with_error(n / DBR_COUNT(errors), errors[n % DBR_COUNT(errors)]);
+        assert_string_equal(fixture_damage(&bad)->what, "");
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, finish_both)
 
 int main(void)
@@ -327,6 +357,7 @@ int main(void)
         TEST(a_file_that_is_put_back_counts_again),
         TEST(a_wal_that_is_removed_in_use_loses_nothing),
         TEST(a_power_cut_in_a_checkpoint_is_no_damage),
+        TEST(a_shortage_at_the_start_is_no_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,8 +39,8 @@ static int begin(struct exam *e, struct dbr_pages *pages)
                        .n_in_file = node->checks->checksums.n_pages};
     dbr_assert(!dbr_waiting_has_pages(&node->waiting));
     if (dbr_wal_count_pages(e->wal, &e->n_pages) != SQLITE_OK) {
-        return dbr_vfs_error(node->vfs, true) == DEBROS_ENOMEM ? DEBROS_ENOMEM
-                                                               : DEBROS_EIO;
+        int err = dbr_vfs_error(node->vfs, true);
+        return dbr_is_exhaustion(err) ? err : DEBROS_EIO;
     }
     e->in_wal = dbr_calloc(e->n_pages / 8 + 1, 1);
     if (e->in_wal == NULL) {

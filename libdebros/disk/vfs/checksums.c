@@ -104,12 +104,13 @@ static int read_block(struct dbr_checksums *c, uint32_t number, uint8_t *data)
 {
     struct dbr_file *file = NULL;
     int err = open_file(c, &file, DBR_FS_READONLY);
+    if (err == 0) {
+        int64_t got = dbr_fs_read(c->fs, file, data, BLOCK_SIZE, number * BLOCK_SIZE);
+        err = got < 0 ? (int)got : 0;
+        c->fs->ops->close(c->fs, file);
+    }
     if (dbr_is_exhaustion(err)) {
         return err;
-    }
-    if (err == 0) {
-        (void)c->fs->ops->read(c->fs, file, data, BLOCK_SIZE, number * BLOCK_SIZE);
-        c->fs->ops->close(c->fs, file);
     }
     return is_block(c, number, data) ? 0 : rebuild_block(c, number, data);
 }
