@@ -536,6 +536,8 @@ static void write_staged(struct fixture *to)
 /* The follower's log ends with the last stamp, and it starts again. */
 static void crash_with_stamp(void)
 {
+    /* The barriers below have no sums. */
+    assert_int_equal(fixture_job(&follower, DBR_APPLY_CHECKPOINT, 0), 0);
     for (uint64_t index = 1; index <= follower.index + 1; index++) {
         struct dbr_log_entry entry = {.term = 1, .type = DBR_ENTRY_BARRIER};
         struct dbr_log_op op = {

@@ -246,6 +246,43 @@ static void without_checksums_the_sum_finds_an_old_page(void **state)
     assert_int_equal(fixture_job(&bad, DBR_APPLY_FREEZE, 0), DEBROS_EBUSY);
 }
 
+/* As at the first start after an update. */
+static void without_checksums_the_sum_names_a_lost_page(void **state)
+{
+    (void)state;
+    memset(page_of(bad.disk, ROW_PAGE), 0, DBR_PAGE_SIZE);
+    assert_int_equal(bad.config.fs->ops->remove(bad.config.fs, CHECKSUMS), 0);
+    fixture_open(&bad);
+    assert_int_equal(fixture_damage(&bad)->n_differing, 0);
+    assert_int_equal(repair(), 1);
+    assert_healed();
+}
+
+/* Its entry is ahead of the log, or is another one there. */
+static void a_file_of_another_history_is_not_served(void **state)
+{
+    for (int is_logged = 0; is_logged < 2; is_logged++) {
+        fixture_open(&bad);
+        if (is_logged) {
+            log_entry(DBR_ENTRY_BARRIER, dbr_bytes(NULL, 0));
+        }
+        fixture_close(&bad);
+        sim_disk_revive(bad.disk);
+        leading_write(&good, NULL, CHANGE);
+        assert_int_equal(fixture_job(&good, DBR_APPLY_CHECKPOINT, 0), 0);
+        sim_disk_destroy(old);
+        old = sim_disk_clone(good.disk, 1);
+        put_old(DATABASE);
+        if (is_logged) {
+            put_old(CHECKSUMS);
+        }
+        fixture_open(&bad);
+        assert_true(read_fails());
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 static void an_old_folder_is_not_served(void **state)
 {
     (void)state;
@@ -353,6 +390,8 @@ int main(void)
         TEST(a_frame_is_repaired_in_the_wal),
         TEST(old_checksums_are_made_again),
         TEST(without_checksums_the_sum_finds_an_old_page),
+        TEST(without_checksums_the_sum_names_a_lost_page),
+        TEST(a_file_of_another_history_is_not_served),
         TEST(an_old_folder_is_not_served),
         TEST(a_file_that_is_put_back_counts_again),
         TEST(a_wal_that_is_removed_in_use_loses_nothing),

@@ -97,6 +97,24 @@ static int count(struct exam *e, enum source source, uint64_t *out)
     return err;
 }
 
+/* If only one guess is wrong, what the sum lacks tells the right checksum. */
+static int solve(struct exam *e, uint64_t lacking)
+{
+    uint32_t page = 0;
+    for (uint32_t i = 0; (page = dbr_checks_damaged(e->checks, i)) != 0; i++) {
+        uint32_t checksum = 0;
+        int err = dbr_checksums_get(e->checksums, page, &checksum);
+        if (err != 0) {
+            return err;
+        }
+        if (dbr_page_sum_solve(page, dbr_page_sum_of(page, checksum) + lacking,
+                               &checksum)) {
+            return dbr_checksums_set(e->checksums, page, checksum);
+        }
+    }
+    return DEBROS_EPROTO;
+}
+
 /* The expected checksums are replaced only when the pages have proved right. Otherwise a
  * repair needs them. */
 static int count_pages(struct exam *e, struct dbr_pages *pages)
@@ -106,7 +124,7 @@ static int count_pages(struct exam *e, struct dbr_pages *pages)
     bool is_known = dbr_page_sum_get(pages, &committed);
     int err = count(e, PAGES, &sum);
     if (err == 0 && is_known && sum != committed) {
-        return DEBROS_EPROTO;
+        return e->n_other == 0 ? solve(e, committed - sum) : DEBROS_EPROTO;
     }
     if (err == 0 && e->n_other > 0) {
         dbr_checks_forget_all(e->checks);

@@ -14,6 +14,15 @@ uint64_t dbr_page_sum_of(uint32_t number, uint32_t checksum)
     return h ^ h >> 32;
 }
 
+/* The factors are the inverses of those above, modulo 2^64. */
+bool dbr_page_sum_solve(uint32_t number, uint64_t sum, uint32_t *checksum)
+{
+    uint64_t h = (sum ^ sum >> 32) * 0xcfee444d8b59a89bu;
+    h = (h ^ h >> 32) * 0xf1de83e19937733du;
+    *checksum = (uint32_t)h;
+    return h >> 32 == number;
+}
+
 static int add_page(struct dbr_pages *pages, uint64_t index, uint32_t number,
                     uint64_t *sum)
 {

@@ -12,6 +12,8 @@ struct dbr_pages;
 
 /* What a page adds to the sum. */
 uint64_t dbr_page_sum_of(uint32_t number, uint32_t checksum);
+/* The reverse. False: no checksum of this page adds `sum`. */
+bool dbr_page_sum_solve(uint32_t number, uint64_t sum, uint32_t *checksum);
 /* The sum of the database as it is below the entry `index`. Known, or counted once, which
  * reads the whole database. SQLite's code. */
 int dbr_page_sum(struct dbr_pages *pages, uint64_t index, uint64_t *out);

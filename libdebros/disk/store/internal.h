@@ -64,6 +64,9 @@ struct dbr_namespace {
     uint64_t image_at;    /* the entry that has all of its pages */
     bool is_paged;        /* all replicas hold the same pages */
     atomic_bool differs;  /* this one does not; changed under the store's lock */
+    /* When its files are opened: inventory.c. */
+    bool was_paged;            /* before the entry that they have */
+    bool is_beyond_checkpoint; /* which names an earlier entry for them */
     struct dbr_fault fault;
     struct dbr_checks checks;
     /* Expired keys need a damaged page. They wait until so many pages are repaired. */

@@ -84,8 +84,24 @@ static void take_sums(struct dbr_store *store, const struct inventory *inv)
         struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
         if (is_new(ns)) {
             take_sum(ns, item.state);
+            ns->is_beyond_checkpoint = ns->applied > item.state.index;
+            ns->was_paged |= item.state.has_sum && ns->applied >= item.state.index;
         }
     }
+}
+
+/* The file of another namespace has good pages too, but no commit of this one has left
+ * its state. Only a state that is ahead of the log cannot be looked up: then the first
+ * pages must have their expected checksums. */
+static bool is_foreign(const struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    bool is_unexpected = ns->checks.n_damaged > 0;
+    if (!ns->is_paged) {
+        return ns->was_paged && is_unexpected && ns != store->system;
+    }
+    bool has_log = store->logged_at_open != 0 || store->durable != 0;
+    return has_log && !dbr_namespace_has_sum(ns) &&
+           (ns->applied > store->durable ? is_unexpected : ns->is_beyond_checkpoint);
 }
 
 static int examine(struct dbr_store *store, struct dbr_namespace *ns,
@@ -94,16 +110,18 @@ static int examine(struct dbr_store *store, struct dbr_namespace *ns,
     const char *path = ns->checks.checksums.database;
     take_sum(ns, ns->fault.committed);
     int err = dbr_namespace_has_sum(ns) ? 0 : dbr_sums_find(store, ns);
+    err = err == 0 && is_foreign(store, ns) ? DEBROS_EPROTO : err;
     err = err == 0 ? dbr_examine(dbr_pages_of(ns->db)) : err;
     if (err != DEBROS_EPROTO) {
         return err == 0 ? 0
                         : dbr_detail_set(detail, err, "%s/%s: cannot be checked: %s",
                                          store->fs->root, path, dbr_exhaustion_text(err));
     }
-    dbr_fault_begin(store, ns,
-                    "%s is damaged: its pages are not those of entry %" PRIu64
-                    " (check the disk)",
-                    path, ns->applied);
+    dbr_fault_begin(
+        store, ns,
+        "%s is damaged or another file: its pages are not those of entry %" PRIu64
+        " (check the disk)",
+        path, ns->applied);
     atomic_store(&ns->checks.is_lost, true); /* so SQLite leaves the files alone */
     return dbr_namespace_close_files(store, ns, detail);
 }

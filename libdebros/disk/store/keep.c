@@ -86,16 +86,16 @@ static bool has_file(struct dbr_fs *fs, const char *name)
     return dbr_fs_size_of(fs, path, &size) != 0 || size > 0;
 }
 
-static void move_files(struct dbr_store *store, const char *name)
+static int move_files(struct dbr_store *store, const char *name, bool needs_room)
 {
     if (!has_file(store->fs, name)) {
-        return;
+        return 0;
     }
-    int err = dbr_disk_is_short(&store->config, store->log) ? DEBROS_ENOSPC
-                                                            : make_place(store->fs, name);
+    int err = needs_room ? DEBROS_ENOSPC : make_place(store->fs, name);
     err = err == 0 ? move(store->fs, name, ".db") : err;
     err = err == 0 ? move(store->fs, name, ".db-wal") : err;
     tell(store, name, err);
+    return err;
 }
 
 /* The swap removes what stays behind. */
@@ -106,7 +106,7 @@ void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
     memcpy(name, ns->name, sizeof(name));
     dbr_namespace_remove(store, ns);
     if (!is_empty) {
-        move_files(store, name);
+        (void)move_files(store, name, dbr_disk_is_short(&store->config, store->log));
     }
 }
 
@@ -116,9 +116,9 @@ int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
     static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums"};
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
-    int err = 0;
+    dbr_namespace_path(path, ns->name);
     dbr_moves_cancel(store); /* of the stand-in too */
-    move_files(store, ns->name);
+    int err = move_files(store, ns->name, false); /* the image is not here yet */
     for (size_t i = 0; err == 0 && i < DBR_COUNT(suffixes); i++) {
         dbr_path_format(path, DBR_DB_FOLDER "/%s%s", ns->name, suffixes[i]);
         err = fs->ops->exists(fs, path) ? fs->ops->remove(fs, path) : 0;

@@ -141,7 +141,11 @@ void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job)
         (void)dbr_vfs_error(store->vfs, true);
         int err = can_resume(store, ns) ? resume(&a, ns) : 0;
         ns->fault.is_due = ns->fault.is_due || dbr_is_exhaustion(err);
-        job->status = dbr_is_exhaustion(err) || dbr_fault_met(err) != NULL ? 0 : err;
+        /* EBUSY: its name now leads to a file that is open elsewhere. */
+        job->status =
+            err == DEBROS_EBUSY || dbr_is_exhaustion(err) || dbr_fault_met(err) != NULL
+                ? 0
+                : err;
     }
     dbr_changes_cut(&job->changes, NULL); /* they come too late for watches */
     job->system_changed = job->system_changed && !store->system->differs;
@@ -164,6 +168,7 @@ static void look_for_loss(struct dbr_store *store, struct dbr_namespace *ns)
         atomic_store(&ns->checks.is_lost, true);
     }
     if (is_lost(ns) && !ns->differs) {
+        (void)store->fs->ops->mkdir(store->fs, DBR_DB_FOLDER);
         dbr_hold_end(store, ns);
         dbr_fault_begin(store, ns, "%s or its WAL was removed, cut or replaced",
                         ns->checks.checksums.database);

@@ -219,6 +219,10 @@ static void load_entry(struct dbr_store *store, debros_bytes data)
     size_t n = dbr_sql_entry_decode(&entry, &arena, data) == 0 ? entry.n_pages : 0;
     for (size_t i = 0; i < n; i++) {
         const struct dbr_sql_pages *part = &entry.pages[i];
+        struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
+        if (ns != NULL && part->is_last && part->number <= ns->applied) {
+            ns->was_paged = true;
+        }
         load_ranges(store, part);
         if (part->is_last) {
             take(store, part->ns, part->number, part->sum_after);
@@ -281,6 +285,7 @@ static int find_in_entry(struct dbr_namespace *ns, const struct dbr_log_entry *l
 int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns)
 {
     int err = ns->is_paged ? DEBROS_EAGAIN : 0;
+    bool has_read = false;
     for (uint64_t at = ns->applied; err == DEBROS_EAGAIN && dbr_log_has(store->log, at);
          at++) {
         struct dbr_log_read read = {
@@ -288,9 +293,12 @@ int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns)
         dbr_log_read(store->log, &read);
         err = read.status == 0 && read.n_entries > 0 ? find_in_entry(ns, read.entries)
                                                      : read.status;
+        has_read = read.status == 0 && read.n_entries > 0;
         dbr_log_read_finish(&read);
     }
-    return dbr_is_exhaustion(err) ? err : 0;
+    return dbr_is_exhaustion(err)                   ? err
+           : has_read && !dbr_namespace_has_sum(ns) ? DEBROS_EPROTO
+                                                    : 0;
 }
 
 void dbr_sums_load(struct dbr_store *store)

@@ -237,6 +237,10 @@ int dbr_vfs_sync_file(struct vfs_file *file)
         char folder[DBR_PATH_MAX];
         dbr_path_parent(folder, file->path);
         err = fs->ops->sync_dir(fs, folder);
+        if (err == DEBROS_ENOTFOUND && file->node != NULL && file->node->checks != NULL) {
+            dbr_checks_lose(file->node->checks); /* no checkpoint counts on it now */
+            err = 0;
+        }
     }
     if (err == 0) {
         file->dirty = false;

@@ -275,8 +275,8 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     dbr_faults_set(group->consensus, faults_of(group));
     tell(group, repair->is_hopeless && !is_new, now);
     dbr_consensus_status(group->consensus, &status);
-    if (dbr_group_lacks_system(group) && !damage->can_resume &&
-        is_alone(group, &status)) {
+    repair->is_alone = is_alone(group, &status);
+    if (dbr_group_lacks_system(group) && !damage->can_resume && repair->is_alone) {
         dbr_group_fail(group, DEBROS_EIO,
                        "%s; no other server can repair db/_system.db: restore this "
                        "folder from a copy",

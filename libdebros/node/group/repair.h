@@ -36,6 +36,7 @@ struct dbr_repair {
     struct dbr_damage damage;
     bool has_no_source;
     bool is_hopeless; /* and no snapshot or image can come either */
+    bool is_alone;    /* it was the only server at the last look */
     bool has_looked;  /* since the start */
     bool is_looking;  /* a job MEASURE is out */
     bool looks_again; /* it may be too early for the newest fault */

@@ -109,7 +109,10 @@ static void count_faults(const struct dbr_group *group, struct dbr_scrub_run *ru
 static bool expects_repair(const struct dbr_group *group, const struct dbr_scrub_run *run,
                            dbr_time now)
 {
-    uint64_t wait_ms = group->repair.has_no_source ? NO_SOURCE_MS : DBR_SCRUB_WAIT_MS;
+    /* People erase a namespace on this verdict, and a snapshot may still come. */
+    bool is_sure =
+        group->repair.has_no_source && (group->repair.is_alone || run->n_given_up > 0);
+    uint64_t wait_ms = is_sure ? NO_SOURCE_MS : DBR_SCRUB_WAIT_MS;
     return run->n_given_up < GIVEN_UP_MAX && now - run->moved_at < wait_ms;
 }
 
