@@ -21,6 +21,7 @@ enum disks_fault {
     FAULT_MISSING,
     FAULT_EMPTY,
     FAULT_CUT,
+    FAULT_OTHER_FILE,
     FAULT_OLD,
     FAULT_NO_FOLDER,
     FAULT_OLD_FOLDER,

@@ -7,8 +7,8 @@
 #define TRIES 20 /* to find a fault that changes something */
 
 static const char *const fault_names[FAULTS] = {
-    "bit",    "oldpage", "swapped", "missing", "empty", "cut",   "old",
-    "no-dir", "old-dir", "lost",    "stray",   "eio",   "sector"};
+    "bit", "oldpage", "swapped", "missing", "empty", "cut", "foreign",
+    "old", "no-dir",  "old-dir", "lost",    "stray", "eio", "sector"};
 
 /* A path is of the first kind whose part it has. Files that live shortly weigh more. */
 static const struct {
@@ -161,11 +161,28 @@ static bool change_any_page(struct disks_member *m, enum disks_fault fault,
     return false;
 }
 
+/* The same file of another database; else its own content. */
+static debros_bytes other_file(struct disks_member *m, const char *path)
+{
+    enum disks_kind kind = disks_kind_of(path);
+    bool has_others = kind == KIND_DATABASE || kind == KIND_WAL || kind == KIND_CHECKSUMS;
+    const char *found = path;
+    const char *other;
+    for (size_t i = 0, n = 0;
+         has_others && (other = sim_disk_path(disk_of(m), i)) != NULL; i++) {
+        if (disks_kind_of(other) == kind && disks_pick(m->run, ++n) == 0) {
+            found = other;
+        }
+    }
+    return content_of(disk_of(m), found);
+}
+
 static bool change_file(struct disks_member *m, enum disks_fault fault, const char *path)
 {
     struct dbr_fs *fs = sim_disk_fs(disk_of(m));
     debros_bytes now = content_of(disk_of(m), path);
     debros_bytes wrong = fault == FAULT_OLD ? content_of(m->old, path) : dbr_bytes("", 0);
+    wrong = fault == FAULT_OTHER_FILE ? other_file(m, path) : wrong;
     if (fault == FAULT_CUT && now.len > 0) {
         wrong = dbr_bytes(now.data, (size_t)disks_pick(m->run, now.len));
         if (wrong.len > DBR_PAGE_SIZE && disks_pick(m->run, 2) == 0) {

@@ -166,6 +166,9 @@ static void hit(struct disks_member *m)
     for (int i = 0; i < d->w.config.n_nodes; i++) {
         stop_member(d, i, i == m->node || stop == BLACKOUT ? stop : RUNNING);
     }
+    if (d->w.nodes[m->node].store == NULL) { /* it may have ended by itself */
+        sim_disk_revive(d->w.nodes[m->node].disk);
+    }
     for (int n = disks_pick(d, 2) == 0 ? 1 : 1 + disks_pick(d, 3); n > 0; n--) {
         disks_strike(m);
     }

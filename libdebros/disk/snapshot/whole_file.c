@@ -139,5 +139,10 @@ int dbr_whole_file_check(struct dbr_whole_file *f, const char *old, uint8_t *buf
     if (f->n_pages > f->n_window) {
         dbr_checksums_append(f->fs, f->path, first, buffer, n);
     }
-    return f->n_checked == f->n_pages ? sync_window(f, f->n_pages) : 0;
+    if (f->n_checked < f->n_pages) {
+        return 0;
+    }
+    /* A write may have gone astray. */
+    err = f->fs->ops->truncate(f->fs, f->file, bytes_of(f->n_pages));
+    return err == 0 ? sync_window(f, f->n_pages) : err;
 }
