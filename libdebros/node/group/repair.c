@@ -256,6 +256,10 @@ static void take_damage(struct dbr_group *group, const struct dbr_damage *damage
     bool is_new = damage->n_found != repair->damage.n_found ||
                   damage->n_repaired != repair->damage.n_repaired ||
                   (damage->can_resume && !repair->damage.can_resume);
+    if (before == 0 && damage->n_pages > 0 && damage->n_differing == 0) {
+        dbr_log(group->config.logger, DEBROS_LOG_WARN, MODULE, "%s (check the disk)",
+                damage->what);
+    }
     repair->damage = *damage;
     group->stats.damage_found = damage->n_found;
     group->stats.damage_repaired = damage->n_repaired;
