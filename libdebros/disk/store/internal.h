@@ -66,6 +66,7 @@ struct dbr_namespace {
     atomic_bool differs;  /* this one does not; changed under the store's lock */
     /* When its files are opened: inventory.c. */
     bool was_paged;            /* before the entry that they have */
+    bool has_statements;       /* in the log; after them it is not paged */
     bool is_beyond_checkpoint; /* which names an earlier entry for them */
     struct dbr_fault fault;
     struct dbr_checks checks;

@@ -97,7 +97,8 @@ static bool is_foreign(const struct dbr_store *store, const struct dbr_namespace
 {
     bool is_unexpected = ns->checks.n_damaged > 0;
     if (!ns->is_paged) {
-        return ns->was_paged && is_unexpected && ns != store->system;
+        return ns->was_paged && !ns->has_statements && is_unexpected &&
+               ns != store->system;
     }
     bool has_log = store->logged_at_open != 0 || store->durable != 0;
     return has_log && !dbr_namespace_has_sum(ns) &&

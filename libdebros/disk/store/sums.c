@@ -216,8 +216,14 @@ static void load_entry(struct dbr_store *store, debros_bytes data)
     struct dbr_arena arena;
     struct dbr_sql_entry entry;
     dbr_arena_init(&arena, 0);
-    size_t n = dbr_sql_entry_decode(&entry, &arena, data) == 0 ? entry.n_pages : 0;
-    for (size_t i = 0; i < n; i++) {
+    bool is_good = dbr_sql_entry_decode(&entry, &arena, data) == 0;
+    for (size_t i = 0; is_good && i < entry.n_transactions; i++) {
+        struct dbr_namespace *ns = dbr_namespace_find(store, entry.transactions[i].ns);
+        if (ns != NULL) {
+            ns->has_statements = true;
+        }
+    }
+    for (size_t i = 0; is_good && i < entry.n_pages; i++) {
         const struct dbr_sql_pages *part = &entry.pages[i];
         struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
         if (ns != NULL && part->is_last && part->number <= ns->applied) {
@@ -309,7 +315,6 @@ void dbr_sums_load(struct dbr_store *store)
             (void)store->fs->ops->remove(store->fs, DBR_SUMS_STAMPED_PATH);
         }
         dbr_sums_save(store);
-        return;
     }
     load_stamped(store);
     bool must_read = newest_missing(store) > log->snapshot_index;

@@ -89,8 +89,10 @@ static void enter(struct dbr_scrub_run *run, const char *ns)
 static void count_faults(const struct dbr_group *group, struct dbr_scrub_run *run,
                          uint32_t n, dbr_time now)
 {
-    if (run->n_open == 0 || run->fetched != group->stats.snapshot_bytes_received ||
-        group->resync.n_restores > 0) {
+    /* Questions in vain have bytes too. */
+    bool fetches = run->fetched != group->stats.snapshot_bytes_received &&
+                   !group->repair.has_no_source;
+    if (run->n_open == 0 || fetches || group->resync.n_restores > 0) {
         run->moved_at = now;
     }
     if (n < run->n_open) {
