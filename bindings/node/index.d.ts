@@ -698,12 +698,15 @@ export interface NamespaceSettings {
   /** The time between automatic backups in milliseconds. */
   backup: number;
   readOnly: boolean;
+  /** On rqlite's routes, foreign keys are off by default, as in rqlite. */
+  rqliteNoForeignKeys?: boolean;
 }
 
 /** Times are in milliseconds, and sizes in bytes. See docs/operate/tenants.md. */
 export type NamespaceLimitName =
   | 'maxSize' | 'maxTime' | 'maxMemory' | 'maxTemp' | 'maxSnapshots' | 'maxStreams' | 'maxBackups'
-  | 'maxRequests' | 'maxWatches' | 'maxPatterns' | 'maxConnections' | 'maxCodes' | 'maxGrants';
+  | 'maxRequests' | 'maxWatches' | 'maxPatterns' | 'maxConnections' | 'maxCodes' | 'maxGrants'
+  | 'maxPause';
 
 export type NamespaceLimits = Partial<Record<NamespaceLimitName, number>>;
 

@@ -189,6 +189,10 @@ int show(const Args &args)
                   info.read_only, time_value(info.last_backup), time_value(info.dropped),
                   integer(info.grants.size()), value_of(info, "max_time"),
                   value_of(info, "max_memory"), value_of(info, "max_temp")}};
+    if (info.rqlite_no_foreign_keys) {
+        record.columns.emplace_back("rqlite_no_foreign_keys");
+        record.cells.emplace_back(true);
+    }
     if (info.group != 0) {
         record.columns.emplace_back("group");
         record.cells.push_back(integer(info.group));
@@ -237,7 +241,8 @@ Unit unit_of(const std::string &key)
         {"max_watches", Unit::number},   {"max_patterns", Unit::number},
         {"max_codes", Unit::number},     {"max_connections", Unit::number},
         {"max_grants", Unit::number},    {"groups", Unit::automatic},
-        {"replace_after", Unit::time}};
+        {"replace_after", Unit::time},   {"rqlite_no_foreign_keys", Unit::truth},
+        {"max_pause", Unit::time}};
     bool is_of_limit = is_ceiling(key) && key.rfind("max_", 0) == 0;
     auto found = units.find(is_of_limit ? key.substr(0, key.find('.')) : key);
     return found != units.end() ? found->second : Unit::none;
@@ -251,7 +256,8 @@ std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
     Unit unit = unit_of(key);
     if (at == text.npos || unit == Unit::none) {
         throw UsageError(text + " is not a setting of a namespace: use max_size=SIZE, "
-                                "backup=TIME, read_only=true, or a limit of `debros ns "
+                                "backup=TIME, read_only=true, "
+                                "rqlite_no_foreign_keys=true, or a limit of `debros ns "
                                 "show NAME --limits`; for '*', groups=auto or "
                                 "replace_after=TIME");
     }

@@ -235,6 +235,7 @@ void write_namespace(JsonWriter &json, const debros_ns &req)
     json.key("max_size").natural(info.max_size);
     json.key("backup_ms").natural(info.backup_ms);
     json.key("read_only").boolean(info.read_only);
+    json.key("rqlite_no_foreign_keys").boolean(info.rqlite_no_foreign_keys);
     json.key("last_backup").integer(info.last_backup);
     json.key("dropped").integer(info.dropped);
     write_grants(json, req);

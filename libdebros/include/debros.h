@@ -71,7 +71,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.9.3"
+#define DEBROS_VERSION "0.9.4"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -654,7 +654,8 @@ enum debros_level {
      * leader. Concurrent queries share this check, and nothing is written. */
     DEBROS_LINEARIZABLE,
     /* The writes that this node (a client: its member) has applied. They can be old;
-     * `freshness` limits their age. Needs no leader and no other node. */
+     * `freshness` limits their age. Needs no leader and no other node. A client's member
+     * waits a moment for the last write of this client. */
     DEBROS_NONE,
     /* The writes that the leader has applied, without a check that it is still the
      * leader. A leader that was cut off does not see the writes of its successor, for at
@@ -762,9 +763,9 @@ DEBROS_API const char *debros_sql_message(const debros_req *req);
  *
  * Without flags nobody waits for it. A program that cannot run it again takes the lease
  * on the writer of the namespace: other writes wait until it ends, and so it has no
- * conflict. While others wait, it loses the lease after 1 s without a call, or after 5 s
- * of pauses in total. A call whose time runs out in the queue gets EBUSY with
- * DEBROS_REASON_LOCKED. See docs/use/transactions.md. */
+ * conflict. While others wait, it loses the lease after one pause of max_pause (20 s), or
+ * when its process is silent for 2 s. A call whose time runs out in the queue gets EBUSY
+ * with DEBROS_REASON_LOCKED. See docs/use/transactions.md. */
 typedef uint64_t debros_tx;
 
 enum debros_tx_flag {
@@ -783,7 +784,11 @@ enum debros_tx_flag {
     /* run: takes the lease first, and sees the newest state, like SELECT FOR UPDATE. */
     DEBROS_TX_FOR_UPDATE = 32,
     /* run: debros_sql_describe(), with the schema that the transaction sees. */
-    DEBROS_TX_DESCRIBE = 64
+    DEBROS_TX_DESCRIBE = 64,
+    /* begin, beside another flag: the calls come from another process, for example by
+     * HTTP. Nothing shows that it is alive, so a pause may take at most 5 s. No write
+     * passes it because of a debros_tx_scope. */
+    DEBROS_TX_REMOTE = 128
 };
 
 /* Begins a transaction in req->ns, without a request to the cluster. *tx is set when this
@@ -810,6 +815,27 @@ DEBROS_API int debros_tx_rollback(debros_node *node, debros_tx tx, debros_sql *r
 /* False if the transaction has ended, or if an error has left nothing but its rollback.
  * In the callback of debros_tx_run(), it already knows the outcome of this call. */
 DEBROS_API bool debros_tx_is_open(debros_node *node, debros_tx tx);
+
+#define DEBROS_TX_SCOPE_MAX 4
+
+/* The transactions that cannot go on while a thread or task waits. If one of them holds
+ * the lease and pauses, the writes and transactions of this thread go first. They can use
+ * any node of the process.
+ *
+ * Each thread has a scope. debros_tx_run() without a callback adds its transaction, and
+ * the commit or rollback removes it. A callback runs in the scope of its call, with the
+ * transaction of this call. So only a program with its own scheduler needs these calls.
+ */
+typedef struct debros_tx_scope {
+    debros_tx txs[DEBROS_TX_SCOPE_MAX]; /* 0: none */
+    debros_msec pause; /* of the holder, after which they go first. 0: 1 s, or 100 ms for
+                          a call without a callback */
+} debros_tx_scope;
+
+/* Exchanges *scope with the scope of this thread. */
+DEBROS_API void debros_tx_scope_swap(debros_tx_scope *scope);
+/* Adds `tx` to the scope of this thread. A full scope loses the one added longest ago. */
+DEBROS_API void debros_tx_scope_add(debros_tx tx);
 
 /* ---- Backups --------------------------------------------------------------- */
 
@@ -929,7 +955,7 @@ typedef struct debros_status {
     const debros_lease *leases;
     size_t n_leases;
     /* Leases that this node has taken from their holders since its start: */
-    uint64_t leases_lost_idle;         /* after a pause, or after too many */
+    uint64_t leases_lost_idle;         /* after a long pause, or silence */
     uint64_t leases_lost_disconnected; /* when their connection closed */
     uint32_t groups;                   /* of the cluster, above 0 */
     const debros_replica_status *replicas;
@@ -1173,6 +1199,7 @@ typedef struct debros_ns_info {
     size_t n_partitions;              /* 0: its keys are in the namespace itself */
     uint64_t moves_to;                /* show: the group to which it moves now; 0: none */
     bool auto_groups;                 /* show of "*", group_list: the setting "groups" */
+    bool rqlite_no_foreign_keys;      /* show: the setting with this name */
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -1184,9 +1211,10 @@ struct debros_ns {
     const char *peer;    /* a peer id; to cancel a code or a token: its id or its text */
     const char *roles;   /* grant, code, token: "writer", "reader,publisher" */
     const char *note;    /* grant, token: at most 200 bytes; can be NULL */
-    const char *setting; /* set: "backup" (ms), "read_only" (1), the name of a
-                            debros_ns_limit, or that name and ".ceiling". For "*" also
-                            "groups" (1: auto) and "replace_after" (ms) */
+    const char *setting; /* set: "backup" (ms), "read_only" (1), "rqlite_no_foreign_keys"
+                            (1), the name of a debros_ns_limit, or that name and
+                            ".ceiling". For "*" also "groups" (1: auto) and
+                            "replace_after" (ms) */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
     uint32_t ttl_s;      /* grant_for, token; code: 0: 7 days; at most 365 days */
@@ -1289,7 +1317,8 @@ typedef struct debros_request_info {
     uint64_t rows;     /* a slow request: that it has returned or changed */
     int64_t ended_ms;  /* a slow request: Unix time in milliseconds; otherwise 0 */
     int status;        /* a slow request: 0, or its error */
-    uint64_t reserved[4];
+    uint64_t blocks;   /* the holder of a lease: so many requests wait for it */
+    uint64_t reserved[3];
 } debros_request_info;
 
 typedef struct debros_requests debros_requests;

@@ -26,11 +26,13 @@ const LIMITS = {
   maxConnections: 'max_connections',
   maxCodes: 'max_codes',
   maxGrants: 'max_grants',
+  maxPause: 'max_pause',
 };
 const SETTINGS = {
   ...LIMITS,
   backup: 'backup',
   readOnly: 'read_only',
+  rqliteNoForeignKeys: 'rqlite_no_foreign_keys',
   autoGroups: 'groups',
   replaceAfter: 'replace_after',
 };

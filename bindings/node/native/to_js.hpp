@@ -382,6 +382,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
                                                                         info.group);
     object("partitionGroups", info.partition_groups);
     object("movesTo", info.moves_to)("autoGroups", info.auto_groups);
+    object("rqliteNoForeignKeys", info.rqlite_no_foreign_keys);
     object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
     object("lastBackup", date_or_null(env, info.last_backup))("limits", info.limits);
     return object("dropped", date_or_null(env, info.dropped))("grants", info.grants);

@@ -99,6 +99,8 @@ class AsyncRoles:
         max_connections: int | None = None,
         max_codes: int | None = None,
         max_grants: int | None = None,
+        max_pause: float | None = None,
+        rqlite_no_foreign_keys: bool | None = None,
         ceilings: Mapping[str, float] | None = None,
         auto_groups: bool | None = None,
         replace_after: float | None = None,
@@ -124,6 +126,7 @@ class AsyncRoles:
             "max_connections": max_connections,
             "max_codes": max_codes,
             "max_grants": max_grants,
+            "max_pause": max_pause,
         }
         settings: dict[str, Any] = {}
         for limit, ceiling in (ceilings or {}).items():
@@ -131,11 +134,12 @@ class AsyncRoles:
                 raise TypeError(f"there is no limit {limit!r}; there are: {', '.join(limits)}")
             settings[f"{limit}.ceiling"] = ceiling
         settings |= {**limits, "backup": backup, "read_only": read_only}
+        settings["rqlite_no_foreign_keys"] = rqlite_no_foreign_keys
         settings |= {"groups": auto_groups, "replace_after": replace_after}
         for setting, value in settings.items():
             if value is not None:
                 is_time = setting in ("backup", "replace_after") or setting.startswith(
-                    "max_time"
+                    ("max_time", "max_pause")
                 )
                 number = _round_up(value * 1000) if is_time else value
                 await self._native.set_namespace(name, setting, number)

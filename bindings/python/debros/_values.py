@@ -557,6 +557,8 @@ class NamespaceInfo(_NamespaceInfo):
     """The group to which it moves now; 0: none. It is no item of the tuple."""
     auto_groups: bool = False
     """The setting of the name "*". It is no item of the tuple."""
+    rqlite_no_foreign_keys: bool = False
+    """On rqlite's routes, foreign keys are off by default. It is no item of the tuple."""
 
 
 class _Backup(NamedTuple):

@@ -122,6 +122,7 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
     shown.attr("group") = info.group;
     shown.attr("moves_to") = info.moves_to;
     shown.attr("auto_groups") = info.auto_groups;
+    shown.attr("rqlite_no_foreign_keys") = info.rqlite_no_foreign_keys;
     py::list groups;
     for (std::uint64_t group : info.partition_groups) {
         groups.append(group);

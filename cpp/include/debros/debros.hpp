@@ -309,8 +309,8 @@ class Node
         return manage<NamespaceInfo, detail::read_ns_info>(debros_ns_show,
                                                            {std::move(name)});
     }
-    // Sets "backup" (ms), "read_only" (1), a NamespaceLimit such as "max_size", or its
-    // ceiling, such as "max_size.ceiling". 0 removes the setting.
+    // Sets "backup" (ms), "read_only" (1), "rqlite_no_foreign_keys" (1), a NamespaceLimit
+    // such as "max_size", or its ceiling, such as "max_size.ceiling". 0 removes it.
     Operation<Done> set_namespace(std::string name, std::string setting,
                                   std::uint64_t value)
     {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "runtime/call.h"
 #include "runtime/open_transactions.h"
+#include "runtime/tx_scope.h"
 
 static bool takes(enum dbr_request_type type, unsigned flags)
 {
@@ -12,6 +13,7 @@ static bool takes(enum dbr_request_type type, unsigned flags)
         return (flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_FOR_UPDATE |
                                     DEBROS_TX_DESCRIBE)) == 0;
     }
+    flags &= ~(unsigned)DEBROS_TX_REMOTE;
     return flags == 0 || flags == DEBROS_TX_READ_ONLY || flags == DEBROS_TX_DEFERRED ||
            flags == DEBROS_TX_IMMEDIATE || flags == DEBROS_TX_READ_COMMITTED;
 }
@@ -84,4 +86,15 @@ bool debros_tx_is_open(debros_node *node, debros_tx tx)
 {
     dbr_assert(node != NULL);
     return dbr_open_transactions_has(node, tx);
+}
+
+void debros_tx_scope_swap(debros_tx_scope *scope)
+{
+    dbr_assert(scope != NULL);
+    dbr_tx_scope_swap(scope);
+}
+
+void debros_tx_scope_add(debros_tx tx)
+{
+    dbr_tx_scope_add(tx);
 }

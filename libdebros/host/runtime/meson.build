@@ -46,6 +46,7 @@ runtime_sources = files(
   'start.c',
   'storage.c',
   'submit.c',
+  'tx_scope.c',
   'worker_apply.c',
   'worker_jobs.c',
   'worker_log.c',

@@ -89,6 +89,8 @@ static void read_number(debros_ns_info *info, debros_bytes name, int64_t value)
     }
     if (dbr_bytes_equal(name, dbr_bytes_str("read_only"))) {
         info->read_only = value != 0;
+    } else if (dbr_bytes_equal(name, dbr_bytes_str("rqlite_no_foreign_keys"))) {
+        info->rqlite_no_foreign_keys = value != 0;
     } else if (dbr_bytes_equal(name, dbr_bytes_str("groups"))) {
         info->auto_groups = value != 0;
     }

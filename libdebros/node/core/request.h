@@ -128,6 +128,7 @@ struct dbr_request {
     bool reads_system; /* QUERY: see dbr_sql_query_system(). It is never on the wire */
     debros_tx tx;
     unsigned tx_flags;
+    struct dbr_lease_scope scope; /* EXEC, TX_* */
     bool is_write;       /* TX_RUN: it is certain, so no reader is asked first */
                          /* NS_*: `target` is the namespace, and no text is NULL. */
     const char *subject; /* a peer id, a token or its id, or the name of a setting */

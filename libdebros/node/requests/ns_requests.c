@@ -37,6 +37,7 @@ static const struct {
 } settings[] = {
     {"backup", 1000, UINT32_MAX, "1 second to 49 days"},
     {"read_only", 1, 1, "1"},
+    {"rqlite_no_foreign_keys", 1, 1, "1"},
     {"last_backup", 1, INT64_MAX, "a Unix time"}, /* set by api/auto_backup.c */
 };
 
@@ -147,8 +148,9 @@ static bool has_setting(struct dbr_core *core, struct dbr_operation *op,
         }
     }
     return invalid(core, op, now,
-                   "\"%.64s\" is not a setting of a namespace: use backup, read_only, or "
-                   "a limit such as max_size (debros ns show --limits)",
+                   "\"%.64s\" is not a setting of a namespace: use backup, read_only, "
+                   "rqlite_no_foreign_keys, or a limit such as max_size (debros ns show "
+                   "--limits)",
                    name);
 }
 

@@ -118,7 +118,8 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
     if (tx != NULL) {
         tx->id = request->tx;
         tx->caller = op->caller;
-        tx->mode = request->tx_flags & ~(unsigned)DEBROS_TX_NO_INSERT_ID;
+        tx->mode =
+            request->tx_flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_REMOTE);
         tx->ends_at = dbr_time_add(now, DBR_TX_AGE_MS);
         tx->seed = dbr_rng_u64(core->rng) | 1;
         (void)snprintf(tx->ns, sizeof(tx->ns), "%s", request->ns);

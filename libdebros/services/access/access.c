@@ -140,6 +140,8 @@ static bool add_number(struct dbr_access *access, debros_bytes name, debros_byte
         ns->erasing = value;
     } else if (is_text(setting, "read_only")) {
         ns->read_only = value;
+    } else if (is_text(setting, "rqlite_no_foreign_keys")) {
+        ns->rqlite_no_foreign_keys = value != 0;
     } else if (is_text(setting, "backup")) {
         ns->backup = value;
     } else if (is_text(setting, "last_backup")) {

@@ -68,6 +68,7 @@ struct dbr_access_namespace {
     uint64_t dropped; /* Unix time */
     uint64_t erasing; /* the log index from which on it cannot come back */
     uint64_t read_only;
+    bool rqlite_no_foreign_keys;
     uint64_t backup; /* ms between two automatic backups */
     uint64_t last_backup; /* Unix time */
     uint32_t group;       /* only in the table of group 0; it outlives the namespace */

@@ -25,6 +25,8 @@ static const struct dbr_limit_kind kinds[DBR_LIMITS] = {
     [DBR_LIMIT_CONNECTIONS] = SLOTS("max_connections"),
     [DBR_LIMIT_CODES] = SLOTS("max_codes"),
     [DBR_LIMIT_GRANTS] = SLOTS("max_grants"),
+    [DBR_LIMIT_PAUSE] = {"max_pause", "ms", 100, 300000, "100 ms to 5 minutes",
+                         DBR_MAX_PAUSE_DEFAULT_MS, DBR_SET_BY_ADMIN},
 };
 
 const struct dbr_limit_kind *dbr_limit_kind(enum dbr_limit limit)

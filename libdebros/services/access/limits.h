@@ -17,6 +17,7 @@
 #define DBR_MAX_TIME_DEFAULT_MS 60000u
 #define DBR_MAX_MEMORY_DEFAULT  (UINT64_C(464) << 20) /* seven of the largest values */
 #define DBR_MAX_TEMP_DEFAULT    (UINT64_C(1) << 30)
+#define DBR_MAX_PAUSE_DEFAULT_MS 20000u
 
 enum dbr_limit {
     DBR_LIMIT_TIME,   /* of a statement, in ms */
@@ -33,6 +34,7 @@ enum dbr_limit {
     DBR_LIMIT_CONNECTIONS,
     DBR_LIMIT_CODES,
     DBR_LIMIT_GRANTS,
+    DBR_LIMIT_PAUSE, /* of the holder of the lease, in ms: see sql/lease.h */
     DBR_LIMITS
 };
 

@@ -63,7 +63,17 @@ enum dbr_lease_wish {
     DBR_LEASE_HELD,     /* wanted, and an earlier call has had it */
     DBR_LEASE_NEEDED,   /* held, and the transaction is too large to be replayed */
     DBR_LEASE_DONE,     /* the transaction ends without a commit */
-    DBR_LEASE_ANNOUNCED /* from the leader to a voter: the namespace uses leases */
+    DBR_LEASE_ANNOUNCED, /* from the leader to a voter: the namespace uses leases */
+    DBR_LEASE_ALIVE      /* a heartbeat of a holder between two calls */
+};
+
+/* Where a request comes from, for the lease. A tag names a transaction for all nodes of
+ * its process. All is 0 if a client or member before 0.9.4 has sent the request. */
+struct dbr_lease_scope {
+    uint32_t tag;                        /* of its transaction, which sends heartbeats */
+    uint32_t max_pause_ms;               /* of that one; 0: as its namespace says */
+    uint32_t outer[DEBROS_TX_SCOPE_MAX]; /* tags of those that wait for this request */
+    uint32_t pass_ms;                    /* it passes them after a pause of this length */
 };
 
 /* All statements run in one transaction, or none of them does. */
@@ -78,6 +88,7 @@ struct dbr_sql_transaction {
     uint32_t stamp;     /* the same */
     uint32_t partitions; /* the same */
     enum dbr_lease_wish lease;
+    struct dbr_lease_scope scope;
     struct dbr_caller caller;
     bool is_restricted; /* the leader has found that the caller is not an admin */
     const char *ns;
@@ -165,6 +176,8 @@ struct dbr_sql_read {
     struct dbr_caller caller; /* of a request that a member passes on */
     uint64_t owner;           /* the same; see sql/owners.h */
     enum dbr_lease_wish lease;
+    struct dbr_lease_scope scope;
+    uint64_t own_index; /* the last write of its client: see sql/own_writes.h */
     bool may_be_near; /* see near.h; it does not travel */
     uint32_t group;   /* 0: that of the namespace. Only members name one */
     uint32_t partitions; /* the count by which `ns` was chosen: sql/partition_check.h */

@@ -103,6 +103,11 @@ class Call : public Canceler::Target
     // The request of the C library, for answer().
     virtual const void *request() const noexcept = 0;
 
+    // This thread will wait for the result, although the call has a callback.
+    virtual void expect_wait() const noexcept
+    {
+    }
+
     // `done` runs once, with the call and its status.
     template <typename F> static void start(const std::shared_ptr<Call> &call, F done)
     {
@@ -287,6 +292,7 @@ template <typename T> class [[nodiscard]] Operation
     {
         std::promise<T> promise;
         std::future<T> future = promise.get_future();
+        call_->expect_wait();
         detail::Call::start(call_, [read = read_, promise = std::move(promise)](
                                        detail::Call &call, int status) mutable {
             if (status == 0) {

@@ -20,6 +20,8 @@ struct RequestInfo {
     std::uint64_t rows = 0; // that it has returned or changed
     UnixTime ended{};
     int status = 0; // or its error
+    // Only of the holder of a lease:
+    std::uint64_t blocks = 0; // so many requests wait for it
 };
 
 struct RequestList {
@@ -50,7 +52,7 @@ inline RequestList read_requests(const debros_requests &req)
         list.requests.push_back(
             {text(r.id), text(r.member), text(r.caller), text(r.ns), text(r.kind),
              text(r.state), text(r.sql), std::chrono::milliseconds(r.age_ms), r.rows,
-             UnixTime(std::chrono::milliseconds(r.ended_ms)), r.status});
+             UnixTime(std::chrono::milliseconds(r.ended_ms)), r.status, r.blocks});
     }
     return list;
 }

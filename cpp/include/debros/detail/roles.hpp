@@ -56,6 +56,7 @@ struct NamespaceInfo {
     std::vector<std::uint64_t> partition_groups{}; // empty: it has no partitions
     std::uint64_t moves_to = 0; // the group to which it moves now; 0: none
     bool auto_groups = false;   // of "*": the setting "groups"
+    bool rqlite_no_foreign_keys = false;
 };
 
 // See debros_replica.
@@ -211,7 +212,8 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             info.group,
             {info.partition_groups, info.partition_groups + info.n_partitions},
             info.moves_to,
-            info.auto_groups};
+            info.auto_groups,
+            info.rqlite_no_foreign_keys};
 }
 
 inline std::uint64_t read_group(const debros_ns &req)

@@ -70,6 +70,12 @@ class TxCall final : public Call
     {
         return in_.id;
     }
+    void expect_wait() const noexcept override
+    {
+        if (step_ == runs) {
+            debros_tx_scope_add(in_.id);
+        }
+    }
 
   private:
     static void completed(debros_sql *req, int status)
