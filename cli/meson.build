@@ -13,7 +13,7 @@ edit_args = dep_edit.found() ? ['-DHAVE_LIBEDIT'] : []
 dep_debros_headers = dep_debros_cpp.partial_dependency(includes: true, compile_args: true)
 dep_yaml = dependency('yaml-0.1', version: '>=0.2')
 cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
-  gateway_deps, declare_dependency(include_directories: gateway_inc)]
+  dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
 # Each of these groups is compiled as one file: scripts/join-sources says why.
 cli_sources = []
@@ -46,9 +46,9 @@ foreach group, sources : {
   'process': ['process/descendants.cpp', 'process/dev_cluster.cpp', 'process/dev_http.cpp',
     'process/job_watch.cpp', 'process/last_ports.cpp', 'process/node_http.cpp',
     'process/process.cpp', 'process/signals.cpp', 'process/supervisor.cpp'],
-  'sqltext': ['sqltext/quoted.cpp', 'sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
-    'sqltext/splitter.cpp', 'sqltext/sql_tokens.cpp', 'sqltext/sqlite3_script.cpp',
-    'sqltext/table_rebuild.cpp', 'sqltext/write_counters.cpp'],
+  'sqltext': ['sqltext/script_file.cpp', 'sqltext/script_keeper.cpp',
+    'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
+    'sqltext/table_rebuild.cpp'],
 }
   cli_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])

@@ -4,7 +4,7 @@
 #include "errors.hpp"
 #include "load/json_columns.hpp"
 #include "output/progress.hpp"
-#include "sqltext/sql_tokens.hpp"
+#include "sqltext/splitter.hpp"
 
 #include <algorithm>
 

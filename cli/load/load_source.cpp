@@ -7,7 +7,6 @@
 #include "load/load_json.hpp"
 #include "load/load_script.hpp"
 #include "sqltext/splitter.hpp"
-#include "sqltext/sql_tokens.hpp"
 
 #include <algorithm>
 #include <filesystem>

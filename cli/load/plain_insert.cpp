@@ -1,6 +1,6 @@
 #include "load/plain_insert.hpp"
 
-#include "sqltext/sql_tokens.hpp"
+#include "sqltext/splitter.hpp"
 
 #include <charconv>
 

@@ -1,7 +1,6 @@
 #include "migrations/migration_parts.hpp"
 
 #include "options.hpp"
-#include "sqltext/quoted.hpp"
 #include "sqltext/splitter.hpp"
 
 #include <algorithm>
@@ -141,12 +140,14 @@ std::vector<Comment> comments_of(const std::string &text)
         comments.push_back({begin, end, words, direction_of(words)});
     };
     for (size_t at = 0; at < text.size();) {
-        size_t end = is_hash_line(text, at) ? std::min(text.find('\n', at), text.size())
-                                            : comment_end(text, at);
-        if (end > at) {
+        SqlToken token = next_token(std::string_view(text).substr(at));
+        bool is_line = is_hash_line(text, at) || token.text.substr(0, 2) == "--";
+        size_t end =
+            is_line ? std::min(text.find('\n', at), text.size()) : at + token.text.size();
+        if (is_line || token.text.substr(0, 2) == "/*") {
             add(at, end);
         }
-        at = std::max({at + 1, end, quoted_end(text, at)});
+        at = std::max(at + 1, end);
     }
     return comments;
 }

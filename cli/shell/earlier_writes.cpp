@@ -21,16 +21,11 @@ bool writes(const std::string &verb)
 
 std::vector<std::string> EarlierWrites::filled(std::vector<std::string> transaction) const
 {
-    bool has_inserted = false;
-    bool has_written = false;
+    session::Earlier earlier;
     for (auto &sql : transaction) {
-        std::string verb = first_keyword(sql);
-        if (verb != "CREATE" &&
-            has_empty_call(sql)) { // a trigger calls the function later
-            sql = fill_counters(sql, counters_, has_inserted, has_written);
-        }
-        has_inserted = has_inserted || inserts(verb);
-        has_written = has_written || writes(verb);
+        session::SharedText text = session::parse(sql);
+        sql = text->reads_counters ? fill_counters(*text, counters_, earlier) : sql;
+        earlier.note(*text);
     }
     return transaction;
 }

@@ -1,7 +1,7 @@
 // Replaces functions whose results SQLite keeps for each connection. For the user the
 // shell is one connection, but each request is a transaction of its own.
 #pragma once
-#include "sqltext/write_counters.hpp"
+#include "session/counters.hpp"
 
 #include <debros/debros.hpp>
 
@@ -21,7 +21,7 @@ class EarlierWrites
               const std::vector<debros::Rows> &results);
 
   private:
-    WriteCounters counters_;
+    session::Counters counters_;
 };
 
 } // namespace cli

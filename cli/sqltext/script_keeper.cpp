@@ -1,7 +1,6 @@
 #include "sqltext/script_keeper.hpp"
 
 #include "sqltext/splitter.hpp"
-#include "sqltext/sql_tokens.hpp"
 #include "sqltext/table_rebuild.hpp"
 
 #include <algorithm>

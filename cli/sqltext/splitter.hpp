@@ -1,8 +1,8 @@
-// Splits SQL text into statements by the rules of sqlite3_complete(): ';' ends a
-// statement unless it is in a string, a quoted name, a comment, or the body of CREATE
-// TRIGGER. A line that begins with '.' or '#' counts as one statement, as in the program
-// sqlite3.
+// Splits SQL text into statements, with the scanner of the session.
 #pragma once
+#include "session/piece.hpp"
+#include "session/tokens.hpp"
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,14 +10,12 @@
 namespace cli
 {
 
-// The first statement of a text, beginning at `begin`.
-struct Piece {
-    size_t begin;
-    size_t size; // without the ';' and the text after it; 0: there is none
-    size_t next; // where the rest of the text begins
-    bool ends; // false: more text could make it longer
-};
-Piece first_piece(std::string_view sql);
+using session::first_piece;
+using session::is_sql_space;
+using session::next_token;
+using session::Piece;
+using session::SqlToken;
+using session::upper_case;
 
 struct ScriptStatement {
     std::string sql;

@@ -3,7 +3,7 @@
 #include "byte_text.hpp"
 #include "encoding.hpp"
 #include "errors.hpp"
-#include "sqltext/sql_tokens.hpp"
+#include "sqltext/splitter.hpp"
 
 #include <algorithm>
 #include <charconv>

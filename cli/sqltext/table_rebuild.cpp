@@ -1,7 +1,7 @@
 #include "sqltext/table_rebuild.hpp"
 
 #include "sqltext/script_keeper.hpp"
-#include "sqltext/sql_tokens.hpp"
+#include "sqltext/splitter.hpp"
 
 #include <map>
 

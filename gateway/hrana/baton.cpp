@@ -13,7 +13,7 @@ namespace gateway::hrana
 // A client can write its own counters. Adding to them must not overflow.
 constexpr std::int64_t max_total_changes = INT64_MAX / 2;
 
-std::string stateless_baton(const cli::WriteCounters &counters)
+std::string stateless_baton(const session::Counters &counters)
 {
     if (counters.last_insert_id == 0 && counters.changes == 0 &&
         counters.total_changes == 0) {
@@ -24,9 +24,9 @@ std::string stateless_baton(const cli::WriteCounters &counters)
            std::to_string(counters.total_changes);
 }
 
-std::optional<cli::WriteCounters> counters_of(std::string_view baton)
+std::optional<session::Counters> counters_of(std::string_view baton)
 {
-    cli::WriteCounters counters;
+    session::Counters counters;
     if (baton.empty() || baton == "0") {
         return counters;
     }

@@ -1,7 +1,7 @@
 #include "gateway/rqlite/options.hpp"
 
 #include "gateway/http/refusal.hpp"
-#include "sqltext/sql_tokens.hpp"
+#include "session/tokens.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -52,7 +52,7 @@ debros_msec duration_option(const Target &target, const char *name)
 // "strong" promises no more than "linearizable". An unknown word weakens nothing.
 debros_level level_option(const Target &target)
 {
-    std::string level = cli::upper_case(target.parameter("level").value_or(""));
+    std::string level = session::upper_case(target.parameter("level").value_or(""));
     if (level == "NONE") {
         return DEBROS_NONE;
     }

@@ -1,7 +1,7 @@
 #include "gateway/rqlite/request.hpp"
 
 #include "gateway/http/json_writer.hpp"
-#include "sqltext/sql_tokens.hpp"
+#include "session/tokens.hpp"
 
 #include <charconv>
 #include <optional>
@@ -246,7 +246,7 @@ Request read_plain(std::string_view sql)
 bool is_plain(std::string_view content_type, std::string_view body)
 {
     constexpr std::string_view plain = "TEXT/PLAIN";
-    if (cli::upper_case(content_type.substr(0, plain.size())) != plain) {
+    if (session::upper_case(content_type.substr(0, plain.size())) != plain) {
         return false;
     }
     std::size_t first = body.find_first_not_of(" \t\r\n\xef\xbb\xbf");

@@ -58,11 +58,6 @@ int sqlite_code(const Error &error)
     }
 }
 
-bool breaks_constraint(const Error &error)
-{
-    return (sqlite_code(error) & 0xFF) == sqlite_constraint;
-}
-
 const char *sqlite_code_name(int code)
 {
     static const char *const primary[] = {

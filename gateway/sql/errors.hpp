@@ -9,7 +9,6 @@ namespace gateway::sql
 // SQLITE_BUSY, a missing role SQLITE_AUTH. 0 if SQLite has no such error, and if the
 // write may have been applied.
 int sqlite_code(const Error &error);
-bool breaks_constraint(const Error &error);
 
 // Such as "SQLITE_CONSTRAINT_UNIQUE". The name of the primary code, if the extended one
 // is not known.

@@ -1,10 +1,8 @@
-// Looks like one SQLite connection: transactions, savepoints, settings and the id of the
-// last row last over several calls, and over several HTTP requests.
+// Drives a session (session/session.hpp) for the HTTP requests of one stream.
 #pragma once
 #include "gateway/http/exchange.hpp"
-#include "gateway/sql/script.hpp"
 #include "gateway/sql/statement.hpp"
-#include "sqltext/write_counters.hpp"
+#include "session/session.hpp"
 
 #include <debros.h>
 
@@ -29,7 +27,7 @@ struct Options {
     bool only_reads = false;
 };
 
-using Counters = cli::WriteCounters;
+using Counters = session::Counters;
 
 // It is valid until the function that gets it returns.
 struct Outcome {
@@ -68,24 +66,35 @@ class Session : public std::enable_shared_from_this<Session>
     void describe(Exchange &exchange, const SharedText &text, Done done);
     // Ends the transaction, if there is one. No call may be running.
     void roll_back();
+    // While this is set, DROP TABLE runs without foreign keys.
+    void keep_child_rows(bool keeps)
+    {
+        machine_.keep_child_rows(keeps);
+    }
 
     bool in_transaction() const
     {
-        return tx_.id != 0;
+        return machine_.in_transaction();
     }
     // The cluster has ended the transaction, and the client has got that error.
     bool is_aborted() const
     {
-        return static_cast<bool>(tx_.abort);
+        return machine_.is_aborted();
     }
     // Whether a new session with the same counters would behave differently.
-    bool has_state() const;
-    bool is_on(Setting setting) const;
+    bool has_state() const
+    {
+        return machine_.has_state();
+    }
+    bool is_on(Setting setting) const
+    {
+        return machine_.is_on(setting);
+    }
     // Whether debros_sql_stream() gives the same rows as run(), unless it writes.
     bool can_stream(const Text &text) const;
     const Counters &counters() const
     {
-        return counters_;
+        return machine_.state().counters;
     }
     const std::shared_ptr<Caller> &caller() const
     {
@@ -99,47 +108,20 @@ class Session : public std::enable_shared_from_this<Session>
   private:
     using Submit = CallOf<debros_sql>::Submit;
 
-    Error refusal_of(const Text &text) const;
-    Outcome refusal_of(const Statement *statements, std::size_t n) const;
-    void begin(Exchange &exchange, Begin how, Done done);
-    void commit(Exchange &exchange, Done done);
-    void set(const Text &text);
-    void open_savepoint(Exchange &exchange, const Text &text, Done done);
-    bool undoes_all(const Text &text) const;
-    void end_savepoint(Exchange &exchange, const Text &text, Done done);
-    void run_alone(Exchange &exchange, const Statement &statement, Done done);
-    void run_inside(Exchange &exchange, const Statement &statement, Done done);
-    void add_settings(unsigned which);
-    void add(const Statement &statement);
-    // Sends `script_`. `done` gets the results of its statements from `first` on.
-    void send(Exchange &exchange, const Submit &submit, std::size_t first, Done done);
-    void send_inside(Exchange &exchange, unsigned flags, std::size_t first, Done done);
-    void note_error(const Error &error);
-    void note_failed_write(const Text &text, const Error &error);
-    void note_write(const Text &text, const debros_result &result);
-    void forget_transaction();
+    // `statements` has the values for the texts of the step; null: there are none.
+    void drive(Exchange &exchange, session::Step step, const Statement *statements,
+               Done done);
+    Submit submit_of(const session::Step &step);
+    void take(Exchange &exchange, const debros_sql &sent, Error error, const Done &done);
+    void roll_back_for(const session::Step &step);
 
     std::shared_ptr<Caller> caller_;
     std::string ns_;
     Options options_;
-    Counters counters_;
-    unsigned settings_; // a bit for each Setting that is on
-    Script script_;     // of the running call
-    // In SQLite, a transaction is still open after a failed COMMIT.
-    bool expects_rollback_ = false;
-
-    // Settings and savepoints go to the leader with the next write. So they work for a
-    // reader too, and take no lease.
-    struct Transaction {
-        debros_tx id = 0;
-        Error abort; // why the cluster has ended it
-        unsigned unsent_settings = 0;
-        std::vector<std::string> savepoints;
-        std::size_t n_sent_savepoints = 0;
-        bool began_with_savepoint = false;
-        bool changes_schema = false;
-        bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF
-    } tx_;
+    session::Session machine_;
+    debros_tx tx_ = 0;
+    session::Step step_;                 // of the running call,
+    std::vector<debros_statement> sent_; // and its statements
 };
 
 } // namespace gateway::sql

@@ -1,7 +1,7 @@
 // SQL for a session of the gateway: each part of a text is one statement, and each name
 // of a parameter has a place.
 #include "gateway/sql/statement.hpp"
-#include "sqltext/write_counters.hpp"
+#include "session/counters.hpp"
 #include "target.h"
 
 #include <cstdlib>
@@ -26,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                  statement.values.size() != text->n_parameters)) {
                 std::abort();
             }
-            (void)cli::fill_counters(text->sql, {}, false, false);
+            (void)session::fill_counters(*text, {}, {});
         }
     } catch (const gateway::Refusal &) {
         return 0;

@@ -126,8 +126,7 @@ CLIENTS = {
 CLI_FOLDERS = ['config', 'output', 'sqltext', 'process', 'load', 'migrations', 'shell', 'commands']
 
 # The gateway is a part of the program. It may include only these headers of cli/.
-CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp', 'sqltext/quoted.hpp', 'sqltext/splitter.hpp',
-                   'sqltext/sql_tokens.hpp', 'sqltext/write_counters.hpp']
+CLI_FOR_GATEWAY = ['byte_text.hpp', 'encoding.hpp']
 
 # Folders whose files call each other only downwards: a circle of them is one large file.
 # Each item is a group of folders that are looked at as one.

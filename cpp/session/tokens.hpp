@@ -4,8 +4,11 @@
 #include <string>
 #include <string_view>
 
-namespace cli
+namespace session
 {
+
+// A statement that begins with it, after DEBROS_STRICT_NAMES, has a case-sensitive LIKE.
+constexpr std::string_view like_mark = "/*case_sensitive_like*/";
 
 struct SqlToken {
     enum Kind {
@@ -23,7 +26,8 @@ struct SqlToken {
 // Returns the token at the beginning of `sql`.
 SqlToken next_token(std::string_view sql);
 
+bool is_keyword(const SqlToken &token, std::string_view capitals);
 bool is_sql_space(char c);
 std::string upper_case(std::string_view text);
 
-} // namespace cli
+} // namespace session

@@ -1,6 +1,8 @@
-#include "sqltext/sql_tokens.hpp"
+#include "session/tokens.hpp"
 
-namespace cli
+#include <algorithm>
+
+namespace session
 {
 namespace
 {
@@ -63,6 +65,16 @@ SqlToken next_token(std::string_view sql)
     return {SqlToken::word, sql.substr(0, n)};
 }
 
+bool is_keyword(const SqlToken &token, std::string_view capitals)
+{
+    auto is_same = [](char c, char capital) {
+        return (c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c) == capital;
+    };
+    return token.kind == SqlToken::word &&
+           std::equal(token.text.begin(), token.text.end(), capitals.begin(),
+                      capitals.end(), is_same);
+}
+
 bool is_sql_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f';
@@ -77,4 +89,4 @@ std::string upper_case(std::string_view text)
     return out;
 }
 
-} // namespace cli
+} // namespace session

@@ -1,0 +1,162 @@
+#include "session/counters.hpp"
+
+#include "session/tokens.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <vector>
+
+namespace session
+{
+namespace
+{
+
+// A name repeats the text of its column, and so of all columns inside it.
+constexpr std::size_t max_named_depth = 4;
+
+bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words)
+{
+    return std::any_of(words.begin(), words.end(), [&token](std::string_view word) {
+        return token.text == word || is_keyword(token, word);
+    });
+}
+
+SqlToken take_token(std::string_view &rest)
+{
+    SqlToken token{};
+    do {
+        token = next_token(rest);
+        rest.remove_prefix(token.text.size());
+    } while (token.kind == SqlToken::blank);
+    return token;
+}
+
+// Empty: the call stays. A plain number would name a column in ORDER BY.
+std::string expression_for(const SqlToken &function, const Text &text,
+                           const Counters &counters, Earlier earlier)
+{
+    if (is_keyword(function, "CHANGES") && !earlier.writes) {
+        return "(" + std::to_string(counters.changes) + " + 0)";
+    }
+    if (is_keyword(function, "TOTAL_CHANGES")) {
+        return "(" + std::to_string(counters.total_changes) +
+               (earlier.writes ? " + total_changes())" : " + 0)");
+    }
+    if (!is_keyword(function, "LAST_INSERT_ROWID")) {
+        return "";
+    }
+    // The leader has 0 until the transaction inserts a row, perhaps in this statement.
+    // With brackets it does not refuse the call: see sql/connection_state.h.
+    std::string id = std::to_string(counters.last_insert_id);
+    return earlier.inserts || text.may_insert()
+               ? "coalesce(nullif([last_insert_rowid](), 0), " + id + ")"
+               : "(" + id + " + 0)";
+}
+
+// Follows the columns of each SELECT and RETURNING. SQLite names a column by its text.
+class Columns
+{
+  public:
+    // Takes each token that is not blank. Returns what must follow the token before it.
+    std::string take(const SqlToken &token)
+    {
+        std::string alias;
+        if (is_in_list() && ends_column(token)) {
+            alias = lists_.back().has_changed && !has_alias() ? own_text() : "";
+            lists_.back() = {depth_};
+            if (token.text != ",") {
+                lists_.pop_back();
+            }
+        } else if (is_in_list() && lists_.back().begin == nullptr &&
+                   !is_one_of(token, {"DISTINCT", "ALL"})) {
+            lists_.back().begin = token.text.data();
+        }
+        depth_ += token.text == "(" ? 1 : token.text == ")" ? -1 : 0;
+        if (is_one_of(token, {"SELECT", "RETURNING"}) &&
+            lists_.size() < max_named_depth) {
+            lists_.push_back({depth_});
+        }
+        before_last_ = last_;
+        last_ = token;
+        return alias;
+    }
+    void note_change()
+    {
+        for (List &list : lists_) {
+            list.has_changed = list.begin != nullptr;
+        }
+    }
+
+  private:
+    struct List {
+        long depth = 0;
+        const char *begin = nullptr; // of its current column
+        bool has_changed = false;
+    };
+
+    bool is_in_list() const
+    {
+        return !lists_.empty() && lists_.back().depth == depth_;
+    }
+    bool ends_column(const SqlToken &token) const
+    {
+        return token.kind == SqlToken::end ||
+               (is_keyword(token, "FROM") && !is_keyword(last_, "DISTINCT")) ||
+               is_one_of(token, {",", ")", "WHERE", "GROUP", "HAVING", "ORDER", "LIMIT",
+                                 "UNION", "EXCEPT", "INTERSECT", "ON", "RETURNING"});
+    }
+    // A name that follows a complete expression, or AS.
+    bool has_alias() const
+    {
+        bool is_operand =
+            (before_last_.kind == SqlToken::other && before_last_.text != ")") ||
+            is_one_of(before_last_, {"AND", "OR", "NOT", "IS", "IN", "LIKE", "GLOB",
+                                     "FROM", "COLLATE"});
+        return is_keyword(before_last_, "AS") ||
+               !(is_operand || is_one_of(last_, {")", "?", "END", "ISNULL", "NOTNULL"}));
+    }
+    std::string own_text() const
+    {
+        std::string alias = " AS `";
+        const char *end = last_.text.data() + last_.text.size();
+        for (const char *at = lists_.back().begin; at != end; at++) {
+            alias.append(*at == '`' ? 2 : 1, *at);
+        }
+        return alias + "`";
+    }
+
+    std::vector<List> lists_;
+    long depth_ = 0;
+    SqlToken last_{};
+    SqlToken before_last_{};
+};
+
+} // namespace
+
+std::string fill_counters(const Text &text, const Counters &counters, Earlier earlier)
+{
+    std::string out;
+    Columns columns;
+    for (std::string_view rest = text.sql;;) {
+        const char *blanks = rest.data();
+        SqlToken token = take_token(rest);
+        out += columns.take(token);
+        out.append(blanks, token.text.data());
+        if (token.kind == SqlToken::end) {
+            return out;
+        }
+        std::string expression = expression_for(token, text, counters, earlier);
+        std::string_view behind = rest;
+        if (expression.empty() || take_token(behind).text != "(" ||
+            take_token(behind).text != ")") {
+            out += token.text;
+            continue;
+        }
+        out += expression;
+        columns.note_change();
+        columns.take(take_token(rest));
+        columns.take(take_token(rest));
+    }
+}
+
+} // namespace session

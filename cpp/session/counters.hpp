@@ -1,0 +1,49 @@
+// last_insert_rowid(), changes() and total_changes(): SQLite keeps their results for each
+// connection, but the cluster only for one transaction.
+#pragma once
+#include "session/text.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace session
+{
+
+struct Counters {
+    std::int64_t last_insert_id = 0;
+    std::int64_t changes = 0;
+    std::int64_t total_changes = 0;
+    bool knows_id = true; // false after the rollback of DEBROS_TX_NO_INSERT_ID
+
+    // 0: no row was inserted.
+    void note_id(std::int64_t id)
+    {
+        last_insert_id = id != 0 ? id : last_insert_id;
+        knows_id |= id != 0;
+    }
+    // After an INSERT, UPDATE or DELETE.
+    void note(std::int64_t id, std::int64_t rows)
+    {
+        note_id(id);
+        changes = rows;
+        total_changes += rows;
+    }
+};
+
+// What the statements before have done in the same transaction.
+struct Earlier {
+    bool inserts = false;
+    bool writes = false;
+
+    void note(const Text &text)
+    {
+        inserts |= text.may_insert();
+        writes |= text.changes_rows();
+    }
+};
+
+// Replaces the calls by expressions that also know the `counters` from before the
+// transaction. The columns of the result keep their names.
+std::string fill_counters(const Text &text, const Counters &counters, Earlier earlier);
+
+} // namespace session

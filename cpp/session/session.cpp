@@ -1,0 +1,626 @@
+#include "session/session.hpp"
+
+#include "session/tokens.hpp"
+
+#include <debros.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace session
+{
+namespace
+{
+
+constexpr std::size_t max_together_bytes = 16U << 20U; // the limit of the library
+constexpr int sqlite_error = 1;
+constexpr int sqlite_constraint = 19;
+constexpr unsigned keys_bit = bit_of(Setting::foreign_keys);
+constexpr const char *nested_begin = "cannot start a transaction within a transaction";
+
+// By Setting. case_sensitive_like travels as a comment in each statement.
+constexpr const char *setting_names[] = {"foreign_keys", "defer_foreign_keys",
+                                         "legacy_alter_table"};
+
+Error sql_error(std::string message)
+{
+    return {DEBROS_ESQL, sqlite_error, std::move(message)};
+}
+
+Error aborted(Error cause)
+{
+    cause.message = "the transaction was rolled back, run it again: " + cause.message;
+    return cause;
+}
+
+bool breaks_constraint(const Error &error)
+{
+    return error.code == DEBROS_ESQL && (error.reason & 0xFF) == sqlite_constraint;
+}
+
+Step refuse(Error error, std::size_t failed = 1)
+{
+    Step step;
+    step.error = std::move(error);
+    step.is_own_error = true;
+    step.failed = failed;
+    return step;
+}
+
+unsigned switched(unsigned settings, const Text &text)
+{
+    return text.is_on ? settings | bit_of(text.setting)
+                      : settings & ~bit_of(text.setting);
+}
+
+void add_settings(Step &step, unsigned from, unsigned to)
+{
+    for (unsigned i = 0; i < std::size(setting_names); i++) {
+        if (((from ^ to) & 1U << i) != 0) {
+            step.before.push_back(std::string("PRAGMA ") + setting_names[i] +
+                                  ((to & 1U << i) != 0 ? " = ON" : " = OFF"));
+        }
+    }
+}
+
+std::string with_like_mark(std::string sql)
+{
+    std::string_view strict = DEBROS_STRICT_NAMES;
+    bool is_strict = sql.compare(0, strict.size(), strict) == 0;
+    return sql.insert(is_strict ? strict.size() : 0, like_mark);
+}
+
+// The leader knows a savepoint by its place.
+std::string savepoint_sql(const char *verb, std::size_t place)
+{
+    return verb + (" s" + std::to_string(place));
+}
+
+bool begins_or_ends(const Text &text)
+{
+    return text.kind == Kind::begin || text.kind == Kind::commit ||
+           text.kind == Kind::rollback;
+}
+
+bool has_any(const std::vector<SharedText> &texts, bool Text::*property)
+{
+    return std::any_of(texts.begin(), texts.end(),
+                       [property](const SharedText &text) { return *text.*property; });
+}
+
+unsigned flags_of(Begin how)
+{
+    return how == Begin::read_only   ? DEBROS_TX_READ_ONLY
+           : how == Begin::immediate ? DEBROS_TX_IMMEDIATE
+                                     : DEBROS_TX_DEFERRED;
+}
+
+// From 1; 0: the call has failed as a whole, or in `before`.
+std::size_t failed_text(const Step &step, const Reply &reply)
+{
+    return reply.failed - std::min(reply.failed, step.before.size());
+}
+
+} // namespace
+
+const std::string &Step::sql(std::size_t i) const
+{
+    return i < rewritten_.size() && !rewritten_[i].empty() ? rewritten_[i]
+                                                           : texts.at(i)->sql;
+}
+
+Session::Session(Options options, State state) : options_(options), state_(state)
+{
+}
+
+bool Session::has_state() const
+{
+    return in_transaction() || expects_rollback_ || state_.keeps_child_rows ||
+           state_.settings != default_settings;
+}
+
+// ---- Settings -------------------------------------------------------------------------
+
+bool Session::is_on(Setting setting) const
+{
+    return (settings_for({}) & bit_of(setting)) != 0;
+}
+
+unsigned Session::settings_for(const std::vector<SharedText> &texts) const
+{
+    bool keeps_rows =
+        keeps_child_rows_ || state_.keeps_child_rows || tx_.keeps_child_rows;
+    bool is_off = tx_.has_keys_off || (keeps_rows && has_any(texts, &Text::drops_table));
+    return is_off ? state_.settings & ~keys_bit : state_.settings;
+}
+
+void Session::set(const Text &text)
+{
+    bool is_of_keys = text.setting == Setting::foreign_keys;
+    if (!is_of_keys || !in_transaction() || tx_.is_implicit) {
+        state_.settings = switched(state_.settings, text);
+        state_.keeps_child_rows &= !is_of_keys;
+        return;
+    }
+    // SQLite ignores it here. But a tool that says OFF does not want to lose rows.
+    tx_.keeps_child_rows |= !text.is_on;
+    if (options_.switches_keys_inside) {
+        tx_.has_keys_off = state_.keeps_child_rows = !text.is_on;
+    }
+}
+
+// ---- Transactions ---------------------------------------------------------------------
+
+void Session::forget_transaction()
+{
+    tx_ = {};
+    state_.settings &= ~bit_of(Setting::defer_foreign_keys);
+}
+
+Step Session::roll_back()
+{
+    Step step;
+    step.rolls_back = in_transaction();
+    if (in_transaction()) {
+        state_.counters.knows_id &= !tx_.hides_id;
+        forget_transaction();
+    }
+    return step;
+}
+
+Step Session::begin(unsigned flags, bool is_implicit)
+{
+    if (in_transaction()) {
+        return refuse(sql_error(nested_begin));
+    }
+    tx_.is_open = true;
+    tx_.is_implicit = is_implicit;
+    tx_.total_changes_before = state_.counters.total_changes;
+    Step step;
+    step.action = Action::tx_begin;
+    step.flags = options_.only_reads ? flags_of(Begin::read_only) : flags;
+    step.is_begin_ = true;
+    return step;
+}
+
+Step Session::after_begin(const Step &step, const Reply &reply)
+{
+    if (reply.error) {
+        Step end;
+        end.rolls_back = true;
+        tx_ = {};
+        return end;
+    }
+    bool takes_lease = tx_.began_with_savepoint ? options_.savepoint_takes_lease
+                                                : options_.begin_takes_lease &&
+                                                      step.flags == DEBROS_TX_IMMEDIATE;
+    if (step.action != Action::tx_begin || !takes_lease) {
+        tx_.n_sent_savepoints = step.n_savepoints_;
+        return {};
+    }
+    Step first = call_inside();
+    add_savepoints(first);
+    if (first.before.empty()) {
+        first.before = {"SELECT 1"};
+    }
+    first.is_begin_ = true;
+    return first;
+}
+
+Step Session::commit()
+{
+    if (!in_transaction()) {
+        return refuse(sql_error("cannot commit - no transaction is active"));
+    }
+    if (tx_.abort) {
+        Step end = refuse(aborted(tx_.abort));
+        end.rolls_back = roll_back().rolls_back;
+        expects_rollback_ = true;
+        return end;
+    }
+    Step step;
+    step.action = Action::tx_commit;
+    step.changes_schema = tx_.changes_schema;
+    return step;
+}
+
+Step Session::after_commit(const Reply &reply)
+{
+    if (reply.error.code == DEBROS_ESQL) {
+        // A deferred foreign key. SQLite's transaction would still be open, so the next
+        // statements must not commit one by one.
+        tx_.abort = reply.error;
+        return {};
+    }
+    if (reply.error) {
+        expects_rollback_ = true;
+        return roll_back(); // the library may not have seen the commit
+    }
+    if (reply.changes.empty()) {
+        state_.counters.knows_id &= !tx_.hides_id;
+    } else if (tx_.earlier.inserts) {
+        state_.counters.note_id(reply.changes[0].last_insert_id);
+    }
+    forget_transaction();
+    return {};
+}
+
+// ---- Savepoints -----------------------------------------------------------------------
+
+// A call that leaves the settings and the savepoints of the leader as they are.
+Step Session::call_inside() const
+{
+    Step step;
+    step.action = Action::tx_run;
+    step.settings_ = tx_.sent_settings;
+    step.n_savepoints_ = tx_.n_sent_savepoints;
+    return step;
+}
+
+void Session::add_savepoints(Step &step) const
+{
+    for (; step.n_savepoints_ < tx_.savepoints.size(); step.n_savepoints_++) {
+        step.before.push_back(savepoint_sql("SAVEPOINT", step.n_savepoints_));
+    }
+}
+
+Step Session::open_savepoint(const Text &text)
+{
+    if (tx_.savepoints.size() >= options_.max_savepoints ||
+        text.savepoint.size() > options_.max_savepoint_name) {
+        return refuse({DEBROS_ELIMIT, 0,
+                       "a transaction can have " +
+                           std::to_string(options_.max_savepoints) +
+                           " open savepoints, with names of up to " +
+                           std::to_string(options_.max_savepoint_name) + " bytes"});
+    }
+    tx_.savepoints.push_back(upper_case(text.savepoint));
+    tx_.is_implicit = false;
+    if (!in_transaction()) {
+        tx_.began_with_savepoint = true;
+        return begin(DEBROS_TX_DEFERRED);
+    }
+    if (!options_.savepoint_takes_lease) {
+        return {};
+    }
+    Step step = call_inside();
+    add_savepoints(step);
+    return step;
+}
+
+// Whether it is a ROLLBACK TO the savepoint that has begun the transaction.
+bool Session::undoes_all(const Text &text) const
+{
+    if (text.kind != Kind::rollback_to || !tx_.began_with_savepoint) {
+        return false;
+    }
+    const std::vector<std::string> &all = tx_.savepoints;
+    return all[0] == upper_case(text.savepoint) &&
+           std::count(all.begin(), all.end(), all[0]) == 1;
+}
+
+// RELEASE or ROLLBACK TO
+Step Session::end_savepoint(const Text &text)
+{
+    auto found = std::find(tx_.savepoints.rbegin(), tx_.savepoints.rend(),
+                           upper_case(text.savepoint));
+    if (found == tx_.savepoints.rend()) {
+        return refuse(sql_error("no such savepoint: " +
+                                text.savepoint.substr(0, options_.max_savepoint_name)));
+    }
+    auto place = static_cast<std::size_t>(tx_.savepoints.rend() - found) - 1;
+    bool releases = text.kind == Kind::release;
+    std::size_t n_left = releases ? place : place + 1;
+    if (n_left == 0 && tx_.began_with_savepoint) {
+        return commit();
+    }
+    if (place >= tx_.n_sent_savepoints) {
+        tx_.savepoints.resize(n_left);
+        return {};
+    }
+    Step step = call_inside();
+    step.before = {savepoint_sql(releases ? "RELEASE" : "ROLLBACK TO", place)};
+    step.n_savepoints_ = n_left;
+    return step;
+}
+
+// ---- Statements -----------------------------------------------------------------------
+
+// Writes into each text what the leader does not know: the counters, and how LIKE works.
+Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
+{
+    Step step;
+    step.settings_ = state_.settings;
+    Counters counters = state_.counters;
+    if (tx_.earlier.writes) {
+        counters.total_changes = tx_.total_changes_before;
+    }
+    Earlier earlier = tx_.earlier;
+    bool is_inside = !is_script;
+    for (std::size_t i = 0; i < texts.size(); i++) {
+        const Text &text = *texts[i];
+        if (text.reads_id && !counters.knows_id && !earlier.inserts) {
+            return refuse(sql_error("last_insert_rowid() is not known, because its row "
+                                    "was rolled back: read it before the rollback"),
+                          i + 1);
+        }
+        std::string sql =
+            text.reads_counters ? fill_counters(text, counters, earlier) : "";
+        if ((step.settings_ & bit_of(Setting::case_sensitive_like)) != 0 &&
+            text.kind == Kind::ordinary) {
+            sql = with_like_mark(sql.empty() ? text.sql : sql);
+        }
+        if (!sql.empty()) {
+            step.rewritten_.resize(i);
+            step.rewritten_.push_back(std::move(sql));
+        }
+        is_inside = begins_or_ends(text) ? text.kind == Kind::begin : is_inside;
+        if (text.kind == Kind::set &&
+            (text.setting != Setting::foreign_keys || !is_inside)) {
+            step.settings_ = switched(step.settings_, text);
+        }
+        earlier.note(text);
+        step.changes_schema |= text.changes_schema();
+    }
+    step.texts = std::move(texts);
+    return step;
+}
+
+Step Session::run_alone(std::vector<SharedText> texts, bool is_script) const
+{
+    Step step = call_with(std::move(texts), is_script);
+    if (step.error) {
+        return step;
+    }
+    const Text &first = *step.texts[0];
+    if (step.texts.size() == 1 && !first.writes) {
+        step.action = options_.only_reads ? Action::query : Action::run;
+        return step;
+    }
+    step.action = Action::exec;
+    if (first.verb != "VACUUM") {
+        add_settings(step, default_settings, settings_for(step.texts));
+    }
+    return step;
+}
+
+void Session::after_alone(const Step &step, const Reply &reply)
+{
+    if (step.action != Action::exec) {
+        return;
+    }
+    note_changes(step, reply);
+    if (step.is_together_) {
+        expects_rollback_ = static_cast<bool>(reply.error);
+        state_.settings = step.settings_;
+    }
+    if (!in_transaction()) {
+        forget_transaction();
+    }
+}
+
+Step Session::run_inside(std::vector<SharedText> texts, unsigned flags)
+{
+    Step step = call_with(std::move(texts), false);
+    if (step.error) {
+        return step;
+    }
+    step.action = Action::tx_run;
+    step.flags = flags;
+    step.settings_ = tx_.sent_settings;
+    step.n_savepoints_ = tx_.n_sent_savepoints;
+    if (has_any(step.texts, &Text::writes)) {
+        step.settings_ = settings_for(step.texts);
+        if ((tx_.sent_settings & ~step.settings_ & keys_bit) != 0) {
+            step.before = {"PRAGMA foreign_keys"}; // without it, a later ON has no effect
+        }
+        add_settings(step, tx_.sent_settings, step.settings_);
+        add_savepoints(step);
+    }
+    tx_.changes_schema |= step.changes_schema;
+    return step;
+}
+
+Step Session::after_inside(const Step &step, const Reply &reply)
+{
+    if (!reply.error || failed_text(step, reply) > 0) {
+        tx_.sent_settings = step.settings_;
+        tx_.n_sent_savepoints = step.n_savepoints_;
+    }
+    if (step.texts.empty() && (!reply.error || options_.savepoint_takes_lease)) {
+        tx_.savepoints.resize(tx_.n_sent_savepoints);
+    }
+    if ((step.flags & DEBROS_TX_DESCRIBE) == 0) {
+        note_changes(step, reply);
+    }
+    if (!reply.error || reply.is_open) {
+        return {};
+    }
+    // After OR ROLLBACK, a program expects that the transaction has ended. After a
+    // conflict it does not, and its next statements must not commit one by one.
+    if (reply.error.code == DEBROS_ESQL) {
+        return roll_back();
+    }
+    tx_.abort = reply.error;
+    return {};
+}
+
+void Session::note_changes(const Step &step, const Reply &reply)
+{
+    bool is_inside = step.action == Action::tx_run;
+    std::size_t n = reply.error ? failed_text(step, reply) : reply.changes.size();
+    // As in SQLite, a write that breaks a constraint has run, and has changed no row.
+    n -= n > 0 && reply.error && !breaks_constraint(reply.error) ? 1 : 0;
+    for (std::size_t i = 0; i < n && !step.texts.empty(); i++) {
+        const Text &text = *step.texts[std::min(i, step.texts.size() - 1)];
+        if (!text.changes_rows()) {
+            continue;
+        }
+        Change change = reply.error ? Change() : reply.changes[i];
+        state_.counters.note(change.last_insert_id, change.rows_affected);
+        if (is_inside) {
+            bool is_hidden = reply.error ? i + 1 < failed_text(step, reply)
+                                         : (step.flags & DEBROS_TX_NO_INSERT_ID) != 0 &&
+                                               change.rows_affected > 0;
+            tx_.hides_id |= is_hidden && text.may_insert();
+            tx_.hides_id &= change.last_insert_id == 0;
+            tx_.earlier.note(text);
+            tx_.is_implicit = false;
+        }
+    }
+}
+
+// Why a statement cannot run, whatever the transaction is.
+Error Session::refusal_of(const Text &text) const
+{
+    if (text.n_statements != 1) {
+        return {DEBROS_EINVAL, DEBROS_REASON_STATEMENT_COUNT,
+                text.n_statements == 0 ? "the SQL contains no statement"
+                                       : "the SQL contains more than one statement"};
+    }
+    if (text.writes && options_.only_reads) {
+        return {DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES,
+                "the statement writes, but this request may only read"};
+    }
+    return {};
+}
+
+Step Session::run_own(const Text &text, bool may_roll_back)
+{
+    Step end;
+    switch (text.kind) {
+    case Kind::begin:
+        return begin(flags_of(text.begin));
+    case Kind::commit:
+        return commit();
+    case Kind::rollback:
+        return may_roll_back
+                   ? roll_back()
+                   : refuse(sql_error("cannot rollback - no transaction is active"));
+    case Kind::savepoint:
+        return open_savepoint(text);
+    case Kind::release:
+    case Kind::rollback_to:
+        return end_savepoint(text);
+    case Kind::set:
+        set(text);
+        break;
+    case Kind::get:
+        if (text.setting != Setting::case_sensitive_like) { // SQLite returns no row
+            end.column = setting_names[static_cast<int>(text.setting)];
+            end.value = is_on(text.setting) ? 1 : 0;
+        }
+        break;
+    case Kind::ordinary:
+        break;
+    }
+    return end;
+}
+
+Step Session::run(const SharedText &text, unsigned flags)
+{
+    bool may_roll_back = std::exchange(expects_rollback_, false) || in_transaction();
+    if (Error error = refusal_of(*text)) {
+        return refuse(std::move(error));
+    }
+    if (tx_.abort && undoes_all(*text)) {
+        roll_back();
+        Step again = open_savepoint(*text);
+        again.rolls_back = true;
+        return again;
+    }
+    if (tx_.abort && !begins_or_ends(*text)) {
+        return refuse(aborted(tx_.abort));
+    }
+    if (text->kind != Kind::ordinary) {
+        return run_own(*text, may_roll_back);
+    }
+    return in_transaction() ? run_inside({text}, flags) : run_alone({text}, false);
+}
+
+// Why these statements cannot run in one call.
+Step Session::refusal_of(const std::vector<SharedText> &texts, bool is_script) const
+{
+    std::size_t n_bytes = 0;
+    for (std::size_t i = 0; i < texts.size(); i++) {
+        const Text &text = *texts[i];
+        Error error = refusal_of(text);
+        bool fits = in_transaction() ? text.kind == Kind::ordinary
+                                     : is_script || !begins_or_ends(text);
+        if (!error && !fits) {
+            error =
+                sql_error(text.kind == Kind::begin
+                              ? nested_begin
+                              : "the request is one transaction: remove " + text.verb);
+        }
+        if (error) {
+            return refuse(std::move(error), i + 1);
+        }
+        n_bytes += text.sql.size();
+    }
+    if (n_bytes > max_together_bytes) {
+        return refuse({DEBROS_ELIMIT, DEBROS_REASON_TRANSACTION_TOO_LARGE,
+                       "the statements are larger than 16 MiB: divide the transaction"},
+                      0);
+    }
+    return {};
+}
+
+Step Session::run_together(std::vector<SharedText> texts)
+{
+    Step step =
+        in_transaction() ? refuse(sql_error(nested_begin), 0) : refusal_of(texts, false);
+    if (!step.error && !texts.empty()) {
+        step = run_alone(std::move(texts), false);
+        step.is_together_ = true;
+    }
+    return step;
+}
+
+Step Session::run_script(std::vector<SharedText> texts, unsigned flags)
+{
+    if (texts.size() == 1) {
+        return run(texts[0], flags);
+    }
+    Step step = tx_.abort ? refuse(aborted(tx_.abort)) : refusal_of(texts, true);
+    if (!step.error && !texts.empty()) {
+        step = in_transaction() ? run_inside(std::move(texts), flags)
+                                : run_alone(std::move(texts), true);
+        step.is_together_ = true;
+    }
+    return step;
+}
+
+Step Session::describe(const SharedText &text) const
+{
+    if (text->n_statements != 1) {
+        return refuse(refusal_of(*text));
+    }
+    if (text->kind != Kind::ordinary && text->kind != Kind::get) {
+        return {};
+    }
+    Step step = call_inside();
+    step.action = in_transaction() && !tx_.abort ? Action::tx_run : Action::describe;
+    step.flags = DEBROS_TX_DESCRIBE;
+    step.texts = {text};
+    return step;
+}
+
+Step Session::next(const Step &step, const Reply &reply)
+{
+    Step after;
+    if (step.action < Action::tx_begin) {
+        after_alone(step, reply);
+    } else if (in_transaction()) { // else roll_back() has not waited for this call
+        after = step.is_begin_                  ? after_begin(step, reply)
+                : step.action == Action::tx_run ? after_inside(step, reply)
+                                                : after_commit(reply);
+    }
+    if (reply.error) {
+        after.error = reply.error;
+        after.failed = step.texts.empty() ? 1 : failed_text(step, reply);
+    }
+    return after;
+}
+
+} // namespace session

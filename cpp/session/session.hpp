@@ -1,0 +1,212 @@
+// Looks like one SQLite connection: transactions, savepoints, settings and the id of the
+// last row last over several calls. It does no I/O, and never sees values or rows. A
+// statement goes in, and the calls of the library come out:
+//
+//     Step step = session.run(parse(sql));
+//     for (;;) {
+//         if (step.rolls_back) { debros_tx_rollback(); }
+//         if (step.action == Action::done) { break; }
+//         step = session.next(step, call_the_library(step));
+//     }
+//
+// In a transaction, one statement runs at a time. Outside, calls may overlap.
+#pragma once
+#include "session/counters.hpp"
+#include "session/text.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace session
+{
+
+struct Options {
+    // A write gets EINVAL with DEBROS_REASON_STATEMENT_WRITES.
+    bool only_reads = false;
+    // SQLite ignores PRAGMA foreign_keys = OFF in a transaction. With this option it
+    // works until ON or the end of the transaction.
+    bool switches_keys_inside = false;
+    // BEGIN IMMEDIATE waits for the lease. Otherwise its first statement does.
+    bool begin_takes_lease = false;
+    // A savepoint goes to the leader at once. Otherwise it goes with the next write.
+    bool savepoint_takes_lease = false;
+    std::size_t max_savepoints = 1000000; // that are open
+    std::size_t max_savepoint_name = 65535;
+};
+
+constexpr unsigned bit_of(Setting setting)
+{
+    return 1U << static_cast<unsigned>(setting);
+}
+
+constexpr unsigned default_settings = bit_of(Setting::foreign_keys);
+
+// What lasts from one transaction to the next.
+struct State {
+    Counters counters;
+    unsigned settings = default_settings; // a bit for each Setting that is on
+    // With switches_keys_inside: a transaction has said OFF, and no ON has followed.
+    bool keeps_child_rows = false;
+};
+
+struct Error {
+    int code = 0;   // DEBROS_E*; 0: there is no error
+    int reason = 0; // see debros_reason_code
+    std::string message;
+
+    explicit operator bool() const
+    {
+        return code != 0;
+    }
+};
+
+// A function of debros.h: debros_sql_run(), debros_tx_begin(), and so on.
+enum class Action { done, run, query, exec, describe, tx_begin, tx_run, tx_commit };
+
+// What the driver does next.
+class Step
+{
+  public:
+    // First roll back the transaction of the last tx_begin. Nobody has to wait for this.
+    bool rolls_back = false;
+    Action action = Action::done;
+
+    // ---- A call. Its statements are `before`, and then sql(i) for each of `texts`.
+    unsigned flags = 0;              // of tx_begin and tx_run
+    std::vector<std::string> before; // they have no values, and nobody wants their rows
+    // Empty, or all that the caller gave. Then this is the last call, and has their
+    // results. A driver may send a single text many times, with different values.
+    std::vector<SharedText> texts;
+    bool changes_schema = false; // so it may take long
+    const std::string &sql(std::size_t i) const;
+
+    // ---- The end
+    Error error;
+    bool is_own_error = false; // false: it is the error of the last call
+    std::size_t failed = 0;    // the text with the error, from 1; 0: none of them
+    // Not null: the result is one row with this column and this value.
+    const char *column = nullptr;
+    int value = 0;
+
+  private:
+    friend class Session;
+    std::vector<std::string> rewritten_; // by text; missing or empty: it is unchanged
+    bool is_begin_ = false;              // if it fails, there is no transaction
+    bool is_together_ = false;
+    // What the leader has after `before`. Of a script: the settings at its end.
+    unsigned settings_ = 0;
+    std::size_t n_savepoints_ = 0;
+};
+
+// Of debros_result.
+struct Change {
+    std::int64_t last_insert_id = 0;
+    std::int64_t rows_affected = 0;
+};
+
+// How a call has ended. One that could not be made has an error too.
+struct Reply {
+    Error error;
+    std::size_t failed = 0; // of debros_sql, so it counts `before` too
+    bool is_open = true;    // debros_tx_is_open() after an error of tx_run
+    // For each result after those of `before`; also for that of tx_commit.
+    std::vector<Change> changes;
+};
+
+class Session
+{
+  public:
+    explicit Session(Options options = {}, State state = {});
+
+    // Runs a statement of any kind. After an error that SQLite would not have, such as a
+    // conflict, each statement fails until the transaction is ended. `flags` are those of
+    // debros_tx_run().
+    Step run(const SharedText &text, unsigned flags = 0);
+    // Runs all statements or none in one write, which never conflicts. No transaction
+    // may be open. BEGIN, COMMIT and ROLLBACK among them are errors.
+    Step run_together(std::vector<SharedText> texts);
+    // The same for a script that has its own BEGIN and COMMIT. In a transaction, it runs
+    // ordinary statements until one fails.
+    Step run_script(std::vector<SharedText> texts, unsigned flags = 0);
+    // Done without an error: the statement has no columns and no parameters.
+    Step describe(const SharedText &text) const;
+    // BEGIN with the flags of debros_tx_begin(). `is_implicit`: the program has not asked
+    // for it, so foreign keys can be switched until it changes rows or has a savepoint.
+    Step begin(unsigned flags, bool is_implicit = false);
+    Step commit();
+    // It is done at once, and also succeeds without a transaction.
+    Step roll_back();
+    Step next(const Step &step, const Reply &reply);
+
+    // While this is set, DROP TABLE runs without foreign keys, whatever the setting is.
+    void keep_child_rows(bool keeps)
+    {
+        keeps_child_rows_ = keeps;
+    }
+
+    bool in_transaction() const
+    {
+        return tx_.is_open;
+    }
+    // The cluster has ended the transaction, and the caller has got that error.
+    bool is_aborted() const
+    {
+        return static_cast<bool>(tx_.abort);
+    }
+    const State &state() const
+    {
+        return state_;
+    }
+    // Whether a new session with the same counters would behave differently.
+    bool has_state() const;
+    bool is_on(Setting setting) const;
+
+  private:
+    Error refusal_of(const Text &text) const;
+    Step refusal_of(const std::vector<SharedText> &texts, bool is_script) const;
+    unsigned settings_for(const std::vector<SharedText> &texts) const;
+    Step run_own(const Text &text, bool may_roll_back);
+    void set(const Text &text);
+    Step call_with(std::vector<SharedText> texts, bool is_script) const;
+    Step run_alone(std::vector<SharedText> texts, bool is_script) const;
+    Step run_inside(std::vector<SharedText> texts, unsigned flags);
+    Step call_inside() const;
+    void add_savepoints(Step &step) const;
+    Step open_savepoint(const Text &text);
+    bool undoes_all(const Text &text) const;
+    Step end_savepoint(const Text &text);
+    void forget_transaction();
+    void note_changes(const Step &step, const Reply &reply);
+    void after_alone(const Step &step, const Reply &reply);
+    Step after_begin(const Step &step, const Reply &reply);
+    Step after_inside(const Step &step, const Reply &reply);
+    Step after_commit(const Reply &reply);
+
+    Options options_;
+    State state_;
+    bool keeps_child_rows_ = false;
+    // In SQLite, a transaction is still open after a failed COMMIT.
+    bool expects_rollback_ = false;
+
+    // Settings and savepoints go to the leader with the next write. So they work for a
+    // reader too, and take no lease.
+    struct Transaction {
+        bool is_open = false;
+        bool is_implicit = false;
+        Error abort; // why the cluster has ended it
+        unsigned sent_settings = default_settings;
+        std::vector<std::string> savepoints;
+        std::size_t n_sent_savepoints = 0;
+        bool began_with_savepoint = false;
+        bool changes_schema = false;
+        bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF
+        bool has_keys_off = false;     // see switches_keys_inside
+        Earlier earlier;
+        bool hides_id = false; // only the leader knows the id of the last row
+        std::int64_t total_changes_before = 0;
+    } tx_;
+};
+
+} // namespace session
