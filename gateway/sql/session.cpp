@@ -111,7 +111,7 @@ Session::Submit Session::submit_of(const Step &step)
                                                             debros_sql *req, auto cb) {
         switch (action) {
         case Action::tx_begin:
-            return debros_tx_begin(node, &tx_, flags, req, cb);
+            return debros_tx_begin(node, &tx_, flags | DEBROS_TX_REMOTE, req, cb);
         case Action::tx_run:
             return debros_tx_run(node, tx_, flags, req, cb);
         case Action::tx_commit:
