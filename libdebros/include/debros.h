@@ -18,7 +18,7 @@
  * `callback_thread`: then the library runs the callbacks on one separate thread.
  * debros_wait() blocks until one request has completed. With `inline_callbacks`,
  * callbacks run on the node's own thread; this is for experts. A callback can call any
- * function except debros_wait(), debros_dispatch() and debros_node_destroy().
+ * function except debros_dispatch() and debros_node_destroy(); see debros_may_wait().
  *
  * Functions return 0 or a negative DEBROS_E* code. A NULL node, or a request that is
  * submitted twice, is a programming error and fails an assertion.
@@ -515,13 +515,18 @@ DEBROS_API int debros_dispatch(debros_node *node, size_t max);
  * without a callback; then `cb` can be NULL. */
 DEBROS_API int debros_wait(debros_node *node, debros_req *req);
 
+/* False in a callback with `inline_callbacks`: the node stands still there, so waiting
+ * for it is a programming error. Other callbacks can wait for another request. While one
+ * does so with `callback_thread`, debros_wait() can return before earlier callbacks. */
+DEBROS_API bool debros_may_wait(const debros_node *node);
+
 /* Frees the results that `req` still has after debros_wait(). You can call it twice. */
 DEBROS_API void debros_release(debros_node *node, debros_req *req);
 
 /* Starts a node. You can start a node only once. Status 0: a node has loaded its
  * identity, recovered its storage, and listens; a client is connected with at least one
  * member. Errors: ESTATE the data_dir does not belong to a cluster; EBUSY the port or the
- * data_dir is in use; EEXISTS an invite for a data_dir that already belongs to a cluster;
+ * data_dir is in use; EEXISTS an invite for a data_dir that belongs to another cluster;
  * EIO; EUNREACHABLE a client has not reached a member within connect_timeout, the detail
  * has the error of each address; EAUTH; EACCES. */
 DEBROS_API int debros_start(debros_node *node, debros_req *req, debros_req_cb cb);

@@ -254,6 +254,11 @@ int debros_dispatch(debros_node *node, size_t max)
     return n;
 }
 
+bool debros_may_wait(const debros_node *)
+{
+    return true;
+}
+
 int debros_wait(debros_node *node, debros_req *req)
 {
     Waiting next;

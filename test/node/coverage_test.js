@@ -11,6 +11,7 @@ const LACKS = {
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',
   debros_gossip_peers: 'a matter for the program `debros`',
+  debros_may_wait: 'no call blocks',
   debros_cluster_verify: 'a matter for the program `debros`',
   debros_init_for_restore: 'a matter for the program `debros`',
   debros_recover: 'a matter for the program `debros`',

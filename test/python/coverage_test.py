@@ -66,6 +66,7 @@ HAVE = {
 # Those that Python does without, and why.
 WITHOUT = {
     'gossip_peers': 'a matter for the program `debros`',
+    'may_wait': 'no code of Python runs on the thread of a node',
     'cluster_verify': 'a matter for the program `debros`',
     'init_for_restore': 'a matter for the program `debros`',
     'ns_move': 'a matter for the program `debros`', 'ns_move_cancel': 'the same',

@@ -331,7 +331,7 @@ class Node
         return manage(debros_ns_undrop, {std::move(name)});
     }
 
-    // These three functions block. Do not call them in a callback.
+    // These three functions block like Operation::wait().
     BackupResult backup(const Backup &backup)
     {
         return detail::run_backup(debros_backup_make, node_.get(), backup);

@@ -35,6 +35,12 @@ int debros_wait(debros_node *node, debros_req *req)
     return is_foreign ? DEBROS_EACCES : dbr_completion_wait(c, req);
 }
 
+bool debros_may_wait(const debros_node *node)
+{
+    const struct dbr_completion *c = dbr_handle_completion(node);
+    return c->mode != DBR_CALLBACKS_INLINE || !dbr_callback_is_in(&c->feeds);
+}
+
 int debros_reason(const debros_req *req)
 {
     return dbr_call_last_reason(req);

@@ -313,6 +313,7 @@ static void *thread_main(void *data)
         if (deliver_next(c, SIZE_MAX) == 0) {
             pthread_cond_wait(&c->changed[0], &c->lock);
         }
+        c->is_blocked = false;
     }
     pthread_mutex_unlock(&c->lock);
     return NULL;
@@ -430,7 +431,20 @@ static void wait_apart(struct dbr_completion *c, struct dbr_call *call)
     c->apart--;
 }
 
-static void wait_until_delivered(struct dbr_completion *c, const struct dbr_call *call)
+/* A callback that waits on the callback thread delivers its call itself. It may also
+ * depend on other threads, such as the holder of a lock, so these do the same. */
+static bool may_overtake(struct dbr_completion *c, const struct dbr_call *call)
+{
+    bool is_callback = c->mode == DBR_CALLBACKS_THREAD && dbr_callback_is_in(&c->feeds);
+    if (is_callback && !c->is_blocked) {
+        c->is_blocked = true;
+        wake_conds(c, ALL_CONDS);
+    }
+    return is_callback ||
+           (c->is_blocked && !call->has_callback && call->kind != DBR_CALL_STOP);
+}
+
+static void wait_until_delivered(struct dbr_completion *c, struct dbr_call *call)
 {
     if (is_inner(call->req)) {
         while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
@@ -440,7 +454,10 @@ static void wait_until_delivered(struct dbr_completion *c, const struct dbr_call
     }
     c->waiting++;
     while (call->state != DBR_CALL_DELIVERED && !c->feeds.in_child) {
-        if (c->mode != DBR_CALLBACKS_RING || deliver_next(c, SIZE_MAX) == 0) {
+        if (may_overtake(c, call) && call->state == DBR_CALL_READY) {
+            dbr_list_remove(&call->link);
+            deliver(c, call);
+        } else if (c->mode != DBR_CALLBACKS_RING || deliver_next(c, SIZE_MAX) == 0) {
             pthread_cond_wait(&c->changed[cond_of(call)], &c->lock);
         }
     }

@@ -41,6 +41,7 @@ struct dbr_completion {
     bool signaled;              /* a byte is in the pipe to fds[0], or was read from it */
     bool quitting;
     bool has_thread;
+    bool is_blocked;  /* THREAD: the running callback has waited for a request */
     bool in_callback; /* INLINE: the node thread, `thread`, is running callbacks */
     pthread_t thread;
     int fds[2]; /* RING: the application polls [0]; otherwise -1 */

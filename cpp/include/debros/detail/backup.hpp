@@ -2,6 +2,7 @@
 // debros_backup_make().
 #pragma once
 #include "error.hpp"
+#include "operation.hpp"
 #include "time.hpp"
 
 #include <debros.h>
@@ -80,6 +81,7 @@ inline BackupResult run_backup(int (*call)(debros_node *, debros_backup *,
                                            debros_detail *),
                                debros_node *node, const Backup &backup)
 {
+    check_may_wait(node);
     debros_backup request{};
     debros_detail detail{};
     request.ns = backup.ns.c_str();

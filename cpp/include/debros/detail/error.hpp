@@ -117,11 +117,15 @@ template <typename T> class Result
     }
     const T &operator*() const &
     {
-        return std::get<0>(outcome_);
+        return value();
+    }
+    T operator*() &&
+    {
+        return std::move(*this).value();
     }
     const T *operator->() const
     {
-        return &std::get<0>(outcome_);
+        return &value();
     }
 
   private:

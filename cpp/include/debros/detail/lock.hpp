@@ -123,13 +123,14 @@ class Lock
         callback();
     }
     // Releases the lock. False: it was lost before, so another holder may have had it. A
-    // second call does nothing.
+    // second call, also by another thread, does nothing.
     bool release()
     {
         if (!is_here()) {
             forget();
             return false;
         }
+        std::lock_guard<std::mutex> one_caller(releasing_);
         {
             std::lock_guard<std::mutex> guard(mutex_);
             is_over_ = true;
@@ -289,6 +290,7 @@ class Lock
     Kv kv_;
     detail::LockKeys keys_; // used only by the thread while it runs
     Time ttl_;
+    std::mutex releasing_;
     mutable std::mutex mutex_;
     std::unique_ptr<std::condition_variable> changed_ =
         std::make_unique<std::condition_variable>();

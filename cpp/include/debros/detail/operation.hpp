@@ -219,12 +219,20 @@ template <typename T, typename Req, T (*Read)(const Req &)> T answer(const Call 
     return Read(*static_cast<const Req *>(call.request()));
 }
 
+inline void check_may_wait(const debros_node *node)
+{
+    if (!debros_may_wait(node)) {
+        throw Error(DEBROS_ESTATE, "with inline_callbacks a callback cannot wait for its "
+                                   "node: use then() or co_await");
+    }
+}
+
 // Waits for the end of a call, and keeps its answer while this object exists.
 class Waited
 {
   public:
     explicit Waited(Call &call)
-        : call_(call), refusal_(call.submit(false)),
+        : call_(call), refusal_(submit(call)),
           status_(refusal_ ? refusal_ : debros_wait(call.node(), &call.base()))
     {
     }
@@ -242,6 +250,12 @@ class Waited
     }
 
   private:
+    static int submit(Call &call)
+    {
+        check_may_wait(call.node());
+        return call.submit(false);
+    }
+
     Call &call_;
     int refusal_;
     int status_;
@@ -288,6 +302,7 @@ template <typename T> class [[nodiscard]] Operation
         return canceler;
     }
 
+    // A callback completes the future, so no callback may wait for it: use get() there.
     std::future<T> future() &&
     {
         std::promise<T> promise;
@@ -304,7 +319,8 @@ template <typename T> class [[nodiscard]] Operation
         return future;
     }
 
-    // Blocks, and runs other callbacks meanwhile. Never call it in a callback.
+    // Blocks. Without Config::callback_thread it runs other callbacks meanwhile. In a
+    // callback it works too, but with Config::inline_callbacks it throws ESTATE there.
     Result<T> wait() &&
     {
         detail::Waited waited(*call_);

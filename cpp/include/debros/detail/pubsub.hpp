@@ -317,6 +317,9 @@ class Subscription
     next(std::chrono::milliseconds timeout = std::chrono::milliseconds{-1})
     {
         const debros_event *event = nullptr;
+        if (timeout.count() != 0) {
+            detail::check_may_wait(node_);
+        }
         auto ms = timeout.count() < INT_MAX ? timeout.count() : INT_MAX;
         if (debros_next(node_, feed_, &event, ms < 0 ? -1 : static_cast<int>(ms)) != 0) {
             return std::nullopt;

@@ -196,7 +196,7 @@ class Sql
     Operation<Tx> begin(TxMode mode = TxMode::read_write) const;
     // Calls work(Tx &), commits, and returns the result of `work`. An exception rolls
     // back. After ECONFLICT it waits a moment and calls `work` again, from the
-    // third attempt with the lease. It blocks: never call it in a callback.
+    // third attempt with the lease. It blocks like Operation::wait().
     template <typename F>
     std::invoke_result_t<F &, Tx &> transaction(F work, TxMode mode = TxMode::read_write,
                                                 unsigned attempts = tx_attempts) const;

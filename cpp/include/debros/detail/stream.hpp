@@ -20,7 +20,7 @@ namespace debros
 //     for (debros::Rows::Row row : stream) { ... }
 //
 // Both throw Error when the remaining rows cannot be read. Only one thread may use a
-// stream. A row is valid until you read the next one. A stream must not outlive its node.
+// stream. A stream must not outlive its node; its rows may.
 class Stream
 {
   public:
@@ -34,6 +34,7 @@ class Stream
     std::optional<Rows> next()
     {
         const debros_event *event = nullptr;
+        detail::check_may_wait(node_);
         if (debros_next(node_, id_, &event, -1) != 0) {
             return std::nullopt; // the end was already reported
         }

@@ -3,6 +3,7 @@
 #include "error.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -23,6 +24,46 @@ struct Blob {
     }
 };
 
+namespace detail
+{
+
+class WrongType : public std::bad_variant_access
+{
+  public:
+    explicit WrongType(const std::string &text) : text_(text)
+    {
+    }
+    const char *what() const noexcept override
+    {
+        return text_.what();
+    }
+
+  private:
+    std::runtime_error text_; // its copy cannot throw
+};
+
+inline void check_index(const char *noun, std::size_t index, std::size_t count)
+{
+    if (index >= count) {
+        throw std::out_of_range(std::string("no ") + noun + " " + std::to_string(index) +
+                                ": the result has " + std::to_string(count) +
+                                ", counted from 0");
+    }
+}
+
+inline std::size_t find_column(const std::string *names, std::size_t count,
+                               std::string_view name)
+{
+    for (std::size_t i = 0; i < count; i++) {
+        if (names[i] == name) {
+            return i;
+        }
+    }
+    throw std::out_of_range("no column " + std::string(name));
+}
+
+} // namespace detail
+
 // NULL, a 64-bit integer, a double, UTF-8 text or a blob.
 class Value
 {
@@ -40,6 +81,13 @@ class Value
     {
         static_assert(std::is_floating_point_v<N> || sizeof(N) < 8 || std::is_signed_v<N>,
                       "SQL integers are signed: cast to std::int64_t");
+        if constexpr (std::is_floating_point_v<N>) {
+            double real = widen(number);
+            bool fits = real >= -0x1p63 && real < 0x1p63;
+            converted_.integer = fits ? static_cast<std::int64_t>(real) : 0;
+        } else {
+            converted_.real = static_cast<double>(number);
+        }
     }
     Value(std::string text) : variant_(std::move(text))
     {
@@ -67,10 +115,30 @@ class Value
     {
         return std::holds_alternative<T>(variant_);
     }
-    // Throws std::bad_variant_access when the value has another type.
-    template <typename T> const T &as() const
+    // An integer is also a double, and a double without a fraction also an integer,
+    // because SQLite stores 12.0 in either way. For a value of another type it throws
+    // std::bad_variant_access.
+    template <typename T> const T &as() const &
     {
-        return std::get<T>(variant_);
+        if (const T *exact = std::get_if<T>(&variant_)) {
+            return *exact;
+        }
+        if constexpr (std::is_same_v<T, double>) {
+            if (is<std::int64_t>()) {
+                return converted_.real;
+            }
+        } else if constexpr (std::is_same_v<T, std::int64_t>) {
+            const double *real = std::get_if<double>(&variant_);
+            if (real && *real == static_cast<double>(converted_.integer)) {
+                return converted_.integer;
+            }
+        }
+        refuse(Variant(std::in_place_type<T>).index());
+    }
+    // A reference into a temporary value would dangle.
+    template <typename T> T as() &&
+    {
+        return as<T>();
     }
     bool operator==(const Value &other) const
     {
@@ -84,7 +152,20 @@ class Value
             std::conditional_t<std::is_floating_point_v<N>, double, std::int64_t>;
         return static_cast<Wide>(number);
     }
+    [[noreturn]] void refuse(std::size_t wanted) const
+    {
+        const char *names[] = {"NULL", "an integer", "a double", "a text", "a blob"};
+        throw detail::WrongType(std::string("the value is ") + names[variant_.index()] +
+                                ", not " + names[wanted] +
+                                ": check it with is_null() or is(), or use CAST");
+    }
+
     Variant variant_;
+    // A number in the other type, because as() returns a reference.
+    union {
+        std::int64_t integer;
+        double real;
+    } converted_{};
 };
 
 // One SQL statement with its parameters.
@@ -111,30 +192,100 @@ struct Rows {
     std::int64_t last_insert_id = 0;
     std::uint64_t index = 0; // log index of the write, or of the data that was read
 
-    // One row; valid while its Rows object exists.
+    Rows() = default;
+    Rows(std::vector<std::string> names, std::vector<std::string> declared = {},
+         std::vector<Value> values = {}, std::size_t count = 0, std::int64_t affected = 0,
+         std::int64_t insert_id = 0, std::uint64_t log_index = 0)
+        : columns(std::move(names)), types(std::move(declared)), cells(std::move(values)),
+          n_rows(count), rows_affected(affected), last_insert_id(insert_id),
+          index(log_index)
+    {
+    }
+    Rows(const Rows &other)
+        : Rows(other.columns, other.types, other.cells, other.n_rows, other.rows_affected,
+               other.last_insert_id, other.index)
+    {
+    }
+    Rows(Rows &&) noexcept = default;
+    Rows &operator=(Rows other) noexcept
+    {
+        columns.swap(other.columns);
+        types.swap(other.types);
+        cells.swap(other.cells);
+        storage_.swap(other.storage_);
+        n_rows = other.n_rows;
+        rows_affected = other.rows_affected;
+        last_insert_id = other.last_insert_id;
+        index = other.index;
+        return *this;
+    }
+    ~Rows()
+    {
+        if (storage_) { // the items keep their addresses
+            storage_->columns.swap(columns);
+            storage_->cells.swap(cells);
+        }
+    }
+
+    // One row. It keeps the memory of its whole result alive, so it may outlive the Rows
+    // object. Do not resize `cells` or `columns` while you have a row. A wrong index or
+    // name throws std::out_of_range.
     class Row
     {
       public:
-        Row(const Rows &rows, std::size_t row) : rows_(&rows), row_(row)
+        Row(const Rows &rows, std::size_t row)
+            : storage_(rows.storage_), names_(rows.columns.data()),
+              size_(rows.columns.size())
         {
+            detail::check_index("row", row,
+                                size_ ? rows.cells.size() / size_ : rows.n_rows);
+            cells_ = rows.cells.data() + row * size_;
         }
         std::size_t size() const noexcept
         {
-            return rows_->columns.size();
+            return size_;
         }
         const Value &operator[](std::size_t column) const
         {
-            return rows_->cells.at(row_ * size() + column);
+            detail::check_index("column", column, size_);
+            return cells_[column];
         }
-        // Throws std::out_of_range for an unknown name.
         const Value &operator[](std::string_view name) const
         {
-            return (*this)[rows_->column(name)];
+            return cells_[detail::find_column(names_, size_, name)];
         }
 
       private:
-        const Rows *rows_;
-        std::size_t row_;
+        std::shared_ptr<const void> storage_;
+        const std::string *names_;
+        std::size_t size_;
+        const Value *cells_ = nullptr;
+    };
+
+    // A row of a temporary result. If it is temporary too, it returns copies, so
+    // `const auto &value = query().get()[0][0]` does not dangle.
+    class DetachedRow : public Row
+    {
+      public:
+        DetachedRow(Row row) : Row(std::move(row))
+        {
+        }
+        const Value &operator[](std::size_t column) const &
+        {
+            return Row::operator[](column);
+        }
+        const Value &operator[](std::string_view name) const &
+        {
+            return Row::operator[](name);
+        }
+        Value operator[](std::size_t column) &&
+        {
+            return Row::operator[](column);
+        }
+        Value operator[](std::string_view name) &&
+        {
+            return Row::operator[](name);
+        }
     };
 
     class Iterator
@@ -170,7 +321,11 @@ struct Rows {
     {
         return n_rows == 0;
     }
-    Row operator[](std::size_t row) const
+    DetachedRow operator[](std::size_t row) &&
+    {
+        return Row(*this, row);
+    }
+    Row operator[](std::size_t row) const &
     {
         return Row(*this, row);
     }
@@ -184,13 +339,16 @@ struct Rows {
     }
     std::size_t column(std::string_view name) const
     {
-        for (std::size_t i = 0; i < columns.size(); i++) {
-            if (columns[i] == name) {
-                return i;
-            }
-        }
-        throw std::out_of_range("no column " + std::string(name));
+        return detail::find_column(columns.data(), columns.size(), name);
     }
+
+  private:
+    // Takes the vectors at the end of this object, for the rows that still exist.
+    struct Storage {
+        std::vector<std::string> columns;
+        std::vector<Value> cells;
+    };
+    std::shared_ptr<Storage> storage_ = std::make_shared<Storage>();
 };
 
 namespace detail
