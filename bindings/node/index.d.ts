@@ -935,6 +935,10 @@ export class DebrosError extends Error {
   readonly reason: number;
   /** The extended result code of SQLite; 0: it is not an error of SQLite. Reason.LOCKED has SQLITE_BUSY. */
   readonly sqliteCode: number;
+  /** From Drizzle, Kysely and Knex: the primary result code of SQLite. */
+  readonly errno?: number;
+  /** From Drizzle, Kysely and Knex: the name of `sqliteCode`, such as SQLITE_CONSTRAINT_UNIQUE. */
+  readonly extendedCode?: string;
   /** For an SqlError in a transaction: the number of the statement that failed, from 1. */
   readonly statement?: number;
 }

@@ -18,7 +18,6 @@ const LACKS = {
   debros_keep_groups: 'a matter for the program `debros`',
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_message: 'an error has the number of its statement',
-  debros_tx_is_open: 'a call of a transaction that has failed is rejected',
   debros_node_as: 'a matter for the HTTP gateway',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',

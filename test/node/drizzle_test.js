@@ -93,6 +93,18 @@ test('an unknown column is an error', async () => {
   await assert.rejects(db.transaction((tx) => tx.select().from(account).where(unknown)), refused);
 });
 
+test('raw SQL can have a text in double quotes', async () => {
+  const db = await open();
+  const year = (name) =>
+    db.get(sql`SELECT strftime("%Y", ${sql.identifier(name)}, "unixepoch") y FROM ${account}`);
+  assert.deepEqual(await year('money'), { y: '1970' });
+  assert.deepEqual(await db.batch([year('money')]), [{ y: '1970' }]);
+  await assert.rejects(db.batch([year('mony')]), { errno: 1, message: /no such column: mony/ });
+  await db.run('CREATE TABLE __new_account(id, note)');
+  const copy = 'INSERT INTO `__new_account`("id", "note") SELECT "id", "note" FROM `account`;';
+  await assert.rejects(db.batch([db.run(copy)]), /no such column: note/);
+});
+
 test('import and require have the same types', () => {
   const read = (end) => fs.readFileSync(need.resolve(`./lib/drivers/drizzle.${end}`), 'utf8');
   assert.equal(read('d.ts'), read('d.mts'));

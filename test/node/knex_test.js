@@ -28,7 +28,6 @@ test('results and streams', async (t) => {
   await assert.rejects(db('nowhere').stream().toArray(), { code: 'ESQL' });
   const many = db.withRecursive('n', db.raw('select 1 union all select 1 from n')).from('n');
   assert.equal((await many.limit(5000).stream().take(2).toArray()).length, 2);
-  await assert.rejects(db.raw('BEGIN;'), { code: 'EACCES' });
   await db('account').truncate();
   assert.deepEqual(Object.keys(await db('account').columnInfo()), ['id', 'money']);
 });
@@ -43,11 +42,46 @@ test('a key that a row does not have is NULL', async (t) => {
   await assert.rejects(async () => db('book').where({ year: undefined }).del(), /Undefined/);
 });
 
-test('an unknown column in double quotes is an error', async (t) => {
+test('an unknown column is an error, and raw SQL can have a text in double quotes', async (t) => {
   const [db] = await open(t);
-  const unknown = () => db('account').whereRaw('"mony" != 0');
+  const unknown = () => db('account').whereRaw('"a" = "a"').whereNot('mony', 0);
+  assert.deepEqual(await db.raw('SELECT strftime("%Y", "2001-02-03") y'), [{ y: '2001' }]);
   await assert.rejects(unknown().del(), /no such column: mony/);
   await assert.rejects(unknown().select().stream().toArray(), /no such column: mony/);
+});
+
+test('errors have the marks of SQLite', async (t) => {
+  const words = 'UNIQUE constraint failed: account.id';
+  for (const [errors, code, message] of [
+    [undefined, 'ESQL', `statement 1: SQLITE_CONSTRAINT: ${words}`],
+    ['sqlite3', 'SQLITE_CONSTRAINT', `SQLITE_CONSTRAINT: ${words}`],
+    ['better-sqlite3', 'SQLITE_CONSTRAINT_PRIMARYKEY', words],
+  ]) {
+    const [db] = await open(t, { errors });
+    await db.raw('PRAGMA legacy_alter_table = ON'); // it is sent before each write
+    await assert.rejects(db('account').insert({ id: 1 }), {
+      code, errno: 19, extendedCode: 'SQLITE_CONSTRAINT_PRIMARYKEY', statement: 1,
+      message: new RegExp(` - ${message}$`),
+    });
+  }
+  await assert.rejects(open(t, { errors: 'sqlite' }), /use one of debros, sqlite3/);
+});
+
+test('the whole pool is one connection', async (t) => {
+  const [db, raw] = await open(t);
+  const like = () => db.first(db.raw("'a' LIKE 'A' AS it"));
+  await db.transaction(async (tx) => { // its end does not undo what others have set meanwhile
+    await tx('account').insert({ id: 7 });
+    await db.raw('PRAGMA case_sensitive_like = ON');
+  });
+  assert.deepEqual(await times(9, like), Array(9).fill({ it: 0 }));
+  assert.deepEqual(await db.select(db.raw("'a' LIKE 'A' AS it, last_insert_rowid() AS id"))
+    .stream().toArray(), [{ it: 0, id: 7 }]);
+  await db.raw('BEGIN');
+  await times(9, () => db('account').insert({ money: 1 }));
+  await db.destroy();
+  await raw.exec('DELETE FROM account WHERE id = 7');
+  assert.deepEqual(await moneyOf(raw), [100, 0]);
 });
 
 test('a transaction without foreign keys', async (t) => {

@@ -44,6 +44,27 @@ test('an unknown column is an error', async () => {
   assert.equal(await raw.queryValue('SELECT "mony" FROM account'), 'mony');
 });
 
+test('raw SQL can have a text in double quotes', async () => {
+  const [db] = await open();
+  const year = (name) => db.selectFrom('account')
+    .select(sql`strftime("%Y", ${sql.ref(name)}, "unixepoch")`.as('a`b')).executeTakeFirst();
+  assert.deepEqual(await year('money'), { 'a`b': '1970' });
+  await assert.rejects(year('mony'), { errno: 1, message: /no such column: mony/ });
+  const compiled = need('kysely').CompiledQuery.raw('SELECT "a" AS b');
+  assert.deepEqual((await db.executeQuery(compiled)).rows, [{ b: 'a' }]);
+});
+
+test('a setting counts without await, but not while its connection is reserved', async () => {
+  const [db] = await open();
+  const keys = async (from) => (await sql`PRAGMA foreign_keys`.execute(from)).rows[0].foreign_keys;
+  await db.connection().execute(async (own) => {
+    await sql`PRAGMA foreign_keys = OFF`.execute(own);
+    assert.deepEqual([await keys(own), await keys(db)], [0, 1]);
+  });
+  assert.equal(await keys(db), 0);
+  assert.equal((await Promise.all([sql`PRAGMA foreign_keys = ON`.execute(db), keys(db)]))[1], 1);
+});
+
 test('savepoints, read-only, and inserts without an id', async () => {
   const [db, raw] = await open({ insertId: false, mode: 'optimistic' });
   const tx = await db.startTransaction().execute();

@@ -1,10 +1,10 @@
 'use strict';
 const assert = require('node:assert/strict');
-const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
+const { generatePrisma, page } = require('./prisma/generate');
 const { addAtOnce, banks, moneyOf, need, times } = require('./project');
 
 const { retryOnConflict } = need('debros');
@@ -31,21 +31,12 @@ model card {
 const CARD = `CREATE TABLE card(name TEXT PRIMARY KEY, owner INTEGER REFERENCES account,
   big BIGINT, rate REAL, price DECIMAL, valid BOOLEAN, at DATETIME, photo BLOB, more JSONB)`;
 
-const modules = path.join(__dirname, 'prisma/node_modules');
-const page = fs.readFileSync(path.join(__dirname, '../../docs/use/prisma.md'), 'utf8');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'debros-node-'));
 const bank = banks();
 let Prisma, PrismaClient;
 
 before(() => {
-  fs.symlinkSync(modules, path.join(folder, 'node_modules'));
-  fs.writeFileSync(path.join(folder, 'schema.prisma'), /```prisma(.*?)```/s.exec(page)[1] + MODELS);
-  // So Prisma sends no statistics, and does not download the program for migrations.
-  const env =
-    { HOME: folder, CI: '1', CHECKPOINT_DISABLE: '1', PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false' };
-  execFileSync(process.execPath, ['node_modules/prisma/build/index.js', 'generate', '--no-hints'],
-    { cwd: folder, env, stdio: 'pipe' });
-  ({ Prisma, PrismaClient } = require(path.join(folder, 'generated')));
+  ({ Prisma, PrismaClient } = generatePrisma(folder, MODELS));
 });
 after(() => fs.rmSync(folder, { recursive: true }));
 
@@ -85,7 +76,10 @@ test('errors have the codes of Prisma, and roll back', async () => {
   await assert.rejects(db.$transaction([create(db, 3), create(db, 1)]), { code: 'P2002' });
   await assert.rejects(db.card.create({ data: { name: 'a', owner: 9 } }), { code: 'P2003' });
   await assert.rejects(db.shelf.findMany(), { code: 'P2021' });
-  await assert.rejects(db.$executeRaw`DELETE FROM account WHERE "mony" != 0`, { code: 'P2010' });
+  await assert.rejects(db.$executeRaw`DELETE FROM account WHERE mony != 0`, { code: 'P2010' });
+  assert.deepEqual(await db.$queryRaw`SELECT strftime("%Y", "2001-02-03") y`, [{ y: '2001' }]);
+  await raw.exec('CREATE TABLE Shelf(name)');
+  await assert.rejects(db.shelf.deleteMany({ where: { count: { not: 0 } } }), { code: 'P2022' });
   await db.$transaction(async (tx) => {
     await create(tx, 4);
     await assert.rejects(tx.$transaction(async (inner) => {

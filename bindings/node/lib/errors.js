@@ -93,6 +93,13 @@ class LockLostError extends DebrosError {}
 LockLostError.prototype.name = 'LockLostError';
 classes.LockLostError = LockLostError;
 
+const MAX_STATUSES = 64;
+const STATUSES =
+  new Map(Array.from({ length: MAX_STATUSES }, (_, i) => [native.errorName(-i), -i]));
+
+/** The negative status of debros.h. Any other exception is about a wrong argument. */
+const statusOf = (error) => STATUSES.get(error.code) ?? STATUSES.get('EINVAL');
+
 /** Creates the error for a negative status of debros.h. */
 function makeError(status, detail, statement = 0, reason = 0) {
   const code = native.errorName(status);
@@ -111,4 +118,4 @@ function fromNative(thrown) {
     : thrown;
 }
 
-module.exports = { classes, Reason, makeError, fromNative };
+module.exports = { classes, Reason, makeError, fromNative, statusOf };

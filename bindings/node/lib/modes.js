@@ -22,4 +22,7 @@ function modeOfAttempt(mode = 'optimistic', attempt = 1) {
 
 const flagOf = (mode, readOnly) => (readOnly ? READ_ONLY : MODES[mode]);
 
-module.exports = { checkMode, flagOf, modeOfAttempt };
+const optionsOfFlag = (flag) =>
+  ({ readOnly: flag === READ_ONLY, mode: Object.keys(MODES).find((one) => MODES[one] === flag) });
+
+module.exports = { checkMode, flagOf, modeOfAttempt, optionsOfFlag };

@@ -6,9 +6,13 @@ const { copyOf } = require('./link');
 const { checkMode, flagOf, modeOfAttempt } = require('./modes');
 const { flatten } = require('./params');
 const { currentAttempt, retry } = require('./retry');
-const { resultReader, toObjects, toTable } = require('./rows');
+const { resultReader, toObjects, toResult, toTable } = require('./rows');
 
 const ignore = () => {};
+
+// For the drivers. A bundler may give them another copy of this file.
+const COMMIT_RESULT = Symbol.for('debros.commitResult');
+const GOES_ON = Symbol.for('debros.goesOn');
 
 const SELECT = /^\s*(\/\*\w+\*\/\s*)?select\b/i;
 
@@ -103,10 +107,19 @@ class Transaction {
   }
 
   async commit(options) {
+    return (await this[COMMIT_RESULT](options)).index;
+  }
+
+  /** Whether it can go on after an error. */
+  get [GOES_ON]() {
+    return this.#link.ask('txIsOpen', this.#id);
+  }
+
+  async [COMMIT_RESULT](options) {
     this.#checkOpen();
     this.#isOpen = false;
     try {
-      return await this.#call('txCommit', [], options);
+      return toResult(await this.#call('txCommit', [], options));
     } catch (error) {
       await this.#release(); // an aborted signal keeps the commit from the library
       throw error;
@@ -178,4 +191,4 @@ class Transaction {
   }
 }
 
-module.exports = { Transaction };
+module.exports = { COMMIT_RESULT, GOES_ON, Transaction };

@@ -221,7 +221,7 @@ class Connection
         awaited_.erase(feed);
     }
 
-    // The answer is the transaction for the four calls below. `mode` is a TxMode.
+    // The answer is the transaction for the calls below. `mode` is a TxMode.
     std::uint32_t tx_begin(std::uint32_t ms, const std::string &ns, std::uint32_t mode)
     {
         return begin(node().ns(ns).sql().begin(static_cast<debros::TxMode>(mode)), ms);
@@ -243,7 +243,11 @@ class Connection
     }
     std::uint32_t tx_commit(std::uint32_t ms, std::uint64_t tx)
     {
-        return begin(debros::TxRef(node().handle(), tx).commit(), ms);
+        return begin(debros::TxRef(node().handle(), tx).commit_result(), ms);
+    }
+    bool tx_is_open(std::uint64_t tx)
+    {
+        return node_ && debros_tx_is_open(node_->handle(), tx);
     }
     std::uint32_t tx_rollback(std::uint32_t ms, std::uint64_t tx)
     {

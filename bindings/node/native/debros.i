@@ -7,6 +7,7 @@
 #include "bridge.hpp"
 #include "from_js.hpp"
 #include "log.hpp"
+#include "sql_session.hpp"
 %}
 
 %include <stdint.i>
@@ -30,6 +31,7 @@
 }
 
 %typemap(in, numinputs=0) napi_env { $1 = env; }
+%typemap(in) Napi::Value { $1 = $input; }
 %typemap(out) Napi::Value { $result = $1; }
 
 %typemap(in) const std::string & (std::string text) { text = js::to_text($input); $1 = &text; }
@@ -102,3 +104,4 @@ void set_log(debros::Config &config, Napi::Function function);
 }
 
 %include "bridge.hpp"
+%include "sql_session.hpp"

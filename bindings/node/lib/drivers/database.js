@@ -1,7 +1,6 @@
 'use strict';
 // What the drivers share.
 
-const { Reason } = require('../errors');
 const { checkMode } = require('../modes');
 const { currentAttempt } = require('../retry');
 
@@ -20,12 +19,11 @@ function checkDatabase(database) {
   return database;
 }
 
-/** Calls `work` with the database, at once if it is there. */
-const withDatabase = (database, work) =>
-  (isPromise(database) ? database.then(work) : work(database));
-
-/** Query builders put names in double quotes. SQLite would take an unknown one for a text. */
-const strict = (sql) => `/*strict_names*/${sql}`;
+// Kysely and Drizzle put names in double quotes, and SQLite takes an unknown one for a text. Strict
+// names prevent this, but raw SQL may mean a text. So a query with double quotes of its own has a
+// `looseSql`, in which the builder's names are in backticks. Knex and Prisma always write those.
+const inBackticks = (name) => `\`${name.replaceAll('`', '``')}\``;
+const textOf = ({ sql, looseSql }) => looseSql ?? `/*strict_names*/${sql}`;
 
 /** SQLite has no FOR UPDATE, so the query builders write this comment. */
 const FOR_UPDATE = '/*for update*/';
@@ -44,12 +42,4 @@ function modeFor(mode, isolationLevel) {
   return mode ?? (currentAttempt() > 0 ? 'optimistic' : 'immediate');
 }
 
-/** Throws the error. Programs for SQLite know "database is locked" by its code there. */
-function asSqlite(error) {
-  if (error?.reason === Reason.LOCKED) {
-    error.code = 'SQLITE_BUSY';
-  }
-  throw error;
-}
-
-module.exports = { FOR_UPDATE, asSqlite, checkDatabase, checkMode, modeFor, strict, withDatabase };
+module.exports = { FOR_UPDATE, checkDatabase, checkMode, inBackticks, modeFor, textOf };

@@ -3,7 +3,9 @@
 // and one for `require`. `orm` has those of the program, so that `instanceof` works there.
 
 const { retryOnConflict } = require('../retry');
-const { asSqlite, checkDatabase, checkMode, modeFor, strict, withDatabase } = require('./database');
+const { checkMode, inBackticks, modeFor, textOf } = require('./database');
+const { SharedConnection } = require('./session');
+const { errorsLike } = require('./sqlite-errors');
 
 // In a transaction, an id that the program could read would conflict with each other INSERT.
 const OPTIONS = { arrays: true, insertId: false };
@@ -20,9 +22,31 @@ function toAnswer({ columns, rows, rowsAffected, lastInsertId }, method, isMappe
 
 const isMapped = (prepared) => Boolean(prepared.fields || prepared.customResultMapper);
 
+// drizzle-kit copies a table with this statement, and can name a column that the old one lacks.
+const COPY_OF_KIT = /^\s*INSERT INTO `__new_\w+`\([\w", ]+\) SELECT [\w", ]+ FROM `\w+`;?\s*$/;
+
+const dialectClass = (orm) => class Dialect extends orm.SQLiteAsyncDialect {
+  static [orm.entityKind] = 'DebrosDialect';
+
+  sqlToQuery(sql, invokeSource) {
+    const { casing, escapeParam, escapeString } = this;
+    const build = (escapeName) =>
+      sql.toQuery({ casing, escapeName, escapeParam, escapeString, invokeSource });
+    let nNames = 0;
+    const query = build((name) => {
+      nNames++;
+      return this.escapeName(name);
+    });
+    const hasOnlyNames = query.sql.split('"').length === 2 * nNames + 1;
+    return hasOnlyNames || COPY_OF_KIT.test(query.sql)
+      ? query
+      : { ...query, looseSql: build(inBackticks).sql };
+  }
+};
+
 const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   static [orm.entityKind] = 'DebrosSession';
-  #target; // a namespace, a promise for one, or a transaction
+  #target; // the shared connection, or the session of a transaction
   #options;
 
   constructor(target, dialect, schema, options) {
@@ -32,13 +56,14 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   }
 
   #call(method, ...args) {
-    return withDatabase(this.#target, (target) => target[method](...args)).catch(asSqlite);
+    const call = (session) => session[method](...args, OPTIONS);
+    return this.#options.isTransaction ? call(this.#target) : this.#target.withSession(call);
   }
 
-  prepareQuery(...args) {
-    const prepared = super.prepareQuery(...args);
-    prepared.client = async (sql, params, method) =>
-      toAnswer(await this.#call('run', strict(sql), params, OPTIONS), method, isMapped(prepared));
+  prepareQuery(query, ...more) {
+    const prepared = super.prepareQuery(query, ...more);
+    prepared.client = async (_, params, method) =>
+      toAnswer(await this.#call('run', textOf(query), params), method, isMapped(prepared));
     if (this.#options.isTransaction && prepared.queryMetadata?.type === 'select') {
       prepared.cache = undefined; // a transaction finds conflicts only in what it has read itself
     }
@@ -49,8 +74,7 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
     const prepared = queries.map((query) => query._prepare());
     const built = prepared.map((one) => one.getQuery());
     built.forEach(({ sql, params }) => this.logger.logQuery(sql, params));
-    const results = await this.#call('transaction',
-      built.map(({ sql, params }) => [strict(sql), params]), OPTIONS);
+    const results = await this.#call('batch', built.map((one) => [textOf(one), one.params]));
     return prepared.map((one, i) =>
       one.mapResult(toAnswer(results[i], built[i].method, isMapped(one)), true));
   }
@@ -62,10 +86,13 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   transaction(work, { accessMode, behavior, timeout } = {}) {
     const { dialect, schema } = this;
     const mode = behavior === 'exclusive' ? 'immediate' : behavior ?? modeFor(this.#options.mode);
-    return this.#call('transaction', (tx) => {
+    return this.#target.withSession(async (tx) => {
+      await tx.begin({ readOnly: accessMode === 'read only', mode, timeout });
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
-      return work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
-    }, { readOnly: accessMode === 'read only', mode, attempts: 1, timeout });
+      const result = await work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
+      await tx.commit();
+      return result;
+    });
   }
 };
 
@@ -76,12 +103,14 @@ function relationsOf(orm, fullSchema) {
 }
 
 module.exports = (orm) => {
+  const Dialect = dialectClass(orm);
   const Session = sessionClass(orm);
 
-  function drizzle(database, { schema, casing, logger, cache, mode } = {}) {
-    const dialect = new orm.SQLiteAsyncDialect({ casing });
+  function drizzle(database, { schema, casing, logger, cache, mode, errors } = {}) {
+    const dialect = new Dialect({ casing });
     const relations = schema && relationsOf(orm, schema);
-    const session = new Session(checkDatabase(database), dialect, relations, {
+    const connection = new SharedConnection(database, errorsLike(errors));
+    const session = new Session(connection, dialect, relations, {
       logger: logger === true ? new orm.DefaultLogger() : logger || undefined,
       cache,
       mode: checkMode(mode),

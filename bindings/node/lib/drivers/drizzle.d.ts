@@ -27,6 +27,8 @@ export interface DebrosDatabase<S extends Record<string, unknown> = Record<strin
 export interface DebrosOptions {
   /** Of transactions without `behavior`. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** The package whose `code` and `message` an error of SQLite has. Default: debros. */
+  errors?: 'debros' | 'sqlite3' | 'better-sqlite3';
 }
 
 /** `database` is a connection, a node or a namespace. You close it. */

@@ -4,6 +4,8 @@ import type { Namespace, TransactionMode } from '../../index.js';
 export interface KnexOptions {
   /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** The package whose `code` and `message` an error of SQLite has. Default: debros. */
+  errors?: 'debros' | 'sqlite3' | 'better-sqlite3';
   /** false: insert() returns no id, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
   /** Milliseconds for each statement of a migration; default: no deadline. */

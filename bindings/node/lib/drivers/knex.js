@@ -2,13 +2,16 @@
 // The client for Knex: see docs/use/knex.md. Knex writes the SQL as it does for SQLite.
 
 const { pipeline } = require('node:stream/promises');
+const { isDate } = require('node:util/types');
 const SqliteClient = require('knex/lib/dialects/sqlite3');
 const SqliteQueryCompiler = require('knex/lib/dialects/sqlite3/query/sqlite-querycompiler');
 const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
 const KnexTransaction = require('knex/lib/execution/transaction');
-const { FOR_UPDATE, asSqlite, checkDatabase, checkMode, modeFor, strict } = require('./database');
+const { FOR_UPDATE, checkDatabase, checkMode, modeFor } = require('./database');
+const { SharedConnection } = require('./session');
+const { errorsLike } = require('./sqlite-errors');
 
-const POOL_MAX = 100; // a connection of the pool only remembers its transaction
+const POOL_MAX = 100; // a connection of the pool costs nothing
 
 // A migrator has its own copy of the config, and sets its lock to 1 while it works.
 const MIGRATION_LOCK = /^update \S+_lock` set `is_locked` = \?/;
@@ -19,17 +22,33 @@ const migrating = new WeakSet(); // of configs
  * passes it for a key that a row of an insert does not have, and refuses it in conditions.
  */
 const toParams = (bindings = []) =>
-  bindings.map((value) => (value instanceof Date ? value.getTime() : value ?? null));
+  bindings.map((value) => (isDate(value) ? value.getTime() : value ?? null));
 
 class Transaction extends KnexTransaction {
-  constructor(client, container, config, outer) {
-    super(client, container, config, outer);
-    this.beginning = config?.enforceForeignCheck === false ? 'BEGIN NO FOREIGN KEYS;' : 'BEGIN;';
+  _evaluateContainer(config, container) {
+    this.keys = config?.enforceForeignCheck;
+    return super._evaluateContainer(config, container);
+  }
+
+  /** Knex's own class for SQLite does not wait until the setting is back. */
+  async _onAcquire(container, connection) {
+    const { session } = connection;
+    if (typeof this.keys !== 'boolean' || this.client.transacting) {
+      return super._onAcquire(container, connection);
+    }
+    const { rows: [before] } = await session.run('PRAGMA foreign_keys');
+    await session.run(`PRAGMA foreign_keys = ${this.keys}`);
+    try {
+      return await super._onAcquire(container, connection);
+    } finally {
+      await session.run(`PRAGMA foreign_keys = ${before.foreign_keys}`);
+    }
   }
 
   begin(connection) {
-    connection.txMode = modeFor(connection.mode, this.isolationLevel);
-    return this.query(connection, this.readOnly ? 'BEGIN READ ONLY;' : this.beginning);
+    connection.txOptions =
+      { readOnly: this.readOnly, mode: modeFor(connection.mode, this.isolationLevel) };
+    return this.query(connection, 'BEGIN;');
   }
 }
 
@@ -45,55 +64,19 @@ class QueryCompiler extends SqliteQueryCompiler {
   }
 }
 
-async function begin(connection, readOnly) {
-  connection.txTimeout = undefined; // of a migration in the transaction: later calls replay it
-  connection.tx = await connection.database.begin({ readOnly, mode: connection.txMode });
-}
-
-function takeTx(connection) {
-  const { tx } = connection;
-  connection.tx = undefined;
-  return tx;
-}
-
-function timeoutOf(connection, isMigration) {
-  if (isMigration) {
-    connection.txTimeout = connection.migrationTimeout;
-  }
-  return isMigration || connection.tx ? connection.txTimeout : undefined;
-}
-
-async function beginWithoutKeys(connection) {
-  await begin(connection, false);
-  try {
-    await connection.tx.run('PRAGMA foreign_keys = OFF');
-  } catch (error) {
-    await takeTx(connection).rollback(); // Knex does not end what has not begun
-    throw error;
-  }
-}
-
-/** The statements that the class Transaction sends. */
+/** The statements that the class Transaction sends. Knex sends no ROLLBACK after a COMMIT. */
 const CONTROLS = new Map([
-  ['BEGIN;', (connection) => begin(connection, false)],
-  ['BEGIN READ ONLY;', (connection) => begin(connection, true)],
-  ['BEGIN NO FOREIGN KEYS;', beginWithoutKeys],
-  ['COMMIT;', (connection) => takeTx(connection).commit({ timeout: connection.txTimeout })],
-  ['ROLLBACK', (connection) => takeTx(connection)?.rollback()],
+  ['BEGIN;', (connection) => {
+    connection.txTimeout = undefined; // of a migration in the transaction: later calls replay it
+    return connection.session.begin(connection.txOptions);
+  }],
+  ['COMMIT;', ({ session, txTimeout }) =>
+    session.commit({ timeout: txTimeout }).finally(() => session.rollback())],
+  ['ROLLBACK', ({ session }) => session.rollback()],
 ]);
 
-/**
- * Knex changes a column by copying and dropping the table. Foreign keys must be off meanwhile, or
- * the DROP deletes rows of other tables. Here that setting works only inside a transaction.
- */
+/** In a transaction, Knex's own alter() leaves foreign keys on, so it deletes child rows. */
 class Ddl extends SqliteDdl {
-  async generateAlterCommands(...args) {
-    const { pre, sql, post } = await super.generateAlterCommands(...args);
-    return this.client.transacting
-      ? { pre, sql, post }
-      : { pre: [], sql: [...pre, ...sql], post: [] };
-  }
-
   async alter(...args) {
     const runner = this.client.runner(this.client.raw(''));
     runner.connection = this.connection;
@@ -102,6 +85,11 @@ class Ddl extends SqliteDdl {
 }
 
 class Client extends SqliteClient {
+  constructor(config) {
+    super(config);
+    this.shared = this.connectionSettings.share();
+  }
+
   _driver() {
     return {};
   }
@@ -114,8 +102,26 @@ class Client extends SqliteClient {
     return this.connectionSettings.open();
   }
 
-  async destroyRawConnection(connection) {
-    await takeTx(connection)?.rollback();
+  async destroyRawConnection() {}
+
+  async acquireConnection() {
+    const pooled = await super.acquireConnection();
+    return { ...pooled, pooled, session: this.shared.session() };
+  }
+
+  /** Knex releases the connection of a stream twice. */
+  async releaseConnection(connection) {
+    const pooled = connection?.pooled;
+    if (pooled) {
+      connection.pooled = undefined;
+      await connection.session.release();
+      await super.releaseConnection(pooled);
+    }
+  }
+
+  async destroy(callback) {
+    await this.shared.close();
+    return super.destroy(callback);
   }
 
   transaction(...args) {
@@ -133,20 +139,22 @@ class Client extends SqliteClient {
   async _query(connection, query) {
     const control = query.method === undefined && CONTROLS.get(query.sql);
     if (control) {
-      await Promise.resolve(control(connection)).catch(asSqlite);
+      await control(connection);
       return query;
     }
     const insertId = connection.insertId && query.method === 'insert' && !query.returning;
     const isLock = query.method === 'update' && MIGRATION_LOCK.test(query.sql);
     const isMigration = isLock || migrating.has(this.config);
-    const timeout = timeoutOf(connection, isMigration);
+    if (isMigration) {
+      connection.txTimeout = connection.migrationTimeout;
+    }
+    const timeout = isMigration || this.transacting ? connection.txTimeout : undefined;
     const forUpdate = isMigration || query.sql.includes(FOR_UPDATE);
     if (isLock) {
       migrating.delete(this.config);
     }
-    const result = await (connection.tx ?? connection.database)
-      .run(strict(query.sql), toParams(query.bindings), { insertId, forUpdate, timeout })
-      .catch(asSqlite);
+    const result = await connection.session
+      .run(query.sql, toParams(query.bindings), { insertId, forUpdate, timeout });
     if (isLock && query.bindings[0] === 1 && result.rowsAffected > 0) {
       migrating.add(this.config);
     }
@@ -158,13 +166,12 @@ class Client extends SqliteClient {
   }
 
   async _stream(connection, query, stream) {
-    if (connection.tx || query.method !== 'select') {
+    if (this.transacting || query.method !== 'select') {
       await super._stream(connection, query, stream);
       return;
     }
-    const sql = strict(query.sql);
     try {
-      await pipeline(connection.database.stream(sql, toParams(query.bindings)), stream);
+      await pipeline(connection.session.stream(query.sql, toParams(query.bindings)), stream);
     } catch (error) {
       if (!['ERR_STREAM_PREMATURE_CLOSE', 'ABORT_ERR'].includes(error.code)) { // the reader left
         throw error;
@@ -173,14 +180,15 @@ class Client extends SqliteClient {
   }
 }
 
-function knexConfig(database, { insertId = true, migrationTimeout = Infinity, mode } = {}) {
-  const checked = checkDatabase(database);
+function knexConfig(database, { insertId = true, migrationTimeout = Infinity, mode, errors } = {}) {
+  const [checked, adapt] = [checkDatabase(database), errorsLike(errors)];
   const settings = { insertId, migrationTimeout, mode: checkMode(mode) };
-  const open = async () => ({ ...settings, database: await checked, tx: undefined });
+  const open = () => ({ ...settings });
+  const share = () => new SharedConnection(checked, adapt);
   return {
     client: Client,
     // Knex copies these settings, but not what a function refers to. It warns without a filename.
-    connection: { filename: database.name ?? 'debros', open },
+    connection: { filename: database.name ?? 'debros', open, share },
     useNullAsDefault: true,
   };
 }

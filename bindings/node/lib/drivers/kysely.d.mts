@@ -6,6 +6,8 @@ export interface DebrosDialectConfig {
   database: Namespace | PromiseLike<Namespace>;
   /** Of transactions. Default: immediate; in retryOnConflict(), optimistic. */
   mode?: TransactionMode;
+  /** The package whose `code` and `message` an error of SQLite has. Default: debros. */
+  errors?: 'debros' | 'sqlite3' | 'better-sqlite3';
   /** false: results have no `insertId`, so transactions that insert have fewer conflicts. */
   insertId?: boolean;
   /** Milliseconds for each statement of a migration; default: no deadline. */

@@ -4,7 +4,9 @@ import {
   CompiledQuery, SqliteAdapter, SqliteDialect, SqliteIntrospector, SqliteQueryCompiler,
 } from 'kysely';
 import errors from '../errors.js';
-import { FOR_UPDATE, asSqlite, checkDatabase, checkMode, modeFor, strict } from './database.js';
+import { FOR_UPDATE, checkDatabase, checkMode, inBackticks, modeFor, textOf } from './database.js';
+import { SharedConnection } from './session.js';
+import { errorsLike } from './sqlite-errors.js';
 
 const { classes } = errors;
 const quoted = (name) => `"${name.replaceAll('"', '""')}"`;
@@ -17,6 +19,32 @@ const ROLLBACK = CompiledQuery.raw('rollback');
 const LOCKS = ['ForUpdate', 'ForNoKeyUpdate', 'ForShare', 'ForKeyShare'];
 
 class QueryCompiler extends SqliteQueryCompiler {
+  #hasRawQuotes = false;
+  #writesBackticks = false;
+
+  compileQuery(...args) {
+    this.#hasRawQuotes = this.#writesBackticks = false;
+    const compiled = super.compileQuery(...args);
+    if (!this.#hasRawQuotes) {
+      return compiled;
+    }
+    this.#writesBackticks = true;
+    return Object.freeze({ ...compiled, looseSql: super.compileQuery(...args).sql });
+  }
+
+  visitRaw(node) {
+    this.#hasRawQuotes ||= node.sqlFragments.some((sql) => sql.includes('"'));
+    super.visitRaw(node);
+  }
+
+  visitIdentifier(node) {
+    if (this.#writesBackticks) {
+      this.append(inBackticks(node.name));
+    } else {
+      super.visitIdentifier(node);
+    }
+  }
+
   /** Each kind of lock takes the lease. Then no row is locked by others, so none is skipped. */
   visitSelectModifier(node) {
     if (LOCKS.includes(node.modifier)) {
@@ -27,19 +55,26 @@ class QueryCompiler extends SqliteQueryCompiler {
   }
 }
 
-/** It only remembers its transaction, so there is no pool. */
+/** CompiledQuery.raw() does not pass the compiler. */
+const sqlOf = (compiled) =>
+  (compiled.query.sqlFragments?.[0] === compiled.sql ? compiled.sql : textOf(compiled));
+
+/** A session is cheap, so there is no pool. */
 class Connection {
-  #database;
+  #session;
   #insertId;
   #mode;
   #timeout;
   #txOptions; // of the next BEGIN
-  #tx;
 
-  constructor(database, insertId, mode) {
-    this.#database = database;
+  constructor(session, insertId, mode) {
+    this.#session = session;
     this.#insertId = insertId;
     this.#mode = mode;
+  }
+
+  async release() {
+    await this.#session.release();
   }
 
   serveMigrator(timeout) {
@@ -55,40 +90,44 @@ class Connection {
 
   async executeQuery(compiled) {
     if (compiled === BEGIN) {
-      this.#tx = await this.#database.begin(this.#txOptions);
-    } else if (compiled === COMMIT || compiled === ROLLBACK) {
-      const timeout = this.#timeout;
-      await (compiled === COMMIT ? this.#tx.commit({ timeout }) : this.#tx.rollback())
-        .catch(asSqlite);
-      this.#tx = undefined; // after a failed commit, statements fail until the rollback
+      await this.#session.begin(this.#txOptions);
+    } else if (compiled === COMMIT) {
+      await this.#session.commit({ timeout: this.#timeout });
+    } else if (compiled === ROLLBACK) {
+      await this.#session.rollback();
     } else {
       return this.#run(compiled);
     }
     return { rows: [] };
   }
 
-  async #run({ sql, parameters, query }) {
+  #optionsFor({ sql, query }) {
     const insertId = this.#insertId && ['InsertQueryNode', 'RawNode'].includes(query.kind)
       && !query.returning;
-    const options = { insertId, forUpdate: sql.includes(FOR_UPDATE), timeout: this.#timeout };
-    const result =
-      await (this.#tx ?? this.#database).run(strict(sql), parameters, options).catch(asSqlite);
-    if (result.rows.length > 0 || query.kind === 'SelectQueryNode') {
+    return { insertId, forUpdate: sql.includes(FOR_UPDATE), timeout: this.#timeout };
+  }
+
+  async #run(compiled) {
+    const options = this.#optionsFor(compiled);
+    const result = await this.#session.run(sqlOf(compiled), compiled.parameters, options);
+    if (result.rows.length > 0 || compiled.query.kind === 'SelectQueryNode') {
       return { rows: result.rows };
     }
     return {
       rows: [],
       numAffectedRows: BigInt(result.rowsAffected),
-      insertId: insertId && result.rowsAffected > 0 ? BigInt(result.lastInsertId) : undefined,
+      insertId:
+        options.insertId && result.rowsAffected > 0 ? BigInt(result.lastInsertId) : undefined,
     };
   }
 
   async* streamQuery(compiled) {
-    if (this.#tx || compiled.query.kind !== 'SelectQueryNode') {
+    if (compiled.query.kind !== 'SelectQueryNode') {
       yield await this.#run(compiled);
       return;
     }
-    for await (const row of this.#database.stream(strict(compiled.sql), compiled.parameters)) {
+    const options = this.#optionsFor(compiled);
+    for await (const row of this.#session.stream(sqlOf(compiled), compiled.parameters, options)) {
       yield { rows: [row] };
     }
   }
@@ -152,13 +191,15 @@ class Introspector extends SqliteIntrospector {
 
 /** Libraries such as better-auth choose their SQL by the class of the dialect. */
 export class DebrosDialect extends SqliteDialect {
+  #adapt;
   #database;
   #insertId;
   #migrationTimeout;
   #mode;
 
-  constructor({ database, insertId = true, migrationTimeout = Infinity, mode }) {
+  constructor({ database, insertId = true, migrationTimeout = Infinity, mode, errors: style }) {
     super({});
+    this.#adapt = errorsLike(style);
     this.#mode = checkMode(mode);
     this.#migrationTimeout = migrationTimeout;
     this.#database = checkDatabase(database);
@@ -169,12 +210,12 @@ export class DebrosDialect extends SqliteDialect {
     const command = (verb) => async (connection, name) => {
       await connection.executeQuery(CompiledQuery.raw(`${verb} ${quoted(name)}`));
     };
+    const shared = new SharedConnection(this.#database, this.#adapt);
     return {
       init: async () => {},
-      destroy: async () => {}, // the caller owns the database
-      acquireConnection: async () =>
-        new Connection(await this.#database, this.#insertId, this.#mode),
-      releaseConnection: async () => {},
+      destroy: () => shared.close(),
+      acquireConnection: async () => new Connection(shared.session(), this.#insertId, this.#mode),
+      releaseConnection: (connection) => connection.release(),
       beginTransaction: (connection, settings) => connection.begin(settings),
       commitTransaction: (connection) => connection.executeQuery(COMMIT),
       rollbackTransaction: (connection) => connection.executeQuery(ROLLBACK),

@@ -2,8 +2,10 @@
 // The driver adapter for Prisma: see docs/use/prisma.md. It stores values in the same form as
 // Prisma's adapter for better-sqlite3, so a loaded SQLite file works.
 
+const { isDate } = require('node:util/types');
 const { Reason, classes } = require('../errors');
-const { checkDatabase, checkMode, modeFor, strict } = require('./database');
+const { checkDatabase, checkMode, modeFor } = require('./database');
+const { SharedConnection } = require('./session');
 
 const OPTIONS = { arrays: true, insertId: false }; // Prisma reads new ids with RETURNING
 
@@ -83,11 +85,11 @@ function rethrow(error) {
   throw Object.assign(new Error(error.message, { cause }), { name: 'DriverAdapterError' });
 }
 
-/** The methods that a namespace and a transaction share. */
+/** The methods that the adapter and a transaction share. */
 function queryable(target, toTimestamp) {
-  const run = ({ sql, args, argTypes }) => target.run(strict(sql), args.map((arg, i) => {
+  const run = ({ sql, args, argTypes }) => target.run(sql, args.map((arg, i) => {
     const value = typeof arg === 'string' ? PARSERS[argTypes[i].scalarType]?.(arg) ?? arg : arg;
-    return value instanceof Date ? toTimestamp(value) : value;
+    return isDate(value) ? toTimestamp(value) : value;
   }), OPTIONS).catch(rethrow);
 
   return {
@@ -112,8 +114,8 @@ function transaction(tx, toTimestamp) {
   return {
     ...queryable(tx, toTimestamp),
     options: { usePhantomQuery: true }, // Prisma calls commit(), and sends no COMMIT
-    commit: () => tx.commit().catch(rethrow),
-    rollback: () => tx.rollback(),
+    commit: () => tx.commit().catch(rethrow).finally(() => tx.release()),
+    rollback: async () => tx.release(),
     createSavepoint: command('SAVEPOINT'),
     rollbackToSavepoint: command('ROLLBACK TO'),
     releaseSavepoint: command('RELEASE'),
@@ -137,15 +139,17 @@ class PrismaDebros {
   }
 
   async connect() {
-    const database = await this.#database;
+    const shared = new SharedConnection(await this.#database);
+    const run = (...args) => shared.withSession((session) => session.run(...args));
     return {
-      ...queryable(database, this.#toTimestamp),
+      ...queryable({ run }, this.#toTimestamp),
       startTransaction: async (isolationLevel) => {
-        const mode = modeFor(this.#mode, isolationLevel);
-        return transaction(await database.begin({ mode }).catch(rethrow), this.#toTimestamp);
+        const session = shared.session();
+        await session.begin({ mode: modeFor(this.#mode, isolationLevel) }).catch(rethrow);
+        return transaction(session, this.#toTimestamp);
       },
       executeScript: () => Promise.reject(new Error('apply scripts with "debros migrate"')),
-      dispose: async () => {}, // the caller owns the database
+      dispose: () => shared.close(),
     };
   }
 }
