@@ -1359,6 +1359,40 @@ DEBROS_API int debros_requests_slow(debros_node *node, debros_requests *req,
 DEBROS_API int debros_requests_cancel(debros_node *node, debros_requests *req,
                                       debros_requests_cb cb);
 
+/* ---- Calls between members --------------------------------------------------------- */
+
+/* The program of one member calls the program of another one, over the encrypted
+ * connections of the cluster. `debros node` forwards HTTP requests in this way. Only
+ * members take part: a client gets ESTATE, and a handle for a key EACCES. */
+typedef struct debros_rpc debros_rpc;
+typedef void (*debros_rpc_cb)(debros_rpc *req, int status);
+
+typedef struct debros_rpc_id {
+    uint64_t opaque[2];
+} debros_rpc_id;
+
+struct debros_rpc {
+    debros_req base;
+    const char *member;   /* call: the peer id of the other member */
+    debros_bytes message; /* call, reply: at most 17 MiB */
+    debros_rpc_id id;     /* of a call: accept sets it, and reply needs it */
+    /* out; valid until the callback returns */
+    debros_bytes received; /* call: the reply; accept: the message of the call */
+    const char *caller;    /* accept: the peer id of the calling member */
+    uint64_t reserved[4];
+};
+
+/* Sends `message` once, and waits for the reply. ENOTFOUND: there is no such other
+ * member. EUNREACHABLE: it cannot be reached, or has never called debros_rpc_accept().
+ * EBUSY: too many calls wait there. The other program may have got a failed call only
+ * after ETIMEDOUT, after ECANCELED, or with DEBROS_REASON_OUTCOME_UNKNOWN. */
+DEBROS_API int debros_rpc_call(debros_node *node, debros_rpc *req, debros_rpc_cb cb);
+/* Waits for the next call of any member. ETIMEDOUT: there was none. */
+DEBROS_API int debros_rpc_accept(debros_node *node, debros_rpc *req, debros_rpc_cb cb);
+/* Answers an accepted call. 0: the reply is on its way. EUNREACHABLE: the connection with
+ * the caller was lost. */
+DEBROS_API int debros_rpc_reply(debros_node *node, debros_rpc *req, debros_rpc_cb cb);
+
 /* ---- Metrics ----------------------------------------------------------------------- */
 
 enum debros_metric_type {

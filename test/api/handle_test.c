@@ -153,6 +153,8 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
     REFUSE_ALL(debros_requests, {.id = "0123456789abcdef"}, debros_requests_list,
                debros_requests_slow, debros_requests_cancel);
     REFUSE_ALL(debros_verify, {0}, debros_cluster_verify);
+    REFUSE_ALL(debros_rpc, {.member = peer}, debros_rpc_call, debros_rpc_accept,
+               debros_rpc_reply);
     REFUSE_ALL(debros_metrics, {0}, debros_metrics_get);
     REFUSE_ALL(debros_cluster, {.target = peer}, debros_cluster_members,
                debros_cluster_remove, debros_cluster_transfer);

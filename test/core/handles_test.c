@@ -202,6 +202,9 @@ static const char *const texts[DBR_REQUEST_KINDS][3] = {
     [DBR_REQUEST_PING] = {NO_KEY},
     [DBR_REQUEST_IDENTIFY] = {NO_KEY},
     [DBR_REQUEST_DHT_PUT] = {NO_KEY},
+    [DBR_REQUEST_RPC_CALL] = {NO_KEY},
+    [DBR_REQUEST_RPC_ACCEPT] = {NO_KEY},
+    [DBR_REQUEST_RPC_REPLY] = {NO_KEY},
 };
 
 struct outcome {

@@ -51,6 +51,7 @@ fuzz_targets = [
   'report',
   'retention',
   'rewrite',
+  'rpc',
   'seal',
   'seat',
   'secret',

@@ -19,6 +19,9 @@ const LACKS = {
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_message: 'an error has the number of its statement',
   debros_node_as: 'a matter for the HTTP gateway',
+  debros_rpc_call: 'a matter for the HTTP gateway',
+  debros_rpc_accept: 'a matter for the HTTP gateway',
+  debros_rpc_reply: 'a matter for the HTTP gateway',
   debros_sql_exec_now: 'it blocks',
   debros_sql_query_now: 'it blocks',
 };

@@ -82,6 +82,7 @@ WITHOUT = {
     'sql_message': 'Error.statement has the number',
     'tx_is_open': 'a call of a transaction that has failed raises an Error',
     'node_as': 'a matter for the HTTP gateway',
+    'rpc_call': 'the same', 'rpc_accept': 'the same', 'rpc_reply': 'the same',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
 

@@ -24,6 +24,7 @@ lib_api = static_library('dbr_api', files(
   'restore_numbers.c',
   'restore_pages.c',
   'result_cursor.c',
+  'rpc.c',
   'seal.c',
   'seal_attach.c',
   'sql.c',

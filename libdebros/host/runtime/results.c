@@ -144,6 +144,11 @@ void dbr_call_show(struct dbr_call *call)
         dbr_request_info_show(call);
     } else if (call->kind == DBR_CALL_VERIFY) {
         show_verify((debros_verify *)call->req, call);
+    } else if (call->kind == DBR_CALL_RPC) {
+        debros_rpc *out = (debros_rpc *)call->req;
+        out->id = (debros_rpc_id){{call->request.index, call->request.number}};
+        out->received = call->request.envelope;
+        out->caller = call->request.text;
     } else if (call->kind == DBR_CALL_WATCH) {
         ((debros_watch *)call->req)->feed = call->status == 0 ? call->request.feed : 0;
     } else if (call->kind == DBR_CALL_STREAM) {
@@ -196,6 +201,9 @@ void dbr_call_run(struct dbr_call *call)
         break;
     case DBR_CALL_VERIFY:
         call->callback.verify((debros_verify *)call->req, call->status);
+        break;
+    case DBR_CALL_RPC:
+        call->callback.rpc((debros_rpc *)call->req, call->status);
         break;
     case DBR_CALL_START:
     case DBR_CALL_STOP:

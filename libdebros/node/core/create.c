@@ -116,7 +116,7 @@ static int create_swarm(struct dbr_core *core, dbr_time now)
         return err;
     }
     for (uint32_t i = 0; i < DBR_PROTOCOLS; i++) {
-        if (i == DBR_PROTOCOL_DHT || i == DBR_PROTOCOL_TABLES ||
+        if (i == DBR_PROTOCOL_DHT || i == DBR_PROTOCOL_TABLES || i == DBR_PROTOCOL_RPC ||
             core->config.mode != DBR_CORE_MEMBER) {
             dbr_swarm_offer(core->swarm, i, false); /* no part serves it, or not yet */
         }

@@ -84,6 +84,7 @@ struct dbr_core {
     struct dbr_partition_count *partition_counts; /* by name */
     size_t n_fanned_out;                          /* see fan_out.h */
     struct dbr_result_cursor *cursors; /* by feed */
+    struct dbr_rpc *rpc;               /* MEMBER */
 
     struct dbr_client *client; /* CLIENT, JOINER */
 };

@@ -36,6 +36,8 @@
 #include "messaging/pubsub_link.h"
 #include "pubsub/message.h"
 #include "requests/result_cursor.h"
+#include "requests/rpc.h"
+#include "requests/rpc_frame.h"
 #include "requests/transaction.h"
 #include "requests/watch.h"
 #include "staging/message.h"
@@ -183,6 +185,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
     [DBR_PART_TRANSACTIONS] = {.name = "transactions",
                                .nodes = MEMBERS | CLIENTS,
                                .destroy = dbr_transactions_finish},
+    [DBR_PART_RPC] = {.name = "rpc",
+                      .nodes = MEMBERS,
+                      .create = dbr_rpc_create,
+                      .destroy = dbr_rpc_destroy,
+                      .deadline = dbr_rpc_deadline,
+                      .expire = dbr_rpc_expire},
     [DBR_PART_CLIENT] = {.name = "client",
                          .nodes = CLIENTS | JOINERS,
                          .destroy = dbr_client_finish,
@@ -370,6 +378,11 @@ static const struct {
                              .stream = dbr_tables_part_stream,
                              .protocol = {DBR_PROTOCOL_TABLES_ID, DBR_PEER_MEMBER,
                                           DBR_TABLES_MAX, 2 * (size_t)DBR_TABLES_MAX}},
+    [DBR_PROTOCOL_RPC] = {.nodes = MEMBERS,
+                          .stream = dbr_rpc_stream,
+                          .wakes_exactly = true,
+                          .protocol = {"/debros/rpc/1.0.0", DBR_PEER_MEMBER,
+                                       DBR_RPC_FRAME_MAX, 2 * (size_t)DBR_RPC_FRAME_MAX}},
 };
 
 void dbr_parts_stream(struct dbr_core *core, const struct dbr_swarm_event *event,

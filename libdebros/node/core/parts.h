@@ -33,6 +33,7 @@ enum {
     DBR_PROTOCOL_SNAPSHOT_2,
     DBR_PROTOCOL_STAGING_2,
     DBR_PROTOCOL_TABLES, /* only in a cluster with groups */
+    DBR_PROTOCOL_RPC,    /* only if the program accepts calls */
     DBR_PROTOCOLS
 };
 

@@ -9,6 +9,7 @@
 #include "core/groups.h"
 #include "core/operations.h"
 #include "core/parts.h"
+#include "core/request.h"
 #include "core/wake.h"
 #include "dht/link.h"
 #include "dht/message.h"
@@ -24,6 +25,7 @@
 #include "membership/tenants.h"
 #include "messaging/pubsub_link.h"
 #include "requests/peer_requests.h"
+#include "requests/rpc.h"
 #include "requests/survey.h"
 #include "swarm/swarm.h"
 
@@ -74,6 +76,8 @@ static void connect_done(struct dbr_core *core, const struct dbr_swarm_event *ev
         dbr_survey_dialed(core, op, now);
     } else if (op->kind == DBR_OPERATION_BOOTSTRAP) {
         dbr_other_clusters_dialed(core, op, event, now);
+    } else if (op->request != NULL && op->request->type == DBR_REQUEST_RPC_CALL) {
+        dbr_rpc_dialed(core, op, now);
     } else {
         dbr_peer_request_connected(core, op, event, now);
     }

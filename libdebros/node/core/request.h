@@ -72,6 +72,11 @@ enum dbr_request_type {
     DBR_REQUEST_NS_MOVE,
     DBR_REQUEST_NS_MOVE_CANCEL,
     DBR_REQUEST_VERIFY,
+    /* These three send `value`, and receive `envelope`. An accepted call is known by its
+     * stream, in `index`, and by its `number`. */
+    DBR_REQUEST_RPC_CALL,
+    DBR_REQUEST_RPC_ACCEPT,
+    DBR_REQUEST_RPC_REPLY,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 

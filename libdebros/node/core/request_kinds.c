@@ -18,6 +18,7 @@
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/placement_requests.h"
+#include "requests/rpc.h"
 #include "requests/sql_requests.h"
 #include "requests/status.h"
 #include "requests/system_requests.h"
@@ -168,6 +169,10 @@ static const struct dbr_request_kind kinds[] = {
     [DBR_REQUEST_TX_RUN]        = {.run = dbr_transaction_run, FREQUENT},
     [DBR_REQUEST_TX_COMMIT]     = {.run = dbr_transaction_commit, FREQUENT},
     [DBR_REQUEST_TX_ROLLBACK]   = {.run = dbr_transaction_rollback, FREQUENT},
+
+    [DBR_REQUEST_RPC_CALL]      = {.run = dbr_rpc_run, FREQUENT},
+    [DBR_REQUEST_RPC_ACCEPT]    = {.run = dbr_rpc_run, FREQUENT},
+    [DBR_REQUEST_RPC_REPLY]     = {.run = dbr_rpc_run, FREQUENT},
 };
 /* clang-format on */
 _Static_assert(sizeof(kinds) / sizeof(*kinds) == DBR_REQUEST_KINDS,

@@ -36,6 +36,9 @@ enum dbr_stats_kind dbr_core_stats_kind(const struct dbr_request *request)
     case DBR_REQUEST_PUBLISH:
     case DBR_REQUEST_TOPICS:
     case DBR_REQUEST_ASK:
+    case DBR_REQUEST_RPC_CALL:
+    case DBR_REQUEST_RPC_ACCEPT:
+    case DBR_REQUEST_RPC_REPLY:
         return DBR_STATS_NONE;
     default:
         return DBR_STATS_ADMIN;

@@ -25,6 +25,8 @@ requests_sources = files(
   'peer_requests.c',
   'placement_requests.c',
   'result_cursor.c',
+  'rpc.c',
+  'rpc_frame.c',
   'sql_requests.c',
   'status.c',
   'survey.c',
