@@ -5,7 +5,7 @@ const { banks, moneyOf, need, times } = require('./project');
 
 const { ConflictError, retryOnConflict } = need('debros');
 const { DebrosDialect } = need('debros/kysely');
-const { Kysely, SqliteDialect } = need('kysely');
+const { Kysely, SqliteDialect, sql } = need('kysely');
 const { Migrator } = need('kysely/migration');
 
 const bank = banks();
