@@ -14,14 +14,14 @@
 #include "restore_warning.hpp"
 #include "schema.hpp"
 #include "shell/completer.hpp"
-#include "shell/earlier_writes.hpp"
 #include "shell/line_reader.hpp"
-#include "shell/live_transaction.hpp"
 #include "shell/run_sql.hpp"
+#include "shell/sql_connection.hpp"
 #include "sqltext/script_file.hpp"
 #include "sqltext/script_keeper.hpp"
 #include "sqltext/splitter.hpp"
 #include "sqltext/sqlite3_script.hpp"
+#include "sqltext/table_rebuild.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -35,6 +35,7 @@ namespace
 {
 
 const size_t max_kept = 16 << 20; // bytes of statements that wait for COMMIT
+const size_t max_kept_statements = 250000;
 const size_t max_script = 64 << 20; // for one statement, and for a file with all comments
 const int idle_ms = 100; // after this time, the writer of a pipe waits for a result
 const char *const too_long = "this is longer than a transaction can be (16 MiB): `debros "
@@ -65,7 +66,7 @@ class Shell
             std::optional<std::string> line;
             try {
                 line =
-                    reader_.next(text_.empty() ? (kept_.is_empty() ? prompt() : "   tx> ")
+                    reader_.next(text_.empty() ? (is_inside() ? "   tx> " : prompt())
                                                : "   ...> ");
             } catch (const LineReader::Canceled &) {
                 std::cout << "\n";
@@ -88,6 +89,13 @@ class Shell
     }
 
   private:
+    using Texts = ScriptKeeper::Texts;
+
+    bool is_inside() const
+    {
+        return !kept_.is_empty() || sql_.in_transaction();
+    }
+
     std::string prompt() const
     {
         return (options_.ns == "default" ? "debros" : escaped_line(options_.ns)) + "> ";
@@ -109,7 +117,7 @@ class Shell
         }
         if (code != 0) {
             text_.clear();
-            live_.note_error();
+            note_error();
             std::cerr << "debros: sql: "
                       << (reader_.is_terminal() ? ""
                                                 : "line " + std::to_string(line_) + ": ")
@@ -154,10 +162,8 @@ class Shell
         if (!reader_.is_terminal() && first_piece(last).size > 0) {
             add(last);
         }
-        if (kept_.awaits_only_rename()) { // it was no rebuild
-            send(kept_.all());
-        }
-        if (!kept_.is_empty() && !reader_.is_terminal()) {
+        send_held_writes();
+        if (is_inside() && !reader_.is_terminal()) {
             throw Failure(exit_failed, "the end is missing: there is no COMMIT");
         }
         roll_back();
@@ -172,74 +178,148 @@ class Shell
         if (statement.empty() || keys_.leave_out(statement)) {
             return;
         }
-        kept_bytes_ =
-            kept_.is_empty() ? statement.size() : kept_bytes_ + statement.size();
-        if (kept_bytes_ > max_kept) {
+        size_t n_kept = waiting().size();
+        kept_bytes_ = statement.size() + (n_kept == 0 ? 0 : kept_bytes_);
+        if (kept_bytes_ > max_kept || n_kept >= max_kept_statements) {
             throw Failure(exit_limit, too_long);
         }
-        if (!kept_.add(std::move(statement))) {
-            return;
+        session::SharedText text = session::parse(statement);
+        if (text->verb == "VACUUM") {
+            send_held_writes();
         }
-        auto began = std::chrono::steady_clock::now();
-        if (live_.is_open()) {
-            print_all(live_.end());
-        } else {
-            send(kept_.all());
+        if (sql_.in_transaction()) {
+            add_inside(text);
+        } else if (kept_.add(text)) {
+            send_kept();
+        } else if (text->creates_temp) { // one request cannot have it
+            make_interactive();
         }
-        finish_request(began);
+    }
+
+    void add_inside(const session::SharedText &text)
+    {
+        // Somebody who has pasted a script has not seen the error yet.
+        if (has_failed_ && sql_.machine().commits(*text)) {
+            run_unsent();
+            is_refusing_ = true;
+            throw Failure(exit_failed, "not committed, because a statement has failed: "
+                                       "ROLLBACK, or COMMIT again to keep the others");
+        }
+        unsent_.push_back(text);
+        if (text->kind != session::Kind::ordinary) {
+            run_unsent();
+        }
+    }
+
+    const Texts &waiting() const
+    {
+        return sql_.in_transaction() ? unsent_ : kept_.statements();
     }
 
     // Runs the statements of an open transaction if somebody waits for their results.
     void advance()
     {
-        if (kept_.is_empty() || done_ || !(reader_.is_terminal() || awaits_rows())) {
+        if (waiting().empty() || done_ || !(reader_.is_terminal() || awaits_rows())) {
             return;
         }
-        auto began = std::chrono::steady_clock::now();
-        auto results = live_.advance(session_.sql(options_.ns));
-        print_all(results);
-        if (reader_.is_terminal() && results.size() == 1 && results[0].columns.empty()) {
-            std::cerr << plural(results[0].rows_affected, "row") << " affected\n";
-        }
-        if (!results.empty()) {
-            finish_request(began);
+        if (sql_.in_transaction()) {
+            run_unsent();
+        } else {
+            make_interactive();
         }
     }
 
     bool awaits_rows() const
     {
-        const std::string &last = kept_.statements().back();
-        return text_.empty() &&
-               (!debros_sql_is_write(last.c_str()) ||
-                ::strcasestr(last.c_str(), "RETURNING") != nullptr) &&
-               reader_.is_idle(live_.is_open() ? 0 : idle_ms);
+        const session::Text &last = *waiting().back();
+        bool has_rows =
+            last.writes
+                ? ::strcasestr(last.sql.c_str(), "RETURNING") != nullptr
+                : last.kind == session::Kind::ordinary || last.kind == session::Kind::get;
+        return text_.empty() && has_rows &&
+               reader_.is_idle(sql_.in_transaction() ? 0 : idle_ms);
+    }
+
+    void make_interactive()
+    {
+        if (is_too_old_ || !kept_.is_one_transaction() ||
+            kept_.statements().size() == 1) {
+            return;
+        }
+        ScriptKeeper before = kept_;
+        unsent_ = kept_.as_written();
+        has_failed_ = false;
+        try {
+            run_unsent();
+        } catch (const debros::Error &error) {
+            if (error.reason() != DEBROS_REASON_OLD_VERSION) {
+                throw;
+            }
+            std::cerr
+                << "a member runs a version before 0.7: the statements run at COMMIT\n";
+            sql_.drive(sql_.machine().roll_back());
+            kept_ = std::move(before);
+            is_too_old_ = true;
+        }
+    }
+
+    void run_unsent()
+    {
+        auto began = std::chrono::steady_clock::now();
+        auto results = sql_.run_each(std::exchange(unsent_, {}));
+        print_all(results);
+        if (reader_.is_terminal() && results.size() == 1 && results[0].columns.empty()) {
+            std::cerr << plural(results[0].rows_affected, "row") << " affected\n";
+        }
+        finish_request(began);
+    }
+
+    // Forgets the statements that have not run. A transaction goes on.
+    void note_error()
+    {
+        Texts kept = kept_.all();
+        unsent_.clear();
+        has_failed_ = !std::exchange(is_refusing_, false);
+        if (kept.size() == 1 && kept[0]->kind == session::Kind::begin) {
+            sql_.run_each(kept);
+        }
     }
 
     void roll_back()
     {
-        if (!kept_.is_empty()) {
+        if (is_inside()) {
             std::cerr << "the transaction was rolled back\n";
         }
-        live_.discard();
+        kept_.all();
+        unsent_.clear();
+        sql_.drive(sql_.machine().roll_back());
     }
 
-    void send(const std::vector<std::string> &given)
+    // Those that wait for the end of a rebuild, and not for a COMMIT.
+    void send_held_writes()
     {
-        auto statements = earlier_.filled(given);
-        std::vector<debros::Rows> results;
-        if (statements.size() == 1 && !fits_) {
-            results.push_back(print_statement(session_, options_, format_,
-                                              debros::Statement(statements[0])));
-        } else if (statements.size() == 1) {
-            results.push_back(
-                run_statement(session_, options_, debros::Statement(statements[0])));
-            print(results[0]);
-        } else {
-            std::vector<debros::Statement> all(statements.begin(), statements.end());
-            results = session_.sql(options_.ns).exec(std::move(all)).get();
-            print_all(results);
+        if (!kept_.is_empty() && !kept_.awaits_commit()) {
+            send_kept();
         }
-        earlier_.note(given, results);
+    }
+
+    void send_kept()
+    {
+        auto began = std::chrono::steady_clock::now();
+        Texts texts = kept_.all();
+        is_too_old_ = false;
+        sql_.machine().keep_child_rows(begins_rebuild(texts[0]->sql));
+        session::Step step = sql_.machine().run_script(texts);
+        sql_.machine().keep_child_rows(false);
+        if (step.action == session::Action::run && !fits_) {
+            print_statement(session_, options_, format_, debros::Statement(step.sql(0)));
+        } else if (auto results = sql_.drive(std::move(step)); texts.size() > 1) {
+            print_all(results);
+        } else if (!texts[0]->switches_foreign_keys(false)) {
+            results.resize(1);
+            print(results[0]);
+        }
+        finish_request(began);
     }
 
     void print_all(const std::vector<debros::Rows> &results)
@@ -446,7 +526,8 @@ class Shell
 
     void set_namespace(const Words &given)
     {
-        if (live_.is_open()) {
+        send_held_writes();
+        if (is_inside()) {
             throw UsageError("a transaction is open: COMMIT or ROLLBACK first");
         }
         // checks whether the namespace exists
@@ -505,8 +586,11 @@ class Shell
     bool has_begun_ = false; // text_ has more than spaces and comments
     DumpedKeys keys_;
     ScriptKeeper kept_;
-    EarlierWrites earlier_;
-    LiveTransaction live_{kept_, earlier_};
+    SqlConnection sql_{session_, options_};
+    Texts unsent_;             // of an interactive transaction
+    bool has_failed_ = false;  // in it, since the last COMMIT that was refused
+    bool is_refusing_ = false; // the next error is that refusal
+    bool is_too_old_ = false;  // the cluster, for an interactive transaction
     size_t kept_bytes_ = 0;
     Completer completer_;
     size_t line_ = 0;

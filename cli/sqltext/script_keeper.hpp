@@ -1,36 +1,29 @@
-// Keeps statements that only work together, until the one that ends them.
+// Keeps statements that only work together, until the one that ends them: a transaction,
+// or the rebuild of a table, because each commit checks foreign keys.
 #pragma once
-#include <optional>
+#include "session/text.hpp"
+
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace cli
 {
 
-// What a statement does to a transaction.
-struct Control {
-    enum Kind { none, begin, commit, rollback, savepoint, release, rollback_to } kind;
-    std::string name{}; // of the savepoint, in capitals and without quotes
-    bool is_immediate = false; // BEGIN IMMEDIATE or EXCLUSIVE
-};
-// `none` also for a statement with a syntax error, which SQLite then reports.
-Control control_of(std::string_view statement);
-// The value of PRAGMA foreign_keys = VALUE, as SQLite reads it. Empty: another statement.
-std::optional<bool> foreign_keys_setting(std::string_view statement);
-
 class ScriptKeeper
 {
   public:
+    using Texts = std::vector<session::SharedText>;
+
     // Adds a statement. True: all() must be sent now; false: more statements must follow.
-    // A SAVEPOINT outside a transaction gets a BEGIN, and its RELEASE gets a COMMIT.
-    // PRAGMA foreign_keys = OFF outside a transaction is repeated for later writes.
-    bool add(std::string statement);
-    // Returns the statements and forgets them.
-    std::vector<std::string> all();
-    // Keeps only the first `n` statements, as if the others were never added.
-    void truncate(size_t n);
-    const std::vector<std::string> &statements() const
+    // After PRAGMA foreign_keys = OFF, writes wait for a COMMIT or for = ON.
+    bool add(const session::SharedText &text);
+    // Returns the statements and forgets them. A SAVEPOINT outside a transaction has got
+    // a BEGIN, and its RELEASE a COMMIT.
+    Texts all();
+    // The same without these two, if is_one_transaction().
+    Texts as_written();
+
+    const Texts &statements() const
     {
         return statements_;
     }
@@ -38,23 +31,24 @@ class ScriptKeeper
     {
         return statements_.empty();
     }
-    // Whether only the name of a new table holds the statements back.
-    bool awaits_only_rename() const
+    bool is_one_transaction() const
     {
-        return rebuilds_ && !has_begun_ && !keys_off_;
+        return !is_empty() && statements_[0]->kind == session::Kind::begin;
+    }
+    bool awaits_commit() const
+    {
+        return has_begun_;
     }
 
   private:
-    bool follow_savepoints(const Control &control);
+    bool follow_savepoints(const session::Text &text);
 
-    std::vector<std::string> statements_;
+    Texts statements_;
     std::vector<std::string> savepoints_;
     bool has_begun_ = false;   // BEGIN
     bool is_implicit_ = false; // the first savepoint has begun the transaction
     bool keys_off_ = false;    // PRAGMA foreign_keys = OFF
-    bool stays_off_ = false;   // also after all(), until = ON
     bool rebuilds_ = false;    // see table_rebuild.hpp
-    size_t n_supplied_ = 0;    // statements at the start that nobody has added
 };
 
 } // namespace cli

@@ -1,6 +1,6 @@
 #include "sqltext/table_rebuild.hpp"
 
-#include "sqltext/script_keeper.hpp"
+#include "session/text.hpp"
 #include "sqltext/splitter.hpp"
 
 #include <map>
@@ -10,7 +10,7 @@ namespace cli
 namespace
 {
 
-// Statements of a script never begin with a comment.
+// Statements of a script begin with no comment but a mark.
 const std::string supplied = "/* rebuild */ PRAGMA foreign_keys";
 
 // In capitals and without quotes; only for CREATE, DROP and ALTER.
@@ -32,6 +32,23 @@ std::vector<std::string> ddl_words(std::string_view sql)
     return words;
 }
 
+bool ends_rebuild(std::string_view statement)
+{
+    auto words = ddl_words(statement);
+    size_t n = words.size();
+    return n >= 6 && words[0] == "ALTER" && words[n - 3] == "RENAME" &&
+           words[n - 2] == "TO";
+}
+
+bool sets_foreign_keys(std::string_view statement)
+{
+    if (first_keyword(statement) != "PRAGMA") {
+        return false;
+    }
+    session::SharedText text = session::parse(statement);
+    return text->switches_foreign_keys(text->is_on);
+}
+
 } // namespace
 
 bool begins_rebuild(std::string_view statement)
@@ -39,14 +56,6 @@ bool begins_rebuild(std::string_view statement)
     auto words = ddl_words(statement);
     return words.size() >= 3 && words[0] == "CREATE" && words[1] == "TABLE" &&
            (words[2].rfind("__NEW_", 0) == 0 || words[2].rfind("_ALEMBIC_TMP_", 0) == 0);
-}
-
-bool ends_rebuild(std::string_view statement)
-{
-    auto words = ddl_words(statement);
-    size_t n = words.size();
-    return n >= 6 && words[0] == "ALTER" && words[n - 3] == "RENAME" &&
-           words[n - 2] == "TO";
 }
 
 bool is_supplied(const ScriptStatement &statement)
@@ -58,7 +67,7 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
 {
     std::map<std::string, size_t> renamed_at; // the last statement that gives this name
     for (size_t i = 0; i < script.size(); i++) {
-        if (foreign_keys_setting(script[i].sql).has_value()) {
+        if (sets_foreign_keys(script[i].sql)) {
             return script;
         }
         if (ends_rebuild(script[i].sql)) {

@@ -14,9 +14,7 @@ std::vector<ScriptStatement> keep_child_rows(std::vector<ScriptStatement> script
 bool is_supplied(const ScriptStatement &statement);
 
 // For a shell, which cannot look ahead: whether it creates the copy, with a name of
-// drizzle-kit or Alembic,
+// drizzle-kit or Alembic.
 bool begins_rebuild(std::string_view statement);
-// and whether it renames a table.
-bool ends_rebuild(std::string_view statement);
 
 } // namespace cli

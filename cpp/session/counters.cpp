@@ -62,7 +62,7 @@ class Columns
     {
         std::string alias;
         if (is_in_list() && ends_column(token)) {
-            alias = lists_.back().has_changed && !has_alias() ? own_text() : "";
+            alias = lists_.back().has_changed && !has_alias() ? own_text(token) : "";
             lists_.back() = {depth_};
             if (token.text != ",") {
                 lists_.pop_back();
@@ -115,10 +115,14 @@ class Columns
         return is_keyword(before_last_, "AS") ||
                !(is_operand || is_one_of(last_, {")", "?", "END", "ISNULL", "NOTNULL"}));
     }
-    std::string own_text() const
+    // As in SQLite, it has the comments before `next`.
+    std::string own_text(const SqlToken &next) const
     {
         std::string alias = " AS `";
-        const char *end = last_.text.data() + last_.text.size();
+        const char *end = next.text.data();
+        while (is_sql_space(end[-1])) {
+            end--;
+        }
         for (const char *at = lists_.back().begin; at != end; at++) {
             alias.append(*at == '`' ? 2 : 1, *at);
         }

@@ -2,6 +2,10 @@
 
 #include "session/tokens.hpp"
 
+#include <debros.h>
+
+#include <algorithm>
+
 namespace session
 {
 namespace
@@ -83,12 +87,15 @@ Piece first_piece(std::string_view sql)
 {
     Trigger trigger;
     size_t begin = std::string_view::npos; // npos: no statement has begun
+    size_t mark = std::string_view::npos;
     size_t at = 0;
     for (;;) {
         SqlToken token = next_token(sql.substr(at));
         bool counts = token.kind != SqlToken::blank && token.kind != SqlToken::end;
         if (counts) {
             trigger.feed(token);
+        } else if (token.text == DEBROS_STRICT_NAMES || token.text == like_mark) {
+            mark = std::min(mark, at);
         }
         if (token.kind == SqlToken::end ||
             (token.kind == SqlToken::semicolon && !trigger.inside())) {
@@ -97,7 +104,7 @@ Piece first_piece(std::string_view sql)
                     token.kind != SqlToken::end};
         }
         if (counts && begin == std::string_view::npos) {
-            begin = at;
+            begin = std::min(mark, at);
             if (token.text == "." || token.text == "#") {
                 return whole_line(sql, at);
             }

@@ -9,7 +9,8 @@
 namespace session
 {
 
-// The first statement of a text, beginning at `begin`.
+// The first statement of a text, beginning at `begin`. Of the comments before it, only
+// DEBROS_STRICT_NAMES and like_mark belong to it.
 struct Piece {
     size_t begin;
     size_t size; // without the ';' and the text after it; 0: there is none

@@ -288,15 +288,21 @@ Step Session::open_savepoint(const Text &text)
     return step;
 }
 
-// Whether it is a ROLLBACK TO the savepoint that has begun the transaction.
-bool Session::undoes_all(const Text &text) const
+// Whether it names the savepoint that has begun the transaction.
+bool Session::names_transaction(const Text &text) const
 {
-    if (text.kind != Kind::rollback_to || !tx_.began_with_savepoint) {
+    if (!tx_.began_with_savepoint) {
         return false;
     }
     const std::vector<std::string> &all = tx_.savepoints;
     return all[0] == upper_case(text.savepoint) &&
            std::count(all.begin(), all.end(), all[0]) == 1;
+}
+
+bool Session::commits(const Text &text) const
+{
+    return text.kind == Kind::commit ||
+           (text.kind == Kind::release && names_transaction(text));
 }
 
 // RELEASE or ROLLBACK TO
@@ -523,7 +529,7 @@ Step Session::run(const SharedText &text, unsigned flags)
     if (Error error = refusal_of(*text)) {
         return refuse(std::move(error));
     }
-    if (tx_.abort && undoes_all(*text)) {
+    if (tx_.abort && text->kind == Kind::rollback_to && names_transaction(*text)) {
         roll_back();
         Step again = open_savepoint(*text);
         again.rolls_back = true;

@@ -135,6 +135,11 @@ class Session
     // BEGIN with the flags of debros_tx_begin(). `is_implicit`: the program has not asked
     // for it, so foreign keys can be switched until it changes rows or has a savepoint.
     Step begin(unsigned flags, bool is_implicit = false);
+    // The program says BEGIN in an implicit transaction, which goes on.
+    void make_explicit()
+    {
+        tx_.is_implicit = false;
+    }
     Step commit();
     // It is done at once, and also succeeds without a transaction.
     Step roll_back();
@@ -150,6 +155,10 @@ class Session
     {
         return tx_.is_open;
     }
+    bool is_implicit() const
+    {
+        return tx_.is_implicit;
+    }
     // The cluster has ended the transaction, and the caller has got that error.
     bool is_aborted() const
     {
@@ -162,6 +171,8 @@ class Session
     // Whether a new session with the same counters would behave differently.
     bool has_state() const;
     bool is_on(Setting setting) const;
+    // Whether it is a COMMIT, or a RELEASE that works like one.
+    bool commits(const Text &text) const;
 
   private:
     Error refusal_of(const Text &text) const;
@@ -175,7 +186,7 @@ class Session
     Step call_inside() const;
     void add_savepoints(Step &step) const;
     Step open_savepoint(const Text &text);
-    bool undoes_all(const Text &text) const;
+    bool names_transaction(const Text &text) const;
     Step end_savepoint(const Text &text);
     void forget_transaction();
     void note_changes(const Step &step, const Reply &reply);

@@ -27,7 +27,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             std::cerr << "not one statement: " << insert.sql << std::endl;
             std::abort();
         }
-        if (keeper.add(statement.sql)) {
+        if (keeper.add(session::parse(statement.sql))) {
             keeper.all();
         }
         try {

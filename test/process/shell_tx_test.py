@@ -98,7 +98,7 @@ class ShellTransactions(ClusterCase):
         self.say("BEGIN;\nSELECT 'sum ' || sum(n) FROM t;", "sum 1")
         self.script("UPDATE t SET n = 5;")
         self.say("UPDATE t SET n = 2;", "run the transaction again")
-        self.say("DELETE FROM t;", "earlier error")
+        self.say("DELETE FROM t;", "was rolled back, run it again")
         self.say(".namespace default", "a transaction is open")
         self.say(".quit", "was rolled back")
         self.assertEqual(self.committed(), ["5"])
@@ -120,6 +120,27 @@ class ShellTransactions(ClusterCase):
         self.start(False)
         self.say(f"PRAGMA foreign_keys=OFF; {again} {again} {left}", "left 1")
         self.say(f"PRAGMA foreign_keys=ON; {again} {left}", "left 0")
+
+    def test_settings_last_for_the_shell(self):
+        like = "SELECT 'a' LIKE 'A' AS x;"
+        self.assertEqual(self.script(
+            f"BEGIN; PRAGMA case_sensitive_like = ON; DELETE FROM t WHERE 0; COMMIT; {like}"
+            f"PRAGMA case_sensitive_like = OFF; {like} PRAGMA legacy_alter_table = ON;"
+            "PRAGMA legacy_alter_table; PRAGMA foreign_keys = OFF; INSERT INTO t VALUES (2);"
+        )[1::2], ["0", "1", "1"])
+        self.assertEqual(self.committed(), ["1", "2"])
+
+    def test_a_script_can_have_a_temporary_table(self):
+        self.script("BEGIN; CREATE TEMP TABLE x AS SELECT 7; INSERT INTO t SELECT * FROM x;"
+                    "COMMIT; INSERT INTO t VALUES (last_insert_rowid());")
+        self.assertEqual(self.committed(), ["1", "2", "7"])
+
+    def test_each_command_keeps_the_marks(self):
+        for sql, code in (('/*strict_names*/DELETE FROM t WHERE "m" <> 1;', 1),
+                          ("\n-- a\n/*case_sensitive_like*/ DELETE FROM t WHERE 'a' LIKE 'A';", 0)):
+            for words in (["query", sql], ["sql"], ["tx", "-"]):
+                self.assertEqual(self.cluster.run(1, *words, stdin=sql).returncode, code)
+        self.assertEqual(self.committed(), ["1"])
 
     def test_a_table_can_keep_the_name_of_a_copy(self):
         self.script("CREATE TABLE _alembic_tmp_old(n); INSERT INTO t VALUES (2);")
