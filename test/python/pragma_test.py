@@ -73,13 +73,14 @@ class ForeignKeys(unittest.TestCase):
 
     def test_on_has_no_effect_inside_a_transaction(self):
         for door in (batch, interactive, pep249):
+            begin = ["BEGIN"] if door is pep249 else []
             for rest in ([*REBUILD, ON, *REBUILD], [ON, replace(1)], [OFF, ON, replace(1)],
                          ["SAVEPOINT a", ON, "RELEASE a", replace(1)],
                          ["PRAGMA defer_foreign_keys=ON", *REBUILD, ON,
                           "PRAGMA defer_foreign_keys=OFF", *REBUILD]):
                 with self.subTest(door=door.__name__, rest=rest):
                     self.assertEqual(of_sqlite([OFF, "BEGIN", *rest, "COMMIT"]), ALL)
-                    self.assertEqual(of_ours(door, [OFF, *rest]), ALL)
+                    self.assertEqual(of_ours(door, [OFF, *begin, *rest]), ALL)
 
     def test_scripts_with_their_own_transactions(self):
         rng = random.Random(1)

@@ -89,15 +89,11 @@ class AsyncTx:
     ) -> Reply[list[Rows]]:
         """Runs one statement for each of `rows`, until one fails. `lastrowid` is always 0."""
         values = rows_in_order(sql, rows)
-        return self._start(self._native.tx_execute_many, sql, values, False, timeout)
+        return self._start(self._native.tx_execute_many, sql, values, timeout)
 
     def describe(self, sql: str) -> Reply[Description]:
         """Describes a statement with the schema that the transaction sees."""
         return self._start(self._native.tx_describe, sql)
-
-    def _execute_part(self, sql: str, rows: list[Any], timeout: float) -> Reply[list[Rows]]:
-        """Returns one result for all `rows`, so the pause before the next part is shorter."""
-        return self._start(self._native.tx_execute_many, sql, rows, True, timeout)
 
     async def fetch_one(
         self, sql: str, params: Params = (), *, for_update: bool = False

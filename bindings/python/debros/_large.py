@@ -7,32 +7,24 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from . import _native
-from ._blocking import Namespace
 from ._blocking_feeds import Stream
 from ._errors import Error, LimitError, Reason
 from ._sql import first_words, has_word
 from ._values import Rows
 
-_MAX_STATEMENTS = 250_000  # of one call
+MAX_ROWS = 249_990  # of one call, beside the statements of the session
 # The pause between two calls must be much shorter than the second that ends a lease.
 _ROWS_OF_A_WRITE = 10_000
 _ROWS_OF_FIRST_PAGE = 1 << 16
 _NUMBER = re.compile(r"^(statement|row) (\d+)")
 
 
-def _total(results: list[Rows]) -> Rows | None:
-    """The last result, with the `rowcount` of all."""
-    if not results:
-        return None
-    results[-1].rowcount = sum(one.rowcount for one in results)
-    return results[-1]
-
-
-def _is_large_call(error: Exception) -> bool:
+def is_large_call(error: Exception) -> bool:
+    """Whether the statements do not fit into one call. Then none of them has run."""
     return isinstance(error, LimitError) and error.reason == Reason.TRANSACTION_TOO_LARGE
 
 
-def _count_from(error: Exception, start: int) -> None:
+def count_from(error: Exception, start: int) -> None:
     """Makes an error of one part name the row of the whole list."""
     if isinstance(error, Error) and error.statement:
         error.statement += start
@@ -41,43 +33,29 @@ def _count_from(error: Exception, start: int) -> None:
 
 
 def write_in_parts(
-    write: Callable[[list[Sequence[Any]]], list[Rows]], rows: list[Sequence[Any]]
+    write: Callable[[list[Sequence[Any]]], Rows | None], rows: list[Sequence[Any]]
 ) -> Rows | None:
     """Calls `write` with parts of `rows`, and returns the total.
 
     Rows that fit into one call are one part, so that a timeout leaves none of them behind.
     """
-    result = None
-    start, size = 0, len(rows) if len(rows) < _MAX_STATEMENTS else _ROWS_OF_A_WRITE
+    result: Rows | None = None
+    start, size = 0, len(rows) if len(rows) < MAX_ROWS else _ROWS_OF_A_WRITE
     while start < len(rows):
         part = rows[start : start + size]
         try:
-            results = write(part)
+            last = write(part)
         except Exception as error:
             # The client refuses such a call before it sends anything.
-            if _is_large_call(error) and len(part) > 1:
+            if is_large_call(error) and len(part) > 1:
                 size = min(len(part) // 2, _ROWS_OF_A_WRITE)
                 continue
-            _count_from(error, start)
+            count_from(error, start)
             raise
-        result = _total(results if result is None else [result, *results])
+        if last is not None and result is not None:
+            last.rowcount += result.rowcount
+        result = last
         start += len(part)
-    return result
-
-
-def write_all(
-    database: Namespace, sql: str, rows: list[Sequence[Any]], timeout: float
-) -> Rows | None:
-    """Runs `sql` for each of `rows` as one transaction, in one call if that is possible."""
-    if len(rows) <= _MAX_STATEMENTS:
-        try:
-            return _total(database.executemany(sql, rows, timeout=timeout))
-        except LimitError as error:
-            if not _is_large_call(error):
-                raise
-    with database.begin(mode="immediate") as tx:
-        result = write_in_parts(lambda part: tx._execute_part(sql, part, timeout), rows)
-        tx.commit(timeout=timeout)
     return result
 
 
@@ -87,7 +65,7 @@ def is_query(sql: str) -> bool:
     return verb in (("SELECT",), ("WITH",), ("VALUES",)) and not _native.is_write(sql)
 
 
-def is_large_query(error: LimitError, sql: str) -> bool:
+def is_large_query(error: Error, sql: str) -> bool:
     """Whether a statement has failed only because its rows do not fit into one answer."""
     return error.reason == Reason.RESULT_TOO_LARGE and is_query(sql)
 

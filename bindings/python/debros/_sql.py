@@ -25,17 +25,8 @@ _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
 _WORD = r"[^\W\d][\w$]*"
 _NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
 _TOKENS = re.compile(rf"{_QUOTED}|{_WORD}|[^\s;]", re.S)
-_SETTING = re.compile(r"""PRAGMA(?:MAIN\.)?(\w+)[=(]['"]?(ON|YES|TRUE|0*[1-9])?""")
-# The settings that are valid for a transaction.
-_OF_TRANSACTION = (
-    "CASE_SENSITIVE_LIKE",
-    "DEFER_FOREIGN_KEYS",
-    "FOREIGN_KEYS",
-    "LEGACY_ALTER_TABLE",
-)
 
 STRICT_NAMES = "/*strict_names*/"  # DEBROS_STRICT_NAMES of debros.h
-CASE_SENSITIVE_LIKE = "/*case_sensitive_like*/"  # it comes after that one
 
 
 def first_words(sql: str, count: int) -> tuple[str, ...]:
@@ -53,17 +44,6 @@ def may_insert(sql: str) -> bool:
 def has_word(sql: str, word: str) -> bool:
     """Whether a statement has `word`, in upper case, outside its texts and comments."""
     return word in sql.upper() and word in map(str.upper, _TOKENS.findall(sql))
-
-
-def setting_of(sql: str) -> tuple[str, bool]:
-    """Reads `PRAGMA name = VALUE` as SQLite does, if it changes how a transaction works.
-
-    Returns the name in upper case, and whether the value is true. The name "": another text.
-    """
-    found = _SETTING.match("".join(first_words(sql, 12)))
-    if found is None or found[1] not in _OF_TRANSACTION:
-        return "", False
-    return found[1], found[2] is not None
 
 
 class _Named(list[Any]):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
+import functools
 import itertools
 from collections.abc import Callable, Iterator
 from typing import Any, Self, cast
@@ -14,8 +14,6 @@ from . import _native, _open, dbapi
 from ._async import AsyncNamespace
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
-from ._blocking_tx import Tx
-from ._errors import Error
 from ._large import is_query
 from ._sql import Params
 from ._values import Row
@@ -27,11 +25,6 @@ _await = getattr(concurrency, "await_", None) or concurrency.await_only
 
 class Cursor(dbapi.Cursor):
     connection: Connection
-
-    def drop_table(self, sql: str, params: Params) -> None:
-        """Runs DROP TABLE. SQLAlchemy fetches from a streaming cursor after any statement."""
-        self._reset()
-        self.connection.drop_table(sql, params)
 
     async def _async_soft_close(self) -> None:
         """SQLAlchemy calls this before it leaves the greenlet. All rows are already here."""
@@ -45,13 +38,15 @@ class StreamCursor(Cursor):
     def execute(
         self, sql: str, params: Params = (), *, lastrowid: bool = True, for_update: bool = False
     ) -> Self:
-        if for_update or not is_query(sql) or not self.connection._reads_newest():
+        is_plain = self.row_factory is None and not self.connection._converts()
+        if for_update or not (is_plain and is_query(sql) and self.connection._reads_newest()):
             return super().execute(sql, params, lastrowid=lastrowid, for_update=for_update)
-        sql = self.connection._marked(sql)
-        stream = self._stream = _call(self.connection._database().stream, sql, params)
+        values = _call(dbapi._values, sql, params)
+        stream = self._stream = _call(self.connection._stream, sql, values)
         rows: Iterator[Row] = iter(lambda: _call(next, stream, None), None)
         self._rows = itertools.chain(list(itertools.islice(rows, 1)), rows)
         self.description = [(name, "", None, None, None, None, None) for name in stream.columns]
+        self.connection._functions.warn(sql)
         return self
 
     def close(self) -> None:
@@ -62,7 +57,9 @@ class StreamCursor(Cursor):
 
 class Connection(dbapi.Connection):
     _warns_of_lost_writes = False  # the pool closes a connection to roll it back
-    _has_strict_names = True
+    # Alembic changes a table by a copy, DROP TABLE and RENAME. It expects SQLite's default,
+    # which ignores foreign keys. Here ON DELETE CASCADE would empty other tables.
+    _keeps_child_rows = True
 
     def cursor(self, *, streams: bool = False) -> Cursor:
         self._database()
@@ -75,29 +72,6 @@ class Connection(dbapi.Connection):
 
     def ping(self) -> bool:
         return not self._is_lost() and bool(_call(self._database().execute, "SELECT 1"))
-
-    def drop_table(self, sql: str, params: Params) -> None:
-        """Drops a table without the actions of foreign keys. The commit checks these keys.
-
-        Alembic changes a table by a copy, DROP TABLE and RENAME. It expects SQLite's default,
-        which ignores foreign keys. Here ON DELETE CASCADE would empty other tables. The
-        leader switches the keys on again only for a caller that has read the setting before.
-        """
-        if self._commits_at_once():
-            self.execute("BEGIN")
-            try:
-                self.drop_table(sql, params)
-            except BaseException:
-                self.rollback()
-                raise
-            self.commit()
-            return
-        [(was_on,)] = self.cursor().execute("PRAGMA foreign_keys", for_update=True)
-        self.execute("PRAGMA foreign_keys = OFF")
-        try:
-            self.execute(sql, params)
-        finally:
-            self.execute(f"PRAGMA foreign_keys = {was_on}")
 
 
 class _Awaiting:
@@ -131,13 +105,20 @@ class _TaskLock:
         self._lock.release()
 
 
+def _abandon(loop: asyncio.AbstractEventLoop, native: _native.Connection, tx: int) -> None:
+    """Awaits nothing, because the garbage collector and canceled tasks call it too."""
+    if not loop.is_closed():
+        ended = native.tx_rollback(tx)
+        ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
+
+
 class LoopConnection(Connection):
     def __init__(self, database: AsyncNamespace, close: Callable[[], None]) -> None:
         native = cast(_native.Connection, _Awaiting(database._native))
         super().__init__(Namespace(native, database.name), close, autocommit=False)
         self._turn = _TaskLock()
-        self._native = database._native
         self._loop = asyncio.get_running_loop()
+        self._session.send_rollback = functools.partial(_abandon, self._loop, database._native)
 
     def _database(self) -> Namespace:
         if self._loop.is_closed():  # the pool then replaces the connection
@@ -146,13 +127,6 @@ class LoopConnection(Connection):
                 "create an engine in each loop, or set pool_pre_ping=True"
             )
         return super()._database()
-
-    def _abandon(self, tx: Tx) -> None:
-        """Awaits nothing, because the garbage collector and canceled tasks call it too."""
-        if not self._loop.is_closed():
-            with contextlib.suppress(Error):
-                ended = self._native.tx_rollback(tx._open_id())
-                ended.add_done_callback(asyncio.Future.exception)  # nobody needs its error
 
 
 def connect(node: Any = None, *, namespace: str = "default", **settings: Any) -> Connection:

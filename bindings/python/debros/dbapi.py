@@ -11,6 +11,7 @@ first statement. Other writes then wait for its end.
 from __future__ import annotations
 
 import contextlib
+import functools
 import sqlite3
 import sys
 import threading
@@ -22,26 +23,20 @@ from datetime import date as Date  # noqa: N812  the names are the standard's
 from datetime import datetime as Timestamp  # noqa: N812
 from datetime import time as Time  # noqa: N812
 from types import TracebackType
-from typing import Any, Self, TypeVar, Unpack
+from typing import Any, NamedTuple, Self, TypeVar, Unpack, cast
 
 from . import _errors, _large, _native
 from ._blocking import Namespace
-from ._blocking_tx import Tx
+from ._blocking_feeds import Stream
 from ._errors import Reason
 from ._open import Folder
 from ._open import connect as _connect
 from ._retry import Attempt, Mode
 from ._secret import Key
+from ._session import Session, Text, parse
 from ._settings import REQUEST_TIMEOUT, ClientSettings
-from ._sql import (
-    CASE_SENSITIVE_LIKE,
-    STRICT_NAMES,
-    Params,
-    first_words,
-    may_insert,
-    rows_in_order,
-    setting_of,
-)
+from ._sql import Params, in_order, rows_in_order
+from ._sqlite3_hooks import ERROR_NAMES, Functions, adapted, convert
 from ._values import Row, Rows
 
 T = TypeVar("T")
@@ -50,53 +45,54 @@ apilevel = "2.0"
 threadsafety = 2
 paramstyle = "qmark"
 
+# The version is that of the module sqlite3. SELECT sqlite_version() asks a node.
+sqlite_version = sqlite3.sqlite_version
+sqlite_version_info = sqlite3.sqlite_version_info
+register_adapter = sqlite3.register_adapter
+register_converter = sqlite3.register_converter
+PARSE_COLNAMES = sqlite3.PARSE_COLNAMES
+PARSE_DECLTYPES = sqlite3.PARSE_DECLTYPES
 
 _STAYS = (
     "what was written stays: each statement was committed when execute() returned; "
     "connect with autocommit=False for transactions"
 )
 _LOST = "a connection of debros.dbapi has ended without commit(): its writes are rolled back"
+_LOST_SCHEMA = (
+    "a change of the schema was rolled back, which the module sqlite3 would have kept: "
+    "call commit() after it"
+)
 
-# The statements that begin or end a transaction.
-_CONTROL = {
-    (*words.split(), *last): action
-    for action, forms in {
-        "begin": ("BEGIN", "BEGIN DEFERRED"),
-        "begin immediate": ("BEGIN IMMEDIATE", "BEGIN EXCLUSIVE"),
-        "commit": ("COMMIT", "END"),
-        "rollback": ("ROLLBACK",),
-    }.items()
-    for words in forms
-    for last in ((), ("TRANSACTION",))
-}
 _LEVELS: dict[str, Mode] = {"SERIALIZABLE": "deferred", "READ COMMITTED": "read_committed"}
 _LEVELS_OF_SQLITE3 = (None, "", "DEFERRED", "IMMEDIATE", "EXCLUSIVE")
 
 
-class Warning(Exception):  # noqa: N818
+class Warning(sqlite3.Warning):
     """Never raised."""
 
 
-class Error(Exception):
+class Error(sqlite3.Error):
     """Any error. Its __cause__ is the debros.Error."""
 
     sqlite_errorcode = 0
     """SQLite's extended result code, as in the module sqlite3; 0: it is not SQLite's."""
+    sqlite_errorname = ""
+    """The name of this code, such as "SQLITE_CONSTRAINT_UNIQUE"."""
 
 
-class InterfaceError(Error):
+class InterfaceError(Error, sqlite3.InterfaceError):
     """The module was used wrongly."""
 
 
-class DatabaseError(Error):
+class DatabaseError(Error, sqlite3.DatabaseError):
     """The database refused the operation, or could not be reached."""
 
 
-class DataError(DatabaseError):
+class DataError(DatabaseError, sqlite3.DataError):
     """A value or a result is too large."""
 
 
-class OperationalError(DatabaseError):
+class OperationalError(DatabaseError, sqlite3.OperationalError):
     """No node answered, a statement failed, or it has waited too long for the lease."""
 
 
@@ -106,19 +102,19 @@ class ConflictError(OperationalError):
     sqlstate = "40001"
 
 
-class IntegrityError(DatabaseError):
+class IntegrityError(DatabaseError, sqlite3.IntegrityError):
     """A constraint is violated."""
 
 
-class InternalError(DatabaseError):
+class InternalError(DatabaseError, sqlite3.InternalError):
     """An error in the library itself."""
 
 
-class ProgrammingError(DatabaseError):
+class ProgrammingError(DatabaseError, sqlite3.ProgrammingError):
     """Something is closed or missing, or has the wrong number of items."""
 
 
-class NotSupportedError(DatabaseError):
+class NotSupportedError(DatabaseError, sqlite3.NotSupportedError):
     """The function is not supported."""
 
 
@@ -150,6 +146,7 @@ def _call(function: Callable[..., T], *args: Any) -> T:
         raised = kind(str(error))
         is_locked = error.reason == Reason.LOCKED
         raised.sqlite_errorcode = sqlite3.SQLITE_BUSY if is_locked else error.sqlite_errorcode
+        raised.sqlite_errorname = ERROR_NAMES.get(raised.sqlite_errorcode, "")
         raise raised from error
     except TypeError as error:
         raise ParameterTypeError(str(error)) from error
@@ -193,6 +190,20 @@ def TimestampFromTicks(ticks: float) -> Timestamp:  # noqa: N802
     return Timestamp(*time.localtime(ticks)[:6])
 
 
+class _Run(NamedTuple):
+    """The arguments of Cursor.execute()."""
+
+    sql: str
+    values: Sequence[Any]
+    wants_id: bool = False
+    for_update: bool = False
+    may_begin: bool = True
+
+
+def _values(sql: str, params: Params) -> Sequence[Any]:
+    return adapted(params if type(params) is tuple else in_order(sql, params))
+
+
 class Cursor:
     """Runs statements and returns their rows."""
 
@@ -203,6 +214,7 @@ class Cursor:
         self.description: list[tuple[str, str, None, None, None, None, None]] | None = None
         self.rowcount = -1
         self.lastrowid: int | None = None
+        self.row_factory = connection.row_factory
         self._rows: Iterator[Row] | None = None
         self._is_closed = False
 
@@ -216,14 +228,15 @@ class Cursor:
         transaction takes the lease first, like SELECT FOR UPDATE.
         """
         self._reset()
-        hides_id = not self.connection._commits_at_once()
-        hides_id = hides_id and not (lastrowid and _call(may_insert, sql))
-        rows = self.connection._call(
-            self.connection._execute, sql, params, lastrowid, for_update
-        )
+        connection = self.connection
+        text = _call(parse, sql)
+        run = _Run(sql, _call(_values, sql, params), lastrowid and text.may_insert, for_update)
+        shows_id = run.wants_id or connection._commits_at_once()
+        rows = connection._call(connection._execute, text, run)
         if rows is not None:
             self._take(rows, len(rows) if rows.columns else rows.rowcount)
-            self.lastrowid = None if hides_id else rows.lastrowid
+            self.lastrowid = rows.lastrowid if shows_id else None
+            connection._functions.warn(sql)
         return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
@@ -234,6 +247,18 @@ class Cursor:
         if total is not None:
             self._take(total, total.rowcount)
             self.lastrowid = None if self.connection.in_transaction else total.lastrowid
+            self.connection._functions.warn(sql)
+        return self
+
+    def executescript(self, script: str) -> Self:
+        """Commits, and then runs the statements of a text as with autocommit."""
+        self._reset()
+        connection = self.connection
+        statements = _call(_native.split_sql, script)
+        connection.commit()
+        for sql in statements:
+            connection._call(connection._execute, parse(sql), _Run(sql, (), may_begin=False))
+            connection._functions.warn(sql)
         return self
 
     def _reset(self) -> None:
@@ -245,7 +270,13 @@ class Cursor:
         self.rowcount = -1
 
     def _take(self, rows: Rows, count: int) -> None:
+        connection = self.connection
+        if connection._converts():
+            convert(rows, connection._detect_types, connection.text_factory)
         self._rows = iter(rows)
+        factory = self.row_factory
+        if factory is not None and factory is not sqlite3.Row:  # our rows work like those
+            self._rows = map(functools.partial(factory, self), map(tuple, rows))
         self.rowcount = count
         self.description = [
             (name, kind, None, None, None, None, None)
@@ -308,8 +339,15 @@ class Connection:
     ProgrammingError = ProgrammingError
     NotSupportedError = NotSupportedError
 
+    row_factory: Callable[[Any, Any], Any] | None = None
+    """As in the module sqlite3: it gets the cursor and the values, and returns the row."""
+    text_factory: Callable[[bytes], Any] = str
+    """As in the module sqlite3: it gets the bytes of each text."""
+
     _warns_of_lost_writes = True
-    _has_strict_names = False
+    _keeps_child_rows = False  # DROP TABLE runs without foreign keys
+    _commits_schema = True  # with READ COMMITTED, a change of it begins no transaction
+    _detect_types = 0
 
     def __init__(
         self, database: Namespace, close: Callable[[], None], *, autocommit: bool = True
@@ -319,17 +357,16 @@ class Connection:
         self._autocommit = autocommit
         self._has_written = False  # by autocommit, since the last commit() or rollback()
         self._level = "SERIALIZABLE"
-        self._tx: Tx | None = None
+        self._session = Session(database, self._keeps_child_rows)
+        self._machine = self._session.machine
         self._attempt: Attempt | None = None  # of the transaction, or of the next one
         self._has_only_read = True  # in the transaction, and without the lease
         self._wants_lease = False  # for the next statement
         self._timeout = 0.0  # of statements; 0: request_timeout
         self._tx_timeout = 0.0  # of a migration in the transaction: later calls replay it
-        self._wants_keys_off = False  # by the last PRAGMA foreign_keys,
-        self._has_set_keys = False  # and whether the transaction knows it
-        self._has_case = False  # by the last PRAGMA case_sensitive_like
-        self._functions: set[str] = set()  # of create_function()
-        self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()  # to use _tx
+        self._holds_schema = False  # a change that the module sqlite3 would have committed
+        self._functions = Functions()
+        self._turn: contextlib.AbstractContextManager[Any] = threading.Lock()
         # It exists while the transaction has writes, and also runs when the program ends.
         self._warning: weakref.finalize[Any, Any] | None = None
 
@@ -349,9 +386,9 @@ class Connection:
     def isolation_level(self) -> str | None:
         """The level of transactions without BEGIN: "SERIALIZABLE" or "READ COMMITTED".
 
-        With "READ COMMITTED", reads before the first write are outside the transaction, as in
-        the module sqlite3. Only then do the values of that module have an effect: None
-        switches autocommit on, and the others switch it off.
+        With "READ COMMITTED", reads and changes of the schema begin no transaction, as in the
+        module sqlite3. Only then do the values of that module have an effect: None switches
+        autocommit on, and the others switch it off.
         """
         return self._level
 
@@ -372,14 +409,14 @@ class Connection:
     @property
     def in_transaction(self) -> bool:
         """Whether a transaction has begun, and waits for commit() or rollback()."""
-        return self._tx is not None
+        return self._machine.in_transaction
 
     def _commits_at_once(self) -> bool:
-        return self._autocommit and self._tx is None
+        return self._autocommit and not self.in_transaction
 
     def _reads_newest(self) -> bool:
         """Whether a query runs outside any transaction."""
-        if self._tx is None:
+        if not self.in_transaction:
             return self._autocommit or self._next_mode() == "read_committed"
         return self._next_mode() == "read_committed" and self._has_only_read
 
@@ -394,16 +431,14 @@ class Connection:
             return True
         return False
 
-    def _begun(self) -> Tx:
-        if self._tx is None:
-            mode = self._next_mode()
-            self._tx = self._database().begin(mode=mode).open()
-            self._attempt = self._attempt or Attempt(mode)
-            self._has_written = self._has_set_keys = False
-            self._has_only_read = True
-            self._tx_timeout = 0.0
-        self._tx_timeout = self._timeout or self._tx_timeout
-        return self._tx
+    def _converts(self) -> bool:
+        return bool(self._detect_types) or self.text_factory is not str
+
+    def _open(self, is_implicit: bool) -> None:
+        mode = self._next_mode()
+        self._session.drive(self._machine.begin(mode, is_implicit))
+        self._attempt = self._attempt or Attempt(mode)
+        self._has_written = False
 
     def _prepare(self, attempt: Attempt) -> None:
         """Chooses the mode of the next transaction. One that has only read makes way for it."""
@@ -411,26 +446,19 @@ class Connection:
         self._attempt = attempt
 
     def _forget_reads(self) -> None:
-        if self._tx is not None and self._has_only_read:
-            self._abandon(self._tx)
+        if self.in_transaction and self._has_only_read:
             self._leave()
 
-    def _abandon(self, tx: Tx) -> None:
-        with contextlib.suppress(_errors.Error):  # it has no effect in any case
-            tx.rollback()
-
     @contextlib.contextmanager
-    def _migrating(self, timeout: float) -> Iterator[None]:
+    def _migrating(self, timeout: float, is_atomic: bool = False) -> Iterator[None]:
         """Gives `timeout` to the statements of the block and the rest of their transaction."""
-        before, self._timeout = self._timeout, timeout
+        before = self._timeout, self._commits_schema
+        self._timeout = timeout
+        self._commits_schema &= not is_atomic
         try:
             yield
         finally:
-            self._timeout = before
-
-    def _marked(self, sql: str) -> str:
-        sql = CASE_SENSITIVE_LIKE + sql if self._has_case else sql
-        return STRICT_NAMES + sql if self._has_strict_names else sql
+            self._timeout, self._commits_schema = before
 
     def _call(self, function: Callable[..., T], *args: Any) -> T:
         """Runs a statement of a cursor."""
@@ -441,151 +469,169 @@ class Connection:
                 self._attempt.conflict = error
             raise
         except OperationalError as error:
-            if (name := str(error).rpartition(": ")[2].lower()) in self._functions:
-                error.args = (
-                    f"{error}: statements run on a node, which cannot call the "
-                    f"Python function {name}. Write it in SQL",
-                )
+            self._functions.explain(error)
             raise
 
-    def _keeps_setting(self, sql: str) -> bool:
-        """Takes a PRAGMA that needs no request. On the writer, it would take the lease."""
-        name, is_on = setting_of(sql)
-        if name == "CASE_SENSITIVE_LIKE":
-            self._has_case = is_on
-            return True
-        if name == "FOREIGN_KEYS" and is_on and (self._tx is None or self._has_only_read):
-            self._wants_keys_off = False
-            return True
-        return False
+    def _lasts_at_once(self, text: Text) -> bool:
+        """Whether it changes the schema, and needs no commit(), as in the module sqlite3."""
+        is_of_schema = text.writes and not (text.changes_rows or text.creates_temp)
+        return is_of_schema and self._commits_schema and self._next_mode() == "read_committed"
 
-    def _send(self, tx: Tx, sql: str, params: Params, lastrowid: bool) -> Rows:
-        verb = first_words(sql, 1)
-        name, is_on = setting_of(sql) if verb == ("PRAGMA",) else ("", False)
-        writes, for_update = _native.is_write(sql), self._wants_lease
-        if writes or for_update or name or verb == ("SAVEPOINT",):
+    def _begins_transaction(self, text: Text, run: _Run) -> bool:
+        if self._autocommit or self.in_transaction or not run.may_begin:
+            return False
+        if text.kind != "ordinary" or text.verb == "VACUUM":
+            return text.kind == "savepoint"
+        if text.writes:
+            return not self._lasts_at_once(text)
+        return run.for_update or self._next_mode() != "read_committed"
+
+    def _send(
+        self, text: Text, rows: list[Sequence[Any]], wants_id: bool, is_many: bool = False
+    ) -> Rows | None:
+        """Runs a statement in a transaction, or one that can begin or end it."""
+        for_update = self._wants_lease and text.kind == "ordinary"
+        was_open = self.in_transaction
+        if text.writes or for_update or text.kind == "savepoint":
             self._has_only_read = False
-        rows = tx.execute(
-            self._marked(sql),
-            params,
-            lastrowid=lastrowid,
-            for_update=for_update,
-            timeout=self._tx_timeout,
-        )
-        self._wants_lease = False
-        if name == "FOREIGN_KEYS":
-            self._wants_keys_off, self._has_set_keys = not is_on, True
-        if writes:
-            self._note_write()
-        return rows
-
-    def _execute_in(self, tx: Tx, sql: str, params: Params, lastrowid: bool) -> Rows:
-        """In the module sqlite3, `foreign_keys = OFF` lasts after a commit.
-
-        Here it ends with its transaction, except for DROP TABLE, which would delete child rows.
-        """
-        needs_keys_off = self._wants_keys_off and not self._has_set_keys
-        if needs_keys_off and first_words(sql, 2) == ("DROP", "TABLE"):
-            self._send(tx, "PRAGMA foreign_keys = OFF", (), False)
+        self._tx_timeout = self._timeout or self._tx_timeout
         try:
-            return self._send(tx, sql, params, lastrowid)
+            step = self._machine.run(text.native, wants_id, for_update)
+            result = self._session.drive(step, rows, self._tx_timeout, is_many=is_many)
+        finally:
+            if not self.in_transaction:
+                self._tx_timeout, self._has_only_read = 0.0, True
+                if was_open:
+                    self._leave()
+        self._wants_lease &= not for_update
+        self._has_written &= not self.in_transaction
+        if text.writes:
+            self._holds_schema |= self._lasts_at_once(text) and self._machine.is_implicit
+            if self._warning is None and self._warns_of_lost_writes:
+                self._warning = weakref.finalize(self, warnings.warn, _LOST)
+        return result
+
+    def _execute_inside(self, text: Text, run: _Run) -> Rows | None:
+        self._wants_lease |= run.for_update and self.in_transaction
+        try:
+            return self._send(text, [run.values], run.wants_id)
         except _errors.LimitError as error:
-            if not _large.is_large_query(error, sql):
+            if not _large.is_large_query(error, run.sql):
                 raise
             if self._reads_newest():
-                return self._stream_all(sql, params)
-            if not _large.has_pages(sql):
+                return _large.read_stream(self._stream(run.sql, run.values))
+            if not _large.has_pages(run.sql):
                 raise
         # The write that was to take the lease may have failed. Pages need one state.
         self._wants_lease |= self._next_mode() == "read_committed"
-        return _large.read_pages(lambda page: self._send(tx, page, params, False), sql)
+        return _large.read_pages(
+            lambda page: cast(Rows, self._send(parse(page), [run.values], False)), run.sql
+        )
 
-    def _execute_alone(self, sql: str, params: Params) -> Rows:
+    def _execute_alone(self, step: _native.Step, text: Text, run: _Run) -> Rows | None:
         try:
-            return self._database().execute(self._marked(sql), params, timeout=self._timeout)
-        except _errors.LimitError as error:
-            if not _large.is_large_query(error, sql):
+            rows = self._session.drive(step, [run.values], self._timeout)
+        except _errors.Error as error:
+            if _large.is_large_query(error, run.sql):
+                return _large.read_stream(self._stream(run.sql, run.values))
+            ignores_keys = self._keeps_child_rows or not self._machine.has_foreign_keys
+            can_wait = ignores_keys and run.may_begin and not self._autocommit
+            if not can_wait or error.reason != sqlite3.SQLITE_CONSTRAINT_FOREIGNKEY:
                 raise
-        return self._stream_all(sql, params)
-
-    def _stream_all(self, sql: str, params: Params) -> Rows:
-        return _large.read_stream(self._database().stream(self._marked(sql), params))
-
-    def _note_write(self) -> None:
-        if self._warning is None and self._warns_of_lost_writes:
-            self._warning = weakref.finalize(self, warnings.warn, _LOST)
-
-    def _execute(
-        self, sql: str, params: Params, lastrowid: bool, for_update: bool
-    ) -> Rows | None:
-        words = first_words(sql, 4)
-        if words in _CONTROL and not params:
-            self._control(_CONTROL[words])
-            return None
-        self._database()
+        else:
+            self._has_written |= self._autocommit and text.writes
+            return rows
+        # Each commit checks foreign keys. So a parent table can be missing only before it.
         with self._turn:
-            if words[:1] == ("PRAGMA",) and self._keeps_setting(sql):
-                return None
-            if self._tx is not None or not (self._autocommit or words[:1] == ("VACUUM",)):
-                self._wants_lease |= for_update
-                return self._execute_in(self._begun(), sql, params, lastrowid)
-        rows = self._execute_alone(sql, params)
-        self._has_written |= self._autocommit and _native.is_write(sql)
-        return rows
+            if not self.in_transaction:
+                self._open(is_implicit=True)
+            return self._execute_inside(text, run)
 
-    def _execute_many_in(self, tx: Tx, sql: str, rows: list[Sequence[Any]]) -> Rows | None:
-        def write(part: list[Sequence[Any]]) -> list[Rows]:
-            self._has_only_read = False
-            results = tx._execute_part(sql, part, self._tx_timeout)
-            self._note_write()
-            return results
+    def _stream(self, sql: str, values: Sequence[Any]) -> Stream:
+        step = self._machine.run(parse(sql).native, False, False)
+        step.check()
+        return self._database().stream(self._session.sql_of(step), values)
 
-        return _large.write_in_parts(write, rows)
+    def _execute(self, text: Text, run: _Run) -> Rows | None:
+        self._database()
+        if text.kind not in ("ordinary", "several") and run.values:
+            raise ProgrammingError("the statement has no parameters, but has got values")
+        if text.kind == "commit":
+            self.commit()
+        elif text.kind == "rollback":
+            self.rollback()
+        elif text.kind.startswith("begin"):
+            self._begin("immediate" if text.kind == "begin immediate" else "deferred")
+        elif text.kind != "empty":
+            with self._turn:
+                if self._begins_transaction(text, run):
+                    self._open(is_implicit=True)
+                if self.in_transaction or text.kind != "ordinary":
+                    return self._execute_inside(text, run)
+                step = self._machine.run(text.native, True, False)
+            return self._execute_alone(step, text, run)
+        return None
+
+    def _write_parts(self, text: Text, rows: list[Sequence[Any]]) -> Rows | None:
+        self._has_only_read = False
+        return _large.write_in_parts(lambda part: self._send(text, part, False, True), rows)
 
     def _execute_many(self, sql: str, rows: Iterable[Params]) -> Rows | None:
-        values = rows_in_order(sql, rows)  # `rows` may use this connection
-        sql = self._marked(sql)
+        values = list(map(adapted, rows_in_order(sql, rows)))  # `rows` may use this connection
+        text = parse(sql)
+        self._database()
+        if text.kind != "ordinary":
+            raise ProgrammingError("executemany() takes one statement such as INSERT or UPDATE")
         with self._turn:
             if not self._commits_at_once():
-                return self._execute_many_in(self._begun(), sql, values)
-        result = _large.write_all(self._database(), sql, values, self._timeout)
+                if not self.in_transaction:
+                    self._open(is_implicit=True)
+                return self._write_parts(text, values)
+            step = self._machine.run(text.native, True, False)
+        result = self._write_all(step, text, values) if values else None
         self._has_written |= bool(values)
         return result
 
-    def _control(self, action: str) -> None:
-        if action == "commit":
-            self.commit()
-        elif action == "rollback":
-            self.rollback()
-        else:
-            self._begin("immediate" if action == "begin immediate" else "deferred")
+    def _write_all(
+        self, step: _native.Step, text: Text, rows: list[Sequence[Any]]
+    ) -> Rows | None:
+        """Writes `rows` as one transaction, in one call if that is possible."""
+        if len(rows) <= _large.MAX_ROWS:
+            try:
+                return self._session.drive(step, rows, self._timeout, is_many=True)
+            except _errors.LimitError as error:
+                if not _large.is_large_call(error):
+                    raise
+        with self._turn:
+            self._session.drive(self._machine.begin("immediate", False))
+            try:
+                result = self._write_parts(text, rows)
+                self._session.drive(self._machine.commit(), (), self._timeout)
+            finally:
+                self._leave()
+        return result
 
     def _begin(self, mode: Mode) -> None:
         """Without autocommit, a transaction may be open. Then it goes on."""
         with self._turn:
-            if self._autocommit and self._tx is not None:
-                raise OperationalError("BEGIN inside a transaction: use SAVEPOINT to nest one")
-            if self._next_mode() == "read_committed":
+            if self._next_mode() == "read_committed" and not self._autocommit:
                 self._forget_reads()
-            self._attempt = self._attempt or Attempt(mode)
-            self._begun()
-            self._wants_lease |= mode == "immediate" and self._attempt.mode != mode
+            attempt = self._attempt = self._attempt or Attempt(mode)
+            if self._autocommit or not self.in_transaction:
+                self._open(is_implicit=False)
+            self._machine.make_explicit()
+            self._tx_timeout = self._timeout or self._tx_timeout
+            self._wants_lease |= mode == "immediate" and attempt.mode != mode
 
     def _leave(self) -> None:
-        """Forgets the transaction."""
-        self._tx = self._attempt = None
-        self._has_written = self._wants_lease = False
+        """Forgets the transaction. If it is still open, it is rolled back."""
+        self._attempt = None
+        self._has_written = self._wants_lease = self._holds_schema = False
+        self._tx_timeout, self._has_only_read = 0.0, True
         if self._warning is not None:
             self._warning.detach()
             self._warning = None
-
-    def _end(self, how: Callable[[Tx], object]) -> None:
-        self._database()
-        with self._turn:
-            tx = self._tx
-            self._leave()
-            if tx is not None:
-                _call(how, tx)
+        self._session.roll_back()
 
     def _database(self) -> Namespace:
         if self._namespace is None:
@@ -605,21 +651,28 @@ class Connection:
         """Runs one statement for each of `rows` with a new cursor."""
         return self.cursor().executemany(sql, rows)
 
+    def executescript(self, script: str) -> Cursor:
+        """Runs the statements of a text with a new cursor."""
+        return self.cursor().executescript(script)
+
     def create_function(self, name: str, *args: Any, **options: Any) -> None:
         """Only notes the name, because a node cannot call Python.
 
-        A statement uses the node's own function of this name, such as regexp, or it fails.
+        A statement uses the node's own function of this name, with a warning, or it fails.
         """
-        self._functions.add(name.lower())
+        self._functions.add(name)
 
     create_aggregate = create_collation = create_window_function = create_function
 
     def commit(self) -> None:
         """Commits the transaction, if there is one. It also ends if this raises an error."""
-        self._end(self._commit)
-
-    def _commit(self, tx: Tx) -> None:
-        tx.commit(timeout=self._tx_timeout)
+        self._database()
+        with self._turn:
+            try:
+                if self.in_transaction:
+                    _call(self._session.drive, self._machine.commit(), (), self._tx_timeout)
+            finally:
+                self._leave()
 
     def rollback(self) -> None:
         """Undoes the transaction, if there is one.
@@ -627,8 +680,12 @@ class Connection:
         Writes of autocommit stay, and NotSupportedError says so. While another exception is
         being handled, it is only a warning, so that the caller sees the first exception.
         """
-        has_written = self._has_written
-        self._end(Tx.rollback)
+        has_written, holds_schema = self._has_written, self._holds_schema
+        self._database()
+        with self._turn:
+            self._leave()
+        if holds_schema:
+            warnings.warn(_LOST_SCHEMA, stacklevel=2)
         if has_written and sys.exc_info()[0] is None:
             raise NotSupportedError(_STAYS)
         if has_written:
@@ -636,9 +693,8 @@ class Connection:
 
     def close(self) -> None:
         """Closes the connection. Writes without commit() are rolled back, with a warning."""
-        tx, self._tx, self._namespace = self._tx, None, None
-        if tx is not None:
-            self._abandon(tx)
+        self._namespace = None
+        self._session.roll_back()
         self._close()
         if self._warning is not None:
             self._warning()
@@ -653,8 +709,10 @@ class Connection:
         trace: TracebackType | None,
     ) -> None:
         with contextlib.closing(self):
-            if self.in_transaction:
-                self._end(self._commit if error is None else Tx.rollback)
+            if self.in_transaction and error is None:
+                self.commit()
+            elif self.in_transaction:
+                self._leave()
 
 
 def connect(
@@ -664,11 +722,13 @@ def connect(
     identity: Key | None = None,
     autocommit: bool = True,
     isolation_level: str = "SERIALIZABLE",
+    detect_types: int = 0,
     **settings: Unpack[ClientSettings],
 ) -> Connection:
     """Connects like debros.connect(). With `autocommit=False`, writes need commit()."""
     client = _call(_connect(node, identity=identity, **settings).open)
     connection = Connection(client.namespace(namespace), client.close, autocommit=autocommit)
+    connection._detect_types = detect_types
     try:
         connection.isolation_level = isolation_level
     except ProgrammingError:

@@ -7,6 +7,8 @@ URLs also work with create_async_engine(). SQLAlchemy finds this module by its e
 from __future__ import annotations
 
 import contextlib
+import heapq
+import itertools
 import math
 import re
 import sys
@@ -16,7 +18,7 @@ from typing import Any, Protocol, TypeVar, get_type_hints
 
 from sqlalchemy import URL, Connection, Engine, Table, event, exc, orm, pool, util
 from sqlalchemy.dialects.sqlite.base import SQLiteExecutionContext
-from sqlalchemy.engine.interfaces import IsolationLevel
+from sqlalchemy.engine.interfaces import ExecuteStyle, IsolationLevel
 
 from . import _sqlalchemy_driver
 from . import dbapi as _dbapi
@@ -55,7 +57,14 @@ _OPTIONS = {
     "migration_timeout": float,
     **get_type_hints(ClientSettings),
 }
-_OF_SQLITE3 = {"cached_statements": int, "check_same_thread": bool, "timeout": float}
+_OF_SQLITE3 = {
+    "cached_statements": int,
+    "check_same_thread": bool,
+    "detect_types": int,
+    "timeout": float,
+}
+_BATCH_BYTES = 8 << 20  # of one INSERT with many rows: half of what a call can have
+_BLOBS = (bytes, bytearray, memoryview)
 _DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
 _URLS = "use debros:///relative/folder, debros:////absolute/folder or debros://?node=ADDRESS"
@@ -102,7 +111,27 @@ class _QuietURL(URL):
         return hide_secrets(text) if hide_password else text
 
 
+def _size_of(values: Any) -> int:
+    """The most bytes that the texts and blobs of one row can take."""
+    size = 1
+    for value in values.values() if isinstance(values, dict) else values:
+        if isinstance(value, str):
+            size += len(value) * (1 if value.isascii() else 4)
+        elif isinstance(value, _BLOBS):
+            size += memoryview(value).nbytes
+    return size
+
+
 class _Context(SQLiteExecutionContext):
+    def pre_exec(self) -> None:
+        """SQLAlchemy joins many rows into one INSERT, and limits only their number."""
+        if self.execute_style is ExecuteStyle.INSERTMANYVALUES:
+            name = "insertmanyvalues_page_size"
+            wanted = self.execution_options.get(name, self.dialect.insertmanyvalues_page_size)
+            largest = heapq.nlargest(wanted, map(_size_of, self.parameters))
+            n_rows = sum(total <= _BATCH_BYTES for total in itertools.accumulate(largest))
+            self.execution_options = self.execution_options.union({name: max(n_rows, 1)})
+
     def create_server_side_cursor(self) -> Any:
         return self._dbapi_connection.cursor(streams=True)
 
@@ -193,7 +222,11 @@ class Dialect(SchemaDialect):
         # In the module sqlite3, autocommit=False puts reads into the transaction too.
         autocommit = options.pop("autocommit", None)
         level = options.pop("isolation_level", self._level)
+        detect_types = options.pop("detect_types", 0)
         connection = self._open(*args, **_dbapi._with_busy_timeout(options))
+        connection._detect_types = detect_types
+        connection._commits_schema = self._level == "READ COMMITTED"
+        connection._session.has_strict_names = True
         connection.isolation_level = "SERIALIZABLE" if autocommit is False else self._level
         if level != self._level:
             connection.isolation_level = level
@@ -234,10 +267,10 @@ class Dialect(SchemaDialect):
         """Whether autocommit is on."""
         return bool(dbapi_conn.autocommit)
 
-    def _timed(self, cursor: Any, is_migration: bool) -> AbstractContextManager[None]:
+    def _timed(self, cursor: Any, context: Any, is_ddl: bool) -> AbstractContextManager[None]:
         connection: _dbapi.Connection = cursor.connection
-        if is_migration:
-            return connection._migrating(self._migration_timeout)
+        if (is_of_alembic := _is_of_alembic(context)) or is_ddl:
+            return connection._migrating(self._migration_timeout, is_atomic=is_of_alembic)
         return contextlib.nullcontext()
 
     def do_execute(
@@ -245,17 +278,13 @@ class Dialect(SchemaDialect):
     ) -> None:
         """Runs one statement."""
         statement = self._stored(statement)
-        words = first_words(statement, 2)
-        with self._timed(cursor, words[:1] in _DDL or _is_of_alembic(context)):
-            if words == ("DROP", "TABLE"):
-                cursor.drop_table(statement, parameters)
-            else:
-                cursor.execute(
-                    statement,
-                    parameters,
-                    lastrowid=_needs_lastrowid(context),
-                    for_update=_is_for_update(context),
-                )
+        with self._timed(cursor, context, first_words(statement, 1) in _DDL):
+            cursor.execute(
+                statement,
+                parameters,
+                lastrowid=_needs_lastrowid(context),
+                for_update=_is_for_update(context),
+            )
 
     def do_execute_no_params(self, cursor: Any, statement: str, context: Any = None) -> None:
         """Runs one statement without parameters."""
@@ -265,7 +294,7 @@ class Dialect(SchemaDialect):
         self, cursor: Any, statement: str, parameters: Any, context: Any = None
     ) -> None:
         """Runs one statement for each row of parameters."""
-        with self._timed(cursor, _is_of_alembic(context)):
+        with self._timed(cursor, context, is_ddl=False):
             cursor.executemany(self._stored(statement), parameters)
 
 

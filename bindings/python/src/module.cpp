@@ -6,6 +6,7 @@
 #include "requests.hpp"
 #include "roles.hpp"
 #include "seal.hpp"
+#include "sql_session.hpp"
 #include "stream.hpp"
 #include "tx.hpp"
 
@@ -529,6 +530,7 @@ PYBIND11_MODULE(_native, m)
     py::class_<Connection, Shared> connection(m, "Connection");
     bind_life(connection);
     bind_sql(connection);
+    bind_sql_session(m);
     bind_transactions(connection);
     bind_kv(connection);
     bind_kv_reads(connection);

@@ -1,5 +1,7 @@
 #include "tx.hpp"
 
+#include "session/session.hpp"
+
 #include <algorithm>
 #include <cmath>
 
@@ -28,28 +30,10 @@ py::object index_of(debros::Result<std::uint64_t> &&committed)
     return py::int_(committed.value());
 }
 
-debros::TxMode mode_from(const std::string &name)
-{
-    static const std::pair<const char *, debros::TxMode> modes[] = {
-        {"optimistic", debros::TxMode::read_write},
-        {"deferred", debros::TxMode::deferred},
-        {"immediate", debros::TxMode::immediate},
-        {"read_committed", debros::TxMode::read_committed},
-    };
-    for (const auto &[known, mode] : modes) {
-        if (name == known) {
-            return mode;
-        }
-    }
-    throw debros::Error(DEBROS_EINVAL,
-                        "there is no mode '" + name +
-                            "': use optimistic, deferred, immediate or read_committed");
-}
-
 py::object begin(Connection &self, const std::string &ns, bool read_only,
                  const std::string &mode_name)
 {
-    debros::TxMode mode = mode_from(mode_name);
+    debros::TxMode mode = tx_mode_from(mode_name);
     if (read_only && mode != debros::TxMode::read_write) {
         throw debros::Error(DEBROS_EINVAL, "a read-only transaction takes no lease: "
                                            "remove read_only or the mode '" +
@@ -69,27 +53,13 @@ py::object execute(Connection &self, debros_tx id, const std::string &sql,
                         .timeout(timeout_from(timeout)));
 }
 
-// Only the last result, with the changed rows of all.
-py::object total_of(debros::Result<std::vector<debros::Rows>> &&done)
-{
-    std::vector<debros::Rows> all = std::move(done).value();
-    if (all.size() > 1) {
-        for (std::size_t i = 0; i + 1 < all.size(); i++) {
-            all.back().rows_affected += all[i].rows_affected;
-        }
-        all.erase(all.begin(), all.end() - 1);
-    }
-    return to_python(all);
-}
-
 py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
-                        py::handle rows, bool only_total, double timeout)
+                        py::handle rows, double timeout)
 {
     auto operation = tx_of(self, id)
                          .run(statements_from(sql, rows), debros::InsertId::hidden)
                          .timeout(timeout_from(timeout));
-    return only_total ? self.run(std::move(operation), total_of)
-                      : self.run(std::move(operation));
+    return self.run(std::move(operation));
 }
 
 py::object describe(Connection &self, debros_tx id, const std::string &sql)
@@ -107,7 +77,77 @@ py::object rollback(Connection &self, debros_tx id)
     return self.run(tx_of(self, id).rollback());
 }
 
+// The last result, and the number of rows that the statements before it have changed.
+py::object last_of(debros::Result<std::vector<debros::Rows>> &&done)
+{
+    std::vector<debros::Rows> all = std::move(done).value();
+    std::int64_t n_before = 0;
+    for (std::size_t i = 0; i + 1 < all.size(); i++) {
+        n_before += all[i].rows_affected;
+    }
+    return py::make_tuple(to_python(all.at(all.size() - 1)), n_before);
+}
+
+py::object only_of(debros::Result<debros::Rows> &&done)
+{
+    return py::make_tuple(to_python(done.value()), 0);
+}
+
+// The call of a session. `sql` runs for each of `rows`, if the step has a text.
+py::object run_step(Connection &self, const std::string &ns, debros_tx id,
+                    const session::Step &step, const std::string &sql, py::handle rows,
+                    bool is_many, double seconds)
+{
+    std::vector<debros::Statement> all;
+    if (is_many) {
+        all = statements_from(sql, rows);
+    } else if (!step.texts.empty()) {
+        all.push_back(statement_from(sql, rows[py::int_(0)]));
+    }
+    std::vector<debros::Statement> before(step.before.begin(), step.before.end());
+    all.insert(all.begin(), before.begin(), before.end());
+    debros::Sql db = self.node()->ns(ns).sql();
+    auto timeout = timeout_from(seconds);
+    if (step.action == session::Action::tx_begin) {
+        return self.run(db.begin(static_cast<debros::TxMode>(step.flags)), id_of);
+    }
+    if (step.action == session::Action::tx_commit) {
+        return self.run(tx_of(self, id).commit_result().timeout(timeout), only_of);
+    }
+    if (step.action == session::Action::tx_run) {
+        auto wanted = static_cast<debros::InsertId>(step.flags & DEBROS_TX_NO_INSERT_ID);
+        auto lease = static_cast<debros::ForUpdate>(step.flags & DEBROS_TX_FOR_UPDATE);
+        auto operation = tx_of(self, id).run(std::move(all), wanted, lease);
+        return self.run(std::move(operation).timeout(timeout), last_of);
+    }
+    return all.size() == 1 ? self.run(db.run(std::move(all[0])).timeout(timeout), only_of)
+                           : self.run(db.exec(std::move(all)).timeout(timeout), last_of);
+}
+
+bool is_open_tx(const Connection &self, debros_tx id)
+{
+    return self.is_open() && debros_tx_is_open(self.node()->handle(), id);
+}
+
 } // namespace
+
+debros::TxMode tx_mode_from(const std::string &name)
+{
+    static const std::pair<const char *, debros::TxMode> modes[] = {
+        {"optimistic", debros::TxMode::read_write},
+        {"deferred", debros::TxMode::deferred},
+        {"immediate", debros::TxMode::immediate},
+        {"read_committed", debros::TxMode::read_committed},
+    };
+    for (const auto &[known, mode] : modes) {
+        if (name == known) {
+            return mode;
+        }
+    }
+    throw debros::Error(DEBROS_EINVAL,
+                        "there is no mode '" + name +
+                            "': use optimistic, deferred, immediate or read_committed");
+}
 
 std::chrono::milliseconds timeout_from(double seconds)
 {
@@ -127,6 +167,8 @@ void bind_transactions(py::class_<Connection, std::shared_ptr<Connection>> &c)
     c.def("tx_describe", &describe);
     c.def("tx_commit", &commit);
     c.def("tx_rollback", &rollback);
+    c.def("tx_is_open", &is_open_tx);
+    c.def("run_step", &run_step);
 }
 
 } // namespace binding

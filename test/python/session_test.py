@@ -1,0 +1,213 @@
+"""Programs for the module sqlite3. Each runs there and here, and must return the same."""
+
+import installed  # noqa: F401  isort: skip
+
+import concurrent.futures
+import contextlib
+import itertools
+import sqlite3
+import unittest
+from collections.abc import Callable
+from typing import Any
+
+import debros
+import package_test
+import sqlalchemy as sa
+from debros import dbapi
+from package_test import setUpModule  # noqa: F401  the same node
+
+TABLES = """
+    PRAGMA foreign_keys = ON;
+    CREATE TABLE parent(id INTEGER PRIMARY KEY, name);
+    CREATE TABLE child(id REFERENCES parent ON DELETE CASCADE);
+    INSERT INTO parent VALUES (1, 'a;'), (2, 'b'), (3, 'c');
+    INSERT INTO child SELECT id FROM parent; -- the end
+"""
+LEVELS = ("SERIALIZABLE", "READ COMMITTED", "autocommit")
+numbers = itertools.count()
+
+
+def _namespace() -> str:
+    name = f"session{next(numbers)}"
+    package_test.node.create_namespace(name)
+    return name
+
+
+def _result(db: Any, sql: str) -> object:
+    try:
+        cursor = db.execute(sql)
+    except sqlite3.Error as error:
+        return type(error).__name__, error.sqlite_errorname
+    return [column[0] for column in cursor.description or ()], cursor.fetchall()
+
+
+class _Point:
+    def __conform__(self, protocol: object) -> str:
+        return "1;2"
+
+
+class Connections(unittest.TestCase):
+    """debros.dbapi beside sqlite3."""
+
+    def _connect(self, level: str, **options: Any) -> dbapi.Connection:
+        if level != "autocommit":
+            options |= {"autocommit": False, "isolation_level": level}
+        db = dbapi.connect(package_test.folder, namespace=_namespace(), **options)
+        self.addCleanup(db.close)
+        db.executescript(TABLES)
+        return db
+
+    def _compare(self, program: Callable[[Any], object], **options: Any) -> None:
+        for level in LEVELS:
+            own = sqlite3.connect(":memory:", **options)
+            with self.subTest(level), contextlib.closing(own):
+                own.isolation_level = None if level == "autocommit" else "DEFERRED"
+                own.executescript(TABLES)
+                db = self._connect(level, **options)
+                self.assertEqual(program(db), program(own))
+                db.commit()
+
+    def _compare_script(self, script: str) -> None:
+        """A line is a transaction."""
+        self._compare(
+            lambda db: [
+                ([_result(db, sql) for sql in line.split(";")], db.commit())
+                for line in script.splitlines()
+            ]
+        )
+
+    def test_settings_last(self) -> None:
+        """Also if a read has begun the transaction."""
+        self._compare_script("""
+            SELECT 1; PRAGMA foreign_keys = OFF; REPLACE INTO parent VALUES (1, 'A')
+            REPLACE INTO parent VALUES (2, 'a'); PRAGMA foreign_keys
+            BEGIN; PRAGMA foreign_keys = ON; REPLACE INTO parent VALUES (2, 'a')
+            PRAGMA main.foreign_keys('yes'); REPLACE INTO parent VALUES (3, 'c')
+            PRAGMA case_sensitive_like = 1; PRAGMA legacy_alter_table = 1
+            DELETE FROM parent WHERE name LIKE 'a'; PRAGMA legacy_alter_table
+            SELECT * FROM child; INSERT INTO child VALUES (9); SELECT * FROM nowhere""")
+
+    def test_counters_last(self) -> None:
+        """Their columns keep their names."""
+        self._compare_script("""
+            INSERT INTO parent VALUES (41, 'x')
+            INSERT INTO parent(name) VALUES (Last_Insert_Rowid( )), (last_insert_rowid())
+            SELECT last_insert_rowid() + 1, changes() n, (SELECT changes()), total_changes()
+            INSERT OR IGNORE INTO parent VALUES (1, 1); SELECT last_insert_rowid(), changes()
+            UPDATE parent SET name = 1 WHERE id < 3 RETURNING last_insert_rowid() -- all
+            CREATE TABLE changes AS SELECT DISTINCT changes(), 'changes()' AS changes
+            INSERT INTO parent VALUES (1, 1); SELECT changes(), total_changes()
+            SELECT * FROM changes, parent ORDER BY changes(), id""")
+
+    def test_savepoints(self) -> None:
+        """And the errors that end a transaction."""
+        self._compare_script("""
+            SAVEPOINT a; DELETE FROM child; SAVEPOINT b; ROLLBACK TO a; RELEASE b; RELEASE A
+            BEGIN; DELETE FROM child; INSERT OR ROLLBACK INTO parent VALUES (1, 1); SELECT 1
+            SELECT * FROM child""")
+
+    def test_executemany(self) -> None:
+        """The counters tell of its last row."""
+
+        def program(db: Any) -> object:
+            db.execute("PRAGMA foreign_keys = OFF")
+            count = db.executemany("REPLACE INTO parent VALUES (?, 0)", [(1,), (7,)]).rowcount
+            ask = "SELECT last_insert_rowid(), changes(), total_changes(), count(*) FROM child"
+            return count, _result(db, ask), db.commit(), _result(db, ask)
+
+        self._compare(program)
+
+    def test_hooks(self) -> None:
+        """Adapters, converters and factories."""
+        sqlite3.register_adapter(complex, str)
+        sqlite3.register_converter("complex", lambda text: complex(text.decode()))
+
+        def program(db: Any) -> object:
+            db.execute("CREATE TABLE z(z complex(2), point)")
+            db.executemany("INSERT INTO z VALUES (:z, :p)", [{"z": 1j, "p": _Point()}])
+            db.row_factory = sqlite3.Row
+            row = db.execute('SELECT *, ? AS "y [complex]" FROM z', (2j,)).fetchone()
+            db.row_factory = lambda cursor, values: (cursor.description[0][0], values)
+            db.text_factory = bytes
+            return dict(row), db.execute("SELECT point, 1 FROM z").fetchall()
+
+        self._compare(program, detect_types=dbapi.PARSE_DECLTYPES | dbapi.PARSE_COLNAMES)
+
+    def test_an_unknown_id_is_refused(self) -> None:
+        """With a session, and without one."""
+        db = self._connect("SERIALIZABLE")
+        db.executemany("INSERT INTO parent VALUES (?, 0)", [(7,)])
+        db.rollback()
+        insert = "INSERT INTO parent(name) VALUES (last_insert_rowid())"
+        self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, insert)
+        with db._database().begin() as tx:
+            count = "UPDATE parent SET name = changes()"
+            self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, count)
+            tx.execute("DELETE FROM child")
+            self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, insert)
+            tx.execute("INSERT INTO parent VALUES (41, changes())")
+            tx.execute(insert)
+            self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])
+
+    def test_a_waiting_write_holds_up_no_other_thread(self) -> None:
+        """Threads can share a connection with autocommit."""
+        db = self._connect("autocommit")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with db._database().begin(mode="immediate") as tx:
+                tx.execute("DELETE FROM child")
+                write = pool.submit(db.execute, "INSERT INTO child VALUES (1)")
+                while not (write.done() or package_test.node.status().leases[0].waiting):
+                    tx.execute("SELECT 1")
+                self.assertEqual(len(db.execute("SELECT * FROM child").fetchall()), 3)
+            self.assertEqual(write.result().rowcount, 1)
+
+    def test_a_replaced_function_warns(self) -> None:
+        """The node uses its own."""
+        db = self._connect("autocommit")
+        db.create_function("lower", 1, str.lower)
+        db.execute("SELECT 1 AS lower")
+        self.assertWarnsRegex(UserWarning, "own lower", db.execute, "SELECT LOWER ('A')")
+
+
+class Engines(unittest.TestCase):
+    """The dialects of SQLAlchemy."""
+
+    def _engine(self, scheme: str) -> sa.Engine:
+        engine = sa.create_engine(f"{scheme}:///{package_test.folder}?namespace={_namespace()}")
+        self.addCleanup(engine.dispose)
+        return engine
+
+    def test_the_schema_needs_no_commit(self) -> None:
+        """Only with sqlite+debros://, and before the first row changes."""
+        for scheme, left in (("debros", []), ("sqlite+debros", ["a"])):
+            engine = self._engine(scheme)
+            with engine.connect() as db:
+                for sql in ("CREATE TABLE a(x)", "DELETE FROM a", "CREATE TABLE b(x)"):
+                    db.exec_driver_sql(sql)
+            self.assertEqual(sa.inspect(engine).get_table_names(), left)
+
+    def test_a_parent_can_be_dropped_first(self) -> None:
+        """This needs a transaction."""
+        engine = self._engine("sqlite+debros")
+        with self.assertWarnsRegex(UserWarning, "call commit"), engine.connect() as db:
+            db.connection.executescript(TABLES)
+            for sql in ("SELECT 1", "VACUUM", "DROP TABLE parent"):
+                db.exec_driver_sql(sql)
+        with engine.begin() as db:
+            db.exec_driver_sql("DROP TABLE parent")
+            db.exec_driver_sql("DROP TABLE child")
+        self.assertEqual(sa.inspect(engine).get_table_names(), [])
+
+    def test_large_rows_in_one_flush(self) -> None:
+        """They do not fit into one INSERT."""
+        key = sa.Column("id", sa.Integer, primary_key=True)
+        table = sa.Table("document", sa.MetaData(), key, sa.Column("body", sa.Text))
+        rows = [{"body": "\u20ac" * size} for size in [1] * 20 + [300_000] * 20]
+        with self._engine("sqlite+debros").connect() as db:
+            table.create(db)
+            ids = db.scalars(table.insert().returning(key), rows)
+            self.assertCountEqual(ids, range(1, 41))
+
+
+if __name__ == "__main__":
+    unittest.main()
