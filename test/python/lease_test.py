@@ -164,7 +164,8 @@ class Dbapi(Counter):
         connection = self.connect()
         connection.create_function("floor", 1, None, deterministic=True)
         connection.create_function("Double", 1, lambda n: 2 * n)
-        self.assertEqual(connection.execute("SELECT floor(1.5)").fetchall(), [(1,)])
+        with self.assertWarnsRegex(UserWarning, "own floor"):
+            self.assertEqual(connection.execute("SELECT floor(1.5)").fetchall(), [(1,)])
         with self.assertRaisesRegex(dbapi.OperationalError, "Python function double"):
             connection.execute("SELECT DOUBLE(1)")
 

@@ -144,7 +144,12 @@ class Connections(unittest.TestCase):
             count = "UPDATE parent SET name = changes()"
             self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, count)
             tx.execute("DELETE FROM child")
-            self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, insert)
+            for sql in (
+                insert,
+                "CREATE TABLE t AS SELECT last_insert_rowid()",
+                "DELETE FROM parent RETURNING last_insert_rowid()",
+            ):
+                self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, sql)
             tx.execute("INSERT INTO parent VALUES (41, changes())")
             tx.execute(insert)
             self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])

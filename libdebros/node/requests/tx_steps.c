@@ -13,6 +13,7 @@
 #define SHORT_SIZE   8192u
 #define SLOW_MS      250u /* of a trial that costs more than this round trip */
 #define RESTARTS_MAX 4u   /* of one call, after the leader has lost what it held open */
+#define SQLITE_ERROR 1
 #define SQLITE_AUTH  23   /* sqlite3.h is only for the databases */
 
 #define TOO_LARGE_TO_REPLAY                                                              \
@@ -256,6 +257,7 @@ static void take_outcome(struct dbr_transaction *tx, const struct dbr_request *r
     for (size_t i = 0; i < n_run && tx->step == DBR_TX_TRY && !tx->has_own_schema; i++) {
         tx->has_own_schema = changes_schema(statements[i].sql);
     }
+    (void)dbr_earlier_follow(&tx->earlier, statements, n_run);
     tx->n += (uint32_t)n_run;
     tx->n_reads += tx->step == DBR_TX_READ;
     tx->n_checked = tx->n_reads;
@@ -473,6 +475,12 @@ void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
     /* A snapshot from before the lease does not show the newest state. */
     bool is_trial = !is_read(tx, request) ||
                     (for_update && tx->has_snapshot && tx->lease != DBR_LEASE_HELD);
+    struct dbr_earlier earlier = tx->earlier;
+    if (dbr_earlier_follow(&earlier, request->statements, request->n_statements) != 0) {
+        request->reason = SQLITE_ERROR;
+        dbr_operation_done(core, op, DEBROS_ESQL, DBR_SQL_NO_EARLIER_WRITE, now);
+        return;
+    }
     if (!has_room(tx, request, is_trial)) {
         request->reason = DEBROS_REASON_TRANSACTION_TOO_LARGE;
         dbr_operation_done(core, op, DEBROS_ELIMIT,

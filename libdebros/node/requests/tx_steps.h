@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "command/tx.h"
 #include "requests/tx_history.h"
+#include "sql/connection_state.h"
 
 struct dbr_core;
 struct dbr_operation;
@@ -36,6 +37,7 @@ struct dbr_transaction {
     enum dbr_lease_wish lease;
     int lease_lost; /* the reason that came with the loss of the snapshot */
     struct dbr_tx_history history;
+    struct dbr_earlier earlier;
     /* The call that runs now: */
     uint64_t call;         /* its operation, if that still exists */
     enum dbr_tx_step step; /* DBR_TX_NONE: a read outside the transaction */

@@ -35,13 +35,8 @@ static const char *temp_refusal(const struct dbr_sql_transaction *transaction,
 
 /* ---- Functions that tell of earlier writes ---------------------------------------- */
 
-struct earlier {
-    bool inserts;
-    bool writes;
-};
-
 /* Whether it is a call that has nothing to tell. */
-static bool is_empty_call(struct dbr_sql_token name, const struct earlier *earlier)
+static bool is_empty_call(struct dbr_sql_token name, const struct dbr_earlier *earlier)
 {
     bool is_id = dbr_sql_token_is(name, "LAST_INSERT_ROWID");
     bool is_count =
@@ -67,21 +62,26 @@ static bool may_have_empty_call(const char *text)
     return false;
 }
 
-/* Rows behind the first one, and RETURNING, tell of the statement's own rows. */
-static bool asks_too_early(struct dbr_sql_token verb, const struct earlier *earlier)
+/* In an INSERT, later rows and RETURNING know the id of the statement's own rows. */
+static bool asks_too_early(struct dbr_sql_token verb, const struct dbr_earlier *earlier)
 {
+    struct dbr_earlier known = *earlier;
+    bool inserts = false;
     bool has_values = false;
     size_t depth = 0;
     for (struct dbr_sql_token token = verb; token.type != DBR_TOKEN_END;
          token = dbr_sql_token_after(token)) {
         depth += dbr_sql_token_is_sign(token, '(') ? 1 : 0;
         depth -= dbr_sql_token_is_sign(token, ')') && depth > 0 ? 1 : 0;
-        has_values = has_values || (depth == 0 && dbr_sql_token_is(token, "VALUES"));
-        if (depth == 0 && (dbr_sql_token_is(token, "RETURNING") ||
-                           (has_values && dbr_sql_token_is_sign(token, ',')))) {
-            return false;
+        if (depth == 0) {
+            inserts = inserts || dbr_sql_token_is(token, "INTO");
+            has_values = dbr_sql_token_is(token, "VALUES") ||
+                         (has_values && !dbr_sql_token_is(token, "ON"));
+            bool is_behind = dbr_sql_token_is(token, "RETURNING") ||
+                             (has_values && dbr_sql_token_is_sign(token, ','));
+            known.inserts = known.inserts || (inserts && is_behind);
         }
-        if (token.type == DBR_TOKEN_WORD && is_empty_call(token, earlier)) {
+        if (token.type == DBR_TOKEN_WORD && is_empty_call(token, &known)) {
             return true;
         }
     }
@@ -112,7 +112,7 @@ static bool names_store_table(struct dbr_sql_token verb)
     return false;
 }
 
-static void note(struct earlier *earlier, struct dbr_sql_token verb)
+static void note(struct dbr_earlier *earlier, struct dbr_sql_token verb)
 {
     bool inserts = dbr_sql_token_is(verb, "INSERT") || dbr_sql_token_is(verb, "REPLACE");
     earlier->inserts = earlier->inserts || inserts;
@@ -120,17 +120,53 @@ static void note(struct earlier *earlier, struct dbr_sql_token verb)
                       dbr_sql_token_is(verb, "DELETE");
 }
 
+/* A trigger, a view or a default; not CREATE TABLE ... AS. */
+static bool runs_later(struct dbr_sql_token token)
+{
+    if (!dbr_sql_token_is(token, "CREATE")) {
+        return false;
+    }
+    bool is_table = false;
+    while (token.type != DBR_TOKEN_END && !dbr_sql_token_is_sign(token, '(') &&
+           !dbr_sql_token_is(token, "AS")) {
+        is_table = is_table || dbr_sql_token_is(token, "TABLE");
+        token = dbr_sql_token_after(token);
+    }
+    return !is_table || !dbr_sql_token_is(token, "AS");
+}
+
+static bool lacks_earlier(const struct dbr_earlier *earlier, const char *text)
+{
+    if ((earlier->inserts && earlier->writes) || !may_have_empty_call(text)) {
+        return false;
+    }
+    struct dbr_sql_token first = dbr_sql_token(text);
+    return !runs_later(first) && asks_too_early(first, earlier);
+}
+
+size_t dbr_earlier_follow(struct dbr_earlier *earlier, const debros_statement *statements,
+                          size_t n)
+{
+    for (size_t i = 0; i < n && !earlier->inserts; i++) {
+        if (lacks_earlier(earlier, statements[i].sql)) {
+            return i + 1;
+        }
+        note(earlier, dbr_sql_verb(statements[i].sql));
+    }
+    return 0;
+}
+
 const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *transaction,
                                          size_t *statement, int *err)
 {
-    struct earlier earlier = {0};
+    struct dbr_earlier earlier = {0};
     const char *passed = NULL; /* the SQL before this one */
     for (size_t i = 0; i < transaction->n_statements; i++) {
         const char *text = transaction->statements[i].sql;
         *statement = i + 1;
         if (dbr_command_type(text) != DBR_CMD_SQL) {
             if (dbr_tx_step_of(&transaction->statements[i]) != DBR_TX_NONE) {
-                earlier.inserts = earlier.writes = true; /* perhaps in an earlier call */
+                earlier.inserts = earlier.writes = true; /* the caller has checked it */
             }
             continue;
         }
@@ -148,9 +184,7 @@ const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *trans
             *err = DEBROS_EACCES;
             return "names that begin with _debros_ are the store's";
         }
-        bool runs_later = dbr_sql_token_is(verb, "CREATE"); /* a trigger or a view */
-        if (!(earlier.inserts && earlier.writes) && !runs_later &&
-            may_have_empty_call(text) && asks_too_early(dbr_sql_token(text), &earlier)) {
+        if (lacks_earlier(&earlier, text)) {
             *err = DEBROS_ESQL;
             return DBR_SQL_NO_EARLIER_WRITE;
         }

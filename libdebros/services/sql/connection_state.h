@@ -8,6 +8,18 @@
 #include "command/token.h"
 #include "command/types.h"
 
+/* What the statements before have done in a transaction. */
+struct dbr_earlier {
+    bool inserts;
+    bool writes;
+};
+
+/* Adds statements to *earlier, until one calls a function that has nothing to tell.
+ * Returns that one, from 1, or 0. A name in brackets is no such call: with it, a session
+ * asks whether the transaction has inserted a row. */
+size_t dbr_earlier_follow(struct dbr_earlier *earlier, const debros_statement *statements,
+                          size_t n);
+
 /* Why the transaction is refused, and in *statement which one of it, from 1; NULL: it is
  * not. *err is the error's code. */
 const char *dbr_connection_state_refusal(const struct dbr_sql_transaction *transaction,

@@ -75,7 +75,17 @@ class _Cursor(dbapi.Cursor):
         sql = sql if params is None else _with_marks(sql, params)
         for_update |= self._database._is_for_update
         self._database._is_for_update = False
-        return super().execute(sql, params or (), lastrowid=lastrowid, for_update=for_update)
+        # Without foreign keys, each commit searches whole tables for orphans. With them,
+        # save() has the same result, and a migration can call it for each row.
+        saves = self._database._is_migrating and self.connection._commits_at_once()
+        if saves := saves and sql.startswith(("INSERT INTO ", 'UPDATE "', "UPDATE `")):
+            self._database._switch_keys(True)
+        try:
+            super().execute(sql, params or (), lastrowid=lastrowid, for_update=for_update)
+        finally:
+            if saves:
+                self._database._switch_keys(False)
+        return self
 
     def executemany(self, sql: str, rows: Iterable[Params]) -> Self:
         rows = list(rows)
@@ -143,7 +153,7 @@ class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
             self.connection.check_constraints()
 
     def _remake_table(self, *args: Any, **options: Any) -> None:
-        """Foreign keys can be off only in a transaction, which a migration may not have."""
+        """No other write may come between the copy and the DROP TABLE."""
         if self.connection.get_autocommit():
             self.connection._mode_of_next_block = "immediate"
         with transaction.atomic(self.connection.alias, savepoint=False):
@@ -222,7 +232,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     ops_class = DatabaseOperations
 
     rollback_exc: Exception | None
-    _checks_keys = True
+    _is_migrating = False  # Django itself has switched foreign keys off
     _is_for_update = False  # whether the compiler has seen select_for_update()
     _mode_of_next_block: Mode | None = None  # it replaces transaction_mode once
     _process = 0  # that has opened the connection
@@ -272,6 +282,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
                 connection.execute(command)
             stack.pop_all()
         self._process, self._version = os.getpid(), ()
+        self._is_migrating = False
         return connection
 
     def ensure_connection(self) -> None:
@@ -330,23 +341,23 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         if not self.connection.in_transaction:
             self.connection._prepare(Attempt(mode))
         self.cursor().execute("BEGIN IMMEDIATE" if mode == "immediate" else "BEGIN")
-        if not self._checks_keys:
-            try:
-                with self.wrap_database_errors:
-                    self.connection.execute("PRAGMA foreign_keys = OFF")
-            except BaseException:
-                self._rollback()  # atomic() has not begun, so it would not end it
-                raise
 
     def _rollback(self) -> None:
         if self.connection is not None and self.connection.in_transaction:
             super()._rollback()
 
+    def _switch_keys(self, is_on: bool) -> None:
+        with self.wrap_database_errors:
+            self.connection.execute(f"PRAGMA foreign_keys = {int(is_on)}")
+
     def disable_constraint_checking(self) -> bool:
-        """Each later transaction checks foreign keys only when it commits."""
+        """As in SQLite, it has no effect in a transaction."""
         if self.get_autocommit():
-            self._checks_keys = False
-        return not self._checks_keys
+            self._switch_keys(False)
+            self._is_migrating = True
+        return not self.connection._machine.has_foreign_keys
 
     def enable_constraint_checking(self) -> None:
-        self._checks_keys = True
+        if self.connection is not None and not self.in_atomic_block:
+            self._is_migrating = False
+            self._switch_keys(True)
