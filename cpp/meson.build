@@ -5,7 +5,7 @@ install_subdir('include/debros', install_dir: get_option('includedir'))
 
 # The SQL session of the gateway, the shell and the drivers. It is not installed.
 session_sources = files('session/counters.cpp', 'session/piece.cpp', 'session/session.cpp',
-  'session/text.cpp', 'session/tokens.cpp')
+  'session/temp_tables.cpp', 'session/text.cpp', 'session/tokens.cpp')
 if join_cpp
   session_sources = custom_target(input: session_sources, output: 'session_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])

@@ -104,9 +104,9 @@ std::vector<debros::Rows> SqlConnection::drive(session::Step step)
 std::vector<debros::Rows>
 SqlConnection::run_each(const std::vector<session::SharedText> &texts)
 {
-    // A DROP TABLE may get its own setting for foreign keys.
+    // A DROP may get its own setting for foreign keys, or need no call.
     auto is_special = [](const session::SharedText &text) {
-        return text->kind != session::Kind::ordinary || text->drops_table;
+        return text->kind != session::Kind::ordinary || text->verb == "DROP";
     };
     std::vector<debros::Rows> results;
     for (auto at = texts.begin(); at != texts.end();) {

@@ -2,8 +2,6 @@
 
 #include "session/tokens.hpp"
 
-#include <algorithm>
-#include <initializer_list>
 #include <vector>
 
 namespace session
@@ -13,23 +11,6 @@ namespace
 
 // A name repeats the text of its column, and so of all columns inside it.
 constexpr std::size_t max_named_depth = 4;
-
-bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words)
-{
-    return std::any_of(words.begin(), words.end(), [&token](std::string_view word) {
-        return token.text == word || is_keyword(token, word);
-    });
-}
-
-SqlToken take_token(std::string_view &rest)
-{
-    SqlToken token{};
-    do {
-        token = next_token(rest);
-        rest.remove_prefix(token.text.size());
-    } while (token.kind == SqlToken::blank);
-    return token;
-}
 
 // Empty: the call stays. A plain number would name a column in ORDER BY.
 std::string expression_for(const SqlToken &function, const Text &text,

@@ -109,7 +109,8 @@ const std::string &Step::sql(std::size_t i) const
                                                            : texts.at(i)->sql;
 }
 
-Session::Session(Options options, State state) : options_(options), state_(state)
+Session::Session(Options options, State state)
+    : options_(options), state_(std::move(state))
 {
 }
 
@@ -241,6 +242,7 @@ Step Session::after_commit(const Reply &reply)
     } else if (tx_.earlier.inserts) {
         state_.counters.note_id(reply.changes[0].last_insert_id);
     }
+    tx_.temp_tables.commit(state_.lost_tables);
     forget_transaction();
     return {};
 }
@@ -320,6 +322,7 @@ Step Session::end_savepoint(const Text &text)
     if (n_left == 0 && tx_.began_with_savepoint) {
         return commit();
     }
+    tx_.temp_tables.end_savepoints(n_left, !releases);
     if (place >= tx_.n_sent_savepoints) {
         tx_.savepoints.resize(n_left);
         return {};
@@ -342,9 +345,18 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
         counters.total_changes = tx_.total_changes_before;
     }
     Earlier earlier = tx_.earlier;
+    TempTables temp_tables = tx_.temp_tables;
     bool is_inside = !is_script;
     for (std::size_t i = 0; i < texts.size(); i++) {
         const Text &text = *texts[i];
+        std::string lost = temp_tables.lost_in(text, state_.lost_tables);
+        if (!lost.empty()) {
+            return refuse(sql_error("no such table: " + lost +
+                                    ": a TEMP table ends with its transaction. Create it "
+                                    "again, or drop it"),
+                          i + 1);
+        }
+        temp_tables.note(text, state_.lost_tables, 0);
         if (text.reads_id && !counters.knows_id && !earlier.inserts) {
             return refuse(sql_error("last_insert_rowid() is not known, because its row "
                                     "was rolled back: read it before the rollback"),
@@ -459,6 +471,9 @@ void Session::note_changes(const Step &step, const Reply &reply)
     n -= n > 0 && reply.error && !breaks_constraint(reply.error) ? 1 : 0;
     for (std::size_t i = 0; i < n && !step.texts.empty(); i++) {
         const Text &text = *step.texts[std::min(i, step.texts.size() - 1)];
+        if (is_inside) {
+            tx_.temp_tables.note(text, state_.lost_tables, tx_.savepoints.size());
+        }
         if (!text.changes_rows()) {
             continue;
         }
@@ -523,6 +538,15 @@ Step Session::run_own(const Text &text, bool may_roll_back)
     return end;
 }
 
+void Session::drop_lost(const Text &text)
+{
+    tx_.temp_tables.note(text, state_.lost_tables, tx_.savepoints.size());
+    if (!in_transaction()) {
+        tx_.temp_tables.commit(state_.lost_tables);
+        forget_transaction();
+    }
+}
+
 Step Session::run(const SharedText &text, unsigned flags)
 {
     bool may_roll_back = std::exchange(expects_rollback_, false) || in_transaction();
@@ -540,6 +564,11 @@ Step Session::run(const SharedText &text, unsigned flags)
     }
     if (text->kind != Kind::ordinary) {
         return run_own(*text, may_roll_back);
+    }
+    if (text->verb == "DROP" &&
+        !tx_.temp_tables.lost_in(*text, state_.lost_tables).empty()) {
+        drop_lost(*text);
+        return {};
     }
     return in_transaction() ? run_inside({text}, flags) : run_alone({text}, false);
 }

@@ -12,6 +12,7 @@
 // In a transaction, one statement runs at a time. Outside, calls may overlap.
 #pragma once
 #include "session/counters.hpp"
+#include "session/temp_tables.hpp"
 #include "session/text.hpp"
 
 #include <cstddef>
@@ -49,6 +50,7 @@ struct State {
     unsigned settings = default_settings; // a bit for each Setting that is on
     // With switches_keys_inside: a transaction has said OFF, and no ON has followed.
     bool keeps_child_rows = false;
+    LostTables lost_tables;
 };
 
 struct Error {
@@ -180,6 +182,7 @@ class Session
     unsigned settings_for(const std::vector<SharedText> &texts) const;
     Step run_own(const Text &text, bool may_roll_back);
     void set(const Text &text);
+    void drop_lost(const Text &text);
     Step call_with(std::vector<SharedText> texts, bool is_script) const;
     Step run_alone(std::vector<SharedText> texts, bool is_script) const;
     Step run_inside(std::vector<SharedText> texts, unsigned flags);
@@ -214,6 +217,7 @@ class Session
         bool changes_schema = false;
         bool keeps_child_rows = false; // it has seen PRAGMA foreign_keys = OFF
         bool has_keys_off = false;     // see switches_keys_inside
+        TempTables temp_tables;
         Earlier earlier;
         bool hides_id = false; // only the leader knows the id of the last row
         std::int64_t total_changes_before = 0;

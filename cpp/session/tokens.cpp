@@ -75,6 +75,23 @@ bool is_keyword(const SqlToken &token, std::string_view capitals)
                       capitals.end(), is_same);
 }
 
+bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words)
+{
+    return std::any_of(words.begin(), words.end(), [&token](std::string_view word) {
+        return token.text == word || is_keyword(token, word);
+    });
+}
+
+SqlToken take_token(std::string_view &rest)
+{
+    SqlToken token{};
+    do {
+        token = next_token(rest);
+        rest.remove_prefix(token.text.size());
+    } while (token.kind == SqlToken::blank);
+    return token;
+}
+
 bool is_sql_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f';

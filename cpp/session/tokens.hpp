@@ -1,6 +1,7 @@
 // Splits SQL into tokens like SQLite, as far as this is needed to find the ends of
 // statements.
 #pragma once
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -25,8 +26,12 @@ struct SqlToken {
 
 // Returns the token at the beginning of `sql`.
 SqlToken next_token(std::string_view sql);
+// Removes the first token that is not blank from `rest`.
+SqlToken take_token(std::string_view &rest);
 
 bool is_keyword(const SqlToken &token, std::string_view capitals);
+// Keywords in capitals, or signs.
+bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words);
 bool is_sql_space(char c);
 std::string upper_case(std::string_view text);
 

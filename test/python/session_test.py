@@ -154,6 +154,18 @@ class Connections(unittest.TestCase):
             tx.execute(insert)
             self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])
 
+    def test_no_real_table_replaces_a_temporary_one(self) -> None:
+        """That has ended with its transaction."""
+        self._compare_script("""
+            BEGIN; SAVEPOINT a; CREATE TEMP TABLE child(id); ROLLBACK TO a
+            BEGIN; CREATE TEMP TABLE t AS SELECT * FROM child; ALTER TABLE t RENAME TO child
+            SELECT id, 1 AS child FROM main.child; DROP TABLE child
+            SELECT * FROM child""")
+        db = self._connect("autocommit")
+        db.executescript("BEGIN; CREATE TEMP TABLE IF NOT EXISTS [Child](id); COMMIT")
+        for sql in ("DELETE FROM child", 'SELECT 1 FROM (SELECT 1), "child"'):
+            self.assertRaisesRegex(dbapi.OperationalError, "TEMP table ends", db.execute, sql)
+
     def test_a_waiting_write_holds_up_no_other_thread(self) -> None:
         """Threads can share a connection with autocommit."""
         db = self._connect("autocommit")

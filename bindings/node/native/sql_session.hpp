@@ -32,6 +32,9 @@ class Session
         if (own.keeps_child_rows != first_.keeps_child_rows) {
             state.keeps_child_rows = own.keeps_child_rows;
         }
+        if (own.lost_tables != first_.lost_tables) {
+            state.lost_tables = own.lost_tables;
+        }
         if (has_written_) {
             std::int64_t of_others =
                 state.counters.total_changes - first_.counters.total_changes;
