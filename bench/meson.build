@@ -71,5 +71,6 @@ if is_variable('python_package')
   endif
 endif
 if with_cli
+  benchmark('balancer', python, args: [files('balancer_bench.py'), debros], timeout: 120)
   benchmark('move', python, args: [files('move_bench.py'), debros], timeout: 600)
 endif

@@ -1,9 +1,11 @@
 #include "gateway/gateway.hpp"
 
 #include "gateway/http/browser_rules.hpp"
+#include "gateway/http/forwarded.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/routes.hpp"
 
+#include <algorithm>
 #include <climits>
 #include <optional>
 
@@ -14,6 +16,11 @@ namespace gateway
 {
 namespace
 {
+
+// Without an answer for so long, a proxy has turned to other nodes, and the last reply to
+// a member has left.
+constexpr std::chrono::milliseconds quiet_time{100};
+constexpr int stop_look_ms = 10;
 
 std::shared_ptr<const Certificate> certificate_of(const Settings &settings)
 {
@@ -82,6 +89,7 @@ struct Gateway::Parts {
     Context context;
     Router router;
     Entrance entrance{context, router};
+    Forwarded forwarded{entrance};
     std::optional<Server> server;
     std::string url;
 
@@ -95,6 +103,7 @@ struct Gateway::Parts {
     void close()
     {
         server.reset();
+        forwarded.close();
         await_calls();
         router = Router(); // rolls the open transactions back
         await_calls();
@@ -141,6 +150,7 @@ void Gateway::start(debros_node *node)
         throw Refusal(DEBROS_EINVAL,
                       "the gateway needs a node without a callback thread");
     }
+    parts_->forwarded.accept();
     parts_->server->start_accepting(); // NOLINT(bugprone-unchecked-optional-access)
 }
 
@@ -173,14 +183,34 @@ void Gateway::reload()
 
 void Gateway::stop(int timeout_ms)
 {
-    Clock::time_point end = Clock::now() + std::chrono::milliseconds(timeout_ms);
-    if (std::optional<Server> &server = parts_->server) {
-        server->stop_accepting();
-        server->turn(0); // requests that have arrived get their refusal
-        while (server->has_requests() && ms_until(end) > 0) {
-            server->turn(ms_until(end));
-        }
+    std::optional<Server> &server = parts_->server;
+    if (!server) {
+        return;
     }
+    Context &context = parts_->context;
+    Clock::time_point began = Clock::now();
+    auto serve_while = [&open = *server](Clock::time_point end, const auto &is_needed) {
+        open.turn(0);
+        while (is_needed() && ms_until(end) > 0) {
+            open.turn(stop_look_ms);
+        }
+    };
+    auto after = [began](int ms) { return began + std::chrono::milliseconds(ms); };
+    context.is_draining = true;
+    // The next statement can come on a new connection. Other requests are served too,
+    // because a proxy would not send a refused POST to another node.
+    serve_while(after(drain_port_ms), [&] { return context.has_transactions(began); });
+    server->accept_clients();
+    server->close_port();
+    serve_while(after(drain_ms), [&] {
+        return context.has_transactions(Clock::now()) ||
+               Clock::now() < context.last_answer + quiet_time;
+    });
+    server->stop_accepting();
+    serve_while(std::max(after(timeout_ms), Clock::now() + 3 * quiet_time),
+                [this, &open = *server] {
+                    return open.has_requests() || parts_->forwarded.has_requests();
+                });
     parts_->close();
 }
 

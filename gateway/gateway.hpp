@@ -34,7 +34,8 @@ class Gateway
     // Reads the certificate and the default token again. Throws Refusal; then the old
     // ones stay.
     void reload();
-    // Refuses new requests, and answers the running ones within the time.
+    // Lets open transactions end, for up to `drain_ms`. Then it refuses new requests, and
+    // answers the running ones in what is left of the time. Call it after start().
     void stop(int timeout_ms);
 
   private:

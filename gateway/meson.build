@@ -10,13 +10,14 @@ gateway_groups = {}
 gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'http/address.cpp',
   'http/browser_rules.cpp', 'http/byte_pool.cpp', 'http/call.cpp', 'http/caller.cpp', 'http/callers.cpp',
   'http/certificate.cpp', 'http/connection.cpp', 'http/credentials.cpp', 'http/exchange.cpp',
+  'http/forward.cpp', 'http/forward_message.cpp', 'http/forwarded.cpp', 'http/json_repair.cpp',
   'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
   'http/request_head.cpp', 'http/router.cpp', 'http/seats.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
 gateway_groups += {'sql': files('sql/errors.cpp', 'sql/session.cpp', 'sql/snapshot_read.cpp',
   'sql/statement.cpp', 'sql/text.cpp')}
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',
   'hrana/condition.cpp', 'hrana/cursor.cpp', 'hrana/fields.cpp', 'hrana/pipeline.cpp',
-  'hrana/plan.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
+  'hrana/plan.cpp', 'hrana/queue.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
 gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
   'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
   'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}

@@ -104,6 +104,10 @@ void add_routes(Router &router, Context &)
 {
     auto livez = [](Exchange &exchange) { probe(exchange, false); };
     auto readyz = [](Exchange &exchange) {
+        if (exchange.context().is_draining) {
+            reply_text(exchange, 503, "[-]node stops\n");
+            return;
+        }
         probe(exchange, !exchange.target().parameter("noleader"));
     };
     router.add({"GET", "/livez", livez, false});

@@ -28,8 +28,8 @@ namespace cli::cmd_node
 namespace
 {
 
-const int stop_timeout_ms = 8000; // less than the 10 s after which `dev` kills a node
-const int http_stop_timeout_ms = 3000; // the first part of this time
+const int stop_timeout_ms = 9500; // less than the 10 s after which `dev` kills a node
+const int http_stop_timeout_ms = 3000; // its first part; transactions get more
 // how often it is checked whether the node has stopped by itself
 const int check_interval_ms = 500;
 

@@ -65,8 +65,10 @@ void write_error(JsonWriter json, const Error &error, const char *code)
     code = code != nullptr ? code : own_code(error);
     int sqlite = code != nullptr ? 0 : sql::sqlite_code(error);
     json.begin_object().key("message");
-    json.text(error.code == DEBROS_ESQL ? "SQLite error: " + error.message
-                                        : error.message);
+    // Programs compare the code together with the message. sqld never sends SQLITE_ERROR,
+    // so they know that one only with the message of a local file.
+    bool has_prefix = error.code == DEBROS_ESQL && (sqlite & 0xFF) != 1;
+    json.text((has_prefix ? "SQLite error: " : "") + sql::sqlite_message(error));
     if (sqlite != 0) {
         json.key("code").text(sql::sqlite_code_name(sqlite & 0xFF));
         json.key("extended_code").text(sql::sqlite_code_name(sqlite));
@@ -81,14 +83,6 @@ const char *code_of(const sql::Text &text, const Error &error)
     return error.reason != DEBROS_REASON_STATEMENT_COUNT ? nullptr
            : text.n_statements == 0                      ? "SQL_NO_STATEMENT"
                                                          : "SQL_MANY_STATEMENTS";
-}
-
-Answer answer_with_code(const Refusal &refusal, const char *code)
-{
-    Answer answer = answer_of(refusal);
-    answer.body.resize(answer.body.rfind('}'));
-    JsonWriter(answer.body).key("code").text(code).end_object();
-    return answer;
 }
 
 void write_columns(JsonWriter json, const debros_result &result)

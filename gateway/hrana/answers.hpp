@@ -15,8 +15,6 @@ namespace gateway::hrana
 void write_error(JsonWriter json, const Error &error, const char *code = nullptr);
 // The code for the error of a statement, if its text decides it; else NULL.
 const char *code_of(const sql::Text &text, const Error &error);
-// Ends the whole HTTP request. It has the members of both Hrana and the gateway.
-Answer answer_with_code(const Refusal &refusal, const char *code);
 
 // The member "cols".
 void write_columns(JsonWriter json, const debros_result &result);

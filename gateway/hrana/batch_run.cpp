@@ -1,7 +1,9 @@
 #include "gateway/hrana/batch_run.hpp"
 
 #include "gateway/hrana/answers.hpp"
+#include "gateway/hrana/limits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gateway::hrana
@@ -32,6 +34,24 @@ Error BatchRun::hold_rows(std::size_t answer_bytes)
             "the statement has run, but its rows are left out: " + error.message;
     }
     return error;
+}
+
+Error BatchRun::check_begin(const sql::Text &text, std::string_view rest)
+{
+    auto has_sql = [](const Request &later) {
+        return later.n_steps > 0 || later.type == RequestType::sequence;
+    };
+    stream_->has_just_begun =
+        (text.kind == sql::Kind::begin || text.kind == sql::Kind::savepoint) &&
+        text.n_statements == 1 && !stream_->session->in_transaction();
+    if (!stream_->has_just_begun || !plan_.closes || step() + 1 < batch().n_steps ||
+        !sql::take_statement(rest).empty() ||
+        std::any_of(&batch() + 1, &std::as_const(plan_.requests).back(), has_sql)) {
+        return {};
+    }
+    return {DEBROS_ESQL, 1,
+            text.verb + " would have no effect, because its stream is closed next: use "
+                        "transaction() or batch() of the client"};
 }
 
 void BatchRun::succeed(const debros_result &result)
@@ -70,11 +90,37 @@ void BatchRun::note_call()
     called_at_ = Clock::now();
 }
 
+// The transactions of all nodes share the snapshots of the leader, so the queue of this
+// node cannot know when one is free. True: the step runs again after a pause.
+bool BatchRun::wait_for_slot(const Error &error)
+{
+    const sql::Session &session = *stream_->session;
+    const sql::Text &text = *statement().text;
+    bool is_read = text.kind == sql::Kind::ordinary && !text.writes &&
+                   session.in_transaction() && !session.is_aborted();
+    if (error.code != DEBROS_EBUSY || error.reason != DEBROS_REASON_QUOTA ||
+        (!is_read && text.kind != sql::Kind::begin) || waited_ms_ >= stream_wait_ms) {
+        return false;
+    }
+    int pause_ms = std::clamp(waited_ms_, min_slot_pause_ms, max_slot_pause_ms);
+    waited_ms_ += pause_ms;
+    retry_.start(pause_ms,
+                 [self = shared_from_this(), held = exchange_.shared_from_this()] {
+                     held->context().n_pending--;
+                     held->guard([&] { self->run_step(); });
+                 });
+    exchange_.context().n_pending++;
+    return true;
+}
+
 void BatchRun::run_step()
 {
     note_call();
     stream_->session->run(exchange_, statement(),
                           [self = shared_from_this()](const sql::Outcome &outcome) {
+                              if (self->wait_for_slot(outcome.error)) {
+                                  return;
+                              }
                               if (outcome.error) {
                                   self->fail(outcome.error);
                               } else {
@@ -131,8 +177,8 @@ bool BatchRun::advance()
             skip();
             continue;
         }
-        if (next.error) {
-            fail(next.error);
+        if (Error error = next.error ? next.error : check_begin(*statement().text)) {
+            fail(error);
             continue;
         }
         std::optional<std::size_t> commit =

@@ -55,6 +55,9 @@ class BatchRun : public std::enable_shared_from_this<BatchRun>
     }
     // Says how large the answer has become with the rows of the current step.
     Error hold_rows(std::size_t answer_bytes);
+    // Call it before each statement. `rest` is the SQL behind it in a sequence. It refuses
+    // a BEGIN after which the stream closes: the next writes would commit one by one.
+    Error check_begin(const sql::Text &text, std::string_view rest = {});
 
     virtual void resume() = 0;
     // These three are about step(). An error means that nothing was written.
@@ -78,11 +81,14 @@ class BatchRun : public std::enable_shared_from_this<BatchRun>
     void fail(const Error &error);
     void skip();
     void note_call();
+    bool wait_for_slot(const Error &error);
 
     std::size_t request_ = 0;
     std::vector<StepState> states_; // of the steps so far
     std::int64_t last_insert_id_ = 0;
     Clock::time_point called_at_;
+    int waited_ms_ = 0; // for a slot, by all steps
+    Timer retry_{exchange_.context().loop};
 };
 
 } // namespace gateway::hrana

@@ -43,13 +43,21 @@ std::optional<session::Counters> counters_of(std::string_view baton)
     return is_ours ? std::optional(counters) : std::nullopt;
 }
 
-std::string random_baton()
+std::string random_baton(const char *member)
 {
     char bytes[20];
     if (::getrandom(bytes, sizeof(bytes), 0) != sizeof(bytes)) {
         throw Refusal(DEBROS_EIO, "the system gives no random numbers");
     }
-    return cli::hex({bytes, sizeof(bytes)});
+    return cli::hex({bytes, sizeof(bytes)}) + "@" + member;
+}
+
+std::string_view member_of(std::string_view baton)
+{
+    constexpr std::size_t max_baton_size = 128;
+    std::size_t at = baton.find('@');
+    return at < baton.size() && baton.size() <= max_baton_size ? baton.substr(at + 1)
+                                                               : "";
 }
 
 } // namespace gateway::hrana

@@ -15,7 +15,9 @@ std::string stateless_baton(const session::Counters &counters);
 // Empty if it is not such a baton. "" is that of a new stream.
 std::optional<session::Counters> counters_of(std::string_view baton);
 
-// For a stream with state. Throws Refusal.
-std::string random_baton();
+// "RANDOM@MEMBER", for a stream with state at this member. Throws Refusal.
+std::string random_baton(const char *member);
+// The peer id in such a baton; "" for any other.
+std::string_view member_of(std::string_view baton);
 
 } // namespace gateway::hrana

@@ -306,6 +306,7 @@ void run_cursor(Exchange &exchange, std::shared_ptr<Streams> streams,
 {
     Answer answer;
     answer.type = "text/plain; charset=utf-8"; // lines of JSON, with the type of sqld
+    answer.keeps_connection = plan.may_leave_state || stream->session->in_transaction();
     answer.source = std::make_unique<CursorSource>(std::make_shared<Cursor>(
         exchange, std::move(streams), std::move(stream), std::move(plan)));
     exchange.reply(std::move(answer));

@@ -9,6 +9,9 @@ namespace gateway::hrana
 constexpr std::size_t max_streams = 1024;
 constexpr std::size_t max_streams_of_key = 256;
 constexpr int stream_idle_ms = 10000;
+constexpr int stream_wait_ms = 30000; // for a place among them, or for a snapshot
+constexpr int min_slot_pause_ms = 10; // between two tries to get a snapshot
+constexpr int max_slot_pause_ms = 250;
 
 constexpr std::size_t max_stored_texts = 1024; // of one stream
 constexpr std::size_t max_stored_bytes = 1U << 20U;

@@ -77,6 +77,12 @@ class Pipeline final : public BatchRun
             json().key("is_autocommit").boolean(!stream_->session->in_transaction());
             break;
         case RequestType::close:
+            // A pool closes a stream in a request of its own, and ignores the answer.
+            if (stream_->has_just_begun || !was_in_transaction_) {
+                streams_->warn_of_rollback(*stream_,
+                                           "its stream was closed after BEGIN, without "
+                                           "COMMIT. Use the transactions of the client");
+            }
             stream_->session->roll_back();
             break;
         case RequestType::describe:
@@ -116,6 +122,8 @@ class Pipeline final : public BatchRun
 
     void reply()
     {
+        Answer answer;
+        answer.keeps_connection = stream_->session->in_transaction();
         json().end_array().key("baton");
         if (plan_.closes) {
             json().null();
@@ -123,7 +131,8 @@ class Pipeline final : public BatchRun
             json().text(streams_->put(std::move(stream_)));
         }
         json().raw(R"("base_url":null})");
-        exchange_.reply_json(std::move(out_));
+        answer.body = std::move(out_);
+        exchange_.reply(std::move(answer));
     }
 
     std::shared_ptr<Pipeline> self()
@@ -138,6 +147,10 @@ class Pipeline final : public BatchRun
             return true;
         }
         sql::SharedText text = sql::parse(sql);
+        error_ = check_begin(*text, rest_);
+        if (error_) {
+            return true;
+        }
         if (text->switches_foreign_keys(false)) {
             keys_off_ = text;
         }
@@ -247,6 +260,7 @@ class Pipeline final : public BatchRun
     }
 
     std::shared_ptr<Streams> streams_;
+    bool was_in_transaction_ = stream_->session->in_transaction();
     std::string out_;
     std::size_t at_ = 0; // the current request; the members below are about it
     bool is_started_ = false;

@@ -1,11 +1,12 @@
 #include "gateway/hrana/routes.hpp"
 
-#include "gateway/hrana/answers.hpp"
 #include "gateway/hrana/cursor.hpp"
 #include "gateway/hrana/fields.hpp"
 #include "gateway/hrana/limits.hpp"
 #include "gateway/hrana/pipeline.hpp"
+#include "gateway/hrana/queue.hpp"
 #include "gateway/http/byte_pool.hpp"
+#include "gateway/http/forward.hpp"
 #include "gateway/http/limits.hpp"
 
 #include <utility>
@@ -22,10 +23,11 @@ struct Endpoint {
 };
 
 struct Shared {
-    explicit Shared(Loop &loop) : streams(loop)
+    explicit Shared(Context &context) : streams(context), queue(context, streams)
     {
     }
     Streams streams;
+    Queue queue;
     BytePool plans{max_all_plans_bytes};
 };
 
@@ -44,17 +46,43 @@ void make_room(Plan &plan, const std::shared_ptr<Shared> &shared, const std::str
     plan.room = std::move(share);
 }
 
+// Behind a balancer, the requests of a stream reach any member. False: it is this one's.
+bool forward_to_owner(Exchange &exchange, std::string_view baton)
+{
+    std::string member(member_of(baton));
+    if (member.empty() || member == debros_node_peer_id(exchange.context().node)) {
+        return false;
+    }
+    forward(exchange, member, [member](const Error &error) {
+        throw Expired("the stream has expired, and its transaction is not committed. It "
+                      "was at the member " +
+                      in_quotes(member) + ": " + error.message);
+    });
+    return true;
+}
+
 // A refusal leaves the stream and its baton as they are.
-void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint endpoint)
+void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint endpoint,
+           bool may_wait)
 {
     std::shared_ptr<Streams> streams(shared, &shared->streams);
     Json body = parse_body(exchange.body());
     std::string_view baton = baton_of(body.get());
+    if (forward_to_owner(exchange, baton)) {
+        return;
+    }
     std::shared_ptr<Stream> stream = streams->find(exchange, baton);
     Plan plan = endpoint.decode(body.get(), stream->stored);
     make_room(plan, shared, exchange.caller()->peer());
     const StoredSql &stored = plan.stored ? *plan.stored : stream->stored;
     if (!plan.closes && (plan.may_leave_state || plan.stored)) {
+        // It is decoded again then, so that only its body takes memory meanwhile.
+        auto again = [&exchange, weak = std::weak_ptr(shared), endpoint] {
+            start(exchange, weak.lock(), endpoint, false);
+        };
+        if (may_wait && member_of(baton).empty() && shared->queue.hold(exchange, again)) {
+            return;
+        }
         streams->reserve(*stream, stored.footprint());
     }
     streams->forget(baton);
@@ -64,17 +92,17 @@ void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint e
     endpoint.run(exchange, streams, std::move(stream), std::move(plan));
 }
 
-void handle(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint endpoint)
+Answer answer_with_code(const Refusal &refusal)
 {
-    try {
-        start(exchange, shared, endpoint);
-    } catch (const Expired &expired) {
-        exchange.reply(answer_with_code(expired, "STREAM_EXPIRED"));
-    } catch (const Refusal &refusal) {
-        int code = refusal.error().code;
-        exchange.reply(answer_with_code(
-            refusal, code == DEBROS_EINVAL ? "PROTOCOL_ERROR" : debros_err_name(code)));
+    const Error &error = refusal.error();
+    if (dynamic_cast<const Expired *>(&refusal) != nullptr) {
+        return answer_of(refusal, "STREAM_EXPIRED");
     }
+    if (error.reason == DEBROS_REASON_OUTCOME_UNKNOWN) {
+        return answer_of(refusal, "OUTCOME_UNKNOWN");
+    }
+    return answer_of(refusal, error.code == DEBROS_EINVAL ? "PROTOCOL_ERROR"
+                                                          : debros_err_name(error.code));
 }
 
 } // namespace
@@ -82,12 +110,18 @@ void handle(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint 
 // Clients try /v3-protobuf, and use JSON after its 404.
 void add_routes(Router &router, Context &context)
 {
-    auto shared = std::make_shared<Shared>(context.loop);
+    auto shared = std::make_shared<Shared>(context);
+    context.has_transactions = [&streams = shared->streams](Clock::time_point before) {
+        return streams.has_transactions(before);
+    };
     auto add = [&](std::string_view path, Endpoint endpoint) {
         auto run = [shared, endpoint](Exchange &exchange) {
-            handle(exchange, shared, endpoint);
+            start(exchange, shared, endpoint, true);
         };
-        router.add({"POST", path, run, true, nullptr});
+        Route route{"POST", path, run};
+        route.refusal_answer = answer_with_code;
+        route.takes_forwarded = true;
+        router.add(std::move(route));
     };
     auto confirm = [](Exchange &exchange) { exchange.reply({}); };
     router.add({"GET", "/v2", confirm, true, nullptr});

@@ -2,6 +2,8 @@
 
 #include "gateway/hrana/limits.hpp"
 
+#include <algorithm>
+
 namespace gateway::hrana
 {
 namespace
@@ -25,6 +27,15 @@ void check_room(const char *whose, const Usage::Amount &wanted,
                           " bytes of stored SQL: close some streams, or try again later",
                       status);
     }
+}
+
+// The last eighth is for tokens that have little.
+Usage::Amount node_limit(const Usage::Amount &of_key)
+{
+    bool has_little = of_key.n_streams <= max_streams_of_key / 16 &&
+                      of_key.stored_bytes <= max_stored_bytes_of_key / 16;
+    std::size_t eighths = has_little ? 8 : 7;
+    return {max_streams / 8 * eighths, max_all_stored_bytes / 8 * eighths};
 }
 
 } // namespace
@@ -53,12 +64,8 @@ void Stream::reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_byt
     Usage::Amount total = changed(usage->total);
     check_room("this token", of_key, {max_streams_of_key, max_stored_bytes_of_key},
                too_many_requests);
-    // The last eighth is for tokens that have little.
-    bool has_little = of_key.n_streams <= max_streams_of_key / 16 &&
-                      of_key.stored_bytes <= max_stored_bytes_of_key / 16;
-    std::size_t eighths = has_little ? 8 : 7;
-    check_room("this node", total,
-               {max_streams / 8 * eighths, max_all_stored_bytes / 8 * eighths}, 0);
+    check_room("this node", total, node_limit(of_key), 0);
+    usage->streams.insert(this);
     usage->of_key[key] = of_key;
     usage->total = total;
     usage_ = usage;
@@ -77,6 +84,40 @@ void Stream::release()
     }
     if (of_key->second.n_streams == 0) {
         usage_->of_key.erase(of_key);
+    }
+    usage_->streams.erase(this);
+    if (usage_->on_release) {
+        usage_->on_release();
+    }
+}
+
+bool Streams::has_place(const std::string &key) const
+{
+    auto found = usage_->of_key.find(key);
+    Usage::Amount wanted =
+        found != usage_->of_key.end() ? found->second : Usage::Amount();
+    wanted.n_streams++;
+    return wanted.n_streams <= max_streams_of_key &&
+           count() < node_limit(wanted).n_streams;
+}
+
+bool Streams::has_transactions(Clock::time_point opened_before) const
+{
+    return std::any_of(usage_->streams.begin(), usage_->streams.end(),
+                       [opened_before](const Stream *stream) {
+                           return stream->opened <= opened_before &&
+                                  stream->session->in_transaction();
+                       });
+}
+
+void Streams::warn_of_rollback(const Stream &stream, const char *why)
+{
+    const sql::Session &session = *stream.session;
+    if (session.in_transaction() && Clock::now() >= next_warning_) {
+        next_warning_ = Clock::now() + std::chrono::minutes(1);
+        context_.log(DEBROS_LOG_WARN,
+                     "a transaction of the key " + session.caller()->peer() + " in " +
+                         in_quotes(session.ns()) + " is rolled back: " + why);
     }
 }
 
@@ -100,7 +141,7 @@ std::shared_ptr<Stream> Streams::find(const Exchange &exchange,
     throw Expired("the stream has expired, and its transaction was rolled back. A baton "
                   "works once, for " +
                   std::to_string(stream_idle_ms / 1000) +
-                  " seconds, and only with the same node, token and namespace");
+                  " seconds, and only with the same token and namespace");
 }
 
 void Streams::reserve(Stream &stream, std::size_t stored_bytes)
@@ -120,21 +161,26 @@ std::string Streams::put(std::shared_ptr<Stream> stream)
     if (!stream->has_state()) {
         return stateless_baton(stream->session->counters());
     }
-    std::string baton = random_baton();
+    std::string baton = random_baton(debros_node_peer_id(context_.node));
     put_as(baton, std::move(stream));
     return baton;
 }
 
 std::string Streams::promise()
 {
-    return waiting_.try_emplace(random_baton(), loop_).first->first;
+    return waiting_
+        .try_emplace(random_baton(debros_node_peer_id(context_.node)), context_.loop)
+        .first->first;
 }
 
 void Streams::put_as(const std::string &baton, std::shared_ptr<Stream> stream)
 {
-    Waiting &waiting = waiting_.try_emplace(baton, loop_).first->second;
+    Waiting &waiting = waiting_.try_emplace(baton, context_.loop).first->second;
     waiting.stream = std::move(stream);
-    waiting.expiry.start(stream_idle_ms, [this, baton] { forget(baton); });
+    waiting.expiry.start(stream_idle_ms, [this, baton, &waiting] {
+        warn_of_rollback(*waiting.stream, "its client has sent no next request in time");
+        forget(baton);
+    });
 }
 
 } // namespace gateway::hrana

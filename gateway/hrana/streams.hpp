@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 
 namespace gateway::hrana
 {
@@ -22,6 +23,8 @@ class Expired : public Refusal
     }
 };
 
+class Stream;
+
 // What streams with state take, in total and for each key.
 struct Usage {
     struct Amount {
@@ -30,6 +33,8 @@ struct Usage {
     };
     Amount total;
     std::unordered_map<std::string, Amount> of_key;
+    std::unordered_set<const Stream *> streams;
+    Task on_release; // can be empty
 };
 
 class Stream
@@ -49,6 +54,8 @@ class Stream
 
     const std::shared_ptr<sql::Session> session;
     StoredSql stored;
+    const Clock::time_point opened = Clock::now();
+    bool has_just_begun = false; // its last statement has begun a transaction
 
   private:
     void release();
@@ -60,7 +67,7 @@ class Stream
 class Streams
 {
   public:
-    explicit Streams(Loop &loop) : loop_(loop)
+    explicit Streams(Context &context) : context_(context)
     {
     }
 
@@ -72,6 +79,23 @@ class Streams
     void forget(std::string_view baton);
     // At the end of a request: returns the next baton.
     std::string put(std::shared_ptr<Stream> stream);
+
+    // These four are about the streams for which room is reserved.
+    std::size_t count() const
+    {
+        return usage_->total.n_streams;
+    }
+    // Whether their number allows one more of this key.
+    bool has_place(const std::string &key) const;
+    bool has_transactions(Clock::time_point opened_before) const;
+    // The task runs whenever one of them ends.
+    void on_release(Task task)
+    {
+        usage_->on_release = std::move(task);
+    }
+
+    // Logs the end of a transaction of which no client will hear, at most once a minute.
+    void warn_of_rollback(const Stream &stream, const char *why);
 
     // For a cursor, which sends its baton before its end. The baton works after
     // put_as(). Without that, call forget().
@@ -87,7 +111,8 @@ class Streams
         Timer expiry;
     };
 
-    Loop &loop_;
+    Context &context_;
+    Clock::time_point next_warning_;
     std::shared_ptr<Usage> usage_ = std::make_shared<Usage>();
     std::unordered_map<std::string, Waiting> waiting_;
 };

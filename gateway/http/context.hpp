@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -29,12 +30,22 @@ struct Context {
     Loop loop;
     // It has all rights. For the work of a request, use Exchange::caller().
     debros_node *node = nullptr;
+    // The node will stop when the transactions have ended. It still serves all requests.
+    bool is_draining = false;
+    // So each answer closes its connection, unless a transaction needs that.
+    bool is_port_closed = false;
     // Streamed answers must end soon. Each is woken when this becomes true.
     bool is_stopping = false;
     // Calls, and work on other threads, that the gateway waits for before it ends. Such
     // work ends early if its exchange is gone.
     std::size_t n_pending = 0;
     Counts counts;
+    // Whether a client that has come before this time has an open transaction.
+    std::function<bool(Clock::time_point)> has_transactions;
+    Clock::time_point last_answer;
+    // Other members may still have requests of this one from before its restart.
+    std::int64_t last_forward_id =
+        std::chrono::system_clock::now().time_since_epoch().count();
 
     void log(debros_log_level level, const std::string &line) const
     {

@@ -1,6 +1,8 @@
 #include "gateway/http/exchange.hpp"
 
 #include "gateway/http/json_writer.hpp"
+#include "gateway/http/limits.hpp"
+#include "gateway/http/router.hpp"
 
 #include <algorithm>
 #include <new>
@@ -8,7 +10,7 @@
 namespace gateway
 {
 
-Answer answer_of(const Refusal &refusal)
+Answer answer_of(const Refusal &refusal, const char *code)
 {
     const Error &error = refusal.error();
     std::string message = error.message;
@@ -18,7 +20,13 @@ Answer answer_of(const Refusal &refusal)
     Answer answer;
     answer.status = refusal.status();
     JsonWriter json(answer.body);
-    json.begin_object().key("error").text(debros_err_name(error.code));
+    std::string name = debros_err_name(error.code);
+    json.begin_object().key("error");
+    if (code != nullptr) {
+        json.text(name + ": " + message.data()).key("code").text(code);
+    } else {
+        json.text(name);
+    }
     json.key("reason").integer(error.reason);
     json.key("message").text(message.data()).end_object();
     answer.body += '\n';
@@ -37,7 +45,8 @@ void Exchange::reply_json(std::string body)
 
 void Exchange::refuse(const Refusal &refusal)
 {
-    reply(answer_of(refusal));
+    bool has_own_form = route_ != nullptr && route_->refusal_answer != nullptr;
+    reply(has_own_form ? route_->refusal_answer(refusal) : answer_of(refusal));
 }
 
 void Exchange::guard(const std::function<void()> &work)
@@ -62,6 +71,22 @@ void Exchange::abandon()
             running->cancel();
         }
     }
+}
+
+Error Exchange::hold_answer(BytePool::Share &share, std::size_t answer_bytes) const
+{
+    if (answer_bytes > max_answer_bytes) {
+        return {DEBROS_ELIMIT, DEBROS_REASON_RESULT_TOO_LARGE,
+                "the answer would have more than " +
+                    std::to_string(max_answer_bytes >> 20U) +
+                    " MiB: ask for less in one request"};
+    }
+    if (caller_ && !share.resize(caller_->peer(), answer_bytes)) {
+        return {DEBROS_EBUSY, DEBROS_REASON_RESULT_TOO_LARGE,
+                "the node has no memory for another large answer, because clients have "
+                "not read theirs yet"};
+    }
+    return {};
 }
 
 std::size_t Exchange::free_slot()

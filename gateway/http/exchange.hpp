@@ -1,5 +1,6 @@
 // One HTTP request and its answer, as a route sees them.
 #pragma once
+#include "gateway/http/byte_pool.hpp"
 #include "gateway/http/call.hpp"
 #include "gateway/http/caller.hpp"
 #include "gateway/http/context.hpp"
@@ -16,6 +17,8 @@
 
 namespace gateway
 {
+
+struct Route;
 
 // The body of an answer that is made while it is sent.
 class Source
@@ -54,10 +57,14 @@ struct Answer {
     std::vector<std::pair<const char *, std::string>> headers;
     // Instead of `body`. It is destroyed when the request ends, in whatever way.
     std::unique_ptr<Source> source;
+    // A transaction may go on, so a node that stops does not close the connection.
+    bool keeps_connection = false;
 };
 
 // {"error": "ENOTFOUND", "reason": 1000009, "message": "..."}
-Answer answer_of(const Refusal &refusal);
+// Hrana has a `code` too. Then the message also follows the name in "error", because
+// libSQL's client for Go shows nothing else.
+Answer answer_of(const Refusal &refusal, const char *code = nullptr);
 
 // A route keeps it alive with shared_from_this(); call() does that itself. All of the
 // request stays valid for so long, also when the client is gone.
@@ -161,7 +168,10 @@ class Exchange : public std::enable_shared_from_this<Exchange>
   protected:
     // Cancels the running calls.
     void abandon();
+    // Does the work of hold().
+    Error hold_answer(BytePool::Share &share, std::size_t answer_bytes) const;
 
+    const Route *route_ = nullptr;
     std::string method_;
     Target target_;
     std::string rest_;

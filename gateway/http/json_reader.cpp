@@ -1,5 +1,6 @@
 #include "gateway/http/json_reader.hpp"
 
+#include "gateway/http/json_repair.hpp"
 #include "gateway/http/limits.hpp"
 #include "gateway/http/refusal.hpp"
 
@@ -52,6 +53,10 @@ Json parse_json(std::string_view text, std::size_t flags)
     }
     json_error_t error;
     Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL | flags, &error));
+    if (std::string other; !json && (other = repair_json(text)) != text) {
+        json.reset(
+            json_loadb(other.data(), other.size(), JSON_ALLOW_NUL | flags, &error));
+    }
     if (!json) {
         throw Refusal(DEBROS_EINVAL,
                       "invalid JSON body at line " + std::to_string(error.line) +

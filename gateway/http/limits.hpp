@@ -21,5 +21,12 @@ constexpr std::size_t uncounted_bytes = 64U << 10U;
 constexpr int discard_timeout_ms = 10000;
 constexpr std::size_t max_cached_tokens = 4096;
 constexpr int token_question_timeout_ms = 3000;
+// Of the requests that other members have passed on to this one.
+constexpr std::size_t max_forwarded_requests = 4096;
+constexpr std::size_t forward_part_bytes = 256U << 10U;
+// After the signal to stop: the port stays open for the transactions that were open, and
+// then the connections for all transactions.
+constexpr int drain_port_ms = 5000;
+constexpr int drain_ms = 6000;
 
 } // namespace gateway

@@ -138,7 +138,8 @@ bool Request::send_answer()
         answer.headers.emplace_back("Access-Control-Expose-Headers", "ETag");
         answer.headers.emplace_back("Vary", "Origin");
     }
-    if (context().is_stopping ||
+    context().last_answer = Clock::now();
+    if (context().is_stopping || (context().is_port_closed && !answer.keeps_connection) ||
         (answer.status >= 400 && route_ != nullptr && route_->closes_after_error)) {
         answer.headers.emplace_back("Connection", "close");
     }
@@ -285,18 +286,7 @@ void Request::reply(Answer answer)
 
 Error Request::hold(std::size_t answer_bytes)
 {
-    if (answer_bytes > max_answer_bytes) {
-        return {DEBROS_ELIMIT, DEBROS_REASON_RESULT_TOO_LARGE,
-                "the answer would have more than " +
-                    std::to_string(max_answer_bytes >> 20U) +
-                    " MiB: ask for less in one request"};
-    }
-    if (caller_ && !answer_share_.resize(caller_->peer(), answer_bytes)) {
-        return {DEBROS_EBUSY, DEBROS_REASON_RESULT_TOO_LARGE,
-                "the node has no memory for another large answer, because clients have "
-                "not read theirs yet"};
-    }
-    return {};
+    return hold_answer(answer_share_, answer_bytes);
 }
 
 } // namespace gateway

@@ -73,7 +73,6 @@ class Request final : public Exchange
     MHD_Connection *http_; // NULL after end()
     Connection &connection_;
     std::string target_text_;
-    const Route *route_ = nullptr;
     Phase phase_ = Phase::head;
     bool is_head_method_ = false;
     bool has_chunks_ = true; // its version of HTTP

@@ -24,6 +24,10 @@ struct Route {
     std::function<std::shared_ptr<Sink>(Exchange &)> open_sink;
     // For clients that do not read the answer to an error, and so spoil their connection.
     bool closes_after_error = false;
+    // For a protocol whose refusals have another form than that of answer_of().
+    Answer (*refusal_answer)(const Refusal &) = nullptr;
+    // Other members may pass requests on to it. These have no headers, query or token.
+    bool takes_forwarded = false;
 };
 
 class Router

@@ -103,11 +103,18 @@ void Server::start_accepting()
     context_.loop.watch(listen_fd_, EPOLLIN, [this] { accept_clients(); });
 }
 
+void Server::close_port()
+{
+    if (!std::exchange(context_.is_port_closed, true)) {
+        next_accept_.stop();
+        context_.loop.unwatch(listen_fd_);
+        ::close(std::exchange(listen_fd_, -1));
+    }
+}
+
 void Server::stop_accepting()
 {
-    next_accept_.stop();
-    context_.loop.unwatch(listen_fd_);
-    ::close(std::exchange(listen_fd_, -1));
+    close_port();
     context_.is_stopping = true;
     for (Client &client : clients_) {
         if (client.request) {

@@ -25,7 +25,11 @@ class Server
     Server &operator=(const Server &) = delete;
 
     void start_accepting();
-    // Closes the port, and wakes the streamed answers.
+    // Takes the connections that wait at the port.
+    void accept_clients();
+    // The connections go on.
+    void close_port();
+    // Closes the port, refuses new requests, and wakes the streamed answers.
     void stop_accepting();
     // For new connections.
     void replace(std::shared_ptr<const Certificate> certificate);
@@ -46,7 +50,6 @@ class Server
     };
 
     void start_daemon();
-    void accept_clients();
     void pause_accepting();
     bool make_room(std::size_t limit);
     void linger(int fd);

@@ -3,6 +3,7 @@
 #include "gateway/rqlite/job_protocol.hpp"
 #include "gateway/rqlite/options.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gateway::rqlite
@@ -54,22 +55,23 @@ std::vector<std::string> backup_words(const Target &target)
 void make_backup(Exchange &exchange, Transfers &transfers, std::vector<std::string> words)
 {
     Transfers::Folder folder = transfers.open(exchange.ns());
-    transfers.run(
-        exchange, folder, std::move(words), [&exchange, folder](const std::string &) {
-            const Target &target = exchange.target();
-            bool is_text =
-                target.parameter("fmt") == job::sql && !target.parameter(job::compress);
-            Answer answer;
-            answer.type = is_text ? "application/sql" : "application/octet-stream";
-            answer.source = std::make_unique<Download>(folder);
-            exchange.reply(std::move(answer));
-        });
+    auto has = [&words](const char *word) {
+        return std::find(words.begin(), words.end(), word) != words.end();
+    };
+    bool is_text = has(job::sql) && !has(job::compress);
+    transfers.run(exchange, folder, std::move(words),
+                  [&exchange, folder, is_text](const std::string &) {
+                      Answer answer;
+                      answer.type =
+                          is_text ? "application/sql" : "application/octet-stream";
+                      answer.source = std::make_unique<Download>(folder);
+                      exchange.reply(std::move(answer));
+                  });
 }
 
-} // namespace
-
 // A caller who may not read gets no place among the transfers.
-void send_backup(Exchange &exchange, Transfers &transfers)
+void check_and_back_up(Exchange &exchange, Transfers &transfers,
+                       std::vector<std::string> words)
 {
     static const debros_statement any_read = {"SELECT 1", nullptr, 0};
     debros_sql req{};
@@ -77,14 +79,26 @@ void send_backup(Exchange &exchange, Transfers &transfers)
     req.ns = exchange.ns().c_str();
     req.statements = &any_read;
     req.n_statements = 1;
-    auto go_on = [&exchange, &transfers, words = backup_words(exchange.target())](
-                     const debros_sql &, const Error &error) {
+    auto go_on = [&exchange, &transfers, words = std::move(words)](const debros_sql &,
+                                                                   const Error &error) {
         if (error) {
             throw Refusal(error);
         }
         make_backup(exchange, transfers, words);
     };
     exchange.call<debros_sql>(debros_sql_query, req, std::move(go_on));
+}
+
+} // namespace
+
+void send_backup(Exchange &exchange, Transfers &transfers)
+{
+    check_and_back_up(exchange, transfers, backup_words(exchange.target()));
+}
+
+void send_dump(Exchange &exchange, Transfers &transfers)
+{
+    check_and_back_up(exchange, transfers, {job::sql});
 }
 
 } // namespace gateway::rqlite

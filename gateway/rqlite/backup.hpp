@@ -6,5 +6,7 @@ namespace gateway::rqlite
 {
 
 void send_backup(Exchange &exchange, Transfers &transfers);
+// /dump of libSQL's server: the same as /db/backup?fmt=sql.
+void send_dump(Exchange &exchange, Transfers &transfers);
 
 } // namespace gateway::rqlite

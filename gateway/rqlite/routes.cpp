@@ -40,6 +40,8 @@ void add_routes(Router &router, Context &context)
     auto transfers = std::make_shared<Transfers>(context);
     add("GET", "/db/backup",
         [transfers](Exchange &exchange) { send_backup(exchange, *transfers); });
+    add("GET", "/dump",
+        [transfers](Exchange &exchange) { send_dump(exchange, *transfers); });
     router.add(
         {"POST", "/db/load",
          [transfers](Exchange &exchange) { load_upload(exchange, *transfers); }, true,

@@ -2,6 +2,7 @@
 
 #include "gateway/rqlite/groups.hpp"
 #include "gateway/rqlite/report.hpp"
+#include "gateway/sql/errors.hpp"
 #include "gateway/sql/session.hpp"
 
 #include <algorithm>
@@ -59,6 +60,8 @@ Error in_rqlite_words(Error error, bool writes)
                         ("outcome unknown: " + error.message);
     } else if (error.code == DEBROS_ETIMEDOUT) {
         error.message = "query timeout";
+    } else {
+        error.message = sql::sqlite_message(error);
     }
     return error;
 }

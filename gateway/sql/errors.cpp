@@ -58,6 +58,30 @@ int sqlite_code(const Error &error)
     }
 }
 
+std::string sqlite_message(const Error &error)
+{
+    std::string_view words;
+    switch (error.code == DEBROS_ESQL ? 0 : sqlite_code(error) & 0xFF) {
+    case sqlite_busy:
+        words = "database is locked";
+        break;
+    case sqlite_readonly:
+        words = "attempt to write a readonly database";
+        break;
+    case sqlite_full:
+        words = "database or disk is full";
+        break;
+    case sqlite_auth:
+        words = "not authorized";
+        break;
+    default:
+        return error.message;
+    }
+    bool has_words = error.message.compare(0, words.size(), words) == 0;
+    return (has_words ? "" : std::string(words) + ": ") + error.message + " (" +
+           sqlite_code_name(sqlite_code(error) & 0xFF) + ")";
+}
+
 const char *sqlite_code_name(int code)
 {
     static const char *const primary[] = {

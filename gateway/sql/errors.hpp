@@ -10,6 +10,10 @@ namespace gateway::sql
 // write may have been applied.
 int sqlite_code(const Error &error);
 
+// The message of the error. One of the cluster begins with the words that SQLite has for
+// its code, because many clients show no code.
+std::string sqlite_message(const Error &error);
+
 // Such as "SQLITE_CONSTRAINT_UNIQUE". The name of the primary code, if the extended one
 // is not known.
 const char *sqlite_code_name(int code);

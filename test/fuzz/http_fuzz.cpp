@@ -3,6 +3,8 @@
 #include "gateway/http/address.hpp"
 #include "gateway/http/browser_rules.hpp"
 #include "gateway/http/credentials.hpp"
+#include "gateway/http/forward_message.hpp"
+#include "gateway/http/json_repair.hpp"
 #include "gateway/http/json_reader.hpp"
 #include "gateway/http/json_writer.hpp"
 #include "gateway/http/refusal.hpp"
@@ -49,6 +51,17 @@ static void check_writer(std::string_view text)
     must((gateway::text_of(json_array_get(json.get(), 0)) == text) == is_utf8);
 }
 
+static void check_forwarding(std::string_view text)
+{
+    if (auto call = gateway::decode_forward_call(text)) {
+        std::string message = gateway::encode(*call);
+        auto again = gateway::decode_forward_call(message);
+        must(again && gateway::encode(*again) == message);
+    }
+    std::string reply = gateway::encode(gateway::decode_forward_reply(text));
+    must(gateway::encode(gateway::decode_forward_reply(reply)) == reply);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     std::string_view text(reinterpret_cast<const char *>(data), size);
@@ -57,6 +70,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_or_refuse([&] { gateway::parse_address(std::string(text)); });
     read_or_refuse([&] { gateway::parse_json(text); });
     check_writer(text);
+    check_forwarding(text);
+    // A repair changes nothing that Jansson takes.
+    must(gateway::repair_json(text) == text ||
+         !gateway::Json(json_loadb(text.data(), size, 0, nullptr)));
     gateway::is_origin(text);
     gateway::is_loopback_host(text);
     gateway::page_of({text, text, text}, {std::string(text)}, text);

@@ -135,7 +135,7 @@ class Groups(GatewayCase):
         }
         node("test/gateway/console/groups_test.mjs", DEBROS_CLUSTER=json.dumps(cluster))
         for n in victims:
-            self.addCleanup(self._start_again, n)
+            self.addCleanup(self._start_again, n, self.cluster.pid(n))
         until(lambda: self.request("GET", "/readyz", node=outsider).status == HTTPStatus.OK)
 
 

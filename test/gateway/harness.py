@@ -208,21 +208,23 @@ class GatewayCase(NodeCase):
         self.kill(n)
         return n
 
-    def kill(self, n: int) -> None:
-        """Kills a node. It runs again after the test, at another port."""
-        os.kill(self.cluster.pid(n), signal.SIGKILL)
-        self.addCleanup(self._start_again, n)
+    def kill(self, n: int, number: int = signal.SIGKILL) -> None:
+        """Ends a node with this signal. It runs again after the test, at another port."""
+        pid = self.cluster.pid(n)
+        os.kill(pid, number)
+        self.addCleanup(self._start_again, n, pid)
 
-    def _has_ended(self, n: int) -> bool:
+    def has_ended(self, pid: int) -> bool:
+        """Whether the process of a node is gone."""
         for earlier in self.cluster.extra:
             earlier.process.poll()  # a child exists until its parent collects it
-        return not Path(f"/proc/{self.cluster.pid(n)}").exists()
+        return not Path(f"/proc/{pid}").exists()
 
-    def _start_again(self, n: int) -> None:
+    def _start_again(self, n: int, pid: int) -> None:
         token_file = Path(self.cluster.folder, "default.token")
         args = ["node", "--data-dir", self.cluster.dir(n), "--http", "127.0.0.1:0"]
         args += ["--config", Path(self.folder, "config.yaml")]
         args += ["--set", f"http.default_token_file={token_file}"]
-        until(lambda: self._has_ended(n), "the end of the node")
+        until(lambda: self.has_ended(pid), "the end of the node")
         self.cluster.extra.append(Process(*args).wait_ready())
         until(lambda: self.request("GET", "/readyz", node=n).status == http.HTTPStatus.OK)

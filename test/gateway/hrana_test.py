@@ -6,6 +6,7 @@ import itertools
 import json
 import math
 import re
+import sqlite3
 import subprocess
 import threading
 import time
@@ -453,13 +454,17 @@ class Hrana(GatewayCase):
         for thief, baton in (
             (self.stream(), used),
             (self.stream(), "0.1"),
-            (self.stream(2), self.db.baton),
+            (self.stream(2), used),
+            (self.stream(2), "00@nobody"),
+            (self.stream(2, self.admin_token), self.db.baton),
+            (self.stream(2, ns="other"), self.db.baton),
             (self.stream(token=self.admin_token), self.db.baton),
             (self.stream(ns="other"), self.db.baton),
         ):
             thief.baton = baton
             answer = thief.try_send(execute("COMMIT"))
             self.assertEqual((answer.status, answer.json["code"]), (400, "STREAM_EXPIRED"))
+            self.assertIn("ESTATE: the stream has expired", answer.json["error"])
         self.db.run("COMMIT")
         self.assertEqual(self.stored(), [1])
 
@@ -498,21 +503,89 @@ class Hrana(GatewayCase):
         self.assertIn("bytes of stored SQL", refused.json["message"])
         self.stream(2).send(large)
 
-    def test_one_token_cannot_take_all_streams(self) -> None:
+    def test_streams_above_the_limit_of_a_token_wait(self) -> None:
         token = self.token("default", "writer")
-        streams = [self.stream(3, token) for _ in range(257)]
+        *streams, last = [self.stream(3, token) for _ in range(257)]
         started = time.monotonic()
-        statuses = [stream.try_send(store(1, "SELECT 1")).status for stream in streams]
-        streams[-1].run("SELECT 1")
-        self.stream(3).send(execute("BEGIN"))
-        if time.monotonic() - started < 9:  # none has expired
-            self.assertEqual(statuses, [200] * 256 + [429])
-        streams[-2].send(CLOSE)
-        streams[-1].send(execute("BEGIN"))
+        for stream in streams:
+            stream.send(store(1, "SELECT 1"))
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(last.run, "BEGIN", "INSERT INTO t(v) VALUES (1)", "COMMIT")
+            self.stream(3, token).run("SELECT 1")
+            self.stream(3).run("BEGIN", "COMMIT")
+            time.sleep(0.2)
+            self.assertTrue(
+                not waiting.done() or time.monotonic() - started > 9
+            )  # or one expired
+            streams[-1].send(CLOSE)
+            waiting.result()
+        self.assertEqual(self.stored(), [1])
+
+    @soak
+    def test_the_wait_for_a_stream_has_an_end(self) -> None:
+        node = self.single()
+        token = node.token()
+        *streams, last = [Stream(node.url, "default", token) for _ in range(257)]
+        for stream in streams:
+            stream.send(store(1, "SELECT 1"))
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(last.try_send, execute("BEGIN"))
+            while not waiting.done():
+                for stream in streams:
+                    stream.send()
+                time.sleep(1)
+        self.assertEqual(
+            (waiting.result().status, waiting.result().json["code"]), (429, "EBUSY")
+        )
+
+    def test_a_begin_is_not_lost_without_a_word(self) -> None:
+        for request in (
+            execute("BEGIN"),
+            execute("SAVEPOINT a"),
+            sequence("SELECT 1; BEGIN; "),
+        ):
+            with self.fails("would have no effect"):
+                self.db.send(request, {"type": "get_autocommit"}, CLOSE)
+        self.assertEqual(
+            states(self.db.send(batch("SELECT 1", "BEGIN"), CLOSE)[0]["result"]), "+!"
+        )
+        self.db.send(execute("BEGIN"), execute("SAVEPOINT a"), CLOSE)
+        node = self.single()
+        pooled = Stream(node.url, "default", node.token())
+        pooled.run("BEGIN")
+        pooled.send(CLOSE)
+        until(lambda: "closed after BEGIN" in node.log())
+
+    def test_errors_have_the_words_that_programs_look_for(self) -> None:
+        with self.fails("^SQLITE_ERROR: no such table: no$"):
+            self.db.run("SELECT * FROM no")
+        self.db.run("BEGIN", "SELECT * FROM t")
+        self.stream().run("INSERT INTO t(v) VALUES (1)")
+        for sql in ("INSERT INTO t(v) VALUES (2)", "COMMIT"):
+            with self.fails(r"^SQLITE_BUSY: database is locked.*\(SQLITE_BUSY\)$"):
+                self.db.run(sql)
+        refused = self.stream(token="wrong").try_send().json
+        self.assertEqual(
+            (refused["code"], refused["error"]), ("EAUTH", "EAUTH: " + refused["message"])
+        )
+
+    def test_the_shell_gets_a_dump(self) -> None:
+        self.db.run("INSERT INTO t(v) VALUES ('kept')")
+        with contextlib.closing(sqlite3.connect(":memory:")) as copy:
+            copy.executescript(self.request("GET", "/ns/default//dump").text)
+            self.assertEqual(copy.execute("SELECT v FROM t").fetchall(), [("kept",)])
+
+    def test_json_of_javascript_is_taken_in_both_protocols(self) -> None:
+        cut, mended = "\ude00😀\\ud83d\ud83d", "\ufffd😀\\ud83d\ufffd"
+        self.assertEqual(self.db.rows("SELECT ?", cut), [(mended,)])
+        exact = [2**63 - 1, "9" * 20]
+        query = ["SELECT ?, ?, ?, ?, typeof(?)", *exact, cut, -(10**19), 2**63]
+        [result] = self.request("POST", "/db/query", [query]).json["results"]
+        self.assertEqual(result["values"], [[*exact, mended, -1e19, "real"]])
 
     def fill_node(self, *requests: Json) -> tuple[int, str]:
         """How many streams five tokens get at a new node, and why they get no more."""
-        node = self.single()
+        node = self.single({"http.max_connections": 100})  # so none of them can wait
         tokens = [node.token("default", "reader") for _ in range(6)]
         streams = [Stream(node.url, "default", tokens[i % 5]) for i in range(1100)]
         started = time.monotonic()
@@ -526,7 +599,7 @@ class Hrana(GatewayCase):
         other = Stream(node.url, "default", tokens[5])
         other.run("SELECT 1")
         other.send(*requests)  # a token that has little still gets room
-        streams[n].send(*requests, CLOSE)
+        streams[n].send(*requests, execute("SELECT 1"), CLOSE)
         for stream in streams[n - 2 : n]:
             stream.send(CLOSE)
         streams[n + 1].send(*requests)
@@ -564,7 +637,7 @@ class Hrana(GatewayCase):
             ],
         )
         self.assertEqual(entries[2]["last_insert_rowid"], "1")
-        self.assertEqual(entries[-1]["error"]["message"], "SQLite error: integer overflow")
+        self.assertEqual(entries[-1]["error"]["message"], "integer overflow")
 
     def test_a_cursor_streams_what_a_pipeline_cannot_hold(self) -> None:
         large = NUMBERS.format(170) + "SELECT i, hex(zeroblob(50000)) FROM n"

@@ -5,6 +5,7 @@ endif
 gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}
 foreach name : [
   'admin',
+  'balancer',
   'console',
   'groups',
   'hrana',

@@ -155,6 +155,7 @@ class OpenApi(GatewayCase):
         self.ask("POST /db/query", 400, "[")
         self.ask("GET /db/query?q=SELECT+1&level=none&freshness=1m")
         self.ask("GET /db/backup?fmt=sql")
+        self.ask("GET /dump")
         self.ask("POST /db/load?replace&no_keys", 200, self.ask("GET /db/backup"))
         for target in (
             "/status",

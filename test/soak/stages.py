@@ -179,6 +179,7 @@ def applications() -> Iterator[Stage]:
     yield Stage("prometheus", "Prometheus with the alert rules", CLIENTS, [check])
     for name, program, about in (
         ("libsql", "libsql_clients", "libSQL's clients, drizzle-kit and Prisma"),
+        ("gorm", "gorm_nginx", "GORM behind nginx with round robin"),
         ("rqlite", "rqlite_clients", "gorqlite"),
         ("libp2p", "libp2p_peers", "go-libp2p and rust-libp2p over QUIC"),
     ):

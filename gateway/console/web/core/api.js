@@ -40,7 +40,7 @@ export function onUnknownToken(handler) {
 async function errorOf(response) {
   const body = await response.json().catch(() => null);
   return new ApiError(body?.message ?? `The answer has the status ${response.status}.`,
-    body?.error ?? body?.code ?? '', response.status);
+    body?.error?.split(':')[0] ?? body?.code ?? '', response.status);
 }
 
 /** Throws ApiError unless the status is 2xx. @param {string} path @param {Options} options */

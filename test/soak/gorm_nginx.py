@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""Runs the shop of gorm/ on SQLite, and at three nodes behind nginx with round robin.
+
+    gorm_nginx.py BUILD_ROOT [TEST]...
+
+nginx gets the file of docs/operate/http.md, with other addresses and another certificate.
+It needs `go` and `nginx` (scripts/setup soak).
+"""
+
+import importlib
+import os
+import re
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(sys.argv.pop(1)).resolve()
+SHOP = BUILD / "soak/gorm-shop"
+
+os.environ["DEBROS"] = str(BUILD / "cli/debros")
+os.environ["PATH"] = f"{ROOT}/.deps/go/bin:{os.environ['PATH']}:/usr/sbin"
+os.environ["PATH"] += f":{ROOT}/.deps/nginx/usr/sbin"
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "test/gateway"))
+harness = importlib.import_module("harness")
+
+MAIN_FILE = """
+daemon off; master_process off; pid nginx.pid;
+events {}
+http {
+    log_format members '$upstream_addr $uri';
+    access_log access.log members;
+    client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp;
+    uwsgi_temp_path tmp; scgi_temp_path tmp;
+    include debros.conf;
+}
+"""
+CERTIFICATE = (
+    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
+    "-addext subjectAltName=IP:127.0.0.1 -keyout privkey.pem -out fullchain.pem"
+)
+
+
+def listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+class Shop(harness.GatewayCase):
+    nodes = 3
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        build = ["go", "build", "-buildvcs=false", "-o", str(SHOP)]
+        env = os.environ | {"CGO_CFLAGS": "-O0"}
+        subprocess.run(build, cwd=ROOT / "test/soak/gorm", env=env, check=True)
+        super().setUpClass()
+        cls.start_nginx()
+
+    @classmethod
+    def address(cls, node: int) -> str:
+        return str(cls.url(node).removeprefix("http://"))
+
+    @classmethod
+    def start_nginx(cls) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            port = free.getsockname()[1]
+        page = (ROOT / "docs/operate/http.md").read_text("utf-8")
+        [text] = re.findall(r"^```nginx\n(.*?)^```$", page, re.M | re.S)
+        text = re.sub(r"10\.0\.0\.(\d):5001", lambda found: cls.address(int(found[1])), text)
+        text = text.replace("listen 443", f"listen 127.0.0.1:{port}")
+        hosts = re.findall(r"^ *(?:server|listen) ([^{:\s]+)", text, re.M)
+        assert set(hosts) == {"127.0.0.1"}, hosts
+        Path(cls.folder, "debros.conf").write_text(text.replace("/etc/nginx/", ""), "utf-8")
+        Path(cls.folder, "nginx.conf").write_text(MAIN_FILE, "utf-8")
+        subprocess.run(CERTIFICATE.split(), cwd=cls.folder, check=True, capture_output=True)
+        words = ["nginx", "-p", cls.folder, "-c", "nginx.conf", "-e", "stderr"]
+        cls.addClassCleanup(cls.enterClassContext(subprocess.Popen(words)).kill)
+        harness.until(lambda: listens(port), "nginx")
+        cls.front = f"https://127.0.0.1:{port}"
+        cls.certificate = f"{cls.folder}/fullchain.pem"
+        cls.tls = ssl.create_default_context(cafile=cls.certificate)
+
+    def run_shop(
+        self, url: str, token: str, meanwhile: Callable[[], None] | None = None
+    ) -> None:
+        env = {"DB_URL": url, "DB_TOKEN": token, "SSL_CERT_FILE": self.certificate}
+        pipe = subprocess.PIPE
+        with subprocess.Popen([SHOP], env=env, stdin=pipe, stdout=pipe, text=True) as shop:
+            assert shop.stdout
+            self.assertEqual(shop.stdout.readline(), "migrated\n")
+            if meanwhile:
+                meanwhile()
+            self.assertRegex(shop.communicate()[0], r"^sold \d+\n$")
+
+    def restart_followers(self) -> None:
+        for n in set(self.cluster.numbers()) - {self.cluster.leader()}:
+            words = ["node", "--data-dir", self.cluster.dir(n), "--http", self.address(n)]
+            pid = self.cluster.pid(n)
+            os.kill(pid, signal.SIGTERM)
+            harness.until(lambda pid=pid: self.has_ended(pid), "the end of the node")
+            self.cluster.extra.append(harness.Process(*words).wait_ready())
+
+    def test_on_sqlite(self) -> None:
+        self.run_shop(f"{self.folder}/shop.db?_journal=WAL&_timeout=30000", "")
+
+    def test_behind_nginx(self) -> None:
+        self.debros("ns", "create", "shop")
+        self.run_shop(f"{self.front}/ns/shop/", self.token("shop"))
+        log = Path(self.folder, "access.log").read_text("utf-8")
+        for n in self.cluster.numbers():
+            self.assertGreater(log.count(f"{self.address(n)} /ns/shop/"), 100)
+
+    def test_while_nodes_restart(self) -> None:
+        self.debros("ns", "create", "open")
+        self.run_shop(f"{self.front}/ns/open/", self.token("open"), self.restart_followers)
+
+    def through(self, method: str, path: str, body: bytes | None = None) -> Any:
+        as_the_console = {"Origin": self.front}
+        answer = harness.fetch(
+            self.front, method, path, body, as_the_console, self.default_token, self.tls
+        )
+        self.assertLess(answer.status, 300, answer.body)
+        return answer
+
+    def test_paths_large_bodies_and_events_pass(self) -> None:
+        self.through("PUT", "/kv/a//../b%2Fc", b"kept")
+        self.assertEqual(self.request("GET", "/kv/a//../b%2Fc").body, b"kept")
+        large = b'[["SELECT length(?)", "%s"]]' % (b"x" * 3_000_000)
+        self.assertIn("3000000", self.through("POST", "/db/query", large).text)
+        events = harness.connect(self.front, self.tls)
+        self.addCleanup(events.close)
+        bearer = {"Authorization": f"Bearer {self.default_token}"}
+        events.request("GET", "/topics/news", headers=bearer)
+        stream = events.getresponse()
+        self.through("POST", "/topics/news", b"hello")
+        self.assertTrue(any(b"hello" in stream.readline() for _ in range(20)))
+
+
+if __name__ == "__main__":
+    unittest.main()
