@@ -28,6 +28,15 @@ bool has_deadlines(Database &source)
            has_column(source, "_debros_kv_clock", "ms");
 }
 
+std::optional<std::string> value_of(const debros::Kv &kv, const std::string &key)
+{
+    auto found = kv.get(key).wait();
+    if (!found && found.error().reason() == DEBROS_REASON_NO_SUCH_KEY) {
+        return std::nullopt;
+    }
+    return std::move(found).value().value;
+}
+
 } // namespace
 
 std::uint64_t count_keys(Database &source)
@@ -80,13 +89,15 @@ KeyLoader::KeyLoader(debros::Node &node, debros::Kv target, Database &source)
 }
 
 // Both lists are sorted. Each page of the namespace begins at a key of the source, so a
-// few keys need only a few requests, however many the namespace has.
+// few keys need only a few requests, however many the namespace has. A page has values
+// only if it follows a key that exists.
 void KeyLoader::check()
 {
     const std::uint32_t page_size = 1000;
     std::vector<debros::Pair> page;
     size_t at = 0;
     bool has_more = true;
+    bool has_values = false;
     for (Cursor cursor = read_keys(source_); cursor.next();) {
         std::string key = cursor.text(0);
         while (at < page.size() && page[at].key < key) {
@@ -95,29 +106,44 @@ void KeyLoader::check()
         if (at == page.size() && !has_more) {
             return;
         }
-        bool exists = at < page.size() ? page[at].key == key : target_.exists(key).get();
-        if (exists) {
-            throw Failure(exit_conflict,
-                          "the key " + cell_text(Bytes{key}) +
-                              " already exists: delete it, load into another namespace "
-                              "with -n, or leave out the keys with --no-keys");
-        }
-        if (at == page.size()) {
-            debros::Pairs after = target_.list("", key, page_size, false).get();
+        bool is_listed = at < page.size() && page[at].key == key;
+        std::optional<std::string> value;
+        if (is_listed && has_values) {
+            value = std::move(page[at].value);
+        } else if (is_listed || at == page.size()) {
+            value = value_of(target_, key);
+            has_values = value.has_value();
+            debros::Pairs after = target_.list("", key, page_size, has_values).get();
             page = std::move(after.pairs);
             has_more = after.more;
             at = 0;
         }
+        if (value && *value != cursor.text(1)) {
+            throw Failure(exit_conflict,
+                          "the key " + cell_text(Bytes{key}) +
+                              " already exists: it has another value. Delete it, load "
+                              "into another namespace with -n, or leave out the keys "
+                              "with --no-keys");
+        }
+        present_.push_back(value.has_value());
     }
+}
+
+bool KeyLoader::is_present(std::uint64_t place) const
+{
+    return place < present_.size() && present_[place];
 }
 
 std::uint64_t KeyLoader::copy()
 {
     Progress progress("loading keys", count_keys(source_));
-    for (Cursor cursor = read_keys(source_); cursor.next();) {
-        writer_.add(debros::KvOp::create(cursor.text(0), cursor.text(1),
-                                         std::chrono::milliseconds(cursor.integer(2))));
-        progress.reach(writer_.written());
+    Cursor cursor = read_keys(source_);
+    for (std::uint64_t place = 0; cursor.next(); place++) {
+        if (!is_present(place)) {
+            std::chrono::milliseconds ttl(cursor.integer(2));
+            writer_.add(debros::KvOp::create(cursor.text(0), cursor.text(1), ttl));
+        }
+        progress.reach(place);
         if (interrupted()) {
             throw Failure(exit_interrupted, "interrupted: nothing was loaded");
         }
@@ -131,8 +157,12 @@ void KeyLoader::undo()
     KvWriter remover(node_, target_);
     try {
         Cursor cursor = read_keys(source_);
-        for (std::uint64_t i = 0; i < writer_.written() && cursor.next(); i++) {
-            remover.add(debros::KvOp::remove(cursor.text(0)));
+        std::uint64_t to_remove = writer_.written();
+        for (std::uint64_t place = 0; to_remove > 0 && cursor.next(); place++) {
+            if (!is_present(place)) {
+                remover.add(debros::KvOp::remove(cursor.text(0)));
+                to_remove--;
+            }
         }
         for (const std::string &key : writer_.strays()) {
             remover.add(debros::KvOp::remove(key));

@@ -4,6 +4,7 @@
 #include "sqlite.hpp"
 
 #include <cstdint>
+#include <vector>
 
 namespace cli
 {
@@ -26,18 +27,22 @@ class KeyLoader
   public:
     KeyLoader(debros::Node &node, debros::Kv target, Database &source);
 
-    // Throws Failure when one of the keys exists in the namespace.
+    // Throws Failure when one of the keys has another value in the namespace. One with
+    // the same value stays as it is.
     void check();
-    // Returns their number.
+    // Returns the number of the keys that it has written.
     std::uint64_t copy();
     // Deletes the keys that copy() has written, as far as the cluster answers.
     void undo();
 
   private:
+    bool is_present(std::uint64_t place) const;
+
     debros::Node &node_;
     debros::Kv target_;
     Database &source_;
     KvWriter writer_;
+    std::vector<bool> present_; // by the place of a key in the source
 };
 
 } // namespace cli

@@ -88,6 +88,22 @@ class Dump(NamespaceCase):
         self.ok("load", "-", "--no-keys", stdin=dump, ns=ns)
         self.assertEqual((self.pairs(ns), self.tables(ns)), (before[:1], ["t"]))
 
+    def test_equal_keys_stay_as_they_are(self):
+        self.fill()
+        dump, ns = self.ok("dump").stdout.encode(), self.namespace()
+        some = self.ok("kv", "export").stdout.split("\n")[1:-1:2]
+        self.ok("kv", "import", "-", stdin="\n".join(some).encode(), ns=ns)
+        before = self.pairs(ns)
+        self.ok("query", "CREATE VIEW v AS SELECT 1", ns=ns)
+        done = self.call("load", "-", stdin=dump + b"CREATE VIEW v AS SELECT 2;", ns=ns)
+        self.fails(done, 1, "already exists")
+        self.assertEqual(self.pairs(ns), before)
+        self.ok("load", "-", stdin=dump, ns=ns)
+        self.assert_copy(ns)
+        self.ok("query", "DROP TABLE t", ns=ns)
+        self.ok("kv", "put", "n7", "mine", ns=ns)
+        self.fails(self.call("load", "-", stdin=dump, ns=ns), 6, "the key n7")
+
     def test_other_commands_say_that_they_leave_the_keys_out(self):
         self.fill()
         for command in (["sql"], ["tx", "-"]):
