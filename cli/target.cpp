@@ -128,6 +128,21 @@ void need_cluster(const std::string &dir)
     }
 }
 
+void need_no_cluster(const std::string &dir)
+{
+    if (exists(dir + "/cluster.json")) {
+        throw debros::Error(
+            DEBROS_EEXISTS,
+            dir + " already belongs to a cluster" +
+                (exists(dir + "/groups")
+                     ? ", and has replicas of its groups: do not delete it. Start it "
+                       "without an invite, or, after `debros cluster recover` on another "
+                       "member, run `debros join --keep-groups`"
+                     : ": start it without an invite, or join another cluster with a new "
+                       "folder"));
+    }
+}
+
 bool is_multiaddr(const std::string &text)
 {
     for (const char *prefix : {"/ip4/", "/ip6/", "/dns/", "/dns4/", "/dns6/"}) {

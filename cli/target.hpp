@@ -27,6 +27,8 @@ std::string resolve_key(const Options &options, const std::string &own = "");
 
 // Throws Failure when neither init nor join was run for the folder.
 void need_cluster(const std::string &dir);
+// The opposite, for an explicit join. Throws debros::Error.
+void need_no_cluster(const std::string &dir);
 
 bool is_multiaddr(const std::string &text);
 

@@ -28,7 +28,7 @@ int main(int argc, char **argv)
 
         node.ns("default").kv().put("greeting", "hello").get();
         std::cout << node.ns("default").kv().get("greeting").get().value << "\n";
-    } catch (const debros::Error &error) {
+    } catch (const std::exception &error) {
         std::cerr << "client: " << error.what() << "\n";
         return 1;
     }

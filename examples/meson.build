@@ -15,3 +15,6 @@ steady_cpp = executable('steady-cpp', 'steady.cpp', dependencies: dep_debros_cpp
 # docs/use/cpp.md shows them; test/readme runs its commands.
 executable('client', 'client.c', dependencies: dep_debros, build_by_default: get_option('tests'))
 executable('client-cpp', 'client.cpp', dependencies: dep_debros_cpp, build_by_default: get_option('tests'))
+
+# Three members in one program: test/cpp runs it twice.
+cluster_cpp = executable('cluster', 'cluster.cpp', dependencies: dep_debros_cpp, build_by_default: get_option('tests'))

@@ -150,6 +150,7 @@ int join(const Args &args)
     if (args.keep_groups) {
         debros::keep_groups(config);
     }
+    need_no_cluster(config.data_dir);
     make_directory(config.data_dir);
     debros::Node node(config);
     node.start()

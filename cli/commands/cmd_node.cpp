@@ -58,11 +58,11 @@ std::vector<std::string> last_listen(const Args &args)
     return addrs;
 }
 
-// The requested addresses; port 0 is replaced by the port of the last run.
+// The requested addresses, or else those of the last run.
 std::vector<std::string> wanted_listen(const Args &args)
 {
     auto last = last_listen(args);
-    return args.listen_given || last.empty() ? with_last_ports(args.listen, last)
+    return args.listen_given || last.empty() ? args.listen
                                              : without_taken_udp_ports(last);
 }
 
@@ -135,7 +135,7 @@ bool write_files(const Args &args, const debros::Node &node, const NodeHttp &htt
         lines += addr + "\n";
     }
     try {
-        // The next run listens at the same addresses, because other nodes know no others.
+        // The library has written it, unless the disk was full.
         keep_file(args.data_dir + "/peer.info", lines);
         http.write_url();
         write_file(pid_file(args), std::to_string(::getpid()) + "\n");
@@ -205,6 +205,9 @@ std::unique_ptr<debros::Node> start_anywhere(const Args &args, Signals &signals,
 std::unique_ptr<debros::Node> start_or_join(const Args &args, Signals &signals,
                                             LogWriter &log)
 {
+    if (args.invite_by_flag && !args.invite.empty()) {
+        need_no_cluster(args.data_dir);
+    }
     try {
         return start_anywhere(args, signals, log);
     } catch (const debros::Error &error) {

@@ -1,6 +1,5 @@
 #include "process/last_ports.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <sstream>
 
@@ -30,11 +29,6 @@ struct ListenAddress {
                (transport == "udp" ? "/quic-v1" : "");
     }
 
-    [[nodiscard]] bool is_wildcard() const
-    {
-        return ip == "0.0.0.0" || ip == "::";
-    }
-
     std::string family, ip, transport, port;
 };
 
@@ -58,32 +52,6 @@ bool is_taken_udp_port(const ListenAddress &addr)
 }
 
 } // namespace
-
-std::vector<std::string> with_last_ports(std::vector<std::string> wanted,
-                                         std::vector<std::string> last)
-{
-    for (const auto &addr : wanted) { // a port that is asked for is not free for another
-        last.erase(std::remove(last.begin(), last.end(), addr), last.end());
-    }
-    for (auto &text : wanted) {
-        ListenAddress addr(text);
-        // For a wildcard, `last` has the addresses that the machine had then.
-        auto found = std::find_if(last.begin(), last.end(), [&](const auto &other_text) {
-            ListenAddress other(other_text);
-            return other.family == addr.family && other.transport == addr.transport &&
-                   (addr.is_wildcard() || other.ip == addr.ip);
-        });
-        if (addr.port != "0" || found == last.end()) {
-            continue;
-        }
-        std::string same = addr.with_port(ListenAddress(*found).port);
-        last.erase(found);
-        if (!is_taken_udp_port(ListenAddress(same))) {
-            text = same;
-        }
-    }
-    return wanted;
-}
 
 std::vector<std::string> without_taken_udp_ports(std::vector<std::string> addrs)
 {

@@ -89,6 +89,7 @@ static void a_handle_is_not_its_member(void **state)
     assert_int_equal(debros_start(admin, &req, NULL), DEBROS_EACCES);
     assert_int_equal(debros_stop(admin, &req, NULL), DEBROS_EACCES);
     assert_null(debros_node_listen_addr(admin, 0));
+    assert_true(debros_may_wait(admin));
     assert_int_equal(debros_event_fd(admin), debros_event_fd(node));
     debros_net ping = {.target = debros_node_listen_addr(node, 0)};
     assert_int_equal(done(admin, debros_ping(admin, &ping, NULL), &ping.base),

@@ -13,6 +13,10 @@ test('cpp-coroutine', executable('coroutine_test', 'coroutine_test.cpp',
 test('cpp-tx', executable('tx_test', 'tx_test.cpp',
     dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: unoptimized),
   args: 'tx', suite: 'cpp', timeout: 60)
+test('cpp-embedded', executable('embedded_test', 'embedded_test.cpp',
+    dependencies: [dep_debros_cpp, dep_cmocka, dep_threads, dep_main], override_options: unoptimized),
+  args: 'embedded', suite: 'cpp', timeout: 60)
 
 # The example, run as a reader would run it.
 test('hello', find_program('hello_test.sh'), args: hello, suite: ['cpp', 'large'], timeout: 60)
+test('cpp-cluster', find_program('cluster_test.sh'), args: cluster_cpp, suite: ['cpp', 'large'], timeout: 120)

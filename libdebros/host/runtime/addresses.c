@@ -5,6 +5,7 @@
 #include "base/detail.h"
 #include "driver/tcp.h"
 #include "driver/udp.h"
+#include "runtime/last_ports.h"
 #include "runtime/node.h"
 #include "tls/tls.h"
 
@@ -66,6 +67,33 @@ static bool is_open(const debros_node *node, const struct dbr_endpoint *endpoint
     return false;
 }
 
+static int open_socket(debros_node *node, struct dbr_endpoint *endpoint,
+                       debros_detail *detail)
+{
+    return endpoint->is_quic ? dbr_udp_listen(node->loop, endpoint, detail)
+                             : dbr_tcp_listen(node->loop, endpoint, detail);
+}
+
+static int listen_on(debros_node *node, struct dbr_endpoint *endpoint,
+                     debros_detail *detail)
+{
+    struct dbr_endpoint last = *endpoint;
+    debros_detail why = {.text = ""};
+    for (size_t tried = 0; endpoint->port == 0; tried++) {
+        last.port = dbr_last_ports_find(node, endpoint, tried);
+        if (last.port == 0) {
+            break;
+        }
+        if (open_socket(node, &last, &why) == 0) {
+            *endpoint = last;
+            return 0;
+        }
+        dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE,
+                "takes another port than in its last run: %s", why.text);
+    }
+    return open_socket(node, endpoint, detail);
+}
+
 /* QUIC comes after TCP in all lists of addresses. A node with TCP can do without it. */
 static int listen_on_quic(debros_node *node, debros_detail *detail)
 {
@@ -76,8 +104,7 @@ static int listen_on_quic(debros_node *node, debros_detail *detail)
         if (!endpoint.is_quic || is_open(node, &endpoint)) {
             continue;
         }
-        int err = dbr_tls_has_quic() ? dbr_udp_listen(node->loop, &endpoint, &why)
-                                     : DEBROS_EINVAL;
+        int err = dbr_tls_has_quic() ? listen_on(node, &endpoint, &why) : DEBROS_EINVAL;
         if (err == 0) {
             node->listening[node->n_listening++] = endpoint;
         } else if (has_tcp) {
@@ -98,7 +125,7 @@ int dbr_addresses_listen(debros_node *node, debros_detail *detail)
         if (endpoint.is_quic) {
             continue;
         }
-        int err = dbr_tcp_listen(node->loop, &endpoint, detail);
+        int err = listen_on(node, &endpoint, detail);
         if (err != 0) {
             return err;
         }

@@ -8,6 +8,7 @@
 #include "driver/udp.h"
 #include "runtime/addresses.h"
 #include "runtime/folder_address.h"
+#include "runtime/last_ports.h"
 #include "runtime/kv_answer.h"
 #include "runtime/node.h"
 #include "runtime/open_transactions.h"
@@ -137,6 +138,7 @@ void dbr_effects_carry_out(debros_node *node, const struct dbr_effect *effect)
         break;
     case DBR_CORE_MEMBERS:
         keep_members(node);
+        dbr_last_ports_keep(node);
         break;
     case DBR_CORE_RECOVERED: /* after a failure, the next start decides it again */
         (void)dbr_replica_wishes_clear(node->fs, effect->group);

@@ -1,7 +1,6 @@
-/* The folder of a node as the address of a client. The program writes the addresses of
- * the node to peer.info. The node keeps those of other members in members.info, so a
- * client finds the cluster while this node is down. Both have a multiaddr in each line.
- */
+/* The folder of a node as the address of a client. The node writes its own addresses
+ * to peer.info, and those of other members to members.info. So a client finds the cluster
+ * while this node is down. Both have a multiaddr in each line. */
 #ifndef DBR_RUNTIME_FOLDER_ADDRESS_H
 #define DBR_RUNTIME_FOLDER_ADDRESS_H
 

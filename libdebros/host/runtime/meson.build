@@ -19,6 +19,7 @@ runtime_sources = files(
   'kv_answer.c',
   'kv_parts.c',
   'kv_statement.c',
+  'last_ports.c',
   'lifecycle.c',
   'local_read.c',
   'log_leap.c',

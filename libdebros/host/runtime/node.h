@@ -95,6 +95,7 @@ struct debros_node {
     debros_detail identity_detail;
     struct dbr_keypair operator_key;
     struct dbr_cluster_file cluster;
+    bool has_kept_ports;  /* peer.info has the addresses of this run */
     uint64_t members_sum; /* of members.info, as this node has written it; 0: not yet */
     struct dbr_endpoint listening[DBR_CONFIG_MAX_LISTEN]; /* the addresses of its
                                                              sockets */

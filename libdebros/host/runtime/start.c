@@ -7,7 +7,9 @@
 
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "cluster/invite.h"
 #include "core/replay.h"
+#include "crypto/hash.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
 #include "driver/udp.h"
@@ -16,6 +18,7 @@
 #include "runtime/datagrams.h"
 #include "runtime/folder_address.h"
 #include "runtime/identity.h"
+#include "runtime/last_ports.h"
 #include "runtime/log_leap.h"
 #include "runtime/node.h"
 #include "runtime/rejoin.h"
@@ -44,10 +47,25 @@ void dbr_start_publish_peer_id(debros_node *node, const struct dbr_keypair *iden
 
 /* ---- Folder and keys ------------------------------------------------------------- */
 
-/* Call it before anything is created: only init and join may use a new folder. */
-static int check_folder(const debros_node *node, debros_detail *detail)
+static bool is_of_own_cluster(const char *token, const char *folder)
 {
-    const debros_config *c = &node->config.c;
+    struct dbr_invite invite;
+    struct dbr_cluster_file file;
+    struct dbr_fs *fs = NULL;
+    debros_detail unused;
+    bool is_own = dbr_invite_decode(&invite, token, &unused) == 0 &&
+                  dbr_fs_posix_create(&fs, folder, &unused) == 0 &&
+                  dbr_cluster_file_read(&file, fs, &unused) == 0 &&
+                  memcmp(invite.cluster_id, file.cluster_id, DBR_CLUSTER_ID_SIZE) == 0;
+    dbr_wipe(invite.seed, sizeof(invite.seed));
+    dbr_fs_posix_destroy(fs);
+    return is_own;
+}
+
+/* Call it before anything is created: only init and join may use a new folder. */
+static int check_folder(debros_node *node, debros_detail *detail)
+{
+    debros_config *c = &node->config.c;
     char path[PATH_SIZE];
     (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_CLUSTER_FILE);
     bool is_member = access(path, F_OK) == 0;
@@ -59,6 +77,9 @@ static int check_folder(const debros_node *node, debros_detail *detail)
             detail, DEBROS_ESTATE,
             "%s does not belong to a cluster: run debros init or debros join INVITE",
             c->data_dir);
+    }
+    if (is_member && c->invite != NULL && is_of_own_cluster(c->invite, c->data_dir)) {
+        c->invite = NULL; /* a used token stays in the settings of a program */
     }
     (void)snprintf(path, sizeof(path), "%s/%s", c->data_dir, DBR_GROUPS_FOLDER);
     if (is_member && c->invite != NULL && access(path, F_OK) == 0) {
@@ -392,8 +413,8 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
         int failed = open_client(node, detail);
         return failed != 0 ? failed : open_multicast(node);
     }
-    log_start(node);
     int err = check_folder(node, detail);
+    log_start(node);
     if (err == 0) {
         err = open_store(node, detail); /* from here on the folder is locked for this
                                            node */
@@ -422,6 +443,7 @@ int dbr_start_open(debros_node *node, debros_detail *detail)
 static void complete(debros_node *node)
 {
     node->phase = DBR_PHASE_RUNNING;
+    dbr_last_ports_keep(node);
     atomic_store(&node->n_addr_texts, node->n_texts);
     pthread_mutex_lock(&node->completion.lock);
     if (node->state == DBR_NODE_STARTING) {

@@ -1,0 +1,84 @@
+#include "runtime/last_ports.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "runtime/folder_address.h"
+#include "runtime/node.h"
+
+#define PATH_SIZE 4096
+
+/* For a wildcard, the file has the addresses that the machine had then. */
+static bool covers(const struct dbr_endpoint *listen, const struct dbr_endpoint *last)
+{
+    return listen->is_ip6 == last->is_ip6 && listen->is_quic == last->is_quic &&
+           (dbr_endpoint_is_wildcard(listen) ||
+            memcmp(listen->ip, last->ip, last->is_ip6 ? 16 : 4) == 0);
+}
+
+static bool is_among(const struct dbr_endpoint *list, size_t n,
+                     const struct dbr_endpoint *endpoint)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (list[i].port == endpoint->port &&
+            (covers(&list[i], endpoint) || covers(endpoint, &list[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint16_t dbr_last_ports_find(const debros_node *node, const struct dbr_endpoint *wanted,
+                             size_t skip)
+{
+    const struct dbr_config *config = &node->config;
+    struct dbr_multiaddr addrs[DBR_NODE_MAX_ADDRS];
+    struct dbr_endpoint same = *wanted;
+    size_t n = dbr_folder_address_read(addrs, DBR_COUNT(addrs), config->c.data_dir,
+                                       DBR_FOLDER_OWN_FILE);
+    for (size_t i = 0; i < n; i++) {
+        struct dbr_endpoint last;
+        if (!dbr_multiaddr_endpoint(&addrs[i], &last) || !covers(wanted, &last)) {
+            continue;
+        }
+        same.port = last.port;
+        if (!is_among(config->listen, config->c.n_listen, &same) &&
+            !is_among(node->listening, node->n_listening, &same) && skip-- == 0) {
+            return same.port;
+        }
+    }
+    return 0;
+}
+
+/* Clients of other users read it, if the folder lets them. */
+static bool write_public(struct dbr_fs *fs, debros_bytes lines)
+{
+    char path[PATH_SIZE];
+    if (dbr_fs_write_file(fs, DBR_FOLDER_OWN_FILE, lines) != 0) {
+        return false;
+    }
+    (void)snprintf(path, sizeof(path), "%s/" DBR_FOLDER_OWN_FILE, fs->root);
+    (void)chmod(path, 0644);
+    return true;
+}
+
+void dbr_last_ports_keep(debros_node *node)
+{
+    struct dbr_buf text = {0};
+    struct dbr_buf old = {0};
+    if (node->has_kept_ports || node->n_texts == 0) {
+        return;
+    }
+    for (size_t i = 0; i < node->n_texts; i++) {
+        dbr_buf_printf(&text, "%s\n", node->addr_texts[i]);
+    }
+    int err = dbr_fs_read_file(node->fs, DBR_FOLDER_OWN_FILE, &old, text.len + 1);
+    if (!text.failed && err != DEBROS_EIO) { /* an unreadable file still has the ports */
+        debros_bytes lines = dbr_bytes(text.data, text.len);
+        bool is_same = err == 0 && dbr_bytes_equal(lines, dbr_bytes(old.data, old.len));
+        node->has_kept_ports = is_same || write_public(node->fs, lines);
+    }
+    dbr_buf_finish(&text);
+    dbr_buf_finish(&old);
+}

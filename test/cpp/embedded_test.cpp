@@ -1,0 +1,201 @@
+// A real node inside the program: rows, waiting in callbacks, and a second start.
+#include <debros/debros.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "cmocka.hpp"
+
+namespace
+{
+
+using debros::Node;
+using debros::Rows;
+using debros::Value;
+
+std::filesystem::path folder;
+
+int set_up(void ** /*state*/)
+{
+    std::string path = std::filesystem::temp_directory_path() / "debros-cpp-XXXXXX";
+    folder = mkdtemp(path.data());
+    return 0;
+}
+
+int tear_down(void ** /*state*/)
+{
+    std::filesystem::remove_all(folder);
+    return 0;
+}
+
+debros::Config new_cluster(const char *name)
+{
+    debros::Config config;
+    config.data_dir = folder / name;
+    config.listen = {"/ip4/127.0.0.1/tcp/0"};
+    debros::init(config);
+    return config;
+}
+
+Node start(const debros::Config &config)
+{
+    Node node(config);
+    node.start().get();
+    return node;
+}
+
+template <typename E, typename F> bool throws(F work, std::string_view words)
+{
+    try {
+        work();
+    } catch (const E &error) {
+        return std::string_view(error.what()).find(words) != std::string_view::npos;
+    }
+    return false;
+}
+
+template <typename F> auto in_callback(Node &node, F work)
+{
+    auto task = std::make_shared<std::packaged_task<decltype(work())()>>(work);
+    auto result = task->get_future();
+    node.status().then([task](const auto &) { (*task)(); });
+    return result;
+}
+
+void rows_outlive_their_result(void ** /*state*/)
+{
+    Node node = start(new_cluster("rows"));
+    const std::string title = "The Left Hand of Darkness";
+    const debros::Statement select("SELECT ? AS title", {title});
+    auto query = [&] { return node.sql().query(select); };
+    std::vector<Rows::Row> kept{query().get()[0]};
+    for (const auto &row : *query().wait()) {
+        kept.push_back(row);
+    }
+    for (const auto &row : node.sql().stream(select).get()) {
+        kept.push_back(row);
+    }
+    Rows rows = query().get();
+    assert_ptr_equal(&rows[0][0], rows.cells.data());
+    kept.push_back(rows[0]);
+    kept.push_back(Rows(rows)[0]);
+    const auto &text = query().get()[0]["title"].as<std::string>();
+    rows = node.sql().query("SELECT 'A Wizard of Earthsea, 1968' AS other").get();
+    assert_true(text == title);
+    assert_int_equal(kept.size(), 5);
+    for (const auto &row : kept) {
+        assert_true(row["title"] == title);
+    }
+}
+
+void rows_check_their_index(void ** /*state*/)
+{
+    Rows rows{{"a", "b"}, {"", ""}, {1, 2, 3, 4}, 2};
+    assert_true(rows[1][1] == 4);
+    assert_true(throws<std::out_of_range>([&] { rows[0][2]; }, "no column 2"));
+    assert_true(throws<std::out_of_range>([&] { rows[2]; }, "no row 2"));
+    assert_true(throws<std::out_of_range>([] { Rows()[0]; }, "no row 0"));
+}
+
+void a_whole_number_has_both_types(void ** /*state*/)
+{
+    assert_true(Value(12).as<double>() == 12.0);
+    assert_true(Value(-12.0).as<std::int64_t>() == -12);
+    for (const Value &value : {Value(12.5), Value(0x1p63), Value(), Value("12")}) {
+        assert_true(throws<std::bad_variant_access>([&] { value.as<std::int64_t>(); },
+                                                    "not an integer"));
+    }
+}
+
+void a_callback_waits_for_a_lock_of_another_thread(void ** /*state*/)
+{
+    Node node = start(new_cluster("lock"));
+    debros::Kv kv = node.ns("default").kv();
+    debros::Lock held(kv, "lock", std::chrono::hours(1));
+    auto seen = in_callback(node, [&] {
+        debros::Lock next(kv, "lock");
+        return kv.get("a").get().value;
+    });
+    kv.put("a", "written").get();
+    assert_true(held.release());
+    assert_true(seen.get() == "written");
+}
+
+void the_end_of_a_node_ends_the_wait_of_a_callback(void ** /*state*/)
+{
+    std::future<bool> has_rows;
+    {
+        Node node = start(new_cluster("end"));
+        has_rows = in_callback(node, [sql = node.sql()] {
+            const char *endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i "
+                                  "FROM n) SELECT count(*) FROM n";
+            return sql.query(endless).wait().has_value();
+        });
+        node.status().get();
+    }
+    assert_false(has_rows.get());
+}
+
+void an_inline_callback_cannot_wait(void ** /*state*/)
+{
+    debros::Config config = new_cluster("inline");
+    config.inline_callbacks = true;
+    Node node = start(config);
+    debros::Kv kv = node.ns("default").kv();
+    debros::Subscription orders = node.pubsub().subscribe("orders").get();
+    auto is_refused = in_callback(node, [&] {
+        return throws<debros::Error>([&] { kv.put("a", "1").get(); }, "use then()") &&
+               throws<debros::Error>([&] { orders.next(); }, "use then()");
+    });
+    assert_true(is_refused.get());
+    assert_false(kv.exists("a").get());
+}
+
+void port_0_is_the_last_port_if_that_is_free(void ** /*state*/)
+{
+    debros::Config config = new_cluster("ports");
+    config.listen.push_back(config.listen[0]);
+    config.listen.emplace_back("/ip4/127.0.0.1/udp/0/quic-v1");
+    const std::vector<std::string> first = start(config).listen_addrs();
+    debros::Config silent = config;
+    silent.listen.clear();
+    start(silent);
+    assert_true(start(config).listen_addrs() == first);
+
+    debros::Config other = new_cluster("other");
+    other.listen = {first[0].substr(0, first[0].find("/p2p/"))};
+    Node taker = start(other);
+    const std::vector<std::string> later = start(config).listen_addrs();
+    assert_int_equal(later.size(), first.size());
+    assert_int_equal(std::count(later.begin(), later.end(), first[0]), 0);
+    assert_int_equal(std::count(later.begin(), later.end(), first[1]), 1);
+}
+
+void only_a_token_of_the_own_cluster_is_ignored(void ** /*state*/)
+{
+    debros::Config config = new_cluster("founder");
+    Node founder = start(config);
+    config.data_dir = folder / "joiner";
+    config.invite = founder.invite().get();
+    const std::vector<std::string> first = start(config).listen_addrs();
+    assert_true(start(config).listen_addrs() == first);
+    config.data_dir = new_cluster("stranger").data_dir;
+    assert_int_equal(Node(config).start().wait().error().err(), DEBROS_EEXISTS);
+}
+
+} // namespace
+
+int main()
+{
+    const CMUnitTest tests[] = {
+        cmocka_unit_test(rows_outlive_their_result),
+        cmocka_unit_test(rows_check_their_index),
+        cmocka_unit_test(a_whole_number_has_both_types),
+        cmocka_unit_test(a_callback_waits_for_a_lock_of_another_thread),
+        cmocka_unit_test(the_end_of_a_node_ends_the_wait_of_a_callback),
+        cmocka_unit_test(an_inline_callback_cannot_wait),
+        cmocka_unit_test(port_0_is_the_last_port_if_that_is_free),
+        cmocka_unit_test(only_a_token_of_the_own_cluster_is_ignored),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
