@@ -242,6 +242,11 @@ export class Subscription<T = Message> implements AsyncIterableIterator<T> {
   readonly refused: number;
   private constructor();
   next(): Promise<IteratorResult<T, undefined>>;
+  /**
+   * The next event; undefined after the end. `timeout` in milliseconds (a TimedOutError; default:
+   * none) and `signal` end only this wait, and no event is lost.
+   */
+  receive(options?: { timeout?: number; signal?: AbortSignal }): Promise<T | undefined>;
   return(): Promise<IteratorResult<T, undefined>>;
   [Symbol.asyncIterator](): this;
   close(): void;
@@ -282,6 +287,20 @@ export interface RestoreOptions {
 export interface BackupOptions extends RestoreOptions {
   /** Replace an existing file; otherwise it is an ExistsError. */
   replace?: boolean;
+}
+
+/** What verify() has found on one replica. */
+export interface VerifiedReplica {
+  group: number;
+  /** A peer id. */
+  member: string;
+  /** So many were checked. */
+  pages: number;
+  damaged: number;
+  repaired: number;
+  state: 'ok' | 'damaged' | 'unchecked';
+  /** Why it is damaged or unchecked, or ''. */
+  detail: string;
 }
 
 export interface Backup {
@@ -820,6 +839,11 @@ export class Connection extends Namespace {
   identify(address: string, options?: CallOptions): Promise<Peer>;
   /** Removes a member from the cluster. */
   removeMember(peer: string, options?: CallOptions): Promise<void>;
+  /**
+   * Makes all replicas check and repair their pages; by default of all namespaces. It completes when
+   * they are done, also if damage remains: look at each `state`. `timeout` is for each request.
+   */
+  verify(namespace?: string, options?: CallOptions): Promise<VerifiedReplica[]>;
   /** Makes another voter the leader; without `peer`, the best one. */
   transferLeadership(peer?: string, options?: CallOptions): Promise<void>;
   /**

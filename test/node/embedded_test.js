@@ -7,6 +7,7 @@ const os = require('node:os');
 const path = require('node:path');
 const { after, test } = require('node:test');
 const { setTimeout } = require('node:timers/promises');
+const { runInNewContext } = require('node:vm');
 const { Worker } = require('node:worker_threads');
 const debros = require('../../bindings/node');
 
@@ -80,4 +81,44 @@ test('what a function of the program throws is an error of the program', () => {
     { encoding: 'utf8', timeout: 20000 });
   assert.equal(done.status, 0);
   assert.match(done.stdout, /^(mine\n)+$/);
+});
+
+test('a node in the program', async (t) => {
+  const folder = path.join(top, 'alone');
+  await debros.init(folder);
+  const node = await debros.startNode(folder, { listen });
+  t.after(() => node.close());
+
+  await t.test('a wait that has ended loses no message', async () => {
+    const orders = await node.subscribe('orders');
+    await assert.rejects(orders.receive({ timeout: 1 }), debros.TimedOutError);
+    await assert.rejects(orders.receive({ signal: AbortSignal.timeout(1) }), /TimeoutError/);
+    await assert.rejects(orders.receive({ timeout: NaN }), RangeError);
+    await node.publish('orders', 'one');
+    assert.equal(String((await orders.receive({ timeout: 30_000 })).payload), 'one');
+    orders.close();
+    assert.equal(await orders.receive({ timeout: 0 }), undefined);
+  });
+
+  await t.test('verify waits for the end', async () => {
+    const [{ member, state, pages }] = await node.verify();
+    assert.deepEqual([member, state, pages > 0], [node.peerId, 'ok', true]);
+    await assert.rejects(node.verify('nowhere'), debros.NotFoundError);
+  });
+
+  await t.test('values of another realm, as in Jest', async (inner) => {
+    const realm = runInNewContext('({ Date, Uint8Array })');
+    const identity = new realm.Uint8Array(fs.readFileSync(path.join(folder, 'operator.key')));
+    const db = await debros.connect(folder, { identity, maxPending: 2 });
+    inner.after(() => db.close());
+    const date = new realm.Date(0);
+    const bytes = new realm.Uint8Array([1]);
+    const queued = Array.from({ length: 4 },
+      () => db.query('SELECT ? AS date, hex(?) AS bytes', [date, bytes.buffer]));
+    date.setTime(1);
+    bytes[0] = 2;
+    for (const [row] of await Promise.all(queued)) {
+      assert.deepEqual({ ...row }, { date: '1970-01-01 00:00:00.000Z', bytes: '01' });
+    }
+  });
 });

@@ -11,6 +11,7 @@ const { pathOrText } = require('./identity');
 const { Link } = require('./link');
 const { Namespace } = require('./namespace');
 const { findCluster } = require('./target');
+const { verify } = require('./verify');
 
 const LIMITS = {
   maxSize: 'max_size',
@@ -207,6 +208,11 @@ class Connection extends Namespace {
 
   members(options) {
     return this.#link.request('members', [], options);
+  }
+
+  /** Makes all replicas check and repair their pages, and waits until they are done. */
+  verify(namespace = '', options) {
+    return verify(this.#link, namespace, options);
   }
 
   /** Finds the addresses of a peer. */

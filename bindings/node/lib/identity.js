@@ -1,6 +1,7 @@
 'use strict';
 // Keys, in files and as text.
 
+const { isUint8Array } = require('node:util').types;
 const native = require('./native');
 const { fromNative } = require('./errors');
 
@@ -8,7 +9,7 @@ const KEY_FILE_START = Buffer.from([0x08, 0x01, 0x12, 0x40]);
 
 /** Converts the content of a key file to the text of the key. Other values stay as they are. */
 function pathOrText(key) {
-  if (!(key instanceof Uint8Array)) {
+  if (!isUint8Array(key)) {
     return key;
   }
   const bytes = Buffer.from(key);

@@ -4,6 +4,7 @@
 
 const net = require('node:net');
 const { offAbort, onAbort } = require('./abort');
+const { isArrayBuffer, isDate } = require('node:util').types;
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
 
@@ -24,10 +25,10 @@ function copyOf(value) {
   if (ArrayBuffer.isView(value)) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
   }
-  if (value instanceof ArrayBuffer) {
+  if (isArrayBuffer(value)) {
     return value.slice();
   }
-  return value instanceof Date ? new Date(value) : value;
+  return isDate(value) ? new Date(value) : value;
 }
 
 // A client that the program cannot reach any more is closed: a hot reload leaves one behind each

@@ -3,7 +3,7 @@
 
 const native = require('./native');
 const { offAbort, onAbort } = require('./abort');
-const { makeError } = require('./errors');
+const { classes, makeError } = require('./errors');
 const { EventQueue } = require('./queue');
 
 // debros_event_type, debros_overflow, and a status
@@ -12,6 +12,7 @@ const OVERFLOWS = { oldest: 0, newest: 1, close: 3 };
 const EBUSY = -18;
 
 const QUEUE_EVENTS = 16384;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function readMessage(type, what) {
   return type === MESSAGE ? what : { ...what, joined: type === JOIN };
@@ -79,6 +80,37 @@ class Subscription {
         this.#tellEnd();
       }
     });
+  }
+
+  /** Like next(), but a wait that has ended takes no later event, as Promise.race() would. */
+  async receive({ timeout = Infinity, signal } = {}) {
+    if (typeof timeout !== 'number' || !(timeout >= 0)) {
+      throw new RangeError(`timeout must be milliseconds, not ${timeout}`);
+    }
+    signal?.throwIfAborted();
+    const place = this.#takers.length;
+    const next = this.next();
+    const taker = this.#takers[place];
+    const abort = () => this.#dismiss(taker, signal.reason);
+    const expire = () => this.#dismiss(taker, new classes.TimedOutError(
+      `nothing has arrived in ${timeout} ms: the next call continues`, 'ETIMEDOUT'));
+    const timer = taker && timeout <= MAX_TIMER_MS ? setTimeout(expire, timeout) : undefined;
+    onAbort(signal, abort);
+    try {
+      return (await next).value;
+    } finally {
+      clearTimeout(timer);
+      offAbort(signal, abort);
+    }
+  }
+
+  #dismiss(taker, error) {
+    const place = this.#takers.indexOf(taker);
+    if (place >= 0) {
+      this.#takers.splice(place, 1);
+      this.#link.release();
+      taker.reject(error);
+    }
   }
 
   async return(value) {

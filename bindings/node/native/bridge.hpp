@@ -495,6 +495,11 @@ class Connection
     {
         return begin(node().members(), ms);
     }
+    // `run` has 64 bits, so it is a text in JavaScript.
+    std::uint32_t verify(std::uint32_t ms, const std::string &ns, const std::string &run)
+    {
+        return begin(node().verify(ns, std::strtoull(run.c_str(), nullptr, 10)), ms);
+    }
     std::uint32_t find_peer(std::uint32_t ms, const std::string &peer)
     {
         return begin(node().find_peer(peer), ms);

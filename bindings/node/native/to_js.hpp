@@ -1,6 +1,7 @@
 // Converts answers and events of debros.hpp to JavaScript values: plain objects, and for
 // rows flat arrays, which are faster. lib/rows.js reads these.
 #pragma once
+#include <array>
 #include <debros/debros.hpp>
 #include <napi.h>
 
@@ -99,6 +100,7 @@ Napi::Value to_js(Napi::Env env, const debros::Sample &sample);
 Napi::Value to_js(Napi::Env env, const debros::Metric &metric);
 Napi::Value to_js(Napi::Env env, const debros::Peer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Member &member);
+Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica);
 Napi::Value to_js(Napi::Env env, const debros::TablePeer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
 Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
@@ -508,6 +510,20 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     object("replicas", member.replicas)("leads", member.leads);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica)
+{
+    static const std::array states{"checking", "repairing", "ok", "damaged", "unchecked"};
+    Object object(env);
+    object("group", replica.group)("member", replica.member)("pages", replica.pages);
+    object("damaged", replica.damaged)("repaired", replica.repaired);
+    return object("state", states.at(replica.state))("detail", replica.detail);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Verification &found)
+{
+    return Object(env)("run", std::to_string(found.run))("replicas", found.replicas);
 }
 
 inline Napi::Value to_js(Napi::Env env, const debros::Description &description)
