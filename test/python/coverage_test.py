@@ -52,7 +52,7 @@ HAVE = {
     'kv_watch': 'Kv.watch', 'backup_make': 'Connection.backup',
     'backup_restore': 'Connection.restore',
     'cluster_members': 'Connection.members', 'cluster_remove': 'Connection.remove_member',
-    'cluster_transfer': 'Connection.transfer_leadership',
+    'cluster_transfer': 'Connection.transfer_leadership', 'cluster_verify': 'Connection.verify',
     'seal': 'Sealed.seal', 'open': 'Sealed.open', 'seal_create': 'Sealed.create',
     'seal_add': 'Sealed.add', 'seal_remove': 'Sealed.remove', 'seal_show': 'Sealed.show',
     'seal_rotate': 'Sealed.rotate', 'seal_list': 'Connection.seals',
@@ -67,7 +67,6 @@ HAVE = {
 WITHOUT = {
     'gossip_peers': 'a matter for the program `debros`',
     'may_wait': 'no code of Python runs on the thread of a node',
-    'cluster_verify': 'a matter for the program `debros`',
     'init_for_restore': 'a matter for the program `debros`',
     'ns_move': 'a matter for the program `debros`', 'ns_move_cancel': 'the same',
     'err_name': 'Error.code', 'strerror': 'the text of an Error',

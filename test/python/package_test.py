@@ -32,9 +32,6 @@ def setUpModule():
     folder = os.path.join(place.name, "node")
     node = debros.Node(folder, create=True, listen=LISTEN).open()
     unittest.addModuleCleanup(node.close)
-    # What `debros node` writes for others.
-    with open(os.path.join(folder, "peer.info"), "w", encoding="utf-8") as file:
-        file.write(node.addresses[0] + "\n")
 
 
 class Blocking(unittest.TestCase):

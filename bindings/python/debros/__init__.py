@@ -93,6 +93,7 @@ from ._values import (
     TablePeer,
     Token,
     Topic,
+    VerifiedReplica,
 )
 
 __version__ = version()
@@ -185,6 +186,7 @@ __all__ = [
     "Transaction",
     "Tx",
     "UnreachableError",
+    "VerifiedReplica",
     "Watch",
     "connect",
     "export_identity",

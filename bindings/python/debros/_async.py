@@ -15,6 +15,7 @@ from ._async_requests import AsyncRequests
 from ._async_roles import ANY_GROUP, AsyncRoles
 from ._async_seal import AsyncSeal
 from ._async_tx import AsyncTx, repeat
+from ._async_verify import AsyncVerify
 from ._errors import CanceledError, StateError
 from ._reply import Reply
 from ._retry import ATTEMPTS, Mode
@@ -343,7 +344,7 @@ class AsyncDht:
         return self._native.dht_table()
 
 
-class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests):
+class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests, AsyncVerify):
     """A node of a cluster or a client: the result of connect() and Node().
 
     Its own SQL, keys and topics belong to the namespace "default".

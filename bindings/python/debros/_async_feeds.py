@@ -3,13 +3,16 @@
 
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Awaitable, Callable, Iterator
 from types import TracebackType
 from typing import Any, Self
 
 from . import _native
-from ._errors import Error, ListAgainError
+from ._errors import Error, ListAgainError, TimedOutError
 from ._values import Change, Lost, Message, Presence, Row
+from ._wait import AsyncWait, deadline_after
 
 
 class AsyncFeed:
@@ -40,16 +43,20 @@ class AsyncFeed:
     def __aiter__(self) -> Self:
         return self
 
-    async def _take(self) -> Any:
+    async def _take(self, deadline: float = math.inf) -> Any:
         """Returns the next event; None after the end."""
         if self._feed is None:
             await self.__aenter__()
         feed = self._feed
         assert feed is not None
+        left = math.inf
         while (event := feed.take()) is None:
             if feed.has_ended():
                 return None
-            await feed.ready()
+            if left == 0:
+                raise TimedOutError("nothing has arrived in time: the next call continues")
+            left = max(deadline - time.monotonic(), 0)
+            await AsyncWait.for_event(feed, left)
         return event
 
 
@@ -84,9 +91,19 @@ class AsyncWatch(AsyncFeed):
     """Changes of keys, as they happen."""
 
     async def __anext__(self) -> Change:
-        change = await self._take()
+        change = await self.receive()
         if change is None:
             raise StopAsyncIteration
+        return change
+
+    async def receive(self, timeout: float | None = None) -> Change | None:
+        """Returns the next change; None after the end.
+
+        TimedOutError: none has come in `timeout` seconds. The next call continues.
+        """
+        change = await self._take(deadline_after(timeout))
+        if change is None:
+            return None
         if isinstance(change, Error):  # the seal does not open it; the next loop continues
             raise change
         if not change.key:
@@ -111,18 +128,29 @@ class AsyncSubscription(AsyncFeed):
             if isinstance(event, Message):
                 return event
 
-    async def event(self) -> Message | Lost | Presence | None:
-        """Returns the next message or another event; None after the end.
+    async def receive(self, timeout: float | None = None) -> Message | None:
+        """Returns the next message; None after the end.
+
+        TimedOutError: none has come in `timeout` seconds. The next call continues.
+        """
+        deadline = deadline_after(timeout)
+        while True:
+            event = await self._count(deadline)
+            if event is None or isinstance(event, Message):
+                return event
+
+    async def event(self, timeout: float | None = None) -> Message | Lost | Presence | None:
+        """Like receive(), but it also returns the other events.
 
         AuthenticationError: the seal does not open a message. The next call continues.
         """
-        event = await self._count()
+        event = await self._count(deadline_after(timeout))
         if isinstance(event, Error):
             raise event
         return event
 
-    async def _count(self) -> Any:
-        event = await self._take()
+    async def _count(self, deadline: float = math.inf) -> Any:
+        event = await self._take(deadline)
         if isinstance(event, Error):
             self.refused += 1
         if isinstance(event, Lost):

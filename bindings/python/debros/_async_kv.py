@@ -11,7 +11,7 @@ from typing import Any, Literal, Self
 from . import _native
 from ._async_feeds import AsyncWatch
 from ._errors import LockLostError
-from ._guard import Guard
+from ._holders import Holders
 from ._reply import Reply
 from ._values import Entry
 
@@ -143,18 +143,21 @@ class AsyncKv:
 
 
 class AsyncLock:
-    """A lock of the whole cluster, held in an `async with` block: see AsyncKv.lock()."""
+    """A lock of the whole cluster, held in an `async with` block: see AsyncKv.lock().
+
+    Threads and tasks can share the object: one is inside at a time. It is not reentrant.
+    """
 
     def __init__(self, native: _native.Connection, take: Callable[[], Awaitable[Any]]) -> None:
         self._native = native
         self._take = take
-        self._held: _native.Lock | None = None
-        self._guard: Guard | None = None
+        self._holders = Holders()
 
     @property
     def lost(self) -> bool:
         """Whether others may have the lock, or have had it. If so, stop your work under it."""
-        return self._held is not None and self._held.is_lost()
+        held = self._holders.shown()
+        return held is not None and held.is_lost()
 
     @property
     def number(self) -> int:
@@ -162,25 +165,26 @@ class AsyncLock:
 
         Pass it to the systems that you write to, and let them reject lower tokens.
         """
-        return 0 if self._held is None else self._held.number()
+        held = self._holders.shown()
+        return 0 if held is None else held.number()
 
     @property
     def left(self) -> float:
         """Seconds for which nobody else can take the lock; 0.0: it may be lost."""
-        return 0.0 if self._held is None else self._held.left()
+        held = self._holders.shown()
+        return 0.0 if held is None else held.left()
 
     async def release(self) -> None:
         """Releases the lock. You can call it twice. LockLostError: it was lost before."""
-        if not await self._let_go():
+        if not await self._let_go(self._holders.releasable()):
             raise LockLostError(_LOST)
 
-    async def _let_go(self) -> bool:
-        return self._held is None or await self._native.release_lock(self._held)
+    async def _let_go(self, held: _native.Lock | None) -> bool:
+        return held is None or await self._native.release_lock(held)
 
     async def __aenter__(self) -> Self:
-        await self._let_go()
-        self._held = await self._take()
-        self._guard = Guard(self._held)
+        await self._let_go(self._holders.prepare())
+        self._holders.enter(await self._take())
         return self
 
     async def __aexit__(
@@ -189,9 +193,10 @@ class AsyncLock:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        is_canceled = self._guard is not None and self._guard.end()
+        held, guard = self._holders.leave()
+        is_canceled = guard is not None and guard.end()
         try:
-            was_held = await self._let_go()
+            was_held = await self._let_go(held)
         except asyncio.CancelledError:
             if not is_canceled:
                 raise

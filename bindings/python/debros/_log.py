@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import logging
 import os
-import threading
 
 from . import _native
+from ._threads import start_thread
 
 _LEVELS = {
     "error": logging.ERROR,
@@ -17,7 +17,8 @@ _LEVELS = {
 _numbers = list(_LEVELS.values())
 _logger = logging.getLogger("debros")
 _logger.addHandler(logging.NullHandler())
-_threads: list[threading.Thread] = []
+_writers: set[int] = set()
+"""The processes in which the thread runs: a forked child needs its own."""
 
 
 def _write() -> None:
@@ -29,12 +30,12 @@ def _write() -> None:
 
 def wanted_level() -> str:
     """The log level for a new connection. From now on its lines are written."""
-    if not _threads:
-        _threads.append(threading.Thread(target=_write, name="debros-log", daemon=True))
-        _threads[0].start()
+    if os.getpid() not in _writers:
+        _writers.add(os.getpid())
+        start_thread("debros-log", _write)
     wanted = _logger.getEffectiveLevel()
     names = [name for name, number in _LEVELS.items() if number >= wanted]
     return names[-1] if names else "error"
 
 
-os.register_at_fork(after_in_child=_threads.clear)
+os.register_at_fork(after_in_child=_writers.clear)

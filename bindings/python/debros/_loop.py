@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import threading
 import weakref
 from collections.abc import Callable
 from typing import Any
 
 from . import _native
 from ._reply import Reply
+from ._threads import start_thread
 
 Ask = Callable[..., bool]
 
@@ -31,7 +31,7 @@ class _Apart:
         self._call = call
         self._progress = progress
         self._is_wanted = True
-        threading.Thread(target=self._run, name="debros", daemon=True).start()
+        start_thread("debros", self._run)
 
     def _run(self) -> None:
         answer, error = None, None
@@ -65,26 +65,12 @@ class _Apart:
             self.reply.set_result(answer)
 
 
-class OnLoop(_native.Connection):
-    """A connection whose answers complete futures of the running event loop."""
+class WithFutures(_native.Connection):
+    """A connection whose calls all return a future."""
 
-    def __init__(self, settings: dict[str, Any]) -> None:
-        self._loop = asyncio.get_running_loop()
-        self._make_reply = self._reply_maker()
-        super().__init__(settings, self._make_reply)
-        self._fd = self.event_fd()
-        self._loop.add_reader(self._fd, self.dispatch)
-
-    def _reply_maker(self) -> Callable[[], Reply[Any]]:
-        loop = self._loop
-        connection = weakref.ref(self)
-
-        def make() -> Reply[Any]:
-            reply: Reply[Any] = Reply(loop=loop)
-            reply._connection = connection
-            return reply
-
-        return make
+    def __init__(self, settings: dict[str, Any], make_reply: Callable[[], Reply[Any]]) -> None:
+        self._make_reply = make_reply
+        super().__init__(settings, make_reply)
 
     # Blocking calls of the library run on separate threads. A lock is released if nobody waits
     # for it any more.
@@ -126,6 +112,27 @@ class OnLoop(_native.Connection):
     def restore(self, namespace: str, path: str, go_on: Any, /) -> Reply[Any]:
         call = super().restore
         return _Apart(self._make_reply(), lambda ask: call(namespace, path, ask), go_on).reply
+
+
+class OnLoop(WithFutures):
+    """A connection whose answers complete futures of the running event loop."""
+
+    def __init__(self, settings: dict[str, Any]) -> None:
+        self._loop = asyncio.get_running_loop()
+        super().__init__(settings, self._reply_maker())
+        self._fd = self.event_fd()
+        self._loop.add_reader(self._fd, self.dispatch)
+
+    def _reply_maker(self) -> Callable[[], Reply[Any]]:
+        loop = self._loop
+        connection = weakref.ref(self)
+
+        def make() -> Reply[Any]:
+            reply: Reply[Any] = Reply(loop=loop)
+            reply._connection = connection
+            return reply
+
+        return make
 
     def close(self) -> None:
         if self._fd >= 0 and not self._loop.is_closed():

@@ -18,6 +18,7 @@ from ._errors import AccessError, ExistsError, InvalidError, NotFoundError, Unre
 from ._loop import OnLoop
 from ._secret import Key, Secret, hide_secrets, is_code, is_key, path_or_text
 from ._settings import CONNECT_TIMEOUT, ClientSettings, NodeSettings
+from ._threads import uses_gevent
 from ._values import Recovery
 
 Folder = str | os.PathLike[str]
@@ -31,6 +32,14 @@ _open: weakref.WeakSet[_native.Connection] = weakref.WeakSet()
 
 atexit.register(lambda: _native.close_all(list(_open)))
 os.register_at_fork(after_in_child=_native.forked)
+
+
+def _with_blocking_calls(settings: dict[str, Any]) -> _native.Connection:
+    if not uses_gevent():
+        return _native.Connection(settings, None)
+    from ._gevent import OnHub  # noqa: PLC0415  gevent is optional
+
+    return OnHub(settings)
 
 
 class Opening:
@@ -50,7 +59,7 @@ class Opening:
 
     def open(self) -> Connection:
         """Opens a connection with blocking calls."""
-        native = _native.Connection(self._logged(), None)
+        native = _with_blocking_calls(self._logged())
         _open.add(native)
         try:
             native.start(self._patience)

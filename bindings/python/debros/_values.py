@@ -1,12 +1,15 @@
 """The results of calls.
 
-All of them are named tuples. Later versions may add fields at the end. Times are Unix time in
-seconds, and durations are in seconds, as in the module `time`.
+All of them are named tuples. A tuple keeps its length for ever, because programs unpack it: a
+later field is only an attribute. Times are Unix time in seconds, and durations are in seconds,
+as in the module `time`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import inspect
+from collections.abc import Iterator, Mapping
+from dis import opmap
 from functools import lru_cache
 from types import MappingProxyType
 from typing import Any, ClassVar, NamedTuple, overload
@@ -233,6 +236,10 @@ class _Status(NamedTuple):
     """The same, from holders whose connection has closed."""
 
 
+_STATUS_ITEMS_OF_0_7 = 22
+_UNPACKS_STATUS_OF_0_7 = bytes([opmap["UNPACK_SEQUENCE"], _STATUS_ITEMS_OF_0_7])
+
+
 class Status(_Status):
     """The state of a node and its cluster. Leader, role, term and indexes are of group 0.
 
@@ -243,6 +250,14 @@ class Status(_Status):
     """Raft groups of the cluster, without group 0."""
     replicas: tuple[ReplicaStatus, ...] = ()
     """Those that the node has of these groups."""
+
+    def __iter__(self) -> Iterator[Any]:
+        # It was released with 22 items and with 26. Only the instruction of the caller tells
+        # an assignment to 22 names, which would raise ValueError, from all other uses.
+        caller = getattr(inspect.currentframe(), "f_back", None)
+        if caller and caller.f_code.co_code.startswith(_UNPACKS_STATUS_OF_0_7, caller.f_lasti):
+            return iter(self[:_STATUS_ITEMS_OF_0_7])
+        return super().__iter__()
 
 
 class Check(NamedTuple):
@@ -357,6 +372,22 @@ class Member(_Member):
     def __repr__(self) -> str:
         items = super().__repr__()
         return f"{items[:-1]}, http_url={self.http_url!r})" if self.http_url else items
+
+
+class VerifiedReplica(NamedTuple):
+    """What verify() has found on one replica."""
+
+    group: int
+    member: str
+    """A peer id."""
+    pages: int
+    """So many were checked."""
+    damaged: int
+    repaired: int
+    state: str
+    """One of "ok", maybe after a repair; "damaged"; and "unchecked"."""
+    detail: str
+    """Why it is damaged or unchecked, or ""."""
 
 
 class Record(NamedTuple):

@@ -1,5 +1,6 @@
 #include "convert.hpp"
 
+#include <array>
 #include <type_traits>
 #include <utility>
 
@@ -494,6 +495,17 @@ py::object to_python(const std::vector<std::string> &names)
 py::object to_python(const std::chrono::microseconds &time)
 {
     return item(time);
+}
+
+py::object to_python(const debros::Verification &found)
+{
+    static const py::handle type = type_named("VerifiedReplica");
+    static const std::array states{"checking", "repairing", "ok", "damaged", "unchecked"};
+    py::list replicas = list_of(found.replicas, [](const debros::VerifiedReplica &r) {
+        return record(type, r.group, r.member, r.pages, r.damaged, r.repaired,
+                      states.at(r.state), r.detail);
+    });
+    return py::make_tuple(found.run, replicas);
 }
 
 py::object to_python(const debros::Record &r)

@@ -122,13 +122,22 @@ struct Inbox {
     }
     void wake()
     {
-        if (py::object future = std::move(waiter)) {
+        for (const py::object &future : std::exchange(waiters, {})) {
             Connection::set_result(future, py::none());
+        }
+    }
+    // The futures of those who have given up.
+    void drop_done()
+    {
+        for (py::object &future : std::exchange(waiters, {})) {
+            if (!future.attr("done")().cast<bool>()) {
+                waiters.push_back(std::move(future));
+            }
         }
     }
 
     Queue queue;
-    py::object waiter{}; // a future; none once the last event has come
+    std::vector<py::object> waiters{}; // futures; none once the last event has come
 };
 
 class AsyncFeed final : public Feed
@@ -143,14 +152,14 @@ class AsyncFeed final : public Feed
     {
         close();
     }
-    py::object ready() override
+    py::object ready(double) override
     {
+        inbox_->drop_done();
         py::object future = connection_->future();
         if (has_ended_ || !inbox_->queue.empty()) {
             Connection::set_result(future, py::none());
         } else {
-            inbox_->wake(); // of two who wait, both look
-            inbox_->waiter = future;
+            inbox_->waiters.push_back(future);
         }
         return future;
     }
@@ -196,14 +205,10 @@ class BlockingFeed final : public Feed
         debros::Subscription(std::move(subscription_));
         node_.reset();
     }
-    py::object ready() override
+    py::object ready(double seconds) override
     {
-        const std::chrono::milliseconds turn{100}; // then signals are looked for: Ctrl-C
-        while (!has_ended_ && !event_) {
-            event_ = next_within(turn);
-            if (!event_ && PyErr_CheckSignals() != 0) {
-                throw py::error_already_set();
-            }
+        if (!has_ended_) {
+            fetch(turn(seconds));
         }
         return py::none();
     }
@@ -211,28 +216,48 @@ class BlockingFeed final : public Feed
     {
         if (!has_ended_ && !connection_->is_forked()) {
             subscription_.close();
-            event_ = std::nullopt;
+            while (!events_.empty() && events_.front().type != DEBROS_EVENT_CLOSED) {
+                events_.pop_front();
+            }
         }
     }
 
   protected:
     std::optional<debros::Event> next() override
     {
-        return event_ ? std::exchange(event_, std::nullopt)
-                      : next_within(std::chrono::milliseconds{0});
+        fetch(std::chrono::milliseconds{0});
+        if (events_.empty()) {
+            return std::nullopt;
+        }
+        debros::Event event = std::move(events_.front());
+        events_.pop_front();
+        return event;
     }
 
   private:
-    std::optional<debros::Event> next_within(std::chrono::milliseconds time)
+    void fetch(std::chrono::milliseconds time)
     {
+        if (!events_.empty()) {
+            return;
+        }
         connection_->check_process();
-        Unlocked unlocked;
-        return subscription_.next(time);
+        std::optional<debros::Event> event;
+        std::unique_lock<std::timed_mutex> one_thread(fetching_, std::defer_lock);
+        {
+            Unlocked unlocked;
+            if (one_thread.try_lock_for(time)) {
+                event = subscription_.next(time);
+            }
+        }
+        if (event) {
+            events_.push_back(std::move(*event));
+        }
     }
 
     std::shared_ptr<debros::Node> node_; // outlives the subscription
     debros::Subscription subscription_;
-    std::optional<debros::Event> event_;
+    std::timed_mutex fetching_;
+    std::deque<debros::Event> events_; // at most one for each thread
 };
 
 // ---- Both -----------------------------------------------------------------------------

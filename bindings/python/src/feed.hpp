@@ -3,6 +3,8 @@
 #pragma once
 #include "connection.hpp"
 
+#include <algorithm>
+
 namespace binding
 {
 
@@ -13,8 +15,9 @@ class Feed
     // The next event; None: there is none now, or never again, if it has ended. Throws
     // what has ended it, but not close().
     virtual py::object take();
-    // Until there is an event, or the end: a future, or a blocked thread.
-    virtual py::object ready() = 0;
+    // Until there is an event, or the end: a future, or a thread that blocks for at
+    // most `seconds`. It may end early: look with take(), and call it again.
+    virtual py::object ready(double seconds) = 0;
     virtual void close() = 0;
     bool has_ended() const
     {
@@ -27,6 +30,13 @@ class Feed
     {
     }
     virtual std::optional<debros::Event> next() = 0;
+    // For so long a thread blocks at a time. Then Python looks for signals: Ctrl-C.
+    static std::chrono::milliseconds turn(double seconds)
+    {
+        const double longest = 0.1;
+        return std::chrono::ceil<std::chrono::milliseconds>(
+            std::chrono::duration<double>(std::clamp(seconds, 0.0, longest)));
+    }
 
     std::shared_ptr<Connection> connection_;
     bool has_ended_ = false;

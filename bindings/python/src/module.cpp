@@ -381,6 +381,14 @@ void bind_network(py::class_<Connection, Shared> &c)
         });
 }
 
+void bind_verify(py::class_<Connection, Shared> &c)
+{
+    c.def(
+        "verify", +[](Connection &self, const std::string &ns, std::uint64_t run) {
+            return self.run(self.node()->verify(ns, run));
+        });
+}
+
 void bind_dht(py::class_<Connection, Shared> &c)
 {
     using Text = const std::string &;
@@ -539,6 +547,7 @@ PYBIND11_MODULE(_native, m)
     bind_requests(connection);
     bind_seals(connection);
     bind_network(connection);
+    bind_verify(connection);
     bind_dht(connection);
     bind_blocking(m, connection);
     py::class_<Feed, std::shared_ptr<Feed>>(m, "Feed")

@@ -32,9 +32,9 @@ class RowsFeed final : public Feed
         }
         return part_ ? std::move(part_) : py::none();
     }
-    py::object ready() override
+    py::object ready(double seconds) override
     {
-        return connection_->is_async() ? future() : block();
+        return connection_->is_async() ? future() : block(seconds);
     }
     void close() override
     {
@@ -71,13 +71,10 @@ class RowsFeed final : public Feed
         }
         return true;
     }
-    py::object block()
+    py::object block(double seconds)
     {
-        const int turn_ms = 100; // then signals are looked for: Ctrl-C
-        while (!part_ && !has_ended_ && !fetch(turn_ms)) {
-            if (PyErr_CheckSignals() != 0) {
-                throw py::error_already_set();
-            }
+        if (!part_ && !has_ended_) {
+            (void)fetch(static_cast<int>(turn(seconds).count()));
         }
         return py::none();
     }

@@ -1,0 +1,64 @@
+"""The threads, greenlets and tasks that share one lock object."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+import weakref
+
+from . import _native
+from ._errors import StateError
+from ._guard import Guard
+
+
+def _caller() -> object:
+    try:
+        return asyncio.current_task() or threading.current_thread()
+    except RuntimeError:  # no event loop runs in this thread
+        return threading.current_thread()
+
+
+class Holders:
+    """Each block takes its own lock in the cluster, so the cluster keeps them apart.
+
+    Several blocks are open if one has lost its lock, or has released it early.
+    """
+
+    def __init__(self) -> None:
+        self._open: dict[_native.Lock, Guard] = {}  # the oldest first
+        self._own: weakref.WeakKeyDictionary[object, _native.Lock | None]
+        self._own = weakref.WeakKeyDictionary()
+        self._latest: _native.Lock | None = None
+
+    def prepare(self) -> _native.Lock | None:
+        """Call it before the wait for the lock. Returns a lost lock to release first."""
+        earlier = self._own.setdefault(_caller(), None)
+        if earlier is None or earlier not in self._open:
+            return None
+        if earlier.left() > 0:
+            raise StateError(
+                "this thread or task already holds the lock, and would wait for itself: "
+                "leave the outer block first"
+            )
+        self._open.pop(earlier).end()
+        return earlier
+
+    def enter(self, lock: _native.Lock) -> None:
+        self._open[lock] = Guard(lock)
+        self._own[_caller()] = self._latest = lock
+
+    def leave(self) -> tuple[_native.Lock | None, Guard | None]:
+        """Ends the block of the caller, or else one that has begun in another thread."""
+        for lock in (self._own.get(_caller()), *self._open):
+            if lock is not None and (guard := self._open.pop(lock, None)):
+                return lock, guard
+        return None, None
+
+    def shown(self) -> _native.Lock | None:
+        """The lock of the caller's block; outside of a block, the latest one."""
+        own = self._own.get(_caller())
+        return own if own in self._open else self._latest
+
+    def releasable(self) -> _native.Lock | None:
+        """A caller that takes the lock itself never releases that of another one."""
+        return self._own.get(_caller(), self._latest)

@@ -1,0 +1,43 @@
+"""Waits with a time limit: Wait blocks, and AsyncWait is for asyncio."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import math
+import time
+
+from . import _native
+from ._errors import InvalidError
+
+
+def deadline_after(timeout: float | None) -> float:
+    """Returns the time.monotonic() at which `timeout` ends."""
+    if timeout is not None and not timeout >= 0:
+        raise InvalidError(f"timeout is {timeout}: use 0 or more seconds, or None for no limit")
+    return math.inf if timeout is None else time.monotonic() + timeout
+
+
+class Wait:
+    @staticmethod
+    def pause(seconds: float) -> None:
+        time.sleep(seconds)
+
+    @staticmethod
+    def for_event(feed: _native.Feed, seconds: float) -> None:
+        feed.ready(seconds)
+
+
+class AsyncWait:
+    @staticmethod
+    async def pause(seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+    @staticmethod
+    async def for_event(feed: _native.Feed, seconds: float) -> None:
+        if seconds == math.inf:
+            await feed.ready(seconds)
+            return
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(seconds):
+                await feed.ready(seconds)

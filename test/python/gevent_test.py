@@ -1,0 +1,72 @@
+"""After the monkey patch of gevent, a call blocks only its greenlet."""
+
+# ruff: noqa: E402
+import pathlib
+import sys
+
+sys.path += map(str, pathlib.Path(__file__).parents[2].glob(".deps/check/lib/*/site-packages"))
+from gevent import monkey
+
+monkey.patch_all()
+
+import unittest
+
+import debros
+import gevent
+import package_test
+import waiting_test
+from debros import dbapi
+from package_test import setUpModule  # noqa: F401  the same node
+
+ENDLESS = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i FROM n) SELECT count(*) FROM n"
+
+
+class Greenlets(waiting_test.Blocking):
+    def test_writers_wait_for_a_holder_that_sleeps(self) -> None:
+        self.db.execute("CREATE TABLE counter AS SELECT 0 AS n")
+
+        def add(_: int) -> None:
+            with dbapi.connect(package_test.folder) as connection:
+                cursor = connection.cursor().execute("BEGIN IMMEDIATE")
+                [(n,)] = cursor.execute("SELECT n FROM counter").fetchall()
+                gevent.sleep(0.02)
+                cursor.execute("UPDATE counter SET n = ?", (n + 1,))
+
+        list(self.pool.map(add, range(4)))
+        self.assertEqual(list(self.db.stream("SELECT n FROM counter")), [(4,)])
+
+    def test_a_timeout_ends_a_query_and_the_wait_for_a_lock(self) -> None:
+        with self.assertRaises(gevent.Timeout), gevent.Timeout(0.02):
+            self.db.execute(ENDLESS)
+        with self.db.kv.lock("a"), self.assertRaises(gevent.Timeout), gevent.Timeout(0.02):
+            self.db.kv.lock("a").__enter__()
+        with self.db.kv.lock("a", wait=30) as lock:
+            self.assertFalse(lock.lost)
+
+    def test_close_ends_all_waits(self) -> None:
+        messages = self.pool.submit(list, self.db.subscribe("a").__enter__())
+        query = self.pool.submit(self.db.execute, ENDLESS)
+        self.db.status()
+        self.db.close()
+        self.assertEqual(messages.result(), [])
+        self.assertIsInstance(query.exception(), debros.Error)
+
+    def test_real_threads_use_the_same_connection(self) -> None:
+        def ask(n: int) -> int:
+            return int(self.db.fetch_value("SELECT ?", (n,)))
+
+        numbers = list(range(50))
+        in_greenlets = self.pool.map(ask, numbers)
+        self.assertEqual(gevent.get_hub().threadpool.map(ask, numbers), numbers)
+        self.assertEqual(list(in_greenlets), numbers)
+
+    def test_a_backup_reports_its_progress(self) -> None:
+        self.db.kv.put("a", "1")
+        sizes: list[int] = []
+        path = f"{package_test.folder}.db"
+        self.db.backup(path, progress=lambda done, _: sizes.append(done))
+        self.assertGreater(sizes[-1], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
