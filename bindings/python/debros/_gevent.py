@@ -6,6 +6,7 @@ inside the compiled part. Therefore that part returns a future, and the greenlet
 
 from __future__ import annotations
 
+import gc
 import math
 import time
 from collections import Counter
@@ -20,6 +21,17 @@ from ._loop import WithFutures
 
 _LONGEST_WAIT = 60.0
 """Each wait has a timer: without one, a hub that waits only for a thread raises LoopExit."""
+
+
+def _call(function: Callable[..., Any], *args: Any) -> Any:
+    """Calls the compiled part. A finalizer could switch there: pools roll back in theirs."""
+    if not gc.isenabled():
+        return function(*args)
+    try:
+        gc.disable()
+        return function(*args)
+    finally:
+        gc.enable()
 
 
 class _Future(AsyncResult):
@@ -42,11 +54,14 @@ class _Feed:
     def __init__(self, connection: OnHub, feed: _native.Feed) -> None:
         self._connection = connection
         self._feed = feed
-        self.take, self.close, self.has_ended = feed.take, feed.close, feed.has_ended
+        self.close, self.has_ended = feed.close, feed.has_ended
+
+    def take(self) -> Any:
+        return _call(self._feed.take)
 
     def ready(self, seconds: float) -> None:
         self._connection.dispatch()
-        self._connection.wait(self._feed.ready(seconds), seconds)
+        self._connection.wait(_call(self._feed.ready, seconds), seconds)
 
 
 class OnHub(WithFutures):
@@ -89,7 +104,7 @@ class OnHub(WithFutures):
 
 def _blocking(method: Callable[..., Any]) -> Callable[..., Any]:
     def call(connection: OnHub, *args: Any) -> Any:
-        result = method(connection, *args)
+        result = _call(method, connection, *args)
         if isinstance(result, _Future):
             connection.wait(result)
             result = result.get()
