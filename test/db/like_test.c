@@ -39,7 +39,8 @@ static void first_value(char out[128], sqlite3 *sql, const char *text)
     const char *value = sqlite3_step(stmt) == SQLITE_ROW
                             ? (const char *)sqlite3_column_text(stmt, 0)
                             : sqlite3_errmsg(sql);
-    (void)snprintf(out, 128, "%s", value == NULL ? "NULL" : value);
+    (void)snprintf(out, 128, "%s: %s", value == NULL ? "NULL" : value,
+                   sqlite3_column_name(stmt, 0));
     (void)sqlite3_finalize(stmt);
 }
 
@@ -71,6 +72,12 @@ static const char *const forms[] = {
     "CASE WHEN a LIKE p THEN 'x' ELSE 'y' END", "a LIKE 'a!b' ESCAPE '!' || '' AND 1",
     "a LIKE p ESCAPE 'no'", "a LIKE p ESCAPE ''", "a LIKE p ESCAPE NULL", "a LIKE NULL",
     "like(p, a)", "NOT like('a!b', a, '!')", "like", "t.like LIKE like", "NOT like",
+    "by LIKE p", "glob LIKE p", "regexp NOT LIKE p", "with LIKE p", "\"like\"(p, a)",
+    "a LIKE CASE WHEN 1 THEN by END", "a LIKE 1.", "1 GLOB like(p, a)",
+    "1 AND[like](p, a)", "(SELECT 1 LIMIT 1 OFFSET like('a', 'A'))", "(a LIKE p) x",
+    "a LIKE p /* c */ ",
+    "(WITH x AS (SELECT 1), like(y, z) AS (SELECT a, p) SELECT y LIKE z FROM like)",
+    "(WITH RECURSIVE like AS (SELECT 1) SELECT a LIKE p FROM like)",
     "like NOT LIKE p", "'a LIKE b' /* LIKE */"};
 /* clang-format on */
 
@@ -81,10 +88,11 @@ static void each_form_gives_what_sqlite_gives(void **state)
     (void)state;
     pair_open(&p);
     for (size_t i = 0; i < 2 * DBR_COUNT(forms); i++) {
-        (void)snprintf(text, sizeof(text),
-                       "SELECT %s FROM (SELECT '%s' AS a, 'a%%' AS p, 'a%%' AS end, "
-                       "'Ab' AS like) t",
-                       forms[i / 2], i % 2 == 0 ? "ab" : "Ab");
+        (void)snprintf(
+            text, sizeof(text),
+            "SELECT %s FROM (SELECT '%s' AS a, 'a%%' AS p, 'a%%' AS end, "
+            "'Ab' AS like, 'Ab' by, 'Ab' AS glob, 'Ab' AS regexp, 'Ab' with) t",
+            forms[i / 2], i % 2 == 0 ? "ab" : "Ab");
         compare(&p, text);
     }
     pair_close(&p);

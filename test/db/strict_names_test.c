@@ -112,6 +112,8 @@ static void new_views_and_triggers_are_strict_for_everybody(void **state)
                       "\"c\" <> 1; END"),
                  0, "");
     assert_string_equal(rows("SELECT b FROM v"), "x");
+    assert_reply(exec(STRICT "CREATE VIEW n AS SELECT count(\"b\") FROM t"), 0, "");
+    assert_string_equal(rows("SELECT [count(\"b\")] FROM n"), "1");
     assert_unknown(fixture_query(&f, "default", "SELECT * FROM w"));
     assert_unknown(exec("INSERT INTO t VALUES(2, 2)"));
 }

@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "column_names.h"
+#include "operands.h"
+
 #define TO_GLOB "debros_glob" /* (pattern [, escape]) */
 #define CALL    "debros_like" /* (pattern, text [, escape]), as like() */
 
@@ -110,93 +113,32 @@ int dbr_like_switch(sqlite3 *sql, bool is_on)
 
 /* ---- Where a pattern ends: sqlite.org/lang_expr.html ------------------------------- */
 
-struct cursor {
-    struct dbr_sql_token last; /* that was taken */
-    struct dbr_sql_token next;
-};
-
-static void take(struct cursor *c)
+static void take_operand(struct dbr_operands *c)
 {
-    c->last = c->next;
-    c->next = dbr_sql_token_after(c->next);
-}
-
-static bool is_sign_of(struct dbr_sql_token token, const char *signs)
-{
-    return token.type == DBR_TOKEN_SIGN && strchr(signs, *token.at) != NULL;
-}
-
-/* One token, or all from a bracket to its partner. */
-static void take_group(struct cursor *c)
-{
-    if (dbr_sql_token_is_sign(c->next, '(')) {
-        c->next = dbr_rewrite_closing(c->next);
-    }
-    take(c);
-}
-
-/* Whether an operator can follow. SQLite also takes LIKE and END for names. */
-static bool ends_operand(struct dbr_sql_token token)
-{
-    static const char before_operands[] =
-        "ALL AND AS BETWEEN BY CASE DISTINCT ELSE ESCAPE FROM GLOB HAVING IN INTO IS "
-        "JOIN "
-        "LIMIT NOT ON OR REGEXP RETURNING SELECT SET TABLE THEN UPDATE WHEN WHERE WITH ";
-    return token.type == DBR_TOKEN_SIGN ? is_sign_of(token, ")?")
-                                        : !dbr_rewrite_is_among(token, before_operands);
-}
-
-static void take_case(struct cursor *c)
-{
-    take(c);
-    for (size_t depth = 1; depth > 0 && c->next.type != DBR_TOKEN_END; take_group(c)) {
-        depth += dbr_sql_token_is(c->next, "CASE") ? 1 : 0;
-        depth -= dbr_sql_token_is(c->next, "END") && ends_operand(c->last) ? 1 : 0;
-    }
-}
-
-/* 'it''s', x'00', :name, ?1 and table.column are several tokens. */
-static bool goes_on(const struct cursor *c)
-{
-    bool touches = c->next.at == c->last.at + c->last.len;
-    if (c->next.type == DBR_TOKEN_END) {
-        return false;
-    }
-    if (is_sign_of(c->last, ".:@#") || is_sign_of(c->next, ".")) {
-        return true;
-    }
-    if (c->next.type == DBR_TOKEN_QUOTED) {
-        return touches && (*c->last.at == *c->next.at || dbr_sql_token_is(c->last, "X"));
-    }
-    return touches && is_sign_of(c->last, "?") && *c->next.at >= '0' &&
-           *c->next.at <= '9';
-}
-
-static void take_operand(struct cursor *c)
-{
-    while (is_sign_of(c->next, "+-~") || dbr_sql_token_is(c->next, "NOT")) {
-        take(c);
+    while (dbr_rewrite_is_sign_of(c->next, "+-~") || dbr_sql_token_is(c->next, "NOT")) {
+        dbr_operands_take(c);
     }
     if (dbr_sql_token_is(c->next, "CASE")) {
-        take_case(c);
+        dbr_operands_take_case(c);
     } else {
         do {
-            take_group(c);
-        } while (goes_on(c) || dbr_sql_token_is_sign(c->next, '('));
+            dbr_operands_take_group(c);
+        } while (dbr_operands_go_on(c) || dbr_sql_token_is_sign(c->next, '('));
     }
     while (dbr_rewrite_is_among(c->next, "COLLATE FILTER OVER ")) {
-        take(c);
-        take_group(c);
+        dbr_operands_take(c);
+        dbr_operands_take_group(c);
     }
 }
 
 /* With the operators that bind more tightly than LIKE; <> does not. */
-static void take_expression(struct cursor *c)
+static void take_expression(struct dbr_operands *c)
 {
     take_operand(c);
-    while (is_sign_of(c->next, "|*/%+-&<>") && strncmp(c->next.at, "<>", 2) != 0) {
-        while (is_sign_of(c->next, "|*/%+-&<>=")) {
-            take(c);
+    while (dbr_rewrite_is_sign_of(c->next, "|*/%+-&<>") &&
+           strncmp(c->next.at, "<>", 2) != 0) {
+        while (dbr_rewrite_is_sign_of(c->next, "|*/%+-&<>=")) {
+            dbr_operands_take(c);
         }
         take_operand(c);
     }
@@ -212,48 +154,68 @@ struct open_call {
 
 static struct open_call call_after(struct dbr_sql_token like)
 {
-    struct cursor c = {like, dbr_sql_token_after(like)};
+    struct dbr_operands c = {.last = like, .next = dbr_sql_token_after(like)};
     take_expression(&c);
     const char *escape = dbr_sql_token_is(c.next, "ESCAPE") ? c.next.at : NULL;
     if (escape != NULL) {
-        take(&c);
+        dbr_operands_take(&c);
         take_expression(&c);
     }
     return (struct open_call){escape, c.last.at + c.last.len};
 }
 
 /* The WHERE of a conflict target must be that of its index. */
-static void take_conflict_target(struct cursor *c)
+static void take_conflict_target(struct dbr_operands *c)
 {
     while (c->next.type != DBR_TOKEN_END && !dbr_sql_token_is(c->next, "DO")) {
-        take_group(c);
+        dbr_operands_take_group(c);
     }
 }
 
-int dbr_like_rewrite(struct dbr_rewrite *rewrite, const char **sql)
+static bool is_like(struct dbr_sql_token token)
+{
+    return dbr_sql_token_names(token, "LIKE");
+}
+
+/* Whether the name like(...) is of a table: its columns, and then AS (...). */
+static bool is_table(const struct dbr_operands *c)
+{
+    if (c->expects_name || dbr_rewrite_is_among(c->last, "AS INTO ")) {
+        return true;
+    }
+    struct dbr_sql_token t = dbr_sql_token_after(c->next);
+    do {
+        t = dbr_sql_token_after(dbr_sql_token_after(t));
+    } while (dbr_sql_token_is_sign(t, ','));
+    struct dbr_sql_token as = dbr_sql_token_after(t);
+    struct dbr_sql_token body = dbr_sql_token_after(as);
+    while (dbr_rewrite_is_among(body, "NOT MATERIALIZED ")) {
+        body = dbr_sql_token_after(body);
+    }
+    return dbr_sql_token_is(as, "AS") && dbr_sql_token_is_sign(body, '(');
+}
+
+static int replace_likes(struct dbr_rewrite *rewrite, const char **sql)
 {
     struct open_call calls[DBR_LIKE_MAX_DEPTH];
     size_t n = 0;
-    bool has_operand = false; /* before the next token, or before its NOT */
-    struct cursor c = {.next = dbr_sql_token(dbr_rewrite_is_allowed(*sql) ? *sql : "")};
+    struct dbr_operands c = {.next = dbr_sql_token(*sql)};
     dbr_rewrite_begin(rewrite, *sql);
     while (c.next.type != DBR_TOKEN_END) {
+        struct dbr_operands before = c;
         bool has_target = n == 0 && dbr_sql_token_is(c.last, "ON") &&
                           dbr_sql_token_is(c.next, "CONFLICT");
-        bool is_table = dbr_rewrite_is_among(c.last, "INTO WITH RECURSIVE ");
-        bool is_name = is_sign_of(c.last, ".:@#"); /* even if it is a keyword */
-        take(&c);
+        dbr_operands_take(&c);
         struct dbr_sql_token token = c.last;
-        bool is_like = dbr_sql_token_is(token, "LIKE");
         bool has_bracket = dbr_sql_token_is_sign(c.next, '(');
-        if (is_like && has_operand) {
+        if (dbr_sql_token_is(token, "LIKE") && before.has_operand) {
             if (n == DBR_LIKE_MAX_DEPTH) {
                 return SQLITE_TOOBIG;
             }
             calls[n++] = call_after(token);
             dbr_rewrite_replace(rewrite, token.at, token.len, "GLOB " TO_GLOB "(");
-        } else if (is_like && has_bracket && !is_table) {
-            dbr_rewrite_replace(rewrite, token.at, token.len, CALL);
+        } else if (is_like(token) && has_bracket && !is_table(&before)) {
+            dbr_rewrite_replace(rewrite, token.at, token.len, " " CALL);
         } else if (n > 0 && token.at == calls[n - 1].escape) {
             dbr_rewrite_replace(rewrite, token.at, token.len, ",");
         } else if (has_target && has_bracket) {
@@ -262,9 +224,22 @@ int dbr_like_rewrite(struct dbr_rewrite *rewrite, const char **sql)
         for (; n > 0 && calls[n - 1].end <= token.at + token.len; n--) {
             dbr_rewrite_replace(rewrite, token.at + token.len, 0, ")");
         }
-        if (is_name || !dbr_sql_token_is(token, "NOT")) {
-            has_operand = is_name || (is_like ? !has_operand : ends_operand(token));
-        }
     }
     return dbr_rewrite_end(rewrite, sql);
+}
+
+int dbr_like_rewrite(struct dbr_rewrite *rewrite, const char **sql)
+{
+    struct dbr_rewrite names;
+    const char *text = *sql;
+    dbr_rewrite_begin(rewrite, text);
+    if (!dbr_rewrite_is_allowed(text)) {
+        return SQLITE_OK;
+    }
+    int rc = dbr_column_names_keep(&names, &text, is_like);
+    const char *named = text;
+    rc = rc == SQLITE_OK ? replace_likes(rewrite, &text) : rc;
+    *sql = text != named ? text : *sql;
+    dbr_buf_finish(&names.text);
+    return rc;
 }

@@ -61,6 +61,11 @@ bool dbr_rewrite_is_among(struct dbr_sql_token token, const char *words)
     return false;
 }
 
+bool dbr_rewrite_is_sign_of(struct dbr_sql_token token, const char *signs)
+{
+    return token.type == DBR_TOKEN_SIGN && strchr(signs, *token.at) != NULL;
+}
+
 struct dbr_sql_token dbr_rewrite_closing(struct dbr_sql_token open)
 {
     struct dbr_sql_token token = open;

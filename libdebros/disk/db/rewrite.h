@@ -23,6 +23,7 @@ int dbr_rewrite_end(struct dbr_rewrite *rewrite, const char **sql);
 
 /* `words` are in capitals, with a blank after each. */
 bool dbr_rewrite_is_among(struct dbr_sql_token token, const char *words);
+bool dbr_rewrite_is_sign_of(struct dbr_sql_token token, const char *signs);
 /* The bracket that closes `open`, or END. */
 struct dbr_sql_token dbr_rewrite_closing(struct dbr_sql_token open);
 

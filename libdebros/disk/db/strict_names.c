@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "column_names.h"
 #include "db.h"
 #include "rewrite.h"
 #include "command/token.h"
@@ -85,32 +86,45 @@ static int check_new_column(struct dbr_db *db, struct dbr_sql_token alter)
     return rc;
 }
 
-static bool is_view_or_trigger(struct dbr_sql_token verb)
+static bool creates(struct dbr_sql_token verb, const char *kinds)
 {
     struct dbr_sql_token kind = dbr_sql_token_after(verb);
     if (dbr_sql_token_is(kind, "TEMP") || dbr_sql_token_is(kind, "TEMPORARY")) {
         kind = dbr_sql_token_after(kind);
     }
-    return dbr_sql_token_is(verb, "CREATE") &&
-           (dbr_sql_token_is(kind, "VIEW") || dbr_sql_token_is(kind, "TRIGGER"));
+    return dbr_sql_token_is(verb, "CREATE") && dbr_rewrite_is_among(kind, kinds);
+}
+
+static bool has_double_quotes(struct dbr_sql_token token)
+{
+    return *token.at == '"';
 }
 
 int dbr_strict_names_check(struct dbr_db *db, const char **sql, struct dbr_buf *copy)
 {
-    if (!dbr_db_runs_alone(db) || !dbr_sql_is_strict(*sql) ||
-        !add_with_backticks(copy, *sql)) {
+    if (!dbr_db_runs_alone(db) || !dbr_sql_is_strict(*sql)) {
         return SQLITE_OK;
+    }
+    struct dbr_rewrite names = {0};
+    const char *named = *sql;
+    int rc = creates(dbr_sql_token(named), "VIEW ")
+                 ? dbr_column_names_keep(&names, &named, has_double_quotes)
+                 : SQLITE_OK;
+    bool has_names = rc == SQLITE_OK && add_with_backticks(copy, named);
+    dbr_buf_finish(&names.text);
+    if (!has_names) {
+        return rc;
     }
     if (copy->failed) {
         return SQLITE_NOMEM;
     }
     const char *text = (const char *)copy->data;
     struct dbr_sql_token verb = dbr_sql_token(text);
-    if (is_view_or_trigger(verb)) {
+    if (creates(verb, "VIEW TRIGGER ")) {
         *sql = text;
         return SQLITE_OK;
     }
-    int rc = try_to_prepare(db, text);
+    rc = try_to_prepare(db, text);
     return rc == SQLITE_OK && dbr_sql_token_is(verb, "ALTER") ? check_new_column(db, verb)
                                                               : rc;
 }
