@@ -13,8 +13,8 @@ gateway_groups += {'http': files('gateway.cpp', 'probes.cpp', 'routes.cpp', 'htt
   'http/forward.cpp', 'http/forward_message.cpp', 'http/forwarded.cpp', 'http/json_repair.cpp',
   'http/json_reader.cpp', 'http/json_writer.cpp', 'http/loop.cpp', 'http/refusal.cpp', 'http/request.cpp',
   'http/request_head.cpp', 'http/router.cpp', 'http/seats.cpp', 'http/server.cpp', 'http/setting_file.cpp', 'http/target.cpp')}
-gateway_groups += {'sql': files('sql/errors.cpp', 'sql/session.cpp', 'sql/snapshot_read.cpp',
-  'sql/statement.cpp', 'sql/text.cpp')}
+gateway_groups += {'sql': files('sql/errors.cpp', 'sql/foreign_keys.cpp', 'sql/session.cpp',
+  'sql/snapshot_read.cpp', 'sql/statement.cpp', 'sql/text.cpp')}
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',
   'hrana/condition.cpp', 'hrana/cursor.cpp', 'hrana/fields.cpp', 'hrana/pipeline.cpp',
   'hrana/plan.cpp', 'hrana/queue.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}

@@ -12,6 +12,7 @@ namespace gateway::hrana
 BatchRun::BatchRun(Exchange &exchange, std::shared_ptr<Stream> stream, Plan plan)
     : exchange_(exchange), stream_(std::move(stream)), plan_(std::move(plan))
 {
+    stream_->session->begin_request(plan_.writes);
 }
 
 void BatchRun::start_batch(std::size_t request)

@@ -98,6 +98,13 @@ class Pipeline final : public BatchRun
         if (error_) {
             return true;
         }
+        if (request().type == RequestType::close && stream_->session->must_close()) {
+            stream_->session->close(exchange_, [self = self()](const sql::Outcome &end) {
+                self->error_ = end.error;
+                self->resume();
+            });
+            return false;
+        }
         return request().type == RequestType::sequence   ? advance_sequence()
                : request().type == RequestType::describe ? advance_describe()
                                                          : advance();

@@ -71,9 +71,6 @@ class Decoder
     {
         decode_each(body_, "requests",
                     [this](const json_t *json, std::size_t) { add_request(json); });
-        if (plan_.closes) {
-            refuse_lost_switches();
-        }
         return std::move(plan_);
     }
 
@@ -85,12 +82,6 @@ class Decoder
     }
 
   private:
-    // A PRAGMA foreign_keys = OFF that no statement has used yet.
-    struct Switch {
-        std::size_t request;
-        std::optional<std::size_t> step; // none in a sequence
-    };
-
     const StoredSql &stored() const
     {
         return plan_.stored ? *plan_.stored : stored_before_;
@@ -178,7 +169,7 @@ class Decoder
         Error error = statement.text->n_statements == 1
                           ? sql::bind(statement, named, sql::UnusedName::refused)
                           : Error();
-        note(*statement.text, plan_.steps.size());
+        note(*statement.text);
         plan_.steps.push_back(
             {std::move(condition), !json_is_false(wants_rows), std::move(error)});
         plan_.statements.push_back(std::move(statement));
@@ -208,7 +199,7 @@ class Decoder
         for (auto one = sql::take_statement(rest); !one.empty();
              one = sql::take_statement(rest)) {
             count_statement();
-            note(*sql::parse(one), std::nullopt);
+            note(*sql::parse(one));
         }
     }
 
@@ -266,38 +257,15 @@ class Decoder
         }
     }
 
-    void note(const sql::Text &text, std::optional<std::size_t> step)
+    void note(const sql::Text &text)
     {
         plan_.may_leave_state |= leaves_state(text);
-        bool is_about_keys =
-            (text.kind == sql::Kind::set || text.kind == sql::Kind::get) &&
-            text.setting == sql::Setting::foreign_keys;
-        if (text.switches_foreign_keys(false)) {
-            unused_switches_.push_back({plan_.requests.size() - 1, step});
-        } else if (is_about_keys || (text.kind == sql::Kind::ordinary &&
-                                     text.n_statements == 1 && text.verb != "PRAGMA")) {
-            unused_switches_.clear();
-        }
-    }
-
-    // The client thinks that its next DROP TABLE, in another stream, deletes no other
-    // rows. drizzle-kit does that with the dialect sqlite.
-    void refuse_lost_switches()
-    {
-        for (const Switch &lost : unused_switches_) {
-            (lost.step ? plan_.steps[*lost.step].error
-                       : plan_.requests[lost.request].error) = {
-                DEBROS_ESQL, 1,
-                "PRAGMA foreign_keys = OFF would have no effect, because its stream is "
-                "closed next: send it with the statements that need it, as migrate() "
-                "does. In drizzle-kit, use the dialect turso"};
-        }
+        plan_.writes |= text.writes;
     }
 
     const json_t *body_;
     Plan plan_;
     const StoredSql &stored_before_;
-    std::vector<Switch> unused_switches_;
     std::size_t n_statements_ = 0;
     std::size_t n_sequence_bytes_ = 0;
 };

@@ -48,6 +48,7 @@ struct Plan {
     std::vector<sql::Statement> statements; // one for each step
     std::optional<StoredSql> stored;        // after all requests, if they change it
     bool closes = false;
+    bool writes = false;
     // Some statement begins a transaction or changes a setting.
     bool may_leave_state = false;
     std::size_t footprint = 0;  // about the memory that it takes

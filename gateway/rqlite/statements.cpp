@@ -72,7 +72,7 @@ sql::Options session_options(const Options &options, Endpoint endpoint)
                       (options.timeout == 0 || options.db_timeout < options.timeout);
     return {options.level, options.freshness,
             is_shorter ? options.db_timeout : options.timeout,
-            endpoint == Endpoint::query};
+            endpoint == Endpoint::query, true};
 }
 
 // It lives in the callback of its running call.
@@ -88,8 +88,8 @@ class Run : public std::enable_shared_from_this<Run>
           session_(std::make_shared<sql::Session>(exchange,
                                                   session_options(options, endpoint)))
     {
-        for (std::size_t i = 0; i < all().size(); i++) {
-            end_of_writes_ = all()[i].text->writes ? i + 1 : end_of_writes_;
+        for (const sql::Statement &statement : all()) {
+            writes_ |= statement.text->writes;
         }
     }
 
@@ -144,20 +144,6 @@ class Run : public std::enable_shared_from_this<Run>
         finish();
     }
 
-    // The setting ends with the request. A client that relies on it in its next request
-    // would lose rows by a DROP TABLE.
-    bool is_lost_setting(std::size_t at) const
-    {
-        return all()[at].text->switches_foreign_keys(false) && at >= end_of_writes_;
-    }
-
-    static Error lost_setting()
-    {
-        return {DEBROS_EINVAL, 0,
-                "PRAGMA foreign_keys = OFF ends with its request: send it together with "
-                "the statements that need it"};
-    }
-
     // ---- With the flag `transaction`
 
     void run_transaction()
@@ -166,13 +152,6 @@ class Run : public std::enable_shared_from_this<Run>
         for (std::size_t i = 0; i < items.size(); i++) {
             if (items[i].error) {
                 report_.fail_transaction(i, items[i].error);
-                finish();
-                return;
-            }
-        }
-        for (std::size_t at = 0; at < all().size(); at++) {
-            if (is_lost_setting(at)) {
-                report_.fail_transaction(item_of(at), lost_setting());
                 finish();
                 return;
             }
@@ -204,7 +183,7 @@ class Run : public std::enable_shared_from_this<Run>
     {
         if (outcome.error) {
             report_.fail_transaction(outcome.failed > 0 ? item_of(outcome.failed - 1) : 0,
-                                     in_rqlite_words(outcome.error, end_of_writes_ > 0));
+                                     in_rqlite_words(outcome.error, writes_));
         } else {
             add_results(outcome);
         }
@@ -232,9 +211,6 @@ class Run : public std::enable_shared_from_this<Run>
 
     void go_on()
     {
-        while (report_.next() < all().size() && is_lost_setting(report_.next())) {
-            report_.add_error(lost_setting());
-        }
         if (report_.is_full()) {
             report_.leave_out_rest("the answer is too large");
         } else if (exchange_.context().is_stopping && report_.next() > 0) {
@@ -376,6 +352,19 @@ class Run : public std::enable_shared_from_this<Run>
                                "ended before a COMMIT"});
         }
         session_->roll_back();
+        if (session_->must_close()) {
+            session_->close(exchange_, then(&Run::reply));
+        } else {
+            reply({});
+        }
+    }
+
+    void reply(const sql::Outcome &closed)
+    {
+        if (Error error = closed.error) {
+            error.message.insert(0, writes_ ? "the writes before it have run, but " : "");
+            report_.fail_last(std::move(error));
+        }
         if (options_.queue) {
             auto now = std::chrono::system_clock::now().time_since_epoch();
             sequence_ = std::max<std::uint64_t>(
@@ -392,8 +381,8 @@ class Run : public std::enable_shared_from_this<Run>
     std::uint64_t &sequence_;
     Report report_;
     std::shared_ptr<sql::Session> session_;
-    sql::Statement own_;            // not one of the client
-    std::size_t end_of_writes_ = 0; // no statement from here on writes
+    sql::Statement own_; // not one of the client
+    bool writes_ = false;
     bool has_snapshot_ = false;
     Clock::time_point sent_;
     Deferred deferred_ = Deferred::unknown;

@@ -148,6 +148,10 @@ void Session::drive(Exchange &exchange, Step step, const Statement *statements, 
             sent_.back().n_params = statements[i].values.size();
         }
     }
+    marked_ = foreign_keys_.marked(step_);
+    if (!marked_.empty()) {
+        sent_[step_.before.size()].sql = marked_.c_str();
+    }
     debros_sql req{};
     req.base.timeout = options_.timeout == 0 && step_.changes_schema ? DEBROS_NO_DEADLINE
                                                                      : options_.timeout;
@@ -197,9 +201,56 @@ void Session::take(Exchange &exchange, const debros_sql &sent, Error error,
     }
 }
 
+void Session::send_own(Exchange &exchange, const char *sql, Done done)
+{
+    sent_ = {{sql, nullptr, 0}};
+    debros_sql req{};
+    req.base.timeout = options_.timeout;
+    req.ns = ns_.c_str();
+    req.statements = sent_.data();
+    req.n_statements = 1;
+    exchange.call<debros_sql>(
+        options_.only_reads ? debros_sql_query : debros_sql_run, req,
+        [self = shared_from_this(), done = std::move(done)](const debros_sql &sent,
+                                                            const Error &error) {
+            done(error ? Outcome{error, nullptr, 0, 1} : Outcome{{}, sent.results, 1});
+        });
+}
+
+void Session::remember(Exchange &exchange, bool is_on, Done done)
+{
+    send_own(exchange, foreign_keys_.remember(is_on),
+             [this, is_on, done = std::move(done)](const Outcome &outcome) {
+                 // If an ON is lost, rows only stay.
+                 Error error =
+                     is_on ? Error()
+                           : foreign_keys_.error_of_off(outcome.error, request_writes_);
+                 done(error ? Outcome{error, nullptr, 0, 1} : Outcome{{}, &no_rows, 1});
+             });
+}
+
+void Session::close(Exchange &exchange, Done done)
+{
+    remember(exchange, foreign_keys_.last_word().value_or(true), std::move(done));
+}
+
 void Session::run(Exchange &exchange, const Statement &statement, Done done)
 {
-    drive(exchange, machine_.run(statement.text), &statement, std::move(done));
+    const Text &text = *statement.text;
+    Step step = machine_.run(statement.text);
+    bool is_of_keys = !step.error && text.setting == Setting::foreign_keys;
+    if (!step.error) {
+        foreign_keys_.note(text, in_transaction());
+    }
+    if (is_of_keys && text.kind == Kind::set && !in_transaction() &&
+        !options_.is_of_rqlite) {
+        remember(exchange, text.is_on, std::move(done));
+    } else if (is_of_keys && text.kind == Kind::get && step.value != 0 &&
+               foreign_keys_.question() != nullptr) {
+        send_own(exchange, foreign_keys_.question(), std::move(done));
+    } else {
+        drive(exchange, std::move(step), &statement, std::move(done));
+    }
 }
 
 void Session::run_together(Exchange &exchange, const Statement *statements, std::size_t n,
@@ -209,6 +260,7 @@ void Session::run_together(Exchange &exchange, const Statement *statements, std:
     bool writes = false;
     for (std::size_t i = 0; i < n; i++) {
         writes |= texts.emplace_back(statements[i].text)->writes;
+        foreign_keys_.note(*statements[i].text, true);
     }
     Step step = machine_.run_together(std::move(texts));
     if (step.error || writes || (n == 1 && statements->text->kind == Kind::ordinary)) {

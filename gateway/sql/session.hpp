@@ -1,6 +1,7 @@
 // Drives a session (session/session.hpp) for the HTTP requests of one stream.
 #pragma once
 #include "gateway/http/exchange.hpp"
+#include "gateway/sql/foreign_keys.hpp"
 #include "gateway/sql/statement.hpp"
 #include "session/session.hpp"
 
@@ -25,6 +26,7 @@ struct Options {
     debros_msec timeout = 0;
     // A write gets EINVAL with DEBROS_REASON_STATEMENT_WRITES.
     bool only_reads = false;
+    bool is_of_rqlite = false; // see foreign_keys.hpp
 };
 
 using Counters = session::Counters;
@@ -66,11 +68,19 @@ class Session : public std::enable_shared_from_this<Session>
     void describe(Exchange &exchange, const SharedText &text, Done done);
     // Ends the transaction, if there is one. No call may be running.
     void roll_back();
-    // While this is set, DROP TABLE runs without foreign keys.
-    void keep_child_rows(bool keeps)
+    // Call it for each request of Hrana. If the request writes, it needs no other stream
+    // to use its PRAGMA foreign_keys = OFF.
+    void begin_request(bool writes)
     {
-        machine_.keep_child_rows(keeps);
+        request_writes_ = writes;
     }
+    // Whether close() has work to do.
+    bool must_close() const
+    {
+        return foreign_keys_.last_word().has_value();
+    }
+    // After roll_back(): lets the cluster remember the last PRAGMA foreign_keys.
+    void close(Exchange &exchange, Done done);
 
     bool in_transaction() const
     {
@@ -111,6 +121,9 @@ class Session : public std::enable_shared_from_this<Session>
     // `statements` has the values for the texts of the step; null: there are none.
     void drive(Exchange &exchange, session::Step step, const Statement *statements,
                Done done);
+    // Sends a statement that the machine does not know. `sql` must stay valid.
+    void send_own(Exchange &exchange, const char *sql, Done done);
+    void remember(Exchange &exchange, bool is_on, Done done);
     Submit submit_of(const session::Step &step);
     void take(Exchange &exchange, const debros_sql &sent, Error error, const Done &done);
     void roll_back_for(const session::Step &step);
@@ -119,7 +132,10 @@ class Session : public std::enable_shared_from_this<Session>
     std::string ns_;
     Options options_;
     session::Session machine_;
+    ForeignKeys foreign_keys_{options_.is_of_rqlite};
+    bool request_writes_ = false;
     debros_tx tx_ = 0;
+    std::string marked_;                 // the first text of the running call
     session::Step step_;                 // of the running call,
     std::vector<debros_statement> sent_; // and its statements
 };

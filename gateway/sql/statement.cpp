@@ -72,6 +72,9 @@ Error bind(Statement &statement, const std::vector<NamedValue> &named, UnusedNam
 {
     const Text &text = *statement.text;
     std::size_t n_plain = statement.values.size();
+    if (text.verb == "EXPLAIN" && n_plain == 0 && named.empty()) {
+        return {};
+    }
     if (named.empty() || n_plain > text.n_parameters) {
         return n_plain == text.n_parameters ? Error() : wrong_count(text, n_plain);
     }

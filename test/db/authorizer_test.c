@@ -39,8 +39,6 @@ static const struct refusal refusals[] = {
      "statement 1: PRAGMA data_version is not allowed: the store decides its settings"},
     {"SELECT count(*) FROM pragma_data_version",
      "statement 1: pragma_data_version is not allowed: it tells about this replica only"},
-    {"SELECT * FROM pragma_page_count",
-     "statement 1: pragma_page_count is not allowed: it tells about this replica only"},
     {"SELECT load_extension('x')",
      "statement 1: load_extension is not allowed: it reaches outside the database"},
     {"CREATE TEMP TABLE x(a)",

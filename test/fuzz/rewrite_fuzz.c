@@ -3,7 +3,9 @@
 
 #include "base/alloc.h"
 #include "db/catalog.h"
+#include "db/column_names.h"
 #include "db/like.h"
+#include "db/orphans.h"
 #include "fuzz.h"
 #include "command/like_mark.h"
 
@@ -36,6 +38,21 @@ static void hide_tables(const char *text)
     dbr_assert(sqlite3_close(sql) == SQLITE_OK);
 }
 
+static bool is_any(struct dbr_sql_token token)
+{
+    return token.len > 0;
+}
+
+static void name_columns(const char *text)
+{
+    struct dbr_rewrite rewrite;
+    size_t len = strlen(text);
+    dbr_assert(dbr_orphans_last_name(text).len <= len);
+    dbr_assert(dbr_column_names_keep(&rewrite, &text, is_any) == SQLITE_OK);
+    dbr_assert(strlen(text) <= 6 * len);
+    dbr_buf_finish(&rewrite.text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = dbr_calloc(1, size + 1);
@@ -45,6 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     mark_and_rewrite(text);
     hide_tables(text);
+    name_columns(text);
     dbr_free(text);
     return 0;
 }

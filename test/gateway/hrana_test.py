@@ -397,6 +397,20 @@ class Hrana(GatewayCase):
         result = self.db.result(execute("SELECT changes() FROM t"))
         self.assertEqual((result["cols"][0]["name"], rows_of(result)), ("changes()", [(0,)]))
 
+    def test_explain_needs_no_values(self) -> None:
+        plan = self.db.rows("EXPLAIN QUERY PLAN DELETE FROM t WHERE v = ? AND id > :id")
+        self.assertIn("SEARCH t", plan[0][3])
+        with self.fails("2 parameters"):
+            self.db.rows("EXPLAIN SELECT ?, ?", 1)
+
+    def test_a_pragma_is_also_a_table(self) -> None:
+        for begin in "BEGIN", "BEGIN IMMEDIATE":
+            self.db.run(begin)
+            for name in "page_count", "page_size", "freelist_count", "quick_check":
+                table = self.db.rows(f"SELECT * FROM pragma_{name}()")
+                self.assertEqual(table, self.db.rows(f"PRAGMA {name}"))
+            self.db.run("COMMIT")
+
     def test_settings_last(self) -> None:
         self.db.send(sequence(FAMILY))
         self.db.run("PRAGMA case_sensitive_like = 1")
@@ -408,7 +422,7 @@ class Hrana(GatewayCase):
         self.assertEqual(self.db.value("PRAGMA defer_foreign_keys"), 0)
         self.assertEqual(self.db.value("PRAGMA foreign_keys"), 0)
         with self.fails("FOREIGN KEY"):
-            self.db.run("DROP TABLE a")
+            self.db.run("DELETE FROM a")
         self.db.run(ON, "DELETE FROM a WHERE id = 2")
         self.assertEqual(self.db.value("SELECT count(*) FROM child"), 1)
 
@@ -433,17 +447,6 @@ class Hrana(GatewayCase):
             self.db.run("INSERT INTO child VALUES (5, 5)")
         self.db.run(*rebuild("b"), "DELETE FROM a", "COMMIT")
         self.assertEqual(self.db.rows("SELECT * FROM child"), [])
-
-    def test_foreign_keys_off_before_close_is_refused(self) -> None:
-        values = ("=0", " = false", "=no", "='off'", '("OFF")', "(0)", "=-1", "=00", "=what")
-        forms = [f"PRAGMA foreign_keys{value}" for value in values]
-        forms += ['pragma main."Foreign_Keys"/**/= off; --', f"\ufeff-- x\n{OFF}"]
-        lone: list[Json] = [*map(execute, forms), sequence(f"{OFF}; PRAGMA journal_mode=WAL;")]
-        for request in *lone, batch(OFF), transaction(OFF):
-            answer = self.db.try_send(request, {"type": "get_autocommit"}, CLOSE)
-            self.assertIn("would have no effect", answer.text, request)
-        self.db.send(execute(ON), CLOSE)
-        self.db.send(execute(OFF), execute("DELETE FROM t"), CLOSE)
 
     # ---- Streams
 

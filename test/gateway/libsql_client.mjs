@@ -48,7 +48,6 @@ test('migrate() keeps the rows that refer to a rebuilt table', async () => {
     'DROP TABLE t',
     'ALTER TABLE copy RENAME TO t']);
   assert.equal(await count('child'), 1);
-  await assert.rejects(db.execute('PRAGMA foreign_keys=OFF'), /would have no effect/);
 });
 
 test('a wrong token is refused', async () => {

@@ -7,6 +7,7 @@ foreach name : [
   'admin',
   'balancer',
   'console',
+  'foreign_keys',
   'groups',
   'hrana',
   'manual',

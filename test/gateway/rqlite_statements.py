@@ -158,15 +158,6 @@ class StatementTests(RqliteCase):
         self.assertEqual([bool(error) for error in errors], [0, 0, 1, 1, 0, 0])
         self.assertEqual(self.rows("SELECT id FROM t"), [[2]])
 
-    def test_foreign_keys_stay_off_only_in_their_request(self) -> None:
-        off = "PRAGMA foreign_keys = OFF"
-        self.execute(TABLE, "CREATE TABLE c(t REFERENCES t ON DELETE CASCADE)", insert(1))
-        self.execute("INSERT INTO c VALUES (1)")
-        for path in ("/db/execute", "/db/execute?transaction", "/db/query"):
-            self.assertIn("ends with its request", self.errors(path, [off])[0] or "")
-        self.execute(off, "BEGIN", "DROP TABLE t", TABLE, insert(1), "COMMIT")
-        self.assertEqual(self.rows("SELECT * FROM c"), [[1]])
-
     def test_errors_of_the_cluster_are_items(self) -> None:
         self.execute(TABLE)
         reader = self.token(self.ns, "reader")

@@ -203,18 +203,6 @@ class Engines(unittest.TestCase):
                     db.exec_driver_sql(sql)
             self.assertEqual(sa.inspect(engine).get_table_names(), left)
 
-    def test_a_parent_can_be_dropped_first(self) -> None:
-        """This needs a transaction."""
-        engine = self._engine("sqlite+debros")
-        with self.assertWarnsRegex(UserWarning, "call commit"), engine.connect() as db:
-            db.connection.executescript(TABLES)
-            for sql in ("SELECT 1", "VACUUM", "DROP TABLE parent"):
-                db.exec_driver_sql(sql)
-        with engine.begin() as db:
-            db.exec_driver_sql("DROP TABLE parent")
-            db.exec_driver_sql("DROP TABLE child")
-        self.assertEqual(sa.inspect(engine).get_table_names(), [])
-
     def test_large_rows_in_one_flush(self) -> None:
         """They do not fit into one INSERT."""
         key = sa.Column("id", sa.Integer, primary_key=True)

@@ -81,7 +81,9 @@ static bool is_local_table(const struct dbr_db *db, const char *name)
                                              strcasecmp(pragma, "quick_check") == 0)) {
             return false;
         }
-        return !is_open_pragma(pragma) || is_one_of(pragma, pragmas, DBR_COUNT(pragmas));
+        /* Each replica runs an entry of statements, on pages of its own. */
+        return !is_open_pragma(pragma) ||
+               (!dbr_db_runs_alone(db) && is_one_of(pragma, pragmas, DBR_COUNT(pragmas)));
     }
     return is_one_of(name, names, DBR_COUNT(names));
 }
@@ -271,7 +273,10 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     case SQLITE_READ:
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
-    case SQLITE_DELETE:
+    case SQLITE_DELETE: /* also for DROP TABLE */
+        if (action != SQLITE_READ) {
+            dbr_orphans_see_write(&db->script.orphans, a);
+        }
         return check_names(db, a, NULL);
     case SQLITE_ANALYZE:
     case SQLITE_REINDEX:

@@ -22,6 +22,7 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_PAGED_SET] = "INSERT INTO _debros_meta VALUES(2, 3, 0)",
     [DBR_BUILTIN_FILLED_SET] = "UPDATE _debros_meta SET applied = ?1 WHERE id = 2",
     [DBR_BUILTIN_PAGED_CLEAR] = "DELETE FROM _debros_meta WHERE id = 2",
+    [DBR_BUILTIN_KEYS_OFF] = "SELECT format, applied FROM _debros_meta WHERE id = ?1",
     [DBR_BUILTIN_REQUEST_LAST] = "SELECT seq + count - 1 FROM _debros_requests WHERE "
                                  "client = ?1 ORDER BY seq DESC LIMIT 1",
     [DBR_BUILTIN_REQUEST_FIND] =

@@ -189,6 +189,12 @@ static int refuse_count(struct dbr_run *out, bool has_more)
                          : "the text holds no statement");
 }
 
+static int refuse_write(struct dbr_run *out)
+{
+    return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES,
+                "this statement writes: use exec");
+}
+
 /* 0 and a bound statement. */
 static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *statement, sqlite3_stmt **stmt)
@@ -197,10 +203,14 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (check_text(out, db, vfs, statement) != 0) {
         return out->err;
     }
-    int rc = db->kv.is_named && db->kind == DBR_DB_APPLIER ? dbr_kv_make(db) : SQLITE_OK;
+    const char *sql = statement->sql;
+    db->refusal[0] = '\0';
+    int rc = !db->kv.is_named             ? dbr_foreign_keys_choose(db, &sql)
+             : db->kind == DBR_DB_APPLIER ? dbr_kv_make(db)
+                                          : SQLITE_OK;
     rc = rc == SQLITE_OK ? dbr_dates_read_params(db, statement) : rc;
     if (rc == SQLITE_OK) {
-        rc = dbr_db_prepare(db, statement->sql, stmt, &more);
+        rc = dbr_db_prepare(db, sql, stmt, &more);
     }
     if (db->kv.is_named && db->kind == DBR_DB_READER && rc == SQLITE_ERROR) {
         const char *plain = dbr_kv_plain(statement->sql);
@@ -221,15 +231,16 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
         return refuse_count(out, more);
     }
     size_t needed = (size_t)sqlite3_bind_parameter_count(*stmt);
-    if (needed != statement->n_params) {
+    bool needs_none = statement->n_params == 0 && dbr_db_runs_alone(db) &&
+                      sqlite3_stmt_isexplain(*stmt) != 0;
+    if (needed != statement->n_params && !needs_none) {
         return fail(out, DEBROS_EINVAL, DEBROS_REASON_PARAMETER_COUNT,
                     "%zu parameter%s given, %zu needed", statement->n_params,
                     statement->n_params == 1 ? "" : "s", needed);
     }
     if (db->kind == DBR_DB_READER && !sqlite3_stmt_readonly(*stmt) &&
         sqlite3_stmt_isexplain(*stmt) == 0 && !dbr_pragma_has_no_value(statement->sql)) {
-        return fail(out, DEBROS_EINVAL, DEBROS_REASON_STATEMENT_WRITES,
-                    "this statement writes: use exec");
+        return refuse_write(out);
     }
     rc = bind(*stmt, statement);
     if (rc != SQLITE_OK) {
@@ -268,6 +279,15 @@ static int run_word(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs)
 {
     const char *wrong = NULL;
     int rc = dbr_script_do(db, &wrong);
+    if (db->script.word == DBR_SCRIPT_REMEMBER && rc == SQLITE_READONLY) {
+        return refuse_write(out);
+    }
+    if (db->script.word == DBR_SCRIPT_REMEMBER && rc == SQLITE_CONSTRAINT) {
+        return fail(out, DEBROS_ELIMIT, 0,
+                    "%d keys have turned foreign keys off in this namespace within an "
+                    "hour: use one of them, or wait",
+                    DBR_FOREIGN_KEYS_MAX_CALLERS);
+    }
     return wrong != NULL     ? fail(out, DEBROS_ESQL, SQLITE_ERROR, "%s", wrong)
            : rc != SQLITE_OK ? explain(out, db, vfs, rc)
                              : 0;
@@ -445,7 +465,8 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
         return run_raw(out, db, vfs, statement, rows);
     }
     if (may_write_shadows(db) &&
-        strncmp(asked.sql, DBR_SHADOW_INSERT, strlen(DBR_SHADOW_INSERT)) == 0) {
+        strncmp(dbr_sql_skip_blanks(asked.sql), DBR_SHADOW_INSERT,
+                strlen(DBR_SHADOW_INSERT)) == 0) {
         return run_shadow_insert(out, db, vfs, &asked, rows);
     }
     dbr_vfs_hold_reader_time(true);

@@ -159,7 +159,9 @@ int dbr_script_pragma(struct dbr_db *db, const char *name, const char *value)
                                                                : SQLITE_DENY;
     }
     script->is_on = is_on(value);
-    if (!script->is_one && script->is_on != (word == DBR_SCRIPT_FOREIGN_KEYS)) {
+    if (word == DBR_SCRIPT_FOREIGN_KEYS && script->marks.remembers) {
+        word = DBR_SCRIPT_REMEMBER;
+    } else if (!script->is_one && script->is_on != (word == DBR_SCRIPT_FOREIGN_KEYS)) {
         return SQLITE_DENY;
     }
     script->word = word; /* so it is not kept prepared, as something that does nothing */
@@ -196,8 +198,9 @@ int dbr_script_savepoint(struct dbr_db *db, const char *word, const char *name)
 void dbr_script_alter(struct dbr_db *db, const char *table)
 {
     if (db->script.is_known && strncmp(table, "_load_", 6) == 0) {
-        db->script.unchecked = true;
+        db->script.orphans.are_possible = db->script.orphans.are_anywhere = true;
     }
+    dbr_orphans_see_alter(&db->script.orphans, table);
 }
 
 bool dbr_script_is_alone(const struct dbr_sql_transaction *transaction)
@@ -223,6 +226,27 @@ static bool is_loading(const struct dbr_sql_transaction *transaction)
     return true;
 }
 
+/* Settings, and then one DROP or RENAME TO. */
+static bool is_step_of_rebuild(const struct dbr_sql_transaction *transaction)
+{
+    size_t i = 0;
+    while (i < transaction->n_statements &&
+           dbr_sql_token_is(dbr_sql_token(transaction->statements[i].sql), "PRAGMA")) {
+        i++;
+    }
+    if (i + 1 != transaction->n_statements) {
+        return false;
+    }
+    struct dbr_sql_token token = dbr_sql_token(transaction->statements[i].sql);
+    if (!dbr_sql_token_is(token, "ALTER")) {
+        return dbr_sql_token_is(token, "DROP");
+    }
+    while (token.type != DBR_TOKEN_END && !dbr_sql_token_is(token, "TO")) {
+        token = dbr_sql_token_after(token);
+    }
+    return token.type != DBR_TOKEN_END;
+}
+
 static void set_option(struct dbr_db *db, int setting, bool on)
 {
     (void)sqlite3_db_config(db->sql, setting, (int)on, NULL);
@@ -235,19 +259,18 @@ void dbr_script_begin(struct dbr_db *db, const struct dbr_sql_transaction *trans
                                      .is_one = is_known && transaction->n_statements > 1,
                                      .is_loading = is_known && !db->is_restricted &&
                                                    is_loading(transaction)};
-    if (db->script.is_loading) {
-        set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, false);
-    }
+    db->script.is_step = is_step_of_rebuild(transaction);
+    db->script.orphans.are_anywhere = db->proposes == 0; /* as old entries have run */
 }
 
 void dbr_script_end(struct dbr_db *db)
 {
-    if (db->script.is_one || db->script.is_loading) {
-        set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, true);
+    if (db->script.is_one) {
         set_option(db, SQLITE_DBCONFIG_LEGACY_ALTER_TABLE, false);
     }
     db->script.is_one = db->script.is_loading = db->script.has_temp = false;
     db->script.is_case_sensitive = false;
+    db->script.keys = DBR_KEYS_ON;
 }
 
 static int go_back(struct dbr_db *db)
@@ -262,6 +285,7 @@ static int go_back(struct dbr_db *db)
 void dbr_script_note(struct dbr_db *db, const char *sql)
 {
     db->script.asked_for_keys = db->script.is_one && dbr_pragma_asks(sql, "FOREIGN_KEYS");
+    dbr_orphans_note(&db->script.orphans, sql);
 }
 
 static enum dbr_script_keys keys_after_off(const struct dbr_script *script)
@@ -282,18 +306,18 @@ static enum dbr_script_keys keys_after_on(const struct dbr_script *script)
                                                               : script->keys;
 }
 
-/* PRAGMA foreign_keys itself would do nothing in the transaction of the store. */
 static void switch_keys(struct dbr_db *db)
 {
     struct dbr_script *script = &db->script;
-    bool is_on = script->is_on;
-    if (db->proposes != 0) { /* entries of statements must run as they did */
-        script->keys = is_on ? keys_after_on(script) : keys_after_off(script);
-        is_on = script->keys == DBR_KEYS_ON;
+    if (db->proposes == 0) { /* entries of statements must run as they did */
+        script->keys = script->is_on ? DBR_KEYS_ON : DBR_KEYS_OFF;
+    } else {
+        script->keys = script->is_on ? keys_after_on(script) : keys_after_off(script);
     }
-    set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, is_on);
-    script->ignored_on = script->ignored_on || is_on != script->is_on;
-    script->unchecked = script->unchecked || !is_on;
+    if (script->keys != DBR_KEYS_ON) {
+        script->ignored_on = script->ignored_on || script->is_on;
+        dbr_orphans_watch(db);
+    }
 }
 
 /* What the COMMIT or ROLLBACK of a script does to the settings. */
@@ -303,7 +327,6 @@ static int end_transaction(struct dbr_db *db)
     script->has_begun = false;
     if (script->keys == DBR_KEYS_ENDING) {
         script->keys = DBR_KEYS_ON;
-        set_option(db, SQLITE_DBCONFIG_ENABLE_FKEY, true);
     }
     script->keys = script->keys == DBR_KEYS_ON ? DBR_KEYS_ON : DBR_KEYS_OFF;
     bool defers = script->defers;
@@ -339,7 +362,7 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
         return SQLITE_OK;
     case DBR_SCRIPT_DEFER_FOREIGN_KEYS:
         /* Switched off, it forgets which references are open. */
-        script->unchecked = true;
+        dbr_orphans_watch(db);
         script->defers = script->is_on && db->proposes != 0;
         return dbr_builtin_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
                                                   : "PRAGMA defer_foreign_keys = OFF");
@@ -349,6 +372,8 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
     case DBR_SCRIPT_CASE_SENSITIVE_LIKE:
         script->is_case_sensitive = script->is_on && script->is_one;
         return SQLITE_OK;
+    case DBR_SCRIPT_REMEMBER:
+        return dbr_foreign_keys_remember(db, script->is_on);
     case DBR_SCRIPT_NONE:
         break;
     }
@@ -357,55 +382,6 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
 
 /* ---- What is left at the end ---------------------------------------------------------
  */
-
-/* The first row of `table` that refers to none. */
-static int check_table(struct dbr_db *db, sqlite3_stmt *check, const char *table,
-                       char *words, int size)
-{
-    (void)sqlite3_bind_text(check, 1, table, -1, SQLITE_TRANSIENT);
-    int rc = dbr_builtin_step(db, check);
-    if (rc == SQLITE_ROW) {
-        bool has_id = sqlite3_column_type(check, 0) != SQLITE_NULL;
-        (void)snprintf(
-            words, (size_t)size,
-            "FOREIGN KEY constraint failed: row %.24s of %.100s refers to a row "
-            "of %.100s that is not there%s",
-            has_id ? (const char *)sqlite3_column_text(check, 0) : "?", table,
-            (const char *)sqlite3_column_text(check, 1),
-            db->script.ignored_on
-                ? " (PRAGMA foreign_keys = ON has no effect inside a transaction)"
-                : "");
-    }
-    (void)sqlite3_reset(check);
-    return rc;
-}
-
-/* Tables by their names: the same one is named on each replica. */
-static int check_references(struct dbr_db *db, char *words, int size)
-{
-    sqlite3_stmt *tables = NULL;
-    sqlite3_stmt *check = NULL;
-    db->trusted = true;
-    int rc = sqlite3_prepare_v2(db->sql,
-                                "SELECT name FROM sqlite_schema WHERE type = 'table' AND "
-                                "sql LIKE '%references%' AND name NOT GLOB '_load_*' "
-                                "ORDER BY name",
-                                -1, &tables, NULL);
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_prepare_v2(
-            db->sql, "SELECT \"rowid\", parent FROM pragma_foreign_key_check(?1)", -1,
-            &check, NULL);
-    }
-    db->trusted = false;
-    while (rc == SQLITE_OK && (rc = dbr_builtin_step(db, tables)) == SQLITE_ROW) {
-        const char *table = (const char *)sqlite3_column_text(tables, 0);
-        rc = table == NULL ? SQLITE_NOMEM : check_table(db, check, table, words, size);
-        rc = rc == SQLITE_DONE ? SQLITE_OK : rc;
-    }
-    (void)sqlite3_finalize(check);
-    (void)sqlite3_finalize(tables);
-    return rc == SQLITE_DONE || rc == SQLITE_ROW ? SQLITE_OK : rc;
-}
 
 int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size)
 {
@@ -416,7 +392,9 @@ int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size)
                        "BEGIN without COMMIT: the end of the script is missing");
         return SQLITE_OK;
     }
-    if (!db->script.unchecked) {
+    const struct dbr_orphans *orphans = &db->script.orphans;
+    bool has_changes = orphans->n_changed > 0 && !db->script.is_step;
+    if (!orphans->are_possible || !(has_changes || orphans->are_anywhere)) {
         return SQLITE_OK;
     }
     int rc = sqlite3_table_column_metadata(db->sql, "main", DBR_SCRIPT_RESTORING, NULL,
@@ -424,7 +402,7 @@ int dbr_script_check(struct dbr_db *db, int *reason, char *words, int size)
     if (rc != SQLITE_ERROR) { /* the table is there, or nobody knows */
         return rc;
     }
-    rc = check_references(db, words, size);
+    rc = dbr_orphans_find(db, words, size);
     *reason = SQLITE_CONSTRAINT_FOREIGNKEY;
     if (rc == SQLITE_ERROR) { /* foreign key mismatch */
         (void)snprintf(words, (size_t)size, "%.200s", sqlite3_errmsg(db->sql));

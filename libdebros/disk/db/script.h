@@ -10,6 +10,9 @@
 
 #include <stdbool.h>
 
+#include "foreign_keys.h"
+#include "orphans.h"
+
 struct dbr_db;
 struct dbr_sql_transaction;
 
@@ -26,6 +29,7 @@ enum dbr_script_word {
     DBR_SCRIPT_COMMIT,
     DBR_SCRIPT_ROLLBACK,
     DBR_SCRIPT_FOREIGN_KEYS,
+    DBR_SCRIPT_REMEMBER, /* the same for later requests: see foreign_keys.h */
     DBR_SCRIPT_DEFER_FOREIGN_KEYS,
     DBR_SCRIPT_LEGACY_ALTER_TABLE,
     DBR_SCRIPT_CASE_SENSITIVE_LIKE
@@ -55,7 +59,9 @@ struct dbr_script {
     bool has_begun;
     bool is_case_sensitive; /* LIKE: see like.h */
     bool has_temp;  /* it may have temporary objects: see temp.h */
-    bool unchecked; /* foreign keys were off, or put off: nobody has looked yet */
+    bool is_step;   /* of a rebuild without a transaction: a parent may be missing */
+    struct dbr_foreign_keys marks;
+    struct dbr_orphans orphans;
 };
 
 /* For the authorizer: SQLITE_OK, SQLITE_IGNORE (nothing is left to be done by SQLite), or

@@ -71,7 +71,8 @@ static int commit_open_trial(struct dbr_apply *a, const struct dbr_apply_item *i
      * that, because the trial would be lost. */
     const struct dbr_script *script = &ns->db->script;
     if (dbr_leader_file_is_staged(dbr_pages_of(ns->db)) ||
-        ((script->unchecked || script->has_temp) && dbr_budget_applies(a, item, ns))) {
+        ((script->orphans.are_possible || script->has_temp) &&
+         dbr_budget_applies(a, item, ns))) {
         dbr_budget_move(a, item);
         return DEBROS_EAGAIN;
     }

@@ -19,6 +19,7 @@ struct dbr_statement_limits dbr_statement_limits_of(const struct dbr_access_name
                                                     bool is_query)
 {
     struct dbr_statement_limits out = {0};
+    out.rqlite_no_foreign_keys = ns != NULL && ns->rqlite_no_foreign_keys;
     bool is_tenant = t->caller.kind == DBR_CALLER_TENANT;
     if (t->ns[0] == '_' || !(is_tenant || t->for_user)) {
         return out;

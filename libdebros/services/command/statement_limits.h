@@ -17,6 +17,7 @@ struct dbr_statement_limits {
     uint64_t memory;
     uint64_t temp;
     uint64_t temp_beyond_size; /* beyond DBR_TEMP_PER_SIZE; the lower of the two counts */
+    bool rqlite_no_foreign_keys; /* the setting of the namespace */
 };
 
 /* Why a statement was stopped. */

@@ -1,0 +1,69 @@
+#include "gateway/sql/foreign_keys.hpp"
+
+#include "session/tokens.hpp"
+
+#include <algorithm>
+
+namespace gateway::sql
+{
+
+void ForeignKeys::note(const Text &text, bool in_transaction)
+{
+    if (text.switches_foreign_keys(false)) {
+        last_word_ = false;
+        has_said_on_ &= in_transaction;
+    } else if (text.switches_foreign_keys(true)) {
+        // SQLite ignores it in a transaction. But gorqlite sends everything in one.
+        last_word_ = is_of_rqlite_ ? std::optional(true) : std::nullopt;
+        has_said_on_ |= !in_transaction;
+    } else if (text.writes && last_word_ == false) { // the OFF was meant for this write
+        last_word_.reset();
+    }
+}
+
+const char *ForeignKeys::remember(bool is_on)
+{
+    last_word_.reset();
+    if (is_on) {
+        return "/*debros:remember*/PRAGMA foreign_keys = ON";
+    }
+    return is_of_rqlite_ ? "/*debros:remember_rqlite*/PRAGMA foreign_keys = OFF"
+                         : "/*debros:remember*/PRAGMA foreign_keys = OFF";
+}
+
+Error ForeignKeys::error_of_off(Error error, bool request_writes) const
+{
+    bool cannot_drop = error.reason == DEBROS_REASON_MISSING_ROLE ||
+                       error.reason == DEBROS_REASON_READ_ONLY;
+    // A leader of an earlier version, or a full disk, must not stop a whole migration.
+    bool is_refused = error.code == DEBROS_EACCES || error.code == DEBROS_ENOSPC;
+    if (!error || (cannot_drop && !is_of_rqlite_) || (is_refused && request_writes)) {
+        return {};
+    }
+    error.message = "PRAGMA foreign_keys = OFF would have no effect on later requests: " +
+                    error.message;
+    return error;
+}
+
+const char *ForeignKeys::question() const
+{
+    return is_of_rqlite_ && !has_said_on_ ? "/*debros:rqlite*/PRAGMA foreign_keys"
+                                          : nullptr;
+}
+
+std::string ForeignKeys::marked(const session::Step &step) const
+{
+    auto writes = [](const SharedText &text) { return text->writes; };
+    if (!is_of_rqlite_ || std::none_of(step.texts.begin(), step.texts.end(), writes)) {
+        return {};
+    }
+    std::string sql = step.sql(0);
+    std::size_t at = 0;
+    for (auto first : {std::string_view(DEBROS_STRICT_NAMES), session::like_mark}) {
+        at += sql.compare(at, first.size(), first) == 0 ? first.size() : 0;
+    }
+    sql.insert(at, has_said_on_ ? "/*debros:rqlite_on*/" : "/*debros:rqlite*/");
+    return sql;
+}
+
+} // namespace gateway::sql
