@@ -71,10 +71,24 @@ class Backend(unittest.TestCase):
         self.cup = Product.objects.create(name="cup")
 
     def test_an_unknown_column_is_an_error(self):
-        with self.assertRaisesRegex(OperationalError, "no such column: nam"):
-            Product.objects.extra(where=['"nam" <> \'cup\'']).update(stock=0)
-        with self.assertRaisesRegex(OperationalError, "no such column: nam"):
-            connection.cursor().executemany('DELETE FROM shop_product WHERE "nam" <> %s', [[1]])
+        mixed = Func("name", template='coalesce(%(expressions)s, "none")')
+        for change in (lambda editor: editor._remake_table(Product),
+                       lambda editor: editor.add_index(Product, models.Index("name", name="i")),
+                       lambda editor: editor.add_index(Product, models.Index(mixed, name="i")),
+                       lambda _: Product.objects.exclude(name="cup").update(stock=0)):
+            with (self.assertRaisesRegex(OperationalError, r"no such column: (\w+\.)?name"),
+                  connection.schema_editor() as editor):
+                editor.execute("ALTER TABLE shop_product RENAME name TO title")
+                change(editor)
+
+    def test_raw_sql_can_have_a_text_in_double_quotes(self):
+        self.assertEqual(Product.objects.extra(where=['name = "cup"']).update(stock=0), 1)
+        index = models.Index(Func("name", template='coalesce(%(expressions)s, "none")'), name="i")
+        with connection.schema_editor() as editor:
+            editor.add_index(Product, index)
+            editor.execute('UPDATE shop_product SET name = "i"')
+            editor.remove_index(Product, index)
+        self.assertEqual(value("name"), "i")
 
     def stock(self):
         return self.other.fetch_value("SELECT stock FROM shop_product")

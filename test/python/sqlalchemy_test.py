@@ -138,6 +138,16 @@ class Blocking(Bank, unittest.TestCase):
                       self.assertRaisesRegex(sa.exc.OperationalError, "no such column: Mony")):
                     connection.execute(statement.where(unknown))
 
+    def test_raw_sql_can_have_a_text_in_double_quotes(self):
+        year = 'strftime("%Y", "2001-02-03")'
+        with self.engine.connect() as connection:
+            self.assertEqual(connection.exec_driver_sql(f"SELECT {year}").scalar(), "2001")
+            source = sa.text('(SELECT 1 AS "A`""b")')
+            mixed = sa.select(sa.text(year), sa.literal_column('"x"'), sa.column('A`"b'))
+            self.assertEqual(connection.execute(mixed.select_from(source)).one(), ("2001", "x", 1))
+            with self.assertRaisesRegex(sa.exc.OperationalError, "no such column: A"):
+                connection.execute(mixed)
+
     def test_the_pool_replaces_a_closed_connection(self):
         with self.engine.connect() as connection:
             connection.connection.dbapi_connection.close()

@@ -10,7 +10,6 @@ from . import _native
 from ._blocking import Namespace
 from ._errors import Error
 from ._large import count_from
-from ._sql import STRICT_NAMES
 from ._values import Rows, _row_type
 
 
@@ -46,16 +45,10 @@ class Session:
 
     def __init__(self, database: Namespace, keeps_child_rows: bool) -> None:
         self.machine = _native.Session(keeps_child_rows)
-        self.has_strict_names = False
         self.send_rollback: Callable[[int], object] = database._native.tx_rollback
         self._native = database._native
         self._name = database.name
         self._tx = 0
-
-    def sql_of(self, step: _native.Step) -> str:
-        """The statement of the caller, as the cluster gets it."""
-        sql = step.sql
-        return STRICT_NAMES + sql.removeprefix(STRICT_NAMES) if self.has_strict_names else sql
 
     def drive(
         self,
@@ -72,7 +65,7 @@ class Session:
         while not step.is_done:
             try:
                 answer = self._native.run_step(
-                    self._name, self._tx, step, self.sql_of(step), rows, is_many, timeout
+                    self._name, self._tx, step, step.sql, rows, is_many, timeout
                 )
             except BaseException as error:
                 self._fail(step, error)

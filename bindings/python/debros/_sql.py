@@ -25,6 +25,7 @@ _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
 _WORD = r"[^\W\d][\w$]*"
 _NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
 _TOKENS = re.compile(rf"{_QUOTED}|{_WORD}|[^\s;]", re.S)
+_WHOLE_QUOTED = re.compile(rf'(?:"[^"]*")+|{_QUOTED}', re.S)
 
 STRICT_NAMES = "/*strict_names*/"  # DEBROS_STRICT_NAMES of debros.h
 
@@ -34,6 +35,20 @@ def first_words(sql: str, count: int) -> tuple[str, ...]:
     tokens = (found[0] for found in _TOKENS.finditer(sql))
     words = (token.upper() for token in tokens if not token.startswith(("--", "/*")))
     return tuple(itertools.islice(words, count))
+
+
+def in_backticks(name: str) -> str:
+    """Changes the quotes of a "name". SQLite never takes an unknown `name` for a text."""
+    return "`" + name[1:-1].replace('""', '"').replace("`", "``") + "`"
+
+
+def with_strict_names(sql: str, own: set[str]) -> str:
+    """Makes the quoted names in `own` strict. Other double quotes can still be texts."""
+    if all(token in own for token in _WHOLE_QUOTED.findall(sql) if token[0] == '"'):
+        return STRICT_NAMES + sql
+    if first_words(sql, 2) in (("CREATE", "TABLE"), ("ALTER", "TABLE")):
+        return sql  # introspection looks for double quotes in the text of a table
+    return _WHOLE_QUOTED.sub(lambda one: in_backticks(one[0]) if one[0] in own else one[0], sql)
 
 
 def may_insert(sql: str) -> bool:

@@ -14,7 +14,7 @@ from typing import Any
 from sqlalchemy.dialects.sqlite.base import SQLiteCompiler, SQLiteDDLCompiler, SQLiteDialect
 from sqlalchemy.sql.compiler import DDLCompiler
 
-from ._sql import first_words
+from ._sql import first_words, in_backticks
 
 _NAME = r"""(?:"[^"]*")+|(?:`[^`]*`)+|\[[^]]*]|[\w$]+"""
 # A text or a comment; or a name with up to three parts.
@@ -74,6 +74,12 @@ class Compiler(SQLiteCompiler):
     def for_update_clause(self, select: Any, **options: Any) -> str:
         self.for_update = True
         return ""
+
+    def visit_column(self, column: Any, *args: Any, **options: Any) -> str:
+        """SQLite would take an unknown "column" for a text, unless its table is named."""
+        name = super().visit_column(column, *args, **options)
+        is_own = not column.is_literal and re.fullmatch('(?:"[^"]*")+', name)
+        return in_backticks(name) if is_own else name
 
 
 class _SchemaCompiler(Compiler):

@@ -550,7 +550,7 @@ class Connection:
     def _stream(self, sql: str, values: Sequence[Any]) -> Stream:
         step = self._machine.run(parse(sql).native, False, False)
         step.check()
-        return self._database().stream(self._session.sql_of(step), values)
+        return self._database().stream(step.sql, values)
 
     def _execute(self, text: Text, run: _Run) -> Rows | None:
         self._database()

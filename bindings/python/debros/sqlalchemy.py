@@ -226,7 +226,6 @@ class Dialect(SchemaDialect):
         connection = self._open(*args, **_dbapi._with_busy_timeout(options))
         connection._detect_types = detect_types
         connection._commits_schema = self._level == "READ COMMITTED"
-        connection._session.has_strict_names = True
         connection.isolation_level = "SERIALIZABLE" if autocommit is False else self._level
         if level != self._level:
             connection.isolation_level = level

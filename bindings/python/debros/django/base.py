@@ -16,6 +16,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import transaction
 from django.db.backends.base.client import BaseDatabaseClient
 from django.db.backends.base.creation import BaseDatabaseCreation
+from django.db.backends.ddl_references import Statement
 from django.db.backends.sqlite3 import base as sqlite
 from django.utils.asyncio import async_unsafe
 from django.utils.dateparse import parse_date, parse_datetime, parse_time
@@ -23,7 +24,7 @@ from django.utils.dateparse import parse_date, parse_datetime, parse_time
 from .. import _open, dbapi
 from .._retry import Attempt, Mode
 from .._secret import is_code, is_key, path_or_text
-from .._sql import Params
+from .._sql import Params, with_strict_names
 from .._values import Row, Rows
 from .operations import DatabaseOperations
 
@@ -73,6 +74,8 @@ class _Cursor(dbapi.Cursor):
     ) -> Self:
         """Django reads new keys with RETURNING. A rowid would only cause conflicts."""
         sql = sql if params is None else _with_marks(sql, params)
+        if self._database._is_strict:
+            sql = with_strict_names(sql, self._database.ops.quoted_names or set())
         for_update |= self._database._is_for_update
         self._database._is_for_update = False
         # Without foreign keys, each commit searches whole tables for orphans. With them,
@@ -127,13 +130,42 @@ class DatabaseIntrospection(sqlite.DatabaseIntrospection):
         return [table for table in tables if not table.name.startswith("_debros_")]
 
 
+def _writes_own_sql(method: Callable[..., None]) -> Callable[..., None]:
+    def run(editor: DatabaseSchemaEditor, *args: Any, **options: Any) -> None:
+        before, editor._is_own = editor._is_own, True
+        try:
+            method(editor, *args, **options)
+        finally:
+            editor._is_own = before
+
+    return run
+
+
 class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
+    _is_own = False  # Django has written the SQL, unlike that of RunSQL
+
+    create_model = _writes_own_sql(sqlite.DatabaseSchemaEditor.create_model)
+    add_field = _writes_own_sql(sqlite.DatabaseSchemaEditor.add_field)
+    alter_field = _writes_own_sql(sqlite.DatabaseSchemaEditor.alter_field)
+
+    def execute(self, sql: Any, params: Any = ()) -> None:
+        """Only here Django names a column without its table, so that it could be a text."""
+        database = self.connection
+        database._is_strict = self._is_own or isinstance(sql, Statement)
+        try:
+            super().execute(sql, params)
+        finally:
+            database._is_strict = False
+
     def __enter__(self) -> Self:
         """A migration has no deadline, unless OPTIONS has `migration_timeout`."""
         timeout = self.connection.settings_dict["OPTIONS"].get("migration_timeout", math.inf)
         self.connection.ensure_connection()
         with contextlib.ExitStack() as stack:
             stack.enter_context(self.connection.connection._migrating(timeout))
+            ops = self.connection.ops
+            stack.callback(setattr, ops, "quoted_names", ops.quoted_names)
+            ops.quoted_names = set()
             if self.atomic_migration:
                 self.connection._mode_of_next_block = "immediate"
                 stack.callback(setattr, self.connection, "_mode_of_next_block", None)
@@ -152,6 +184,7 @@ class DatabaseSchemaEditor(sqlite.DatabaseSchemaEditor):
             stack.push(end)
             self.connection.check_constraints()
 
+    @_writes_own_sql
     def _remake_table(self, *args: Any, **options: Any) -> None:
         """No other write may come between the copy and the DROP TABLE."""
         if self.connection.get_autocommit():
@@ -233,6 +266,7 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
 
     rollback_exc: Exception | None
     _is_migrating = False  # Django itself has switched foreign keys off
+    _is_strict = False  # whether the schema editor runs SQL of its own
     _is_for_update = False  # whether the compiler has seen select_for_update()
     _mode_of_next_block: Mode | None = None  # it replaces transaction_mode once
     _process = 0  # that has opened the connection
@@ -275,7 +309,6 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
         connection = dbapi.connect(**conn_params)
         connection._warns_of_lost_writes = False  # Django closes it to roll back
         connection._commits_schema = False
-        connection._session.has_strict_names = True
         with contextlib.ExitStack() as stack:
             stack.callback(connection.close)
             for command in filter(str.strip, self.init_commands):

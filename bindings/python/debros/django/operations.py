@@ -98,6 +98,13 @@ def _template(templates: dict[str, str], kind: str) -> str:
 
 class DatabaseOperations(sqlite.DatabaseOperations):
     compiler_module = "debros.django.compiler"
+    quoted_names: set[str] | None = None  # a schema editor collects them
+
+    def quote_name(self, name: str) -> str:
+        quoted: str = super().quote_name(name)
+        if self.quoted_names is not None:
+            self.quoted_names.add(quoted)
+        return quoted
 
     def _local(self, sql: str, params: Any, tzname: str | None) -> Sql:
         """Converts a stored time to a time zone, in whole seconds."""
