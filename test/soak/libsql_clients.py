@@ -110,7 +110,7 @@ class Clients(harness.GatewayCase):
         self.env = os.environ | {"DB_URL": f"{self.url(node)}/ns/{ns}/", "DB_TOKEN": token}
         self.cwd = PROJECT
 
-    def command(self, *args: object, succeeds: bool = True) -> str:
+    def command(self, *args: object) -> str:
         done = subprocess.run(
             list(map(str, args)),
             cwd=self.cwd,
@@ -121,8 +121,8 @@ class Clients(harness.GatewayCase):
             timeout=SECONDS,
             check=False,
         )
-        self.assertEqual(done.returncode == 0, succeeds, done.stdout + done.stderr)
-        return done.stdout if succeeds else done.stderr
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
 
     def write(self, name: str, text: str) -> None:
         (self.cwd / name).parent.mkdir(exist_ok=True)
@@ -162,10 +162,10 @@ class Clients(harness.GatewayCase):
         self.command(PROJECT / "node_modules/.bin/prisma", "generate", "--no-hints")
         self.assertEqual(self.command("node", "main.js"), "P2039 19 38\n")
 
-    def drizzle_kit(self, *args: str, succeeds: bool = True) -> str:
-        return self.command(PROJECT / "node_modules/.bin/drizzle-kit", *args, succeeds=succeeds)
+    def drizzle_kit(self, *args: str) -> str:
+        return self.command(PROJECT / "node_modules/.bin/drizzle-kit", *args)
 
-    def rebuild_tables(self, dialect: str, *commands: str, succeeds: bool = True) -> str:
+    def rebuild_tables(self, dialect: str, *commands: str) -> None:
         """Creates the tables with the commands, fills them, and changes them."""
         self.enter_node_project()
         self.write("drizzle.config.js", example("js", "dialect").replace("turso", dialect))
@@ -177,11 +177,11 @@ class Clients(harness.GatewayCase):
         self.db.run("INSERT INTO a VALUES (1)", "INSERT INTO b VALUES (1)")
         self.db.run("INSERT INTO c VALUES (1, 1, 1)")
         self.write("schema.js", DRIZZLE_SCHEMA.replace("REBUILT", "true"))
-        said = [self.drizzle_kit(command, succeeds=succeeds) for command in commands]
+        for command in commands:
+            self.drizzle_kit(command)
         self.assertEqual(self.db.rows("SELECT * FROM c"), [(1, 1, 1)])
         n_changed = self.db.value("SELECT count(*) FROM sqlite_master WHERE sql LIKE '%CHECK%'")
-        self.assertEqual(n_changed, 2 if succeeds else 0)
-        return said[-1]
+        self.assertEqual(n_changed, 2)
 
     def pull(self) -> None:
         self.drizzle_kit("pull")
@@ -196,9 +196,7 @@ class Clients(harness.GatewayCase):
         self.rebuild_tables("turso", "generate", "migrate")
 
     def test_drizzle_kit_sqlite_push(self) -> None:
-        self.assertIn(
-            "use the dialect turso", self.rebuild_tables("sqlite", "push", succeeds=False)
-        )
+        self.rebuild_tables("sqlite", "push")
         self.pull()
 
     def test_drizzle_kit_sqlite_migrate(self) -> None:

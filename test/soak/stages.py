@@ -181,6 +181,7 @@ def applications() -> Iterator[Stage]:
         ("libsql", "libsql_clients", "libSQL's clients, drizzle-kit and Prisma"),
         ("gorm", "gorm_nginx", "GORM behind nginx with round robin"),
         ("rqlite", "rqlite_clients", "gorqlite"),
+        ("migrations", "migration_tools", "Payload and golang-migrate"),
         ("libp2p", "libp2p_peers", "go-libp2p and rust-libp2p over QUIC"),
     ):
         yield Stage(name, about, CLIENTS, [f"test/soak/{program}.py build"])
