@@ -157,6 +157,28 @@ def _is_of_alembic(context: Any) -> bool:
         return False
 
 
+def _checked(cursor: Any, words: tuple[str, ...]) -> AbstractContextManager[object]:
+    """The cluster lets a DROP TABLE alone leave orphans. AUTOCOMMIT must say OFF for that."""
+    connection: _dbapi.Connection = cursor.connection
+    is_alone = (
+        words == ("DROP", "TABLE") and connection.autocommit and not connection.in_transaction
+    )
+    if is_alone and connection._session.machine.has_foreign_keys:
+        return _transaction(connection)
+    return contextlib.nullcontext()
+
+
+@contextlib.contextmanager
+def _transaction(connection: _dbapi.Connection) -> Iterator[None]:
+    connection.execute("BEGIN")
+    try:
+        yield
+        connection.commit()
+    except BaseException:
+        connection.rollback()
+        raise
+
+
 def _check_out(connection: Any, *_: Any) -> None:
     """Makes the pool replace a connection, for example in a child process after fork()."""
     if connection._is_lost():
@@ -277,7 +299,8 @@ class Dialect(SchemaDialect):
     ) -> None:
         """Runs one statement."""
         statement = self._stored(statement)
-        with self._timed(cursor, context, first_words(statement, 1) in _DDL):
+        words = first_words(statement, 2)
+        with self._timed(cursor, context, words[:1] in _DDL), _checked(cursor, words):
             cursor.execute(
                 statement,
                 parameters,
