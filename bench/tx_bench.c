@@ -1,7 +1,7 @@
 /* Interactive transactions: clients move money between 1,000 rows, with two reads and two
  * updates. With the lease, without it, and on a file of SQLite on the same disk, with
  * BEGIN IMMEDIATE, WAL and synchronous=FULL. In the last row each client thinks for 5 ms
- * after each statement.
+ * after each statement. At last one holder runs many statements beside writes of keys.
  *
  *   tx_bench [--nodes N] [--seconds S] */
 #include <sqlite3.h>
@@ -190,6 +190,49 @@ static void print_row(int n_clients, int think_ms)
            leased, n_leased_conflicts, optimistic, percent, sqlite, leased / sqlite);
 }
 
+/* ---- Keys beside a holder ---------------------------------------------------------- */
+
+#define LONG_CALLS 10000
+
+static atomic_bool puts_keys;
+static double slowest_put_s;
+
+static void *put_keys(void *unused)
+{
+    while (puts_keys) {
+        debros_kv req = {.key = {(const uint8_t *)"k", 1}};
+        double begin = now_s();
+        dbr_assert(debros_kv_put(client, &req, NULL) == 0);
+        dbr_assert(debros_wait(client, &req.base) == 0);
+        debros_release(client, &req.base);
+        double took = now_s() - begin;
+        slowest_put_s = took > slowest_put_s ? took : slowest_put_s;
+        commits++;
+    }
+    return unused;
+}
+
+static void print_long_holder(bool with_keys)
+{
+    debros_sql req = {0};
+    debros_tx tx = 0;
+    pthread_t thread;
+    int64_t balance = 0;
+    double begin = now_s();
+    think_ns = commits = 0;
+    puts_keys = with_keys;
+    dbr_assert(pthread_create(&thread, NULL, put_keys, NULL) == 0);
+    finish(debros_tx_begin(client, &tx, DEBROS_TX_IMMEDIATE, &req, NULL), &req, NULL);
+    for (int i = 0; i < LONG_CALLS; i++) {
+        dbr_assert(step(tx, GIVE, i % ROWS, &balance));
+    }
+    dbr_assert(finish(debros_tx_commit(client, tx, &req, NULL), &req, NULL));
+    puts_keys = false;
+    pthread_join(thread, NULL);
+    printf("a holder with %d calls: %.2f s beside %u puts; the slowest took %.0f ms\n",
+           LONG_CALLS, now_s() - begin, (unsigned)commits, 1000 * slowest_put_s);
+}
+
 int main(int argc, char **argv)
 {
     (void)load_arguments(argc, argv, "tx_bench");
@@ -207,6 +250,8 @@ int main(int argc, char **argv)
     print_row(8, 0);
     print_row(MAX_CLIENTS, 0);
     print_row(8, 5);
+    print_long_holder(false);
+    print_long_holder(true);
     sqlite3_close(db);
     debros_node_destroy(client);
     stop_nodes();

@@ -654,6 +654,8 @@ export interface RequestInfo {
   /** That a slow request has returned or changed. */
   rows: number;
   ended: Date | null;
+  /** So many requests wait for its lease. */
+  blocks: number;
   /** The code of a slow request that has failed, such as 'ECANCELED'; or ''. */
   error: string;
 }

@@ -4,6 +4,7 @@
 #include "output/output.hpp"
 #include "session.hpp"
 
+#include <algorithm>
 #include <iostream>
 #include <memory>
 
@@ -44,11 +45,19 @@ Sheet running(const debros::RequestList &list, bool for_people)
     Sheet sheet{{"id", "member", "caller", "namespace", "kind", "state",
                  for_people ? "age" : "age_ms", "sql"},
                 {}};
+    bool has_blocker = std::any_of(list.requests.begin(), list.requests.end(),
+                                   [](const auto &r) { return r.blocks > 0; });
+    if (has_blocker) {
+        sheet.columns.emplace_back("blocks");
+    }
     for (const auto &r : list.requests) {
         sheet.cells.insert(sheet.cells.end(),
                            {Value(r.id), member_of(r, for_people), Value(r.caller),
                             Value(r.ns), Value(r.kind), Value(r.state),
                             age_of(r, for_people), Value(r.sql)});
+        if (has_blocker) {
+            sheet.cells.push_back(integer(r.blocks));
+        }
     }
     return sheet;
 }

@@ -144,6 +144,7 @@ void put_request(JsonWriter &json, const debros_request_info &request)
     put_text(json, "sql", request.sql);
     json.key("age_ms").natural(request.age_ms);
     json.key("rows").natural(request.rows);
+    json.key("blocks").natural(request.blocks);
     json.key("ended_ms").integer(request.ended_ms);
     put_text(json, "status", debros_err_name(request.status));
 }

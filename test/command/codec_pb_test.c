@@ -140,6 +140,7 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
                                     .knows_groups = true,
                                     .group = 300,
                                     .lease = DBR_LEASE_ANNOUNCED,
+                                    .scope = {1, 2, {3, 4, 5, UINT32_MAX}, 7},
                                     .caller = {.kind = DBR_CALLER_TENANT}};
     t.caller.peer.len = 34;
     memcpy(t.caller.peer.bytes, "\x12\x20", 2);
@@ -150,12 +151,16 @@ static void a_request_has_the_bytes_of_protobuf_c(void **state)
     DbrPb__Frame frame = DBR_PB__FRAME__INIT;
     frame.id = 77;
     frame.timeout_ms = 5000;
-    frame.hops = 1;
+    frame.hops = frame.tx_tag = 1;
     frame.confirmed = t.confirmed;
     frame.for_user = frame.repeated_write = frame.takes_notices = true;
     frame.follows_groups = true;
     frame.group = t.group;
     frame.lease = t.lease;
+    frame.max_pause_ms = 2;
+    frame.outer_tags = 0x400000003;
+    frame.more_outer_tags = 0xffffffff00000005;
+    frame.pass_ms = 7;
     frame.caller = (ProtobufCBinaryData){t.caller.peer.len, t.caller.peer.bytes};
     frame.caller_kind = t.caller.kind;
     frame.body_case = DBR_PB__FRAME__BODY_EXEC;

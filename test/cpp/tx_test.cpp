@@ -165,6 +165,31 @@ static void read_committed_sees_new_rows_until_for_update(void **)
     assert_true(has_lease("update"));
 }
 
+// A write that waited for the lease would time out.
+static void its_own_thread_and_callbacks_pass_a_holder(void **)
+{
+    const char *write = "CREATE TABLE IF NOT EXISTS log(x)";
+    std::vector<debros::Sql> sql;
+    std::vector<Tx> txs;
+    for (const char *ns : {"callback", "future", "blocking"}) {
+        sql.push_back(counter(ns));
+        node->set_namespace(ns, "max_pause", 300000).get();
+        txs.push_back(sql.back().begin(TxMode::immediate).get());
+    }
+    std::promise<std::future<debros::Rows>> started;
+    txs[0].run("UPDATE t SET n = 1").then([&](const debros::Result<debros::Rows> &) {
+        started.set_value(sql[0].exec(write).future());
+    });
+    txs[1].run("UPDATE t SET n = 1").future().get();
+    txs[2].run("UPDATE t SET n = 1").get();
+    sql[2].exec(write).get();
+    sql[1].exec(write).future().get();
+    started.get_future().get().get();
+    for (Tx &tx : txs) {
+        tx.commit().get();
+    }
+}
+
 static void only_modes_that_check_reads_change_with_the_attempt(void **)
 {
     for (TxMode mode : {TxMode::read_write, TxMode::deferred}) {
@@ -186,6 +211,7 @@ int main()
         cmocka_unit_test(a_hidden_insert_id_does_not_conflict),
         cmocka_unit_test(the_mode_says_when_it_takes_the_lease),
         cmocka_unit_test(read_committed_sees_new_rows_until_for_update),
+        cmocka_unit_test(its_own_thread_and_callbacks_pass_a_holder),
         cmocka_unit_test(only_modes_that_check_reads_change_with_the_attempt),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);

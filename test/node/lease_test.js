@@ -126,6 +126,34 @@ for (const tool of DRIVERS) {
     })));
 }
 
+// A write that waited for the lease would time out, and one that passed wrongly would be seen.
+test('only its own writes pass a transaction that pauses', async (t) => {
+  const second = await bank.connect(t);
+  const byBegin = (db) => async (work) => {
+    const tx = await db.begin({ mode: 'immediate' });
+    await work({ run: (text) => tx.query(text) });
+    await tx.commit();
+  };
+  await Promise.all(Object.entries({ ...TOOLS, byBegin }).map(async ([name, tool]) => {
+    const db = await bank();
+    await second.setNamespace(db.name, { maxPause: 300_000 });
+    await db.exec('CREATE TABLE log(x)');
+    const run = tool(db);
+    const transaction = (work) => run(work, name === 'debros' ? { mode: 'immediate' } : {});
+    await times(3, () => transaction(async (tx) => {
+      const [{ money }] = await tx.run(READ);
+      if (money === 0) {
+        await db.kv.put('key', 'value');
+        await second.ns(db.name).exec('INSERT INTO log VALUES(1)');
+        await transaction((inner) => inner.run('INSERT INTO log VALUES(2)'));
+      }
+      await tx.run(WRITE);
+    }));
+    assert.equal(await db.queryValue('SELECT sum(x) FROM log'), 3, name);
+    assert.equal(await db.queryValue(READ), 3, name);
+  }));
+});
+
 test('the package itself keeps its code for "database is locked"', () => bank.whileLocked(
   (hasty) => assert.rejects(hasty.exec(WRITE),
     { code: 'EBUSY', reason: Reason.LOCKED, sqliteCode: 5 })));

@@ -100,6 +100,18 @@ test('transactions that read and then write need no retry', async () => {
   }));
 });
 
+test('a write beside its own transaction goes first', async (t) => {
+  const raw = await bank();
+  await (await bank.connect(t)).setNamespace(raw.name, { maxPause: 300_000 });
+  const db = new PatientClient({ adapter: new PrismaDebros(raw) });
+  await db.$transaction(async (tx) => {
+    await tx.account.update({ where: { id: 1 }, data: { money: 1 } });
+    await db.account.update({ where: { id: 2 }, data: { money: 2 } });
+    await db.account.updateMany({ where: { id: 2 }, data: { money: 3 } }); // it has a transaction
+  });
+  assert.deepEqual(await moneyOf(raw), [1, 3]);
+});
+
 test('"database is locked" is P1008', () => bank.whileLocked((hasty) => {
   const db = new PatientClient({ adapter: new PrismaDebros(hasty) });
   return assert.rejects(db.account.deleteMany(), { code: 'P1008' });

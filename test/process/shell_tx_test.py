@@ -75,6 +75,8 @@ class ShellTransactions(ClusterCase):
         for form in ("table", "line", "box", "markdown"):
             self.assertRegex(self.cluster.run(1, "status", "-o", form).stdout,
                              rf"leases .* default: {lease['holder']} for \d+ ms, 0 waiting")
+        self.cluster.run(1, "ns", "set", "default", "max_pause=1s")
+        self.addCleanup(self.cluster.run, 1, "ns", "set", "default", "max_pause=")
         self.script("UPDATE t SET n = 5;")
         self.assertEqual(self.cluster.status(1)["leases_lost_idle"], before["leases_lost_idle"] + 1)
 

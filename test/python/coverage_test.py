@@ -22,6 +22,7 @@ HAVE = {
     'sql_schema': 'Connection.schema', 'sql_stream': 'Connection.stream',
     'tx_begin': 'Connection.begin', 'tx_run': 'Tx.execute', 'tx_commit': 'Tx.commit',
     'tx_rollback': 'Tx.rollback',
+    'tx_scope_add': 'Tx.execute', 'tx_scope_swap': 'Connection.execute',
     'status_get': 'Connection.status', 'health_get': 'Connection.health',
     'metrics_get': 'Connection.metrics',
     'peers': 'Connection.peers', 'find_peer': 'Connection.find_peer',

@@ -1,8 +1,11 @@
 """Which transactions take the lease on the writer, and when: native, and in debros.dbapi."""
 
 import asyncio
+import contextvars
 import itertools
 import sqlite3
+import threading
+import time
 import unittest
 
 import debros
@@ -70,6 +73,7 @@ class Native(Counter):
                 lease = leases[self.other.name]
                 self.assertEqual((lease.holder, lease.waiting), (client.peer_id, 0))
                 lost = (await client.status()).leases_lost_idle
+                await client.set_namespace(self.other.name, max_pause=0.1)
                 await asyncio.to_thread(self.other.execute, ADD)
                 self.assertGreater((await client.status()).leases_lost_idle, lost)
 
@@ -90,6 +94,65 @@ class Native(Counter):
 
     def test_the_version(self):
         self.assertEqual(debros.__version__, debros.version())
+
+
+class Pauses(Counter):
+    """Only the holder's own writes pass it. Any other wait would end with a timeout."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        package_test.node.set_namespace(self.other.name, max_pause=300)
+        self.other.execute("CREATE TABLE log(x)")
+
+    def test_a_thread_writes_beside_its_transaction(self) -> None:
+        holder, second = self.connect(autocommit=False), self.connect(autocommit=False)
+        holder.execute(ADD + " RETURNING n").fetchall()
+        stranger = threading.Thread(target=self.other.execute, args=(ADD,))
+        stranger.start()
+        while not any(one.blocks for one in package_test.node.requests()):
+            self.assertTrue(stranger.is_alive())
+            time.sleep(0.01)
+        self.other.kv.put("key", "value")
+        self.other.execute("INSERT INTO log VALUES(1)")
+        second.execute("INSERT INTO log VALUES(2)")
+        second.commit()
+        holder.commit()
+        stranger.join()
+        self.assertEqual(self.other.fetch_value("SELECT n + sum(x) FROM counter, log"), 5)
+
+    def test_a_task_writes_beside_its_transaction(self) -> None:
+        async def work(db: debros.AsyncNamespace) -> None:
+            async with db.begin(mode="immediate") as tx:
+                if await tx.fetch_value(READ) == 0:
+                    await db.execute("INSERT INTO log VALUES(1)")
+                    await asyncio.gather(db.fetch_one("INSERT INTO log VALUES(2)"))
+                await tx.execute(ADD)
+
+        async def main() -> None:
+            async with debros.connect(package_test.folder) as client:
+                await asyncio.gather(*(work(client.namespace(self.other.name)) for _ in "abc"))
+
+        asyncio.run(main())
+        self.assertEqual(self.other.fetch_value("SELECT n + sum(x) FROM counter, log"), 6)
+
+    def test_the_holder_does_not_wait_behind_those_that_wait_for_it(self) -> None:
+        async def main() -> None:
+            async with debros.connect(package_test.folder, max_pending=16) as client:
+                db = client.namespace(self.other.name)
+                async with db.begin(mode="immediate") as tx:
+                    await tx.execute(READ)
+                    writes = [contextvars.Context().run(db.execute, ADD) for _ in range(40)]
+                    await tx.execute(ADD)
+                await asyncio.gather(*writes)
+
+        asyncio.run(main())
+        self.assertEqual(self.other.fetch_value(READ), 41)
+
+    def test_the_settings(self) -> None:
+        package_test.node.set_namespace(self.other.name, rqlite_no_foreign_keys=True)
+        info = package_test.node.show_namespace(self.other.name)
+        self.assertEqual(info.limits["max_pause"].value, 300)
+        self.assertTrue(info.rqlite_no_foreign_keys)
 
 
 class Dbapi(Counter):

@@ -99,6 +99,12 @@ static struct sim_op *submit(int64_t id)
                        : "SELECT ifnull(max(v), 0) FROM r WHERE k = ?2",
         op->params, step == NOTE ? 1 : 2};
     op->request.tx = (debros_tx)id;
+    /* Some are old clients, and some are guests of their neighbours. */
+    op->request.scope.tag = id % 4 != 0 ? (uint32_t)id : 0;
+    if (!is_calm && id % 2 != 0) {
+        uint32_t n = (uint32_t)id;
+        op->request.scope = (struct dbr_lease_scope){n, 0, {n - 2, n - 1, n + 2}, 100};
+    }
     op->request.tx_flags = step == BEGIN ? r->mode : DEBROS_TX_NO_INSERT_ID;
     op->request.deadline = f.world.now + 60000;
     dbr_list_push_back(&f.world.nodes[f.client].ops, &op->link);

@@ -84,6 +84,7 @@ static inline struct sim_op *tx_start_call(struct fixture *f, int node, debros_t
     struct sim_op *op = tenant_op(f, node, type, "shop");
     op->request.tx = tx;
     op->request.tx_flags = flags;
+    op->request.scope.tag = (uint32_t)tx;
     return tx_submit(f, op, TX_TIMEOUT_MS);
 }
 
@@ -91,6 +92,15 @@ static inline void tx_begin(struct fixture *f, int node, debros_tx tx, unsigned 
 {
     assert_int_equal(
         tx_finish(f, tx_start_call(f, node, tx, DBR_REQUEST_TX_BEGIN, flags)), 0);
+}
+
+/* Like a client before 0.9.4, it sends no heartbeats. */
+static inline void tx_begin_old(struct fixture *f, int node, debros_tx tx, unsigned flags)
+{
+    struct sim_op *op = tenant_op(f, node, DBR_REQUEST_TX_BEGIN, "shop");
+    op->request.tx = tx;
+    op->request.tx_flags = flags;
+    assert_int_equal(tx_finish(f, tx_submit(f, op, TX_TIMEOUT_MS)), 0);
 }
 
 static inline int64_t tx_commit(struct fixture *f, int node, debros_tx tx)

@@ -3,7 +3,7 @@
 #include "group/group.h"
 #include "sim/transactions.h"
 #include "sql/internal.h"
-#include "sql/lease.h"
+#include "sql/lease_times.h"
 
 #define GET "SELECT n FROM counter"
 #define ADD "UPDATE counter SET n = n + 1"
@@ -32,6 +32,12 @@ static int down(void **state)
 static void hold(int node, debros_tx tx)
 {
     tx_begin(&f, node, tx, DEBROS_TX_IMMEDIATE);
+    assert_true(tx_run(&f, node, tx, GET) >= 0);
+}
+
+static void hold_without_heartbeats(int node, debros_tx tx)
+{
+    tx_begin_old(&f, node, tx, DEBROS_TX_IMMEDIATE);
     assert_true(tx_run(&f, node, tx, GET) >= 0);
 }
 
@@ -84,7 +90,7 @@ static void a_rollback_ends_the_lease_and_the_wait_for_it(void **state)
 static void a_silent_holder_loses_the_lease_but_not_its_transaction(void **state)
 {
     (void)state;
-    hold(f.client, 1);
+    hold_without_heartbeats(f.client, 1);
     assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
     struct sim_op *write = tx_start(&f, f.client, 0, "INSERT INTO t VALUES(1)");
     assert_in_range(tx_await(&f, write), AT_ONCE_MS, DBR_LEASE_IDLE_MS + AT_ONCE_MS);
@@ -93,25 +99,6 @@ static void a_silent_holder_loses_the_lease_but_not_its_transaction(void **state
     assert_int_equal(tx_run(&f, other, 0, ADD), 0); /* it has waited again */
     tx_fails(&f, tx_start_call(&f, f.client, 1, DBR_REQUEST_TX_COMMIT, 0),
              DEBROS_ECONFLICT, DEBROS_REASON_LEASE_LOST, "lost its lease");
-}
-
-static void only_pauses_in_which_somebody_waits_are_counted(void **state)
-{
-    (void)state;
-    hold(f.client, 1);
-    for (int i = 0; i < 10; i++) {
-        tenant_wait(&f, 2 * DBR_LEASE_IDLE_MS);
-        assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
-    }
-    struct sim_op *write = tx_start(&f, other, 0, "INSERT INTO t VALUES(1)");
-    dbr_time began = f.world.now;
-    while (!write->done && f.world.now - began < 2 * DBR_LEASE_PAUSES_MS) {
-        assert_int_equal(tx_run(&f, f.client, 1, ADD), 0);
-        tenant_wait(&f, 400);
-    }
-    assert_in_range(f.world.now - began, DBR_LEASE_PAUSES_MS, DBR_LEASE_PAUSES_MS + 2000);
-    assert_int_equal(tx_finish(&f, write), 0);
-    assert_int_equal(tx_commit(&f, f.client, 1), 0);
 }
 
 static void the_lease_ends_with_its_connection(void **state)
@@ -147,7 +134,7 @@ static void many_idle_transactions_delay_others_by_one_lease(void **state)
     (void)state;
     struct sim_op *idle[40];
     for (debros_tx tx = 1; tx <= 40; tx++) {
-        tx_begin(&f, f.client, tx, DEBROS_TX_IMMEDIATE);
+        tx_begin_old(&f, f.client, tx, DEBROS_TX_IMMEDIATE);
         idle[tx - 1] = tx_submit(&f, tx_op(&f, f.client, tx, GET), 100000);
     }
     tenant_wait(&f, 100);
@@ -320,7 +307,7 @@ static void the_holder_goes_first_at_the_next_leader(void **state)
 static void a_holder_that_returns_too_late_hears_of_the_leader_change(void **state)
 {
     (void)state;
-    hold(f.client, 1);
+    hold_without_heartbeats(f.client, 1);
     sim_crash_node(&f.world, leader, true);
     assert_int_equal(tx_run(&f, other, 0, ADD), 0);
     tx_fails(&f, tx_start(&f, f.client, 1, ADD), DEBROS_ECONFLICT,
@@ -336,7 +323,6 @@ int main(void)
         TEST(others_wait_until_the_commit_and_see_it),
         TEST(a_rollback_ends_the_lease_and_the_wait_for_it),
         TEST(a_silent_holder_loses_the_lease_but_not_its_transaction),
-        TEST(only_pauses_in_which_somebody_waits_are_counted),
         TEST(the_lease_ends_with_its_connection),
         TEST(a_timeout_in_the_queue_is_busy_and_changes_nothing),
         TEST(many_idle_transactions_delay_others_by_one_lease),

@@ -4,6 +4,7 @@
 #include "client/client.h"
 #include "core/frame.h"
 #include "group/group.h"
+#include "sim/activity.h"
 #include "sql/internal.h"
 #include "swarm/swarm.h"
 
@@ -118,6 +119,42 @@ static void a_member_without_a_replica_is_asked_once(void **state)
     fixture_down(&f);
 }
 
+/* Returns the rows of t at level none, and adds the time of the read to `ms`. */
+static int64_t count_rows(dbr_time *ms)
+{
+    struct sim_op *op = tx_op(&f, f.client, 0, "SELECT count(*) FROM t");
+    op->request.type = DBR_REQUEST_QUERY;
+    op->request.level = DEBROS_NONE;
+    *ms += tx_await(&f, tx_submit(&f, op, TX_TIMEOUT_MS));
+    return tx_finish(&f, op);
+}
+
+static void a_read_waits_a_moment_for_the_last_write_of_its_client(void **state)
+{
+    (void)state;
+    const char *insert = "INSERT INTO t VALUES(1)";
+    dbr_time ms = 0;
+    (void)tx_up(&f);
+    int named = member_with(DEBROS_ROLE_FOLLOWER);
+    name_only(named);
+    for (debros_tx n = 1; n <= 20; n++) {
+        tx_begin(&f, f.client, n, 0);
+        assert_int_equal(tx_run(&f, f.client, n % 2 == 0 ? n : 0, insert), 0);
+        assert_int_equal(tx_commit(&f, f.client, n), 0);
+        assert_int_equal(count_rows(&ms), n);
+    }
+    assert_in_range(ms / 20, 0, DBR_OWN_WRITE_WAIT_MS / 10);
+    activity_hold(&f, named);
+    assert_int_equal(tx_run(&f, f.client, 0, insert), 0);
+    ms = 0;
+    for (int i = 0; i < 3; i++) { /* only the first one waits */
+        assert_int_equal(count_rows(&ms), 20);
+    }
+    assert_in_range(ms, DBR_OWN_WRITE_WAIT_MS, DBR_OWN_WRITE_WAIT_MS * 3 / 2);
+    activity_resume(&f, named);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -125,6 +162,7 @@ int main(void)
         cmocka_unit_test(a_silent_member_is_replaced),
         cmocka_unit_test(a_named_standby_gets_the_reads_again_after_its_restart),
         cmocka_unit_test(a_member_without_a_replica_is_asked_once),
+        cmocka_unit_test(a_read_waits_a_moment_for_the_last_write_of_its_client),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

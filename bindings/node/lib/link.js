@@ -7,6 +7,7 @@ const { offAbort, onAbort } = require('./abort');
 const { isArrayBuffer, isDate } = require('node:util').types;
 const native = require('./native');
 const { classes, makeError, fromNative } = require('./errors');
+const { NO_SCOPE, scopeAnswered, scopeOf } = require('./scope');
 
 const CLOSED = 0; // debros_event_type: the last event of a subscription
 const AT_ONCE = 1024; // answers and events in one turn of the loop
@@ -125,11 +126,12 @@ class Link {
     return this.#underWay < (queue === this.#queue ? this.#mostUnderWay : this.#mostWithFirst);
   }
 
-  #send(method, args, { signal, timeout = 0 } = {}, read, queue) {
+  #send(method, args, { signal, timeout = 0, txEntry } = {}, read, queue) {
     signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
+      const scope = scopeOf(txEntry ?? args[0]);
       const request =
-        { method, args, timeout, read, queue, signal, resolve, reject, abort: undefined };
+        { method, args, timeout, scope, read, queue, signal, resolve, reject, abort: undefined };
       // After stop the library refuses requests.
       if ((queue.size === 0 && this.#hasRoom(queue)) || this.#isStopping) {
         this.#begin(request);
@@ -140,13 +142,20 @@ class Link {
   }
 
   #begin(request) {
-    const { method, args, timeout, signal, reject } = request;
+    const { method, args, timeout, scope, signal, reject } = request;
     let number;
     try {
+      if (scope) {
+        this.#native.setScope(...scope.args);
+      }
       number = this.#native[method](timeout === Infinity ? NO_DEADLINE : timeout, ...args);
     } catch (error) {
       reject(fromNative(error));
       return;
+    } finally {
+      if (scope) {
+        this.#native.setScope(...NO_SCOPE.args);
+      }
     }
     if (signal) {
       request.abort = () => this.#native.cancel(number);
@@ -373,7 +382,10 @@ class Link {
   }
 
   #finish(number, status, answer) {
-    const { resolve, reject, read, signal, abort } = this.#waiting[number];
+    const { resolve, reject, read, scope, signal, abort } = this.#waiting[number];
+    if (scope) {
+      scopeAnswered(scope);
+    }
     this.#waiting[number] = undefined;
     offAbort(signal, abort);
     this.#underWay--;

@@ -7,6 +7,7 @@ const { checkMode, flagOf, modeOfAttempt } = require('./modes');
 const { flatten } = require('./params');
 const { currentAttempt, retry } = require('./retry');
 const { resultReader, toObjects, toResult, toTable } = require('./rows');
+const scope = require('./scope');
 
 const ignore = () => {};
 
@@ -25,6 +26,7 @@ function mayTakeLease(mode, texts, forUpdate) {
 class Transaction {
   #link;
   #id;
+  #entry; // see scope.js
   #defaults; // the options of each call
   #last; // a promise for the end of the last call; undefined: no call is running
   #isOpen = true;
@@ -32,9 +34,10 @@ class Transaction {
   #mode;
   #mayHoldLease = false; // then others wait for its calls
 
-  constructor(link, id, mode, defaults) {
+  constructor(link, entry, mode, defaults) {
     this.#link = link;
-    this.#id = id;
+    this.#id = entry.id;
+    this.#entry = entry;
     this.#mode = mode;
     this.#defaults = defaults;
   }
@@ -44,10 +47,11 @@ class Transaction {
     const chosen = modeOfAttempt(checkMode(options.mode), Math.max(attempt, currentAttempt()));
     const mode = readOnly ? 'optimistic' : chosen;
     signal?.throwIfAborted();
+    const entry = scope.claim(ns);
     link.beginWork();
     try {
-      const id = await link.request('txBegin', [ns, flagOf(mode, readOnly)], { timeout });
-      return new Transaction(link, id, mode, { signal, timeout, insertId });
+      entry.id = await link.request('txBegin', [ns, flagOf(mode, readOnly)], { timeout });
+      return new Transaction(link, entry, mode, { signal, timeout, insertId });
     } catch (error) {
       link.endWork();
       throw error;
@@ -58,7 +62,7 @@ class Transaction {
   static around(link, ns, work, options) {
     let tx;
     link.beginWork(); // also for the pauses between attempts
-    return retry(async (attempt) => {
+    const once = async (attempt) => {
       tx = undefined;
       tx = await Transaction.begin(link, ns, options, attempt);
       try {
@@ -70,7 +74,11 @@ class Transaction {
       } finally {
         await tx.rollback();
       }
-    }, options, () => tx?.#hasConflict).finally(() => link.endWork());
+    };
+    // A context slows all promises of the process, so only who takes the lease gets one.
+    const takesLease = (attempt) => modeOfAttempt(options?.mode, attempt) !== 'optimistic';
+    return retry((n) => (takesLease(n) ? scope.aroundTransaction(() => once(n)) : once(n)),
+      options, () => tx?.#hasConflict).finally(() => link.endWork());
   }
 
   async run(sql, params, options) {
@@ -118,6 +126,7 @@ class Transaction {
   async [COMMIT_RESULT](options) {
     this.#checkOpen();
     this.#isOpen = false;
+    scope.end(this.#entry);
     try {
       return toResult(await this.#call('txCommit', [], options));
     } catch (error) {
@@ -131,6 +140,7 @@ class Transaction {
   async rollback() {
     if (this.#isOpen) {
       this.#isOpen = false;
+      scope.end(this.#entry);
       await this.#release();
       this.#link.endWork();
     }
@@ -151,6 +161,9 @@ class Transaction {
     const forUpdate = Boolean(options?.forUpdate);
     const flat = flatten(statements);
     const takesLease = mayTakeLease(this.#mode, flat.filter((_, i) => i % 2 === 0), forUpdate);
+    if (takesLease || this.#mayHoldLease) {
+      scope.use(this.#entry);
+    }
     return this.#call('txRun', [flat, Boolean(insertId), forUpdate], options, takesLease);
   }
 
@@ -171,12 +184,15 @@ class Transaction {
       if (before) {
         await before;
       }
-      return await this.#request(method, kept, { signal, timeout });
+      return await this.#request(method, kept, { signal, timeout, txEntry: this.#entry });
     } catch (error) {
       this.#hasConflict ||= error?.code === 'ECONFLICT';
       throw error;
     } finally {
       this.#mayHoldLease ||= takesLease;
+      if (this.#mayHoldLease) {
+        scope.answered(this.#entry);
+      }
       if (this.#last === ended) {
         this.#last = undefined;
       }

@@ -253,6 +253,13 @@ class Connection
     {
         return begin(debros::TxRef(node().handle(), tx).rollback(), ms);
     }
+    // The debros_tx_scope of the next calls.
+    void set_scope(std::uint32_t pause, std::uint64_t a, std::uint64_t b, std::uint64_t c,
+                   std::uint64_t d)
+    {
+        debros_tx_scope scope{{a, b, c, d}, pause};
+        debros_tx_scope_swap(&scope);
+    }
 
     // ---- Keys and values --------------------------------------------------------
     std::uint32_t kv_put(std::uint32_t ms, js::Scope ns, js::Bytes key, js::Bytes value,

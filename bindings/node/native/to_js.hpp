@@ -397,7 +397,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::RequestInfo &r)
     Object object(env);
     object("id", r.id)("member", r.member)("caller", r.caller)("namespace", r.ns);
     object("kind", r.kind)("state", r.state)("age", r.age)("sql", r.sql)("rows", r.rows);
-    object("ended", date_or_null(env, r.ended));
+    object("ended", date_or_null(env, r.ended))("blocks", r.blocks);
     return object("error", std::string(r.status != 0 ? debros_err_name(r.status) : ""));
 }
 

@@ -13,7 +13,7 @@ from ._sql import first_words, has_word
 from ._values import Rows
 
 MAX_ROWS = 249_990  # of one call, beside the statements of the session
-# The pause between two calls must be much shorter than the second that ends a lease.
+# The pause between two calls must be much shorter than the one that ends a lease.
 _ROWS_OF_A_WRITE = 10_000
 _ROWS_OF_FIRST_PAGE = 1 << 16
 _NUMBER = re.compile(r"^(statement|row) (\d+)")

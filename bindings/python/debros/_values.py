@@ -457,9 +457,7 @@ class Grant(_Grant):
         return f"{items[:-1]}, expires={self.expires})" if self.expires else items
 
 
-class RequestInfo(NamedTuple):
-    """A request, an open transaction, a streamed result, or a slow request that has ended."""
-
+class _RequestInfo(NamedTuple):
     id: str
     """For cancel_request()."""
     member: str
@@ -480,6 +478,13 @@ class RequestInfo(NamedTuple):
     """0.0: it has not ended."""
     error: str
     """The code of a slow request that has failed, such as "ECANCELED"; or ""."""
+
+
+class RequestInfo(_RequestInfo):
+    """A request, an open transaction, a streamed result, or a slow request that has ended."""
+
+    blocks: int = 0
+    """So many requests wait for its lease. It is no item of the tuple."""
 
 
 class RequestList(list[RequestInfo]):

@@ -2,6 +2,7 @@
 
 #include "blocking.hpp"
 #include "log.hpp"
+#include "scope.hpp"
 #include "semaphore.hpp"
 
 #include <thread>
@@ -98,6 +99,12 @@ const std::shared_ptr<debros::Node> &Connection::node() const
 
 py::object Connection::run_call(Call call)
 {
+    if (debros_tx_scope own = scope::current(!is_async()); own.txs[0] != 0) {
+        call = [own, inner = std::move(call)](Done done) {
+            scope::Applied applied(own);
+            return inner(std::move(done));
+        };
+    }
     return is_async() ? promise(std::move(call)) : block(call);
 }
 
@@ -140,7 +147,8 @@ py::object Connection::promise(Call call)
     py::object reply = make_reply_();
     PyObject *key = py::object(reply).release().ptr(); // ours until it is settled
     replies_.emplace(key, Reply{});
-    if (n_flying_ < max_flying_ && waiting_.empty()) {
+    if (std::exchange(goes_first_, false) ? n_flying_ < max_flying_ * 3 / 2
+                                          : n_flying_ < max_flying_ && waiting_.empty()) {
         start(key, call);
     } else {
         waiting_.emplace_back(key, std::move(call));

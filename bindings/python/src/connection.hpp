@@ -57,6 +57,13 @@ class Connection
         return run(std::move(operation), convert_result<T>);
     }
 
+    // Async: the next call may be that of a holder of the lease. The calls under way may
+    // all wait for it, so it does not wait for them.
+    void go_first(bool is_first)
+    {
+        goes_first_ = is_first;
+    }
+
     // Async: completes futures for what has arrived.
     void dispatch();
     // Async: nobody waits for this future any more.
@@ -128,6 +135,7 @@ class Connection
     // way than half of its own limit: it refuses what comes beyond that.
     std::size_t n_flying_ = 0;
     std::size_t max_flying_;
+    bool goes_first_ = false;
     std::set<Lock *> locks_;
     unsigned born_; // after so many forks
 };

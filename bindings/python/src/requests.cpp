@@ -13,10 +13,12 @@ py::object requests_of(debros::Result<debros::RequestList> &&result)
     py::object type = values.attr("RequestInfo");
     py::object all = values.attr("RequestList")();
     for (const debros::RequestInfo &r : list.requests) {
-        all.attr("append")(type(r.id, r.member, r.caller, r.ns, r.kind, r.state,
-                                Seconds(r.age).count(), r.sql, r.rows,
-                                Seconds(r.ended.time_since_epoch()).count(),
-                                r.status != 0 ? debros_err_name(r.status) : ""));
+        py::object info =
+            type(r.id, r.member, r.caller, r.ns, r.kind, r.state, Seconds(r.age).count(),
+                 r.sql, r.rows, Seconds(r.ended.time_since_epoch()).count(),
+                 r.status != 0 ? debros_err_name(r.status) : "");
+        info.attr("blocks") = r.blocks;
+        all.attr("append")(info);
     }
     all.attr("more") = list.n_more;
     all.attr("warning") = to_python(list.warning);

@@ -1,5 +1,6 @@
 #include "tx.hpp"
 
+#include "scope.hpp"
 #include "session/session.hpp"
 
 #include <algorithm>
@@ -47,6 +48,7 @@ py::object execute(Connection &self, debros_tx id, const std::string &sql,
                    py::handle params, bool wants_id, bool for_update, double timeout)
 {
     debros::Statement statement = statement_from(sql, params);
+    self.go_first(scope::enter(id));
     auto lease = for_update ? debros::ForUpdate::yes : debros::ForUpdate::no;
     return self.run(tx_of(self, id)
                         .run(std::move(statement), insert_id(wants_id), lease)
@@ -59,6 +61,7 @@ py::object execute_many(Connection &self, debros_tx id, const std::string &sql,
     auto operation = tx_of(self, id)
                          .run(statements_from(sql, rows), debros::InsertId::hidden)
                          .timeout(timeout_from(timeout));
+    self.go_first(scope::enter(id));
     return self.run(std::move(operation));
 }
 
@@ -69,11 +72,13 @@ py::object describe(Connection &self, debros_tx id, const std::string &sql)
 
 py::object commit(Connection &self, debros_tx id, double timeout)
 {
+    self.go_first(scope::leave(id));
     return self.run(tx_of(self, id).commit().timeout(timeout_from(timeout)), index_of);
 }
 
 py::object rollback(Connection &self, debros_tx id)
 {
+    self.go_first(scope::leave(id));
     return self.run(tx_of(self, id).rollback());
 }
 
@@ -112,9 +117,11 @@ py::object run_step(Connection &self, const std::string &ns, debros_tx id,
         return self.run(db.begin(static_cast<debros::TxMode>(step.flags)), id_of);
     }
     if (step.action == session::Action::tx_commit) {
+        self.go_first(scope::leave(id));
         return self.run(tx_of(self, id).commit_result().timeout(timeout), only_of);
     }
     if (step.action == session::Action::tx_run) {
+        self.go_first(scope::enter(id));
         auto wanted = static_cast<debros::InsertId>(step.flags & DEBROS_TX_NO_INSERT_ID);
         auto lease = static_cast<debros::ForUpdate>(step.flags & DEBROS_TX_FOR_UPDATE);
         auto operation = tx_of(self, id).run(std::move(all), wanted, lease);

@@ -79,6 +79,7 @@ struct dbr_call {
         debros_sealed_cb sealed;
     } callback;
     struct dbr_sealed_call *sealed; /* NULL: the call has no seal */
+    debros_tx_scope scope;          /* of its callback */
     bool may_write; /* SQL: a query that writes is sent again as a write */
     const debros_ns_info *info; /* NS: in the arena of the request */
     const char *http_token;     /* NS: the same; the token that this call makes */

@@ -8,6 +8,7 @@
 #include "driver/thread.h"
 #include "runtime/cond.h"
 #include "runtime/fork.h"
+#include "runtime/tx_scope.h"
 
 void dbr_completion_mark_inner(debros_req *req)
 {
@@ -153,7 +154,9 @@ static uint32_t hand_over(struct dbr_completion *c, struct dbr_call *call)
         struct dbr_callback frame;
         pthread_mutex_unlock(&c->lock);
         dbr_callback_enter(&frame, &c->feeds);
+        dbr_tx_scope_swap(&call->scope);
         dbr_call_run(call);
+        dbr_tx_scope_swap(&call->scope);
         dbr_callback_leave(&frame);
         pthread_mutex_lock(&c->lock);
         dbr_list_remove(&call->link);

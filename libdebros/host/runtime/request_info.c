@@ -25,7 +25,8 @@ int dbr_request_info_make(struct dbr_call *call)
                                          .age_ms = a->age_ms,
                                          .rows = a->rows,
                                          .ended_ms = a->ended_ms,
-                                         .status = a->status};
+                                         .status = a->status,
+                                         .blocks = a->blocks};
     }
     call->request_infos = infos;
     return infos != NULL ? 0 : DEBROS_ENOMEM;

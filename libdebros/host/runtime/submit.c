@@ -4,6 +4,7 @@
 #include "runtime/call.h"
 #include "runtime/fork.h"
 #include "runtime/node.h"
+#include "runtime/tx_scope.h"
 
 #define MEMBER_PART 8u /* one of so many pending calls is never that of a handle */
 
@@ -71,6 +72,7 @@ static int submit(debros_node *node, const struct dbr_handle *handle,
                                  ? DBR_TIME_NEVER
                                  : dbr_time_add(dbr_loop_now(), timeout);
     call->request.min_index = req->min_index;
+    dbr_tx_scope_submit(call, timeout);
     pthread_mutex_lock(&c->lock);
     bool is_free = dbr_completion_release(req);
     dbr_assert(is_free); /* the request was submitted twice */

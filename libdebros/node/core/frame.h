@@ -79,6 +79,7 @@ struct dbr_core {
     /* messaging/, requests/ */
     struct dbr_pubsub_link *pubsub;
     struct dbr_transaction *transactions; /* by id */
+    dbr_time heartbeat_at;                /* of those with a lease; 0: none has one */
     struct dbr_watch *watches;            /* by feed */
     struct dbr_pool watch_bytes;          /* in their queues */
     struct dbr_partition_count *partition_counts; /* by name */

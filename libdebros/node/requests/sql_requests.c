@@ -40,6 +40,7 @@ static void send(struct dbr_core *core, struct dbr_operation *op,
                                                   .partitions = op->partitions,
                                                   .statements = request->statements,
                                                   .n_statements = request->n_statements,
+                                                  .scope = request->scope,
                                                   .expect = request->expect};
         err = dbr_sql_exec_for(dbr_group_sql(core->group), op->token, &write,
                                request->deadline, now);

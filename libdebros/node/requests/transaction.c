@@ -27,6 +27,24 @@ void dbr_transactions_finish(struct dbr_core *core)
     }
 }
 
+dbr_time dbr_transactions_deadline(const struct dbr_core *core)
+{
+    return core->heartbeat_at != 0 ? core->heartbeat_at : DBR_TIME_NEVER;
+}
+
+void dbr_transactions_expire(struct dbr_core *core, dbr_time now)
+{
+    if (dbr_transactions_deadline(core) > now) {
+        return;
+    }
+    core->heartbeat_at = 0;
+    for (struct dbr_transaction *tx = core->transactions; tx != NULL; tx = tx->hh.next) {
+        if (dbr_tx_steps_heartbeat(core, tx, now)) {
+            core->heartbeat_at = dbr_time_add(now, DBR_TX_HEARTBEAT_MS);
+        }
+    }
+}
+
 void dbr_transaction_refuse(struct dbr_core *core, debros_tx id)
 {
     struct dbr_transaction *tx = dbr_transaction_find(core, id);
@@ -118,6 +136,8 @@ void dbr_transaction_begin(struct dbr_core *core, struct dbr_operation *op, dbr_
     if (tx != NULL) {
         tx->id = request->tx;
         tx->caller = op->caller;
+        tx->tag = request->scope.tag;
+        tx->is_remote = (request->tx_flags & DEBROS_TX_REMOTE) != 0;
         tx->mode =
             request->tx_flags & ~(unsigned)(DEBROS_TX_NO_INSERT_ID | DEBROS_TX_REMOTE);
         tx->ends_at = dbr_time_add(now, DBR_TX_AGE_MS);

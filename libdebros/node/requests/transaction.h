@@ -30,6 +30,9 @@ void dbr_transaction_refuse_call(struct dbr_core *core, const struct dbr_operati
 void dbr_transactions_access_changed(struct dbr_core *core,
                                      const struct dbr_access *before);
 void dbr_transactions_finish(struct dbr_core *core);
+/* The heartbeats of those that hold a lease. */
+dbr_time dbr_transactions_deadline(const struct dbr_core *core);
+void dbr_transactions_expire(struct dbr_core *core, dbr_time now);
 
 /* These two include those that have failed, and only wait for their end. */
 size_t dbr_transactions_count(const struct dbr_core *core);

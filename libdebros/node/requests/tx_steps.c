@@ -5,6 +5,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "core/wake.h"
 #include "group/group.h"
 #include "sql/sql.h"
 
@@ -14,7 +15,9 @@
 #define SLOW_MS      250u /* of a trial that costs more than this round trip */
 #define RESTARTS_MAX 4u   /* of one call, after the leader has lost what it held open */
 #define SQLITE_ERROR 1
-#define SQLITE_AUTH  23   /* sqlite3.h is only for the databases */
+#define SQLITE_AUTH  23 /* sqlite3.h is only for the databases */
+
+#define HEARTBEAT_TIMEOUT_MS 2000u
 
 #define TOO_LARGE_TO_REPLAY                                                              \
     "the transaction is larger than 16 MiB or 250,000 statements, so it cannot be "      \
@@ -33,6 +36,54 @@ struct dbr_transaction *dbr_transaction_find(const struct dbr_core *core, debros
 }
 
 /* ---- Requests to the leader -------------------------------------------------------- */
+
+static struct dbr_lease_scope scope_of(const struct dbr_transaction *tx,
+                                       const struct dbr_operation *op)
+{
+    struct dbr_lease_scope scope = {0};
+    if (op != NULL && !tx->is_remote) {
+        scope = op->request->scope;
+    }
+    scope.tag = tx->tag;
+    scope.max_pause_ms = tx->is_remote ? DBR_TX_REMOTE_PAUSE_MS : 0;
+    return scope;
+}
+
+/* It is the END of a transaction that never was, so a member before 0.9.4 does nothing.
+ * `resumes` has the real seed, and `first` the milliseconds of the pause. */
+bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction *tx,
+                            dbr_time now)
+{
+    if (tx->lease != DBR_LEASE_HELD || tx->tag == 0 || tx->status != 0) {
+        return false;
+    }
+    bool runs = dbr_operation_find(core, tx->call) != NULL;
+    if (!runs && tx->ends_at <= now) {
+        return false;
+    }
+    if (now - tx->sent_at < DBR_TX_HEARTBEAT_MS) {
+        return true;
+    }
+    struct dbr_tx_head head = {.step = DBR_TX_END,
+                               .seed = 2,
+                               .first = runs ? 0 : (uint32_t)(now - tx->idle_since),
+                               .resumes = tx->seed};
+    struct dbr_buf bytes = {0};
+    dbr_tx_head_encode(&bytes, &head);
+    debros_value param = dbr_sql_blob(bytes.data, bytes.len);
+    struct dbr_sql_read read = {.ns = tx->ns,
+                                .caller = tx->caller,
+                                .statement = {DBR_COMMAND(DBR_CMD_TX), &param, 1},
+                                .level = DEBROS_WEAK,
+                                .scope = scope_of(tx, NULL),
+                                .lease = DBR_LEASE_ALIVE};
+    if (!bytes.failed) { /* else the next one may get through */
+        (void)dbr_sql_query(dbr_group_sql(core->group), 0, &read, false,
+                            dbr_time_add(now, HEARTBEAT_TIMEOUT_MS), now);
+    }
+    dbr_buf_finish(&bytes);
+    return true;
+}
 
 /* READ with `statement`, END without. */
 static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
@@ -60,6 +111,7 @@ static int send_query(struct dbr_core *core, const struct dbr_transaction *tx,
         .statement = {DBR_COMMAND(DBR_CMD_TX), (const void *)params.data,
                       params.len / sizeof(value)},
         .level = tx->time_ms == 0 ? DEBROS_LINEARIZABLE : DEBROS_WEAK,
+        .scope = scope_of(tx, op),
         .lease = lease};
     dbr_time deadline =
         op != NULL ? op->deadline : dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
@@ -140,6 +192,7 @@ static int send_write(struct dbr_core *core, const struct dbr_transaction *tx,
                                              .ns = tx->ns,
                                              .statements = (const void *)list.data,
                                              .n_statements = list.len / sizeof(first),
+                                             .scope = scope_of(tx, op),
                                              .lease = lease};
     int err = bytes.failed || list.failed
                   ? DEBROS_ENOMEM
@@ -433,6 +486,11 @@ static void answered(struct dbr_core *core, struct dbr_operation *op, dbr_time n
         next = tx->step;
     } else {
         reply = NULL; /* its error is that of a statement */
+    }
+    tx->idle_since = now;
+    if (tx->lease == DBR_LEASE_HELD && core->heartbeat_at == 0) {
+        core->heartbeat_at = dbr_time_add(now, DBR_TX_HEARTBEAT_MS);
+        dbr_wake(core, DBR_PART_TRANSACTIONS);
     }
     if (next != DBR_TX_NONE) {
         (void)send_step(core, tx, op, next, now);

@@ -10,6 +10,9 @@
 #include "requests/tx_history.h"
 #include "sql/connection_state.h"
 
+#define DBR_TX_HEARTBEAT_MS    250u  /* of a holder of the lease */
+#define DBR_TX_REMOTE_PAUSE_MS 5000u /* with DEBROS_TX_REMOTE */
+
 struct dbr_core;
 struct dbr_operation;
 
@@ -35,7 +38,10 @@ struct dbr_transaction {
     uint32_t n_reads;    /* how many of them on a snapshot, */
     uint32_t n_checked;  /* and on the present one */
     enum dbr_lease_wish lease;
-    int lease_lost; /* the reason that came with the loss of the snapshot */
+    uint32_t tag;        /* see struct dbr_lease_scope */
+    bool is_remote;      /* DEBROS_TX_REMOTE */
+    dbr_time idle_since; /* its last answer */
+    int lease_lost;      /* the reason that came with the loss of the snapshot */
     struct dbr_tx_history history;
     struct dbr_earlier earlier;
     /* The call that runs now: */
@@ -62,6 +68,9 @@ void dbr_tx_steps_run(struct dbr_core *core, struct dbr_transaction *tx,
                       struct dbr_operation *op, dbr_time now);
 void dbr_tx_steps_commit(struct dbr_core *core, struct dbr_transaction *tx,
                          struct dbr_operation *op, dbr_time now);
+/* Tells the leader that a holder is alive, if that is due. False: `tx` is no holder. */
+bool dbr_tx_steps_heartbeat(struct dbr_core *core, const struct dbr_transaction *tx,
+                            dbr_time now);
 /* Gives back the snapshot and the lease. Nobody waits: if it is lost, they expire. */
 void dbr_tx_steps_end(struct dbr_core *core, struct dbr_transaction *tx, dbr_time now);
 

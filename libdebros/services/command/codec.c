@@ -290,6 +290,7 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     query.level = (uint32_t)read->level;
     query.freshness_ms = read->freshness_ms;
     query.min_index = read->min_index;
+    query.own_index = read->own_index;
     DbrPb__Frame frame = DBR_PB__FRAME__INIT;
     frame.id = id;
     frame.timeout_ms = timeout_ms;
@@ -297,6 +298,11 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     frame.body_case = DBR_PB__FRAME__BODY_QUERY;
     frame.query = &query;
     frame.lease = read->lease;
+    frame.tx_tag = read->scope.tag;
+    frame.max_pause_ms = read->scope.max_pause_ms;
+    frame.pass_ms = read->scope.pass_ms;
+    frame.outer_tags = dbr_sql_two_tags(&read->scope.outer[0]);
+    frame.more_outer_tags = dbr_sql_two_tags(&read->scope.outer[2]);
     frame.takes_notices = true;
     frame.owner = read->owner;
     frame.group = read->group;

@@ -27,10 +27,15 @@ enum {
     GROUP,
     FOLLOWS_GROUPS,
     MIN_COPIED,
+    TX_TAG,
+    MAX_PAUSE_MS,
+    PASS_MS,
+    OUTER_TAGS,
+    MORE_OUTER_TAGS,
     PARTITIONS = 30
 };
 enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
-enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX };
+enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX };
 
 /* ---- Writing ----------------------------------------------------------------------- */
 
@@ -111,6 +116,11 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     append_number(out, STAMP, transaction->stamp);
     append_number(out, GROUP, transaction->group);
     append_number(out, FOLLOWS_GROUPS, transaction->knows_groups);
+    append_number(out, TX_TAG, transaction->scope.tag);
+    append_number(out, MAX_PAUSE_MS, transaction->scope.max_pause_ms);
+    append_number(out, PASS_MS, transaction->scope.pass_ms);
+    append_number(out, OUTER_TAGS, dbr_sql_two_tags(&transaction->scope.outer[0]));
+    append_number(out, MORE_OUTER_TAGS, dbr_sql_two_tags(&transaction->scope.outer[2]));
     append_number(out, PARTITIONS, transaction->partitions);
 }
 
@@ -227,7 +237,8 @@ static int read_query(struct dbr_sql_read *out, struct dbr_arena *arena,
                       debros_bytes message)
 {
     struct fields f;
-    if (!read_fields(&f, message, BIT(LEVEL) | BIT(FRESHNESS_MS) | BIT(MIN_INDEX),
+    if (!read_fields(&f, message,
+                     BIT(LEVEL) | BIT(FRESHNESS_MS) | BIT(MIN_INDEX) | BIT(OWN_INDEX),
                      BIT(QUERY_NS) | BIT(STATEMENT)) ||
         f.count[STATEMENT] != 1 || f.number[LEVEL] > DEBROS_AUTO) {
         return DEBROS_EPROTO;
@@ -235,6 +246,7 @@ static int read_query(struct dbr_sql_read *out, struct dbr_arena *arena,
     out->level = (enum debros_level)f.number[LEVEL];
     out->freshness_ms = (uint32_t)f.number[FRESHNESS_MS];
     out->min_index = f.number[MIN_INDEX];
+    out->own_index = f.number[OWN_INDEX];
     int err = read_text(&out->ns, arena, f.bytes[QUERY_NS], DBR_SQL_MAX_NAME);
     return err == 0 ? dbr_sql_statement_decode(&out->statement, arena, f.bytes[STATEMENT],
                                                false)
@@ -251,11 +263,22 @@ static bool read_caller(struct dbr_caller *out, const struct fields *f)
            dbr_peer_id_from_bytes(&out->peer, f->bytes[CALLER]) == 0;
 }
 
+static struct dbr_lease_scope read_scope(const struct fields *f)
+{
+    uint64_t first = f->number[OUTER_TAGS];
+    uint64_t more = f->number[MORE_OUTER_TAGS];
+    return (struct dbr_lease_scope){.tag = (uint32_t)f->number[TX_TAG],
+                                    .max_pause_ms = (uint32_t)f->number[MAX_PAUSE_MS],
+                                    .outer = {(uint32_t)first, (uint32_t)(first >> 32),
+                                              (uint32_t)more, (uint32_t)(more >> 32)},
+                                    .pass_ms = (uint32_t)f->number[PASS_MS]};
+}
+
 static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
                      const struct fields *f)
 {
     bool is_exec = f->count[EXEC] > 0;
-    enum dbr_lease_wish lease = f->number[LEASE] <= DBR_LEASE_ANNOUNCED
+    enum dbr_lease_wish lease = f->number[LEASE] <= DBR_LEASE_ALIVE
                                     ? (enum dbr_lease_wish)f->number[LEASE]
                                     : DBR_LEASE_NONE;
     if (f->count[EXEC] + f->count[QUERY] + f->count[REPLY] != 1 || f->count[REPLY] != 0 ||
@@ -271,6 +294,7 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     if (!is_exec) {
         out->kind = DBR_SQL_FRAME_QUERY;
         out->query.lease = lease;
+        out->query.scope = read_scope(f);
         out->query.owner = f->number[OWNER];
         out->query.stamp = (uint32_t)f->number[STAMP];
         out->query.group = (uint32_t)f->number[GROUP];
@@ -286,7 +310,8 @@ static int read_body(struct dbr_sql_frame *out, struct dbr_arena *arena,
     out->transaction.group = (uint32_t)f->number[GROUP];
     out->transaction.knows_groups = f->number[FOLLOWS_GROUPS] != 0;
     out->transaction.partitions = (uint32_t)f->number[PARTITIONS];
-    out->transaction.lease = lease;
+    out->transaction.lease = lease != DBR_LEASE_ALIVE ? lease : DBR_LEASE_NONE;
+    out->transaction.scope = read_scope(f);
     return read_transaction(&out->transaction, arena, body);
 }
 
@@ -295,7 +320,7 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
     const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) |
-                           (BIT(MIN_COPIED + 1) - BIT(STAMP)) | BIT(PARTITIONS);
+                           (BIT(MORE_OUTER_TAGS + 1) - BIT(STAMP)) | BIT(PARTITIONS);
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;

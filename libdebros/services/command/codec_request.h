@@ -10,4 +10,10 @@
 int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                            debros_bytes frame);
 
+/* Of struct dbr_lease_scope, as one field of a frame. */
+static inline uint64_t dbr_sql_two_tags(const uint32_t *tags)
+{
+    return tags[0] | (uint64_t)tags[1] << 32;
+}
+
 #endif

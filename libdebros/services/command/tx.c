@@ -95,7 +95,8 @@ const char *dbr_tx_loss_words(int reason)
 {
     return reason == DEBROS_REASON_LEADER_CHANGED
                ? "the lease of the transaction has ended with a leader change"
-               : "the transaction has lost its lease after a pause or a lost connection";
+               : "the transaction has lost its lease after a pause, a lost connection or "
+                 "a write of its own thread";
 }
 
 /* Leaders with another byte order would only see conflicts, never a wrong match. */

@@ -222,6 +222,13 @@ int dbr_consensus_read_strong(struct dbr_consensus *c, uint64_t token, dbr_time 
     return begin_turn(c, now) ? dbr_reads_add_strong(c, token) : DEBROS_ENOTLEADER;
 }
 
+void dbr_consensus_tell_commit(struct dbr_consensus *c, dbr_time now)
+{
+    if (begin_turn(c, now)) {
+        dbr_replication_tell_commit(c);
+    }
+}
+
 int dbr_consensus_add(struct dbr_consensus *c, uint64_t id, const char *address,
                       dbr_time now)
 {

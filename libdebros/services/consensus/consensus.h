@@ -183,6 +183,8 @@ int dbr_consensus_propose_buf(struct dbr_consensus *c, struct dbr_buf *data,
 int dbr_consensus_read(struct dbr_consensus *c, uint64_t token, dbr_time now);
 /* The same by an entry of the log, which several calls may share. */
 int dbr_consensus_read_strong(struct dbr_consensus *c, uint64_t token, dbr_time now);
+/* A leader tells its commit index now, and not only with the next entry or heartbeat. */
+void dbr_consensus_tell_commit(struct dbr_consensus *c, dbr_time now);
 /* One configuration change at a time: add (as standby), change role, or remove
  * it. CHANGED follows. ENOTLEADER, EBUSY, EINVAL: unknown, no change, the last voter, or
  * the leader itself, which transfers its leadership before it is demoted or removed. */

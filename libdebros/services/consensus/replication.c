@@ -83,6 +83,7 @@ static void post(struct dbr_consensus *c, struct dbr_follower *f,
     }
     dbr_post(c, &m);
     r->sent += n;
+    r->commit = c->view.commit;
     if (r->is_streaming && n > 0) {
         add_flight(c, r, size);
     }
@@ -175,6 +176,17 @@ void dbr_replication_send(struct dbr_consensus *c, const struct dbr_message *app
         post(c, f, NULL, 0);
     } else {
         probe(c, f, append->append.prev_index);
+    }
+}
+
+void dbr_replication_tell_commit(struct dbr_consensus *c)
+{
+    for (size_t i = 0; i < c->followers.n; i++) {
+        struct dbr_follower *f = dbr_follower_of(c, c->followers.items[i].id);
+        if (f != NULL && f->replication.commit < c->view.commit && !stream(c, f) &&
+            f->replication.is_streaming) {
+            post(c, f, NULL, 0);
+        }
     }
 }
 

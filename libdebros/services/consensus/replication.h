@@ -26,6 +26,7 @@ struct dbr_replication {
     bool is_reading; /* a read of the disk is out for it */
     uint64_t probed; /* prev_index of the last probe */
     uint64_t sent;   /* the last entry of the last message */
+    uint64_t commit; /* that this message has told */
     struct dbr_flight {
         uint64_t last;
         uint64_t size;
@@ -35,6 +36,8 @@ struct dbr_replication {
 
 /* libraft wants to send this append. */
 void dbr_replication_send(struct dbr_consensus *c, const struct dbr_message *append);
+/* Sends an empty append to each follower in a stream that lacks the commit index. */
+void dbr_replication_tell_commit(struct dbr_consensus *c);
 /* Delivers the answer to an append. */
 void dbr_replication_result(struct dbr_consensus *c, const struct dbr_message *result);
 /* The disk has answered a read for a follower. */

@@ -86,7 +86,7 @@ static int by_id(const void *left, const void *right)
 
 static uint64_t rank_of(const struct dbr_activity *a)
 {
-    bool is_at_work = dbr_activity_is_at_work(a->state);
+    bool is_at_work = dbr_activity_is_at_work(a->state) || a->blocks > 0;
     return !is_at_work + (!is_at_work && a->state != DBR_ACTIVITY_IDLE);
 }
 
@@ -114,6 +114,7 @@ static void sort(struct dbr_activities *list, int (*order)(const void *, const v
 static void join(struct dbr_activity *first, const struct dbr_activity *other)
 {
     first->age_ms = first->age_ms > other->age_ms ? first->age_ms : other->age_ms;
+    first->blocks = first->blocks > other->blocks ? first->blocks : other->blocks;
     if (first->source == NULL && first->sql[0] == '\0') {
         first->sql = other->sql;
     }
@@ -176,6 +177,7 @@ void dbr_activities_encode(struct dbr_buf *out, const struct dbr_activities *lis
         put_bytes(&item, dbr_bytes(a->caller.bytes, a->caller.len));
         put_bytes(&item, dbr_bytes_str(a->ns));
         put_bytes(&item, dbr_bytes_str(a->sql));
+        dbr_buf_le64(&item, a->blocks);
         put_bytes(out, dbr_bytes(item.data, item.len));
         out->failed = out->failed || item.failed;
     }
@@ -218,6 +220,7 @@ static int decode_item(struct dbr_activity *a, struct dbr_arena *arena,
     }
     a->ns = get_text(arena, &in);
     a->sql = get_text(arena, &in);
+    a->blocks = dbr_reader_left(&in) >= sizeof(a->blocks) ? dbr_reader_le64(&in) : 0;
     if (in.bad) {
         return DEBROS_EPROTO;
     }

@@ -55,6 +55,7 @@ struct dbr_activity {
     uint64_t rows;
     int64_t ended_ms;
     int status;
+    uint64_t blocks; /* requests that wait for its lease */
 };
 
 /* Zeroed: empty. The items and their texts are in an arena. */

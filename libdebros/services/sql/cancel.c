@@ -149,8 +149,9 @@ static void free_in_databases(struct dbr_sql *sql, const struct dbr_session *ses
 static struct dbr_lease *find_lease(const struct dbr_sql *sql, uint64_t id)
 {
     struct dbr_lease *l = sql->leases.table;
-    while (l != NULL && (l->state != DBR_LEASE_TAKEN ||
-                         dbr_describe_transaction_id(&l->peer, l->seed) != id)) {
+    while (l != NULL &&
+           (l->state != DBR_LEASE_TAKEN ||
+            dbr_describe_transaction_id(&l->holder.peer, l->holder.seed) != id)) {
         l = l->hh.next;
     }
     return l;
@@ -219,7 +220,7 @@ static struct found search(const struct dbr_sql *sql, const struct dbr_cancel *c
     const struct dbr_session *session = dbr_session_find(&sql->sessions, cancel->id);
     const struct dbr_lease *lease = find_lease(sql, cancel->id);
     if (lease != NULL) {
-        take(&found, &lease->peer, lease->ns, DBR_ACTIVITY_TRANSACTION);
+        take(&found, &lease->holder.peer, lease->ns, DBR_ACTIVITY_TRANSACTION);
     } else if (session != NULL) {
         take(&found, &session->caller, session->ns, session->kind);
     }

@@ -28,6 +28,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
 {
     dbr_time at = dbr_time_min(sql->next_deadline, dbr_sql_expiry_deadline(sql));
     at = dbr_time_min(at, sql->sweep_at);
+    at = dbr_time_min(at, sql->own_until);
     at = dbr_time_min(at, dbr_upstream_deadline(sql));
     at = dbr_time_min(at, dbr_sql_log_deadline(sql));
     at = dbr_time_min(at, dbr_sql_execution_deadline(sql));
@@ -186,6 +187,9 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
     dbr_sql_expire_log(sql, now);
     dbr_moving_expire(sql, now);
     dbr_damaged_expire(sql, now);
+    if (sql->own_until <= now) {
+        dbr_sql_expire_reads(sql, now);
+    }
     if (sql->log.budgets != NULL) {
         dbr_request_log_expire(sql, now);
     }

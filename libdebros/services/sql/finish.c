@@ -114,6 +114,9 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         note_groups(p, reply);
     }
     if (p->is_local) {
+        if (reply != NULL && reply->status == 0 && dbr_sql_is_client(sql)) {
+            dbr_own_writes_note(&sql->own_writes, p, reply->index);
+        }
         if (reply != NULL && reply->reason == DBR_SQL_REASON_CANCELED) {
             bool is_unknown = reply->status == DEBROS_ETIMEDOUT;
             reply->reason = is_unknown ? DEBROS_REASON_OUTCOME_UNKNOWN : 0;

@@ -14,6 +14,7 @@
 #include "sql/lease_table.h"
 #include "sql/moving.h"
 #include "sql/near.h"
+#include "sql/own_writes.h"
 #include "sql/owners.h"
 #include "sql/pending.h"
 #include "sql/pins.h"
@@ -139,6 +140,9 @@ struct dbr_sql {
     struct dbr_sql_reply *told;     /* its addresses are being looked at */
     struct dbr_watch_log changes;
     struct dbr_near near;
+    struct dbr_own_writes own_writes;
+    uint64_t own_asked; /* the last entry for which reads.c has asked the leader */
+    dbr_time own_until; /* no later than that of any read; NEVER: none has one */
     struct dbr_routes routes;
     struct dbr_group_load load;
     size_t n_calls; /* the home's: of all loads */
@@ -275,6 +279,8 @@ void dbr_sql_start_query(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 void dbr_sql_set_applied(struct dbr_sql *sql, uint64_t applied);
 /* Starts the queries whose index the databases hold now. */
 void dbr_sql_catch_up(struct dbr_sql *sql, dbr_time now);
+/* Reads have waited long enough for the last write of their client. */
+void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now);
 
 /* leader.c */
 void dbr_sql_propose(struct dbr_sql *sql, dbr_time now); /* all that waits and may go */

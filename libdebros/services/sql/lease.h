@@ -4,14 +4,17 @@
  * that never had it (command/tx.h).
  *
  * Between two leases, all waiting writes without a lease go ahead. Then the next holder
- * is the first one in the queue, and the peer of the last holder goes to its end. */
+ * is the first one in the queue, and the peer of the last holder goes to its end.
+ *
+ * Two kinds of requests do not wait for the end of the lease. Writes of keys run between
+ * two calls of the holder, which cannot see keys. A guest is a request for which the
+ * holder itself waits (struct dbr_lease_scope): a write runs, and a transaction borrows
+ * the lease. lease_times.h says when. */
 #ifndef DBR_SQL_LEASE_H
 #define DBR_SQL_LEASE_H
 
 #include "sql/pending.h"
 
-#define DBR_LEASE_IDLE_MS   1000u /* one pause of a holder for whom others wait, */
-#define DBR_LEASE_PAUSES_MS 5000u /* and all of them together */
 #define DBR_LEASE_RECALL_MS                                                              \
     60000u /* a new leader expects the holder of such a recent one */
 #define DBR_LEASE_LOST_MAX 1024u /* holders that are told why they have a conflict */
@@ -26,25 +29,40 @@ enum dbr_lease_state {
     DBR_LEASE_TAKEN
 };
 
+struct dbr_lease_holder {
+    uint64_t seed;             /* of its transaction; 0: there is none */
+    struct dbr_peer_id peer;   /* the same */
+    enum dbr_caller_kind kind; /* of `peer` */
+    uint32_t tag;              /* of its transaction; 0: its heartbeats cannot arrive */
+    uint32_t max_pause_ms;     /* the same */
+    uint64_t stream;           /* of its last call; 0: not its own connection */
+    bool is_known;             /* a call has run, so the holder may know that it is one */
+    bool is_logged;            /* as one that makes others wait */
+    int lost_before;           /* why the holder has had to take it again; or 0 */
+    dbr_time taken_at;
+    dbr_time idle_since; /* the end of its last call */
+    dbr_time alive_at;   /* the same, or its last heartbeat */
+    dbr_time runs_since; /* its call */
+    dbr_time keys_at;    /* writes of keys wait until then */
+    size_t size;         /* of its statements */
+    bool is_large;       /* it must not be replayed */
+};
+
 struct dbr_lease {
     UT_hash_handle hh;
     struct dbr_list link; /* in `active`, while a request has to do with it */
     char ns[DBR_SQL_MAX_NAME + 1];
     enum dbr_lease_state state;
-    uint64_t seed;           /* of the holder's transaction */
-    struct dbr_peer_id peer; /* the same */
-    uint64_t stream;         /* of its last call; 0: not its own connection */
-    bool is_known;           /* a call has run, so the holder may know that it is one */
-    int lost_before;         /* why the holder has had to take it again; or 0 */
-    dbr_time taken_at;
-    dbr_time idle_since;  /* the end of the holder's last call */
-    dbr_time waits_since; /* the queue has not been empty since then */
-    dbr_time paused_ms;   /* while others waited, before `idle_since` */
+    struct dbr_lease_holder holder;
+    struct dbr_lease_holder lender; /* gets it back from its guest */
+    uint32_t pass_ms;     /* at most that of any guest that waits; 0: none does */
+    dbr_time waits_since; /* somebody has waited for this holder since then */
     dbr_time used_at;     /* here, or as the leader has announced */
     dbr_time announce_at; /* see lease_notices.h */
     dbr_time notice_at;
     /* Of dbr_pending.turn: */
     struct dbr_list queue;
+    struct dbr_list keys;  /* writes of keys that wait */
     struct dbr_list ahead; /* writes that run before the holder */
     struct dbr_list calls; /* of the holder */
 };
@@ -73,6 +91,8 @@ void dbr_lease_admit(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 void dbr_leases_flush(struct dbr_sql *sql, dbr_time now);
 dbr_time dbr_leases_deadline(const struct dbr_sql *sql);
 
+/* `p` has DBR_LEASE_ALIVE, and ends. */
+void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 void dbr_leases_connection_lost(struct dbr_sql *sql, uint64_t stream);
 
 #endif

@@ -1,7 +1,11 @@
 #include "sql/lease_notices.h"
 
+#include <inttypes.h>
+
+#include "sql/describe.h"
 #include "sql/internal.h"
 #include "sql/lease_table.h"
+#include "sql/lease_times.h"
 #include "multi/base58.h"
 
 /* Nobody waits for the answer. */
@@ -61,6 +65,38 @@ static void notify_all(struct dbr_sql *sql, const struct dbr_list *list, dbr_tim
     }
 }
 
+static void log_holder(struct dbr_sql *sql, const struct dbr_lease *lease,
+                       const char *what, dbr_time now)
+{
+    const struct dbr_lease_holder *holder = &lease->holder;
+    const struct dbr_caller caller = {.peer = holder->peer, .kind = holder->kind};
+    uint64_t id = dbr_describe_transaction_id(&holder->peer, holder->seed);
+    const struct dbr_session *session = dbr_session_find(&sql->sessions, id);
+    char id_text[DBR_ACTIVITY_ID_SIZE];
+    char peer[DBR_PEER_ID_TEXT_SIZE];
+    dbr_request_log(sql, DBR_LOG_BLOCKING, &caller, now,
+                    "transaction %s of %s in '%s', %" PRIu64 " ms, %s, %u waiting: %s",
+                    dbr_activity_id_text(id, id_text),
+                    dbr_peer_id_text(&holder->peer, peer), lease->ns,
+                    now - holder->taken_at, what, dbr_lease_count_waiters(lease),
+                    session != NULL ? session->sql.text : "");
+}
+
+void dbr_lease_log_loss(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_time now)
+{
+    const char *what = "loses the lease because it is silent";
+    if (lease->state != DBR_LEASE_TAKEN) {
+        return;
+    }
+    if (!dbr_list_is_empty(&lease->calls)) {
+        what = "loses the lease because of its age";
+    } else if (now - lease->holder.idle_since >=
+               dbr_lease_max_pause(sql, lease->ns, lease->holder.max_pause_ms)) {
+        what = "loses the lease after too long a pause";
+    }
+    log_holder(sql, lease, what, now);
+}
+
 void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 {
     if (lease->state == DBR_LEASE_TAKEN && lease->announce_at <= now) {
@@ -72,6 +108,13 @@ void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now
         notify_all(sql, &lease->queue, now);
         notify_all(sql, &lease->ahead, now);
         notify_all(sql, &lease->calls, now);
+        notify_all(sql, &lease->keys, now);
+        if (lease->state == DBR_LEASE_TAKEN && !lease->holder.is_logged &&
+            dbr_lease_has_waiters(lease) &&
+            now - lease->waits_since >= sql->config.limits.slow_ms) {
+            lease->holder.is_logged = true;
+            log_holder(sql, lease, "holds the lease", now);
+        }
     }
 }
 
@@ -84,15 +127,6 @@ void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 }
 
 /* ---- Status ------------------------------------------------------------------------ */
-
-static uint32_t count_queue(const struct dbr_lease *lease)
-{
-    uint32_t n = 0;
-    for (const struct dbr_list *i = lease->queue.next; i != &lease->queue; i = i->next) {
-        n++;
-    }
-    return n;
-}
 
 static bool is_shown(const struct dbr_sql *sql, const struct dbr_lease *lease,
                      const struct dbr_caller *caller)
@@ -120,9 +154,10 @@ static bool add_leases(debros_status *out, debros_lease *list, struct dbr_arena 
         debros_lease *lease = &list[out->n_leases++];
         lease->ns = dbr_arena_strdup(arena, l->ns);
         lease->holder = dbr_arena_strdup(
-            arena, l->state == DBR_LEASE_TAKEN ? dbr_peer_id_text(&l->peer, text) : "");
-        lease->held_ms = now - l->taken_at;
-        lease->n_waiting = count_queue(l);
+            arena,
+            l->state == DBR_LEASE_TAKEN ? dbr_peer_id_text(&l->holder.peer, text) : "");
+        lease->held_ms = l->state != DBR_LEASE_FREE ? now - l->holder.taken_at : 0;
+        lease->n_waiting = dbr_lease_count_waiters(l);
         is_whole = lease->ns != NULL && lease->holder != NULL;
     }
     return is_whole;

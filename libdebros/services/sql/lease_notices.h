@@ -11,8 +11,10 @@
  * next leader, which keeps the lease for its holder. */
 #define DBR_LEASE_ANNOUNCE_MS 5000u
 
-/* Sends what is due. */
+/* Sends what is due. Logs a holder for whom others have waited for slow_request. */
 void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now);
+/* The time of the holder is over. */
+void dbr_lease_log_loss(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_time now);
 /* `p` is an announcement, and ends. */
 void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "sql/internal.h"
+#include "sql/lease_times.h"
 
 void dbr_leases_init(struct dbr_leases *leases)
 {
@@ -62,6 +63,7 @@ struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_ti
         (void)snprintf(lease->ns, sizeof(lease->ns), "%s", ns);
         dbr_list_init(&lease->link);
         dbr_list_init(&lease->queue);
+        dbr_list_init(&lease->keys);
         dbr_list_init(&lease->ahead);
         dbr_list_init(&lease->calls);
         HASH_ADD_KEYPTR(hh, leases->table, lease->ns, strlen(lease->ns), lease);
@@ -76,18 +78,40 @@ struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_ti
     return lease;
 }
 
+static uint32_t count(const struct dbr_list *list)
+{
+    uint32_t n = 0;
+    for (const struct dbr_list *i = list->next; i != list; i = i->next) {
+        n++;
+    }
+    return n;
+}
+
+uint32_t dbr_lease_count_waiters(const struct dbr_lease *lease)
+{
+    return count(&lease->queue) + count(&lease->keys);
+}
+
 /* ---- The holder -------------------------------------------------------------------- */
 
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p)
 {
     struct dbr_tx_head head;
-    return dbr_tx_head_decode(&head, p->transaction.statements) ? head.seed : 0;
+    if (!dbr_tx_head_decode(&head, p->transaction.statements)) {
+        return 0;
+    }
+    return p->transaction.lease == DBR_LEASE_ALIVE ? head.resumes : head.seed;
+}
+
+bool dbr_lease_is_of(const struct dbr_lease_holder *holder, const struct dbr_pending *p)
+{
+    return holder->seed != 0 && dbr_lease_seed_of(p) == holder->seed &&
+           dbr_peer_id_equal(&holder->peer, &p->transaction.caller.peer);
 }
 
 bool dbr_lease_is_of_holder(const struct dbr_lease *lease, const struct dbr_pending *p)
 {
-    return lease->state == DBR_LEASE_TAKEN && dbr_lease_seed_of(p) == lease->seed &&
-           dbr_peer_id_equal(&lease->peer, &p->transaction.caller.peer);
+    return dbr_lease_is_of(&lease->holder, p);
 }
 
 void dbr_lease_detach(struct dbr_pending *p)
@@ -115,7 +139,7 @@ void dbr_lease_release(struct dbr_lease *lease)
     DBR_LIST_FOREACH(item, tmp, &lease->queue)
     {
         const struct dbr_pending *p = DBR_LEASE_PENDING(item);
-        if (dbr_peer_id_equal(&p->transaction.caller.peer, &lease->peer)) {
+        if (dbr_peer_id_equal(&p->transaction.caller.peer, &lease->holder.peer)) {
             dbr_list_remove(item);
             dbr_list_push_back(&later, item);
         }
@@ -124,7 +148,8 @@ void dbr_lease_release(struct dbr_lease *lease)
         dbr_list_push_back(&lease->queue, item);
     }
     lease->state = DBR_LEASE_FREE;
-    lease->peer = (struct dbr_peer_id){0};
+    lease->holder = (struct dbr_lease_holder){0};
+    lease->pass_ms = 0;
 }
 
 static bool is_commit_of_holder(const struct dbr_pending *p)
@@ -172,8 +197,9 @@ void dbr_lease_request_ends(struct dbr_sql *sql, struct dbr_pending *p,
     sql->leases.n_queued -= p->state == DBR_PENDING_QUEUED;
     dbr_lease_detach(p);
     if (is_call && dbr_list_is_empty(&lease->calls)) {
-        lease->idle_since = lease->used_at = now;
-        if (is_commit || !lease->is_known) {
+        dbr_lease_call_ends(&lease->holder, p, now);
+        lease->used_at = now;
+        if (is_commit || !lease->holder.is_known) {
             dbr_lease_release(lease);
         }
     }

@@ -14,8 +14,16 @@ struct dbr_lease *dbr_lease_find(const struct dbr_leases *leases, const char *ns
 /* A voter may have lost what it has heard, so the next holder is announced at once. */
 void dbr_leases_announce_again(struct dbr_leases *leases);
 
+static inline bool dbr_lease_has_waiters(const struct dbr_lease *lease)
+{
+    return !dbr_list_is_empty(&lease->queue) || !dbr_list_is_empty(&lease->keys);
+}
+uint32_t dbr_lease_count_waiters(const struct dbr_lease *lease);
+
 /* What names its transaction; 0: it is no step of an interactive transaction. */
 uint64_t dbr_lease_seed_of(const struct dbr_pending *p);
+/* Whether `p` is a step or a heartbeat of this transaction. */
+bool dbr_lease_is_of(const struct dbr_lease_holder *holder, const struct dbr_pending *p);
 bool dbr_lease_is_of_holder(const struct dbr_lease *lease, const struct dbr_pending *p);
 /* `p` leaves the lists of its lease. */
 void dbr_lease_detach(struct dbr_pending *p);

@@ -15,6 +15,7 @@ static bool copy_transaction(struct dbr_pending *p,
     to->knows_groups = from->knows_groups;
     to->partitions = from->partitions;
     to->lease = from->lease;
+    to->scope = from->scope;
     to->caller = from->caller;
     to->ns = dbr_arena_strdup(&p->arena, from->ns);
     to->statements = statements;

@@ -111,6 +111,8 @@ struct dbr_pending {
     uint32_t freshness_ms;
     uint64_t min_index;
     uint64_t min_copied;
+    uint64_t own_index; /* see own_writes.h */
+    dbr_time own_until; /* CATCHING: it waits for that one so long; 0: it does not */
     struct dbr_peer_id only; /* nobody else may answer: see direct.c; none: anybody */
     bool may_be_near;        /* see near.h */
     struct dbr_query_job *job;              /* QUERYING: the executor's */

@@ -48,6 +48,7 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
                                               .statements = &read->statement,
                                               .n_statements = 1,
                                               .partitions = read->partitions,
+                                              .scope = read->scope,
                                               .lease = read->lease};
     struct dbr_pending *p = dbr_sql_admit(sql, &transaction, deadline);
     if (p != NULL) {
@@ -55,6 +56,7 @@ struct dbr_pending *dbr_sql_admit_read(struct dbr_sql *sql,
         p->level = read->level;
         p->freshness_ms = read->freshness_ms;
         p->min_index = read->min_index;
+        p->own_index = read->own_index;
         p->min_copied = read->min_copied;
     }
     return p;

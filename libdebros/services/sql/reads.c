@@ -71,14 +71,68 @@ static void read_weak(struct dbr_sql *sql, struct dbr_pending *p)
     dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
 }
 
+/* A follower usually has the entry, and only does not know yet that it is committed. So
+ * it asks with a read that does nothing: the end of a transaction that never was. */
+static void ask_for_commit(struct dbr_sql *sql, const struct dbr_pending *p, dbr_time now)
+{
+    struct dbr_buf head = {0};
+    dbr_tx_head_encode(&head, &(struct dbr_tx_head){.step = DBR_TX_END, .seed = 2});
+    debros_value param = dbr_sql_blob(head.data, head.len);
+    struct dbr_sql_read read = {.ns = p->transaction.ns,
+                                .statement = {DBR_COMMAND(DBR_CMD_TX), &param, 1},
+                                .level = DEBROS_WEAK,
+                                .own_index = p->own_index};
+    dbr_time deadline = dbr_time_add(now, DBR_OWN_WRITE_WAIT_MS);
+    struct dbr_pending *ask =
+        head.failed ? NULL : dbr_sql_admit_read(sql, &read, deadline);
+    if (ask != NULL) {
+        ask->is_local = true;
+        sql->own_asked = p->own_index;
+    }
+    dbr_buf_finish(&head);
+}
+
+/* See own_writes.h. The query keeps at least half of its time. */
+static void wait_for_own_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (sql->route == DBR_SQL_ROUTE_PEER && p->own_index != sql->own_asked) {
+        ask_for_commit(sql, p, now);
+    }
+    p->index = p->own_index;
+    p->own_index = 0; /* once */
+    p->own_until = dbr_time_add(now, dbr_time_min(dbr_deadline_left(p->deadline, now) / 2,
+                                                  DBR_OWN_WRITE_WAIT_MS));
+    sql->own_until = dbr_time_min(sql->own_until, p->own_until);
+}
+
+void dbr_sql_expire_reads(struct dbr_sql *sql, dbr_time now)
+{
+    sql->own_until = DBR_TIME_NEVER;
+    for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
+        struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
+        if (p->own_until > now) {
+            sql->own_until = dbr_time_min(sql->own_until, p->own_until);
+        } else if (p->own_until != 0 && p->level == DEBROS_NONE) {
+            p->own_until = 0;
+            p->index = p->min_index;
+        }
+    }
+    dbr_sql_catch_up(sql, now);
+}
+
 void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     dbr_assert(sql->has_replica || (p->is_local && p->internal));
     dbr_time age = now > sql->fresh_at ? now - sql->fresh_at : 0;
-    if (waits_for(sql, p, p->min_index)) {
+    bool is_fresh =
+        p->freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->freshness_ms);
+    if (is_fresh && p->own_index > p->min_index && waits_for(sql, p, p->own_index)) {
+        wait_for_own_write(sql, p, now);
+        dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
+    } else if (waits_for(sql, p, p->min_index)) {
         p->index = p->min_index;
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
-    } else if (p->freshness_ms == 0 || (sql->fresh_at != 0 && age <= p->freshness_ms)) {
+    } else if (is_fresh) {
         dbr_sql_start_query(sql, p, now);
     } else if (sql->route == DBR_SQL_ROUTE_SELF) {
         read_weak(sql, p); /* the leader's databases may lag behind its log */
@@ -133,6 +187,9 @@ void dbr_sql_start_reads(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->is_query && p->retry_at <= now && p->level == DEBROS_WEAK) {
+            if (p->own_index != 0 && p->transaction.caller.kind == DBR_CALLER_MEMBER) {
+                dbr_consensus_tell_commit(sql->config.consensus, now);
+            }
             read_weak(sql, p);
             weak = true;
         }

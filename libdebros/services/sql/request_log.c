@@ -12,7 +12,7 @@
 
 #define LINE_SIZE 900
 
-static const char *const subjects[] = {"slow", "refused", "canceled"};
+static const char *const subjects[] = {"slow", "refused", "canceled", "blocking"};
 
 struct dbr_log_budget {
     UT_hash_handle hh;

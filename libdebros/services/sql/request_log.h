@@ -13,7 +13,12 @@
 
 struct dbr_sql;
 
-enum dbr_log_subject { DBR_LOG_SLOW, DBR_LOG_REFUSED, DBR_LOG_CANCELED };
+enum dbr_log_subject {
+    DBR_LOG_SLOW,
+    DBR_LOG_REFUSED,
+    DBR_LOG_CANCELED,
+    DBR_LOG_BLOCKING
+};
 
 /* Zeroed: no lines so far. */
 struct dbr_request_log {

@@ -51,16 +51,17 @@ static void add_holders(struct dbr_activities *list, const struct dbr_sql *sql,
 {
     for (const struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
         if (l->state == DBR_LEASE_TAKEN && now - l->used_at < DBR_TX_AGE_MS &&
-            passes(sql, filter, &l->peer, l->ns)) {
+            passes(sql, filter, &l->holder.peer, l->ns)) {
             list->items[list->n++] = (struct dbr_activity){
-                .id = dbr_describe_transaction_id(&l->peer, l->seed),
+                .id = dbr_describe_transaction_id(&l->holder.peer, l->holder.seed),
                 .member = sql->config.self,
-                .caller = l->peer,
+                .caller = l->holder.peer,
                 .kind = DBR_ACTIVITY_TRANSACTION,
                 .state = DBR_ACTIVITY_IDLE,
                 .ns = l->ns,
                 .sql = "",
-                .age_ms = now - l->taken_at};
+                .blocks = dbr_lease_count_waiters(l),
+                .age_ms = now - l->holder.taken_at};
         }
     }
 }

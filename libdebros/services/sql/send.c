@@ -35,6 +35,8 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                                     .partitions = t.partitions,
                                     .stamp = p->route.stamp,
                                     .min_copied = p->min_copied,
+                                    .own_index = p->own_index,
+                                    .scope = t.scope,
                                     .lease = t.lease};
         dbr_sql_frame_query(&frame, p->id, left, p->hops + 1, &read);
     } else {

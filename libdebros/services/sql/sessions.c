@@ -47,7 +47,7 @@ static bool holds_lease(const struct dbr_sql *sql, const struct dbr_session *ses
 {
     const struct dbr_lease *lease = dbr_lease_find(&sql->leases, session->ns);
     return session->kind == DBR_ACTIVITY_TRANSACTION && lease != NULL &&
-           lease->state == DBR_LEASE_TAKEN && lease->seed == session->number;
+           lease->state == DBR_LEASE_TAKEN && lease->holder.seed == session->number;
 }
 
 void dbr_sessions_sweep(struct dbr_sql *sql, dbr_time now)
@@ -212,6 +212,9 @@ static void note_part(struct dbr_sql *sql, const struct dbr_pending *p, int64_t 
 void dbr_sessions_note(struct dbr_sql *sql, const struct dbr_pending *p,
                        const struct dbr_sql_reply *reply, dbr_time now)
 {
+    if (p->transaction.lease == DBR_LEASE_ALIVE) {
+        return;
+    }
     if (dbr_lease_seed_of(p) != 0) {
         note_step(sql, p, reply != NULL && reply->status == 0, now);
     } else if (dbr_describe_kind(p) == DBR_ACTIVITY_STREAM) {

@@ -61,7 +61,7 @@ int dbr_sql_create(struct dbr_sql **out, const struct dbr_sql_config *config)
                                   ? config->limits.pending_bytes
                                   : DBR_REQUEST_BYTES_MIN;
     sql->jobs_tail = &sql->jobs;
-    sql->next_deadline = sql->sweep_at = DBR_TIME_NEVER;
+    sql->next_deadline = sql->sweep_at = sql->own_until = DBR_TIME_NEVER;
     dbr_watch_log_init(&sql->changes);
     *out = sql;
     return 0;
@@ -113,6 +113,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     dbr_answers_finish(&sql->answers);
     dbr_owners_finish(&sql->owners);
     dbr_pins_finish(&sql->pins);
+    dbr_own_writes_finish(&sql->own_writes);
     dbr_routes_finish(&sql->routes);
     dbr_pool_finish(&sql->requests);
     dbr_pool_finish(&sql->request_bytes);
@@ -293,6 +294,9 @@ int dbr_sql_query(struct dbr_sql *sql, uint64_t token, const struct dbr_sql_read
     make_local(sql, p, token, &read->caller, now);
     p->internal = internal;
     p->may_be_near = read->may_be_near && dbr_sql_is_client(sql);
+    if (dbr_sql_level_is_local(p->level) && !dbr_sql_is_watch(p)) {
+        p->own_index = dbr_own_writes_index(&sql->own_writes, read->ns);
+    }
     refuse(sql, p, internal, now);
     return 0;
 }
@@ -542,6 +546,9 @@ void dbr_sql_flush(struct dbr_sql *sql, dbr_time now)
         } else if (sql->route == DBR_SQL_ROUTE_PEER && p->retry_at <= now &&
                    !dbr_near_ask(sql, p, now)) {
             dbr_sql_forward(sql, p, now);
+        } else if (sql->route == DBR_SQL_ROUTE_SELF &&
+                   p->transaction.lease == DBR_LEASE_ALIVE) {
+            dbr_lease_heartbeat(sql, p, now);
         } else if (sql->route == DBR_SQL_ROUTE_SELF && has_groups &&
                    dbr_moving_concerns(sql, p)) {
             (void)dbr_sql_authorize(sql, p, now); /* it must not get a lease */

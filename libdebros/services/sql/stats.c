@@ -26,7 +26,7 @@ static enum dbr_stats_kind kind_of(const struct dbr_sql_transaction *t, bool is_
 
 void dbr_sql_stats_begin(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->from_client) {
+    if (p->from_client && p->transaction.lease != DBR_LEASE_ALIVE) {
         p->stats_kind = kind_of(&p->transaction, p->is_query);
         p->began_us = dbr_time_us(sql->config.now_us, now);
     }
@@ -65,7 +65,7 @@ void dbr_sql_stats_end(struct dbr_sql *sql, const struct dbr_pending *p,
         dbr_command_is(p->transaction.statements, DBR_CMD_TX)) {
         count_transaction(sql, p, status);
     }
-    if (p->from_client) {
+    if (p->from_client && p->transaction.lease != DBR_LEASE_ALIVE) {
         dbr_request_stats_add(&sql->home->stats.clients, p->stats_kind, status,
                               dbr_time_since_us(p->began_us, sql->config.now_us, now));
     }

@@ -3,6 +3,7 @@
 // and one for `require`. `orm` has those of the program, so that `instanceof` works there.
 
 const { retryOnConflict } = require('../retry');
+const { aroundTransaction } = require('../scope');
 const { checkMode, inBackticks, modeFor, textOf } = require('./database');
 const { SharedConnection } = require('./session');
 const { errorsLike } = require('./sqlite-errors');
@@ -86,13 +87,13 @@ const sessionClass = (orm) => class Session extends orm.SQLiteRemoteSession {
   transaction(work, { accessMode, behavior, timeout } = {}) {
     const { dialect, schema } = this;
     const mode = behavior === 'exclusive' ? 'immediate' : behavior ?? modeFor(this.#options.mode);
-    return this.#target.withSession(async (tx) => {
+    return aroundTransaction(() => this.#target.withSession(async (tx) => {
       await tx.begin({ readOnly: accessMode === 'read only', mode, timeout });
       const session = new Session(tx, dialect, schema, { ...this.#options, isTransaction: true });
       const result = await work(new orm.SQLiteProxyTransaction('async', dialect, session, schema));
       await tx.commit();
       return result;
-    });
+    }));
   }
 };
 

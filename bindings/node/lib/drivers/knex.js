@@ -7,6 +7,7 @@ const SqliteClient = require('knex/lib/dialects/sqlite3');
 const SqliteQueryCompiler = require('knex/lib/dialects/sqlite3/query/sqlite-querycompiler');
 const SqliteDdl = require('knex/lib/dialects/sqlite3/schema/ddl');
 const KnexTransaction = require('knex/lib/execution/transaction');
+const { aroundTransaction } = require('../scope');
 const { FOR_UPDATE, checkDatabase, checkMode, modeFor } = require('./database');
 const { SharedConnection } = require('./session');
 const { errorsLike } = require('./sqlite-errors');
@@ -125,7 +126,7 @@ class Client extends SqliteClient {
   }
 
   transaction(...args) {
-    return new Transaction(this, ...args);
+    return aroundTransaction(() => new Transaction(this, ...args));
   }
 
   queryCompiler(...args) {

@@ -4,6 +4,7 @@ import {
   CompiledQuery, SqliteAdapter, SqliteDialect, SqliteIntrospector, SqliteQueryCompiler,
 } from 'kysely';
 import errors from '../errors.js';
+import scope from '../scope.js';
 import { FOR_UPDATE, checkDatabase, checkMode, inBackticks, modeFor, textOf } from './database.js';
 import { SharedConnection } from './session.js';
 import { errorsLike } from './sqlite-errors.js';
@@ -85,6 +86,7 @@ class Connection {
   begin({ accessMode, isolationLevel }) {
     this.#txOptions =
       { readOnly: accessMode === 'read only', mode: modeFor(this.#mode, isolationLevel) };
+    scope.beforeTransaction();
     return this.executeQuery(BEGIN);
   }
 

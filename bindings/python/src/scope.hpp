@@ -1,0 +1,34 @@
+// Gives the library the debros_tx_scope of Python's thread or task: see _scope.py. All of
+// it needs the interpreter's lock.
+#pragma once
+#include "convert.hpp"
+
+namespace binding::scope
+{
+
+// Both return whether the caller has used `tx` before.
+bool enter(debros_tx tx);
+bool leave(debros_tx tx);
+// For a call that is made now. `txs[0]` is 0 if it has no transaction.
+debros_tx_scope current(bool blocks);
+
+// The calls that this thread submits meanwhile have the scope.
+class Applied
+{
+  public:
+    explicit Applied(const debros_tx_scope &scope) : other_(scope)
+    {
+        debros_tx_scope_swap(&other_);
+    }
+    ~Applied()
+    {
+        debros_tx_scope_swap(&other_);
+    }
+    Applied(const Applied &) = delete;
+    Applied &operator=(const Applied &) = delete;
+
+  private:
+    debros_tx_scope other_;
+};
+
+} // namespace binding::scope
