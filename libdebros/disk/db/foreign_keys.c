@@ -144,7 +144,8 @@ static const char *find_mark(const char *sql, const char *verb)
 {
     static const char begin[] = "/*debros:";
     for (const char *at = verb; at > sql;) {
-        if (*--at == '/' && strncmp(at, begin, sizeof(begin) - 1) == 0) {
+        at--;
+        if (*at == '/' && strncmp(at, begin, sizeof(begin) - 1) == 0) {
             return at + sizeof(begin) - 1;
         }
     }
