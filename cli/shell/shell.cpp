@@ -216,7 +216,7 @@ class Shell
         return sql_.in_transaction() ? unsent_ : kept_.statements();
     }
 
-    // Runs the statements of an open transaction if somebody waits for their results.
+    // Runs the statements that wait, if somebody waits for their results.
     void advance()
     {
         if (waiting().empty() || done_ || !(reader_.is_terminal() || awaits_rows())) {
@@ -224,8 +224,10 @@ class Shell
         }
         if (sql_.in_transaction()) {
             run_unsent();
-        } else {
+        } else if (kept_.awaits_commit()) {
             make_interactive();
+        } else {
+            send_kept();
         }
     }
 
@@ -308,9 +310,13 @@ class Shell
         auto began = std::chrono::steady_clock::now();
         Texts texts = kept_.all();
         is_too_old_ = false;
-        sql_.machine().keep_child_rows(begins_rebuild(texts[0]->sql));
+        rebuilds_ |= begins_rebuild(texts[0]->sql);
+        sql_.machine().keep_child_rows(rebuilds_);
         session::Step step = sql_.machine().run_script(texts);
-        sql_.machine().keep_child_rows(false);
+        for (const session::SharedText &text : texts) {
+            rebuilds_ &= !text->renames_table;
+        }
+        sql_.machine().keep_child_rows(rebuilds_);
         if (step.action == session::Action::run && !fits_) {
             print_statement(session_, options_, format_, debros::Statement(step.sql(0)));
         } else if (auto results = sql_.drive(std::move(step)); texts.size() > 1) {
@@ -590,6 +596,7 @@ class Shell
     Texts unsent_;             // of an interactive transaction
     bool has_failed_ = false;  // in it, since the last COMMIT that was refused
     bool is_refusing_ = false; // the next error is that refusal
+    bool rebuilds_ = false;    // see table_rebuild.hpp
     bool is_too_old_ = false;  // the cluster, for an interactive transaction
     size_t kept_bytes_ = 0;
     Completer completer_;

@@ -123,6 +123,14 @@ class ShellTransactions(ClusterCase):
         self.say(f"PRAGMA foreign_keys=OFF; {again} {again} {left}", "left 1")
         self.say(f"PRAGMA foreign_keys=ON; {again} {left}", "left 0")
 
+    def test_a_terminal_holds_nothing_back(self):
+        self.script("CREATE TABLE p(n UNIQUE); INSERT INTO p VALUES (1);"
+                    "CREATE TABLE c(n REFERENCES p(n) ON DELETE CASCADE); INSERT INTO c VALUES (1);")
+        self.start(True)
+        self.say("CREATE TABLE __new_p(n UNIQUE);\nINSERT INTO __new_p VALUES (1);", "1 row aff")
+        self.say("DROP TABLE p;\nALTER TABLE __new_p RENAME TO p;\nPRAGMA foreign_keys=OFF;\n"
+                 "REPLACE INTO p VALUES (1);\nSELECT 'left ' || count(*) FROM c;", "left 1")
+
     def test_settings_last_for_the_shell(self):
         like = "SELECT 'a' LIKE 'A' AS x;"
         self.assertEqual(self.script(
