@@ -138,6 +138,16 @@ class Backend(unittest.TestCase):
         self.assertEqual(connection.introspection.table_names(),
                          ["django_content_type", "django_migrations", "shop_product", "shop_sale"])
 
+    def test_keys_are_off_in_a_migration_without_a_transaction(self):
+        self.addCleanup(self.other.execute, "DROP TABLE tag")
+        with connection.schema_editor(atomic=False) as editor:
+            editor.execute("CREATE TABLE tag(product REFERENCES shop_product ON DELETE CASCADE)")
+            editor.execute("INSERT INTO tag SELECT id FROM shop_product")
+            editor.execute("REPLACE INTO shop_product SELECT * FROM shop_product")
+        self.assertEqual(self.other.fetch_value("SELECT count(*) FROM tag"), 1)
+        self.cup.delete()
+        self.assertEqual(self.other.fetch_value("SELECT count(*) FROM tag"), 0)
+
     def test_times_are_those_of_python(self):
         zone = ZoneInfo("Europe/Berlin")
         tick = timedelta(microseconds=1)

@@ -4,7 +4,7 @@ With a `reply` that makes futures each call gives one, and dispatch() completes 
 it the call blocks and gives the value.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 _Scope = str | tuple[str, str]  # a namespace, or a namespace and a seal

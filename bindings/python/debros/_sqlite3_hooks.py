@@ -11,7 +11,7 @@ from typing import Any
 
 from ._values import Rows, _row_type
 
-_PLAIN = frozenset((type(None), bool, int, float, str, bytes))
+_PLAIN = frozenset((type(None), int, float, str, bytes))
 _OPERATORS = ("glob", "like", "match", "regexp")
 _TYPED_NAME = re.compile(r"(.*?) ?\[([^]]*)]")
 
