@@ -203,6 +203,13 @@ class Engines(unittest.TestCase):
                     db.exec_driver_sql(sql)
             self.assertEqual(sa.inspect(engine).get_table_names(), left)
 
+    def test_a_lost_change_of_the_schema_warns(self) -> None:
+        """Unlike in sqlite3, a temporary table begins a transaction."""
+        engine = self._engine("sqlite+debros")
+        with self.assertWarnsRegex(UserWarning, "call commit"), engine.connect() as db:
+            for sql in ("SELECT 1", "VACUUM", "CREATE TEMP TABLE a(x)", "CREATE TABLE b(x)"):
+                db.exec_driver_sql(sql)
+
     def test_large_rows_in_one_flush(self) -> None:
         """They do not fit into one INSERT."""
         key = sa.Column("id", sa.Integer, primary_key=True)

@@ -541,7 +541,7 @@ class Connection:
         else:
             self._has_written |= self._autocommit and text.writes
             return rows
-        # Each commit checks foreign keys. So a parent table can be missing only before it.
+        # With a leader before 0.9.4, a parent table can be missing only in a transaction.
         with self._turn:
             if not self.in_transaction:
                 self._open(is_implicit=True)
