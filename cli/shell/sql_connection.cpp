@@ -44,14 +44,13 @@ std::vector<debros::Rows> SqlConnection::call(const session::Step &step)
     debros::Sql sql = client_.sql(options_.ns);
     switch (step.action) {
     case Action::tx_begin:
-        tx_.emplace(sql.begin(static_cast<debros::TxMode>(step.flags)).get());
+        tx_ = std::make_unique<debros::Tx>(
+            sql.begin(static_cast<debros::TxMode>(step.flags)).get());
         return {};
     case Action::tx_run:
-        return tx_.value()
-            .run(std::move(all), static_cast<debros::InsertId>(step.flags))
-            .get();
+        return tx_->run(std::move(all), static_cast<debros::InsertId>(step.flags)).get();
     case Action::tx_commit:
-        return {tx_.value().commit_result().get()};
+        return {tx_->commit_result().get()};
     case Action::exec:
         return sql.exec(std::move(all)).get();
     default:

@@ -6,7 +6,7 @@
 
 #include <debros/debros.hpp>
 
-#include <optional>
+#include <memory>
 #include <vector>
 
 namespace cli
@@ -38,7 +38,7 @@ class SqlConnection
     Session &client_;
     const Options &options_;
     session::Session machine_;
-    std::optional<debros::Tx> tx_;
+    std::unique_ptr<debros::Tx> tx_;
 };
 
 } // namespace cli

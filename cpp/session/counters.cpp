@@ -123,10 +123,11 @@ std::string fill_counters(const Text &text, const Counters &counters, Earlier ea
     std::string out;
     Columns columns;
     for (std::string_view rest = text.sql;;) {
-        const char *blanks = rest.data();
+        std::string_view from_blanks = rest;
         SqlToken token = take_token(rest);
         out += columns.take(token);
-        out.append(blanks, token.text.data());
+        out +=
+            from_blanks.substr(0, from_blanks.size() - rest.size() - token.text.size());
         if (token.kind == SqlToken::end) {
             return out;
         }

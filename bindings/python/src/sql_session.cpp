@@ -16,7 +16,7 @@ struct HeldText {
     session::SharedText text;
 };
 
-const std::string &without_nul(const std::string &sql)
+std::string_view without_nul(std::string_view sql)
 {
     if (sql.find('\0') != std::string::npos) {
         throw debros::Error(
