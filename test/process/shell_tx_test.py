@@ -25,6 +25,10 @@ class ShellTransactions(ClusterCase):
     def committed(self):
         return self.script("SELECT n FROM t ORDER BY n;")[1:]
 
+    def shorten_pauses(self):
+        self.cluster.run(1, "ns", "set", "default", "max_pause=1s")
+        self.addCleanup(self.cluster.run, 1, "ns", "set", "default", "max_pause=")
+
     def start(self, is_terminal):
         if is_terminal:
             self.input, stdin = pty.openpty()
@@ -75,12 +79,12 @@ class ShellTransactions(ClusterCase):
         for form in ("table", "line", "box", "markdown"):
             self.assertRegex(self.cluster.run(1, "status", "-o", form).stdout,
                              rf"leases .* default: {lease['holder']} for \d+ ms, 0 waiting")
-        self.cluster.run(1, "ns", "set", "default", "max_pause=1s")
-        self.addCleanup(self.cluster.run, 1, "ns", "set", "default", "max_pause=")
+        self.shorten_pauses()
         self.script("UPDATE t SET n = 5;")
         self.assertEqual(self.cluster.status(1)["leases_lost_idle"], before["leases_lost_idle"] + 1)
 
     def test_another_insert_is_no_conflict(self):
+        self.shorten_pauses()
         self.start(True)
         self.say("SAVEPOINT a;\nINSERT INTO t VALUES (2);", "1 row affected")
         self.script("INSERT INTO t VALUES (3);")
