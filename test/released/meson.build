@@ -12,3 +12,11 @@ test('released', python, args: files('released_test.py'),
         'CLIENT_0_4': client_0_4.full_path(), 'CLIENT_0_7': client_0_7.full_path(),
         'CLIENT_0_9_1': client_0_9_1.full_path(),
         'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'released', timeout: 120)
+if is_variable('python_package') and get_option('b_sanitize') == 'none'
+  test('released-programs', python_module, args: files('programs_test.py'),
+    depends: [debros, python_package, node_addon],
+    env: {'DEBROS': debros.full_path(), 'DEBROS_NATIVE': node_addon.full_path(),
+          'PYTHONPATH': meson.project_build_root() / 'bindings/python',
+          'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'python-cache',
+          'MALLOC_PERTURB_': '0'}, suite: 'released', timeout: 120)
+endif
