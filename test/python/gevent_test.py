@@ -60,6 +60,12 @@ class Greenlets(waiting_test.Blocking):
         self.assertEqual(gevent.get_hub().threadpool.map(ask, numbers), numbers)
         self.assertEqual(list(in_greenlets), numbers)
 
+    def test_the_log_is_written(self) -> None:
+        node = debros.Node(f"{package_test.folder}-logs", create=True)
+        with self.assertLogs("debros", "INFO") as log, node, gevent.Timeout(30):
+            while not log.records:
+                gevent.sleep(0.01)
+
     def test_a_backup_reports_its_progress(self) -> None:
         self.db.kv.put("a", "1")
         sizes: list[int] = []
