@@ -85,6 +85,7 @@ class FileTests(RqliteCase):
             self.results("/db/load", body)
             self.assertEqual(self.rows(CHECK), CONTENT)
             self.assertIn("green", self.debros("kv", "get", "-n", self.ns, "color"))
+        self.debros("kv", "put", "-n", self.ns, "color", "red")
         self.refused(self.call("/db/load?replace", binary), 409, "no_keys")
         self.results("/db/load?replace&no_keys", binary)
         self.await_no_files()
@@ -97,6 +98,7 @@ class FileTests(RqliteCase):
         self.assertEqual(self.rows(TABLES), [["a"], ["b"]])
         self.debros("kv", "put", "-n", self.ns, "color", "green")
         backup = self.call("/db/backup").body
+        self.debros("kv", "put", "-n", self.ns, "color", "red")
         self.refused(self.call("/db/load?replace=1&no_keys=false", backup), 409, "no_keys")
         self.results("/db/load?replace=true&no_keys=true", backup)
 
