@@ -11,7 +11,6 @@ const LACKS = {
   debros_config_check: 'connect() says the same',
   debros_config_default: 'the function of older programs',
   debros_gossip_peers: 'a matter for the program `debros`',
-  debros_may_wait: 'no call blocks',
   debros_init_for_restore: 'a matter for the program `debros`',
   debros_recover: 'a matter for the program `debros`',
   debros_keep_groups: 'a matter for the program `debros`',
