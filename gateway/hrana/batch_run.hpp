@@ -55,7 +55,7 @@ class BatchRun : public std::enable_shared_from_this<BatchRun>
     }
     // Says how large the answer has become with the rows of the current step.
     Error hold_rows(std::size_t answer_bytes);
-    // Call it before each statement. `rest` is the SQL behind it in a sequence. It refuses
+    // Runs before each statement. `rest` is the SQL behind it in a sequence. It refuses
     // a BEGIN after which the stream closes: the next writes would commit one by one.
     Error check_begin(const sql::Text &text, std::string_view rest = {});
 

@@ -3,6 +3,7 @@
 #include "session/tokens.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace gateway::sql
 {
@@ -19,6 +20,21 @@ void ForeignKeys::note(const Text &text, bool in_transaction)
     } else if (text.writes && last_word_ == false) { // the OFF was meant for this write
         last_word_.reset();
     }
+}
+
+bool ForeignKeys::continues_rebuild(const Text &text, bool in_transaction)
+{
+    constexpr std::string_view before = "INSERT INTO `";
+    constexpr std::size_t max_name_size = 1024;
+    std::string expected = std::exchange(expected_drop_, {});
+    std::string_view sql = text.sql;
+    if (in_transaction && sql.substr(0, before.size()) == before) {
+        std::string_view rest = sql.substr(before.size(), max_name_size);
+        if (std::size_t end = rest.find("__temp`("); end != std::string_view::npos) {
+            expected_drop_.append("DROP TABLE `").append(rest.substr(0, end)).append("`");
+        }
+    }
+    return in_transaction && text.drops_table && sql == expected;
 }
 
 const char *ForeignKeys::remember(bool is_on)

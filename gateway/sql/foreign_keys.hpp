@@ -19,6 +19,9 @@ class ForeignKeys
 
     // Call it before each statement.
     void note(const Text &text, bool in_transaction);
+    // Call it before each statement too. True for the DROP TABLE of a rebuild by GORM,
+    // which expects SQLite's default: for a constraint or to drop a column, it says no OFF.
+    bool continues_rebuild(const Text &text, bool in_transaction);
     // The value that the cluster must remember if the stream ends now.
     std::optional<bool> last_word() const
     {
@@ -37,6 +40,7 @@ class ForeignKeys
     bool is_of_rqlite_;
     bool has_said_on_ = false;
     std::optional<bool> last_word_;
+    std::string expected_drop_;
 };
 
 } // namespace gateway::sql

@@ -237,6 +237,7 @@ void Session::close(Exchange &exchange, Done done)
 void Session::run(Exchange &exchange, const Statement &statement, Done done)
 {
     const Text &text = *statement.text;
+    machine_.keep_child_rows(foreign_keys_.continues_rebuild(text, in_transaction()));
     Step step = machine_.run(statement.text);
     bool is_of_keys = !step.error && text.setting == Setting::foreign_keys;
     if (!step.error) {

@@ -572,6 +572,17 @@ class Hrana(GatewayCase):
             (refused["code"], refused["error"]), ("EAUTH", "EAUTH: " + refused["message"])
         )
 
+    def test_a_rebuild_of_gorm_needs_no_pragma(self) -> None:
+        db = self.stream(token=self.token())
+        db.send(sequence(FAMILY))
+        for table, copy, n_left in ("a", "a__temp", 1), ("b", "other__temp", 0):
+            db.run("BEGIN", f"CREATE TABLE `{copy}`(id INTEGER PRIMARY KEY)")
+            db.run(
+                f"INSERT INTO `{copy}`(id) SELECT id FROM `{table}`", f"DROP TABLE `{table}`"
+            )
+            db.run(f"ALTER TABLE `{copy}` RENAME TO `{table}`", "COMMIT")
+            self.assertEqual(db.value("SELECT count(*) FROM child"), n_left)
+
     def test_the_shell_gets_a_dump(self) -> None:
         self.db.run("INSERT INTO t(v) VALUES ('kept')")
         with contextlib.closing(sqlite3.connect(":memory:")) as copy:

@@ -37,7 +37,8 @@ type Order struct {
 	Price      int
 }
 
-// SQLite cannot add a CHECK to a table, so GORM rebuilds it.
+// GORM rebuilds the table twice: for the name with foreign_keys = OFF, and for the CHECK
+// without it.
 type CheckedCustomer struct {
 	ID    uint
 	Name  string `gorm:"not null;default:nobody"`
