@@ -8,6 +8,7 @@
 #include "consensus/faults.h"
 #include "core/frame.h"
 #include "core/groups.h"
+#include "files/subfolder.h"
 #include "group/internal.h"
 #include "groups_cluster.h"
 #include "runtime/replica_folders.h"
@@ -399,6 +400,7 @@ static void a_database_is_lost_everywhere(void **state)
         start_all(20000);
         assert_faults(DBR_FAULT_DATABASE);
         assert_calm();
+        forget_log();
         end_by_dropping();
     }
 }
@@ -417,6 +419,66 @@ static void the_last_copy_has_a_damaged_page(void **state)
     assert_int_equal(leader(), 0);
     assert_calm();
     end_by_dropping();
+}
+
+/* Returns whether the member has these bytes in forked/, and removes the file. */
+static bool take_forked(int node, debros_bytes right)
+{
+    struct sim_disk *disk = f.world.nodes[node].disk;
+    const char *path = NULL;
+    size_t len = 0;
+    for (size_t i = 0; (path = sim_disk_path(disk, i)) != NULL; i++) {
+        const uint8_t *data = sim_disk_data(disk, path, &len);
+        if (strstr(path, "forked/a-") == path &&
+            dbr_bytes_equal(dbr_bytes(data, len), right)) {
+            return dbr_fs_remove_tree(sim_disk_fs(disk), "forked") == 0;
+        }
+    }
+    return false;
+}
+
+/* Without both checkpoints it cannot know that its file is missing or old. */
+static void a_wrong_leader_destroys_no_right_copy(void **state)
+{
+    (void)state;
+    for (int has_old = 0; has_old < 2; has_old++) {
+        struct dbr_buf old = {0};
+        struct dbr_buf right = {0};
+        up(3, false);
+        struct dbr_fs *fs = sim_disk_fs(f.world.nodes[0].disk);
+        stop(0);
+        assert_int_equal(dbr_fs_read_file(fs, "db/a.db", &old, 1U << 20U), 0);
+        start_all(3000);
+        assert_int_equal(update(0, "a"), 0);
+        forget_log();
+        stop_all();
+        assert_int_equal(dbr_fs_read_file(fs, "db/a.db", &right, 1U << 20U), 0);
+        lose(0, "a");
+        if (has_old) {
+            sim_disk_put(f.world.nodes[0].disk, "db/a.db", dbr_bytes(old.data, old.len));
+        }
+        dbr_buf_finish(&old);
+        assert_int_equal(fs->ops->remove(fs, "db/checkpoint"), 0);
+        assert_int_equal(fs->ops->remove(fs, "log/checkpoint"), 0);
+        start_all(5000);
+        int first = leader();
+        (void)dbr_group_transfer(group_at(first), group_at(0)->server, f.world.now);
+        sim_drain(&f.world, first);
+        pass(2000);
+        assert_int_equal(ask(0, DBR_REQUEST_EXEC, "a", "CREATE TABLE late(x)"), 0);
+        pass(30000);
+        assert_faults(0);
+        for (int i = 1; i < 3; i++) {
+            stop(i);
+            start_all(3000);
+            assert_true(group_at(i)->repair.damage.has_fork);
+            assert_true(take_forked(i, dbr_bytes(right.data, right.len)));
+            pass(10000);
+            assert_false(group_at(i)->repair.damage.has_fork);
+        }
+        dbr_buf_finish(&right);
+        fixture_down(&f);
+    }
 }
 
 /* ---- _system ----------------------------------------------------------------------- */
@@ -519,6 +581,7 @@ int main(void)
         cmocka_unit_test(a_page_is_damaged_everywhere),
         cmocka_unit_test(a_database_is_lost_everywhere),
         cmocka_unit_test(the_last_copy_has_a_damaged_page),
+        cmocka_unit_test(a_wrong_leader_destroys_no_right_copy),
         cmocka_unit_test(a_damaged_page_of_system_needs_no_snapshot),
         cmocka_unit_test(two_members_have_lost_all_databases),
         cmocka_unit_test(a_member_without_the_directory_keeps_its_replicas),

@@ -30,6 +30,9 @@ static const char *fault_of(const struct dbr_group *group)
     if (status.damage->n_pages + status.damage->n_differing > 0) {
         return status.damage->what;
     }
+    if (status.damage->has_fork) {
+        return "it has met a fork";
+    }
     return status.differs[0] != '\0' ? status.differs : NULL;
 }
 

@@ -161,8 +161,8 @@ static bool change_any_page(struct disks_member *m, enum disks_fault fault,
     return false;
 }
 
-/* The same file of another database; else its own content. */
-static debros_bytes other_file(struct disks_member *m, const char *path)
+/* The same file of another database; else `path`. */
+static const char *other_file(struct disks_member *m, const char *path)
 {
     enum disks_kind kind = disks_kind_of(path);
     bool has_others = kind == KIND_DATABASE || kind == KIND_WAL || kind == KIND_CHECKSUMS;
@@ -174,7 +174,28 @@ static debros_bytes other_file(struct disks_member *m, const char *path)
             found = other;
         }
     }
-    return content_of(disk_of(m), found);
+    return found;
+}
+
+/* All files of a database get those of another one, so they agree with each other. */
+static bool change_database(struct disks_member *m, const char *path)
+{
+    static const char *const endings[] = {".db", ".db-wal", ".checksums"};
+    char other[DBR_PATH_MAX];
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_path_format(other, "%s", other_file(m, path));
+    if (strcmp(other, path) == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < DBR_COUNT(endings); i++) {
+        dbr_path_format(from, "%.*s%s", (int)strcspn(other, "."), other, endings[i]);
+        dbr_path_format(to, "%.*s%s", (int)strcspn(path, "."), path, endings[i]);
+        debros_bytes content = content_of(disk_of(m), from);
+        sim_disk_put(disk_of(m), to, content.len > 0 ? content : dbr_bytes_str(""));
+    }
+    note_hit(m, FAULT_OTHER_FILE, path, 0);
+    return true;
 }
 
 static bool change_file(struct disks_member *m, enum disks_fault fault, const char *path)
@@ -182,7 +203,11 @@ static bool change_file(struct disks_member *m, enum disks_fault fault, const ch
     struct dbr_fs *fs = sim_disk_fs(disk_of(m));
     debros_bytes now = content_of(disk_of(m), path);
     debros_bytes wrong = fault == FAULT_OLD ? content_of(m->old, path) : dbr_bytes("", 0);
-    wrong = fault == FAULT_OTHER_FILE ? other_file(m, path) : wrong;
+    if (fault == FAULT_OTHER_FILE && disks_pick(m->run, 2) == 0) {
+        return change_database(m, path);
+    }
+    wrong =
+        fault == FAULT_OTHER_FILE ? content_of(disk_of(m), other_file(m, path)) : wrong;
     if (fault == FAULT_CUT && now.len > 0) {
         wrong = dbr_bytes(now.data, (size_t)disks_pick(m->run, now.len));
         if (wrong.len > DBR_PAGE_SIZE && disks_pick(m->run, 2) == 0) {

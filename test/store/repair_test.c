@@ -323,6 +323,71 @@ static void a_wal_that_is_removed_in_use_loses_nothing(void **state)
     assert_healed();
 }
 
+/* The log names its entry too, but for another namespace. */
+static void a_new_file_with_its_checksums_is_not_served(void **state)
+{
+    (void)state;
+    struct dbr_namespace *ns = NULL;
+    struct dbr_fs *fs = bad.config.fs;
+    fixture_open(&bad);
+    log_entry(DBR_ENTRY_BARRIER, dbr_bytes(NULL, 0));
+    assert_int_equal(dbr_namespace_open(bad.store, "new", n_logged, &ns, NULL), 0);
+    fixture_close(&bad);
+    sim_disk_revive(bad.disk);
+    assert_int_equal(fs->ops->rename(fs, "db/new.db", DATABASE), 0);
+    (void)fs->ops->remove(fs, CHECKSUMS);
+    (void)fs->ops->rename(fs, "db/new.checksums", CHECKSUMS);
+    fixture_open(&bad);
+    assert_int_equal(fixture_damage(&bad)->n_differing, 1);
+    assert_true(read_fails());
+}
+
+static int cut_log(void)
+{
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_CHECKPOINT);
+    struct dbr_log_op op = {.type = DBR_LOG_SNAPSHOT,
+                            .index = n_logged,
+                            .term = 1,
+                            .keep_from = n_logged + 1};
+    job->has_no_repair = true;
+    dbr_store_apply(bad.store, job);
+    int err = job->status != 0 ? job->status : dbr_store_write_log(bad.store, &op, NULL);
+    dbr_apply_job_destroy(job);
+    return err;
+}
+
+/* The first try meets a full disk, at each operation in turn. */
+static void entries_that_were_left_out_outlive_the_log(void **state)
+{
+    bool is_done = false;
+    for (uint64_t n = 0; !is_done; n++) {
+        struct dbr_fs *fs = bad.config.fs;
+        assert_true(n < 1000);
+        assert_int_equal(fs->ops->rename(fs, DATABASE, "db/away"), 0);
+        fixture_open(&bad);
+        write_both(CHANGE);
+        sim_disk_fail_after(bad.disk, n, DEBROS_ENOSPC);
+        is_done = cut_log() != DEBROS_EBUSY;
+        sim_disk_fail_after(bad.disk, UINT64_MAX, 0);
+        for (int i = 0; i < 2; i++) {
+            write_both(CHANGE);
+            assert_int_equal(cut_log(), 0);
+        }
+        fixture_crash(&bad);
+        assert_true(read_fails());
+        fixture_close(&bad);
+        sim_disk_revive(bad.disk);
+        assert_int_equal(fs->ops->rename_new(fs, "db/away", DATABASE), 0);
+        fixture_open(&bad);
+        assert_int_equal(repair(), 0);
+        assert_true(fs->ops->exists(fs, "db/default.missed"));
+        assert_healed();
+        assert_false(fs->ops->exists(fs, "db/default.missed"));
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 /* SQLite does not write pages that come and go within one transaction. */
 static void write_with_gaps(void)
 {
@@ -395,6 +460,8 @@ int main(void)
         TEST(an_old_folder_is_not_served),
         TEST(a_file_that_is_put_back_counts_again),
         TEST(a_wal_that_is_removed_in_use_loses_nothing),
+        TEST(a_new_file_with_its_checksums_is_not_served),
+        TEST(entries_that_were_left_out_outlive_the_log),
         TEST(a_power_cut_in_a_checkpoint_is_no_damage),
         TEST(a_shortage_at_the_start_is_no_damage),
     };

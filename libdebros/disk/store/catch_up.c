@@ -91,13 +91,7 @@ static int write_bases(struct dbr_store *store, debros_detail *detail)
     }
     err = err == 0 ? dbr_write_back_all(store, detail) : err;
     err = err == 0 ? dbr_shrink_for_room(store, detail) : err;
-    if (err != 0) {
-        return err;
-    }
-    err = dbr_vfs_sync(store->vfs);
-    return err == 0 ? 0
-                    : dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root,
-                                     DBR_DB_FOLDER, debros_strerror(err));
+    return err == 0 ? dbr_store_sync(store, detail) : err;
 }
 
 static int prepare_file(struct dbr_store *store, size_t i, debros_detail *detail)
@@ -307,6 +301,7 @@ static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
         dbr_fault_end(store, ns);
     }
     int err = dbr_namespace_renew(store, ns, detail);
+    dbr_fault_note_state(ns, ns->is_paged);
     (void)dbr_vfs_error(store->vfs, true);
     return dbr_fault_met(err) == ns ? 0 : err;
 }
@@ -330,10 +325,7 @@ static int commit_all(struct dbr_store *store, debros_detail *detail)
         err = commit_file(store, &d, &d.files[i], detail);
     }
     /* A process that died may have written a commit without its sync. */
-    if (err == 0 && (err = dbr_vfs_sync(store->vfs)) != 0) {
-        dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root, DBR_DB_FOLDER,
-                       debros_strerror(err));
-    }
+    err = err == 0 ? dbr_store_sync(store, detail) : err;
     err = err == 0 ? write_checkpoint(store, detail) : err;
     err = err == 0 ? dbr_snapshot_install_done(store->snapshots, &d, detail) : err;
     dbr_descriptor_finish(&d);

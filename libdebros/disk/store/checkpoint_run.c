@@ -5,6 +5,7 @@
 #include "store/batch.h"
 #include "store/checkpoint.h"
 #include "store/disk.h"
+#include "store/history.h"
 #include "store/replicate.h"
 #include "store/sums.h"
 #include "store/write_back.h"
@@ -92,10 +93,8 @@ static int make_checkpoint(struct dbr_store *store, debros_detail *detail)
         return err;
     }
     /* Pages that a reader held back are safe in the WAL. */
-    err = dbr_vfs_sync(store->vfs);
-    return err == 0 ? write_files(store, detail)
-                    : dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root,
-                                     DBR_DB_FOLDER, debros_strerror(err));
+    err = dbr_store_sync(store, detail);
+    return err == 0 ? write_files(store, detail) : err;
 }
 
 void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
@@ -109,7 +108,9 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
                                      (unsigned long long)store->partial);
         return;
     }
-    job->status = dbr_replicate_check(store, job);
+    job->status = job->has_no_repair ? dbr_history_save(store, &job->detail)
+                                     : dbr_replicate_check(store, job);
+    job->status = job->status == 0 ? dbr_history_tidy(store, &job->detail) : job->status;
     if (job->status != 0) {
         return;
     }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
+#include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "pages/value_places.h"
@@ -97,12 +98,24 @@ static struct dbr_stage_id stage_of(const struct dbr_namespace *ns, uint64_t ind
                                                : (struct dbr_stage_id){0};
 }
 
+/* For fork.h. An erasure does not depend on what was there. SQLite's code. */
+static int find_replaced(const struct dbr_encoding *e, uint64_t *sum)
+{
+    uint64_t index = e->proposed->index;
+    return !e->is_begun && e->ns->image_at == index && e->ns->erased_at != index &&
+                   e->feature_level >= DBR_FEATURE_STAGED
+               ? dbr_page_sum(dbr_pages_of(e->ns->db), index, sum)
+               : SQLITE_OK;
+}
+
 static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
 {
     struct dbr_encoding *e = &a->store->encoding;
     struct dbr_namespace *ns = e->ns;
     struct dbr_sql_pages_writer w;
+    uint64_t replaced = 0;
     int rc = fill(e, &w, entry, a->store->config.part_size);
+    rc = rc == SQLITE_OK ? find_replaced(e, &replaced) : rc;
     bool is_done = e->pages.is_done && e->keys.next == NULL;
     bool is_last = is_done && !e->ends_together;
     const struct dbr_sql_pages pages = {.ns = ns->name,
@@ -112,6 +125,7 @@ static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
                                         .number = e->proposed->index,
                                         .n_pages = e->pages.n_pages,
                                         .sum_before = e->pages.sum_before,
+                                        .sum_replaced = replaced,
                                         .sum_after = is_last ? e->pages.sum_after : 0,
                                         .due_ms = ns->db->kv.due_ms,
                                         .clock_ms = ns->db->kv.newest_ms,

@@ -128,6 +128,7 @@ static int run_new(struct dbr_apply *a, const struct dbr_apply_item *item,
     }
     if (erases || is_command(item, DBR_CMD_IMAGE)) {
         ns->image_at = a->proposes;
+        ns->erased_at = erases ? a->proposes : ns->erased_at;
         return dbr_attempt_run(a, item, ns, DBR_ATTEMPT_DONE);
     }
     bool commits = dbr_tx_step_of(item->transaction->statements) == DBR_TX_COMMIT;

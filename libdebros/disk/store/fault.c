@@ -8,7 +8,6 @@
 #include "pages/examine.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
-#include "store/hold.h"
 #include "store/internal.h"
 #include "vfs/wal_waiting.h"
 
@@ -74,14 +73,23 @@ struct dbr_committed dbr_fault_committed(const struct dbr_namespace *ns)
     if (ns->fault.is_closed || (ns->differs && ns->fault.committed.index >= own.index)) {
         return ns->fault.committed;
     }
-    if (ns->hold != NULL) {
-        own.has_sum = ns->hold->has_sum;
-        own.sum = ns->hold->sum;
-    } else {
-        own.has_sum = dbr_page_sum_get(dbr_pages_of(ns->db), &own.sum);
+    return ns->logged.index == own.index ? ns->logged : own;
+}
+
+void dbr_fault_note_state(struct dbr_namespace *ns, bool is_paged)
+{
+    ns->logged.index = ns->applied;
+    ns->logged.has_sum =
+        dbr_page_sum_get(dbr_pages_of(ns->db), &ns->logged.sum) && is_paged;
+}
+
+void dbr_fault_learn(struct dbr_namespace *ns, struct dbr_committed state)
+{
+    if (state.index <= ns->applied &&
+        (state.index > ns->logged.index ||
+         (state.index == ns->logged.index && !ns->logged.has_sum))) {
+        ns->logged = state;
     }
-    own.has_sum = own.has_sum && ns->is_paged;
-    return own;
 }
 
 void dbr_fault_miss(struct dbr_namespace *ns, struct dbr_committed state)

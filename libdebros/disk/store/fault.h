@@ -30,6 +30,7 @@ struct dbr_fault {
     bool is_replaying;   /* resume.h */
     bool is_due;         /* for the same */
     uint64_t n_repaired; /* pages, when it last tried to go on */
+    uint64_t forked_at;  /* its files have still to move: fork.h */
     bool is_erased;      /* erase.h has emptied it, and may write it */
 };
 
@@ -44,6 +45,11 @@ int dbr_fault_look(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail);
 void dbr_fault_end(struct dbr_store *store, struct dbr_namespace *ns);
 
+/* `ns` has a committed state now. Only if it is paged do all replicas have its sum. */
+void dbr_fault_note_state(struct dbr_namespace *ns, bool is_paged);
+/* For files that were just opened: this state was committed. Of two sums for one
+ * entry, the first one counts. */
+void dbr_fault_learn(struct dbr_namespace *ns, struct dbr_committed state);
 /* The newest state that `ns` has, or should have. */
 struct dbr_committed dbr_fault_committed(const struct dbr_namespace *ns);
 /* `ns` differs, and should have this state. */

@@ -28,6 +28,7 @@
 #define DBR_STORE_PARTITION_READERS                                                      \
     6u                                /* so many connections to partitions count as one */
 #define DBR_STORE_PARTITION_CACHE 64u /* pages of each connection to a partition */
+#define DBR_STORE_BLANK_PAGES 4u /* of a new or erased database: the tables of dedup.c */
 
 struct dbr_hold;
 
@@ -62,12 +63,12 @@ struct dbr_namespace {
                              dbr_namespace_renew() */
     uint64_t proposed_at; /* the newest entry that may have a proposal for it */
     uint64_t image_at;    /* the entry that has all of its pages */
+    uint64_t erased_at;   /* the newest proposal that has erased it */
     bool is_paged;        /* all replicas hold the same pages */
     atomic_bool differs;  /* this one does not; changed under the store's lock */
-    /* When its files are opened: inventory.c. */
-    bool was_paged;            /* before the entry that they have */
-    bool has_statements;       /* in the log; after them it is not paged */
-    bool is_beyond_checkpoint; /* which names an earlier entry for them */
+    /* The newest commit up to `applied` that the log or a checkpoint has told. */
+    struct dbr_committed logged;
+    struct dbr_stage_id forked_stage; /* fork.h */
     struct dbr_fault fault;
     struct dbr_checks checks;
     /* Expired keys need a damaged page. They wait until so many pages are repaired. */
@@ -169,6 +170,7 @@ struct dbr_store {
     uint64_t last_unknown;
     struct dbr_snapshot_store *snapshots;
     bool expects_snapshot; /* catch_up.h */
+    bool has_no_missed;    /* files of history.h, as far as is known */
     _Atomic size_t n_pins; /* read transactions of snapshots and backups */
     struct dbr_backups backups;
     struct dbr_cursors cursors;
@@ -248,6 +250,20 @@ void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns);
 void dbr_namespaces_close(struct dbr_store *store);
 /* Opens _system and all files of the folder. */
 int dbr_namespaces_open(struct dbr_store *store, debros_detail *detail);
+/* The databases are as files say: nobody has noted how their keys came there. */
+void dbr_namespaces_forget_changes(struct dbr_store *store);
+/* Whether _system knows it, as committed: the leader's transactions may be ahead. */
+bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namespace *ns);
+/* False: the next change reads all its pages first, and not on the node thread. */
+bool dbr_namespace_has_sum(const struct dbr_namespace *ns);
+/* Makes durable what is in the files of all databases. */
+int dbr_store_sync(struct dbr_store *store, debros_detail *detail);
+/* The lowest applied index of all files. */
+uint64_t dbr_namespaces_applied(const struct dbr_store *store);
+uint64_t dbr_namespaces_newest(const struct dbr_store *store); /* the highest */
+
+/* ---- registry.c ------------------------------------------------------------------ */
+
 /* Reads `created` of all anew, from the applier's view of _system. */
 int dbr_namespaces_reload(struct dbr_store *store, debros_detail *detail);
 /* The same for committed entries. If it meets damage, _system differs. */
@@ -258,19 +274,10 @@ int dbr_namespaces_resume(struct dbr_store *store, debros_detail *detail);
 struct dbr_access *dbr_namespaces_access(struct dbr_store *store);
 /* Shows readers what _system knows, after a commit. */
 void dbr_namespaces_publish(struct dbr_store *store);
-/* The databases are as files say: nobody has noted how their keys came there. */
-void dbr_namespaces_forget_changes(struct dbr_store *store);
 /* The namespace that a transaction of the entry at `index` writes to; *out is NULL when
  * there is none. */
 int dbr_namespace_for(struct dbr_store *store, const char *name, uint64_t index,
                       struct dbr_namespace **out, debros_detail *detail);
-/* Whether _system knows it, as committed: the leader's transactions may be ahead. */
-bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namespace *ns);
-/* False: the next change reads all its pages first, and not on the node thread. */
-bool dbr_namespace_has_sum(const struct dbr_namespace *ns);
-/* The lowest applied index of all files. */
-uint64_t dbr_namespaces_applied(const struct dbr_store *store);
-uint64_t dbr_namespaces_newest(const struct dbr_store *store); /* the highest */
 
 /* ---- query.c --------------------------------------------------------------------- */
 

@@ -11,6 +11,7 @@
 #include "pages/stage_record.h"
 #include "snapshot/install.h"
 #include "store/checkpoint.h"
+#include "store/history.h"
 #include "store/internal.h"
 #include "store/sums.h"
 
@@ -70,49 +71,77 @@ static bool is_new(const struct dbr_namespace *ns)
     return ns != NULL && !ns->fault.is_closed && !ns->checks.is_trusted;
 }
 
-static void take_sum(struct dbr_namespace *ns, struct dbr_committed state)
+/* EEXISTS: no further part of this change follows. */
+static int learn_entry(void *data, uint64_t index, const struct dbr_sql_entry *entry)
 {
-    if (state.has_sum && state.index == ns->applied && ns->is_paged) {
-        dbr_page_sum_set(dbr_pages_of(ns->db), state.sum);
+    struct dbr_namespace *ns = data;
+    if (entry->n_transactions > 0 && !ns->is_paged) {
+        dbr_fault_learn(ns, (struct dbr_committed){.index = index});
     }
+    for (size_t i = 0; i < entry->n_pages; i++) {
+        const struct dbr_sql_pages *part = &entry->pages[i];
+        if (part->is_last && strcmp(part->ns, ns->name) == 0) {
+            dbr_fault_learn(ns,
+                            (struct dbr_committed){part->number, true, part->sum_after});
+        }
+    }
+    return entry->has_more ? 0 : DEBROS_EEXISTS;
 }
 
-static void take_sums(struct dbr_store *store, const struct inventory *inv)
+/* The entry that the file names as its last change. */
+static int learn_from_log(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    int err = 0;
+    for (uint64_t at = ns->applied; err == 0 && ns->logged.index != ns->applied; at++) {
+        err = dbr_history_walk(store, at, at, learn_entry, ns);
+    }
+    return dbr_is_exhaustion(err) ? err : 0;
+}
+
+static void learn_from_inventory(struct dbr_store *store, const struct inventory *inv)
 {
     struct dbr_checkpoint_item item;
     for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
         struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
         if (is_new(ns)) {
-            take_sum(ns, item.state);
-            ns->is_beyond_checkpoint = ns->applied > item.state.index;
-            ns->was_paged |= item.state.has_sum && ns->applied >= item.state.index;
+            item.state.has_sum &= ns->is_paged || item.state.index < ns->applied;
+            dbr_fault_learn(ns, item.state);
         }
     }
 }
 
-/* The file of another namespace has good pages too, but no commit of this one has left
- * its state. Only a state that is ahead of the log cannot be looked up: then the first
- * pages must have their expected checksums. */
-static bool is_foreign(const struct dbr_store *store, const struct dbr_namespace *ns)
+/* The one rule: the state that a file names must be one that was committed for this
+ * namespace. Good pages prove nothing, because the file of another one has them too. */
+static bool is_committed(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
-    bool is_unexpected = ns->checks.n_damaged > 0;
-    if (!ns->is_paged) {
-        return ns->was_paged && !ns->has_statements && is_unexpected &&
-               ns != store->system;
+    if (ns->logged.index == ns->applied) {
+        return true;
     }
-    bool has_log = store->logged_at_open != 0 || store->durable != 0;
-    return has_log && !dbr_namespace_has_sum(ns) &&
-           (ns->applied > store->durable ? is_unexpected : ns->is_beyond_checkpoint);
+    if (dbr_log_has(store->log, ns->applied)) {
+        return !ns->is_paged && !ns->logged.has_sum; /* that entry has created it */
+    }
+    if (ns->applied <= store->durable) { /* unless it is old, the checkpoint has it */
+        return ns->logged.index == 0 || (!ns->is_paged && !ns->logged.has_sum);
+    }
+    /* A snapshot can be ahead of the log. Then only the first pages can tell. */
+    return ns->checks.n_damaged == 0 || !ns->is_paged || dbr_namespace_has_sum(ns) ||
+           (store->logged_at_open == 0 && store->durable == 0);
 }
 
 static int examine(struct dbr_store *store, struct dbr_namespace *ns,
                    debros_detail *detail)
 {
     const char *path = ns->checks.checksums.database;
-    take_sum(ns, ns->fault.committed);
-    int err = dbr_namespace_has_sum(ns) ? 0 : dbr_sums_find(store, ns);
-    err = err == 0 && is_foreign(store, ns) ? DEBROS_EPROTO : err;
+    dbr_fault_learn(ns, ns->fault.committed);
+    int err = learn_from_log(store, ns);
+    if (ns->logged.index == ns->applied && ns->logged.has_sum) {
+        dbr_page_sum_set(dbr_pages_of(ns->db), ns->logged.sum);
+    }
+    err = err == 0 && !is_committed(store, ns) ? DEBROS_EPROTO : err;
     err = err == 0 ? dbr_examine(dbr_pages_of(ns->db)) : err;
+    if (err == 0) {
+        dbr_fault_note_state(ns, ns->is_paged);
+    }
     if (err != DEBROS_EPROTO) {
         return err == 0 ? 0
                         : dbr_detail_set(detail, err, "%s/%s: cannot be checked: %s",
@@ -164,47 +193,39 @@ static int open_all(struct dbr_store *store, const struct inventory *inv,
 static int write_first(struct dbr_store *store, debros_detail *detail)
 {
     struct dbr_buf content;
-    int err = dbr_vfs_sync(store->vfs);
+    int err = dbr_store_sync(store, detail);
     dbr_checkpoint_encode(&content, store);
-    err = err == 0 ? dbr_checkpoint_write(store->fs, &content, detail)
-                   : dbr_detail_set(detail, err, "%s/%s: sync: %s", store->fs->root,
-                                    DBR_DB_FOLDER, debros_strerror(err));
+    err = err == 0 ? dbr_checkpoint_write(store->fs, &content, detail) : err;
     dbr_buf_finish(&content);
     return dbr_is_exhaustion(err) ? 0 : err;
 }
 
-static bool lacks(struct dbr_store *store, const struct dbr_sql_pages *part)
+/* 0: it has no pages. EEXISTS: its database has it. EPROTO: that lacks it. */
+static int find_change(void *data, uint64_t index, const struct dbr_sql_entry *entry)
 {
-    const struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
+    struct dbr_store *store = data;
+    (void)index;
+    if (entry->n_pages == 0 || entry->has_more) {
+        return 0;
+    }
+    const struct dbr_namespace *ns = dbr_namespace_find(store, entry->pages->ns);
     uint64_t known = ns != NULL ? dbr_fault_committed(ns).index : 0;
-    return known != 0 && known < part->number &&
-           !dbr_stage_record_is_lost(store->fs, ns->checks.checksums.database);
+    return known != 0 && known < entry->pages->number &&
+                   !dbr_stage_record_is_lost(store->fs, ns->checks.checksums.database)
+               ? DEBROS_EPROTO
+               : DEBROS_EEXISTS;
 }
 
 /* db/ may be old as a whole, and the copy of its checkpoint lost or old too. Then the
  * last change that the log takes for durable is not there. */
 static bool is_outdated(struct dbr_store *store)
 {
-    bool is_found = false;
-    bool is_old = false;
+    int found = 0;
     for (uint64_t at = store->durable;
-         !is_found && at > 0 && at + LAST_ENTRIES > store->durable &&
-         dbr_log_has(store->log, at);
-         at--) {
-        struct dbr_log_read read = {.range = {.first = at, .last = at, .max_bytes = 1}};
-        struct dbr_sql_entry entry;
-        struct dbr_arena arena;
-        dbr_arena_init(&arena, 0);
-        dbr_log_read(store->log, &read);
-        is_found = read.status == 0 && read.n_entries > 0 &&
-                   read.entries->type == DBR_ENTRY_COMMAND &&
-                   dbr_sql_entry_decode(&entry, &arena, read.entries->data) == 0 &&
-                   entry.n_pages > 0 && !entry.has_more;
-        is_old = is_found && lacks(store, entry.pages);
-        dbr_log_read_finish(&read);
-        dbr_arena_finish(&arena);
+         found == 0 && at > 0 && at + LAST_ENTRIES > store->durable; at--) {
+        found = dbr_history_walk(store, at, at, find_change, store);
     }
-    return is_old;
+    return found == DEBROS_EPROTO;
 }
 
 static int check_indexes(struct dbr_store *store, const struct inventory *inv,
@@ -237,7 +258,7 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
         dbr_sums_load(store);
     }
     if (err == 0) {
-        take_sums(store, &inv);
+        learn_from_inventory(store, &inv);
     }
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
@@ -262,7 +283,7 @@ int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,
         err = dbr_namespace_open_files(store, ns, false, detail);
     }
     if (err == 0 && is_new(ns)) {
-        take_sums(store, &inv);
+        learn_from_inventory(store, &inv);
         err = examine(store, ns, detail);
     }
     (void)pthread_mutex_unlock(&store->opening);

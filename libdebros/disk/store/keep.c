@@ -94,6 +94,7 @@ static int move_files(struct dbr_store *store, const char *name, bool needs_room
     int err = needs_room ? DEBROS_ENOSPC : make_place(store->fs, name);
     err = err == 0 ? move(store->fs, name, ".db") : err;
     err = err == 0 ? move(store->fs, name, ".db-wal") : err;
+    err = err == 0 ? move(store->fs, name, ".missed") : err;
     tell(store, name, err);
     return err;
 }
@@ -113,7 +114,8 @@ void dbr_keep_and_remove(struct dbr_store *store, struct dbr_namespace *ns)
 int dbr_keep_and_empty(struct dbr_store *store, struct dbr_namespace *ns,
                        debros_detail *detail)
 {
-    static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums"};
+    static const char *const suffixes[] = {".db", ".db-wal", ".staged", ".checksums",
+                                           ".missed"};
     struct dbr_fs *fs = store->fs;
     char path[DBR_PATH_MAX];
     dbr_namespace_path(path, ns->name);

@@ -109,6 +109,7 @@ static int show(struct dbr_apply *a, const struct dbr_proposed *p)
             dbr_stage_list_after_commit(a->store, ns);
         }
         ns->applied = ns->reached = p->index;
+        dbr_fault_note_state(ns, true);
         if (is_stamp) {
             dbr_sums_save_stamped(a->store, ns);
         }

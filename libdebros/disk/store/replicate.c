@@ -9,6 +9,7 @@
 #include "pages/incoming.h"
 #include "pages/pages.h"
 #include "deferred.h"
+#include "store/fork.h"
 #include "tx_trial.h"
 #include "pages/proposals.h"
 #include "store/sums.h"
@@ -144,6 +145,7 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
         dbr_stage_list_after_commit(a->store, ns);
     }
     ns->applied = ns->reached = in->number;
+    dbr_fault_note_state(ns, true);
     if (is_stamp) {
         dbr_sums_save_stamped(a->store, ns);
     }
@@ -266,6 +268,19 @@ static bool can_take(struct dbr_store *store, struct dbr_namespace *ns, uint64_t
            (has_image && dbr_stage_id_equal(staged->id, part->staged));
 }
 
+static int look_for_fork(struct dbr_apply *a, struct dbr_namespace *ns,
+                         const struct dbr_sql_pages *part)
+{
+    struct dbr_store *store = a->store;
+    if (ns->differs || is_partial(ns) || !dbr_fork_begins(store, ns, part)) {
+        return 0;
+    }
+    int err = a->is_inline ? DBR_APPLY_LATER : ns->incoming.taken != 0 ? show(a, ns) : 0;
+    return err == 0 && dbr_fork_begins(store, ns, part)
+               ? dbr_fork_keep(store, ns, part->number, &a->job->detail)
+               : err;
+}
+
 /* A job that was short of something comes again: what was taken stays taken. */
 static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
                     const struct dbr_sql_pages *part)
@@ -281,6 +296,10 @@ static int try_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t inde
     }
     if (!can_take(a->store, ns, index, part)) {
         return 0;
+    }
+    int forked = look_for_fork(a, ns, part);
+    if (forked != 0 || ns->fault.is_closed) {
+        return forked;
     }
     struct dbr_pages *pages = dbr_pages_of(ns->db); /* show() may renew the connection */
     dbr_tx_drop(ns);
@@ -327,7 +346,10 @@ static int take_part(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t ind
     struct dbr_store *store = a->store;
     bool replaces = ns->fault.is_closed && part->is_image && part->is_first &&
                     index > store->logged_at_open;
-    int err = replaces ? dbr_keep_and_empty(store, ns, &a->job->detail) : 0;
+    int err = ns->fault.forked_at != 0
+                  ? dbr_fork_keep(store, ns, ns->fault.forked_at, &a->job->detail)
+                  : 0;
+    err = err == 0 && replaces ? dbr_keep_and_empty(store, ns, &a->job->detail) : err;
     err = err == 0 ? survive(store, ns, try_part(a, ns, index, part)) : err;
     if (err == 0 && needs_image(ns) && part->is_last) {
         dbr_fault_miss(ns, (struct dbr_committed){part->number, true, part->sum_after});
@@ -437,5 +459,5 @@ int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job
     return ns == NULL
                ? 0
                : dbr_detail_set(&job->detail, DEBROS_EBUSY,
-                                "%s: it waits for the leader's pages", ns->fault.why);
+                                "%s: it needs a member with a good copy", ns->fault.why);
 }

@@ -7,6 +7,8 @@
 #include "base/exhaustion.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "store/fork.h"
+#include "store/history.h"
 #include "store/hold.h"
 #include "store/internal.h"
 #include "store/inventory.h"
@@ -14,9 +16,6 @@
 #include "store/replicate.h"
 #include "store/stages.h"
 #include "vfs/vfs_file.h"
-
-#define READ_BYTES (4U << 20) /* of the log, at a time */
-#define READ_COUNT 4096U
 
 _Static_assert(DBR_CHECKS_DAMAGED == DBR_DAMAGE_PAGES, "one want names all of them");
 _Static_assert(DBR_DAMAGE_WHAT == DBR_DIFFERS, "they have the same words");
@@ -44,49 +43,32 @@ static bool can_resume(const struct dbr_store *store, const struct dbr_namespace
 
 /* ---- Going on ---- */
 
-static int replay_entry(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t index,
-                        const struct dbr_log_entry *entry)
+struct replay {
+    struct dbr_apply *a;
+    struct dbr_namespace *ns;
+};
+
+static int replay_entry(void *data, uint64_t index, const struct dbr_sql_entry *entry)
 {
-    struct dbr_arena arena;
-    struct dbr_sql_entry decoded;
-    if (entry->type != DBR_ENTRY_COMMAND) {
-        return 0;
-    }
-    dbr_arena_init(&arena, 0);
-    int err = dbr_sql_entry_decode(&decoded, &arena, entry->data);
-    for (size_t i = 0; err == 0 && i < decoded.n_pages; i++) {
-        if (strcmp(decoded.pages[i].ns, ns->name) == 0) {
-            err = dbr_replicate_again(a, ns, index, &decoded.pages[i]);
+    const struct replay *r = data;
+    int err = 0;
+    for (size_t i = 0; err == 0 && i < entry->n_pages; i++) {
+        if (strcmp(entry->pages[i].ns, r->ns->name) == 0) {
+            err = dbr_replicate_again(r->a, r->ns, index, &entry->pages[i]);
         }
     }
-    dbr_arena_finish(&arena);
-    return err == DEBROS_EPROTO ? 0 : err;
+    return err == 0 && !r->ns->fault.is_replaying ? DEBROS_ENOTFOUND : err;
 }
 
 /* A log that lacks entries is no error: the database stays behind. */
 static int replay(struct dbr_apply *a, struct dbr_namespace *ns)
 {
-    struct dbr_store *store = a->store;
-    uint64_t done =
-        store->checkpointed > store->durable ? store->checkpointed : store->durable;
-    uint64_t last = store->applied;
-    int err = 0;
-    done = ns->applied > done ? ns->applied : done;
+    struct replay r = {a, ns};
     ns->fault.is_replaying = ns->applied < ns->fault.committed.index;
-    while (err == 0 && done < last && ns->fault.is_replaying) {
-        struct dbr_log_read read = {
-            .range = {.first = done + 1,
-                      .last = last - done < READ_COUNT ? last : done + READ_COUNT,
-                      .max_bytes = READ_BYTES}};
-        dbr_log_read(store->log, &read);
-        ns->fault.is_replaying = read.status == 0 && read.n_entries > 0;
-        err = dbr_is_exhaustion(read.status) ? read.status : 0;
-        for (size_t i = 0; err == 0 && ns->fault.is_replaying && i < read.n_entries;
-             i++) {
-            err = replay_entry(a, ns, ++done, &read.entries[i]);
-        }
-        dbr_log_read_finish(&read);
-    }
+    int err = ns->fault.is_replaying
+                  ? dbr_history_walk_missed(a->store, ns, replay_entry, &r)
+                  : 0;
+    err = err == DEBROS_ENOTFOUND ? 0 : err;
     err = err == 0 ? dbr_replicate_show(a) : err;
     dbr_replicate_forget(ns);
     ns->fault.is_replaying = false;
@@ -191,7 +173,8 @@ static void describe(struct dbr_damage *out, struct dbr_namespace *ns)
 void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_damage *out = &job->damage;
-    *out = (struct dbr_damage){.n_repaired = store->n_repaired};
+    *out = (struct dbr_damage){.n_repaired = store->n_repaired,
+                               .has_fork = dbr_fork_exists(store)};
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
         look_for_loss(store, ns);
         struct dbr_checks_counts counts = dbr_checks_count(&ns->checks);

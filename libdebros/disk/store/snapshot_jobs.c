@@ -23,11 +23,9 @@
 #include "store/inventory.h"
 #include "store/quarantine.h"
 
-#define PAGE_COUNT 28  /* in page 1: be32, the size of the database */
-#define CELL_COUNT 103 /* the same: be16, the rows of its schema if they fit there */
-/* Of a new or erased database, which has only the tables of db/dedup.c. */
-#define BLANK_PAGES 4
-#define BLANK_CELLS 3
+#define PAGE_COUNT  28  /* in page 1: be32, the size of the database */
+#define CELL_COUNT  103 /* the same: be16, the rows of its schema if they fit there */
+#define BLANK_CELLS 3   /* of a new or erased database */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -81,7 +79,7 @@ static int write_waiting(struct dbr_store *store, debros_detail *detail)
 static int find_content(bool *out, const struct dbr_snapshot_source *source)
 {
     uint8_t cells[2] = {0};
-    *out = source->pages == NULL || source->n_pages > BLANK_PAGES;
+    *out = source->pages == NULL || source->n_pages > DBR_STORE_BLANK_PAGES;
     if (*out || source->n_pages == 0) {
         return SQLITE_OK;
     }

@@ -10,6 +10,7 @@
 #include "pages/proposals.h"
 #include "pages/stage_record.h"
 #include "store/disk.h"
+#include "store/fork.h"
 #include "store/hold.h"
 #include "store/proposed.h"
 #include "store/replicate.h"
@@ -204,14 +205,14 @@ void dbr_stages_give_room(struct dbr_store *store)
 
 /* ---- The jobs of a follower ---- */
 
-static int check_base(struct dbr_namespace *ns, const struct dbr_staged *staged,
-                      debros_detail *detail)
+static int check_base(struct dbr_store *store, struct dbr_namespace *ns,
+                      const struct dbr_staged *staged, debros_detail *detail)
 {
     uint32_t n_pages = 0;
     int rc = dbr_pages_count(dbr_pages_of(ns->db), DBR_PAGES_COMMITTED, &n_pages);
     bool fits = staged->is_image ||
                 (rc == SQLITE_OK && !ns->differs && n_pages == staged->n_before);
-    return fits && ns->applied <= staged->base
+    return !dbr_fork_note_stage(store, ns, staged) && fits && ns->applied <= staged->base
                ? 0
                : dbr_detail_set(detail, DEBROS_ESTATE,
                                 "the database of the namespace %s is not in the state of "
@@ -270,7 +271,7 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
         *staged = *sealed;
         return DEBROS_EBUSY;
     }
-    int err = check_base(ns, staged, &job->detail);
+    int err = check_base(store, ns, staged, &job->detail);
     if (err == 0 && ns->fault.is_closed) {
         err = dbr_keep_and_empty(store, ns, &job->detail);
     }

@@ -3,21 +3,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/exhaustion.h"
 #include "crypto/hash.h"
 #include "files/denied.h"
 #include "files/path.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "internal.h"
+#include "store/history.h"
 #include "store/hold.h"
 
 #define MAGIC      "DBSUMS01"
 #define MAGIC_SIZE 8u
 #define CRC_SIZE   4u
 #define HAS_RANGES 65536u
-#define READ_BYTES (4u << 20) /* of the log, at a time */
-#define READ_COUNT 4096u
 
 bool dbr_sums_decode(struct dbr_reader *items, debros_bytes file)
 {
@@ -211,100 +209,42 @@ static void load_ranges(struct dbr_store *store, const struct dbr_sql_pages *par
 }
 
 /* A database that holds an entry proves that this entry is committed. */
-static void load_entry(struct dbr_store *store, debros_bytes data)
+static int load_entry(void *store, uint64_t index, const struct dbr_sql_entry *entry)
+{
+    for (size_t i = 0; i < entry->n_pages; i++) {
+        const struct dbr_sql_pages *part = &entry->pages[i];
+        struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
+        load_ranges(store, part);
+        if (ns != NULL && part->is_last) {
+            dbr_fault_learn(ns,
+                            (struct dbr_committed){part->number, true, part->sum_after});
+        }
+    }
+    (void)index;
+    return 0;
+}
+
+static void load_bytes(struct dbr_store *store, uint64_t index, debros_bytes data)
 {
     struct dbr_arena arena;
     struct dbr_sql_entry entry;
     dbr_arena_init(&arena, 0);
-    bool is_good = dbr_sql_entry_decode(&entry, &arena, data) == 0;
-    for (size_t i = 0; is_good && i < entry.n_transactions; i++) {
-        struct dbr_namespace *ns = dbr_namespace_find(store, entry.transactions[i].ns);
-        if (ns != NULL) {
-            ns->has_statements = true;
-        }
-    }
-    for (size_t i = 0; is_good && i < entry.n_pages; i++) {
-        const struct dbr_sql_pages *part = &entry.pages[i];
-        struct dbr_namespace *ns = dbr_namespace_find(store, part->ns);
-        if (ns != NULL && part->is_last && part->number <= ns->applied) {
-            ns->was_paged = true;
-        }
-        load_ranges(store, part);
-        if (part->is_last) {
-            take(store, part->ns, part->number, part->sum_after);
-        }
+    if (dbr_sql_entry_decode(&entry, &arena, data) == 0) {
+        (void)load_entry(store, index, &entry);
     }
     dbr_arena_finish(&arena);
 }
 
-/* Of entries whose data the start has not kept. Returns how many it has passed. */
-static size_t load_from_disk(struct dbr_store *store, uint64_t first, uint64_t last)
-{
-    struct dbr_log_read read = {
-        .range = {.first = first,
-                  .last = last - first < READ_COUNT ? last : first + READ_COUNT - 1,
-                  .max_bytes = READ_BYTES}};
-    dbr_log_read(store->log, &read);
-    size_t n = read.status == 0 ? read.n_entries : 0;
-    for (size_t i = 0; i < n; i++) {
-        if (read.entries[i].type == DBR_ENTRY_COMMAND) {
-            load_entry(store, read.entries[i].data);
-        }
-    }
-    dbr_log_read_finish(&read);
-    return n > 0 ? n : (size_t)(read.range.last - first + 1);
-}
-
-/* The newest entry that a database has and its ranges lack; 0: there is none. */
+/* The newest entry that a database has and the cache lacks; 0: there is none. */
 static uint64_t newest_missing(const struct dbr_store *store)
 {
     uint64_t newest = 0;
     for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
          ns = ns->hh.next) {
-        bool is_missing = ns->is_paged && ns->ranges.index != ns->applied;
+        bool is_missing = !ns->is_paged || ns->ranges.index != ns->applied;
         newest = is_missing && ns->applied > newest ? ns->applied : newest;
     }
     return newest;
-}
-
-/* EAGAIN: the last part of its change is still to come. */
-static int find_in_entry(struct dbr_namespace *ns, const struct dbr_log_entry *logged)
-{
-    struct dbr_arena arena;
-    struct dbr_sql_entry entry;
-    if (logged->type != DBR_ENTRY_COMMAND) {
-        return DEBROS_EAGAIN;
-    }
-    dbr_arena_init(&arena, 0);
-    int err = dbr_sql_entry_decode(&entry, &arena, logged->data);
-    for (size_t i = 0; err == 0 && i < entry.n_pages; i++) {
-        const struct dbr_sql_pages *part = &entry.pages[i];
-        if (part->is_last && part->number == ns->applied &&
-            strcmp(part->ns, ns->name) == 0) {
-            dbr_page_sum_set(dbr_pages_of(ns->db), part->sum_after);
-        }
-    }
-    dbr_arena_finish(&arena);
-    return err == 0 && entry.has_more ? DEBROS_EAGAIN : err;
-}
-
-int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns)
-{
-    int err = ns->is_paged ? DEBROS_EAGAIN : 0;
-    bool has_read = false;
-    for (uint64_t at = ns->applied; err == DEBROS_EAGAIN && dbr_log_has(store->log, at);
-         at++) {
-        struct dbr_log_read read = {
-            .range = {.first = at, .last = at, .max_bytes = READ_BYTES}};
-        dbr_log_read(store->log, &read);
-        err = read.status == 0 && read.n_entries > 0 ? find_in_entry(ns, read.entries)
-                                                     : read.status;
-        has_read = read.status == 0 && read.n_entries > 0;
-        dbr_log_read_finish(&read);
-    }
-    return dbr_is_exhaustion(err)                   ? err
-           : has_read && !dbr_namespace_has_sum(ns) ? DEBROS_EPROTO
-                                                    : 0;
 }
 
 void dbr_sums_load(struct dbr_store *store)
@@ -318,15 +258,16 @@ void dbr_sums_load(struct dbr_store *store)
     }
     load_stamped(store);
     bool must_read = newest_missing(store) > log->snapshot_index;
-    for (size_t i = 0; i < log->n_entries;) {
+    for (size_t i = 0; i < log->n_entries; i++) {
         const struct dbr_log_entry *entry = &log->entries[i];
         uint64_t index = log->first_index + i;
         if (entry->type == DBR_ENTRY_COMMAND && dbr_log_entry_has_data(entry)) {
-            load_entry(store, entry->data);
+            load_bytes(store, index, entry->data);
         } else if (entry->type == DBR_ENTRY_COMMAND && must_read &&
-                   index > log->snapshot_index) {
-            i += load_from_disk(store, index, log->first_index + log->n_entries - 1) - 1;
+                   index > log->snapshot_index) { /* the start has not kept its data */
+            (void)dbr_history_walk(store, index, store->logged_at_open, load_entry,
+                                   store);
+            return;
         }
-        i++;
     }
 }

@@ -44,9 +44,6 @@ void dbr_sums_write(struct dbr_fs *fs, const struct dbr_buf *content); /* any th
 void dbr_sums_save(struct dbr_store *store);
 /* Applier thread: `ns` has just committed a stamp, which is durable. */
 void dbr_sums_save_stamped(struct dbr_store *store, struct dbr_namespace *ns);
-/* Takes the sum from the entry that has last changed `ns`, if the log has it. EPROTO:
- * that entry has not changed it. Or a shortage. */
-int dbr_sums_find(struct dbr_store *store, struct dbr_namespace *ns);
 void dbr_sums_load(struct dbr_store *store); /* at open, while the log has its state */
 
 #endif

@@ -62,6 +62,16 @@ static int apply_read(const struct work *w, const struct dbr_log_read *read)
     return run(w, apply);
 }
 
+/* A database that differs must not keep the others from their recovery. */
+static int checkpoint(const struct work *w)
+{
+    struct dbr_apply_job *job = dbr_apply_job_create(DBR_APPLY_CHECKPOINT);
+    if (job != NULL) {
+        job->has_no_repair = true;
+    }
+    return run(w, job);
+}
+
 static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
 {
     int err = 0;
@@ -78,7 +88,7 @@ static int apply_up_to(const struct work *w, uint64_t first, uint64_t last)
     err = err != 0 ? err : dbr_storage_check_system(w->store, w->detail);
     /* This replica is the only server now. */
     err = err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_SKIP_LOST));
-    return err != 0 ? err : run(w, dbr_apply_job_create(DBR_APPLY_CHECKPOINT));
+    return err != 0 ? err : checkpoint(w);
 }
 
 uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wall_ms)

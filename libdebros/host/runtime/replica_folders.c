@@ -9,6 +9,7 @@
 #include "base/buf.h"
 #include "base/bytes.h"
 #include "base/detail.h"
+#include "command/damage.h"
 #include "files/subfolder.h"
 
 #define PARTIAL   ".partial"
@@ -381,9 +382,26 @@ int dbr_replica_folder_stop(struct dbr_fs *fs, const char *path)
     return set_mark(fs, path, STOPPED);
 }
 
+/* Only a person deletes these: store/fork.h. */
+static int keep_forks(struct dbr_fs *fs, const char *path)
+{
+    char from[DBR_PATH_MAX];
+    char to[DBR_PATH_MAX];
+    dbr_path_format(from, "%s/" DBR_FORKED_FOLDER, path);
+    dbr_path_format(to, DBR_FORKED_FOLDER "%s", strrchr(path, '/'));
+    if (!fs->ops->exists(fs, from) || fs->ops->remove_dir(fs, from) == 0) {
+        return 0;
+    }
+    int err = fs->ops->mkdir(fs, DBR_FORKED_FOLDER);
+    err = err != 0 ? err : fs->ops->sync_dir(fs, ".");
+    err = err != 0 ? err : fs->ops->rename(fs, from, to);
+    return err != 0 ? err : fs->ops->sync_dir(fs, DBR_FORKED_FOLDER);
+}
+
 int dbr_replica_folder_delete(struct dbr_fs *fs, const char *path)
 {
-    int err = set_mark(fs, path, PARTIAL);
+    int err = keep_forks(fs, path);
+    err = err != 0 ? err : set_mark(fs, path, PARTIAL);
     err = err != 0 ? err : dbr_fs_remove_tree(fs, path);
     err = err != 0 ? err : clear_mark(fs, path, STOPPED);
     return err != 0 ? err : clear_mark(fs, path, PARTIAL);

@@ -100,6 +100,7 @@ void dbr_applier_job(struct dbr_group *group, enum dbr_apply_job_type type,
     }
     job->index = index;
     job->freeze = freeze;
+    job->has_no_repair = group->repair.has_asked_all;
     dbr_applier_submit(group, job);
 }
 

@@ -47,6 +47,18 @@ static bool reaches(struct dbr_peer_id *peer, const struct dbr_group *group,
            dbr_swarm_is_connected(group->config.swarm, peer);
 }
 
+static bool reaches_all(const struct dbr_group *group)
+{
+    struct dbr_consensus_status status;
+    struct dbr_peer_id peer;
+    size_t n_reached = 0;
+    dbr_consensus_status(group->consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        n_reached += reaches(&peer, group, &status.servers[i]);
+    }
+    return n_reached + 1 >= status.n_servers;
+}
+
 static bool is_alone(const struct dbr_group *group,
                      const struct dbr_consensus_status *status)
 {
@@ -71,12 +83,8 @@ static void explain(char out[DBR_HOPELESS_SIZE], const struct dbr_group *group)
     struct dbr_consensus_status status;
     struct dbr_peer_id peer;
     char next[DBR_HOPELESS_SIZE / 2] = "see `debros cluster verify`";
-    size_t n_reached = 0;
     dbr_consensus_status(group->consensus, &status);
-    for (size_t i = 0; i < status.n_servers; i++) {
-        n_reached += reaches(&peer, group, &status.servers[i]);
-    }
-    bool has_all = n_reached + 1 >= status.n_servers;
+    bool has_all = group->repair.has_asked_all;
     int parent = (int)dbr_partition_parent(dbr_bytes_str(ns)).len;
     if (!has_all) {
         (void)snprintf(next, sizeof(next), "start the members that are away");
@@ -102,6 +110,7 @@ static void tell(struct dbr_group *group, bool is_hopeless, dbr_time now)
     struct dbr_repair *repair = &group->repair;
     char *words = repair->advice;
     words[0] = '\0';
+    repair->has_asked_all = is_hopeless && reaches_all(group);
     if (is_hopeless) {
         explain(words, group);
     }

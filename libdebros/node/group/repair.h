@@ -35,11 +35,12 @@ enum dbr_repair_state {
 struct dbr_repair {
     struct dbr_damage damage;
     bool has_no_source;
-    bool is_hopeless; /* and no snapshot or image can come either */
-    bool is_alone;    /* it was the only server at the last look */
-    bool has_looked;  /* since the start */
-    bool is_looking;  /* a job MEASURE is out */
-    bool looks_again; /* it may be too early for the newest fault */
+    bool is_hopeless;   /* and no snapshot or image can come either */
+    bool has_asked_all; /* and no server is away: the log need not wait for a repair */
+    bool is_alone;      /* it was the only server at the last look */
+    bool has_looked;    /* since the start */
+    bool is_looking;    /* a job MEASURE is out */
+    bool looks_again;   /* it may be too early for the newest fault */
     dbr_time looked_at;
     uint64_t size;                  /* of the databases, at that time */
     char advice[DBR_HOPELESS_SIZE]; /* "" unless it is hopeless */

@@ -211,11 +211,15 @@ void dbr_health_check_replica(struct dbr_checks *v)
     const char *advice = v->replica.advice;
     struct dbr_short_ids self = {.text = ""};
     char id[DBR_PEER_ID_TEXT_SIZE];
-    if (n == 0 && what[0] == '\0') {
+    if (n == 0 && what[0] == '\0' && !damage->has_fork) {
         check_damage_of_others(v);
         return;
     }
-    if (!may_see(v, damage->ns)) {
+    if (what[0] == '\0') {
+        what = "a leader has written to a wrong copy of a database";
+        advice = "the earlier data is in " DBR_FORKED_FOLDER "/: restore it, and then "
+                 "empty that folder";
+    } else if (!may_see(v, damage->ns)) {
         what = "a database is damaged";
         advice = "a key with a role for * sees which one";
     } else if (advice[0] == '\0') {

@@ -128,7 +128,7 @@ void dbr_sql_pages_end(struct dbr_sql_pages_writer *w, struct dbr_buf *out,
     message.sum_after = pages->sum_after;
     message.due_ms = pages->due_ms;
     message.clock_ms = pages->clock_ms;
-    message.staged_term = pages->staged.term;
+    message.staged_term = pages->is_image ? pages->sum_replaced : pages->staged.term;
     message.staged_number = pages->staged.number;
     pack(out, &message);
     close_field(out, w->message);
@@ -221,7 +221,9 @@ static int read_pages(struct dbr_sql_pages *out, struct dbr_arena *arena,
         .keys = dbr_proto_view(message->keys),
         .due_ms = message->due_ms,
         .clock_ms = message->clock_ms,
-        .staged = {.term = message->staged_term, .number = message->staged_number}};
+        .sum_replaced = message->image ? message->staged_term : 0,
+        .staged = {.term = message->image ? 0 : message->staged_term,
+                   .number = message->staged_number}};
     if (message->part > (FIRST_PART | LAST_PART) || message->n_pages == 0 ||
         message->number == 0) {
         return DEBROS_EPROTO;

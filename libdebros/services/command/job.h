@@ -153,6 +153,7 @@ struct dbr_apply_job {
     size_t n_requests;
     uint64_t
         lane; /* EXECUTE: `batch` has run there, and needs its index; 0: it has not */
+    bool has_no_repair;       /* CHECKPOINT: also if a database differs */
     bool may_stage;           /* EXECUTE, HOLD: see staged.h for these four */
     struct dbr_staged staged; /* LONG, STAGE, UNSTAGE */
     /* out */

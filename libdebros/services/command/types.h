@@ -141,6 +141,7 @@ struct dbr_sql_pages {
     uint32_t n_pages;     /* of the database after it */
     uint64_t sum_before;  /* pages/page_sum.h, of the database before the change, */
     uint64_t sum_after;   /* and after it: in the last part */
+    uint64_t sum_replaced; /* first part of an image: of the leader's copy; 0: any */
     debros_bytes changes; /* pages/page_encoder.h */
     debros_bytes keys;    /* command/change.h: in the last part */
     uint64_t due_ms;   /* when the first key ends, by the cluster's clock; 0: none does */
