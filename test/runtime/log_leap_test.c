@@ -187,11 +187,13 @@ static void half_a_change_is_left_out(void **state)
     assert_recovers("20");
 }
 
-static void assert_log_is_kept(void)
+static void assert_entries_are_kept(void)
 {
     must_recover();
     assert_int_equal(dbr_log_state(f.log)->term, 2);
-    assert_true(dbr_log_state(f.log)->snapshot_index < f.index);
+    assert_true(dbr_leap_is_made(dbr_log_state(f.log)->snapshot_index));
+    assert_true(f.config.fs->ops->exists(f.config.fs, "db/default.missed"));
+    assert_int_not_equal(fixture_query(&f, "default", COUNT)->status, 0);
 }
 
 static void a_database_that_differs_keeps_its_entries(void **state)
@@ -199,7 +201,7 @@ static void a_database_that_differs_keeps_its_entries(void **state)
     (void)state;
     (void)leading_write(&leader, NULL, STAGING_UPDATE);
     append(leading_run(&leader, STAGING_ROWS(1)));
-    assert_log_is_kept();
+    assert_entries_are_kept();
 }
 
 static void a_damaged_database_keeps_its_entries(void **state)
@@ -210,7 +212,24 @@ static void a_damaged_database_keeps_its_entries(void **state)
     fixture_close(&f);
     uint8_t *data = sim_disk_data(f.disk, STAGING_DB, &len);
     data[len - (size_t)3 * DBR_PAGE_SIZE + 2000] ^= 1;
-    assert_log_is_kept();
+    assert_entries_are_kept();
+}
+
+static void an_heir_begins_without_a_database(void **state)
+{
+    (void)state;
+    struct dbr_fs *fs = f.config.fs;
+    struct dbr_replica_job job = {.number = 2, .heir.group = 2, .wall_ms = NOW_MS};
+    dbr_peer_id_from_key(&job.heir.peer, key);
+    append(leading_run(&leader, STAGING_ROWS(1)));
+    stop();
+    assert_int_equal(fs->ops->rename(fs, STAGING_DB, "db/away"), 0);
+    assert_int_equal(dbr_heir_log_write(&job, &f.config), 0);
+    sim_disk_revive(f.disk);
+    assert_int_equal(fs->ops->rename(fs, "db/away", STAGING_DB), 0);
+    fixture_open(&f);
+    assert_int_equal(fixture_job(&f, DBR_APPLY_RESUME, 0), 0);
+    assert_has_leapt("21");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
@@ -225,6 +244,7 @@ int main(void)
         TEST(half_a_change_is_left_out),
         TEST(a_database_that_differs_keeps_its_entries),
         TEST(a_damaged_database_keeps_its_entries),
+        TEST(an_heir_begins_without_a_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

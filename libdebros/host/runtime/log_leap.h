@@ -12,7 +12,7 @@ uint64_t dbr_log_leap_index(const struct dbr_log *log, uint64_t home, int64_t wa
 /* Writes the `ops` of dbr_bootstrap_begin(), and applies all entries. The log then goes
  * on behind `index`. The store must have 0 as `move_pages` and `waiting_pages`.
  * DBR_LOG_LEAP_DIFFERS: the log has `ops`, but has not leapt. A database differs, and
- * only the entries keep it from serving old rows. */
+ * its entries cannot move to a file (store/history.h). */
 int dbr_log_leap(struct dbr_log *log, struct dbr_store *store,
                  const struct dbr_log_op *ops, uint64_t index, debros_detail *detail);
 
