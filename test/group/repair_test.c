@@ -437,7 +437,7 @@ static bool take_forked(int node, debros_bytes right)
     return false;
 }
 
-/* Without both checkpoints it cannot know that its file is missing or old. */
+/* Without the checkpoints and db/sums it cannot know that its file is wrong. */
 static void a_wrong_leader_destroys_no_right_copy(void **state)
 {
     (void)state;
@@ -460,6 +460,7 @@ static void a_wrong_leader_destroys_no_right_copy(void **state)
         dbr_buf_finish(&old);
         assert_int_equal(fs->ops->remove(fs, "db/checkpoint"), 0);
         assert_int_equal(fs->ops->remove(fs, "log/checkpoint"), 0);
+        assert_int_equal(fs->ops->remove(fs, "db/sums"), 0);
         start_all(5000);
         int first = leader();
         (void)dbr_group_transfer(group_at(first), group_at(0)->server, f.world.now);

@@ -356,6 +356,32 @@ static int cut_log(void)
     return err;
 }
 
+/* The file is right, old or missing. The second start has a checkpoint again. */
+static void without_checkpoints_the_sums_tell(void **state)
+{
+    for (int kind = 0; kind < 3; kind++) {
+        struct dbr_fs *fs = bad.config.fs;
+        fixture_open(&bad);
+        assert_int_equal(cut_log(), 0);
+        fixture_close(&bad);
+        sim_disk_revive(bad.disk);
+        assert_int_equal(fs->ops->remove(fs, "db/checkpoint"), 0);
+        assert_int_equal(fs->ops->remove(fs, "log/checkpoint"), 0);
+        if (kind == 1) {
+            put_old(DATABASE);
+        } else if (kind == 2) {
+            assert_int_equal(fs->ops->remove(fs, DATABASE), 0);
+        }
+        fixture_open(&bad);
+        assert_int_equal(fixture_damage(&bad)->n_differing, kind != 0);
+        assert_int_equal(fs->ops->remove(fs, "db/sums"), 0);
+        fixture_reopen(&bad);
+        assert_int_equal(read_fails(), kind != 0);
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 /* The first try meets a full disk, at each operation in turn. */
 static void entries_that_were_left_out_outlive_the_log(void **state)
 {
@@ -461,6 +487,7 @@ int main(void)
         TEST(a_file_that_is_put_back_counts_again),
         TEST(a_wal_that_is_removed_in_use_loses_nothing),
         TEST(a_new_file_with_its_checksums_is_not_served),
+        TEST(without_checkpoints_the_sums_tell),
         TEST(entries_that_were_left_out_outlive_the_log),
         TEST(a_power_cut_in_a_checkpoint_is_no_damage),
         TEST(a_shortage_at_the_start_is_no_damage),

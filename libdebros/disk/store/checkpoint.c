@@ -3,11 +3,13 @@
 #include <string.h>
 
 #include "base/detail.h"
+#include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "crypto/hash.h"
 #include "internal.h"
 #include "snapshot/snapshot_file.h"
 #include "snapshot/take.h"
+#include "store/sums.h"
 
 #define MAGIC      "DBCHECK2"
 #define OLD_MAGIC  "DBCHECK1"
@@ -81,13 +83,17 @@ static void begin(struct dbr_buf *out, size_t n)
     dbr_buf_le32(out, (uint32_t)n);
 }
 
-static void add(struct dbr_buf *out, const struct dbr_namespace *ns)
+static void add_state(struct dbr_buf *out, const char *name, struct dbr_committed state)
 {
-    struct dbr_committed state = dbr_fault_committed(ns);
-    dbr_buf_le32(out, (uint32_t)strlen(ns->name));
-    dbr_buf_str(out, ns->name);
+    dbr_buf_le32(out, (uint32_t)strlen(name));
+    dbr_buf_str(out, name);
     dbr_buf_le64(out, state.index);
     dbr_buf_le64(out, state.has_sum ? state.sum : 0);
+}
+
+static void add(struct dbr_buf *out, const struct dbr_namespace *ns)
+{
+    add_state(out, ns->name, dbr_fault_committed(ns));
 }
 
 void dbr_checkpoint_encode(struct dbr_buf *out, const struct dbr_store *store)
@@ -196,6 +202,28 @@ int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
     }
     dbr_buf_finish(&bytes);
     return err;
+}
+
+/* The sums stay out: that of a database which is not paged was never committed. */
+int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content,
+                             const struct dbr_store *store)
+{
+    struct dbr_buf file = {0};
+    struct dbr_reader items;
+    struct dbr_sums_item item;
+    int err = dbr_fs_read_file(store->fs, DBR_SUMS_PATH, &file, DBR_SUMS_MAX);
+    bool is_good = err == 0 && dbr_sums_decode(&items, dbr_bytes(file.data, file.len));
+    *out = (struct dbr_checkpoint){.has_sums = true};
+    dbr_buf_clear(content);
+    while (is_good && dbr_sums_next(&items, &item)) {
+        if (item.applied != 0 && item.applied <= store->durable) {
+            add_state(content, item.name, (struct dbr_committed){.index = item.applied});
+            out->n_left++;
+        }
+    }
+    dbr_buf_finish(&file);
+    dbr_reader_init(&out->rest, dbr_bytes(content->data, content->len));
+    return content->failed ? DEBROS_ENOMEM : dbr_is_exhaustion(err) ? err : 0;
 }
 
 /* A snapshot can bring databases that are ahead of its index. Then log/ knows that. */

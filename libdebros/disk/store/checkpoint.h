@@ -55,6 +55,10 @@ int dbr_checkpoint_write(struct dbr_fs *fs, const struct dbr_buf *content,
  * no copy can be read. After an error `out` is empty. */
 int dbr_checkpoint_read(struct dbr_checkpoint *out, struct dbr_buf *content,
                         struct dbr_fs *fs);
+/* If both files are missing: the indexes of sums.h, as far as the log takes them for
+ * durable. Without that file `out` is empty. 0, or a shortage. */
+int dbr_checkpoint_from_sums(struct dbr_checkpoint *out, struct dbr_buf *content,
+                             const struct dbr_store *store);
 /* At a start. EIO: the databases have entries behind the end of the log. So it is old,
  * and the member has forgotten what it has acknowledged. */
 int dbr_checkpoint_check_log(struct dbr_store *store, debros_detail *detail);

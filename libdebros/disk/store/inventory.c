@@ -38,6 +38,10 @@ static int read_inventory(struct inventory *inv, struct dbr_store *store,
         return dbr_snapshot_install_read(store->snapshots, &inv->snapshot, detail);
     }
     inv->status = dbr_checkpoint_read(&inv->checkpoint, &inv->content, store->fs);
+    if (inv->status == DEBROS_ENOTFOUND && store->durable != 0) {
+        int err = dbr_checkpoint_from_sums(&inv->checkpoint, &inv->content, store);
+        inv->status = err != 0 ? err : inv->status;
+    }
     return inv->status == 0 || inv->status == DEBROS_ENOTFOUND ||
                    inv->status == DEBROS_EIO
                ? 0
@@ -242,7 +246,8 @@ static int check_indexes(struct dbr_store *store, const struct inventory *inv,
                         inv->status == DEBROS_EIO ? "damaged" : "old");
         store->system->fault.committed.index = UINT64_MAX;
     }
-    return inv->checkpoint.n_left == 0 && store->durable != 0 && !store->system->differs
+    bool has_none = inv->status != 0 || inv->checkpoint.n_left == 0;
+    return has_none && store->durable != 0 && !store->system->differs
                ? write_first(store, detail)
                : 0;
 }
