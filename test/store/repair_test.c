@@ -235,6 +235,31 @@ static void old_checksums_are_made_again(void **state)
     assert_healed();
 }
 
+/* The other replica is old too, so it has the pages that the checksums name. */
+static void old_checksums_destroy_no_newer_page(void **state)
+{
+    for (uint32_t hit = 1; hit <= ROW_PAGE; hit++) {
+        size_t len = 0;
+        const uint8_t *data = sim_disk_data(old, DATABASE, &len);
+        memcpy(page_of(good.disk, 1), data, len);
+        put_old(CHECKSUMS);
+        damage(hit, FLIPPED_BIT);
+        struct sim_disk *before = sim_disk_clone(bad.disk, 1);
+        fixture_open(&bad);
+        for (int i = 0; i < 3; i++) {
+            (void)repair();
+        }
+        for (uint32_t page = 1; page_of(before, page) != NULL; page++) {
+            const uint8_t *was = page_of(before, page);
+            assert_true(page == hit ||
+                        memcmp(was, page_of(bad.disk, page), DBR_PAGE_SIZE) == 0);
+        }
+        sim_disk_destroy(before);
+        (void)finish_both(state);
+        (void)open_both(state);
+    }
+}
+
 static void without_checksums_the_sum_finds_an_old_page(void **state)
 {
     (void)state;
@@ -480,6 +505,7 @@ int main(void)
         TEST(a_newer_version_is_no_repair),
         TEST(a_frame_is_repaired_in_the_wal),
         TEST(old_checksums_are_made_again),
+        TEST(old_checksums_destroy_no_newer_page),
         TEST(without_checksums_the_sum_finds_an_old_page),
         TEST(without_checksums_the_sum_names_a_lost_page),
         TEST(a_file_of_another_history_is_not_served),

@@ -167,17 +167,23 @@ int dbr_examine(struct dbr_pages *pages)
     return err == 0 || dbr_is_exhaustion(err) ? err : DEBROS_EPROTO;
 }
 
-int dbr_examine_again(struct dbr_pages *pages)
+int dbr_examine_sum(struct dbr_pages *pages, uint64_t *out)
 {
     struct exam e;
+    int err = begin(&e, pages);
+    err = err == 0 ? count(&e, EXPECTED, out) : err;
+    dbr_free(e.in_wal);
+    return err;
+}
+
+int dbr_examine_again(struct dbr_pages *pages)
+{
     uint64_t committed = 0;
     uint64_t sum = 0;
     if (!dbr_page_sum_get(pages, &committed)) {
         return 0;
     }
-    int err = begin(&e, pages);
-    err = err == 0 ? count(&e, EXPECTED, &sum) : err;
-    dbr_free(e.in_wal);
+    int err = dbr_examine_sum(pages, &sum);
     return err == 0 && sum != committed ? DEBROS_EPROTO : err;
 }
 

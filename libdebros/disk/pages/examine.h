@@ -18,6 +18,9 @@ int dbr_examine(struct dbr_pages *pages);
 /* Later: whether they still give the sum. It reads no page. EPROTO: they do not. */
 int dbr_examine_again(struct dbr_pages *pages);
 
+/* What they give, with the WAL. It reads no page. */
+int dbr_examine_sum(struct dbr_pages *pages, uint64_t *out);
+
 /* What the checksums of the database file give, without its WAL. */
 uint64_t dbr_examine_sum_of_file(struct dbr_checks *checks);
 

@@ -63,6 +63,8 @@ void dbr_fault_end(struct dbr_store *store, struct dbr_namespace *ns)
     (void)pthread_mutex_lock(&store->lock);
     ns->differs = false;
     ns->fault = (struct dbr_fault){0};
+    ns->durable = 0;
+    atomic_store(&ns->is_unconfirmed, false);
     (void)pthread_mutex_unlock(&store->lock);
     store->n_repaired++;
 }
@@ -81,6 +83,15 @@ void dbr_fault_note_state(struct dbr_namespace *ns, bool is_paged)
     ns->logged.index = ns->applied;
     ns->logged.has_sum =
         dbr_page_sum_get(dbr_pages_of(ns->db), &ns->logged.sum) && is_paged;
+    atomic_store(&ns->is_unconfirmed, ns->applied < ns->durable);
+}
+
+void dbr_fault_confirm(struct dbr_namespace *ns, struct dbr_committed state)
+{
+    if (ns->fault.is_closed && state.has_sum && state.index >= ns->durable &&
+        (state.sum == ns->fault.sum_of_file || state.sum == ns->fault.sum_with_wal)) {
+        atomic_store(&ns->is_unconfirmed, false);
+    }
 }
 
 void dbr_fault_learn(struct dbr_namespace *ns, struct dbr_committed state)
@@ -96,6 +107,7 @@ void dbr_fault_miss(struct dbr_namespace *ns, struct dbr_committed state)
 {
     struct dbr_committed *known = &ns->fault.committed;
     dbr_assert(ns->differs);
+    dbr_fault_confirm(ns, state);
     if (ns->fault.base == 0 || (state.has_sum && state.sum == ns->fault.sum_of_file)) {
         ns->fault.base = state.index;
     }

@@ -26,12 +26,13 @@ struct dbr_fault {
      * sum of its checksums, or else the oldest one known. A snapshot checks the guess. */
     uint64_t base;
     uint64_t sum_of_file;
-    bool is_behind;      /* it has an earlier committed state */
-    bool is_replaying;   /* resume.h */
-    bool is_due;         /* for the same */
-    uint64_t n_repaired; /* pages, when it last tried to go on */
-    uint64_t forked_at;  /* its files have still to move: fork.h */
-    bool is_erased;      /* erase.h has emptied it, and may write it */
+    uint64_t sum_with_wal; /* 0: not known */
+    bool is_behind;        /* it has an earlier committed state */
+    bool is_replaying;     /* resume.h */
+    bool is_due;           /* for the same */
+    uint64_t n_repaired;   /* pages, when it last tried to go on */
+    uint64_t forked_at;    /* its files have still to move: fork.h */
+    bool is_erased;        /* erase.h has emptied it, and may write it */
 };
 
 /* Applier thread. From now on `ns` differs: its requests are refused. */
@@ -50,6 +51,8 @@ void dbr_fault_note_state(struct dbr_namespace *ns, bool is_paged);
 /* For files that were just opened: this state was committed. Of two sums for one
  * entry, the first one counts. */
 void dbr_fault_learn(struct dbr_namespace *ns, struct dbr_committed state);
+/* `ns` is closed. Its checksums are confirmed if they give this committed state. */
+void dbr_fault_confirm(struct dbr_namespace *ns, struct dbr_committed state);
 /* The newest state that `ns` has, or should have. */
 struct dbr_committed dbr_fault_committed(const struct dbr_namespace *ns);
 /* `ns` differs, and should have this state. */

@@ -68,6 +68,10 @@ struct dbr_namespace {
     atomic_bool differs;  /* this one does not; changed under the store's lock */
     /* The newest commit up to `applied` that the log or a checkpoint has told. */
     struct dbr_committed logged;
+    uint64_t durable; /* its index in the checkpoint, when its files were opened */
+    /* Its expected checksums give no commit since then, so they may be older than its
+     * pages. A repair replaces no page with a good seal: it may be the only copy. */
+    atomic_bool is_unconfirmed;
     struct dbr_stage_id forked_stage; /* fork.h */
     struct dbr_fault fault;
     struct dbr_checks checks;

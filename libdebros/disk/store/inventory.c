@@ -107,6 +107,9 @@ static void learn_from_inventory(struct dbr_store *store, const struct inventory
     struct dbr_checkpoint_item item;
     for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
         struct dbr_namespace *ns = dbr_namespace_find(store, item.name);
+        if (is_new(ns) || (ns != NULL && ns->fault.is_closed)) {
+            ns->durable = item.state.index;
+        }
         if (is_new(ns)) {
             item.state.has_sum &= ns->is_paged || item.state.index < ns->applied;
             dbr_fault_learn(ns, item.state);
@@ -156,8 +159,12 @@ static int examine(struct dbr_store *store, struct dbr_namespace *ns,
         "%s is damaged or another file: its pages are not those of entry %" PRIu64
         " (check the disk)",
         path, ns->applied);
+    struct dbr_committed logged = ns->logged;
+    (void)dbr_examine_sum(dbr_pages_of(ns->db), &ns->fault.sum_with_wal);
     atomic_store(&ns->checks.is_lost, true); /* so SQLite leaves the files alone */
-    return dbr_namespace_close_files(store, ns, detail);
+    err = dbr_namespace_close_files(store, ns, detail);
+    dbr_fault_confirm(ns, logged);
+    return err;
 }
 
 /* SQLite takes a damaged WAL for one that has ended there. */

@@ -217,6 +217,8 @@ int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
     ns->fault.is_behind = false;
     ns->fault.sum_of_file = dbr_examine_sum_of_file(&ns->checks);
     ns->checks.is_trusted = true; /* a repair has nothing better */
+    atomic_store(&ns->is_unconfirmed, true);
+    dbr_fault_confirm(ns, ns->fault.committed);
     atomic_store(&ns->checks.is_lost, false);
     (void)pthread_mutex_unlock(&store->opening);
     (void)dbr_vfs_error(store->vfs, true);

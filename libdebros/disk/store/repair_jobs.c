@@ -153,6 +153,16 @@ static int repair_page(struct dbr_page_repair *r, uint32_t number, const uint8_t
     return err;
 }
 
+static bool must_stay(struct dbr_fs *fs, const struct dbr_namespace *ns,
+                      const struct dbr_page_repair *r, uint32_t number)
+{
+    uint8_t page[DBR_PAGE_SIZE];
+    return atomic_load(&ns->is_unconfirmed) &&
+           dbr_fs_read(fs, r->database.file, page, sizeof(page),
+                       (uint64_t)(number - 1) * DBR_PAGE_SIZE) == DBR_PAGE_SIZE &&
+           dbr_page_ok(page, number);
+}
+
 static int write_named(struct dbr_store *store, struct dbr_bulk_job *job)
 {
     struct dbr_namespace *ns = dbr_namespace_find(store, job->ns);
@@ -168,7 +178,11 @@ static int write_named(struct dbr_store *store, struct dbr_bulk_job *job)
         (void)dbr_reader_le32(&records);
         uint32_t number = dbr_reader_le32(&records);
         const uint8_t *page = dbr_reader_bytes(&records, DBR_PAGE_SIZE).data;
-        err = records.bad || number == 0 ? DEBROS_EPROTO : repair_page(&r, number, page);
+        if (records.bad || number == 0) {
+            err = DEBROS_EPROTO;
+        } else if (!must_stay(store->fs, ns, &r, number)) {
+            err = repair_page(&r, number, page);
+        }
     }
     int synced = dbr_page_repair_close(&r);
     job->n_pages = (uint32_t)(ns->checks.n_repaired - n_before);
