@@ -151,12 +151,35 @@ static void files_that_are_missing_never_start_an_empty_replica(void **state)
     sim_disk_destroy(disk);
 }
 
+static void a_fork_outlives_its_replica(void **state)
+{
+    int status = DEBROS_EIO;
+    uint64_t made = 0;
+    (void)state;
+    for (uint64_t seed = 0; status != 0; seed++) {
+        assert_true(seed < 1000);
+        disk = sim_disk_create(seed);
+        struct dbr_fs *fs = sim_disk_fs(disk);
+        assert_int_equal(run(DBR_REPLICA_CREATE), 0);
+        assert_int_equal(fs->ops->mkdir(fs, PATH "/forked"), 0);
+        assert_int_equal(fs->ops->sync_dir(fs, PATH), 0);
+        assert_int_equal(dbr_fs_write_file(fs, PATH "/forked/a", dbr_bytes_str("a")), 0);
+        sim_disk_crash_after(disk, seed / 2);
+        status = run(DBR_REPLICA_DELETE);
+        (void)restart(&made);
+        assert_int_equal(run(DBR_REPLICA_DELETE), 0);
+        assert_true(has("forked/7-41/a") && !has(PATH));
+        sim_disk_destroy(disk);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_is_whole_or_can_be_created_again),
         cmocka_unit_test(a_replica_is_whole_or_never_runs_again),
         cmocka_unit_test(a_deleted_replica_stays_away_after_a_power_failure),
+        cmocka_unit_test(a_fork_outlives_its_replica),
         cmocka_unit_test(a_shortage_at_any_step_only_delays_the_creation),
         cmocka_unit_test(files_that_are_missing_never_start_an_empty_replica),
     };

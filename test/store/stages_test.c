@@ -74,6 +74,23 @@ static void assert_equal_files(void)
     fixture_reopen(&follower);
 }
 
+static void the_stamp_of_a_wrong_leader_destroys_no_right_copy(void **state)
+{
+    (void)state;
+    char path[DBR_PATH_MAX];
+    follower.seq = leader.seq + 100;
+    (void)leading_write(&follower, NULL, "DELETE FROM t WHERE a = 2");
+    leader.index = follower.index;
+    struct dbr_apply_job *job = staging_run(&leader, STAGING_ROWS(30));
+    assert_int_equal(staging_send(&leader, &follower, &job->staged), DEBROS_ESTATE);
+    staging_stamp(&leader, job);
+    assert_int_equal(leading_commit(&follower, job), 0);
+    dbr_apply_job_destroy(job);
+    fixture_crash(&follower);
+    dbr_path_format(path, "forked/default-%u.db", (unsigned)follower.index);
+    assert_true(staging_size(&follower, path) > (size_t)50 * DBR_PAGE_SIZE);
+}
+
 static void commit_both(struct dbr_apply_job *job)
 {
     assert_int_equal(leading_commit(&leader, job), 0);
@@ -826,6 +843,7 @@ int main(void)
         ONCE(a_follower_refuses_what_does_not_fit),
         BOTH_WAYS(an_open_transaction_keeps_its_stage_between_lanes),
         ONCE(a_move_from_before_does_not_harm_the_pages),
+        ONCE(the_stamp_of_a_wrong_leader_destroys_no_right_copy),
         ONCE(a_reader_never_sees_a_part_of_a_change),
     };
 #ifdef __SANITIZE_THREAD__
