@@ -389,8 +389,23 @@ void warn_of_clock()
     }
 }
 
+// Returns what is wrong with a database of the folder, or nothing.
+std::string recover_folder(debros_recovery &found, const debros::Config &config,
+                           bool may_lose_groups)
+{
+    debros_detail detail{};
+    debros::detail::ConfigView view(config, nullptr);
+    found = {};
+    found.may_lose_groups = may_lose_groups;
+    if (int err = debros_recover(view.get(), &found, &detail)) {
+        throw debros::Error(err, detail);
+    }
+    return detail.text;
+}
+
 // Without a leap, a recovery only adds two entries.
-void warn_without_leap(const debros::Config &config, std::uint64_t index_before)
+void warn_of_fault(const debros::Config &config, std::uint64_t index_before,
+                   const std::string &fault)
 {
     if (debros::recover(config, true).index <= index_before + 2) {
         std::cerr << "debros: warning: a database in this folder is damaged or differs, "
@@ -398,6 +413,10 @@ void warn_without_leap(const debros::Config &config, std::uint64_t index_before)
                      "the others, versions and lock numbers can fall. Recover from "
                      "another folder, or restore backups into a cluster from `debros "
                      "init --for-restore`\n";
+    } else if (!fault.empty()) {
+        std::cerr << "debros: warning: " << fault
+                  << ". Its namespace does not work. Recover from another folder, or "
+                     "drop and restore this namespace\n";
     }
 }
 
@@ -429,13 +448,13 @@ int recover(const Args &args)
         check_gone(args, found.members);
     }
     std::string copy = copy_folder(config.data_dir);
-    found = debros::recover(config, false, args.alone);
+    std::string fault = recover_folder(found, config, args.alone);
     Sheet sheet = describe(found);
     sheet.columns.emplace_back("copy");
     sheet.cells.emplace_back(debros::Value(copy));
     write_stdout(render_record(format, sheet));
     tell_next_steps(args, config.data_dir, found);
-    warn_without_leap(config, found.index);
+    warn_of_fault(config, found.index, fault);
     return exit_done;
 }
 

@@ -42,7 +42,7 @@ class HardRecovery(FolderCase):
         self.ok("query", "-n", "shop", "UPDATE t SET n = 3")
         self.cluster.processes[1].stop()
         file.write_bytes(old.replace(b"teapot", b"teapod"))
-        self.assertIn("lock numbers can fall", self.recover())
+        self.assertRegex(self.recover(), "warning: db/shop.db .* does not work")
         self.cluster.start(1)
         self.ok("kv", "put", "a", "b")
         self.assertNotEqual(

@@ -31,6 +31,8 @@ static int run(const struct work *w, struct dbr_apply_job *apply)
     int err = apply->status;
     if (err != 0) {
         dbr_detail_set(w->detail, err, "%s", apply->detail.text);
+    } else {
+        dbr_detail_set(w->detail, 0, "%s", apply->differs);
     }
     if (err == DEBROS_EBUSY && apply->has_no_repair && apply->differs[0] != '\0') {
         err = DBR_LOG_LEAP_DIFFERS;
