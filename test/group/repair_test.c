@@ -405,6 +405,27 @@ static void a_database_is_lost_everywhere(void **state)
     }
 }
 
+/* A member that hopes for a repair does not cut its log. */
+static void a_long_write_gives_no_hope(void **state)
+{
+    (void)state;
+    up(3, false);
+    stop_all();
+    for (int i = 0; i < 3; i++) {
+        lose(i, "a");
+    }
+    start_all(1);
+    f.world.look_ms = DBR_LANE_BUDGET_MS;
+    f.world.writers_busy_until = f.world.now + 15000;
+    assert_int_equal(ask(0, DBR_REQUEST_EXEC, "b",
+                         "CREATE TABLE slow AS SELECT total(p.v + q.v + r.v + s.v) "
+                         "FROM big p, big q, big r, big s"),
+                     0);
+    assert_true(f.world.now >= f.world.writers_busy_until);
+    assert_true(group_at(leader())->repair.has_asked_all);
+    fixture_down(&f);
+}
+
 static void the_last_copy_has_a_damaged_page(void **state)
 {
     (void)state;
@@ -581,6 +602,7 @@ int main(void)
         cmocka_unit_test(each_database_is_left_at_one_member),
         cmocka_unit_test(a_page_is_damaged_everywhere),
         cmocka_unit_test(a_database_is_lost_everywhere),
+        cmocka_unit_test(a_long_write_gives_no_hope),
         cmocka_unit_test(the_last_copy_has_a_damaged_page),
         cmocka_unit_test(a_wrong_leader_destroys_no_right_copy),
         cmocka_unit_test(a_damaged_page_of_system_needs_no_snapshot),

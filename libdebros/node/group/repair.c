@@ -409,7 +409,7 @@ static bool has_hope(const struct dbr_group *group,
     bool has_leader = status->role == DBR_CONSENSUS_LEADER || status->leader != 0;
     bool may_get_image =
         group->repair.damage.n_differing > 0 &&
-        (!dbr_staging_is_idle(group->staging) || dbr_sql_has_long_writes(group->sql));
+        (dbr_staging_has_image(group->staging) || dbr_sql_has_long_image(group->sql));
     return dbr_repair_is_trying(group) ||
            (!group->repair.is_hopeless && (!has_leader || may_get_image));
 }

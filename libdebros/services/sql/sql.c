@@ -622,6 +622,19 @@ bool dbr_sql_has_long_writes(const struct dbr_sql *sql)
     return !dbr_list_is_empty(&sql->lanes.list);
 }
 
+bool dbr_sql_has_long_image(const struct dbr_sql *sql)
+{
+    const struct dbr_list *list = &sql->lanes.list;
+    for (struct dbr_list *item = list->next; item != list; item = item->next) {
+        const struct dbr_pending *p =
+            dbr_lane_own(DBR_LIST_ENTRY(item, struct dbr_lane, link));
+        if (p != NULL && dbr_command_is(p->transaction.statements, DBR_CMD_IMAGE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 size_t dbr_sql_count_pending(const struct dbr_sql *sql)
 {
     return HASH_COUNT(sql->table);

@@ -254,6 +254,8 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now);
 size_t dbr_sql_count_pending(const struct dbr_sql *sql);
 /* Whether a write has a lane (lane.h). */
 bool dbr_sql_has_long_writes(const struct dbr_sql *sql);
+/* The same for a request for all pages of a database. */
+bool dbr_sql_has_long_image(const struct dbr_sql *sql);
 /* Fills the views of the requests, their bytes, and the watches. The views of the
  * store's pools get their `log`. */
 void dbr_sql_view_pools(struct dbr_pool_view out[DBR_POOLS], const struct dbr_sql *sql);

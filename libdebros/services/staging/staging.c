@@ -69,6 +69,15 @@ bool dbr_staging_is_idle(const struct dbr_staging *s)
     return s->n_changes == 0;
 }
 
+bool dbr_staging_has_image(const struct dbr_staging *s)
+{
+    struct dbr_list *item = s->changes.next;
+    while (item != &s->changes && !DBR_STAGING_CHANGE_OF(item)->staged.is_image) {
+        item = item->next;
+    }
+    return item != &s->changes;
+}
+
 /* ---- The leader ------------------------------------------------------------------- */
 
 int dbr_staging_offer(struct dbr_staging *s, const struct dbr_staged *staged,

@@ -50,6 +50,8 @@ bool dbr_staging_has(const struct dbr_staging *s, struct dbr_stage_id id);
 
 /* True: no namespace has a stage, or waits for one. */
 bool dbr_staging_is_idle(const struct dbr_staging *s);
+/* Whether one of them has all pages of its database. */
+bool dbr_staging_has_image(const struct dbr_staging *s);
 
 /* ---- The leader ------------------------------------------------------------------- */
 
