@@ -11,6 +11,8 @@
 #include "store/checkpoint.h"
 #include "store/hold.h"
 #include "store/internal.h"
+#include "store/proposed.h"
+#include "store/quarantine.h"
 #include "store/replicate.h"
 #include "store/stages.h"
 #include "store/sums.h"
@@ -81,13 +83,27 @@ static void drop_stages_without_stamp(struct dbr_store *store)
     }
 }
 
+/* Its files take no write, and resume.h does not run while a snapshot is offered. */
+static int close_if_lost(struct dbr_store *store, struct dbr_namespace *ns,
+                         debros_detail *detail)
+{
+    if (!ns->differs || ns->fault.is_closed || !atomic_load(&ns->checks.is_lost)) {
+        return 0;
+    }
+    dbr_hold_end(store, ns);
+    dbr_proposed_drop(store, 1);
+    ns->fault.is_due = true;
+    return dbr_quarantine(store, ns, detail);
+}
+
 /* The INSTALL deletes the log. So what stays of a database must be in its files. */
 static int write_bases(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
-        err = dbr_moves_complete(store, ns, detail);
+        err = close_if_lost(store, ns, detail);
+        err = err == 0 ? dbr_moves_complete(store, ns, detail) : err;
     }
     err = err == 0 ? dbr_write_back_all(store, detail) : err;
     err = err == 0 ? dbr_shrink_for_room(store, detail) : err;
