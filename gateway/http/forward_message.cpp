@@ -20,7 +20,8 @@ Json take_first_line(std::string_view &message)
     if (end == std::string_view::npos) {
         return nullptr;
     }
-    Json line(json_loadb(message.data(), end, 0, nullptr));
+    std::string_view text = message.substr(0, end);
+    Json line(json_loadb(text.data(), text.size(), 0, nullptr));
     message.remove_prefix(end + 1);
     return line;
 }

@@ -20,7 +20,7 @@ class ForeignKeys
     // Call it before each statement.
     void note(const Text &text, bool in_transaction);
     // Call it before each statement too. True for the DROP TABLE of a rebuild by GORM,
-    // which expects SQLite's default: for a constraint or to drop a column, it says no OFF.
+    // which expects SQLite's default: for some changes it sends no OFF.
     bool continues_rebuild(const Text &text, bool in_transaction);
     // The value that the cluster must remember if the stream ends now.
     std::optional<bool> last_word() const
