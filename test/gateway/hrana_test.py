@@ -305,6 +305,14 @@ class Hrana(GatewayCase):
         self.db.run("ROLLBACK")
         self.assertIn(self.request("GET", "/whoami").json["peer"][-6:], status)
 
+    @soak
+    def test_a_holder_may_pause_for_five_seconds(self) -> None:
+        began = time.monotonic()
+        self.db.run("BEGIN IMMEDIATE", "SELECT 1")
+        self.stream(2).run("INSERT INTO t(v) VALUES (1)")
+        self.assertGreater(time.monotonic() - began, 4.9)
+        self.db.run("COMMIT")  # the write did not wait until the stream expired
+
     def test_savepoints(self) -> None:
         insert = "INSERT INTO t(v) VALUES ({})".format
         self.db.run("SAVEPOINT a", insert(1), 'SAVEPOINT "B"', "SAVEPOINT a", insert(2))
