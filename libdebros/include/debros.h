@@ -41,7 +41,8 @@
  *   In which order are concurrent writes applied?  In the order in which a thread submits
  *       them, if the leader does not change and has room. Otherwise some are sent again,
  *       and can be applied after later ones. Each write is applied once. If the order
- *       matters, use one transaction, or wait for each result.
+ *       matters, use one transaction, or wait for each result. Writes of keys, and those
+ *       of a debros_tx_scope, also pass SQL that waits for a lease.
  *   Can the program call fork()?  Yes. A running node stays with the parent. In the
  *       child, calls with this node return ESTATE, and debros_node_destroy() does
  *       nothing. The child does not keep its port or its folder, and can create its own

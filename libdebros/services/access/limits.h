@@ -14,9 +14,9 @@
 
 #define DBR_CEILING_SUFFIX ".ceiling"
 
-#define DBR_MAX_TIME_DEFAULT_MS 60000u
-#define DBR_MAX_MEMORY_DEFAULT  (UINT64_C(464) << 20) /* seven of the largest values */
-#define DBR_MAX_TEMP_DEFAULT    (UINT64_C(1) << 30)
+#define DBR_MAX_TIME_DEFAULT_MS  60000u
+#define DBR_MAX_MEMORY_DEFAULT   (UINT64_C(464) << 20) /* seven of the largest values */
+#define DBR_MAX_TEMP_DEFAULT     (UINT64_C(1) << 30)
 #define DBR_MAX_PAUSE_DEFAULT_MS 20000u
 
 enum dbr_limit {
