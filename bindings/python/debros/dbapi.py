@@ -528,6 +528,19 @@ class Connection:
             lambda page: cast(Rows, self._send(parse(page), [run.values], False)), run.sql
         )
 
+    def _execute_first(self, text: Text, run: _Run) -> Rows | None:
+        """In the module sqlite3, a statement that does not compile begins no transaction."""
+        self._open(is_implicit=True)
+        try:
+            return self._execute_inside(text, run)
+        except _errors.SqlError as error:
+            if error.reason == sqlite3.SQLITE_ERROR and self._next_mode() == "read_committed":
+                try:
+                    self._database().describe(run.sql)
+                except _errors.SqlError:
+                    self._leave()
+            raise
+
     def _execute_alone(self, step: _native.Step, text: Text, run: _Run) -> Rows | None:
         try:
             rows = self._session.drive(step, [run.values], self._timeout)
@@ -565,7 +578,7 @@ class Connection:
         elif text.kind != "empty":
             with self._turn:
                 if self._begins_transaction(text, run):
-                    self._open(is_implicit=True)
+                    return self._execute_first(text, run)
                 if self.in_transaction or text.kind != "ordinary":
                     return self._execute_inside(text, run)
                 step = self._machine.run(text.native, True, False)
