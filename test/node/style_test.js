@@ -14,7 +14,7 @@ function check(tool, ...args) {
 }
 
 test('eslint', () => check('eslint/bin/eslint.js', '-c', 'bindings/node/eslint.config.js',
-  'bindings/node', 'test/node', 'examples/node', 'bench'));
+  'bindings/node', 'test/node', 'test/sessions', 'examples/node', 'bench'));
 
 test('tsc --strict', () => check('typescript/bin/tsc', '-p', 'test/node'));
 

@@ -34,8 +34,8 @@ def in_parallel(commands: Sequence[str]) -> list[str]:
     return [f"printf '%s\\0' {quoted} | xargs -0 -n 1 -P \"$(nproc)\" bash -xc"]
 
 
-def seed_runs(command: str, count: int, size: int) -> list[str]:
-    return [f"{command} --first {at} --count {n}" for at, n in slices(1000, count, size)]
+def seed_runs(command: str, count: int, size: int, first: int = 1000) -> list[str]:
+    return [f"{command} --first {at} --count {n}" for at, n in slices(first, count, size)]
 
 
 def simulated(name: str, about: str, runs: list[str], per_stage: int) -> list[Stage]:
@@ -160,6 +160,12 @@ def applications() -> Iterator[Stage]:
     check = f'{DEBROS} {PACKAGE} python3 test/soak/sqlite_cases.py "$(test/soak/sqlite-tests)"'
     needs = [*ALL, "test/soak/sqlite-tests"]
     yield Stage("sqlite", "the SQL of SQLite's own tests, compared with SQLite", needs, [check])
+    runs = seed_runs("test/sessions/oracle.py", 2000, 1000, first=1)
+    addon = "bindings/node/debros.node"
+    start = f'{DEBROS} {PACKAGE} DEBROS_NATIVE="$PWD/build/{addon}" .deps/check/bin/python'
+    checks = in_parallel([f"{start} {run}" for run in runs])
+    about = "generated scripts through each driver, compared with SQLite"
+    yield Stage("sessions", about, [*ALL, f"{BUILD} {addon}"], checks)
     python = f"{PACKAGE} DEBROS_PANDAS=1 .deps/check/bin/python test/python"
     programs = ["try_dialect_suite", "try_tools", "dbapi_test", "package_test"]
     checks = [f"{python}/{name}.py" for name in programs]
