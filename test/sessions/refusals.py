@@ -73,5 +73,6 @@ class Refusals:
             self.has_failed = True
         elif not step.error:
             self.has_failed = False
-        if was_open and not self.db.in_transaction and self.entrance in HIDE_IDS:
+        has_ended = self.has_failed or (was_open and not self.db.in_transaction)
+        if has_ended and self.entrance in HIDE_IDS:
             self.has_rolled_back |= bool(step.error) or control_of(step.sql) == "rollback"
