@@ -126,6 +126,16 @@ static void a_lost_connection_repeats_no_call(void **state)
     expect(start_call(dbr_bytes_str("a")), DEBROS_EUNREACHABLE, 0);
 }
 
+/* Nothing comes back, as from a member that accepts no calls. */
+static void a_call_that_has_arrived_never_fails_for_certain(void **state)
+{
+    (void)state;
+    struct sim_op *call = start_call(dbr_bytes_str("commit"));
+    sim_op_free(accept_call());
+    f.world.group[SERVER] = 1;
+    expect(call, DEBROS_EUNREACHABLE, DEBROS_REASON_OUTCOME_UNKNOWN);
+}
+
 /* They are also more than the queue of the stream takes. */
 static void a_full_inbox_refuses_the_next_call(void **state)
 {
@@ -153,6 +163,7 @@ int main(void)
         CASE(replies_find_their_calls_in_any_order),
         CASE(only_other_members_that_accept_are_called),
         CASE(a_lost_connection_repeats_no_call),
+        CASE(a_call_that_has_arrived_never_fails_for_certain),
         TEST_SOAK(CASE(a_full_inbox_refuses_the_next_call)),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ struct channel {
     struct dbr_peer_id peer;
     uint64_t stream;
     bool is_inbound;
-    bool was_answered;
+    bool is_greeted;
     bool was_used;          /* since the last sweep */
     struct dbr_list unsent; /* calls or replies that wait for room in the stream */
     struct dbr_list sent;   /* calls that wait for their reply */
@@ -131,12 +131,12 @@ static void drop_channel(struct dbr_rpc *rpc, struct channel *channel)
 static void channel_closed(struct dbr_core *core, struct channel *channel, int status,
                            dbr_time now)
 {
-    bool is_refused = status == DEBROS_EPROTO && !channel->was_answered;
-    const char *why = is_refused ? "the program of the member accepts no calls"
+    bool is_refused = status == DEBROS_EPROTO && !channel->is_greeted;
+    const char *why = is_refused ? "the member accepts no calls, or does not answer"
                                  : "the connection with the member was lost";
     struct dbr_operation *op = NULL;
     while ((op = first_of(&channel->sent)) != NULL) {
-        op->request->reason = is_refused ? 0 : DEBROS_REASON_OUTCOME_UNKNOWN;
+        op->request->reason = DEBROS_REASON_OUTCOME_UNKNOWN;
         dbr_operation_done(core, op, DEBROS_EUNREACHABLE, why, now);
     }
     while ((op = first_of(&channel->unsent)) != NULL) {
@@ -157,10 +157,26 @@ static int send_frame(struct dbr_core *core, const struct channel *channel,
     return err;
 }
 
+/* Calls wait for this reply to no call. A stream that ends before it may be refused, or
+ * only slow: nobody could tell whether its calls have arrived. */
+static void greet(struct dbr_core *core, const struct dbr_swarm_event *opened,
+                  dbr_time now)
+{
+    const struct dbr_rpc_frame greeting = {.type = DBR_RPC_REPLY};
+    struct channel *channel = add_channel(core, &opened->peer, opened->stream, true, now);
+    if (channel == NULL) {
+        return;
+    }
+    channel->is_greeted = true;
+    if (send_frame(core, channel, &greeting, now) != 0) {
+        dbr_swarm_reset(core->swarm, channel->stream, now);
+    }
+}
+
 static void send_unsent(struct dbr_core *core, struct channel *channel, dbr_time now)
 {
     struct dbr_operation *op = NULL;
-    while ((op = first_of(&channel->unsent)) != NULL) {
+    while (channel->is_greeted && (op = first_of(&channel->unsent)) != NULL) {
         const struct dbr_rpc_frame frame = {
             channel->is_inbound ? DBR_RPC_REPLY : DBR_RPC_CALL,
             channel->is_inbound ? op->request->number : op->token, op->request->value};
@@ -336,7 +352,7 @@ void dbr_rpc_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
     struct dbr_rpc_frame frame;
     if (channel == NULL) {
         if (event->type == DBR_SWARM_STREAM_OPENED) {
-            (void)add_channel(core, &event->peer, event->stream, true, now);
+            greet(core, event, now);
         }
     } else if (event->type == DBR_SWARM_STREAM_CLOSED) {
         channel_closed(core, channel, event->status, now);
@@ -348,8 +364,10 @@ void dbr_rpc_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
         dbr_swarm_reset(core->swarm, event->stream, now);
     } else if (channel->is_inbound) {
         recv_call(core, channel, &frame, now);
+    } else if (!channel->is_greeted) {
+        channel->is_greeted = true;
+        send_unsent(core, channel, now);
     } else {
-        channel->was_answered = true;
         recv_reply(core, channel, &frame, now);
     }
 }
