@@ -65,9 +65,10 @@ void write_error(JsonWriter json, const Error &error, const char *code)
     code = code != nullptr ? code : own_code(error);
     int sqlite = code != nullptr ? 0 : sql::sqlite_code(error);
     json.begin_object().key("message");
-    // Programs compare the code together with the message. sqld never sends SQLITE_ERROR,
-    // so they know that one only with the message of a local file.
-    bool has_prefix = error.code == DEBROS_ESQL && (sqlite & 0xFF) != 1;
+    // Programs probe for a table, and compare the code together with the message. sqld
+    // never sends SQLITE_ERROR, so they know it only with the message of a local file.
+    bool has_prefix =
+        error.code == DEBROS_ESQL && error.message.rfind("no such table: ", 0) != 0;
     json.text((has_prefix ? "SQLite error: " : "") + sql::sqlite_message(error));
     if (sqlite != 0) {
         json.key("code").text(sql::sqlite_code_name(sqlite & 0xFF));

@@ -659,7 +659,7 @@ class Hrana(GatewayCase):
             ],
         )
         self.assertEqual(entries[2]["last_insert_rowid"], "1")
-        self.assertEqual(entries[-1]["error"]["message"], "integer overflow")
+        self.assertEqual(entries[-1]["error"]["message"], "SQLite error: integer overflow")
 
     def test_a_cursor_streams_what_a_pipeline_cannot_hold(self) -> None:
         large = NUMBERS.format(170) + "SELECT i, hex(zeroblob(50000)) FROM n"
