@@ -17,8 +17,8 @@ void ForeignKeys::note(const Text &text, bool in_transaction)
         // SQLite ignores it in a transaction. But gorqlite sends everything in one.
         last_word_ = is_of_rqlite_ ? std::optional(true) : std::nullopt;
         has_said_on_ |= !in_transaction;
-    } else if (text.writes && last_word_ == false) { // the OFF was meant for this write
-        last_word_.reset();
+    } else if (last_word_ == false && (is_of_rqlite_ ? text.writes : text.drops_table)) {
+        last_word_.reset(); // the OFF was meant for this statement
     }
 }
 

@@ -66,6 +66,20 @@ class ForeignKeys(RqliteCase):
         self.pool(ON, *rebuild("__new_p"))
         self.kept()
 
+    def test_an_off_in_a_batch_protects_the_drop_in_the_next_one(self) -> None:
+        self.pool(transaction(OFF, *rebuild()[:2]), transaction(*rebuild()[2:]))
+        self.kept()
+
+    def test_an_off_does_not_wait_for_the_lease(self) -> None:
+        leader = self.cluster.leader()
+        lost = self.cluster.status(leader)["leases_lost_idle"]
+        db = self.stream()
+        db.run("BEGIN", *rebuild()[:2])
+        self.pool(OFF)
+        db.run(*rebuild()[2:], "COMMIT")
+        self.assertEqual(self.cluster.status(leader)["leases_lost_idle"], lost)
+        self.kept()
+
     def test_nothing_else_changes(self) -> None:
         other = self.token(self.ns)
         self.pool(OFF, REPLACE)

@@ -179,6 +179,33 @@ static void keys_wait_for_a_large_holder_while_it_lives(void **state)
     takes_about(DBR_LEASE_SILENCE_MS, put);
 }
 
+static void keys_do_not_move_a_page_that_the_holder_has_seen(void **state)
+{
+    (void)state;
+    hold(f.client, 1, 0);
+    assert_int_equal(tx_run(&f, f.client, 1, "CREATE TABLE u(v)"), 0);
+    assert_true(tx_run(&f, f.client, 1, "SELECT 1, * FROM sqlite_master") > 0);
+    struct sim_op *put = start_put();
+    tenant_wait(&f, 1000);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    takes_about(0, put);
+}
+
+static void waiters_that_fill_max_requests_leave_room_for_the_holder(void **state)
+{
+    (void)state;
+    struct sim_op *set = tenant_op(&f, other, DBR_REQUEST_NS_SET, "shop");
+    set->request.subject = "max_requests";
+    set->request.number = 1;
+    assert_int_equal(tenant_run(&f, set), 0);
+    hold(f.client, 1, 0);
+    struct sim_op *write = start_patient(other, 0, ADD);
+    tenant_wait(&f, 5000);
+    assert_int_equal(tx_run(&f, f.client, 1, GET), 1);
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    takes_about(0, write);
+}
+
 static void only_a_guest_passes(void **state)
 {
     (void)state;
@@ -276,6 +303,8 @@ int main(void)
         TEST(keys_pass_a_holder_and_its_queue),
         TEST(keys_wait_as_long_as_the_last_replay_has_taken),
         TEST(keys_wait_for_a_large_holder_while_it_lives),
+        TEST(keys_do_not_move_a_page_that_the_holder_has_seen),
+        TEST(waiters_that_fill_max_requests_leave_room_for_the_holder),
         TEST(only_a_guest_passes),
         TEST(a_guest_passes_sooner_if_many_transactions_wait),
         TEST(guests_borrow_the_lease_in_turn_and_give_it_back),

@@ -55,6 +55,15 @@ static bool writes_only_keys(const struct dbr_pending *p)
     return n == t->n_statements;
 }
 
+/* Each new stream of a pool may send it, also beside a transaction of its program. In a
+ * replay it can only keep rows, which an ON cannot promise. See db/foreign_keys.h. */
+static bool remembers_keys_off(const struct dbr_pending *p)
+{
+    return p->transaction.n_statements == 1 &&
+           strcmp(p->transaction.statements->sql,
+                  "/*debros:remember*/PRAGMA foreign_keys = OFF") == 0;
+}
+
 /* A member that has passed the call on can fail while the holder lives. */
 static uint64_t own_stream(const struct dbr_pending *p)
 {
@@ -486,9 +495,11 @@ static bool is_short(const struct dbr_sql *sql, const struct dbr_list *queue)
 static void enqueue(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pending *p,
                     dbr_time now)
 {
-    struct dbr_list *list = writes_only_keys(p) ? &lease->keys : &lease->queue;
+    struct dbr_list *list =
+        writes_only_keys(p) || remembers_keys_off(p) ? &lease->keys : &lease->queue;
     /* Keys that wait only for a moment are not refused. */
-    bool is_brief = list == &lease->keys && !lease->holder.is_large;
+    bool is_brief =
+        list == &lease->keys && !lease->holder.is_large && !lease->holder.sees_pages;
     /* The holders, and other namespaces, need room for their requests too. */
     if (sql->leases.n_queued >= sql->config.limits.pending / 2 && !p->sent && !is_brief &&
         !is_short(sql, list)) {

@@ -46,6 +46,8 @@ struct dbr_lease_holder {
     dbr_time keys_at;    /* writes of keys wait until then */
     size_t size;         /* of its statements */
     bool is_large;       /* it must not be replayed */
+    bool has_created;    /* a table or an index, perhaps */
+    bool sees_pages;     /* a write of a key could change one of its results */
 };
 
 struct dbr_lease {

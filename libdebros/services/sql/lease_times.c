@@ -1,5 +1,6 @@
 #include "sql/lease_times.h"
 
+#include "command/token.h"
 #include "sql/internal.h"
 
 #define LOOK_MAX 32U /* requests of a queue, to see whether it is crowded */
@@ -34,7 +35,8 @@ dbr_time dbr_lease_ends_at(const struct dbr_sql *sql, const struct dbr_lease *le
 
 dbr_time dbr_lease_keys_pass_at(const struct dbr_lease *lease)
 {
-    if (dbr_list_is_empty(&lease->keys) || lease->holder.is_large) {
+    if (dbr_list_is_empty(&lease->keys) || lease->holder.is_large ||
+        lease->holder.sees_pages) {
         return DBR_TIME_NEVER;
     }
     /* A call that waits would never get its turn. What one that writes costs, only its
@@ -90,6 +92,33 @@ static void count_statements(struct dbr_lease_holder *holder,
                        n_before + call->n_statements >= DBR_LEASE_LARGE_STATEMENTS;
 }
 
+/* Knex and TypeORM ask for a table with SELECT * FROM sqlite_master. */
+static bool may_read_root_page(struct dbr_sql_token token)
+{
+    bool has_table = false;
+    bool has_column = false;
+    for (; token.type != DBR_TOKEN_END; token = dbr_sql_token_after(token)) {
+        has_table = has_table || dbr_sql_token_names(token, "SQLITE_MASTER") ||
+                    dbr_sql_token_names(token, "SQLITE_SCHEMA");
+        has_column = has_column || dbr_sql_token_names(token, "ROOTPAGE") ||
+                     (dbr_sql_token_is_sign(token, '*') &&
+                      !dbr_sql_token_is_sign(dbr_sql_token_after(token), ')'));
+    }
+    return has_table && has_column;
+}
+
+/* Keys take pages of the same file, so in a replay a new table can get another one. */
+static void note_pages(struct dbr_lease_holder *holder,
+                       const struct dbr_sql_transaction *call)
+{
+    for (size_t i = 1; i < call->n_statements && !holder->sees_pages; i++) {
+        struct dbr_sql_token verb = dbr_sql_token(call->statements[i].sql);
+        holder->has_created = holder->has_created || dbr_sql_token_is(verb, "CREATE");
+        holder->sees_pages = holder->has_created && !dbr_sql_token_is(verb, "INSERT") &&
+                             may_read_root_page(verb);
+    }
+}
+
 void dbr_lease_call_ends(struct dbr_lease_holder *holder, const struct dbr_pending *p,
                          dbr_time now)
 {
@@ -101,6 +130,7 @@ void dbr_lease_call_ends(struct dbr_lease_holder *holder, const struct dbr_pendi
         return;
     }
     count_statements(holder, &p->transaction, head.first);
+    note_pages(holder, &p->transaction);
     /* A write of a key rolls the trial back. So the holder gets the time of each replay,
      * and of each long call, once more without keys: replays take at most about half of
      * its time. */

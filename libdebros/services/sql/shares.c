@@ -8,6 +8,8 @@
 /* A group may have so many times as many of max_pending as are free. The bindings use
  * half of it, and the rest is for the holders of leases and locks, in the same group. */
 #define CALLS_FACTOR 3U
+/* Those who wait for the lease can fill max_requests. So many more are for its holder. */
+#define HOLDER_SLOTS 4U
 
 static void refuse(struct dbr_sql *sql, struct dbr_pending *p, struct dbr_pool *pool,
                    debros_bytes ns, int err, const debros_detail *why, dbr_time now)
@@ -73,6 +75,13 @@ static bool take_load(struct dbr_sql *sql, struct dbr_pending *p, debros_bytes n
     return true;
 }
 
+static bool says_it_holds_lease(const struct dbr_pending *p)
+{
+    enum dbr_lease_wish wish = p->transaction.lease;
+    return wish == DBR_LEASE_HELD || wish == DBR_LEASE_NEEDED || wish == DBR_LEASE_DONE ||
+           wish == DBR_LEASE_ALIVE;
+}
+
 bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -84,8 +93,11 @@ bool dbr_sql_take_share(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
     pool->size = 2 * (size_t)sql->config.limits.pending;
     debros_bytes ns =
         dbr_pool_payer(pool, access, &p->transaction.caller, p->transaction.ns);
-    int err =
-        dbr_pool_take(&p->share, pool, ns, dbr_pool_limit(pool->kind, access, ns), &why);
+    uint64_t limit = dbr_pool_limit(pool->kind, access, ns);
+    if (says_it_holds_lease(p) && dbr_pool_held(pool, ns) < limit + HOLDER_SLOTS) {
+        limit = 0;
+    }
+    int err = dbr_pool_take(&p->share, pool, ns, limit, &why);
     if (err != 0) {
         refuse(sql, p, pool, ns, err, &why, now);
     }
