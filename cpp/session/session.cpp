@@ -345,6 +345,8 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
         counters.total_changes = tx_.total_changes_before;
     }
     Earlier earlier = tx_.earlier;
+    // An INSERT that has written no row does not replace an unknown id.
+    earlier.inserts &= counters.knows_id || tx_.hides_id;
     TempTables temp_tables = tx_.temp_tables;
     bool is_inside = !is_script;
     for (std::size_t i = 0; i < texts.size(); i++) {
