@@ -364,23 +364,26 @@ class Shell
         const char *operands;
         const char *about;
         void (Shell::*run)(const Words &);
+        bool uses_tables = false;
     };
     static const std::vector<Command> &commands()
     {
         static const std::vector<Command> all = {
-            {".tables", "[PATTERN]", "tables and views", &Shell::tables},
-            {".schema", "[NAME]", "the statements that created them", &Shell::schema},
-            {".indexes", "[TABLE]", "indexes", &Shell::indexes},
+            {".tables", "[PATTERN]", "tables and views", &Shell::tables, true},
+            {".schema", "[NAME]", "the statements that created them", &Shell::schema,
+             true},
+            {".indexes", "[TABLE]", "indexes", &Shell::indexes, true},
             {".mode", "FORMAT",
              "table, line, box, markdown, json, jsonl, csv or safe-csv", &Shell::mode},
             {".read", "FILE", "runs the statements of a file", &Shell::read},
             {".import", "FILE [TABLE]", "loads a file, as `debros load` does",
-             &Shell::import},
-            {".dump", "", "writes the namespace as a script", &Shell::dump},
-            {".backup", "FILE", "writes the namespace to an SQLite file", &Shell::backup},
+             &Shell::import, true},
+            {".dump", "", "writes the namespace as a script", &Shell::dump, true},
+            {".backup", "FILE", "writes the namespace to an SQLite file", &Shell::backup,
+             true},
             {".restore", "FILE", "reads such a file into an empty namespace",
-             &Shell::restore},
-            {".namespace", "NAME", "selects the namespace", &Shell::set_namespace},
+             &Shell::restore, true},
+            {".namespace", "NAME", "selects the namespace", &Shell::set_namespace, true},
             {".level", "LEVEL", "selects the consistency level of reads", &Shell::level},
             {".nodes", "", "the members of the cluster", &Shell::nodes},
             {".timer", "on|off", "shows the time of each statement", &Shell::timer},
@@ -405,6 +408,9 @@ class Shell
                     command.operands[0] != '[') {
                     throw UsageError(std::string(command.name) + " needs " +
                                      command.operands);
+                }
+                if (command.uses_tables) {
+                    send_held_writes();
                 }
                 (this->*command.run)(given);
                 return;
@@ -532,7 +538,6 @@ class Shell
 
     void set_namespace(const Words &given)
     {
-        send_held_writes();
         if (is_inside()) {
             throw UsageError("a transaction is open: COMMIT or ROLLBACK first");
         }

@@ -25,6 +25,7 @@ debros::Rows setting_of(const session::Step &end)
     rows.columns = {end.column};
     rows.types = {""};
     rows.cells = {debros::Value(end.value)};
+    rows.n_rows = 1;
     return rows;
 }
 

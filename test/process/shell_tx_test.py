@@ -144,6 +144,10 @@ class ShellTransactions(ClusterCase):
         )[1::2], ["0", "1", "1"])
         self.assertEqual(self.committed(), ["1", "2"])
 
+    def test_commands_see_the_writes_before_them(self):
+        lines = self.script("PRAGMA foreign_keys = OFF; INSERT INTO t VALUES (4711);\n.dump\n")
+        self.assertIn("4711", "".join(lines))
+
     def test_a_script_can_have_a_temporary_table(self):
         self.script("BEGIN; CREATE TEMP TABLE x AS SELECT 7; INSERT INTO t SELECT * FROM x;"
                     "COMMIT; INSERT INTO t VALUES (last_insert_rowid());")
