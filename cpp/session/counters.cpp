@@ -16,21 +16,21 @@ constexpr std::size_t max_named_depth = 4;
 std::string expression_for(const SqlToken &function, const Text &text,
                            const Counters &counters, Earlier earlier)
 {
-    if (is_keyword(function, "CHANGES") && !earlier.writes) {
+    if (is_keyword(function, "CHANGES") && !earlier.writes && !counters.mixes_changes) {
         return "(" + std::to_string(counters.changes) + " + 0)";
     }
     if (is_keyword(function, "TOTAL_CHANGES")) {
         return "(" + std::to_string(counters.total_changes) +
                (earlier.writes ? " + total_changes())" : " + 0)");
     }
-    if (!is_keyword(function, "LAST_INSERT_ROWID")) {
+    if (!is_keyword(function, "LAST_INSERT_ROWID") || counters.mixes_ids) {
         return "";
     }
     // The leader has 0 until the transaction inserts a row, perhaps in this statement.
     // With brackets it does not refuse the call: see sql/connection_state.h.
     std::string id = std::to_string(counters.last_insert_id);
     return earlier.inserts || text.may_insert()
-               ? "coalesce(nullif([last_insert_rowid](), 0), " + id + ")"
+               ? "(coalesce(nullif([last_insert_rowid](), 0), " + id + "))"
                : "(" + id + " + 0)";
 }
 
@@ -131,7 +131,7 @@ std::string fill_counters(const Text &text, const Counters &counters, Earlier ea
         if (token.kind == SqlToken::end) {
             return out;
         }
-        std::string expression = expression_for(token, text, counters, earlier);
+        std::string expression = expression_for(unquoted(token), text, counters, earlier);
         std::string_view behind = rest;
         if (expression.empty() || take_token(behind).text != "(" ||
             take_token(behind).text != ")") {

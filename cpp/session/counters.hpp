@@ -14,18 +14,24 @@ struct Counters {
     std::int64_t changes = 0;
     std::int64_t total_changes = 0;
     bool knows_id = true; // false after the rollback of DEBROS_TX_NO_INSERT_ID
+    // Writes have overlapped, so nobody knows which one a caller means. Then a call
+    // stays as it is, and the library refuses it unless its transaction has the answer.
+    bool mixes_ids = false;
+    bool mixes_changes = false;
 
     // 0: no row was inserted.
     void note_id(std::int64_t id)
     {
         last_insert_id = id != 0 ? id : last_insert_id;
         knows_id |= id != 0;
+        mixes_ids &= id == 0;
     }
     // After an INSERT, UPDATE or DELETE.
     void note(std::int64_t id, std::int64_t rows)
     {
         note_id(id);
         changes = rows;
+        mixes_changes = false;
         total_changes += rows;
     }
 };

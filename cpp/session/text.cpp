@@ -297,7 +297,7 @@ void read_parameters(Text &text, std::string_view sql)
         } else {
             SqlToken token = next_token(sql);
             n = token.text.size();
-            read_call(text, token, sql.substr(n));
+            read_call(text, unquoted(token), sql.substr(n));
         }
         sql.remove_prefix(n);
     }

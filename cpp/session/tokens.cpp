@@ -65,6 +65,13 @@ SqlToken next_token(std::string_view sql)
     return {SqlToken::word, sql.substr(0, n)};
 }
 
+SqlToken unquoted(const SqlToken &token)
+{
+    return token.kind == SqlToken::name
+               ? SqlToken{SqlToken::word, token.text.substr(1, token.text.size() - 2)}
+               : token;
+}
+
 bool is_keyword(const SqlToken &token, std::string_view capitals)
 {
     auto is_same = [](char c, char capital) {

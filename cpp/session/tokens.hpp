@@ -29,6 +29,8 @@ SqlToken next_token(std::string_view sql);
 // Removes the first token that is not blank from `rest`.
 SqlToken take_token(std::string_view &rest);
 
+// A name in quotes becomes a word. Other tokens stay.
+SqlToken unquoted(const SqlToken &token);
 bool is_keyword(const SqlToken &token, std::string_view capitals);
 // Keywords in capitals, or signs.
 bool is_one_of(const SqlToken &token, std::initializer_list<std::string_view> words);

@@ -84,6 +84,32 @@ test('the whole pool is one connection', async (t) => {
   assert.deepEqual(await moneyOf(raw), [100, 0]);
 });
 
+test('the last id is right or refused while other queries run', async (t) => {
+  const [db] = await open(t);
+  const last = async () => (await db.raw('SELECT last_insert_rowid() AS id'))[0].id;
+  const insert = async (id) => db('account').insert({ id });
+  await times(2, last);
+  await Promise.all([insert(7), db('account').update({ money: 1 })]);
+  assert.equal(await last(), 7);
+  await assert.rejects(db.raw('SELECT changes()'), /in the same request/);
+  await Promise.all([insert(8), assert.rejects(last(), /in the same request/)]);
+  assert.equal(await last(), 8);
+  await Promise.all([insert(9), insert(10)]);
+  await assert.rejects(last(), /in the same request/);
+  await db.transaction(async (tx) => {
+    await tx.raw('INSERT INTO account(id) VALUES (20)');
+    await tx.raw('INSERT INTO account(id) VALUES (last_insert_rowid() + 5)');
+  });
+  assert.equal(await last(), 25);
+});
+
+test('the settings of the connection can come later', async (t) => {
+  const config = knexConfig(await bank());
+  const db = knex({ ...config, connection: async () => config.connection, log: { warn() {} } });
+  t.after(() => db.destroy());
+  assert.equal((await db('account')).length, 2);
+});
+
 test('a transaction without foreign keys', async (t) => {
   const [db, raw] = await open(t);
   await raw.transaction(['CREATE TABLE card(owner REFERENCES account ON DELETE CASCADE)',

@@ -20,7 +20,17 @@ class Session
     void follow(const Session &shared)
     {
         first_ = shared.session_.state();
+        first_.counters.mixes_ids |= shared.inserts_.n_running > 0;
+        first_.counters.mixes_changes |= shared.writes_.n_running > 0;
+        inserts_.n_ended = shared.inserts_.n_ended;
+        writes_.n_ended = shared.writes_.n_ended;
         session_ = session::Session(options(), first_);
+    }
+    // A write outside a transaction begins. It counts as running until publish().
+    void announce(Session &shared)
+    {
+        inserts_.announce(shared.inserts_);
+        writes_.announce(shared.writes_);
     }
     // Gives `shared` what has changed since follow(). Others may have changed the rest.
     void publish(Session &shared)
@@ -35,15 +45,21 @@ class Session
         if (own.lost_tables != first_.lost_tables) {
             state.lost_tables = own.lost_tables;
         }
-        if (has_written_) {
-            std::int64_t of_others =
-                state.counters.total_changes - first_.counters.total_changes;
-            state.counters = own.counters;
-            state.counters.total_changes += of_others;
+        if (inserts_.has_any) {
+            state.counters.last_insert_id = own.counters.last_insert_id;
+            state.counters.knows_id = own.counters.knows_id;
+            state.counters.mixes_ids =
+                inserts_.end(shared.inserts_) || own.counters.mixes_ids;
+        }
+        if (writes_.has_any) {
+            state.counters.changes = own.counters.changes;
+            state.counters.mixes_changes =
+                writes_.end(shared.writes_) || own.counters.mixes_changes;
+            state.counters.total_changes +=
+                own.counters.total_changes - first_.counters.total_changes;
         }
         shared.session_ = session::Session(options(), state);
         first_ = own;
-        has_written_ = false;
     }
     bool in_transaction() const
     {
@@ -97,6 +113,27 @@ class Session
     }
 
   private:
+    // Finds out whether the writes of several sessions overlap.
+    struct Writes {
+        bool has_any = false;
+        std::uint64_t n_running = 0;
+        std::uint64_t n_ended = 0; // sessions, as far as this one knows
+
+        void announce(Writes &shared)
+        {
+            n_running += has_any ? 1 : 0;
+            shared.n_running += has_any ? 1 : 0;
+        }
+        // True: another session has ended meanwhile.
+        bool end(Writes &shared)
+        {
+            bool overlaps = n_ended != shared.n_ended;
+            shared.n_running -= n_running;
+            *this = {false, 0, ++shared.n_ended};
+            return overlaps;
+        }
+    };
+
     static session::Options options()
     {
         session::Options options;
@@ -116,7 +153,8 @@ class Session
         if (step_.action != session::Action::done) {
             Napi::Array texts = Napi::Array::New(env, step_.texts.size());
             for (std::uint32_t i = 0; i < step_.texts.size(); i++) {
-                has_written_ |= step_.texts[i]->writes;
+                inserts_.has_any |= step_.texts[i]->may_insert();
+                writes_.has_any |= step_.texts[i]->changes_rows();
                 if (&step_.sql(i) != &step_.texts[i]->sql) {
                     texts[i] = step_.sql(i);
                 }
@@ -141,7 +179,8 @@ class Session
     session::Session session_{options()};
     session::State first_;
     session::Step step_;
-    bool has_written_ = false;
+    Writes inserts_;
+    Writes writes_;
 };
 
 } // namespace debros_js

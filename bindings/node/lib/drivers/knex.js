@@ -86,11 +86,6 @@ class Ddl extends SqliteDdl {
 }
 
 class Client extends SqliteClient {
-  constructor(config) {
-    super(config);
-    this.shared = this.connectionSettings.share();
-  }
-
   _driver() {
     return {};
   }
@@ -100,14 +95,15 @@ class Client extends SqliteClient {
   }
 
   async acquireRawConnection() {
-    return this.connectionSettings.open();
+    this.shared ??= this.connectionSettings.share(); // a function can give the settings late
+    return { ...this.connectionSettings.open(), shared: this.shared };
   }
 
   async destroyRawConnection() {}
 
   async acquireConnection() {
     const pooled = await super.acquireConnection();
-    return { ...pooled, pooled, session: this.shared.session() };
+    return { ...pooled, pooled, session: pooled.shared.session() };
   }
 
   /** Knex releases the connection of a stream twice. */
@@ -121,7 +117,7 @@ class Client extends SqliteClient {
   }
 
   async destroy(callback) {
-    await this.shared.close();
+    await this.shared?.close();
     return super.destroy(callback);
   }
 

@@ -160,6 +160,9 @@ class Session {
       this.#machine.follow(this.#shared.machine);
     }
     const step = start(this.#machine);
+    if (step[0] === EXEC && !this.#isReleased) {
+      this.#machine.announce(this.#shared.machine);
+    }
     const results = this.#drive(step, statements, options);
     const changesConnection = isFirst && !options.begin && [DONE, TX_BEGIN].includes(step[0]);
     return changesConnection ? this.#shared.settle(results) : results;
