@@ -566,5 +566,5 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     db->pages_read = db->quick_steps = 0;
     db->schema_changed = false;
     dbr_usage_reset(db);
-    sqlite3_set_last_insert_rowid(db->sql, 0);
+    sqlite3_set_last_insert_rowid(db->sql, DBR_DB_NO_ROWID);
 }

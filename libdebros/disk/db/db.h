@@ -122,6 +122,7 @@ struct dbr_db {
     struct dbr_rng rng;
     uint64_t index;          /* of the entry, for debros_index() */
     int64_t changes_base;    /* total changes when the transaction began */
+    const char *running_sql; /* NULL: it is known to name last_insert_rowid itself */
     int wal_pages;           /* applier: frames of the WAL that are still needed */
     uint64_t proposes;       /* applier: the entry that its commits propose; 0: they are
                                 committed already (pages/proposals.h) */
@@ -217,6 +218,10 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 bool dbr_db_allows_module(const char *name); /* of virtual tables */
+/* SQLite's last rowid until a transaction inserts a row. Programs do use the rowid 0. */
+#define DBR_DB_NO_ROWID (INT64_MIN + 0x5DEB2051)
+/* Of the running transaction; 0: it has inserted no row. */
+int64_t dbr_db_last_rowid(const struct dbr_db *db);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
 /* Sets `has_supplied`, and adds or removes these functions. SQLite's code. */
 int dbr_db_supply(struct dbr_db *db, bool is_on);

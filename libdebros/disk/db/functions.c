@@ -57,6 +57,33 @@ static void changes_function(sqlite3_context *context, int argc, sqlite3_value *
     sqlite3_result_int64(context, none ? 0 : sqlite3_changes64(db->sql));
 }
 
+int64_t dbr_db_last_rowid(const struct dbr_db *db)
+{
+    int64_t id = sqlite3_last_insert_rowid(db->sql);
+    return id == DBR_DB_NO_ROWID ? 0 : id;
+}
+
+/* A session supplies the id of an earlier transaction only to the calls in the text of a
+ * statement. Those in the schema would store 0. */
+static void last_rowid_function(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+    (void)argc;
+    (void)argv;
+    struct dbr_db *db = db_of(context);
+    if (dbr_db_runs_alone(db) && db->running_sql != NULL &&
+        sqlite3_last_insert_rowid(db->sql) == DBR_DB_NO_ROWID) {
+        if (sqlite3_strlike("%last_insert_rowid%", db->running_sql, 0) != 0) {
+            sqlite3_result_error(context,
+                                 "last_insert_rowid() is not known in a trigger, view or "
+                                 "default: insert its row in the same transaction",
+                                 -1);
+            return;
+        }
+        db->running_sql = NULL;
+    }
+    sqlite3_result_int64(context, dbr_db_last_rowid(db));
+}
+
 /* A query is a request of its own: 0 would look like an answer. */
 static void no_earlier_write(sqlite3_context *context, int argc, sqlite3_value **argv)
 {
@@ -121,6 +148,7 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
         {"randomblob", 1, randomblob_function, true},
         {"changes", 0, changes_function, db->kind == DBR_DB_APPLIER},
         {"total_changes", 0, total_changes_function, db->kind == DBR_DB_APPLIER},
+        {"last_insert_rowid", 0, last_rowid_function, db->kind == DBR_DB_APPLIER},
         {"changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
         {"total_changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
         {"last_insert_rowid", 0, no_earlier_write, db->kind == DBR_DB_READER},

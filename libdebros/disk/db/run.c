@@ -309,7 +309,9 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
     (void)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 1);
+    db->running_sql = statement->sql;
     int rc = step_all(db, stmt, rows);
+    db->running_sql = NULL;
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
@@ -324,8 +326,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         dbr_kv_end(db, statement, out->rows_affected > 0, rows);
     }
     bool gives_version = db->kv.is_named && db->feature_level >= DBR_FEATURE_CLOCK;
-    out->last_insert_id =
-        gives_version ? db->kv.given : sqlite3_last_insert_rowid(db->sql);
+    out->last_insert_id = gives_version ? db->kv.given : dbr_db_last_rowid(db);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
     rc = dbr_cached_settings_publish(db, statement->sql);

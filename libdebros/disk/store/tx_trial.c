@@ -177,7 +177,7 @@ void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
     }
     *out = is_equal ? (struct dbr_run){0} : t.run;
     /* The client may have hidden it so far. Now it cannot change any more. */
-    out->last_insert_id = sqlite3_last_insert_rowid(db->sql);
+    out->last_insert_id = dbr_db_last_rowid(db);
     dbr_vfs_set_time(db->vfs, item->time_ms);
 }
 
