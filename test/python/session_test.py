@@ -15,6 +15,7 @@ import package_test
 import sqlalchemy as sa
 from debros import dbapi
 from package_test import setUpModule  # noqa: F401  the same node
+from sqlalchemy import orm
 
 TABLES = """
     PRAGMA foreign_keys = ON;
@@ -95,6 +96,7 @@ class Connections(unittest.TestCase):
             SELECT last_insert_rowid() + 1, changes() n, (SELECT changes()), total_changes()
             INSERT OR IGNORE INTO parent VALUES (1, 1); SELECT last_insert_rowid(), changes()
             UPDATE parent SET name = 1 WHERE id < 3 RETURNING last_insert_rowid() -- all
+            UPDATE parent SET name = 2 WHERE id = 3 RETURNING"last_insert_rowid"(), [changes]()
             CREATE TABLE changes AS SELECT DISTINCT changes(), 'changes()' AS changes
             INSERT INTO parent VALUES (1, 1); SELECT changes(), total_changes()
             SELECT * FROM changes, parent ORDER BY changes(), id""")
@@ -154,6 +156,28 @@ class Connections(unittest.TestCase):
             tx.execute(insert)
             self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])
 
+    def test_the_schema_stores_no_unknown_id(self) -> None:
+        """Its expressions know only the rows of their transaction."""
+        db = self._connect("autocommit")
+        db.executescript("""
+            CREATE TABLE log(id DEFAULT (last_insert_rowid()));
+            CREATE VIEW v AS SELECT last_insert_rowid();
+            CREATE TRIGGER d AFTER DELETE ON child BEGIN INSERT INTO log SELECT * FROM v; END;
+            CREATE TRIGGER i AFTER INSERT ON parent BEGIN INSERT INTO log SELECT * FROM v; END
+        """)
+        for sql in ("INSERT INTO log DEFAULT VALUES", "DELETE FROM child WHERE id = 1"):
+            self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, sql)
+            db.executescript(f"BEGIN; REPLACE INTO parent VALUES (7, 0); {sql}; COMMIT")
+        db.execute("INSERT INTO parent VALUES (0, 0)")
+        self.assertEqual(db.execute("SELECT * FROM log").fetchall(), [(7,)] * 4 + [(0,)])
+
+    def test_a_change_of_the_schema_can_be_rolled_back(self) -> None:
+        """Unlike in sqlite3, also as the first statement."""
+        db = self._connect("READ COMMITTED")
+        db.execute("DROP TABLE child")
+        db.rollback()
+        self.assertEqual(len(db.execute("SELECT * FROM child").fetchall()), 3)
+
     def test_no_real_table_replaces_a_temporary_one(self) -> None:
         """That has ended with its transaction."""
         self._compare_script("""
@@ -202,6 +226,18 @@ class Engines(unittest.TestCase):
                 for sql in ("CREATE TABLE a(x)", "DELETE FROM a", "CREATE TABLE b(x)"):
                     db.exec_driver_sql(sql)
             self.assertEqual(sa.inspect(engine).get_table_names(), left)
+
+    def test_begin_includes_the_schema(self) -> None:
+        """Otherwise a failed import would lose the table that it replaces."""
+        engine = self._engine("sqlite+debros")
+        for connect in (engine.connect, orm.sessionmaker(engine)):
+            with connect() as db:
+                db.execute(sa.text("CREATE TABLE a(x)"))
+            with contextlib.suppress(KeyError), connect() as db, db.begin():
+                db.execute(sa.text("DROP TABLE a"))
+                raise KeyError
+            with contextlib.closing(engine.raw_connection()) as raw:
+                raw.cursor().execute("DROP TABLE a")
 
     def test_a_lost_change_of_the_schema_warns(self) -> None:
         """Unlike in sqlite3, a temporary table begins a transaction."""

@@ -15,6 +15,7 @@ from ._async import AsyncNamespace
 from ._blocking import Namespace
 from ._blocking_feeds import Stream
 from ._large import is_query
+from ._session import Text
 from ._sql import Params
 from ._values import Row
 from .dbapi import _call
@@ -60,14 +61,22 @@ class Connection(dbapi.Connection):
     # Alembic changes a table by a copy, DROP TABLE and RENAME. It expects SQLite's default,
     # which ignores foreign keys. Here ON DELETE CASCADE would empty other tables.
     _keeps_child_rows = True
+    _is_in_begin = False  # the program has called begin(), so DDL is a part of its transaction
+
+    def _lasts_at_once(self, text: Text) -> bool:
+        return not self._is_in_begin and super()._lasts_at_once(text)
 
     def cursor(self, *, streams: bool = False) -> Cursor:
         self._database()
         return StreamCursor(self) if streams else Cursor(self)
 
+    def commit(self) -> None:
+        self._is_in_begin = False
+        super().commit()
+
     def rollback(self) -> None:
         """The pool also calls this after writes with AUTOCOMMIT, which is not an error."""
-        self._has_written = False
+        self._has_written = self._is_in_begin = False
         super().rollback()
 
     def ping(self) -> bool:

@@ -346,7 +346,7 @@ class Connection:
 
     _warns_of_lost_writes = True
     _keeps_child_rows = False  # DROP TABLE runs without foreign keys
-    _commits_schema = True  # with READ COMMITTED, a change of it begins no transaction
+    _commits_schema = False  # with READ COMMITTED, a change of it begins no transaction
     _detect_types = 0
 
     def __init__(
@@ -386,9 +386,9 @@ class Connection:
     def isolation_level(self) -> str | None:
         """The level of transactions without BEGIN: "SERIALIZABLE" or "READ COMMITTED".
 
-        With "READ COMMITTED", reads and changes of the schema begin no transaction, as in the
-        module sqlite3. Only then do the values of that module have an effect: None switches
-        autocommit on, and the others switch it off.
+        With "READ COMMITTED", reads before the first write are outside the transaction, as in
+        the module sqlite3. Only then do the values of that module have an effect: None
+        switches autocommit on, and the others switch it off.
         """
         return self._level
 

@@ -12,6 +12,7 @@ import itertools
 import math
 import re
 import sys
+import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import Any, Protocol, TypeVar, get_type_hints
@@ -64,6 +65,7 @@ _OF_SQLITE3 = {
     "timeout": float,
 }
 _BATCH_BYTES = 8 << 20  # of one INSERT with many rows: half of what a call can have
+_BEGIN_DEPTH = 10  # of the calls in SQLAlchemy that lead to do_begin()
 _BLOBS = (bytes, bytearray, memoryview)
 _DDL = {(verb,) for verb in ("ALTER", "ANALYZE", "CREATE", "DROP", "REINDEX", "VACUUM")}
 _OF_SQLITE = ("main", "temp", "new", "old", "excluded")
@@ -155,6 +157,17 @@ def _is_of_alembic(context: Any) -> bool:
         return operations is not None and operations.get_bind() is context.root_connection
     except (AttributeError, NameError):  # it runs none
         return False
+
+
+def _is_autobegin() -> bool:
+    """Whether SQLAlchemy begins by itself. It does not tell a dialect, but the callers do."""
+    for frame, _ in itertools.islice(traceback.walk_stack(sys._getframe()), _BEGIN_DEPTH):
+        if frame.f_code.co_name == "_autobegin":
+            return True
+        if frame.f_code.co_name == "_connection_for_bind":
+            origin = getattr(frame.f_locals["self"], "origin", None)
+            return origin is orm.SessionTransactionOrigin.AUTOBEGIN
+    return False
 
 
 def _checked(cursor: Any, words: tuple[str, ...]) -> AbstractContextManager[object]:
@@ -287,6 +300,11 @@ class Dialect(SchemaDialect):
     def detect_autocommit_setting(self, dbapi_conn: Any) -> bool:
         """Whether autocommit is on."""
         return bool(dbapi_conn.autocommit)
+
+    def do_begin(self, dbapi_connection: Any) -> None:
+        """Only notes who begins. The transaction starts with a statement."""
+        connection = getattr(dbapi_connection, "dbapi_connection", dbapi_connection)
+        connection._is_in_begin = connection._commits_schema and not _is_autobegin()
 
     def _timed(self, cursor: Any, context: Any, is_ddl: bool) -> AbstractContextManager[None]:
         connection: _dbapi.Connection = cursor.connection

@@ -308,7 +308,6 @@ class DatabaseWrapper(sqlite.DatabaseWrapper):
     def get_new_connection(self, conn_params: dict[str, Any]) -> dbapi.Connection:
         connection = dbapi.connect(**conn_params)
         connection._warns_of_lost_writes = False  # Django closes it to roll back
-        connection._commits_schema = False
         with contextlib.ExitStack() as stack:
             stack.callback(connection.close)
             for command in filter(str.strip, self.init_commands):
