@@ -37,6 +37,7 @@ class Refusals:
             "ends with its transaction": lambda sql: bool(ended_table(self.db, sql)),
             "is not allowed": self.is_forbidden,
             "last_insert_rowid() is not known": lambda _: self.has_rolled_back,
+            "in the same request": lambda _: False,  # no statements of a script overlap
         }
         assert sorted(self.reasons) == sorted(LISTED), LISTED
 
