@@ -3,7 +3,7 @@ test_programs += {'sql_tests': {
   'files': ['abandon', 'answers', 'authorize', 'batch_size', 'cancel',
             'connection_state', 'damaged',
             'deadlines', 'delays', 'direct', 'execute', 'expiry', 'forward', 'kv_history', 'lane', 'lane_stage', 'leader',
-            'lease', 'lease_notices', 'lease_times', 'owners',
+            'lease', 'lease_notices', 'lease_times', 'moving', 'owners',
             'near', 'outcomes', 'pending', 'pins', 'read_lanes', 'refusals', 'room', 'sql', 'unequal',
             'slow', 'upstream', 'watch'],
   'dependencies': dep_sim,

@@ -434,6 +434,7 @@ void dbr_leases_flush(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     sql->leases.has_news = false;
+    dbr_leases_tell_new_voters(sql, now);
     DBR_LIST_FOREACH(item, tmp, &sql->leases.active)
     {
         struct dbr_lease *lease = LEASE_OF(item);
@@ -577,7 +578,9 @@ static void resume_by_heartbeat(struct dbr_sql *sql, struct dbr_lease *lease,
 void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     struct dbr_lease *lease = dbr_lease_find(&sql->leases, p->transaction.ns);
-    if (lease != NULL && lease->state == DBR_LEASE_RESERVED) {
+    if (lease != NULL && lease->is_moving) {
+        activate(sql, lease, now); /* the announcements go on */
+    } else if (lease != NULL && lease->state == DBR_LEASE_RESERVED) {
         resume_by_heartbeat(sql, lease, p, now);
     }
     if (lease != NULL && dbr_lease_is_of_holder(lease, p)) {
@@ -593,14 +596,23 @@ void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
 
 /* ---- Leader changes ---------------------------------------------------------------- */
 
+static void reserve(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    lease->state = DBR_LEASE_RESERVED;
+    lease->is_moving = dbr_moving_has(sql, lease->ns);
+    lease->holder.taken_at = lease->holder.idle_since = now;
+    lease->announce_at = 0;
+    if (lease->is_moving) {
+        activate(sql, lease, now);
+    }
+}
+
 void dbr_leases_lead(struct dbr_sql *sql, dbr_time now)
 {
     sql->leases.leads_since = now;
     for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
-        if (now - l->used_at < DBR_LEASE_RECALL_MS) {
-            l->state = DBR_LEASE_RESERVED;
-            l->holder.taken_at = l->holder.idle_since = now;
-            l->announce_at = 0;
+        if (dbr_lease_is_in_use(l, now)) {
+            reserve(sql, l, now);
         }
     }
 }
@@ -623,11 +635,20 @@ void dbr_leases_leave(struct dbr_sql *sql, dbr_time now)
     }
 }
 
-void dbr_leases_end_moving(struct dbr_sql *sql, dbr_time now)
+void dbr_leases_follow_moves(struct dbr_sql *sql, dbr_time now)
 {
+    dbr_leases_inherit(sql, now);
     for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
-        if (dbr_moving_since(sql, l->ns) != 0) {
-            end_lease(sql, l, now);
+        bool moves = dbr_moving_has(sql, l->ns);
+        if (moves == l->is_moving || !dbr_lease_is_in_use(l, now)) {
+            continue;
+        }
+        end_lease(sql, l, now);
+        l->is_moving = moves;
+        l->used_at = now;
+        if (sql->route == DBR_SQL_ROUTE_SELF) {
+            sql->leases.leads_since = now;
+            reserve(sql, l, now);
         }
     }
 }

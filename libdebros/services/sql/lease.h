@@ -55,6 +55,7 @@ struct dbr_lease {
     struct dbr_list link; /* in `active`, while a request has to do with it */
     char ns[DBR_SQL_MAX_NAME + 1];
     enum dbr_lease_state state;
+    bool is_moving; /* it was in use when its namespace began to move */
     struct dbr_lease_holder holder;
     struct dbr_lease_holder lender; /* gets it back from its guest */
     uint32_t pass_ms;     /* at most that of any guest that waits; 0: none does */
@@ -75,6 +76,7 @@ struct dbr_leases {
     size_t n_queued;
     bool has_news; /* since the last flush: somebody may have a turn */
     dbr_time leads_since;
+    uint64_t voters; /* a checksum of those that got the announcements */
     dbr_time sweep_at;
     uint64_t n_lost_idle;
     uint64_t n_lost_disconnected;
@@ -84,8 +86,9 @@ struct dbr_leases {
 /* This node leads from now on, or no longer. */
 void dbr_leases_lead(struct dbr_sql *sql, dbr_time now);
 void dbr_leases_leave(struct dbr_sql *sql, dbr_time now);
-/* The same for namespaces that move. Their requests then wait for that (moving.h). */
-void dbr_leases_end_moving(struct dbr_sql *sql, dbr_time now);
+/* After a new table. A move is a slow leader change: the requests wait (moving.h), and
+ * whoever serves the namespace afterwards reserves the lease. */
+void dbr_leases_follow_moves(struct dbr_sql *sql, dbr_time now);
 
 /* In each flush of the leader: first for each request that waits, which may go into a
  * queue or end a lease. Then once, to give requests their turn. */

@@ -36,12 +36,44 @@ static void announce(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_tim
     for (size_t i = 0; i < status.n_servers && !head.failed; i++) {
         const struct dbr_server *server = &status.servers[i];
         struct dbr_peer_id peer;
-        if (server->role == DBR_SERVER_VOTER && server->id != status.leader &&
+        /* Any replica may found the target of a move. */
+        if ((server->role == DBR_SERVER_VOTER || lease->is_moving) &&
+            server->id != status.leader &&
             dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0) {
             send_to(sql, &peer, &read, now);
         }
     }
     dbr_buf_finish(&head);
+}
+
+static void announce_if_due(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
+{
+    if ((lease->state == DBR_LEASE_TAKEN || lease->is_moving) &&
+        lease->announce_at <= now && dbr_lease_is_in_use(lease, now)) {
+        lease->announce_at = dbr_time_add(now, DBR_LEASE_ANNOUNCE_MS);
+        announce(sql, lease, now);
+    }
+}
+
+void dbr_leases_tell_new_voters(struct dbr_sql *sql, dbr_time now)
+{
+    struct dbr_consensus_status status;
+    uint64_t voters = 0;
+    if (sql->leases.table == NULL) {
+        return;
+    }
+    dbr_consensus_status(sql->config.consensus, &status);
+    for (size_t i = 0; i < status.n_servers; i++) {
+        voters ^= status.servers[i].role == DBR_SERVER_VOTER ? status.servers[i].id : 0;
+    }
+    if (voters == sql->leases.voters) {
+        return;
+    }
+    sql->leases.voters = voters;
+    for (struct dbr_lease *l = sql->leases.table; l != NULL; l = l->hh.next) {
+        l->announce_at = 0;
+        announce_if_due(sql, l, now);
+    }
 }
 
 void dbr_sql_server_connected(struct dbr_sql *sql, uint64_t server)
@@ -99,10 +131,7 @@ void dbr_lease_log_loss(struct dbr_sql *sql, const struct dbr_lease *lease, dbr_
 
 void dbr_lease_notify(struct dbr_sql *sql, struct dbr_lease *lease, dbr_time now)
 {
-    if (lease->state == DBR_LEASE_TAKEN && lease->announce_at <= now) {
-        lease->announce_at = dbr_time_add(now, DBR_LEASE_ANNOUNCE_MS);
-        announce(sql, lease, now);
-    }
+    announce_if_due(sql, lease, now);
     if (lease->notice_at <= now) {
         lease->notice_at = dbr_time_add(now, DBR_LEASE_NOTICE_MS);
         notify_all(sql, &lease->queue, now);
@@ -124,6 +153,20 @@ void dbr_lease_announced(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
         (void)dbr_lease_of(&sql->leases, p->transaction.ns, now);
     }
     dbr_sql_finish(sql, p, dbr_sql_reply_create(), now);
+}
+
+void dbr_leases_inherit(struct dbr_sql *sql, dbr_time now)
+{
+    if (sql == sql->home || sql->config.access->is_open) {
+        return;
+    }
+    for (struct dbr_sql *s = sql->home; s != NULL; s = dbr_siblings_next(s)) {
+        for (struct dbr_lease *l = s->leases.table; l != NULL; l = l->hh.next) {
+            if (s != sql && dbr_lease_is_in_use(l, now) && dbr_moving_has(sql, l->ns)) {
+                (void)dbr_lease_of(&sql->leases, l->ns, now);
+            }
+        }
+    }
 }
 
 /* ---- Status ------------------------------------------------------------------------ */

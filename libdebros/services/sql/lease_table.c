@@ -78,6 +78,12 @@ struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_ti
     return lease;
 }
 
+bool dbr_lease_is_in_use(const struct dbr_lease *lease, dbr_time now)
+{
+    return lease->is_moving || !dbr_list_is_empty(&lease->link) ||
+           now - lease->used_at < DBR_LEASE_RECALL_MS;
+}
+
 static uint32_t count(const struct dbr_list *list)
 {
     uint32_t n = 0;

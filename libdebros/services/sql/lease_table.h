@@ -13,6 +13,8 @@ struct dbr_lease *dbr_lease_of(struct dbr_leases *leases, const char *ns, dbr_ti
 struct dbr_lease *dbr_lease_find(const struct dbr_leases *leases, const char *ns);
 /* A voter may have lost what it has heard, so the next holder is announced at once. */
 void dbr_leases_announce_again(struct dbr_leases *leases);
+/* Whether a transaction may believe that it is the holder. */
+bool dbr_lease_is_in_use(const struct dbr_lease *lease, dbr_time now);
 
 static inline bool dbr_lease_has_waiters(const struct dbr_lease *lease)
 {

@@ -20,6 +20,11 @@ static const struct dbr_access_namespace *find(const struct dbr_sql *sql,
                : NULL;
 }
 
+bool dbr_moving_has(const struct dbr_sql *sql, const char *ns)
+{
+    return find(sql, ns) != NULL;
+}
+
 uint64_t dbr_moving_since(const struct dbr_sql *sql, const char *ns)
 {
     const struct dbr_access_namespace *found = find(sql, ns);

@@ -22,6 +22,8 @@ struct dbr_moving {
     bool is_behind; /* it has a namespace that group 0 knows to be elsewhere */
 };
 
+/* Whether the namespace is on its way from or to this group. */
+bool dbr_moving_has(const struct dbr_sql *sql, const char *ns);
 /* Whether `p` must wait if it is about to run here. */
 bool dbr_moving_concerns(const struct dbr_sql *sql, const struct dbr_pending *p);
 /* Before and after the check of its role. False: `p` waits, or has ended. */

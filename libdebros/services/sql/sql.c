@@ -466,7 +466,7 @@ void dbr_sql_access_changed(struct dbr_sql *sql, dbr_time now)
     struct dbr_list *item;
     struct dbr_list *tmp;
     dbr_moving_access_changed(sql, now);
-    dbr_leases_end_moving(sql, now);
+    dbr_leases_follow_moves(sql, now);
     dbr_damaged_release(sql, now); /* their namespace may be dropped */
     DBR_LIST_FOREACH(item, tmp, &sql->busy)
     {
