@@ -31,8 +31,7 @@ class Line(models.Model):
     serial = models.IntegerField(unique=True)
 """
 CHARGES = Path("charges")
-# Seconds. A holder that pauses while its namespace moves loses the lease, and gets a conflict.
-SLOW_PAYMENT = 0 if "--groups" in sys.argv else 3
+SLOW_PAYMENT = 3  # seconds
 
 
 def buy(request: HttpRequest) -> HttpResponse:
