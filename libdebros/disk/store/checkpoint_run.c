@@ -5,7 +5,7 @@
 #include "store/batch.h"
 #include "store/checkpoint.h"
 #include "store/disk.h"
-#include "store/history.h"
+#include "store/missed.h"
 #include "store/replicate.h"
 #include "store/sums.h"
 #include "store/write_back.h"
@@ -108,9 +108,9 @@ void dbr_apply_checkpoint(struct dbr_store *store, struct dbr_apply_job *job)
                                      (unsigned long long)store->partial);
         return;
     }
-    job->status = job->has_no_repair ? dbr_history_save(store, &job->detail)
+    job->status = job->has_no_repair ? dbr_missed_save(store, &job->detail)
                                      : dbr_replicate_check(store, job);
-    job->status = job->status == 0 ? dbr_history_tidy(store, &job->detail) : job->status;
+    job->status = job->status == 0 ? dbr_missed_tidy(store, &job->detail) : job->status;
     if (job->status != 0) {
         return;
     }

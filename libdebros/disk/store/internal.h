@@ -174,7 +174,7 @@ struct dbr_store {
     uint64_t last_unknown;
     struct dbr_snapshot_store *snapshots;
     bool expects_snapshot; /* catch_up.h */
-    bool has_no_missed;    /* files of history.h, as far as is known */
+    bool has_no_missed;    /* files of missed.h, as far as is known */
     _Atomic size_t n_pins; /* read transactions of snapshots and backups */
     struct dbr_backups backups;
     struct dbr_cursors cursors;

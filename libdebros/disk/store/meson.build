@@ -27,6 +27,7 @@ store_sources = files(
   'legacy.c',
   'long_write.c',
   'lost_stage.c',
+  'missed.c',
   'moves.c',
   'namespace.c',
   'proposed.c',

@@ -8,10 +8,10 @@
 #include "pages/pages.h"
 #include "pages/proposals.h"
 #include "store/fork.h"
-#include "store/history.h"
 #include "store/hold.h"
 #include "store/internal.h"
 #include "store/inventory.h"
+#include "store/missed.h"
 #include "store/quarantine.h"
 #include "store/replicate.h"
 #include "store/stages.h"
@@ -65,9 +65,8 @@ static int replay(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     struct replay r = {a, ns};
     ns->fault.is_replaying = ns->applied < ns->fault.committed.index;
-    int err = ns->fault.is_replaying
-                  ? dbr_history_walk_missed(a->store, ns, replay_entry, &r)
-                  : 0;
+    int err =
+        ns->fault.is_replaying ? dbr_missed_walk(a->store, ns, replay_entry, &r) : 0;
     err = err == DEBROS_ENOTFOUND ? 0 : err;
     err = err == 0 ? dbr_replicate_show(a) : err;
     dbr_replicate_forget(ns);

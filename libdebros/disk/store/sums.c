@@ -224,17 +224,6 @@ static int load_entry(void *store, uint64_t index, const struct dbr_sql_entry *e
     return 0;
 }
 
-static void load_bytes(struct dbr_store *store, uint64_t index, debros_bytes data)
-{
-    struct dbr_arena arena;
-    struct dbr_sql_entry entry;
-    dbr_arena_init(&arena, 0);
-    if (dbr_sql_entry_decode(&entry, &arena, data) == 0) {
-        (void)load_entry(store, index, &entry);
-    }
-    dbr_arena_finish(&arena);
-}
-
 /* The newest entry that a database has and the cache lacks; 0: there is none. */
 static uint64_t newest_missing(const struct dbr_store *store)
 {
@@ -262,7 +251,7 @@ void dbr_sums_load(struct dbr_store *store)
         const struct dbr_log_entry *entry = &log->entries[i];
         uint64_t index = log->first_index + i;
         if (entry->type == DBR_ENTRY_COMMAND && dbr_log_entry_has_data(entry)) {
-            load_bytes(store, index, entry->data);
+            (void)dbr_history_visit_one(index, entry->data, load_entry, store);
         } else if (entry->type == DBR_ENTRY_COMMAND && must_read &&
                    index > log->snapshot_index) { /* the start has not kept its data */
             (void)dbr_history_walk(store, index, store->logged_at_open, load_entry,
