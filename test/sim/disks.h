@@ -58,6 +58,8 @@ struct disks_member {
     int node;
     struct sim_disk *old; /* its files at an earlier time */
     bool may_end;         /* its log, its vote or its identity was hit */
+    /* A whole other database that is ahead of the log looks exactly like an old log. */
+    bool may_doubt_log;
     int n_ends;
     struct {
         enum disks_fault fault;

@@ -40,7 +40,7 @@ static void on_give_up(struct sim_world *w, int node, const char *why)
 {
     struct disks_member *m = &DBR_CONTAINER_OF(w, struct disks, w)->members[node];
     sim_trace(w, "n%d gives up: %s", node, why);
-    if (!m->may_end) {
+    if (!m->may_end && !(m->may_doubt_log && strstr(why, "log is older") != NULL)) {
         sim_fail(w, "%s: n%d: %s", w->nodes[node].core != NULL ? "ended" : "no start",
                  node, why);
     } else if (++m->n_ends == STARTS) {
