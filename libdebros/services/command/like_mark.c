@@ -51,7 +51,8 @@ static bool read_setting(bool *is_on, const char *sql)
 static bool has_like(const char *sql)
 {
     struct dbr_sql_token token = dbr_sql_token(sql);
-    while (token.type != DBR_TOKEN_END && !dbr_sql_token_names(token, "LIKE")) {
+    while (token.type != DBR_TOKEN_END &&
+           (*token.at == '\'' || !dbr_sql_token_names(token, "LIKE"))) {
         token = dbr_sql_token_after(token);
     }
     return token.type != DBR_TOKEN_END;
