@@ -63,11 +63,12 @@ static void a_member_serves_every_protocol(void **state)
     (void)state;
     fixture_up(&f, 1);
     struct dbr_core *core = f.world.nodes[0].core;
-    assert_int_equal(dbr_swarm_offered(core->swarm, offered), DBR_PROTOCOLS - 2);
+    assert_int_equal(dbr_swarm_offered(core->swarm, offered), DBR_PROTOCOLS - 3);
+    assert_false(dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_RPC));
     /* These two come with the first group. */
     assert_false(dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_GROUPS));
     assert_false(dbr_swarm_is_offered(core->swarm, DBR_PROTOCOL_TABLES));
-    for (size_t i = 0; i < DBR_PROTOCOLS - 2; i++) {
+    for (size_t i = 0; i < DBR_PROTOCOLS - 3; i++) {
         assert_true(dbr_core_speaks(offered[i]) != (i == DBR_PROTOCOL_DHT));
     }
     fixture_down(&f);

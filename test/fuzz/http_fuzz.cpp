@@ -73,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_forwarding(text);
     // A repair changes nothing that Jansson takes.
     must(gateway::repair_json(text) == text ||
-         !gateway::Json(json_loadb(text.data(), size, 0, nullptr)));
+         !gateway::Json(json_loadb(text.data(), text.size(), 0, nullptr)));
     gateway::is_origin(text);
     gateway::is_loopback_host(text);
     gateway::page_of({text, text, text}, {std::string(text)}, text);

@@ -76,7 +76,7 @@ def run(root, program, *args):
 def flags_of(path, language, commands):
     """The flags with which the build compiles `path`. A header, or a source that is compiled
     as a part of another file, gets those of the source that is nearest to it."""
-    ending = ".c" if language == "c" else ".cpp"
+    ending = ".c" if language == "c" else (".cpp", ".cxx")
 
     def nearness(command):
         source = os.path.normpath(command["file"]).lstrip("./")  # it is relative to BUILD
