@@ -70,6 +70,18 @@ std::string with_like_mark(std::string sql)
     return sql.insert(is_strict ? strict.size() : 0, like_mark);
 }
 
+// Empty: the text is sent as it is.
+std::string rewritten(const Text &text, const Counters &counters, Earlier earlier,
+                      unsigned settings)
+{
+    std::string sql = text.reads_counters ? fill_counters(text, counters, earlier) : "";
+    if ((settings & bit_of(Setting::case_sensitive_like)) != 0 &&
+        text.kind == Kind::ordinary) {
+        return with_like_mark(sql.empty() ? text.sql : sql);
+    }
+    return sql;
+}
+
 // The leader knows a savepoint by its place.
 std::string savepoint_sql(const char *verb, std::size_t place)
 {
@@ -364,12 +376,7 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
                                     "was rolled back: read it before the rollback"),
                           i + 1);
         }
-        std::string sql =
-            text.reads_counters ? fill_counters(text, counters, earlier) : "";
-        if ((step.settings_ & bit_of(Setting::case_sensitive_like)) != 0 &&
-            text.kind == Kind::ordinary) {
-            sql = with_like_mark(sql.empty() ? text.sql : sql);
-        }
+        std::string sql = rewritten(text, counters, earlier, step.settings_);
         if (!sql.empty()) {
             step.rewritten_.resize(i);
             step.rewritten_.push_back(std::move(sql));
@@ -381,6 +388,9 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
         }
         earlier.note(text);
         step.changes_schema |= text.changes_schema();
+    }
+    if (texts.size() == 1 && texts[0]->reads_counters) {
+        step.repeated_sql = rewritten(*texts[0], counters, earlier, step.settings_);
     }
     step.texts = std::move(texts);
     return step;

@@ -83,6 +83,7 @@ class Step
     std::vector<SharedText> texts;
     bool changes_schema = false; // so it may take long
     const std::string &sql(std::size_t i) const;
+    std::string repeated_sql; // not empty: it replaces sql(0) after the first time
 
     // ---- The end
     Error error;

@@ -119,6 +119,16 @@ class Connections(unittest.TestCase):
 
         self._compare(program)
 
+    def test_counters_inside_executemany(self) -> None:
+        """Each row sees the row before it."""
+        insert = "INSERT INTO parent VALUES (?, changes() || ' ' || total_changes())"
+
+        def program(db: Any) -> object:
+            db.executemany(insert, [(7,), (8,), (9,)])
+            return _result(db, "SELECT * FROM parent")
+
+        self._compare(program)
+
     def test_hooks(self) -> None:
         """Adapters, converters and factories."""
         sqlite3.register_adapter(complex, str)

@@ -104,7 +104,10 @@ py::object run_step(Connection &self, const std::string &ns, debros_tx id,
                     bool is_many, double seconds)
 {
     std::vector<debros::Statement> all;
-    if (is_many) {
+    if (is_many && !step.repeated_sql.empty() && py::len(rows) > 1) {
+        all = statements_from(step.repeated_sql, rows);
+        all[0] = statement_from(sql, rows[py::int_(0)]);
+    } else if (is_many) {
         all = statements_from(sql, rows);
     } else if (!step.texts.empty()) {
         all.push_back(statement_from(sql, rows[py::int_(0)]));
