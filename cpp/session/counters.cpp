@@ -12,6 +12,13 @@ namespace
 // A name repeats the text of its column, and so of all columns inside it.
 constexpr std::size_t max_named_depth = 4;
 
+// Fails only if it is evaluated. RAISE() works only in a trigger, but the error of a bad
+// path repeats the path.
+std::string failing_with(const std::string &message)
+{
+    return "json_extract('0', '" + message + "')";
+}
+
 // Empty: the call stays. A plain number would name a column in ORDER BY.
 std::string expression_for(const SqlToken &function, const Text &text,
                            const Counters &counters, Earlier earlier)
@@ -28,7 +35,8 @@ std::string expression_for(const SqlToken &function, const Text &text,
     }
     // The leader has 0 until the transaction inserts a row, perhaps in this statement.
     // With brackets it does not refuse the call: see sql/connection_state.h.
-    std::string id = std::to_string(counters.last_insert_id);
+    std::string id = counters.knows_id ? std::to_string(counters.last_insert_id)
+                                       : failing_with(unknown_id);
     return earlier.inserts || text.may_insert()
                ? "(coalesce(nullif([last_insert_rowid](), 0), " + id + "))"
                : "(" + id + " + 0)";

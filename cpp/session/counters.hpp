@@ -9,6 +9,9 @@
 namespace session
 {
 
+constexpr const char *unknown_id = "last_insert_rowid() is not known, because its row "
+                                   "was rolled back: read it before the rollback";
+
 struct Counters {
     std::int64_t last_insert_id = 0;
     std::int64_t changes = 0;

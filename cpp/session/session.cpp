@@ -372,9 +372,7 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
         }
         temp_tables.note(text, state_.lost_tables, 0);
         if (text.reads_id && !counters.knows_id && !earlier.inserts) {
-            return refuse(sql_error("last_insert_rowid() is not known, because its row "
-                                    "was rolled back: read it before the rollback"),
-                          i + 1);
+            return refuse(sql_error(unknown_id), i + 1);
         }
         std::string sql = rewritten(text, counters, earlier, step.settings_);
         if (!sql.empty()) {

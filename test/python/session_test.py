@@ -166,6 +166,19 @@ class Connections(unittest.TestCase):
             tx.execute(insert)
             self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])
 
+    def test_an_upsert_leaves_the_id_unknown(self) -> None:
+        """Only the leader knows whether it has inserted a row."""
+        db = self._connect("SERIALIZABLE")
+        upsert = "INSERT INTO parent VALUES (?, 0) ON CONFLICT DO UPDATE SET name = 1"
+        ask = "SELECT last_insert_rowid()"
+        db.executemany(upsert, [(7,)])
+        db.rollback()
+        db.executemany(upsert, [(1,)])
+        self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, ask)
+        db.executemany(upsert, [(8,)])
+        self.assertEqual(db.execute(ask).fetchall(), [(8,)])
+        db.commit()
+
     def test_the_schema_stores_no_unknown_id(self) -> None:
         """Its expressions know only the rows of their transaction."""
         db = self._connect("autocommit")
