@@ -113,6 +113,12 @@ std::size_t failed_text(const Step &step, const Reply &reply)
     return reply.failed - std::min(reply.failed, step.before.size());
 }
 
+// A single text may have run many times.
+const Text &text_at(const Step &step, std::size_t i)
+{
+    return *step.texts[std::min(i, step.texts.size() - 1)];
+}
+
 } // namespace
 
 const std::string &Step::sql(std::size_t i) const
@@ -420,7 +426,14 @@ void Session::after_alone(const Step &step, const Reply &reply)
     note_changes(step, reply);
     if (step.is_together_) {
         expects_rollback_ = static_cast<bool>(reply.error);
-        state_.settings = step.settings_;
+        std::size_t failed = reply.error ? failed_text(step, reply) : 0;
+        unsigned reached = failed == 0 ? step.settings_ : state_.settings;
+        for (std::size_t i = 0; i + 1 < failed; i++) {
+            const Text &text = text_at(step, i);
+            reached = text.kind == Kind::set ? switched(reached, text) : reached;
+        }
+        // A script that fails between OFF and ON does not leave foreign keys off.
+        state_.settings = (reached & ~keys_bit) | (step.settings_ & keys_bit);
     }
     if (!in_transaction()) {
         forget_transaction();

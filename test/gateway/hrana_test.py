@@ -405,6 +405,19 @@ class Hrana(GatewayCase):
         result = self.db.result(execute("SELECT changes() FROM t"))
         self.assertEqual((result["cols"][0]["name"], rows_of(result)), ("changes()", [(0,)]))
 
+    def test_what_a_failed_batch_leaves(self) -> None:
+        self.db.result(
+            transaction(
+                "INSERT INTO t(v) VALUES (1)",
+                "UPDATE OR FAIL t SET id = 'text'",
+                "PRAGMA legacy_alter_table = ON",
+            )
+        )
+        self.db.url = self.url(2)
+        self.assertEqual(self.db.value("PRAGMA legacy_alter_table"), 0)
+        with self.fails("is not known"):
+            self.db.run("SELECT last_insert_rowid()")
+
     def test_explain_needs_no_values(self) -> None:
         plan = self.db.rows("EXPLAIN QUERY PLAN DELETE FROM t WHERE v = ? AND id > :id")
         self.assertIn("SEARCH t", plan[0][3])
