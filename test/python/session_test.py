@@ -129,6 +129,16 @@ class Connections(unittest.TestCase):
 
         self._compare(program)
 
+    def test_a_rowid_that_is_no_integer(self) -> None:
+        """The error has the class of sqlite3."""
+
+        def program(db: Any) -> object:
+            with self.assertRaises(sqlite3.IntegrityError):
+                db.execute("INSERT INTO parent VALUES ('text', 'x')")
+            return _result(db, "SELECT * FROM parent")
+
+        self._compare(program)
+
     def test_hooks(self) -> None:
         """Adapters, converters and factories."""
         sqlite3.register_adapter(complex, str)

@@ -106,6 +106,10 @@ class IntegrityError(DatabaseError, sqlite3.IntegrityError):
     """A constraint is violated."""
 
 
+class _MismatchError(IntegrityError, OperationalError):
+    """A rowid is no integer. `sqlite3` raises the first class, and 0.9.3 the second."""
+
+
 class InternalError(DatabaseError, sqlite3.InternalError):
     """An error in the library itself."""
 
@@ -143,6 +147,8 @@ def _call(function: Callable[..., T], *args: Any) -> T:
         kind = _CLASSES.get(type(error), OperationalError)
         if error.sqlite_errorcode & 0xFF == sqlite3.SQLITE_CONSTRAINT:
             kind = IntegrityError
+        elif error.sqlite_errorcode == sqlite3.SQLITE_MISMATCH:
+            kind = _MismatchError
         raised = kind(str(error))
         is_locked = error.reason == Reason.LOCKED
         raised.sqlite_errorcode = sqlite3.SQLITE_BUSY if is_locked else error.sqlite_errorcode
