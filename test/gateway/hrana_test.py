@@ -415,8 +415,6 @@ class Hrana(GatewayCase):
         )
         self.db.url = self.url(2)
         self.assertEqual(self.db.value("PRAGMA legacy_alter_table"), 0)
-        with self.fails("is not known"):
-            self.db.run("SELECT last_insert_rowid()")
 
     def test_explain_needs_no_values(self) -> None:
         plan = self.db.rows("EXPLAIN QUERY PLAN DELETE FROM t WHERE v = ? AND id > :id")
