@@ -16,28 +16,10 @@
 
 /* ---- One database ----------------------------------------------------------------- */
 
-void dbr_replicate_forget(struct dbr_namespace *ns)
-{
-    dbr_incoming_drop(dbr_pages_of(ns->db));
-    dbr_changes_cut(&ns->incoming.changes, NULL);
-    dbr_buf_finish(&ns->incoming.keys);
-    ns->incoming = (struct dbr_namespace_incoming){0};
-}
-
 /* Whether the last part of its newest change is missing. */
 static bool is_partial(const struct dbr_namespace *ns)
 {
     return ns->incoming.is_deferred || dbr_incoming_is_partial(dbr_pages_of(ns->db));
-}
-
-void dbr_replicate_leave_out(struct dbr_namespace *ns)
-{
-    dbr_fault_miss(ns, dbr_fault_committed(ns));
-    if (ns->incoming.number != 0) {
-        dbr_fault_miss(
-            ns, (struct dbr_committed){ns->incoming.number, true, ns->incoming.sum});
-    }
-    dbr_replicate_forget(ns);
 }
 
 static bool needs_image(const struct dbr_namespace *ns)
