@@ -29,8 +29,8 @@ static void they_have_the_columns_and_rowids_of_their_sources(void **state)
                             sqlite3_column_decltype(stmts[1], c));
         assert_int_equal(sqlite3_column_type(stmts[0], c),
                          sqlite3_column_type(stmts[1], c));
-        assert_string_equal(sqlite3_column_text(stmts[0], c),
-                            sqlite3_column_text(stmts[1], c));
+        assert_string_equal((const char *)sqlite3_column_text(stmts[0], c),
+                            (const char *)sqlite3_column_text(stmts[1], c));
     }
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(sqlite3_step(stmts[i]), SQLITE_DONE);
