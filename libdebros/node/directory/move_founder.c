@@ -228,7 +228,8 @@ static const struct dbr_export *export_from(const struct founding *f,
     return NULL;
 }
 
-/* Whether this replica has the entry behind which none of the files changes. */
+/* Whether this replica has the entry behind which none of the files changes. Its table
+ * alone does not tell: during a repair, that comes from the leader. */
 static bool is_held(const struct founding *f, const struct dbr_group *source)
 {
     struct dbr_reader names;
@@ -236,7 +237,8 @@ static bool is_held(const struct founding *f, const struct dbr_group *source)
     while (dbr_reader_left(&names) > 0) {
         const struct dbr_access_namespace *ns =
             dbr_access_namespace(dbr_group_access(source), dbr_reader_until(&names, ' '));
-        if (ns == NULL || ns->moves_to != f->move->target || ns->moving == 0) {
+        if (ns == NULL || ns->moves_to != f->move->target || ns->moving == 0 ||
+            dbr_group_applied(source) < ns->moving) {
             return false;
         }
     }
