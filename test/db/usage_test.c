@@ -373,8 +373,9 @@ static void a_large_database_may_sort_and_be_copied_by_default(void **state)
 
 #define ROWS_3MB                                                                         \
     "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1000) "        \
-    "SELECT zeroblob(3000) || i FROM n ORDER BY -i"
-#define SORT_SOME "SELECT count(*) FROM (" ROWS_3MB " LIMIT -1 OFFSET 1)"
+    "SELECT zeroblob(3000) || i AS b FROM n ORDER BY -i"
+/* A newer SQLite leaves a column out of the sort if nothing reads it. */
+#define SORT_SOME "SELECT count(b) FROM (" ROWS_3MB " LIMIT -1 OFFSET 1)"
 
 static int64_t spilled(void)
 {
