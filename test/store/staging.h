@@ -145,7 +145,8 @@ static inline int staging_send(struct fixture *from, struct fixture *to,
     struct dbr_bulk_job job = {.staged = *staged, .len = 7};
     size_t n_pages = 0;
     int err = staging_tell(to, DBR_APPLY_STAGE, staged);
-    if (err == DEBROS_EAGAIN) {
+    /* A reader can hold back a move, so that another one follows. */
+    for (int i = 0; err == DEBROS_EAGAIN && i < STAGING_STEPS; i++) {
         staging_move(to);
         err = staging_tell(to, DBR_APPLY_STAGE, staged);
     }
