@@ -58,7 +58,8 @@ struct disks_member {
     int node;
     struct sim_disk *old; /* its files at an earlier time */
     bool may_end;         /* its log, its vote or its identity was hit */
-    /* A whole other database that is ahead of the log looks exactly like an old log. */
+    /* A database that is ahead of the log looks exactly like an old log, if it is a whole
+     * other one, or if the log has lost its note of the snapshot that brought it. */
     bool may_doubt_log;
     int n_ends;
     struct {

@@ -86,6 +86,7 @@ static void note_hit(struct disks_member *m, enum disks_fault fault, const char 
     size_t len = strlen(d->story);
     hits[disks_kind_of(path)][fault]++;
     m->may_end = m->may_end || is_vital(disks_kind_of(path));
+    m->may_doubt_log = m->may_doubt_log || strstr(path, "log/checkpoint") != NULL;
     sim_trace(&d->w, "n%d FAULT %s in %s at %llu", m->node, fault_names[fault], path,
               (unsigned long long)offset);
     (void)snprintf(d->story + len, sizeof(d->story) - len, " n%d:%s:%s", m->node,
