@@ -49,11 +49,13 @@ std::vector<debros::Rows> SqlConnection::call(const session::Step &step)
             sql.begin(static_cast<debros::TxMode>(step.flags)).get());
         return {};
     case Action::tx_run:
-        return tx_->run(std::move(all), static_cast<debros::InsertId>(step.flags)).get();
+        return tx_->run(std::move(all), static_cast<debros::InsertId>(step.flags))
+            .counters(step.counters)
+            .get();
     case Action::tx_commit:
-        return {tx_->commit_result().get()};
+        return {tx_->commit_result().counters(step.counters).get()};
     case Action::exec:
-        return sql.exec(std::move(all)).get();
+        return sql.exec(std::move(all)).counters(step.counters).get();
     default:
         return {run_statement(client_, options_, all.at(0))};
     }

@@ -20,11 +20,15 @@ std::string failing_with(const std::string &message)
 }
 
 // Empty: the call stays. A plain number would name a column in ORDER BY.
-std::string expression_for(const SqlToken &function, const Text &text,
-                           const Counters &counters, Earlier earlier)
+std::string without_mark(const SqlToken &function, const Text &text,
+                         const Counters &counters, Earlier earlier)
 {
     if (is_keyword(function, "CHANGES") && !earlier.writes && !counters.mixes_changes) {
         return "(" + std::to_string(counters.changes) + " + 0)";
+    }
+    if (is_keyword(function, "TOTAL_CHANGES") && !counters.knows_total) {
+        return failing_with(
+            "total_changes() is not known, because an answer was lost: connect again");
     }
     if (is_keyword(function, "TOTAL_CHANGES")) {
         return "(" + std::to_string(counters.total_changes) +
@@ -40,6 +44,20 @@ std::string expression_for(const SqlToken &function, const Text &text,
     return earlier.inserts || text.may_insert()
                ? "(coalesce(nullif([last_insert_rowid](), 0), " + id + "))"
                : "(" + id + " + 0)";
+}
+
+std::string expression_for(const SqlToken &function, const Text &text,
+                           const Counters &counters, Earlier earlier)
+{
+    std::string other = without_mark(function, text, counters, earlier);
+    return other.empty() ? other
+                         : "(CASE WHEN /*has_counters*/0 THEN [" +
+                               std::string(function.text) + "]() ELSE " + other + " END)";
+}
+
+std::string number(bool is_known, std::int64_t value)
+{
+    return is_known ? std::to_string(value) + " " : "? ";
 }
 
 // Follows the columns of each SELECT and RETURNING. SQLite names a column by its text.
@@ -125,6 +143,35 @@ class Columns
 };
 
 } // namespace
+
+void Counters::add(const debros_counters &transaction)
+{
+    if ((transaction.flags & DEBROS_COUNTERS_ID) != 0) {
+        last_insert_id = transaction.last_insert_id;
+        knows_id = true;
+        mixes_ids = false;
+    }
+    if ((transaction.flags & DEBROS_COUNTERS_CHANGES) != 0) {
+        changes = transaction.changes;
+        mixes_changes = false;
+    }
+    total_changes += transaction.total_changes;
+}
+
+std::string mark_of(const Counters &counters, bool is_autocommit, bool shows_id)
+{
+    return "/*counters " +
+           number(counters.knows_id && !counters.mixes_ids, counters.last_insert_id) +
+           number(!counters.mixes_changes, counters.changes) +
+           number(counters.knows_total, counters.total_changes) +
+           std::to_string((is_autocommit ? 1 : 0) | (shows_id ? 2 : 0)) + "*/";
+}
+
+bool needs_mark(const Text &text)
+{
+    return text.changes_rows() || text.reads_counters || text.drops_table ||
+           text.creates_from_query;
+}
 
 std::string fill_counters(const Text &text, const Counters &counters, Earlier earlier)
 {

@@ -1,7 +1,10 @@
 // last_insert_rowid(), changes() and total_changes(): SQLite keeps their results for each
-// connection, but the cluster only for one transaction.
+// connection, but the cluster only for one transaction. db/counters.h of the library
+// says how they travel.
 #pragma once
 #include "session/text.hpp"
+
+#include <debros.h>
 
 #include <cstdint>
 #include <string>
@@ -16,13 +19,18 @@ struct Counters {
     std::int64_t last_insert_id = 0;
     std::int64_t changes = 0;
     std::int64_t total_changes = 0;
-    bool knows_id = true; // false after the rollback of DEBROS_TX_NO_INSERT_ID
+    // False after the rollback of DEBROS_TX_NO_INSERT_ID, by a leader before 0.9.5.
+    bool knows_id = true;
+    bool knows_total = true; // false after DEBROS_COUNTERS_LOST
     // Writes have overlapped, so nobody knows which one a caller means. Then a call
     // stays as it is, and the library refuses it unless its transaction has the answer.
     bool mixes_ids = false;
     bool mixes_changes = false;
 
-    // 0: no row was inserted.
+    // Takes DEBROS_COUNTERS_KNOWN.
+    void add(const debros_counters &transaction);
+
+    // Without them, the results tell most of it. 0: no row was inserted.
     void note_id(std::int64_t id)
     {
         last_insert_id = id != 0 ? id : last_insert_id;
@@ -51,8 +59,13 @@ struct Earlier {
     }
 };
 
-// Replaces the calls by expressions that also know the `counters` from before the
-// transaction. The columns of the result keep their names.
+// The comment that gives the leader the counters from before the transaction.
+std::string mark_of(const Counters &counters, bool is_autocommit, bool shows_id);
+// Whether the leader needs that comment before this statement runs.
+bool needs_mark(const Text &text);
+
+// Replaces the calls by expressions for readers and old leaders, which ignore the mark.
+// The columns of the result keep their names.
 std::string fill_counters(const Text &text, const Counters &counters, Earlier earlier);
 
 } // namespace session

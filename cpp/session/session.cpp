@@ -63,13 +63,6 @@ void add_settings(Step &step, unsigned from, unsigned to)
     }
 }
 
-std::string with_like_mark(std::string sql)
-{
-    std::string_view strict = DEBROS_STRICT_NAMES;
-    bool is_strict = sql.compare(0, strict.size(), strict) == 0;
-    return sql.insert(is_strict ? strict.size() : 0, like_mark);
-}
-
 // Empty: the text is sent as it is.
 std::string rewritten(const Text &text, const Counters &counters, Earlier earlier,
                       unsigned settings)
@@ -77,7 +70,7 @@ std::string rewritten(const Text &text, const Counters &counters, Earlier earlie
     std::string sql = text.reads_counters ? fill_counters(text, counters, earlier) : "";
     if ((settings & bit_of(Setting::case_sensitive_like)) != 0 &&
         text.kind == Kind::ordinary) {
-        return with_like_mark(sql.empty() ? text.sql : sql);
+        return with_mark(sql.empty() ? text.sql : sql, like_mark);
     }
     return sql;
 }
@@ -194,7 +187,7 @@ Step Session::begin(unsigned flags, bool is_implicit)
     }
     tx_.is_open = true;
     tx_.is_implicit = is_implicit;
-    tx_.total_changes_before = state_.counters.total_changes;
+    tx_.before = state_.counters;
     Step step;
     step.action = Action::tx_begin;
     step.flags = options_.only_reads ? flags_of(Begin::read_only) : flags;
@@ -239,11 +232,12 @@ Step Session::commit()
     }
     Step step;
     step.action = Action::tx_commit;
+    step.counters = std::make_shared<debros_counters>(); // a replay may change them
     step.changes_schema = tx_.changes_schema;
     return step;
 }
 
-Step Session::after_commit(const Reply &reply)
+Step Session::after_commit(const Step &step, const Reply &reply)
 {
     if (reply.error.code == DEBROS_ESQL) {
         // A deferred foreign key. SQLite's transaction would still be open, so the next
@@ -255,7 +249,7 @@ Step Session::after_commit(const Reply &reply)
         expects_rollback_ = true;
         return roll_back(); // the library may not have seen the commit
     }
-    if (reply.changes.empty()) {
+    if (take_counters(step) || reply.changes.empty()) {
         state_.counters.knows_id &= !tx_.hides_id;
     } else if (tx_.earlier.inserts) {
         state_.counters.note_id(reply.changes[0].last_insert_id);
@@ -360,7 +354,7 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
     step.settings_ = state_.settings;
     Counters counters = state_.counters;
     if (tx_.earlier.writes) {
-        counters.total_changes = tx_.total_changes_before;
+        counters.total_changes = tx_.before.total_changes;
     }
     Earlier earlier = tx_.earlier;
     // An INSERT that has written no row does not replace an unknown id.
@@ -400,9 +394,43 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
     return step;
 }
 
-Step Session::run_alone(std::vector<SharedText> texts, bool is_script) const
+void Session::mark_counters(Step &step, bool is_autocommit) const
 {
-    Step step = call_with(std::move(texts), is_script);
+    auto first = std::find_if(step.texts.begin(), step.texts.end(),
+                              [](const SharedText &text) { return needs_mark(*text); });
+    if (first == step.texts.end()) {
+        return;
+    }
+    auto i = static_cast<std::size_t>(first - step.texts.begin());
+    if (step.texts.size() == 1 && step.repeated_sql.empty()) {
+        step.repeated_sql = step.sql(0);
+    }
+    std::string mark = mark_of(in_transaction() ? tx_.before : state_.counters,
+                               is_autocommit, options_.shows_last_id);
+    step.rewritten_.resize(std::max(step.rewritten_.size(), i + 1));
+    step.rewritten_[i] = with_mark(step.sql(i), mark);
+    step.counters = std::make_shared<debros_counters>();
+}
+
+// False: the leader has not sent them.
+bool Session::take_counters(const Step &step)
+{
+    unsigned flags = step.counters ? step.counters->flags : 0;
+    state_.counters.knows_total &= (flags & DEBROS_COUNTERS_LOST) == 0;
+    if ((flags & DEBROS_COUNTERS_KNOWN) == 0) {
+        return false;
+    }
+    if (step.action != Action::exec) {
+        state_.counters = tx_.before;
+        tx_.hides_id = false;
+    }
+    state_.counters.add(*step.counters);
+    return true;
+}
+
+Step Session::run_alone(std::vector<SharedText> texts, Form form) const
+{
+    Step step = call_with(std::move(texts), form == Form::script);
     if (step.error) {
         return step;
     }
@@ -412,6 +440,7 @@ Step Session::run_alone(std::vector<SharedText> texts, bool is_script) const
         return step;
     }
     step.action = Action::exec;
+    mark_counters(step, form == Form::statement);
     if (first.verb != "VACUUM") {
         add_settings(step, default_settings, settings_for(step.texts));
     }
@@ -448,6 +477,7 @@ Step Session::run_inside(std::vector<SharedText> texts, unsigned flags)
     }
     step.action = Action::tx_run;
     step.flags = flags;
+    mark_counters(step, false);
     step.settings_ = tx_.sent_settings;
     step.n_savepoints_ = tx_.n_sent_savepoints;
     if (has_any(step.texts, &Text::writes)) {
@@ -489,6 +519,7 @@ Step Session::after_inside(const Step &step, const Reply &reply)
 void Session::note_changes(const Step &step, const Reply &reply)
 {
     bool is_inside = step.action == Action::tx_run;
+    bool is_told = take_counters(step);
     std::size_t n = reply.error ? failed_text(step, reply) : reply.changes.size();
     // As in SQLite, a write that breaks a constraint has run, and has changed no row.
     n -= n > 0 && reply.error && !breaks_constraint(reply.error) ? 1 : 0;
@@ -497,7 +528,11 @@ void Session::note_changes(const Step &step, const Reply &reply)
         if (is_inside) {
             tx_.temp_tables.note(text, state_.lost_tables, tx_.savepoints.size());
         }
-        if (!text.changes_rows()) {
+        if (is_inside && text.changes_rows()) {
+            tx_.earlier.note(text);
+            tx_.is_implicit = false;
+        }
+        if (is_told || !text.changes_rows()) {
             continue;
         }
         Change change = reply.error ? Change() : reply.changes[i];
@@ -508,8 +543,6 @@ void Session::note_changes(const Step &step, const Reply &reply)
                                                change.rows_affected > 0;
             tx_.hides_id |= is_hidden && text.may_insert();
             tx_.hides_id &= change.last_insert_id == 0;
-            tx_.earlier.note(text);
-            tx_.is_implicit = false;
         }
     }
 }
@@ -593,7 +626,8 @@ Step Session::run(const SharedText &text, unsigned flags)
         drop_lost(*text);
         return {};
     }
-    return in_transaction() ? run_inside({text}, flags) : run_alone({text}, false);
+    return in_transaction() ? run_inside({text}, flags)
+                            : run_alone({text}, Form::statement);
 }
 
 // Why these statements cannot run in one call.
@@ -629,7 +663,7 @@ Step Session::run_together(std::vector<SharedText> texts)
     Step step =
         in_transaction() ? refuse(sql_error(nested_begin), 0) : refusal_of(texts, false);
     if (!step.error && !texts.empty()) {
-        step = run_alone(std::move(texts), false);
+        step = run_alone(std::move(texts), Form::batch);
         step.is_together_ = true;
     }
     return step;
@@ -643,7 +677,7 @@ Step Session::run_script(std::vector<SharedText> texts, unsigned flags)
     Step step = tx_.abort ? refuse(aborted(tx_.abort)) : refusal_of(texts, true);
     if (!step.error && !texts.empty()) {
         step = in_transaction() ? run_inside(std::move(texts), flags)
-                                : run_alone(std::move(texts), true);
+                                : run_alone(std::move(texts), Form::script);
         step.is_together_ = true;
     }
     return step;
@@ -672,7 +706,7 @@ Step Session::next(const Step &step, const Reply &reply)
     } else if (in_transaction()) { // else roll_back() has not waited for this call
         after = step.is_begin_                  ? after_begin(step, reply)
                 : step.action == Action::tx_run ? after_inside(step, reply)
-                                                : after_commit(reply);
+                                                : after_commit(step, reply);
     }
     if (reply.error) {
         after.error = reply.error;

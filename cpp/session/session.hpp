@@ -17,6 +17,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ struct Options {
     bool begin_takes_lease = false;
     // A savepoint goes to the leader at once. Otherwise it goes with the next write.
     bool savepoint_takes_lease = false;
+    // The result of a write that inserts no row has the id of the last one, not 0.
+    bool shows_last_id = false;
     std::size_t max_savepoints = 1000000; // that are open
     std::size_t max_savepoint_name = 65535;
 };
@@ -84,6 +87,8 @@ class Step
     bool changes_schema = false; // so it may take long
     const std::string &sql(std::size_t i) const;
     std::string repeated_sql; // not empty: it replaces sql(0) after the first time
+    // Not null: it gets debros_sql_counters() of the call, before next().
+    std::shared_ptr<debros_counters> counters;
 
     // ---- The end
     Error error;
@@ -171,13 +176,15 @@ class Session
     {
         return state_;
     }
-    // Whether a new session with the same counters would behave differently.
+    // Whether a new session with the same counters and lost tables would behave differently.
     bool has_state() const;
     bool is_on(Setting setting) const;
     // Whether it is a COMMIT, or a RELEASE that works like one.
     bool commits(const Text &text) const;
 
   private:
+    enum class Form { statement, batch, script };
+
     Error refusal_of(const Text &text) const;
     Step refusal_of(const std::vector<SharedText> &texts, bool is_script) const;
     unsigned settings_for(const std::vector<SharedText> &texts) const;
@@ -185,7 +192,8 @@ class Session
     void set(const Text &text);
     void drop_lost(const Text &text);
     Step call_with(std::vector<SharedText> texts, bool is_script) const;
-    Step run_alone(std::vector<SharedText> texts, bool is_script) const;
+    void mark_counters(Step &step, bool is_autocommit) const;
+    Step run_alone(std::vector<SharedText> texts, Form form) const;
     Step run_inside(std::vector<SharedText> texts, unsigned flags);
     Step call_inside() const;
     void add_savepoints(Step &step) const;
@@ -193,11 +201,12 @@ class Session
     bool names_transaction(const Text &text) const;
     Step end_savepoint(const Text &text);
     void forget_transaction();
+    bool take_counters(const Step &step);
     void note_changes(const Step &step, const Reply &reply);
     void after_alone(const Step &step, const Reply &reply);
     Step after_begin(const Step &step, const Reply &reply);
     Step after_inside(const Step &step, const Reply &reply);
-    Step after_commit(const Reply &reply);
+    Step after_commit(const Step &step, const Reply &reply);
 
     Options options_;
     State state_;
@@ -221,7 +230,7 @@ class Session
         TempTables temp_tables;
         Earlier earlier;
         bool hides_id = false; // only the leader knows the id of the last row
-        std::int64_t total_changes_before = 0;
+        Counters before;
     } tx_;
 };
 

@@ -1,5 +1,7 @@
 #include "session/tokens.hpp"
 
+#include <debros.h>
+
 #include <algorithm>
 
 namespace session
@@ -38,6 +40,16 @@ size_t comment_length(std::string_view sql)
 }
 
 } // namespace
+
+std::string with_mark(std::string sql, std::string_view mark)
+{
+    std::size_t at = 0;
+    for (auto first : {std::string_view(DEBROS_STRICT_NAMES), like_mark}) {
+        at += sql.compare(at, first.size(), first) == 0 ? first.size() : 0;
+    }
+    sql.insert(at, mark);
+    return sql;
+}
 
 SqlToken next_token(std::string_view sql)
 {

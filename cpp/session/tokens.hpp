@@ -11,6 +11,9 @@ namespace session
 // A statement that begins with it, after DEBROS_STRICT_NAMES, has a case-sensitive LIKE.
 constexpr std::string_view like_mark = "/*case_sensitive_like*/";
 
+// Puts a comment before a statement, but behind these two.
+std::string with_mark(std::string sql, std::string_view mark);
+
 struct SqlToken {
     enum Kind {
         end,

@@ -12,7 +12,7 @@ namespace gateway::hrana
 BatchRun::BatchRun(Exchange &exchange, std::shared_ptr<Stream> stream, Plan plan)
     : exchange_(exchange), stream_(std::move(stream)), plan_(std::move(plan))
 {
-    stream_->session->begin_request(plan_.writes);
+    stream_->session->begin_request(plan_.writes || !plan_.closes);
 }
 
 void BatchRun::start_batch(std::size_t request)
@@ -58,7 +58,8 @@ Error BatchRun::check_begin(const sql::Text &text, std::string_view rest)
 void BatchRun::succeed(const debros_result &result)
 {
     const sql::Text &text = *statement().text;
-    if (text.changes_rows() && result.last_insert_id != 0) {
+    bool is_exact = stream_->session->has_exact_ids() && result.rows_affected > 0;
+    if (text.changes_rows() && (is_exact || result.last_insert_id != 0)) {
         last_insert_id_ = result.last_insert_id;
     }
     bool has_id = last_insert_id_ != 0 || text.verb == "INSERT" || text.verb == "REPLACE";
@@ -87,7 +88,7 @@ void BatchRun::skip()
 
 void BatchRun::note_call()
 {
-    last_insert_id_ = stream_->session->counters().last_insert_id;
+    last_insert_id_ = stream_->session->state().counters.last_insert_id;
     called_at_ = Clock::now();
 }
 

@@ -105,7 +105,7 @@ class Cursor final : public BatchRun
             return streams_->put(std::move(stream_));
         }
         if (!stream_->has_state() && !plan_.may_leave_state) {
-            return stateless_baton(stream_->session->counters());
+            return stateless_baton(stream_->session->state());
         }
         promised_ = streams_->promise();
         return promised_;
@@ -177,7 +177,7 @@ class Cursor final : public BatchRun
         }
         streamed_ = {statement().text->sql.c_str(), statement().values.data(),
                      statement().values.size()};
-        last_id_ = stream_->session->counters().last_insert_id;
+        last_id_ = stream_->session->state().counters.last_insert_id;
         debros_stream req{};
         req.ns = exchange_.ns().c_str();
         req.statement = &streamed_;

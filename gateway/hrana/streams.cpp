@@ -40,8 +40,8 @@ Usage::Amount node_limit(const Usage::Amount &of_key)
 
 } // namespace
 
-Stream::Stream(const Exchange &exchange, sql::Counters counters)
-    : session(std::make_shared<sql::Session>(exchange, sql::Options(), counters))
+Stream::Stream(const Exchange &exchange, sql::State state)
+    : session(std::make_shared<sql::Session>(exchange, sql::Options(), std::move(state)))
 {
 }
 
@@ -124,8 +124,8 @@ void Streams::warn_of_rollback(const Stream &stream, const char *why)
 std::shared_ptr<Stream> Streams::find(const Exchange &exchange,
                                       std::string_view baton) const
 {
-    if (std::optional<sql::Counters> counters = counters_of(baton)) {
-        return std::make_shared<Stream>(exchange, *counters);
+    if (std::optional<sql::State> state = state_of(baton)) {
+        return std::make_shared<Stream>(exchange, std::move(*state));
     }
     auto found = waiting_.find(std::string(baton));
     if (found != waiting_.end()) {
@@ -159,7 +159,7 @@ void Streams::forget(std::string_view baton)
 std::string Streams::put(std::shared_ptr<Stream> stream)
 {
     if (!stream->has_state()) {
-        return stateless_baton(stream->session->counters());
+        return stateless_baton(stream->session->state());
     }
     std::string baton = random_baton(debros_node_peer_id(context_.node));
     put_as(baton, std::move(stream));

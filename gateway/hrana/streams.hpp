@@ -40,14 +40,15 @@ struct Usage {
 class Stream
 {
   public:
-    Stream(const Exchange &exchange, sql::Counters counters);
+    Stream(const Exchange &exchange, sql::State state);
     ~Stream();
     Stream(const Stream &) = delete;
     Stream &operator=(const Stream &) = delete;
 
     bool has_state() const
     {
-        return session->has_state() || !stored.is_empty();
+        return session->has_state() || !stored.is_empty() ||
+               !fits_baton(session->state());
     }
     // From now on it counts, with so much stored SQL. Throws Refusal at a limit.
     void reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_bytes);

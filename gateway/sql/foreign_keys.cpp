@@ -47,13 +47,13 @@ const char *ForeignKeys::remember(bool is_on)
                          : "/*debros:remember*/PRAGMA foreign_keys = OFF";
 }
 
-Error ForeignKeys::error_of_off(Error error, bool request_writes) const
+Error ForeignKeys::error_of_off(Error error, bool can_use_off) const
 {
     bool cannot_drop = error.reason == DEBROS_REASON_MISSING_ROLE ||
                        error.reason == DEBROS_REASON_READ_ONLY;
     // A leader of an earlier version, or a full disk, must not stop a whole migration.
     bool is_refused = error.code == DEBROS_EACCES || error.code == DEBROS_ENOSPC;
-    if (!error || (cannot_drop && !is_of_rqlite_) || (is_refused && request_writes)) {
+    if (!error || (cannot_drop && !is_of_rqlite_) || (is_refused && can_use_off)) {
         return {};
     }
     error.message = "PRAGMA foreign_keys = OFF would have no effect on later requests: " +
@@ -73,13 +73,8 @@ std::string ForeignKeys::marked(const session::Step &step) const
     if (!is_of_rqlite_ || std::none_of(step.texts.begin(), step.texts.end(), writes)) {
         return {};
     }
-    std::string sql = step.sql(0);
-    std::size_t at = 0;
-    for (auto first : {std::string_view(DEBROS_STRICT_NAMES), session::like_mark}) {
-        at += sql.compare(at, first.size(), first) == 0 ? first.size() : 0;
-    }
-    sql.insert(at, has_said_on_ ? "/*debros:rqlite_on*/" : "/*debros:rqlite*/");
-    return sql;
+    return session::with_mark(step.sql(0), has_said_on_ ? "/*debros:rqlite_on*/"
+                                                        : "/*debros:rqlite*/");
 }
 
 } // namespace gateway::sql

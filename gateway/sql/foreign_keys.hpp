@@ -30,7 +30,7 @@ class ForeignKeys
     // The statement that makes it remember a value.
     const char *remember(bool is_on);
     // What the client is told if that has failed for OFF.
-    Error error_of_off(Error error, bool request_writes) const;
+    Error error_of_off(Error error, bool can_use_off) const;
     // The query for the setting. Null: the session knows it.
     const char *question() const;
     // What to send for the first text of a call. Empty: the text itself.

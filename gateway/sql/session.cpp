@@ -20,6 +20,7 @@ session::Options machine_options(const Options &options)
     session::Options own;
     own.only_reads = options.only_reads;
     own.begin_takes_lease = true;
+    own.shows_last_id = !options.is_of_rqlite;
     own.max_savepoints = max_savepoints;
     own.max_savepoint_name = max_savepoint_name;
     return own;
@@ -75,9 +76,9 @@ void send_rollback(debros_node *node, debros_tx tx)
 
 } // namespace
 
-Session::Session(const Exchange &exchange, Options options, Counters counters)
+Session::Session(const Exchange &exchange, Options options, State state)
     : caller_(exchange.caller()), ns_(exchange.ns()), options_(options),
-      machine_(machine_options(options), {counters})
+      machine_(machine_options(options), std::move(state))
 {
 }
 
@@ -186,6 +187,10 @@ void Session::take(Exchange &exchange, const debros_sql &sent, Error error,
         reply.changes.push_back(
             {sent.results[i].last_insert_id, sent.results[i].rows_affected});
     }
+    if (step.counters) {
+        debros_sql_counters(caller_->node(), &sent, step.counters.get());
+        has_exact_ids_ = (step.counters->flags & DEBROS_COUNTERS_KNOWN) != 0;
+    }
     Step next = machine_.next(step, reply);
     if (next.action != Action::done) {
         drive(exchange, std::move(next), nullptr, done);
@@ -224,7 +229,7 @@ void Session::remember(Exchange &exchange, bool is_on, Done done)
                  // If an ON is lost, rows only stay.
                  Error error =
                      is_on ? Error()
-                           : foreign_keys_.error_of_off(outcome.error, request_writes_);
+                           : foreign_keys_.error_of_off(outcome.error, can_use_off_);
                  done(error ? Outcome{error, nullptr, 0, 1} : Outcome{{}, &no_rows, 1});
              });
 }

@@ -29,7 +29,7 @@ struct Options {
     bool is_of_rqlite = false; // see foreign_keys.hpp
 };
 
-using Counters = session::Counters;
+using State = session::State;
 
 // It is valid until the function that gets it returns.
 struct Outcome {
@@ -50,8 +50,7 @@ class Session : public std::enable_shared_from_this<Session>
     using Done = std::function<void(const Outcome &)>;
 
     // It has the caller and the namespace of this exchange.
-    explicit Session(const Exchange &exchange, Options options = {},
-                     Counters counters = {});
+    explicit Session(const Exchange &exchange, Options options = {}, State state = {});
     ~Session(); // rolls back
     Session(const Session &) = delete;
     Session &operator=(const Session &) = delete;
@@ -68,11 +67,11 @@ class Session : public std::enable_shared_from_this<Session>
     void describe(Exchange &exchange, const SharedText &text, Done done);
     // Ends the transaction, if there is one. No call may be running.
     void roll_back();
-    // Call it for each request of Hrana. If the request writes, it needs no other stream
-    // to use its PRAGMA foreign_keys = OFF.
-    void begin_request(bool writes)
+    // Call it for each request of Hrana. If the request writes, or leaves its stream open,
+    // this session can use its PRAGMA foreign_keys = OFF.
+    void begin_request(bool can_use_off)
     {
-        request_writes_ = writes;
+        can_use_off_ = can_use_off;
     }
     // Whether close() has work to do.
     bool must_close() const
@@ -91,7 +90,7 @@ class Session : public std::enable_shared_from_this<Session>
     {
         return machine_.is_aborted();
     }
-    // Whether a new session with the same counters would behave differently.
+    // Whether a new session with the same counters and lost tables would behave differently.
     bool has_state() const
     {
         return machine_.has_state();
@@ -102,9 +101,14 @@ class Session : public std::enable_shared_from_this<Session>
     }
     // Whether debros_sql_stream() gives the same rows as run(), unless it writes.
     bool can_stream(const Text &text) const;
-    const Counters &counters() const
+    const State &state() const
     {
-        return machine_.state().counters;
+        return machine_.state();
+    }
+    // Whether the id 0 in the last results is a real one, if they have changed rows.
+    bool has_exact_ids() const
+    {
+        return has_exact_ids_;
     }
     const std::shared_ptr<Caller> &caller() const
     {
@@ -133,7 +137,8 @@ class Session : public std::enable_shared_from_this<Session>
     Options options_;
     session::Session machine_;
     ForeignKeys foreign_keys_{options_.is_of_rqlite};
-    bool request_writes_ = false;
+    bool can_use_off_ = false;
+    bool has_exact_ids_ = false;
     debros_tx tx_ = 0;
     std::string marked_;                 // the first text of the running call
     session::Step step_;                 // of the running call,

@@ -72,7 +72,7 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------- */
 
-#define DEBROS_VERSION "0.9.4"
+#define DEBROS_VERSION "0.9.5"
 
 /* The version of the linked library, a static string. */
 DEBROS_API const char *debros_version(void);
@@ -760,6 +760,28 @@ DEBROS_API int debros_sql_describe(debros_node *node, debros_sql *req, debros_sq
 /* The text of the error of an SQL request without the number of the statement before it,
  * so SQLite's own text for ESQL. It is a part of `base.detail`, or "". */
 DEBROS_API const char *debros_sql_message(const debros_req *req);
+
+enum debros_counters_flag {
+    DEBROS_COUNTERS_KNOWN = 1,   /* the leader has sent them */
+    DEBROS_COUNTERS_ID = 2,      /* the transaction has set `last_insert_id`, */
+    DEBROS_COUNTERS_CHANGES = 4, /* and `changes` */
+    DEBROS_COUNTERS_LOST = 8     /* the write has run, but its first answer was lost */
+};
+
+/* What a transaction has done so far to last_insert_rowid(), changes() and
+ * total_changes(). As in SQLite, statements that have failed count too. */
+typedef struct debros_counters {
+    unsigned flags;
+    int64_t last_insert_id;
+    int64_t changes;
+    int64_t total_changes; /* what it has added */
+} debros_counters;
+
+/* For a driver that acts as one SQLite connection. Call it while the results or the
+ * error of `req` are valid. The leader sends them only if a statement has asked for
+ * them: see "Counters" in docs/internals/protocols.md. */
+DEBROS_API void debros_sql_counters(debros_node *node, const debros_sql *req,
+                                    debros_counters *out);
 
 /* ---- Interactive transactions ------------------------------------------------------ */
 

@@ -44,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (auto decode : {decode_pipeline, decode_cursor}) {
         try {
             gateway::Json body = parse_body({reinterpret_cast<const char *>(data), size});
-            (void)counters_of(baton_of(body.get()));
+            (void)state_of(baton_of(body.get()));
             check_plan(decode(body.get(), {}));
         } catch (const gateway::Refusal &) {
             continue;

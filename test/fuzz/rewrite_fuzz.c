@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "db/catalog.h"
 #include "db/column_names.h"
+#include "db/counters.h"
 #include "db/like.h"
 #include "db/orphans.h"
 #include "fuzz.h"
@@ -53,6 +54,17 @@ static void name_columns(const char *text)
     dbr_buf_finish(&rewrite.text);
 }
 
+static void read_counters(const char *text)
+{
+    struct dbr_rewrite rewrite;
+    struct dbr_counters_mark mark;
+    struct dbr_counters_place place = dbr_counters_find(text);
+    dbr_assert(text + place.at + place.len <= dbr_sql_token(text).at);
+    dbr_assert(!dbr_counters_decode(&mark, text) || mark.values[DBR_COUNTER_TOTAL] >= 0);
+    dbr_assert(dbr_counters_rewrite(&rewrite, &text) == SQLITE_OK);
+    dbr_buf_finish(&rewrite.text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = dbr_calloc(1, size + 1);
@@ -63,6 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mark_and_rewrite(text);
     hide_tables(text);
     name_columns(text);
+    read_counters(text);
     dbr_free(text);
     return 0;
 }

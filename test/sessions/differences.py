@@ -11,6 +11,7 @@ SETTING = r"PRAGMA \S*(foreign_keys|legacy_alter_table|case_sensitive_like)"
 COPIES = (
     "SELECT count(*) FROM sqlite_schema WHERE name IN ('__new_parent', '_alembic_tmp_parent')"
 )
+NO_NEW_ROWID = ".*(INTO tag|DO UPDATE)"
 BY_HTTP = ("hrana", "hrana-batches", "rqlite")
 
 
@@ -43,46 +44,9 @@ class Choices:
         return bool(self.path)
 
 
-class Counters:
-    """They are exact after each INSERT, UPDATE and DELETE that succeeds."""
-
-    def __init__(self, plain: Plain, choices: Choices) -> None:
-        self.plain, self.choices = plain, choices
-        self.ids, self.changes = [0], [0]  # the right values
-        self.id_before = 0
-        self.all_ids: list[int] = []
-        self.direct_changes = 0  # not by triggers and foreign keys
-
-    def prepare(self, sql: str) -> None:
-        if matches(".*last_insert_rowid", sql):
-            self.plain.last_id = self.choices.one_of(*self.ids)
-        if matches(r".*\bchanges\(", sql):
-            n = self.choices.one_of(*self.changes)
-            self.plain.db.create_function("changes", 0, lambda: n)
-        self.id_before = self.plain.last_id
-
-    def note(self, got: Step, wanted: Step) -> None:
-        counts = matches(CHANGES_ROWS, got.sql) and not wanted.error and not got.is_undone
-        last_id, changes = self.plain.last_id, self.plain.changes
-        self.all_ids.append(last_id)
-        if counts and last_id not in {0, self.id_before}:
-            self.ids = [last_id]
-        else:
-            self.ids += self.all_ids if last_id == 0 else [last_id]
-            wanted.last_id = got.last_id if got.last_id in [0, *self.ids] else wanted.last_id
-        self.changes = [changes] if counts else [*self.changes, changes]
-        if wanted.error and matches(CHANGES_ROWS, got.sql):
-            self.changes.append(0)
-        self.direct_changes += changes if counts else 0
-        if "total_changes" in got.sql and got.rows:
-            most = self.plain.db.total_changes
-            wanted.rows = [[min(max(got.rows[0][0], self.direct_changes), most)]]
-
-
 class Differences:
     def __init__(self, entrance: str, plain: Plain, choices: Choices) -> None:
         self.entrance, self.plain, self.db, self.choices = entrance, plain, plain.db, choices
-        self.counters = Counters(plain, choices)
         self.has_keys = True  # outside transactions
         self.has_said_off = False  # inside one
         self.is_protected = False  # this one has said OFF
@@ -129,14 +93,7 @@ class Differences:
             self.db.execute(f"CREATE INDEX IF NOT EXISTS temp.ended_{name} ON {name}(n)")
 
     def forget_temp_table(self, sql: str) -> None:
-        if (
-            matches(".*(scratch|tag)", sql)
-            and (name := ended_table(self.db, sql))
-            and (
-                matches("CREATE TEMP", sql)
-                or (self.entrance.startswith("hrana") and self.choices.one_of(False, True))
-            )
-        ):
+        if matches("CREATE TEMP", sql) and (name := ended_table(self.db, sql)):
             self.db.execute(f"DROP TABLE temp.{name}")
 
     def run(self, got: Step) -> Step:
@@ -144,16 +101,17 @@ class Differences:
         sql, was_open = got.sql, self.db.in_transaction
         if switch := re.match(SWITCH, sql, re.IGNORECASE):
             self.switch_keys(switch[1] in {"ON", "1", "true", "yes"})
-        if not was_open and self.entrance != "sqlalchemy":
-            sql = sql.replace(" OR FAIL", " OR ABORT")
         defers = not was_open and self.plain.value("PRAGMA defer_foreign_keys")
         self.forget_temp_table(sql)
-        self.counters.prepare(sql)
+        id_before = self.plain.last_id
         if matches("DROP TABLE (parent|former)", sql) and self.keeps_child_rows():
             wanted = self.run_without_keys(sql)
         else:
             wanted = self.plain.run(sql)
-        self.counters.note(got, wanted)
+        if sql == "VACUUM":  # it inserts the triggers into its copy of the schema
+            self.plain.last_id = id_before
+        if got.last_id == 0 and matches(NO_NEW_ROWID, sql) and wanted.last_id == id_before:
+            wanted.last_id = id_before if self.entrance.startswith("hrana") else 0
         is_read = wanted.error or matches("SELECT|PRAGMA (?!.*defer)", sql)
         if defers and is_read and not self.db.in_transaction:
             self.db.execute(f"PRAGMA defer_foreign_keys = {self.choices.one_of(1, 0)}")

@@ -12,7 +12,13 @@ TRIGGERS = (
     "gone AFTER DELETE ON child BEGIN INSERT INTO log(v) VALUES (old.id); END",
     "veto BEFORE UPDATE ON child WHEN new.id = 2 BEGIN SELECT RAISE(ABORT, 'veto'); END",
     "undo BEFORE DELETE ON tag BEGIN SELECT RAISE(ROLLBACK, 'undo'); END",
+    "half AFTER UPDATE ON child WHEN new.id = 2 BEGIN SELECT RAISE(FAIL, 'half'); END",
+    "late AFTER UPDATE ON log BEGIN INSERT INTO log(v) VALUES (last_insert_rowid()); END",
+    "counts BEFORE INSERT ON tag BEGIN INSERT INTO log(v) VALUES (changes()); "
+    "DELETE FROM log WHERE id < 1; "
+    "INSERT INTO log(v) VALUES (changes()), (total_changes()); END",
 )
+CALLS = ("last_insert_rowid()", "LAST_INSERT_ROWID( )", "changes()", "total_changes()")
 ON, OFF = ("ON", "1", "true", "yes"), ("OFF", "0", "false", "no")
 Part = Callable[[], list[str]]
 
@@ -114,10 +120,11 @@ class Generator:
         return [sql]
 
     def counters(self) -> list[str]:
-        call = self.pick("last_insert_rowid()", "LAST_INSERT_ROWID( )", "changes()")
+        call = self.pick(*CALLS)
         sql = self.pick(
             f"SELECT {call}",
             "SELECT last_insert_rowid() AS id, changes() AS n, 'changes()' AS word",
+            "SELECT last_insert_rowid(), changes(), total_changes()",
             f"SELECT name FROM parent WHERE id = {call}",
             f"INSERT INTO log(v) VALUES ({call})",
             f"INSERT INTO log(v) VALUES ({call}), ({call})",
@@ -125,7 +132,7 @@ class Generator:
             "INSERT INTO child(p) VALUES (last_insert_rowid())",
             f"UPDATE log SET v = {call} WHERE id = 100",
         )
-        return ["SELECT total_changes() AS n" if self.chance(0.05) else sql]
+        return [sql]
 
     def read(self) -> list[str]:
         sql = self.pick(

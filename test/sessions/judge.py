@@ -7,8 +7,8 @@ from contextlib import closing
 
 from differences import COPIES, Choices, Differences
 from plain import Plain, state_of
-from refusals import ORPHAN, ROLLED_BACK, Refusals
-from steps import CHANGES_ROWS, Rows, Step, control_of, matches
+from refusals import ROLLED_BACK, Refusals
+from steps import Rows, Step, control_of, matches
 
 MAX_TRIES = 500
 
@@ -52,8 +52,6 @@ class Judge:
         words = self.refusals.words_of(step)
         if words == ROLLED_BACK and control_of(step.sql) == "commit":
             self.sqlite.run(Step("ROLLBACK"))
-        if words == ORPHAN and matches(CHANGES_ROWS, step.sql):
-            self.sqlite.counters.changes.append(0)
         if words:
             self.tally[f"refused: {words}"] += 1
         return bool(words)
@@ -79,7 +77,6 @@ class Judge:
             return
         if step.is_undone and step.error and not wanted.error:  # a batch fails as a whole
             self.take_steps([Step("COMMIT", error=step.error, code=step.code)])
-            self.sqlite.counters.changes.append(0)
         elif field := difference(step, wanted):
             raise MismatchError(field, step.sql, getattr(step, field), getattr(wanted, field))
         else:

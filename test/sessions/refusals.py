@@ -8,11 +8,10 @@ from pathlib import Path
 
 from differences import ended_table
 from plain import Plain
-from steps import DRIVERS, Step, control_of, matches
+from steps import DRIVERS, Step, matches
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs/use/connections.md").read_text()
 LISTED = re.findall(r"^\|.*\| `([^`]*)` \|.*\|$", PAGE, re.MULTILINE)
-HIDE_IDS = ("pipe", "terminal", "sqlalchemy", "knex", "drizzle", "prisma")
 COMMITS = "COMMIT|END|RELEASE"
 ORPHAN, ROLLED_BACK = "refers to a row", "the transaction was rolled back"
 
@@ -25,7 +24,6 @@ class Refusals:
     def __init__(self, entrance: str, plain: Plain) -> None:
         self.entrance, self.db = entrance, plain.db
         self.has_failed = False  # the transaction, and the program has not ended it
-        self.has_rolled_back = False
         self.is_held_back = False  # the shell sends it together with earlier writes
         self.reasons: dict[str, Callable[[str], bool]] = {
             ROLLED_BACK: lambda _: self.has_failed,
@@ -36,7 +34,7 @@ class Refusals:
             "TEMP is not allowed": self.is_lasting_temp,
             "ends with its transaction": lambda sql: bool(ended_table(self.db, sql)),
             "is not allowed": self.is_forbidden,
-            "last_insert_rowid() is not known": lambda _: self.has_rolled_back,
+            "is not known": lambda _: False,  # no answer is lost here
             "in the same request": lambda _: False,  # no statements of a script overlap
         }
         assert sorted(self.reasons) == sorted(LISTED), LISTED
@@ -74,6 +72,3 @@ class Refusals:
             self.has_failed = True
         elif not step.error:
             self.has_failed = False
-        has_ended = self.has_failed or (was_open and not self.db.in_transaction)
-        if has_ended and self.entrance in HIDE_IDS:
-            self.has_rolled_back |= bool(step.error) or control_of(step.sql) == "rollback"

@@ -126,12 +126,14 @@ class Link {
     return this.#underWay < (queue === this.#queue ? this.#mostUnderWay : this.#mostWithFirst);
   }
 
-  #send(method, args, { signal, timeout = 0, txEntry } = {}, read, queue) {
+  #send(method, args, { signal, timeout = 0, txEntry, onCounters } = {}, read, queue) {
     signal?.throwIfAborted();
     return new Promise((resolve, reject) => {
       const scope = scopeOf(txEntry ?? args[0]);
-      const request =
-        { method, args, timeout, scope, read, queue, signal, resolve, reject, abort: undefined };
+      const request = {
+        method, args, timeout, scope, read, queue, signal, onCounters, resolve, reject,
+        abort: undefined,
+      };
       // After stop the library refuses requests.
       if ((queue.size === 0 && this.#hasRoom(queue)) || this.#isStopping) {
         this.#begin(request);
@@ -142,17 +144,23 @@ class Link {
   }
 
   #begin(request) {
-    const { method, args, timeout, scope, signal, reject } = request;
+    const { method, args, timeout, scope, signal, onCounters, reject } = request;
     let number;
     try {
       if (scope) {
         this.#native.setScope(...scope.args);
+      }
+      if (onCounters) {
+        this.#native.wantCounters(true);
       }
       number = this.#native[method](timeout === Infinity ? NO_DEADLINE : timeout, ...args);
     } catch (error) {
       reject(fromNative(error));
       return;
     } finally {
+      if (onCounters) {
+        this.#native.wantCounters(false);
+      }
       if (scope) {
         this.#native.setScope(...NO_SCOPE.args);
       }
@@ -382,7 +390,8 @@ class Link {
   }
 
   #finish(number, status, answer) {
-    const { resolve, reject, read, scope, signal, abort } = this.#waiting[number];
+    const { resolve, reject, read, scope, signal, onCounters, abort } = this.#waiting[number];
+    onCounters?.(this.#native.takeCounters(number));
     if (scope) {
       scopeAnswered(scope);
     }

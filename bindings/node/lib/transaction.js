@@ -184,7 +184,8 @@ class Transaction {
       if (before) {
         await before;
       }
-      return await this.#request(method, kept, { signal, timeout, txEntry: this.#entry });
+      return await this.#request(method, kept,
+        { signal, timeout, txEntry: this.#entry, onCounters: options?.onCounters });
     } catch (error) {
       this.#hasConflict ||= error?.code === 'ECONFLICT';
       throw error;

@@ -253,6 +253,19 @@ class Connection
     {
         return begin(debros::TxRef(node().handle(), tx).rollback(), ms);
     }
+    // Whether the next calls keep their debros_counters, for take_counters().
+    void want_counters(bool is_wanted)
+    {
+        wants_counters_ = is_wanted;
+    }
+    // Their four fields, after the answer.
+    Napi::Value take_counters(std::uint32_t request, napi_env env)
+    {
+        auto kept = counters_.extract(request);
+        debros_counters c = kept ? *kept.mapped() : debros_counters{};
+        return js::to_js(env, std::vector<std::int64_t>{c.flags, c.last_insert_id,
+                                                        c.changes, c.total_changes});
+    }
     // The debros_tx_scope of the next calls.
     void set_scope(std::uint32_t pause, std::uint64_t a, std::uint64_t b, std::uint64_t c,
                    std::uint64_t d)
@@ -740,9 +753,11 @@ class Connection
     std::uint32_t begin(debros::Operation<T> operation, std::uint32_t ms)
     {
         std::uint32_t request = take_number();
+        auto counters = wants_counters_ ? std::make_shared<debros_counters>() : nullptr;
         is_beginning_ = true; // an answer at this time is a refusal
         debros::Canceler canceler = std::move(operation)
                                         .timeout(std::chrono::milliseconds(ms))
+                                        .counters(counters)
                                         .then([this, request](debros::Result<T> result) {
                                             finish<As>(request, std::move(result));
                                         });
@@ -750,6 +765,9 @@ class Connection
         if (refusal_) {
             free_.push_back(request);
             throw *std::exchange(refusal_, std::nullopt);
+        }
+        if (counters) {
+            counters_[request] = std::move(counters);
         }
         requests_[request] = std::move(canceler);
         return request;
@@ -830,6 +848,8 @@ class Connection
     std::unordered_map<std::uint64_t, Awaited> awaited_; // by feed
     std::vector<debros::Canceler> requests_;
     std::vector<std::uint32_t> free_;
+    std::unordered_map<std::uint32_t, std::shared_ptr<debros_counters>> counters_;
+    bool wants_counters_ = false;
     std::optional<debros::Error> refusal_;
     bool is_beginning_ = false;
     Napi::Array *told_ = nullptr;

@@ -55,6 +55,7 @@ class Session
             state.counters.changes = own.counters.changes;
             state.counters.mixes_changes =
                 writes_.end(shared.writes_) || own.counters.mixes_changes;
+            state.counters.knows_total &= own.counters.knows_total;
             state.counters.total_changes +=
                 own.counters.total_changes - first_.counters.total_changes;
         }
@@ -95,6 +96,13 @@ class Session
         return to_array(session_.roll_back(), env);
     }
 
+    // Of the running call.
+    void set_counters(std::uint32_t flags, std::int64_t id, std::int64_t changes,
+                      std::int64_t total_changes)
+    {
+        step_.counters = std::make_shared<debros_counters>(
+            debros_counters{flags, id, changes, total_changes});
+    }
     // `changes` has the last id and the number of rows of each result.
     Napi::Value succeed(Napi::Value changes, napi_env env)
     {
@@ -142,19 +150,21 @@ class Session
         return options;
     }
 
-    // A call is [action, rolls back, flags, before, texts]; an unchanged text is missing.
+    // A call is [action, rolls back, flags, before, texts, wants counters]; an unchanged
+    // text is missing.
     // The end is [0, rolls back, own error, column, value].
     Napi::Value to_array(session::Step step, Napi::Env env)
     {
         step_ = std::move(step);
-        Napi::Array array = Napi::Array::New(env, 5);
+        Napi::Array array = Napi::Array::New(env, 6);
         array[0U] = static_cast<int>(step_.action);
         array[1U] = step_.rolls_back;
         if (step_.action != session::Action::done) {
             Napi::Array texts = Napi::Array::New(env, step_.texts.size());
             for (std::uint32_t i = 0; i < step_.texts.size(); i++) {
                 inserts_.has_any |= step_.texts[i]->may_insert();
-                writes_.has_any |= step_.texts[i]->changes_rows();
+                writes_.has_any |=
+                    step_.texts[i]->changes_rows() || step_.texts[i]->drops_table;
                 if (&step_.sql(i) != &step_.texts[i]->sql) {
                     texts[i] = step_.sql(i);
                 }
@@ -162,6 +172,7 @@ class Session
             array[2U] = step_.flags;
             array[3U] = js::to_js(env, step_.before);
             array[4U] = texts;
+            array[5U] = step_.counters != nullptr;
         } else if (step_.is_own_error) {
             Napi::Array error = Napi::Array::New(env, 4);
             error[0U] = step_.error.code;

@@ -115,23 +115,25 @@ py::object run_step(Connection &self, const std::string &ns, debros_tx id,
     std::vector<debros::Statement> before(step.before.begin(), step.before.end());
     all.insert(all.begin(), before.begin(), before.end());
     debros::Sql db = self.node()->ns(ns).sql();
-    auto timeout = timeout_from(seconds);
+    auto of_step = [&step, timeout = timeout_from(seconds)](auto operation) {
+        return std::move(operation).timeout(timeout).counters(step.counters);
+    };
     if (step.action == session::Action::tx_begin) {
         return self.run(db.begin(static_cast<debros::TxMode>(step.flags)), id_of);
     }
     if (step.action == session::Action::tx_commit) {
         self.go_first(scope::leave(id));
-        return self.run(tx_of(self, id).commit_result().timeout(timeout), only_of);
+        return self.run(of_step(tx_of(self, id).commit_result()), only_of);
     }
     if (step.action == session::Action::tx_run) {
         self.go_first(scope::enter(id));
         auto wanted = static_cast<debros::InsertId>(step.flags & DEBROS_TX_NO_INSERT_ID);
         auto lease = static_cast<debros::ForUpdate>(step.flags & DEBROS_TX_FOR_UPDATE);
         auto operation = tx_of(self, id).run(std::move(all), wanted, lease);
-        return self.run(std::move(operation).timeout(timeout), last_of);
+        return self.run(of_step(std::move(operation)), last_of);
     }
-    return all.size() == 1 ? self.run(db.run(std::move(all[0])).timeout(timeout), only_of)
-                           : self.run(db.exec(std::move(all)).timeout(timeout), last_of);
+    return all.size() == 1 ? self.run(of_step(db.run(std::move(all[0]))), only_of)
+                           : self.run(of_step(db.exec(std::move(all))), last_of);
 }
 
 bool is_open_tx(const Connection &self, debros_tx id)

@@ -124,6 +124,9 @@ static int check_function(struct dbr_db *db, const char *name, const char *trigg
     static const char *const names[] = {"load_extension", "fts3_tokenizer",
                                         "sqlite_offset", "sqlite_log"};
     static const char *const own[] = {DBR_DB_CLOCK, DBR_DB_LEFT, DBR_DB_CHANGED};
+    if (trigger != NULL && strcasecmp(name, "changes") == 0) {
+        db->schema_reads_changes = true;
+    }
     if (db->kind == DBR_DB_APPLIER && db->feature_level < DBR_FEATURE_ROLES &&
         strcasecmp(name, DBR_DB_CALLER) == 0) {
         return refuse(db, name, DBR_DB_CALLER_TOO_EARLY);

@@ -315,18 +315,28 @@ void dbr_db_clear_cache(struct dbr_db *db)
 
 /* The statement of this very text, or NULL and in *place where to put it: a free place
  * or the least recently used. */
+static bool has_text(const struct dbr_db_cached *cached, const char *text, size_t len,
+                     struct dbr_counters_place mark)
+{
+    size_t rest = mark.at + mark.len;
+    return cached->len == len - mark.len &&
+           cached->mark_at == (mark.len > 0 ? mark.at : SIZE_MAX) &&
+           memcmp(cached->text + mark.at, text + rest, len - rest) == 0 &&
+           memcmp(cached->text, text, mark.at) == 0;
+}
+
 static struct dbr_db_cached *cache_find(struct dbr_db *db, const char *text, size_t len,
                                         struct dbr_db_cached **place)
 {
     bool is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN;
+    struct dbr_counters_place mark = dbr_counters_find(text);
     *place = &db->cache[0];
     for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
         struct dbr_db_cached *cached = &db->cache[i];
-        if (cached->stmt != NULL && cached->len == len &&
+        if (cached->stmt != NULL && has_text(cached, text, len, mark) &&
             cached->is_command == is_command &&
             cached->runs_alone == dbr_db_runs_alone(db) &&
-            cached->is_case_sensitive == db->script.is_case_sensitive &&
-            memcmp(cached->text, text, len) == 0) {
+            cached->is_case_sensitive == db->script.is_case_sensitive) {
             return cached;
         }
         if (cached->used < (*place)->used) {
@@ -370,11 +380,14 @@ static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stm
         (void)sqlite3_finalize(stmt);
         return SQLITE_NOMEM;
     }
+    struct dbr_counters_place mark = dbr_counters_find(text);
+    memmove(copy + mark.at, copy + mark.at + mark.len, len - mark.at - mark.len);
     cached_free(place);
     *place =
         (struct dbr_db_cached){.stmt = stmt,
                                .text = copy,
-                               .len = len,
+                               .len = len - mark.len,
+                               .mark_at = mark.len > 0 ? mark.at : SIZE_MAX,
                                .used = ++db->uses,
                                .is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN,
                                .changes_schema = db->changes_schema,
@@ -433,6 +446,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     struct dbr_buf copy = {0};
     struct dbr_rewrite like = {0};
     struct dbr_rewrite catalog = {0};
+    struct dbr_rewrite probes = {0};
     const char *tail = "";
     const char *word = dbr_sql_skip_blanks(text);
     db->is_pragma =
@@ -445,6 +459,9 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     if (rc == SQLITE_OK && dbr_db_runs_alone(db) && !db->kv.is_named) {
         rc = dbr_catalog_rewrite(&catalog, &sql, db->sql, &db->has_catalog);
     }
+    if (rc == SQLITE_OK && db->proposes != 0) {
+        rc = dbr_counters_rewrite(&probes, &sql);
+    }
     rc = rc == SQLITE_OK ? dbr_strict_names_check(db, &sql, &copy) : rc;
     if (rc == SQLITE_OK) {
         rc = sqlite3_prepare_v3(db->sql, sql, (int)strlen(sql) + 1,
@@ -456,6 +473,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     dbr_buf_finish(&copy);
     dbr_buf_finish(&like.text);
     dbr_buf_finish(&catalog.text);
+    dbr_buf_finish(&probes.text);
     return rc;
 }
 
@@ -566,5 +584,5 @@ void dbr_db_begin_transaction(struct dbr_db *db, uint64_t seed, uint64_t index)
     db->pages_read = db->quick_steps = 0;
     db->schema_changed = false;
     dbr_usage_reset(db);
-    sqlite3_set_last_insert_rowid(db->sql, DBR_DB_NO_ROWID);
+    dbr_counters_begin_transaction(db);
 }

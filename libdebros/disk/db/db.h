@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/rng.h"
+#include "counters.h"
 #include "dates.h"
 #include "builtin.h"
 #include "kv.h"
@@ -41,8 +42,9 @@ enum dbr_db_kind { DBR_DB_APPLIER, DBR_DB_READER };
 
 struct dbr_db_cached {
     sqlite3_stmt *stmt; /* NULL: free */
-    char *text;
+    char *text;         /* without the mark of counters.h, which changes each time */
     size_t len;
+    size_t mark_at; /* a comment behind it may have no effect; SIZE_MAX: it had none */
     uint64_t used; /* when, for the least recently used */
     bool is_command; /* a text with the same letters does not find it */
     bool changes_schema;
@@ -113,6 +115,9 @@ struct dbr_db {
     struct dbr_changes changes; /* of keys, since the last commit */
     uint32_t deletions;         /* of keys, in the transaction */
     bool lost_changes;          /* memory was short for one */
+    /* counters.c */
+    struct dbr_counters counters;
+    bool schema_reads_changes; /* a trigger or view with changes() was compiled */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     bool has_catalog;  /* the virtual tables of catalog.h */
@@ -122,7 +127,6 @@ struct dbr_db {
     struct dbr_rng rng;
     uint64_t index;          /* of the entry, for debros_index() */
     int64_t changes_base;    /* total changes when the transaction began */
-    const char *running_sql; /* NULL: it is known to name last_insert_rowid itself */
     int wal_pages;           /* applier: frames of the WAL that are still needed */
     uint64_t proposes;       /* applier: the entry that its commits propose; 0: they are
                                 committed already (pages/proposals.h) */
@@ -218,10 +222,6 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 /* Notes that the statement needs an admin. SQLITE_DENY: `refusal` names the role. */
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 bool dbr_db_allows_module(const char *name); /* of virtual tables */
-/* SQLite's last rowid until a transaction inserts a row. Programs do use the rowid 0. */
-#define DBR_DB_NO_ROWID (INT64_MIN + 0x5DEB2051)
-/* Of the running transaction; 0: it has inserted no row. */
-int64_t dbr_db_last_rowid(const struct dbr_db *db);
 int dbr_db_add_functions(struct dbr_db *db, bool system);
 /* Sets `has_supplied`, and adds or removes these functions. SQLite's code. */
 int dbr_db_supply(struct dbr_db *db, bool is_on);

@@ -437,6 +437,7 @@ void dbr_dedup_reply(struct dbr_sql_reply *reply, const struct dbr_dedup_record 
 {
     reply->index = request->index;
     reply->is_recalled = true;
+    reply->counters.flags = DEBROS_COUNTERS_LOST;
     if (request->status != 0) {
         (void)dbr_sql_reply_fail(reply, request->status, "%.*s", (int)request->detail.len,
                                  (const char *)request->detail.data);

@@ -38,60 +38,6 @@ static void randomblob_function(sqlite3_context *context, int argc, sqlite3_valu
     sqlite3_result_blob64(context, blob, (sqlite3_uint64)len, sqlite3_free);
 }
 
-/* Of this transaction: what the connection did before differs between replicas. */
-static void total_changes_function(sqlite3_context *context, int argc,
-                                   sqlite3_value **argv)
-{
-    (void)argc;
-    (void)argv;
-    const struct dbr_db *db = db_of(context);
-    sqlite3_result_int64(context, sqlite3_total_changes64(db->sql) - db->changes_base);
-}
-
-static void changes_function(sqlite3_context *context, int argc, sqlite3_value **argv)
-{
-    (void)argc;
-    (void)argv;
-    const struct dbr_db *db = db_of(context);
-    bool none = sqlite3_total_changes64(db->sql) == db->changes_base;
-    sqlite3_result_int64(context, none ? 0 : sqlite3_changes64(db->sql));
-}
-
-int64_t dbr_db_last_rowid(const struct dbr_db *db)
-{
-    int64_t id = sqlite3_last_insert_rowid(db->sql);
-    return id == DBR_DB_NO_ROWID ? 0 : id;
-}
-
-/* A session supplies the id of an earlier transaction only to the calls in the text of a
- * statement. Those in the schema would store 0. */
-static void last_rowid_function(sqlite3_context *context, int argc, sqlite3_value **argv)
-{
-    (void)argc;
-    (void)argv;
-    struct dbr_db *db = db_of(context);
-    if (dbr_db_runs_alone(db) && db->running_sql != NULL &&
-        sqlite3_last_insert_rowid(db->sql) == DBR_DB_NO_ROWID) {
-        if (sqlite3_strlike("%last_insert_rowid%", db->running_sql, 0) != 0) {
-            sqlite3_result_error(context,
-                                 "last_insert_rowid() is not known in a trigger, view or "
-                                 "default: insert its row in the same transaction",
-                                 -1);
-            return;
-        }
-        db->running_sql = NULL;
-    }
-    sqlite3_result_int64(context, dbr_db_last_rowid(db));
-}
-
-/* A query is a request of its own: 0 would look like an answer. */
-static void no_earlier_write(sqlite3_context *context, int argc, sqlite3_value **argv)
-{
-    (void)argc;
-    (void)argv;
-    sqlite3_result_error(context, DBR_SQL_NO_EARLIER_WRITE, -1);
-}
-
 static void index_function(sqlite3_context *context, int argc, sqlite3_value **argv)
 {
     (void)argc;
@@ -146,17 +92,11 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
     } functions[] = {
         {"random", 0, random_function, true},
         {"randomblob", 1, randomblob_function, true},
-        {"changes", 0, changes_function, db->kind == DBR_DB_APPLIER},
-        {"total_changes", 0, total_changes_function, db->kind == DBR_DB_APPLIER},
-        {"last_insert_rowid", 0, last_rowid_function, db->kind == DBR_DB_APPLIER},
-        {"changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
-        {"total_changes", 0, no_earlier_write, db->kind == DBR_DB_READER},
-        {"last_insert_rowid", 0, no_earlier_write, db->kind == DBR_DB_READER},
         {DBR_DB_CALLER, 0, caller_function, true},
         {"debros_version", 0, version_function, db->kind == DBR_DB_APPLIER},
         {"debros_index", 0, index_function, system && db->kind == DBR_DB_APPLIER},
     };
-    int rc = SQLITE_OK;
+    int rc = dbr_counters_add_functions(db);
     for (size_t i = 0; rc == SQLITE_OK && i < sizeof(functions) / sizeof(functions[0]);
          i++) {
         if (functions[i].wanted) {

@@ -12,6 +12,7 @@ lib_db = static_library('dbr_db', files(
   'checkpointer.c',
   'column_names.c',
   'copy.c',
+  'counters.c',
   'date_call.c',
   'dates.c',
   'dates_needed.c',

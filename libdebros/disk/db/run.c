@@ -297,6 +297,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
                          const debros_statement *statement, struct dbr_rows *rows)
 {
     sqlite3_stmt *stmt = NULL;
+    dbr_counters_read_mark(db, statement->sql);
     if (prepare(out, db, vfs, statement, &stmt) != 0) {
         return out->err;
     }
@@ -306,12 +307,12 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         }
         return db->kv.is_named ? 0 : run_word(out, db, vfs);
     }
+    int rc = dbr_counters_before(db, statement->sql);
     int64_t before = sqlite3_total_changes64(db->sql);
     /* The limit in steps begins anew with each run of a kept statement. */
     (void)sqlite3_stmt_status(stmt, SQLITE_STMTSTATUS_VM_STEP, 1);
-    db->running_sql = statement->sql;
-    int rc = step_all(db, stmt, rows);
-    db->running_sql = NULL;
+    rc = rc == SQLITE_OK ? step_all(db, stmt, rows) : rc;
+    dbr_counters_after(db, statement->sql);
     if (rc != SQLITE_DONE) {
         explain(out, db, vfs, rc);
         out->undone = db->kind == DBR_DB_APPLIER && sqlite3_get_autocommit(db->sql) != 0;
@@ -326,7 +327,7 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
         dbr_kv_end(db, statement, out->rows_affected > 0, rows);
     }
     bool gives_version = db->kv.is_named && db->feature_level >= DBR_FEATURE_CLOCK;
-    out->last_insert_id = gives_version ? db->kv.given : dbr_db_last_rowid(db);
+    out->last_insert_id = gives_version ? db->kv.given : dbr_counters_last_id(db);
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
     rc = dbr_cached_settings_publish(db, statement->sql);

@@ -31,11 +31,13 @@ struct attempt {
     int err;
     int reason; /* of `err`: it is told, and not remembered */
     size_t failed;
-    bool is_replay; /* the COMMIT of an interactive transaction: it has one result */
-    bool is_open;   /* its trial is the transaction of the batch: nothing came before */
-    bool is_done;   /* DBR_ATTEMPT_DONE */
-    bool saved;     /* inside a savepoint of its own */
-    bool undone;    /* SQLite has rolled back the whole batch */
+    bool is_replay;  /* the COMMIT of an interactive transaction: it has one result */
+    bool is_open;    /* its trial is the transaction of the batch: nothing came before */
+    bool is_done;    /* DBR_ATTEMPT_DONE */
+    bool saved;      /* inside a savepoint of its own */
+    bool undone;     /* SQLite has rolled back the whole batch */
+    bool is_partial; /* its last statement has failed, but what SQLite has left stays */
+    debros_counters counters;
     char detail[DBR_HOLD_DETAIL];
     struct dbr_change *last_change; /* before it */
     struct dbr_buf pairs;           /* rows affected and last id of each statement */
@@ -60,6 +62,17 @@ static int attempt_fail(struct attempt *t, int err, int reason, size_t failed,
     return 0;
 }
 
+/* OR FAIL and RAISE(FAIL) do. SQLite itself has undone any other statement. */
+static bool may_have_left_rows(const struct attempt *t, const struct dbr_run *run,
+                               size_t i)
+{
+    const struct dbr_db *db = t->ns->db;
+    return dbr_counters_is_autocommit(db) && !t->is_replay && i + 1 == count_results(t) &&
+           run->err == DEBROS_ESQL && (run->reason & 0xff) == SQLITE_CONSTRAINT &&
+           run->reason != SQLITE_CONSTRAINT_DATATYPE && !run->undone &&
+           !db->schema_changed && db->counters.own.total_changes > 0;
+}
+
 /* 0, also when the statement failed: see t->err; or a storage error. */
 static int run_one(struct attempt *t, size_t i)
 {
@@ -77,7 +90,10 @@ static int run_one(struct attempt *t, size_t i)
     }
     if (run.err != 0) {
         t->undone = run.undone;
-        return attempt_fail(t, run.err, run.reason, i + 1, run.detail);
+        /* Such a transaction passes the checks of a commit before it gets its error. */
+        t->is_partial = may_have_left_rows(t, &run, i);
+        return attempt_fail(t, t->is_partial ? 0 : run.err, run.reason, i + 1,
+                            run.detail);
     }
     dbr_buf_le64(&t->pairs, (uint64_t)run.rows_affected);
     dbr_buf_le64(&t->pairs, (uint64_t)run.last_insert_id);
@@ -119,6 +135,7 @@ static int run_all(struct attempt *t)
     (void)sqlite3_db_status(t->ns->db->sql, SQLITE_DBSTATUS_DEFERRED_FKS, &open, &unused,
                             0);
     if (t->err == 0 && open != 0) {
+        dbr_counters_fail_commit(t->ns->db);
         return attempt_fail(t, DEBROS_ESQL, SQLITE_CONSTRAINT_FOREIGNKEY, count,
                             "FOREIGN KEY constraint failed");
     }
@@ -132,6 +149,7 @@ static int run_all(struct attempt *t)
         return dbr_apply_storage_error(t->a, t->ns, rc);
     }
     if (wrong[0] != '\0') {
+        dbr_counters_refuse(t->ns->db);
         return attempt_fail(t, DEBROS_ESQL, reason, count, wrong);
     }
     return t->pairs.failed ? out_of_memory(t->a) : 0;
@@ -183,6 +201,7 @@ static void fill_reply(const struct attempt *t)
     if (reply == NULL) {
         return;
     }
+    reply->counters = t->counters;
     if (t->err != 0) {
         (void)dbr_sql_reply_fail(reply, t->err, "%s", t->detail);
         reply->reason = t->reason;
@@ -284,11 +303,12 @@ static int settle(struct attempt *t)
     if (t->err != 0 && dbr_apply_is_abandoned(t->item)) {
         return dbr_apply_abandon(t->a, ns);
     }
-    int err = t->err == 0 ? 0 : undo(t);
+    bool stays = t->err == 0 || t->is_partial;
+    int err = stays ? 0 : undo(t);
     if (err != 0) {
         return err;
     }
-    if (t->err != 0) {
+    if (!stays) {
         dbr_changes_cut(&ns->db->changes, t->undone ? NULL : t->last_change);
     }
     int rc = SQLITE_OK;
@@ -402,6 +422,9 @@ static int run_statements(struct attempt *t)
     }
     int err = t->is_done ? note_done(t) : run_within_reserve(t);
     dbr_budget_end(t->ns);
+    t->is_partial = t->is_partial && t->err == 0;
+    t->err = t->is_partial ? DEBROS_ESQL : t->err;
+    t->counters = db->counters.own;
     t->ns->is_stale = t->ns->is_stale || (was_unreadable && db->schema_changed);
     db->quick = db->is_restricted = false;
     dbr_script_end(db);
@@ -425,8 +448,10 @@ int dbr_attempt_run_long(struct dbr_apply *a, const struct dbr_apply_item *item,
     if (err == 0) {
         fill_reply(&t);
     }
-    hold->result =
-        (struct dbr_hold_result){.status = t.err, .failed = t.failed, .pairs = t.pairs};
+    hold->result = (struct dbr_hold_result){.status = t.err,
+                                            .stays = t.err == 0 || t.is_partial,
+                                            .failed = t.failed,
+                                            .pairs = t.pairs};
     memcpy(hold->result.detail, t.detail, sizeof(t.detail));
     dbr_rows_finish(&t.rows);
     return err;

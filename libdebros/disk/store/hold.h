@@ -14,6 +14,7 @@
 /* What became of the statements of a write, for the row of its request. */
 struct dbr_hold_result {
     int status;
+    bool stays; /* what it has changed; OR FAIL also has a status */
     size_t failed;
     char detail[DBR_HOLD_DETAIL];
     struct dbr_buf pairs;

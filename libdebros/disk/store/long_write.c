@@ -193,13 +193,13 @@ static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     if (err == 0) {
         err = dbr_attempt_run_long(a, item, is_done ? DBR_ATTEMPT_DONE : kind);
     }
-    if (err == 0 && hold->result.status == 0 && !is_done) {
+    if (err == 0 && hold->result.stays && !is_done) {
         err = commit(a, hold);
     }
-    if (err == 0 && hold->result.status == 0) {
+    if (err == 0 && hold->result.stays) {
         err = end_write(a, item);
     }
-    if (err != 0 || hold->result.status != 0) {
+    if (err != 0 || !hold->result.stays) {
         roll_back(ns);
     }
     /* The failure is not remembered: a client may send the request again. */

@@ -177,7 +177,7 @@ void dbr_tx_replay(struct dbr_run *out, struct dbr_namespace *ns,
     }
     *out = is_equal ? (struct dbr_run){0} : t.run;
     /* The client may have hidden it so far. Now it cannot change any more. */
-    out->last_insert_id = dbr_db_last_rowid(db);
+    out->last_insert_id = dbr_counters_last_id(db);
     dbr_vfs_set_time(db->vfs, item->time_ms);
 }
 
@@ -290,6 +290,7 @@ static int run_new(struct trial *t, uint64_t state, struct dbr_sql_reply *reply)
     }
     reply->results = results;
     reply->n_results = n;
+    reply->counters = t->db->counters.own;
     dbr_rows_finish(&rows);
     dbr_buf_finish(&digests);
     return err;

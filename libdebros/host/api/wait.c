@@ -46,6 +46,19 @@ int debros_reason(const debros_req *req)
     return dbr_call_last_reason(req);
 }
 
+void debros_sql_counters(debros_node *node, const debros_sql *req, debros_counters *out)
+{
+    struct dbr_completion *c = dbr_handle_completion(node);
+    pthread_mutex_lock(&c->lock);
+    const struct dbr_call *call = dbr_completion_find(c, &req->base);
+    bool has_reply =
+        call != NULL &&
+        (call->state == DBR_CALL_DELIVERING || call->state == DBR_CALL_DELIVERED) &&
+        dbr_handle_owns(node, &call->request.as) && call->request.sql != NULL;
+    *out = has_reply ? call->request.sql->counters : (debros_counters){0};
+    pthread_mutex_unlock(&c->lock);
+}
+
 void debros_release(debros_node *node, debros_req *req)
 {
     struct dbr_completion *c = dbr_handle_completion(node);

@@ -401,8 +401,7 @@ void dbr_completion_finish(struct dbr_completion *c)
 
 /* ---- Waiting --------------------------------------------------------------------- */
 
-/* Returns the call of `req` that is running, kept, or in its callback. */
-static struct dbr_call *find_call(struct dbr_completion *c, const debros_req *req)
+struct dbr_call *dbr_completion_find(struct dbr_completion *c, const debros_req *req)
 {
     if (req->reserved[0] != NULL) {
         return req->reserved[0];
@@ -499,7 +498,7 @@ int dbr_completion_wait(struct dbr_completion *c, debros_req *req)
 {
     pthread_mutex_lock(&c->lock);
     dbr_assert(!dbr_completion_is_here(c)); /* the call would never complete */
-    struct dbr_call *call = find_call(c, req);
+    struct dbr_call *call = dbr_completion_find(c, req);
     if (call == NULL) {
         int status = req->reserved[2] == NULL ? DEBROS_ESTATE : dbr_call_last_status(req);
         pthread_mutex_unlock(&c->lock);

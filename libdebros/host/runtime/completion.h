@@ -75,6 +75,9 @@ void dbr_completion_mark_inner(debros_req *req);
 void dbr_completion_keep(struct dbr_completion *c, struct dbr_call *call);
 /* The caller holds the lock. Drops one reference. */
 void dbr_completion_unref(struct dbr_call *call);
+/* The call of `req` that is running, kept, or in its callback; or NULL. The caller holds
+ * the lock. */
+struct dbr_call *dbr_completion_find(struct dbr_completion *c, const debros_req *req);
 /* The caller holds the lock. Whether the calling thread is in a callback on the node
  * thread. */
 bool dbr_completion_is_here(const struct dbr_completion *c);

@@ -8,7 +8,7 @@
 /* Fields, as sql.proto numbers them. */
 enum { FRAME_ID = 1, FRAME_EXEC = 2, FRAME_QUERY = 3, FRAME_REPLY = 4 };
 enum { STATUS = 1, DETAIL, FAILED, INDEX, RESULTS, LEADER, LEADER_ADDRS, REASON };
-enum { STAMP = 9, GROUP, REPLICAS, PARTITIONS = 14, HAS_GROUPS };
+enum { STAMP = 9, GROUP, REPLICAS, COUNTERS, PARTITIONS = 14, HAS_GROUPS };
 enum { COLUMNS = 1, TYPES, CELLS, ROWS_AFFECTED, LAST_INSERT_ID, N_ROWS };
 
 /* ---- Sizes ------------------------------------------------------------------------- */
@@ -29,6 +29,16 @@ static size_t result_size(const debros_result *result)
     return size;
 }
 
+static size_t counters_size(const debros_counters *c)
+{
+    return c->flags == 0
+               ? 0
+               : dbr_proto_bytes_size(dbr_uvarint_size(zigzag(c->flags)) +
+                                      dbr_uvarint_size(zigzag(c->last_insert_id)) +
+                                      dbr_uvarint_size(zigzag(c->changes)) +
+                                      dbr_uvarint_size(zigzag(c->total_changes)));
+}
+
 static size_t reply_size(const struct dbr_sql_reply *reply)
 {
     size_t len = strlen(reply->detail);
@@ -39,7 +49,7 @@ static size_t reply_size(const struct dbr_sql_reply *reply)
         dbr_proto_number_size((uint64_t)reply->reason) +
         dbr_proto_number_size(reply->partitions) +
         dbr_proto_number_size(reply->has_groups) + dbr_proto_number_size(reply->stamp) +
-        dbr_proto_number_size(reply->group) +
+        dbr_proto_number_size(reply->group) + counters_size(&reply->counters) +
         (reply->leader.len > 0 ? dbr_proto_bytes_size(reply->leader.len) : 0);
     for (size_t i = 0; i < reply->n_results; i++) {
         size += dbr_proto_bytes_size(result_size(&reply->results[i]));
@@ -75,11 +85,24 @@ static void put_result(uint8_t **at, const debros_result *result)
     dbr_proto_put_length(at, RESULTS, end);
 }
 
+static void put_counters(uint8_t **at, const debros_counters *c)
+{
+    const uint8_t *end = *at;
+    if (c->flags != 0) {
+        dbr_proto_put_varint(at, zigzag(c->total_changes));
+        dbr_proto_put_varint(at, zigzag(c->changes));
+        dbr_proto_put_varint(at, zigzag(c->last_insert_id));
+        dbr_proto_put_varint(at, zigzag(c->flags));
+        dbr_proto_put_length(at, COUNTERS, end);
+    }
+}
+
 static void put_reply(uint8_t **at, const struct dbr_sql_reply *reply)
 {
     const uint8_t *end = *at;
     dbr_proto_put_number(at, HAS_GROUPS, reply->has_groups);
     dbr_proto_put_number(at, PARTITIONS, reply->partitions);
+    put_counters(at, &reply->counters);
     for (size_t i = reply->n_replicas; i > 0; i--) {
         const struct dbr_peer_id *peer = &reply->replicas[i - 1];
         dbr_proto_put_bytes(at, REPLICAS, peer->bytes, peer->len);
@@ -212,6 +235,17 @@ static int read_replica(struct dbr_sql_reply *out, debros_bytes bytes)
     return is_good ? 0 : DEBROS_EPROTO;
 }
 
+static int read_counters(debros_counters *out, debros_bytes packed)
+{
+    struct dbr_reader r;
+    dbr_reader_init(&r, packed);
+    out->flags = (unsigned)unzigzag(dbr_reader_varint(&r));
+    out->last_insert_id = unzigzag(dbr_reader_varint(&r));
+    out->changes = unzigzag(dbr_reader_varint(&r));
+    out->total_changes = unzigzag(dbr_reader_varint(&r));
+    return r.bad ? DEBROS_EPROTO : 0;
+}
+
 static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
                             struct dbr_multiaddr *addrs, const struct field *f)
 {
@@ -226,6 +260,9 @@ static int read_reply_field(struct dbr_sql_reply *out, debros_result *results,
     }
     if (is(f, REPLICAS, DBR_PROTO_BYTES)) {
         return read_replica(out, f->bytes);
+    }
+    if (is(f, COUNTERS, DBR_PROTO_BYTES)) {
+        return read_counters(&out->counters, f->bytes);
     }
     if (is(f, LEADER_ADDRS, DBR_PROTO_BYTES)) {
         read_addr(out, addrs, f->bytes);

@@ -39,8 +39,8 @@ static const char *temp_refusal(const struct dbr_sql_transaction *transaction,
 static bool is_empty_call(struct dbr_sql_token name, const struct dbr_earlier *earlier)
 {
     bool is_id = dbr_sql_token_is(name, "LAST_INSERT_ROWID");
-    bool is_count =
-        dbr_sql_token_is(name, "CHANGES") || dbr_sql_token_is(name, "TOTAL_CHANGES");
+    bool is_count = dbr_sql_token_is(name, "CHANGES") ||
+                    (dbr_sql_token_is(name, "TOTAL_CHANGES") && !earlier->is_interactive);
     if (!(is_id && !earlier->inserts) && !(is_count && !earlier->writes)) {
         return false;
     }
@@ -147,6 +147,7 @@ static bool lacks_earlier(const struct dbr_earlier *earlier, const char *text)
 size_t dbr_earlier_follow(struct dbr_earlier *earlier, const debros_statement *statements,
                           size_t n)
 {
+    earlier->is_interactive = true;
     for (size_t i = 0; i < n && !earlier->inserts; i++) {
         if (lacks_earlier(earlier, statements[i].sql)) {
             return i + 1;

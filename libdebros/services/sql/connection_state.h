@@ -12,6 +12,7 @@
 struct dbr_earlier {
     bool inserts;
     bool writes;
+    bool is_interactive; /* it may read total_changes() first, to subtract it later */
 };
 
 /* Adds statements to *earlier, until one calls a function that has nothing to tell.

@@ -171,8 +171,9 @@ class Session {
   /** Makes the calls that the machine asks for. */
   async #drive(first, statements, options) {
     let step = first, results, failure;
+    const onCounters = (fields) => this.#machine.setCounters(...fields);
     for (;;) {
-      const [action, rollsBack, flags, before, texts] = step;
+      const [action, rollsBack, flags, before, texts, hasCounters] = step;
       if (rollsBack) {
         await this.#takeTx()?.rollback();
       }
@@ -181,7 +182,8 @@ class Session {
       }
       const own = Array.from(texts, (sql, i) => [sql ?? statements[i][0], statements[i][1]]);
       try {
-        const all = await this.#call(action, flags, [...before, ...own], options);
+        const all = await this.#call(action, flags, [...before, ...own],
+          hasCounters ? { ...options, onCounters } : options);
         const got = all.slice(before.length);
         results = own.length > 0 ? got : results;
         step = this.#machine.succeed(got.flatMap((one) => [one.lastInsertId, one.rowsAffected]));

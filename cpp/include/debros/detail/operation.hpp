@@ -67,6 +67,14 @@ template <typename Req> std::size_t failed_of(const Req &)
     return 0;
 }
 
+inline void read_counters(debros_node *node, const debros_sql &req, debros_counters &out)
+{
+    debros_sql_counters(node, &req, &out);
+}
+template <typename Req> void read_counters(debros_node *, const Req &, debros_counters &)
+{
+}
+
 class Call;
 
 // What happens when a call is complete.
@@ -102,6 +110,12 @@ class Call : public Canceler::Target
     virtual debros_req &base() noexcept = 0;
     // The request of the C library, for answer().
     virtual const void *request() const noexcept = 0;
+
+    // Fills them in, if they are wanted. Call it while the answer exists.
+    virtual void note_counters() noexcept
+    {
+    }
+    std::shared_ptr<debros_counters> counters;
 
     // This thread will wait for the result, although the call has a callback.
     virtual void expect_wait() const noexcept
@@ -143,6 +157,7 @@ class Call : public Canceler::Target
             std::lock_guard<std::mutex> lock(mutex_);
             self = std::move(self_);
         }
+        note_counters();
         std::unique_ptr<Completion> done = std::move(done_);
         done->run(*this, status);
     }
@@ -187,6 +202,12 @@ template <typename Req, typename Inputs> class CallOf final : public Call
     const void *request() const noexcept override
     {
         return &req_;
+    }
+    void note_counters() noexcept override
+    {
+        if (counters) {
+            read_counters(node(), req_, *counters);
+        }
     }
 
   private:
@@ -235,6 +256,7 @@ class Waited
         : call_(call), refusal_(submit(call)),
           status_(refusal_ ? refusal_ : debros_wait(call.node(), &call.base()))
     {
+        call.note_counters();
     }
     Waited(const Waited &) = delete;
     Waited &operator=(const Waited &) = delete;
@@ -287,6 +309,13 @@ template <typename T> class [[nodiscard]] Operation
     Operation &&min_index(std::uint64_t index) &&
     {
         call_->base().min_index = index;
+        return std::move(*this);
+    }
+
+    // For SQL: `to` gets debros_sql_counters() before the result or the error arrives.
+    Operation &&counters(std::shared_ptr<debros_counters> to) &&
+    {
+        call_->counters = std::move(to);
         return std::move(*this);
     }
 

@@ -66,6 +66,12 @@ class TxCall final : public Call
     {
         return &req_;
     }
+    void note_counters() noexcept override
+    {
+        if (counters) {
+            read_counters(node(), req_, *counters);
+        }
+    }
     debros_tx id() const noexcept
     {
         return in_.id;
