@@ -1,5 +1,7 @@
 /* `ns move` with a bad disk at its founder. The namespace arrives whole, or it stays. */
+#include "core/wake.h"
 #include "group/export.h"
+#include "membership/membership.h"
 #include "sim/groups_cluster.h"
 #include "sim/spoil.h"
 #include "sim/transactions.h"
@@ -159,6 +161,58 @@ static void the_old_files_stay_while_only_the_founder_has_a_copy(void **state)
     check_arrival();
 }
 
+/* As during a repair of _system. */
+static void take_table_of(int leader, int node)
+{
+    struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_QUERY, "default");
+    op->request.reads_system = true;
+    op->statements[0].sql = dbr_members_access_query;
+    (void)tx_await(&f, begin(op, 10000));
+    assert_int_equal(op->request.status, 0);
+    dbr_membership_take(f.world.nodes[node].core, op->request.sql->results,
+                        op->request.sql->index, f.world.now);
+    dbr_wake_all(f.world.nodes[node].core);
+    sim_drain(&f.world, node);
+    sim_op_free(op);
+}
+
+static void a_founder_that_knows_of_the_hold_waits_for_its_files(void **state)
+{
+    (void)state;
+    int founder = begin_move();
+    int leader = sim_group_leader(&f.world, 0);
+    struct sim_node *node = &f.world.nodes[founder];
+    assert_int_not_equal(founder, leader);
+    for (int ms = 0; dbr_export_of(node->core->group)->state == DBR_EXPORT_NONE; ms++) {
+        assert_true(ms < 5000);
+        groups_pass(&f, 1);
+    }
+    node->disk_hangs_until = f.world.now + 3000;
+    assert_int_equal(shop_exec(leader, "CREATE TABLE late AS SELECT 5"), 0);
+    groups_pass(&f, 500);
+    take_table_of(leader, founder);
+    assert_true(dbr_access_namespace(node->core->access, dbr_bytes_str("shop"))->moving >
+                dbr_group_applied(node->core->group));
+    check_arrival();
+    assert_int_equal(tx_query(&f, f.client, "SELECT * FROM late"), 5);
+}
+
+static void a_new_role_does_not_read_the_namespace_that_had_its_name(void **state)
+{
+    (void)state;
+    int leader = sim_group_leader(&f.world, 0);
+    int behind = (leader + 1) % 3;
+    f.world.nodes[behind].disk_hangs_until = f.world.now + 3000;
+    assert_int_equal(tenant_drop(&f, leader, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(tenant_run(&f, tenant_op(&f, leader, DBR_REQUEST_NS_CREATE, "shop")),
+                     0);
+    take_table_of(leader, behind);
+    struct sim_op *op = tenant_op(&f, behind, DBR_REQUEST_QUERY, "shop");
+    op->statements[0].sql = "SELECT n FROM frail";
+    op->request.level = DEBROS_NONE;
+    assert_int_equal(tx_finish(&f, begin(op, 10000)), DEBROS_ESQL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, up, shop_down)
 
 int main(void)
@@ -170,6 +224,8 @@ int main(void)
         TEST(a_copy_with_another_sum_does_not_count),
         TEST(a_new_file_that_changes_is_not_sent),
         TEST(a_new_file_that_is_lost_gives_no_empty_namespace),
+        TEST(a_founder_that_knows_of_the_hold_waits_for_its_files),
+        TEST(a_new_role_does_not_read_the_namespace_that_had_its_name),
         TEST(the_old_files_stay_while_only_the_founder_has_a_copy)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

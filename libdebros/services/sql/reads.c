@@ -281,6 +281,22 @@ static bool is_hasty(const struct dbr_sql *sql, const struct dbr_query_job *job)
            (ns != NULL && ns->created != 0 && (ns->group != 0 || sql->has_replica));
 }
 
+/* During a repair of _system, the table comes from the leader. A role in it can be for a
+ * later namespace than the one with this name here. Returns the entry that creates it,
+ * or 0. */
+static uint64_t missed_creation(const struct dbr_sql *sql, const struct dbr_pending *p,
+                                const struct dbr_query_job *job)
+{
+    const struct dbr_access *access = sql->config.access;
+    uint64_t seen = job->reply != NULL ? job->reply->index : 0;
+    if (sql != sql->home || p->internal || seen == 0 || seen >= access->index) {
+        return 0;
+    }
+    const struct dbr_access_namespace *ns =
+        dbr_access_namespace(access, dbr_bytes_str(job->ns));
+    return ns != NULL && ns->created > at_least(seen, p->index) ? ns->created : 0;
+}
+
 void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time now)
 {
     DBR_FAILPOINT("sql.leader.query_done");
@@ -295,6 +311,12 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->is_damaged) {
         p->job = NULL;
         dbr_damaged_query(sql, p, job, now);
+    } else if (p != NULL && p->state == DBR_PENDING_QUERYING &&
+               missed_creation(sql, p, job) != 0) {
+        p->job = NULL;
+        p->index = missed_creation(sql, p, job);
+        dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
+        dbr_sql_catch_up(sql, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING) {
         struct dbr_sql_reply *reply = job->reply;
         job->reply = NULL;
