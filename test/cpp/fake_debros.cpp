@@ -160,6 +160,11 @@ const char *debros_strerror(int err)
     return err == DEBROS_ESQL ? "the database rejected the statement" : "some error";
 }
 
+void debros_sql_counters(debros_node *, const debros_sql *, debros_counters *out)
+{
+    *out = {};
+}
+
 int debros_reason(const debros_req *)
 {
     return 0;

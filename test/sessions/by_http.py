@@ -7,7 +7,7 @@ from contextlib import closing
 from itertools import takewhile
 from typing import Any
 
-from steps import Step, control_of
+from steps import Rows, Step, control_of
 
 TIMEOUT = 120
 
@@ -102,3 +102,8 @@ class Gateway:
         with closing(self):
             results = self.post("/db/request", statements)["results"]
         return [rqlite_step(*pair) for pair in zip(statements, results, strict=True)]
+
+    def first_rows(self, queries: list[str], values: dict[str, int]) -> Rows:
+        with closing(self.link):
+            results = self.post("/db/query", [[sql, values] for sql in queries])["results"]
+        return [result["values"][0] for result in results]

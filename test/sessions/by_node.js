@@ -108,8 +108,10 @@ async function runScript(driver, script) {
 async function main() {
   const database = await need('debros').connect(folder);
   for await (const line of readline.createInterface({ input: process.stdin })) {
-    const [name, script] = JSON.parse(line);
-    const steps = await runScript(DRIVERS[name](database), script);
+    const [name, script, values] = JSON.parse(line);
+    const steps = name === 'named' // queries with named parameters; their first rows
+      ? await Promise.all(script.map(async (sql) => (await database.table(sql, values)).rows[0]))
+      : await runScript(DRIVERS[name](database), script);
     console.log(JSON.stringify(steps, (_, x) => (typeof x === 'bigint' ? Number(x) : x)));
   }
   await database.close();

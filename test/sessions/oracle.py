@@ -27,6 +27,7 @@ import installed  # noqa: F401  # isort: skip
 import by_python
 import by_shell
 import debros
+import scanners
 import sqlalchemy as sa
 from by_http import Gateway
 from generator import Generator, Script
@@ -55,7 +56,7 @@ class Product:
             subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         )
         self.db = stack.enter_context(debros.connect(folder))
-        gateway = Gateway(
+        self.gateway = gateway = Gateway(
             int((folder / "http.url").read_text().rsplit(":", 1)[1]),
             run("ns", "token", "default", "admin", "--node", folder).stdout.strip(),
         )
@@ -95,6 +96,20 @@ class Product:
             repeat = partial(Judge.take_steps, steps=self.entrances[name](script.statements))
         return verdict(name, script.setup, repeat, state_of(self.db.execute))
 
+    def check_scanners(self, names: list[str]) -> None:
+        for name in names:
+            found = self.check(name, scanners.script())
+            assert not isinstance(found, MismatchError), f"{name}: {found}"
+        queries, values = scanners.QUERIES, scanners.VALUES
+        print(json.dumps(["named", queries, values]), file=self.drivers.stdin, flush=True)
+        assert self.drivers.stdout
+        for name, rows in {
+            "node": json.loads(self.drivers.stdout.readline()),
+            "python": [list(self.db.execute(sql, values)[0]) for sql in queries],
+            "http": self.gateway.first_rows(queries, values),
+        }.items():
+            assert rows == scanners.rows_of_sqlite(), f"{name}: {rows}"
+
     def shrunk(self, name: str, script: Script, mismatch: MismatchError) -> str:
         """Removes statements as long as the mismatch stays of its kind."""
         for size in (8, 3, 1, 1):
@@ -117,6 +132,7 @@ def main() -> int:
     failed: set[int] = set()
     with ExitStack() as stack:
         product = Product(stack)
+        product.check_scanners(args.only)
         for seed in range(args.first, args.first + args.count):
             script = Generator(seed).script()
             for name in args.only:

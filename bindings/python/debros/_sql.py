@@ -22,8 +22,10 @@ Params = Sequence[Any] | Mapping[str, Any]
 
 # Strings, quoted identifiers and comments: they contain no keywords and no parameters.
 _QUOTED = r"""'[^']*'|"[^"]*"|`[^`]*`|\[[^]]*]|--[^\n]*|/\*.*?(?:\*/|\Z)"""
-_WORD = r"[^\W\d][\w$]*"
-_NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])([\w$]+)", re.S)
+_LETTER = r"[^\0-#%-/:-@\[-^`{-\x7f]"  # as in SQLite: \w, $, and all beyond ASCII
+_WORD = rf"(?![0-9$]){_LETTER}+"
+_NAME = rf"{_LETTER}(?:{_LETTER}|::)*(?:\([^\s()]*\))?"
+_NAMES = re.compile(rf"{_QUOTED}|{_WORD}|([:@$])({_NAME})", re.S)
 _TOKENS = re.compile(rf"{_QUOTED}|{_WORD}|[^\s;]", re.S)
 _WHOLE_QUOTED = re.compile(rf'(?:"[^"]*")+|{_QUOTED}', re.S)
 
