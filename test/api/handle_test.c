@@ -217,6 +217,22 @@ static void a_read_of_level_none_needs_the_role(void **state)
     debros_release(writer, &req.base);
 }
 
+static void counters_belong_to_their_key(void **state)
+{
+    (void)state;
+    debros_counters counters;
+    debros_statement statement = {.sql = "/*counters 0 0 0 0*/SELECT 1"};
+    debros_sql req = {.statements = &statement, .n_statements = 1};
+    assert_int_equal(debros_sql_exec_now(writer, &req), 0);
+    debros_sql_counters(writer, &req, &counters);
+    assert_int_equal(counters.flags, DEBROS_COUNTERS_KNOWN);
+    debros_sql_counters(nobody, &req, &counters);
+    assert_int_equal(counters.flags, 0);
+    debros_release(writer, &req.base);
+    debros_sql_counters(writer, &req, &counters);
+    assert_int_equal(counters.flags, 0);
+}
+
 static void a_transaction_belongs_to_its_key(void **state)
 {
     (void)state;
@@ -353,6 +369,7 @@ int main(void)
         cmocka_unit_test(seals_need_the_private_key),
         cmocka_unit_test(the_check_follows_the_roles),
         cmocka_unit_test(a_read_of_level_none_needs_the_role),
+        cmocka_unit_test(counters_belong_to_their_key),
         cmocka_unit_test(a_transaction_belongs_to_its_key),
         cmocka_unit_test(a_feed_belongs_to_its_key),
         cmocka_unit_test(a_key_has_a_share_of_the_pending_requests),

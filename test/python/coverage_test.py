@@ -67,6 +67,7 @@ HAVE = {
 # Those that Python does without, and why.
 WITHOUT = {
     'gossip_peers': 'a matter for the program `debros`',
+    'sql_counters': 'a connection of debros.dbapi continues them',
     'may_wait': 'no code of Python runs on the thread of a node',
     'init_for_restore': 'a matter for the program `debros`',
     'ns_move': 'a matter for the program `debros`', 'ns_move_cancel': 'the same',

@@ -156,15 +156,18 @@ class Connections(unittest.TestCase):
         self._compare(program, detect_types=dbapi.PARSE_DECLTYPES | dbapi.PARSE_COLNAMES)
 
     def test_an_unknown_id_is_refused(self) -> None:
-        """With a session, and without one."""
+        """Only a session knows the id of a row that was rolled back."""
         db = self._connect("SERIALIZABLE")
         db.executemany("INSERT INTO parent VALUES (?, 0)", [(7,)])
         db.rollback()
         insert = "INSERT INTO parent(name) VALUES (last_insert_rowid())"
-        self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, insert)
+        self.assertEqual(db.execute(f"{insert} RETURNING name").fetchall(), [(7,)])
+        db.rollback()
         with db._database().begin() as tx:
             count = "UPDATE parent SET name = changes()"
             self.assertRaisesRegex(debros.SqlError, "same request", tx.execute, count)
+            tx.execute("CREATE TABLE first(n)")
+            self.assertEqual(tx.execute("SELECT total_changes()"), [(0,)])
             tx.execute("DELETE FROM child")
             for sql in (
                 insert,
@@ -176,7 +179,7 @@ class Connections(unittest.TestCase):
             tx.execute(insert)
             self.assertEqual(tx.execute("SELECT name FROM parent WHERE id > 3"), [(3,), (41,)])
 
-    def test_an_upsert_leaves_the_id_unknown(self) -> None:
+    def test_an_upsert_may_leave_the_id(self) -> None:
         """Only the leader knows whether it has inserted a row."""
         db = self._connect("SERIALIZABLE")
         upsert = "INSERT INTO parent VALUES (?, 0) ON CONFLICT DO UPDATE SET name = 1"
@@ -184,13 +187,13 @@ class Connections(unittest.TestCase):
         db.executemany(upsert, [(7,)])
         db.rollback()
         db.executemany(upsert, [(1,)])
-        self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, ask)
+        self.assertEqual(db.execute(ask).fetchall(), [(7,)])
         db.executemany(upsert, [(8,)])
         self.assertEqual(db.execute(ask).fetchall(), [(8,)])
         db.commit()
 
     def test_the_schema_stores_no_unknown_id(self) -> None:
-        """Its expressions know only the rows of their transaction."""
+        """Without a session, its expressions know only the rows of their transaction."""
         db = self._connect("autocommit")
         db.executescript("""
             CREATE TABLE log(id DEFAULT (last_insert_rowid()));
@@ -199,8 +202,8 @@ class Connections(unittest.TestCase):
             CREATE TRIGGER i AFTER INSERT ON parent BEGIN INSERT INTO log SELECT * FROM v; END
         """)
         for sql in ("INSERT INTO log DEFAULT VALUES", "DELETE FROM child WHERE id = 1"):
-            self.assertRaisesRegex(dbapi.OperationalError, "is not known", db.execute, sql)
-            db.executescript(f"BEGIN; REPLACE INTO parent VALUES (7, 0); {sql}; COMMIT")
+            self.assertRaisesRegex(debros.SqlError, "is not known", db._database().execute, sql)
+            db.executescript(f"REPLACE INTO parent VALUES (7, 0); {sql}")
         db.execute("INSERT INTO parent VALUES (0, 0)")
         self.assertEqual(db.execute("SELECT * FROM log").fetchall(), [(7,)] * 4 + [(0,)])
 
