@@ -176,7 +176,7 @@ class Session
     {
         return state_;
     }
-    // Whether a new session with the same counters and lost tables would behave differently.
+    // Whether a new session with the same counters and lost tables would differ.
     bool has_state() const;
     bool is_on(Setting setting) const;
     // Whether it is a COMMIT, or a RELEASE that works like one.

@@ -67,7 +67,7 @@ class Session : public std::enable_shared_from_this<Session>
     void describe(Exchange &exchange, const SharedText &text, Done done);
     // Ends the transaction, if there is one. No call may be running.
     void roll_back();
-    // Call it for each request of Hrana. If the request writes, or leaves its stream open,
+    // Call it for each request of Hrana. If it writes, or leaves its stream open,
     // this session can use its PRAGMA foreign_keys = OFF.
     void begin_request(bool can_use_off)
     {
@@ -90,7 +90,7 @@ class Session : public std::enable_shared_from_this<Session>
     {
         return machine_.is_aborted();
     }
-    // Whether a new session with the same counters and lost tables would behave differently.
+    // Whether a new session with the same counters and lost tables would differ.
     bool has_state() const
     {
         return machine_.has_state();
