@@ -149,6 +149,58 @@ static void it_begins_anew_when_nobody_reads_it(void **state)
     db_close(&w.f);
 }
 
+struct watch {
+    struct wal_fixture *w;
+    int n_heads;
+};
+
+static void look_at_head(void *data, struct sim_disk_io *io)
+{
+    struct watch *watch = data;
+    if (io->is_write && io->offset == 0 && strstr(io->path, "-wal") != NULL) {
+        /* A hook cannot read. These are the locks and marks that a reader needs. */
+        for (int slot = 3; slot < SQLITE_SHM_NLOCK; slot++) {
+            assert_null(watch->w->wal.database->node->shm_exclusive[slot]);
+        }
+        struct dbr_wal_state now;
+        dbr_wal_look(&watch->w->wal, &now);
+        assert_int_equal(now.moved, now.last);
+        watch->n_heads++;
+    }
+}
+
+static void readers_do_not_wait_for_a_new_header(void **state)
+{
+    (void)state;
+    struct wal_fixture w;
+    struct watch watch = {&w, 0};
+    wal_open(&w);
+    checkpoint(&w, 0);
+    sim_disk_set_hook(w.f.disk, look_at_head, &watch);
+    assert_int_equal(append(&w, 1, 1), 0);
+    sim_disk_set_hook(w.f.disk, NULL, NULL);
+    dbr_wal_show(&w.wal);
+    assert_int_equal(watch.n_heads, 1);
+    assert_int_equal(seen(&w), '1');
+    db_close(&w.f);
+}
+
+static void begin_anew_during_a_checkpoint(void)
+{
+    struct wal_fixture w;
+    wal_open(&w);
+    checkpoint(&w, 0);
+    (void)dbr_vfs_shm_lock(&w.wal.database->base, 1, 1,
+                           SQLITE_SHM_LOCK | SQLITE_SHM_EXCLUSIVE);
+    (void)dbr_wal_begin(&w.wal);
+}
+
+static void it_must_not_begin_anew_during_a_checkpoint(void **state)
+{
+    (void)state;
+    assert_true(test_aborts(begin_anew_during_a_checkpoint));
+}
+
 /* Another SQLite, after a crash. */
 static char found(struct sim_disk *disk)
 {
@@ -205,6 +257,8 @@ int main(void)
         cmocka_unit_test(what_is_shown_is_seen),
         cmocka_unit_test(a_long_wal_has_an_index_of_several_blocks),
         cmocka_unit_test(it_begins_anew_when_nobody_reads_it),
+        cmocka_unit_test(readers_do_not_wait_for_a_new_header),
+        cmocka_unit_test(it_must_not_begin_anew_during_a_checkpoint),
         cmocka_unit_test(a_full_disk_leaves_the_state_before),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,6 @@
 /* The applier itself moves the pages of one WAL, with a checkpoint of SQLite. The writes
  * of all namespaces wait meanwhile; wal_plan.h says when this is needed. */
+#include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
@@ -13,6 +14,8 @@
 static int run(struct dbr_store *store, struct dbr_namespace *ns, bool cuts,
                debros_detail *detail)
 {
+    /* A writer thread could begin the WAL anew: the WAL-reset bug of wal_append.c. */
+    dbr_assert(ns->hold == NULL);
     char words[DBR_VFS_DAMAGE];
     const char *why = "a flush has failed before";
     struct dbr_db *db = ns->db;

@@ -13,6 +13,7 @@
 
 /* SQLite's locks of a WAL index, in the order of its slots. */
 #define WRITE_LOCK   0
+#define MOVE_LOCK    1 /* of SQLite's checkpoints */
 #define READ_LOCK    3 /* and the next four; the first is of those who read no WAL */
 #define N_READ_LOCKS 5
 
@@ -288,8 +289,8 @@ static bool has_head(const struct vfs_node *node, const struct dbr_wal_end *head
 }
 
 /* The index forgets the frames first: should the file's new header not get there, the
- * next transaction writes it. */
-static int begin_anew(struct dbr_wal *wal, struct dbr_wal_end *head)
+ * next transaction writes it. True: the file needs that header. */
+static bool begin_anew(struct dbr_wal *wal, struct dbr_wal_end *head)
 {
     struct vfs_node *node = wal->database->node;
     bool is_written = has_head(node, &wal->end);
@@ -300,7 +301,7 @@ static int begin_anew(struct dbr_wal *wal, struct dbr_wal_end *head)
         renew_end(&wal->end);
     }
     put_end(wal, head, false);
-    return is_written ? 0 : write_file_head(wal);
+    return !is_written;
 }
 
 /* Whether the database has all of the WAL and nobody reads it: then nobody can begin to
@@ -311,14 +312,23 @@ static bool is_done(struct dbr_wal *wal, struct dbr_wal_end *head)
            lock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
 }
 
-static void reset_marks(struct marks *marks)
+/* After is_done(), when the index has forgotten the frames.
+ *
+ * SQLite 3.7.0 to 3.51.2 has the "WAL-reset bug": a checkpoint that runs now would mark
+ * the next frames as moved, and their commits would be lost. None runs, because
+ * store/checkpoint_one.c keeps writer threads away, and a move never drops frames. */
+static void admit_readers(struct dbr_wal *wal, struct marks *marks)
 {
+    (void)pthread_mutex_lock(&wal->file->side->vfs->lock);
+    dbr_assert(wal->database->node->shm_exclusive[MOVE_LOCK] == NULL);
+    (void)pthread_mutex_unlock(&wal->file->side->vfs->lock);
     marks->moved = 0;
     marks->attempted = 0;
     marks->read[1] = 0;
     for (size_t i = 2; i < N_READ_LOCKS; i++) {
         marks->read[i] = UINT32_MAX;
     }
+    unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
 }
 
 static bool has_frames(struct dbr_vfs *vfs)
@@ -340,12 +350,11 @@ int dbr_wal_begin_locked(struct dbr_wal *wal, bool may_begin_anew)
     }
     wal->database->node->has_tail = false;
     bool done = may_begin_anew && is_done(wal, head);
-    int err = done || wal->end.last == 0 ? begin_anew(wal, head) : 0;
+    bool needs_head = (done || wal->end.last == 0) && begin_anew(wal, head);
     if (done) {
-        reset_marks(marks_of(head));
-        unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
+        admit_readers(wal, marks_of(head)); /* they must not wait for the flush */
     }
-    return err;
+    return needs_head ? write_file_head(wal) : 0;
 }
 
 int dbr_wal_begin(struct dbr_wal *wal)
@@ -602,8 +611,7 @@ bool dbr_wal_forget(struct dbr_wal *wal)
     if (done) {
         renew_end(&wal->end);
         put_end(wal, head, false);
-        reset_marks(marks_of(head));
-        unlock(wal, READ_LOCK + 1, N_READ_LOCKS - 1);
+        admit_readers(wal, marks_of(head));
     }
     unlock(wal, WRITE_LOCK, 1);
     return done;

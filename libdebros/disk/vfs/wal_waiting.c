@@ -200,6 +200,7 @@ int dbr_wal_write_waiting_aside(struct dbr_wal *wal, uint64_t commit)
     } while (!dbr_wal_lock_aside(wal));
     atomic_store(&node->is_unflushed, true);
     int err = fs->ops->size(fs, wal->file->file, &wal->file->size);
+    /* The applier may run a checkpoint: see the WAL-reset bug in wal_append.c. */
     err = err == 0 ? write_locked(wal, false) : err;
     dbr_wal_unlock_aside(wal);
     return err;
