@@ -36,11 +36,9 @@ static bool is_in_sqlite(void *address)
 {
     Dl_info caller;
     Dl_info sqlite;
-    Dl_info debros;
     return dladdr(address, &caller) != 0 &&
            dladdr(dlsym(RTLD_DEFAULT, "sqlite3_step"), &sqlite) != 0 &&
-           dladdr(dlsym(RTLD_DEFAULT, "debros_start"), &debros) != 0 &&
-           caller.dli_fbase == sqlite.dli_fbase && caller.dli_fbase != debros.dli_fbase;
+           caller.dli_fbase == sqlite.dli_fbase;
 }
 
 static void count(const uint8_t *bytes, size_t len, void *caller)

@@ -8,10 +8,10 @@ benchmark('snapshot', executable('snapshot_bench', 'snapshot_bench.c', dependenc
   c_args: '-D_XOPEN_SOURCE=700'), timeout: 120)
 benchmark('sql', executable('sql_bench', 'sql_bench.c', dependencies: dep_inside), timeout: 120)
 copies_bench = executable('copies_bench', 'copies_bench.c', c_args: ['-D_GNU_SOURCE', '-fno-builtin'],
-  dependencies: [dep_debros, dependency('dl')], build_by_default: get_option('b_sanitize') == 'none')
+  dependencies: [dep_inside, dependency('dl')], build_by_default: get_option('b_sanitize') == 'none')
 benchmark('copies', copies_bench, timeout: 120)
-# A sanitizer has a memcpy() of its own, and a static SQLite cannot be told from the library.
-if get_option('b_sanitize') == 'none' and dep_sqlite.type_name() != 'internal'
+# A sanitizer has a memcpy() of its own.
+if get_option('b_sanitize') == 'none'
   test('copies', copies_bench, args: '12', suite: 'api', timeout: 120)
 endif
 benchmark('functions', executable('functions_bench', 'functions_bench.c', dependencies: dep_inside), timeout: 120)

@@ -57,7 +57,7 @@ cli_parts = static_library('dbr_cli', cli_sources, gateway_sources, include_dire
   dependencies: [dep_debros_headers, cli_deps])
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
 dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
-  dependencies: [dep_debros_cpp, cli_deps],
+  dependencies: [dep_debros_cpp, cli_deps, dep_sqlite_static],
   include_directories: '.')
 # The library is found from where the program is installed, wherever that is.
 to_top = []
@@ -71,7 +71,7 @@ debros = executable('debros', 'main.cpp', dependencies: dep_cli,
 # what scripts/package makes a Debian package of.
 debros_whole = executable('debros-whole', objects: debros.extract_all_objects(recursive: false),
   link_with: [cli_parts] + layers, build_by_default: false,
-  dependencies: [cli_deps, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
+  dependencies: [cli_deps, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
 
 # Tab in a shell, and the man page: the program itself knows them.
 completions = []

@@ -11,12 +11,12 @@ dep_gnutls = dependency('gnutls', version: '>=3.7.2', required: get_option('quic
 dep_ngtcp2_gnutls = dependency('libngtcp2_crypto_gnutls', required: get_option('quic'))
 with_quic = dep_ngtcp2.found() and dep_gnutls.found() and dep_ngtcp2_gnutls.found()
 dep_quic = with_quic ? [dep_ngtcp2, dep_ngtcp2_gnutls, dep_gnutls] : []
-dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
 dep_proto = dependency('libprotobuf-c', version: '>=1.3', not_found_message: missing)
 dep_jansson = dependency('jansson', not_found_message: missing)
 dep_pcre2 = dependency('libpcre2-8', version: '>=10.32', not_found_message: missing)
 dep_math = cc.find_library('m', required: false)
 dep_threads = dependency('threads')
+subdir('sqlite')
 # Another libraft has other faults than those that consensus/ repairs, and another memory.
 dep_raft = dependency('raft', version: ['>=0.22.1', '<0.23'],
   not_found_message: 'libdebros needs libraft 0.22.1 (libraft-dev of Debian 13, or of bookworm-backports: scripts/setup installs it)')
@@ -53,7 +53,7 @@ endforeach
 # From here on `inc` has all tiers: that of the last one.
 
 libdebros = library('debros', link_whole: layers, include_directories: inc,
-  dependencies: [dep_uv, dep_crypto, dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_raft, dep_jansson,
+  dependencies: [dep_uv, dep_crypto, dep_sqlite_static, dep_pcre2, dep_math, dep_proto, dep_raft, dep_jansson,
                  dep_threads],
   link_args: '-Wl,--version-script=' + meson.current_source_dir() / 'libdebros.syms',
   link_depends: 'libdebros.syms', version: meson.project_version(), install: true)

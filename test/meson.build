@@ -5,7 +5,7 @@ dep_cmocka = dependency('cmocka')
 # What every test links: all layers as archives, with the symbols that the library hides.
 dep_inside = declare_dependency(link_whole: layers,
   include_directories: [inc, include_directories('.')],
-  dependencies: [dep_uv, dep_crypto, dep_sqlite, dep_proto, dep_raft, dep_threads, dep_cmocka])
+  dependencies: [dep_uv, dep_crypto, dep_sqlite_shared, dep_proto, dep_raft, dep_threads, dep_cmocka])
 # For the code of a test, which runs once: the optimizer would need more time than it saves.
 # The library and the simulations are optimized.
 unoptimized = ['optimization=0']

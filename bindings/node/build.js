@@ -14,7 +14,8 @@ function run(script, ...args) {
   return spawnSync(path.join(root, 'scripts', script), args, { stdio: 'inherit' }).status === 0;
 }
 
-// A fresh clone, which npm makes for a git URL, has no SWIG.
+// A fresh clone, which npm makes for a git URL, has neither SQLite nor SWIG.
+run('sqlite-source'); // if it fails, the build takes the system's SQLite
 const isReady = fs.existsSync(path.join(root, '.deps/swig/bin/swig')) || run('setup', 'swig');
 if (!isReady || !run('build', 'build', '--', 'bindings/node/debros.node')) {
   console.error(`

@@ -13,7 +13,7 @@ endforeach
 node_addon = shared_module('debros', node_wrap, name_prefix: '', name_suffix: 'node',
   build_by_default: false, link_whole: node_layers, override_options: 'optimization=1',
   include_directories: [inc_cpp, 'native', '../../libdebros/include'],
-  dependencies: [dep_session, dep_uv, dep_sodium, dep_sqlite, dep_proto, dep_raft, dep_jansson, dep_threads],
+  dependencies: [dep_session, dep_uv, dep_sodium, dep_sqlite_static, dep_proto, dep_raft, dep_jansson, dep_threads],
   # What fails because a worker thread is being ended must not end the program.
   cpp_args: ['-DNAPI_VERSION=8', '-DNODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS', '-w', '-isystem' + node_modules / 'node-api-headers/include',
              '-isystem' + node_modules / 'node-addon-api'],

@@ -32,7 +32,7 @@ def main(source, program):
         for name in ('alerts.yaml', 'grafana.json', 'openapi.json'):
             assert os.path.exists(f'{root}/usr/share/debros/{name}'), f'{name} is not in the package'
         needs = run('dpkg-deb', '-f', package, 'Depends')
-        assert 'libsqlite3-0' in needs, needs
+        assert 'libjansson4' in needs, needs
         assert 'libraft' not in needs, f'Debian 12 has none that is new enough: {needs}'
         check = f'{root}/usr/bin/debros node --config {root}/etc/debros/node.yaml --check-config'
         run(*check.split())

@@ -100,6 +100,7 @@ static void what_outgrows_memory_goes_to_files(void **state)
     for (size_t i = 0; i < DBR_COUNT(texts); i++) {
         (void)sqlite3_memory_highwater(1);
         sqlite3_int64 before = sqlite3_memory_used();
+        assert_true(before > 0);
         assert_int_equal(dbr_builtin_exec(f.db, texts[i]), SQLITE_OK);
         assert_in_range(sqlite3_memory_highwater(0) - before, 0, 4000000);
     }
@@ -119,5 +120,6 @@ int main(void)
         cmocka_unit_test(a_frame_is_one_write),
         cmocka_unit_test(what_outgrows_memory_goes_to_files),
     };
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 1);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@ install_python = get_option('python').enabled()
 package_dir = python_module.get_install_dir(pure: false) / 'debros'
 python_native = python_module.extension_module('_native', native_sources, dependencies: [dep_debros_cpp, dep_session, dep_pybind11, dep_python],
   build_by_default: install_python, install: install_python, subdir: 'debros',
+  link_args: '-Wl,--exclude-libs,ALL', # Python's SQLite must not replace the one in a static library
   override_options: install_python ? [] : ['optimization=1']) # its templates take the compiler a minute
 python_package = [python_native]
 fs = import('fs')

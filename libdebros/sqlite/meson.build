@@ -1,0 +1,57 @@
+# Chooses SQLite, and compiles the private one: docs/internals/sqlite.md.
+#
+#   dep_sqlite          to compile
+#   dep_sqlite_static   to link what ships
+#   dep_sqlite_shared   to link tests: it is quicker, and their malloc() does not reach SQLite
+has_private_sqlite = false
+want_sqlite = get_option('private_sqlite').disable_auto_if(
+  get_option('wrap_mode') == 'nofallback' and 'sqlite3' not in get_option('force_fallback_for'))
+if want_sqlite.allowed()
+  got_sqlite = run_command(find_program('../../scripts/sqlite-source'),
+    get_option('wrap_mode') == 'nodownload' ? '--offline' : [], check: false)
+  has_private_sqlite = got_sqlite.returncode() == 0
+  if not has_private_sqlite
+    want_sqlite.require(false, error_message: got_sqlite.stderr())
+    warning('\n' + got_sqlite.stderr())
+  endif
+endif
+if not has_private_sqlite
+  dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
+  dep_sqlite_static = dep_sqlite
+  dep_sqlite_shared = dep_sqlite
+  summary('SQLite', dep_sqlite.version() + ', of the system', section: 'Build')
+  subdir_done()
+endif
+
+sqlite_source = meson.project_source_root() / '.deps/sqlite'
+configure_file(input: sqlite_source / 'sqlite3.h', output: 'sqlite3.h', command: ['cp', '-p', '@INPUT@', '@OUTPUT@'])
+
+# Like a library of the system, it is optimized in each build, and has no sanitizer.
+sqlite_args = []
+foreach arg : get_option('c_args')
+  sqlite_args += arg.startswith('-g') or arg.contains('sanitize') ? [] : arg
+endforeach
+sqlite_args += ['-O2', '-w', '-fPIC', '-fno-plt', '-fno-semantic-interposition', '-fno-strict-aliasing',
+  '-DHAVE_FDATASYNC', '-DHAVE_GMTIME_R', '-DHAVE_ISNAN', '-DHAVE_LOCALTIME_R', '-DHAVE_STDINT_H', '-DHAVE_USLEEP',
+  # With statistics, SQLite takes a global mutex for each allocation.
+  '-DSQLITE_DEFAULT_MEMSTATUS=0']
+# The SQL of Debian's builds: the members of a cluster must accept the same statements.
+foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_VTAB', 'ENABLE_FTS3_PARENTHESIS',
+                'ENABLE_FTS4', 'ENABLE_FTS5', 'ENABLE_MATH_FUNCTIONS', 'ENABLE_RTREE', 'ENABLE_STMTVTAB',
+                'ENABLE_UPDATE_DELETE_LIMIT', 'LIKE_DOESNT_MATCH_BLOBS', 'MAX_VARIABLE_NUMBER=250000',
+                'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
+  sqlite_args += '-DSQLITE_' + name
+endforeach
+# The command has no path but its output. So ccache compiles once for all build folders.
+sqlite_object = custom_target(output: 'sqlite3.o', depend_files: sqlite_source / 'sqlite3.c',
+  command: [find_program('sh'), '-c', 'cd "$0" && exec "$@"', sqlite_source, cc.cmd_array(), sqlite_args,
+            '-c', 'sqlite3.c', '-o', meson.current_build_dir() / 'sqlite3.o'])
+
+sqlite_needs = [dep_threads, dep_math, cc.find_library('dl', required: false)]
+dep_sqlite = declare_dependency(include_directories: include_directories('.', is_system: true))
+dep_sqlite_static = declare_dependency(dependencies: sqlite_needs,
+  link_with: static_library('dbr_sqlite', sqlite_object, pic: true, link_language: 'c'))
+dep_sqlite_shared = declare_dependency(dependencies: dep_sqlite,
+  link_with: shared_library('dbr_sqlite_shared', sqlite_object, dependencies: sqlite_needs, link_language: 'c',
+    build_by_default: false))
+summary('SQLite', import('fs').read(sqlite_source / 'version').strip() + ', private', section: 'Build')
