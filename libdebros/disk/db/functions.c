@@ -2,7 +2,6 @@
 #include "base/alloc.h"
 #include "changes.h"
 #include "db.h"
-#include "digits.h"
 #include "extra.h"
 #include "like.h"
 #include "supplied.h"
@@ -109,7 +108,6 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
     if (rc == SQLITE_OK && db->kind == DBR_DB_APPLIER) {
         rc = dbr_changes_add_function(db);
     }
-    dbr_digits_keep(db->sql);
     return rc == SQLITE_OK ? dbr_tokenizers_repair(db->sql) : rc;
 }
 

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "date_call.h"
 #include "dates.h"
-#include "digits.h"
 #include "extra.h"
 #include "string_agg.h"
 #include "tokenizers.h"
@@ -207,7 +206,6 @@ int dbr_supplied_switch(sqlite3 *sql, bool is_on)
 
 int dbr_supplied_add(sqlite3 *sql)
 {
-    dbr_digits_keep(sql);
     int rc = dbr_supplied_switch(sql, true);
     rc = rc == SQLITE_OK ? dbr_extra_switch(sql, NULL, true) : rc;
     rc = rc == SQLITE_OK ? dbr_tokenizers_repair(sql) : rc;
