@@ -5,7 +5,9 @@
 #include <sqlite3.h>
 
 #include "crypto/hash.h"
+#include "db/substrings.h"
 #include "db/supplied.h"
+#include "db/wildcards.h"
 #include "bounds.h"
 
 #define ROUNDS 5
@@ -54,6 +56,24 @@ static double digests_per_second(void)
     return median(figures, ROUNDS);
 }
 
+/* Those that take the place of SQLite's own, so that they can be stopped. */
+static void report_replaced(sqlite3 *ours, sqlite3 *plain)
+{
+    static const char *const calls[] = {
+        "sum(at LIKE '%:37%')",         "sum(at LIKE '1970-0_-%')",
+        "sum(at LIKE '%none%')",        "sum(at GLOB '*-0[1-6] 1*')",
+        "sum(instr(at, ':3'))",         "count(replace(at, '-', '//'))",
+        "count(trim(at, '0123456789'))"};
+    static struct dbr_work work;
+    static struct dbr_wildcards wildcards[2];
+    dbr_assert(dbr_wildcards_add(wildcards, ours, &work) == SQLITE_OK);
+    dbr_assert(dbr_substrings_add(ours, &work) == SQLITE_OK);
+    for (size_t i = 0; i < DBR_COUNT(calls); i++) {
+        report_limit(calls[i], rows_per_second(ours, calls[i]),
+                     rows_per_second(plain, calls[i]), "rows/s");
+    }
+}
+
 int main(void)
 {
     static const char *const pairs[][2] = {
@@ -76,6 +96,7 @@ int main(void)
         report_limit(pairs[i][0], rows_per_second(ours, pairs[i][0]),
                      rows_per_second(plain, pairs[i][1]), "rows/s");
     }
+    report_replaced(ours, plain);
     double limit = digests_per_second();
     for (size_t i = 0; i < DBR_COUNT(digests); i++) {
         report_limit(digests[i], rows_per_second(ours, digests[i]), limit, "rows/s");

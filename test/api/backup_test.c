@@ -1,4 +1,5 @@
 /* A namespace as a file and back, through a node and through a light client. */
+#include <pthread.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -72,6 +73,54 @@ static void a_namespace_moves_by_a_file(void **state)
     }
 }
 
+static _Thread_local bool is_caller;
+
+static bool is_on_callers_thread(void *data, uint64_t bytes, uint64_t total)
+{
+    (void)data;
+    (void)bytes;
+    (void)total;
+    return is_caller;
+}
+
+static void *restore_and_read(void *status)
+{
+    debros_backup restore = {
+        .path = path, .ns = "deep", .progress = is_on_callers_thread};
+    debros_statement read = {.sql = "SELECT b FROM deep"};
+    debros_sql req = {.level = DEBROS_NONE, .statements = &read, .n_statements = 1};
+    is_caller = true;
+    int err = debros_backup_restore(pair.node, &restore, NULL);
+    err = err == 0 ? debros_sql_query(pair.node, &req, NULL) : err;
+    *(int *)status = err == 0 ? debros_wait(pair.node, &req.base) : err;
+    debros_release(pair.node, &req.base);
+    return NULL;
+}
+
+static void a_caller_may_have_the_small_stack_of_musl(void **state)
+{
+    char sql[8192];
+    pthread_attr_t attributes;
+    pthread_t thread;
+    int status = -1;
+    (void)state;
+    size_t len = (size_t)snprintf(sql, sizeof(sql), "CREATE TABLE deep(a, b AS (a");
+    for (int i = 990; i >= 0; i--) {
+        len += (size_t)snprintf(sql + len, sizeof(sql) - len, i > 0 ? " ISNULL" : "))");
+    }
+    assert_int_equal(harness_exec(pair.node, sql), 0);
+    name("deep");
+    debros_backup backup = {.path = path};
+    assert_int_equal(debros_backup_make(pair.node, &backup, NULL), 0);
+    assert_int_equal(pthread_attr_init(&attributes), 0);
+    assert_int_equal(pthread_attr_setstacksize(&attributes, 128 << 10), 0);
+    assert_int_equal(pthread_create(&thread, &attributes, restore_and_read, &status), 0);
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_attr_destroy(&attributes), 0);
+    assert_int_equal(status, 0);
+    assert_int_equal(harness_exec(pair.node, "DROP TABLE deep"), 0);
+}
+
 static bool until(void *data, uint64_t bytes, uint64_t total)
 {
     (void)total;
@@ -134,6 +183,7 @@ static void a_restore_can_be_stopped_while_it_waits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_caller_may_have_the_small_stack_of_musl),
         cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),

@@ -47,11 +47,11 @@ static void arguments_are_checked_before_anything_happens(void **state)
     assert_non_null(
         strstr(req.base.detail, "freshness is only for queries with level none"));
     req.freshness = 0;
-    char *longest = malloc((1 << 20) + 2);
-    memset(longest, ' ', (1 << 20) + 1);
-    longest[(1 << 20) + 1] = '\0';
+    char *longest = malloc((16 << 20) + 2);
+    memset(longest, ' ', (16 << 20) + 1);
+    longest[(16 << 20) + 1] = '\0';
     statements[0].sql = longest;
-    assert_invalid(&req, "a statement is longer than 1 MiB");
+    assert_invalid(&req, "a statement is longer than 16 MiB");
     free(longest);
 }
 

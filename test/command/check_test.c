@@ -2,7 +2,7 @@
 
 #include "test.h"
 
-static const uint8_t bytes[DBR_KV_VALUE_MAX + 1];
+static uint8_t bytes[DBR_SQL_MAX_TEXT + 1];
 _Static_assert(sizeof(bytes) > DBR_SQL_MAX_TEXT, "long enough for a text");
 
 static debros_value blob(size_t len)

@@ -18,7 +18,8 @@ static void pair_open(struct pair *p)
     assert_int_equal(sqlite3_open(":memory:", &p->theirs), SQLITE_OK);
     assert_int_equal(sqlite3_open(":memory:", &p->ours), SQLITE_OK);
     assert_int_equal(sqlite3_exec(p->theirs, ON, NULL, NULL, NULL), SQLITE_OK);
-    assert_int_equal(dbr_like_switch(p->ours, true), SQLITE_OK);
+    static struct dbr_work work;
+    assert_int_equal(dbr_like_switch(p->ours, &work, true), SQLITE_OK);
 }
 
 static void pair_close(struct pair *p)

@@ -11,9 +11,27 @@
 static struct fixture newer;
 static struct fixture older;
 
+static int lower_limit(unsigned event, void *sql, void *stmt, void *unused)
+{
+    (void)event;
+    (void)stmt;
+    (void)unused;
+    (void)sqlite3_limit(sql, SQLITE_LIMIT_FUNCTION_ARG, 100);
+    return 0;
+}
+
+/* Each connection of a store is old from its first row on, also one of the schema. */
+static int make_old(sqlite3 *sql, char **error, const void *api)
+{
+    (void)error;
+    (void)api;
+    return sqlite3_trace_v2(sql, SQLITE_TRACE_ROW, lower_limit, sql);
+}
+
 static void newer_writes(const char *sql)
 {
     struct dbr_db *db = dbr_namespace_find(newer.store, "default")->db;
+    (void)sqlite3_trace_v2(db->sql, 0, NULL, NULL);
     (void)sqlite3_limit(db->sql, SQLITE_LIMIT_FUNCTION_ARG, 101);
     leading_write(&newer, &older, sql);
     assert_reply(newer.job->outcomes->reply, 0, "");
@@ -195,5 +213,6 @@ int main(void)
         TEST(a_leader_refuses_sql_and_keeps_the_keys),
         TEST(a_leader_drops_views_and_triggers),
     };
+    (void)sqlite3_auto_extension((void (*)(void))make_old);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,7 @@ static void mail_of_many_threads_arrives_in_order(void **state)
     }
     bench_run(&bench);
     for (size_t i = 0; i < SENDERS; i++) {
-        pthread_join(senders[i].thread, NULL);
+        dbr_thread_join(senders[i].thread);
     }
     bench_finish(&bench);
     dbr_mailbox_free(office.box);

@@ -25,7 +25,7 @@ static void a_closed_peer_is_an_error_and_no_signal(void **state)
     close(fds[1]);
     fds[1] = 0;
     assert_int_equal(dbr_thread_start(&thread, "writer", write_to_nobody, fds), 0);
-    pthread_join(thread, NULL);
+    dbr_thread_join(thread);
     assert_int_equal(fds[1], 1);
     close(fds[0]);
 }
@@ -38,7 +38,7 @@ static void the_callers_signals_stay_as_they_were(void **state)
     int fds[2] = {-1, 0};
     pthread_sigmask(SIG_SETMASK, NULL, &before);
     assert_int_equal(dbr_thread_start(&thread, "writer", write_to_nobody, fds), 0);
-    pthread_join(thread, NULL);
+    dbr_thread_join(thread);
     pthread_sigmask(SIG_SETMASK, NULL, &after);
     assert_int_equal(sigismember(&before, SIGPIPE), sigismember(&after, SIGPIPE));
     assert_int_equal(sigismember(&before, SIGINT), sigismember(&after, SIGINT));

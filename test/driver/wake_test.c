@@ -44,7 +44,7 @@ static void a_wake_from_another_thread_ends_the_sleep(void **state)
     assert_int_equal(dbr_thread_start(&thread, "sender", send_some, &alarm), 0);
     bench_run(&bench);
     bench_finish(&bench);
-    pthread_join(thread, NULL);
+    dbr_thread_join(thread);
     dbr_wake_send(alarm.wake);
     dbr_wake_free(alarm.wake);
     dbr_wake_free(NULL);

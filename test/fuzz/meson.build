@@ -45,6 +45,7 @@ fuzz_targets = [
   'reader',
   'record',
   'regexp',
+  'wildcards',
   'relay',
   'replica_folders',
   'replica_marks',

@@ -2,11 +2,13 @@
 if not with_cli
   subdir_done()
 endif
-gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1'}
+gateway_env = {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
+               'DEBROS_SANITIZED': (get_option('b_sanitize') != 'none').to_string()}
 foreach name : [
   'admin',
   'balancer',
   'console',
+  'extremes',
   'foreign_keys',
   'groups',
   'hrana',

@@ -210,6 +210,12 @@ def released() -> Iterator[Stage]:
     yield Stage("repair", "damaged pages are repaired under writes", ALL, [check])
 
 
+def extremes() -> list[Stage]:
+    walk = f"{DEBROS} python3 test/gateway/extremes_test.py"
+    parts = [[f"WALK_PART={k}/6 {walk}"] for k in range(1, 7)]
+    return family("extremes", "the longest and deepest input of all SQL", PROGRAM, parts)
+
+
 def systems() -> Iterator[Stage]:
     wheel = "scripts/package wheel && /usr/bin/python3 test/python/try_wheel.py"
     for name, check, about in (
@@ -234,6 +240,7 @@ def plan(seeds: int = 100000, seconds: int = 60, garbage: int = 7200) -> list[St
         *suites(),
         *faults(garbage),
         *fuzzers(seconds),
+        *extremes(),
         *applications(),
         *released(),
         *systems(),

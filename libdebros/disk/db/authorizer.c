@@ -119,11 +119,21 @@ static int check_pragma(struct dbr_db *db, const char *name, const char *value)
     return refuse(db, what, is_switch ? alone : "the store decides its settings");
 }
 
+/* Their time can be the product of two lengths, and we cannot replace them. */
+static bool may_be_slow(const char *function)
+{
+    static const char *const names[] = {"match",   "snippet",   "highlight",
+                                        "offsets", "matchinfo", "bm25"};
+    return starts_with(function, "json") || starts_with(function, "geopoly") ||
+           is_one_of(function, names, DBR_COUNT(names));
+}
+
 static int check_function(struct dbr_db *db, const char *name, const char *trigger)
 {
     static const char *const names[] = {"load_extension", "fts3_tokenizer",
                                         "sqlite_offset", "sqlite_log"};
     static const char *const own[] = {DBR_DB_CLOCK, DBR_DB_LEFT, DBR_DB_CHANGED};
+    db->has_slow_call = db->has_slow_call || may_be_slow(name);
     if (trigger != NULL && strcasecmp(name, "changes") == 0) {
         db->schema_reads_changes = true;
     }

@@ -47,23 +47,37 @@ static int open_connection(struct dbr_date_caller *caller, sqlite3 *first)
     return SQLITE_OK;
 }
 
-static int prepare(const struct dbr_date_call *call, enum dbr_date_function function,
-                   int argc)
+static int prepare(sqlite3_stmt **out, const struct dbr_date_call *call,
+                   enum dbr_date_function function, int argc)
 {
     struct dbr_date_caller *caller = call->caller;
-    char text[TEXT_SIZE];
-    int len = snprintf(text, sizeof(text), "SELECT %s(", dbr_date_name(function));
+    sqlite3_str *text = sqlite3_str_new(NULL);
+    sqlite3_str_appendf(text, "SELECT %s(", dbr_date_name(function));
     for (int i = 0; i < argc; i++) {
-        len += snprintf(text + len, sizeof(text) - (size_t)len, i == 0 ? "?" : ",?");
+        sqlite3_str_appendall(text, i == 0 ? "?" : ",?");
     }
-    (void)snprintf(text + len, sizeof(text) - (size_t)len, ")");
-    int rc = caller->sql != NULL
-                 ? SQLITE_OK
-                 : open_connection(caller, sqlite3_context_db_handle(call->context));
-    return rc != SQLITE_OK
-               ? rc
-               : sqlite3_prepare_v3(caller->sql, text, -1, SQLITE_PREPARE_PERSISTENT,
-                                    &caller->stmts[function][argc], NULL);
+    sqlite3_str_appendall(text, ")");
+    int rc = sqlite3_str_errcode(text);
+    if (rc == SQLITE_OK && caller->sql == NULL) {
+        rc = open_connection(caller, sqlite3_context_db_handle(call->context));
+    }
+    if (rc == SQLITE_OK) {
+        rc = sqlite3_prepare_v3(caller->sql, sqlite3_str_value(text), -1,
+                                SQLITE_PREPARE_PERSISTENT, out, NULL);
+    }
+    sqlite3_free(sqlite3_str_finish(text));
+    return rc;
+}
+
+static void report(const struct dbr_date_call *call, int rc)
+{
+    if (rc == SQLITE_ERROR) {
+        sqlite3_result_error(call->context, sqlite3_errmsg(call->caller->sql), -1);
+    } else if (rc == SQLITE_TOOBIG) {
+        sqlite3_result_error_toobig(call->context);
+    } else if (rc != SQLITE_ROW) {
+        sqlite3_result_error_nomem(call->context);
+    }
 }
 
 /* A text is not copied: each call binds all parameters again. */
@@ -88,7 +102,7 @@ static sqlite3_stmt *ask(const struct dbr_date_call *call,
 {
     int first = format != NULL ? 1 : 0;
     sqlite3_stmt **stmt = &call->caller->stmts[function][first + args->n];
-    int rc = *stmt != NULL ? SQLITE_OK : prepare(call, function, first + args->n);
+    int rc = *stmt != NULL ? SQLITE_OK : prepare(stmt, call, function, first + args->n);
     if (rc == SQLITE_OK && format != NULL) {
         rc = sqlite3_bind_text(*stmt, 1, format, -1, SQLITE_STATIC);
     }
@@ -99,13 +113,7 @@ static sqlite3_stmt *ask(const struct dbr_date_call *call,
     if (rc == SQLITE_ROW && sqlite3_column_type(*stmt, 0) != SQLITE_NULL) {
         return *stmt;
     }
-    if (rc == SQLITE_ERROR) {
-        sqlite3_result_error(call->context, sqlite3_errmsg(call->caller->sql), -1);
-    } else if (rc == SQLITE_TOOBIG) {
-        sqlite3_result_error_toobig(call->context);
-    } else if (rc != SQLITE_ROW) {
-        sqlite3_result_error_nomem(call->context);
-    }
+    report(call, rc);
     (void)sqlite3_reset(*stmt);
     return NULL;
 }
@@ -127,6 +135,21 @@ void dbr_date_call(const struct dbr_date_call *call)
         args.values[i] = call->argv[i];
     }
     answer(call, NULL, &args);
+}
+
+void dbr_date_call_long(const struct dbr_date_call *call)
+{
+    sqlite3_stmt *stmt = NULL;
+    int rc = prepare(&stmt, call, call->function, call->argc);
+    for (int i = 0; rc == SQLITE_OK && i < call->argc; i++) {
+        rc = bind(stmt, i + 1, call->argv[i]);
+    }
+    rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
+    if (rc == SQLITE_ROW) {
+        sqlite3_result_value(call->context, sqlite3_column_value(stmt, 0));
+    }
+    report(call, rc);
+    (void)sqlite3_finalize(stmt);
 }
 
 /* ---- 'subsec' ---------------------------------------------------------------------- */

@@ -33,6 +33,8 @@ bool dbr_date_lacks_subsec(void);
 void dbr_date_call(const struct dbr_date_call *call);
 /* The same, but it knows 'subsec' as SQLite 3.42 does. */
 void dbr_date_call_with_subsec(const struct dbr_date_call *call);
+/* As dbr_date_call(), with any number of arguments. It keeps no statement. */
+void dbr_date_call_long(const struct dbr_date_call *call);
 void dbr_date_caller_finish(struct dbr_date_caller *caller);
 
 #endif

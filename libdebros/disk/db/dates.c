@@ -87,7 +87,7 @@ static bool refuse(const struct dates *dates, const struct dbr_date_call *call)
     } else if ((dates->set.kept & dbr_date_form(call->function, call->argc)) != 0 &&
                (is_now(call, SQLITE_TEXT) || is_now(call, SQLITE_BLOB))) {
         refuse_kept_now(call);
-    } else if (call->argc > DBR_DATE_MAX_ARGS) {
+    } else if (call->argc > DBR_DATE_MAX_ARGS && *dates->proposes == 0) {
         sqlite3_result_error(call->context, "too many modifiers of a date", -1);
     } else {
         return false;
@@ -101,6 +101,10 @@ static void date_function(sqlite3_context *context, int argc, sqlite3_value **ar
     struct dates *dates = function->dates;
     struct dbr_date_call call = {&dates->caller, context, function->which, argc, argv};
     if (dates->proposes != NULL && refuse(dates, &call)) {
+        return;
+    }
+    if (argc > DBR_DATE_MAX_ARGS) {
+        dbr_date_call_long(&call);
         return;
     }
     /* An entry with statements does what it did before 'subsec' was supplied. */

@@ -13,6 +13,7 @@
 #include "checkpointer.h"
 #include "dates.h"
 #include "dedup.h"
+#include "depth.h"
 #include "pages/leader_file.h"
 #include "like.h"
 #include "command/like_mark.h"
@@ -86,20 +87,35 @@ static int page_was_read(void *data)
                : SQLITE_OK;
 }
 
+void dbr_db_use_old_limits(struct dbr_db *db, bool is_old)
+{
+    static const struct {
+        int which;
+        int old;
+        int now;
+    } limits[] = {
+        /* The request bounds a text, and our rewriting makes it longer. */
+        {SQLITE_LIMIT_SQL_LENGTH, DBR_SQL_OLD_TEXT, 1000000000},
+        {SQLITE_LIMIT_VDBE_OP, 25000000, 250000000},
+        {SQLITE_LIMIT_FUNCTION_ARG, 100, DBR_DB_MAX_ARGS},
+        {SQLITE_LIMIT_TRIGGER_DEPTH, 100, DBR_DB_MAX_TRIGGERS},
+    };
+    for (size_t i = 0; i < DBR_COUNT(limits); i++) {
+        (void)sqlite3_limit(db->sql, limits[i].which,
+                            is_old ? limits[i].old : limits[i].now);
+    }
+}
+
 static void set_limits(sqlite3 *sql)
 {
     /* The same on every replica: they decide what succeeds. */
     (void)sqlite3_limit(sql, SQLITE_LIMIT_LENGTH, DBR_DB_MAX_LENGTH);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_SQL_LENGTH, 1 << 20);
     (void)sqlite3_limit(sql, SQLITE_LIMIT_COLUMN, 2000);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_EXPR_DEPTH, 1000);
+    (void)sqlite3_limit(sql, SQLITE_LIMIT_EXPR_DEPTH, DBR_DEPTH_EXPRESSION);
     (void)sqlite3_limit(sql, SQLITE_LIMIT_COMPOUND_SELECT, 500);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_VDBE_OP, 25000000);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_FUNCTION_ARG, 100);
     (void)sqlite3_limit(sql, SQLITE_LIMIT_ATTACHED, 0);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, 50000);
+    (void)sqlite3_limit(sql, SQLITE_LIMIT_LIKE_PATTERN_LENGTH, DBR_WILDCARDS_MAX_PATTERN);
     (void)sqlite3_limit(sql, SQLITE_LIMIT_VARIABLE_NUMBER, 32766);
-    (void)sqlite3_limit(sql, SQLITE_LIMIT_TRIGGER_DEPTH, 100);
     (void)sqlite3_limit(sql, SQLITE_LIMIT_WORKER_THREADS, 0);
 }
 
@@ -172,6 +188,7 @@ static int configure(struct dbr_db *db, const char *vfs, bool system)
     }
     (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);
     set_limits(sql);
+    dbr_db_use_old_limits(db, false);
     (void)sqlite3_set_authorizer(sql, dbr_db_authorize, db);
     int rc = dbr_db_add_functions(db, system);
     if (rc == SQLITE_OK) {
@@ -392,6 +409,7 @@ static int cache_put(struct dbr_db *db, struct dbr_db_cached *place, sqlite3_stm
                                .is_command = dbr_command_type(text) > DBR_CMD_UNKNOWN,
                                .changes_schema = db->changes_schema,
                                .needs_admin = db->needs_admin,
+                               .has_slow_call = db->has_slow_call,
                                .is_case_sensitive = db->script.is_case_sensitive,
                                .runs_alone = dbr_db_runs_alone(db)};
     return SQLITE_OK;
@@ -454,7 +472,8 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     db->asks_version = db->is_pragma && is_data_version(word);
     db->is_alter = strncasecmp(word, "ALTER", 5) == 0;
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
-    int rc = dbr_dates_read_text(db, sql);
+    int rc = dbr_usage_allows_text(db, sql) ? dbr_dates_read_text(db, sql)
+                                            : SQLITE_INTERRUPT;
     rc = rc == SQLITE_OK ? rewrite_like(db, &like, &sql) : rc;
     if (rc == SQLITE_OK && dbr_db_runs_alone(db) && !db->kv.is_named) {
         rc = dbr_catalog_rewrite(&catalog, &sql, db->sql, &db->has_catalog);
@@ -487,7 +506,7 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     db->refusal[0] = '\0';
     db->changes_schema = false;
     db->script.word = DBR_SCRIPT_NONE;
-    db->needs_admin = false;
+    db->needs_admin = db->has_slow_call = false;
     if (cached != NULL && cached->needs_admin && db->is_restricted) {
         cached_free(cached); /* the authorizer must see it again */
     } else if (db->kind == DBR_DB_READER &&
@@ -503,6 +522,7 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
     } else if (cached != NULL) {
         cached->used = ++db->uses;
         db->changes_schema = cached->changes_schema;
+        db->has_slow_call = cached->has_slow_call;
         *out = cached->stmt;
         return SQLITE_OK;
     }

@@ -20,9 +20,12 @@
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
+#include "wildcards.h"
 
 #define DBR_DB_STATEMENTS 32u            /* kept prepared per connection */
 #define DBR_DB_MAX_LENGTH (64 << 20)     /* bytes of one value or row */
+#define DBR_DB_MAX_ARGS   1000           /* of a function, if SQLite allows so many */
+#define DBR_DB_MAX_TRIGGERS 1000         /* within each other */
 #define DBR_DB_STEP_UNIT  1000           /* virtual machine steps between looks */
 #define DBR_DB_QUICK_STEPS 4000u          /* of a transaction on the node thread */
 #define DBR_DB_PAGE_UNIT  128u           /* pages that are read between looks */
@@ -49,6 +52,7 @@ struct dbr_db_cached {
     bool is_command; /* a text with the same letters does not find it */
     bool changes_schema;
     bool needs_admin;
+    bool has_slow_call;
     /* It was rewritten for these: */
     bool is_case_sensitive; /* the setting of its script */
     bool runs_alone;
@@ -69,6 +73,7 @@ struct dbr_db_budget {
     void *data;
     int64_t at_ms;
     uint64_t max_pages; /* that the transaction may write; 0: any number */
+    atomic_bool *is_running; /* tells the node thread of it; may be NULL */
 };
 
 struct dbr_dedup;
@@ -88,6 +93,7 @@ struct dbr_db {
     bool trusted;        /* our own statement */
     bool is_restricted;  /* the caller is a writer, and not an admin */
     bool needs_admin;    /* the statement does */
+    bool has_slow_call;  /* the statement has one that nothing can stop: usage.h */
     bool asks_version;   /* a PRAGMA of the user names data_version */
     bool is_pragma;      /* the user's statement begins with PRAGMA or EXPLAIN */
     bool changes_schema; /* the statement does */
@@ -121,6 +127,8 @@ struct dbr_db {
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     bool has_catalog;  /* the virtual tables of catalog.h */
+    struct dbr_work work;
+    struct dbr_wildcards wildcards[2];
     struct dbr_peer_id caller;
     uint16_t number;   /* of the transaction in its entry, */
     uint16_t versions; /* and how many debros_version() has given in it */
@@ -197,6 +205,8 @@ int dbr_db_prepare(struct dbr_db *db, const char *text, sqlite3_stmt **out, bool
  * cases. */
 int dbr_db_prepare_once(struct dbr_db *db, const char *text, sqlite3_stmt **out,
                         bool *more);
+/* `is_old`: the lower limits with which entries of statements have always run. */
+void dbr_db_use_old_limits(struct dbr_db *db, bool is_old);
 /* From now on: see DBR_FEATURE_SCRIPTS. */
 void dbr_db_trust_schema(struct dbr_db *db, bool trusted);
 /* The text was run before, in fewer than DBR_DB_STEP_UNIT steps. */

@@ -4,6 +4,7 @@
 #include "db.h"
 #include "extra.h"
 #include "like.h"
+#include "substrings.h"
 #include "supplied.h"
 #include "tokenizers.h"
 
@@ -111,6 +112,25 @@ int dbr_db_add_functions(struct dbr_db *db, bool system)
     return rc == SQLITE_OK ? dbr_tokenizers_repair(db->sql) : rc;
 }
 
+/* Entries of statements count only steps. */
+static int progress_of_call(void *data)
+{
+    return dbr_db_runs_alone(data) ? dbr_db_progress(data) : 0;
+}
+
+/* SQLite cannot get its own back, so these stay. They have the same results. */
+static int replace_slow_functions(struct dbr_db *db)
+{
+    bool was_trusted = db->trusted;
+    db->trusted = true;
+    db->work = (struct dbr_work){.progress = progress_of_call, .data = db};
+    int rc = dbr_supplied_bound_unhex(db->sql, &db->work);
+    rc = rc == SQLITE_OK ? dbr_substrings_add(db->sql, &db->work) : rc;
+    rc = rc == SQLITE_OK ? dbr_wildcards_add(db->wildcards, db->sql, &db->work) : rc;
+    db->trusted = was_trusted;
+    return rc;
+}
+
 int dbr_db_supply(struct dbr_db *db, bool is_on)
 {
     if (is_on == db->has_supplied) {
@@ -119,7 +139,8 @@ int dbr_db_supply(struct dbr_db *db, bool is_on)
     struct dbr_regexp_progress progress = {dbr_db_progress, db};
     int rc = dbr_supplied_switch(db->sql, is_on);
     rc = rc == SQLITE_OK ? dbr_extra_switch(db->sql, &progress, is_on) : rc;
-    rc = rc == SQLITE_OK ? dbr_like_switch(db->sql, is_on) : rc;
+    rc = rc == SQLITE_OK ? dbr_like_switch(db->sql, &db->work, is_on) : rc;
+    rc = rc == SQLITE_OK && is_on ? replace_slow_functions(db) : rc;
     if (rc == SQLITE_OK) {
         db->has_supplied = is_on;
     }

@@ -2,29 +2,22 @@
 
 #include <string.h>
 
+#include "characters.h"
 #include "column_names.h"
 #include "operands.h"
+#include "wildcards.h"
 
 #define TO_GLOB "debros_glob" /* (pattern [, escape]) */
 #define CALL    "debros_like" /* (pattern, text [, escape]), as like() */
 
 /* ---- Functions --------------------------------------------------------------------- */
 
-static size_t character_size(const char *text)
-{
-    size_t size = 1;
-    while ((unsigned char)text[0] >= 0xc0 && (text[size] & 0xc0) == 0x80) {
-        size++;
-    }
-    return size;
-}
-
 /* `escape` may be "". */
 static void add_glob(sqlite3_str *out, const char *like, const char *escape)
 {
     size_t escape_size = strlen(escape);
     for (size_t size; *like != '\0'; like += size) {
-        size = character_size(like);
+        size = dbr_character_size(like);
         bool is_escaped = size == escape_size && memcmp(like, escape, size) == 0;
         if (is_escaped && like[size] == '\0') {
             sqlite3_str_appendall(out, "["); /* neither matches anything */
@@ -32,7 +25,7 @@ static void add_glob(sqlite3_str *out, const char *like, const char *escape)
         }
         if (is_escaped) {
             like += size;
-            size = character_size(like);
+            size = dbr_character_size(like);
         }
         if (!is_escaped && (*like == '%' || *like == '_')) {
             sqlite3_str_appendall(out, *like == '%' ? "*" : "?");
@@ -58,7 +51,7 @@ static char *glob_of(sqlite3_context *context, sqlite3_value *pattern,
         return NULL;
     }
     if (escape_value != NULL && escape != NULL &&
-        character_size(escape) != strlen(escape)) {
+        dbr_character_size(escape) != strlen(escape)) {
         sqlite3_result_error(context, "ESCAPE expression must be a single character", -1);
         return NULL;
     }
@@ -91,12 +84,12 @@ static void call(sqlite3_context *context, int argc, sqlite3_value **argv)
     char *glob = glob_of(context, argv[0], argc > 2 ? argv[2] : NULL);
     const char *text = (const char *)sqlite3_value_text(argv[1]);
     if (glob != NULL && text != NULL) {
-        sqlite3_result_int(context, sqlite3_strglob(glob, text) == 0);
+        dbr_wildcards_glob(context, sqlite3_user_data(context), glob, text);
     }
     sqlite3_free(glob);
 }
 
-int dbr_like_switch(sqlite3 *sql, bool is_on)
+int dbr_like_switch(sqlite3 *sql, struct dbr_work *work, bool is_on)
 {
     int flags = SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY;
     int rc = SQLITE_OK;
@@ -104,7 +97,7 @@ int dbr_like_switch(sqlite3 *sql, bool is_on)
         rc = sqlite3_create_function(sql, TO_GLOB, 1 + escapes, flags, NULL,
                                      is_on ? to_glob : NULL, NULL, NULL);
         if (rc == SQLITE_OK) {
-            rc = sqlite3_create_function(sql, CALL, 2 + escapes, flags, NULL,
+            rc = sqlite3_create_function(sql, CALL, 2 + escapes, flags, work,
                                          is_on ? call : NULL, NULL, NULL);
         }
     }

@@ -10,12 +10,13 @@
 #include <sqlite3.h>
 
 #include "rewrite.h"
+#include "work.h"
 
 #define DBR_LIKE_MAX_DEPTH 32u /* of a LIKE within the pattern of another one */
 
 /* Makes each LIKE of *sql case-sensitive. SQLite's code; SQLITE_TOOBIG: too deep. */
 int dbr_like_rewrite(struct dbr_rewrite *rewrite, const char **sql);
 /* Adds or removes the functions that such a statement calls. SQLite's code. */
-int dbr_like_switch(sqlite3 *sql, bool is_on);
+int dbr_like_switch(sqlite3 *sql, struct dbr_work *work, bool is_on);
 
 #endif

@@ -19,6 +19,7 @@ lib_db = static_library('dbr_db', files(
   'db.c',
   'dedup.c',
   'dedup_row.c',
+  'depth.c',
   'description.c',
   'extra.c',
   'foreign_keys.c',
@@ -44,6 +45,7 @@ lib_db = static_library('dbr_db', files(
   'source_schema.c',
   'strict_names.c',
   'string_agg.c',
+  'substrings.c',
   'supplied.c',
   'temp.c',
   'tokenizers.c',
@@ -52,6 +54,7 @@ lib_db = static_library('dbr_db', files(
   'unreadable.c',
   'usage.c',
   'variance.c',
+  'wildcards.c',
 ), include_directories: inc,
   dependencies: [dep_sqlite, dep_pcre2, dep_math, dep_proto, dep_threads], pic: true)
 layers += lib_db

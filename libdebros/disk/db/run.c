@@ -242,7 +242,8 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
         sqlite3_stmt_isexplain(*stmt) == 0 && !dbr_pragma_has_no_value(statement->sql)) {
         return refuse_write(out);
     }
-    rc = bind(*stmt, statement);
+    rc = dbr_usage_allows_values(db, statement) ? bind(*stmt, statement)
+                                                : SQLITE_INTERRUPT;
     if (rc != SQLITE_OK) {
         explain(out, db, vfs, rc);
         (void)sqlite3_clear_bindings(*stmt);
@@ -481,6 +482,18 @@ static int run_any(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
 
 /* ---- Within the limits ------------------------------------------------------------- */
 
+static int run_with_limits(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                           const debros_statement *statement, struct dbr_rows *rows)
+{
+    if (dbr_db_runs_alone(db)) {
+        return run_any(out, db, vfs, statement, rows);
+    }
+    dbr_db_use_old_limits(db, true);
+    int err = run_any(out, db, vfs, statement, rows);
+    dbr_db_use_old_limits(db, false);
+    return err;
+}
+
 /* SQLite reports what db/usage.h has refused as a lack of memory or as an interrupt. That
  * is no trouble of the node. */
 static int explain_excess(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs)
@@ -528,7 +541,7 @@ int dbr_run(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     do {
         memset(out, 0, sizeof(*out));
         bool is_whole = dbr_usage_enter(db, kind) &&
-                        run_any(out, db, vfs, statement, rows) == 0 &&
+                        run_with_limits(out, db, vfs, statement, rows) == 0 &&
                         (rows == NULL || !rows->failed);
         if (dbr_usage_leave(db) == DBR_EXCESS_NONE || is_whole) {
             return out->err;

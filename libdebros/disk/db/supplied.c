@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "characters.h"
 #include "date_call.h"
 #include "dates.h"
 #include "extra.h"
 #include "string_agg.h"
 #include "tokenizers.h"
+#include "work.h"
 
 #define FLAGS (SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_INNOCUOUS)
 
@@ -88,32 +90,22 @@ static int digit_value(uint8_t c)
                                           : -1;
 }
 
-/* Bytes of the character at the start of a text that ends with a 0. */
-static size_t character_size(const uint8_t *text)
+static bool contains(const uint8_t *text, size_t len, uint32_t character)
 {
-    size_t size = 1;
-    while (text[0] >= 0xc0 && (text[size] & 0xc0) == 0x80) {
-        size++;
-    }
-    return size;
-}
-
-static bool contains(const uint8_t *text, size_t len, const uint8_t *character)
-{
-    size_t size = character_size(character);
-    for (size_t at = 0; at < len; at += character_size(text + at)) {
-        if (character_size(text + at) == size &&
-            memcmp(text + at, character, size) == 0) {
+    for (const uint8_t *at = text; at < text + len;) {
+        if (dbr_character_take(&at) == character) {
             return true;
         }
     }
     return false;
 }
 
-/* The number of bytes; -1: `hex` has something else than pairs of digits, with characters
- * of `ignored` between the pairs. */
-static int decode(uint8_t *out, const uint8_t *hex, const uint8_t *ignored, size_t len)
+/* The number of bytes; -1: it was stopped, or `hex` has something else than pairs of
+ * digits, with characters of `ignored` between the pairs. */
+static int decode(uint8_t *out, sqlite3_context *context, const uint8_t *hex,
+                  const uint8_t *ignored, size_t len)
 {
+    struct dbr_work *work = sqlite3_user_data(context);
     int n = 0;
     while (*hex != '\0') {
         int high = digit_value(hex[0]);
@@ -121,9 +113,10 @@ static int decode(uint8_t *out, const uint8_t *hex, const uint8_t *ignored, size
         if (high >= 0 && low >= 0) {
             out[n++] = (uint8_t)(high << 4 | low);
             hex += 2;
-        } else if (high < 0 && contains(ignored, len, hex)) {
-            hex += character_size(hex);
-        } else {
+        } else if (high >= 0 || !contains(ignored, len, dbr_character_take(&hex))) {
+            return -1;
+        } else if (work != NULL && dbr_work_must_stop(work, len)) {
+            sqlite3_result_error_code(context, SQLITE_INTERRUPT);
             return -1;
         }
     }
@@ -143,7 +136,7 @@ static void unhex(sqlite3_context *context, int argc, sqlite3_value **argv)
         return;
     }
     size_t len = argc > 1 ? (size_t)sqlite3_value_bytes(argv[1]) : 0;
-    int n = decode(bytes, hex, ignored, len);
+    int n = decode(bytes, context, hex, ignored, len);
     if (n < 0) {
         sqlite3_free(bytes);
     } else {
@@ -202,6 +195,11 @@ int dbr_supplied_switch(sqlite3 *sql, bool is_on)
         }
     }
     return rc;
+}
+
+int dbr_supplied_bound_unhex(sqlite3 *sql, struct dbr_work *work)
+{
+    return sqlite3_create_function(sql, "unhex", 2, FLAGS, work, unhex, NULL, NULL);
 }
 
 int dbr_supplied_add(sqlite3 *sql)

@@ -8,6 +8,8 @@
 #include <sqlite3.h>
 #include <stdbool.h>
 
+struct dbr_work;
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -18,6 +20,8 @@ int dbr_supplied_add(sqlite3 *sql);
 /* Adds or removes those that are not about dates, while no statement runs. SQLite's code.
  */
 int dbr_supplied_switch(sqlite3 *sql, bool is_on);
+/* With any SQLite: unhex() with two arguments can be stopped (work.h). */
+int dbr_supplied_bound_unhex(sqlite3 *sql, struct dbr_work *work);
 /* Whether the linked SQLite lacks one of them. */
 bool dbr_supplied_is_needed(void);
 

@@ -4,11 +4,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/detail.h"
 #include "db/db.h"
+#include "db/depth.h"
 #include "db/run.h"
 #include "vfs/page.h"
 
@@ -44,6 +46,19 @@ static bool refuse(struct dbr_usage *u, enum dbr_excess_kind why)
         u->excess = why;
     }
     return false;
+}
+
+/* Other requests wait for this thread, and the statement can run again on another one. */
+static bool shares_thread(const struct dbr_db *db)
+{
+    return db->quick || db->budget.now_ms != NULL;
+}
+
+/* Returns false. */
+static bool leave_thread(struct dbr_db *db)
+{
+    db->stopped = true;
+    return refuse(&db->usage, DBR_EXCESS_INTERRUPT);
 }
 
 static bool is_late(const struct dbr_usage *u)
@@ -168,9 +183,8 @@ static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
 {
     struct dbr_db *db = db_of(meter);
     struct dbr_usage *u = &db->usage;
-    if (bytes > BYTES_BETWEEN_LOOKS && db->budget.now_ms != NULL) {
-        db->stopped = true; /* nothing could end the function that fills such a value */
-        return refuse(u, DBR_EXCESS_INTERRUPT);
+    if (bytes > meter->large && shares_thread(db)) {
+        return leave_thread(db); /* nothing could end a function of such a value */
     }
     if (meter->until_look < 0) {
         /* After a refusal, SQLite needs a little memory to end the statement. */
@@ -188,6 +202,12 @@ static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
     }
     int64_t share = share_of(memory, DBR_USAGE_SMALL);
     return hold(db, share) || lack_room(u, share);
+}
+
+static void is_too_deep(struct dbr_meter *meter)
+{
+    struct dbr_db *db = db_of(meter);
+    (void)(db->quick ? leave_thread(db) : refuse(&db->usage, DBR_EXCESS_STACK));
 }
 
 /* Of the database, or of its WAL or journal. */
@@ -276,7 +296,8 @@ static bool may_grow(struct dbr_meter *meter, uint32_t n_pages, uint32_t number)
     return false;
 }
 
-static const struct dbr_meter_ops meter_ops = {may_allocate, may_spill, may_grow};
+static const struct dbr_meter_ops meter_ops = {may_allocate, is_too_deep, may_spill,
+                                               may_grow};
 
 /* ---- Between steps ----------------------------------------------------------------- */
 
@@ -357,17 +378,10 @@ void dbr_usage_reset(struct dbr_db *db)
     u->has_estimate = false;
 }
 
-/* A read is always counted, so that the allocator ends its turn. */
-static bool needs_meter(const struct dbr_db *db)
-{
-    const struct dbr_usage *u = &db->usage;
-    return db->kind == DBR_DB_READER ||
-           (u->limits.time_ms | u->limits.memory | u->limits.temp | u->size.ceiling) != 0;
-}
-
 bool dbr_usage_enter(struct dbr_db *db, enum dbr_usage_kind kind)
 {
     struct dbr_usage *u = &db->usage;
+    db->work.done = 0;
     u->excess = DBR_EXCESS_NONE;
     if (u->meter.ops == NULL) {
         return true;
@@ -375,8 +389,11 @@ bool dbr_usage_enter(struct dbr_db *db, enum dbr_usage_kind kind)
     u->is_running = true;
     u->can_restart = kind == DBR_USAGE_REPEATABLE;
     u->n_statements++;
-    u->is_counted = kind != DBR_USAGE_KEYS && needs_meter(db);
+    u->is_counted = kind != DBR_USAGE_KEYS;
     if (u->is_counted) {
+        u->meter.large = BYTES_BETWEEN_LOOKS;
+        u->meter.stack_floor = (uintptr_t)__builtin_frame_address(0) -
+                               (db->quick ? DBR_DEPTH_QUICK_STACK : DBR_DEPTH_STACK);
         dbr_meter_begin(&u->meter);
     }
     if (u->noted != NULL && u->noted->statement == u->n_statements) {
@@ -388,6 +405,39 @@ bool dbr_usage_enter(struct dbr_db *db, enum dbr_usage_kind kind)
         return refuse(u, DBR_EXCESS_INTERRUPT);
     }
     return true;
+}
+
+bool dbr_usage_allows_text(struct dbr_db *db, const char *sql)
+{
+    if (!db->usage.is_counted) {
+        return true;
+    }
+    if (shares_thread(db) && strlen(sql) > DBR_USAGE_SHARED_TEXT) {
+        return leave_thread(db);
+    }
+    return !dbr_depth_is_passed_by_text(sql, !dbr_meter_counts_memory()) ||
+           refuse(&db->usage, DBR_EXCESS_DEPTH);
+}
+
+bool dbr_usage_allows_values(struct dbr_db *db, const debros_statement *statement)
+{
+    struct dbr_usage *u = &db->usage;
+    if (!u->is_counted || (!db->has_slow_call && db->kind != DBR_DB_READER)) {
+        return true;
+    }
+    if (db->has_slow_call && shares_thread(db)) {
+        size_t bytes = strlen(statement->sql);
+        for (size_t i = 0; i < statement->n_params; i++) {
+            const debros_value *value = &statement->params[i];
+            bool has_bytes = value->type == DEBROS_TEXT || value->type == DEBROS_BLOB;
+            bytes += has_bytes ? value->as.bytes.len : 0;
+        }
+        u->meter.large = DBR_USAGE_SHARED_VALUE;
+        if (bytes > DBR_USAGE_SHARED_VALUE) {
+            return leave_thread(db);
+        }
+    }
+    return !dbr_depth_is_passed_by_values(statement) || refuse(u, DBR_EXCESS_DEPTH);
 }
 
 static enum dbr_excess_kind stop_counting(struct dbr_usage *u)
@@ -539,6 +589,18 @@ static int explain(char *out, size_t len, struct dbr_db *db)
     case DBR_EXCESS_DISK:
         explain_disk(out, len);
         return DEBROS_REASON_MAX_TEMP;
+    case DBR_EXCESS_STACK:
+        (void)snprintf(out, len,
+                       "stopped: it passes the depth limit, %u bytes of stack: use fewer "
+                       "views, triggers, subqueries or tables of WITH within each other",
+                       DBR_DEPTH_STACK);
+        return SQLITE_TOOBIG;
+    case DBR_EXCESS_DEPTH:
+        (void)snprintf(out, len,
+                       "the statement, a search text or a JSON path passes the depth "
+                       "limit, %u levels: use fewer operators and brackets",
+                       DBR_DEPTH_MAX);
+        return SQLITE_TOOBIG;
     default:
         dbr_assert(u->excess == DBR_EXCESS_SIZE);
         dbr_usage_explain_size(out, len, db, 0);

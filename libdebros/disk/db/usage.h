@@ -26,6 +26,11 @@
 #define DBR_USAGE_CACHE   (3 << 20) /* on top of the limit, for SQLite's page cache */
 #define DBR_USAGE_TEMPS   2         /* times max_temp, for a whole namespace */
 
+/* SQLite cannot be stopped while it parses, or in a function of JSON or of a search. So
+ * more bytes than these leave a thread that other requests wait for. */
+#define DBR_USAGE_SHARED_TEXT  (256 << 10)
+#define DBR_USAGE_SHARED_VALUE (128 << 10)
+
 struct dbr_db;
 struct dbr_run;
 
@@ -83,6 +88,9 @@ void dbr_usage_reset(struct dbr_db *db);
  * of the next two functions follows, on the same thread. They return why it was stopped.
  * SQLite does without some allocations, so it may have succeeded nevertheless. */
 bool dbr_usage_enter(struct dbr_db *db, enum dbr_usage_kind kind);
+/* Before it is prepared, and before its first step. False: it must stop. */
+bool dbr_usage_allows_text(struct dbr_db *db, const char *sql);
+bool dbr_usage_allows_values(struct dbr_db *db, const debros_statement *statement);
 /* The statement has ended. */
 enum dbr_excess_kind dbr_usage_leave(struct dbr_db *db);
 /* The statement stays open until dbr_usage_end(). `has_more`: it waits for the next

@@ -416,9 +416,8 @@ static int run_statements(struct attempt *t)
     }
     db->quick = t->a->is_inline;
     bool was_unreadable = dbr_db_is_unreadable(db);
-    dbr_budget_begin(t->a, t->item, t->ns);
-    if (t->is_open) {
-        db->budget.now_ms = NULL; /* a large trial cannot run again */
+    if (!t->is_open) { /* a large trial cannot run again */
+        dbr_budget_begin(t->a, t->item, t->ns);
     }
     int err = t->is_done ? note_done(t) : run_within_reserve(t);
     dbr_budget_end(t->ns);

@@ -67,6 +67,10 @@ void dbr_budget_begin(struct dbr_apply *a, const struct dbr_apply_item *item,
             (struct dbr_db_budget){.now_ms = config->budget_ms,
                                    .data = config->clock_data,
                                    .at_ms = read_clock(a) + DBR_LANE_BUDGET_MS};
+        if (item->request != NULL) {
+            ns->db->budget.is_running = &item->request->is_in_budget;
+            atomic_store_explicit(ns->db->budget.is_running, true, memory_order_relaxed);
+        }
         if (dbr_budget_may_stage(a, item)) {
             /* All pages of a trial are its own. A batch has those of its neighbours. */
             uint64_t had =
@@ -85,7 +89,10 @@ void dbr_budget_end(struct dbr_namespace *ns)
 {
     /* One step of SQLite can write any number of pages. */
     ns->db->stopped = ns->db->stopped || dbr_db_is_too_large(ns->db);
-    ns->db->budget.now_ms = NULL;
+    if (ns->db->budget.is_running != NULL) {
+        atomic_store_explicit(ns->db->budget.is_running, false, memory_order_relaxed);
+    }
+    ns->db->budget = (struct dbr_db_budget){0};
 }
 
 void dbr_budget_move(struct dbr_apply *a, const struct dbr_apply_item *item)

@@ -35,8 +35,13 @@ static atomic_bool is_in_use;
 
 static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
 {
+    if ((uintptr_t)__builtin_frame_address(0) < meter->stack_floor) {
+        meter->ops->is_too_deep(meter);
+        return false;
+    }
     meter->until_look -= bytes;
-    if (meter->until_look >= 0 && meter->memory + bytes <= meter->memory_mark) {
+    if (meter->until_look >= 0 && bytes <= meter->large &&
+        meter->memory + bytes <= meter->memory_mark) {
         return true;
     }
     /* An allocator of the program may call ours, and not start(). */

@@ -18,8 +18,10 @@ struct dbr_spill;
 /* SQLite holds its locks meanwhile: these functions must not allocate with it. If one
  * returns false, the allocation or the write fails. */
 struct dbr_meter_ops {
-    /* `bytes` more would pass `memory_mark`, or `until_look` is used up. */
+    /* `bytes` more would pass `memory_mark`, or `large`, or `until_look` is used up. */
     bool (*may_allocate)(struct dbr_meter *meter, int64_t bytes);
+    /* An allocation below `stack_floor` has failed. */
+    void (*is_too_deep)(struct dbr_meter *meter);
     bool (*may_spill)(struct dbr_meter *meter, int64_t bytes);
     /* The database has `n_pages`, and would have `number`. */
     bool (*may_grow)(struct dbr_meter *meter, uint32_t n_pages, uint32_t number);
@@ -31,7 +33,9 @@ struct dbr_meter {
     const struct dbr_meter_ops *ops;
     int64_t memory;
     int64_t memory_mark;
-    int64_t until_look; /* each allocation takes from it, and nothing gives back */
+    int64_t until_look;    /* each allocation takes from it, and nothing gives back */
+    int64_t large;         /* for one block */
+    uintptr_t stack_floor; /* an address; the stack grows downwards */
     int64_t temp;
     struct dbr_spill *spill; /* where temporary files count too; may be NULL */
 };

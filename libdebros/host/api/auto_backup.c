@@ -618,7 +618,7 @@ void dbr_auto_backup_join(debros_node *node)
 {
     dbr_assert(dbr_backup_schedule_is_quitting(&node->backup_schedule));
     if (node->has_backup_thread) {
-        pthread_join(node->backup_thread, NULL);
+        dbr_thread_join(node->backup_thread);
         node->has_backup_thread = false;
     }
 }

@@ -23,6 +23,7 @@ lib_api = static_library('dbr_api', files(
   'restore_keys.c',
   'restore_numbers.c',
   'restore_pages.c',
+  'restore_stack.c',
   'result_cursor.c',
   'rpc.c',
   'seal.c',

@@ -141,7 +141,7 @@ static void end_thread(debros_node *node)
         dbr_assert(!pthread_equal(node->thread, pthread_self())); /* a callback must not
                                                                      do this */
         dbr_mailbox_post(node->mailbox, &node->end.link);
-        pthread_join(node->thread, NULL);
+        dbr_thread_join(node->thread);
     }
     struct dbr_list rest;
     dbr_list_init(&rest);

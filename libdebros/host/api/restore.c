@@ -6,6 +6,7 @@
 #include "api/restore_keys.h"
 #include "api/restore_numbers.h"
 #include "api/restore_pages.h"
+#include "api/restore_stack.h"
 #include "api/sql.h"
 #include "api/talk.h"
 #include "base/check.h"
@@ -336,15 +337,9 @@ static int fill(const struct dbr_talk *t, const struct target *target,
         err = dbr_restore_check_rows(t, from);
         return err == 0 ? write_all(t, target, from) : err;
     }
-    err = err == 0 ? dbr_unload_begin_all(from, t->detail) : err;
+    err = err == 0 ? dbr_restore_step(t, from, dbr_unload_begin_all) : err;
     err = err == 0 ? write_all(t, target, from) : err;
     return err == 0 ? dbr_restore_check_rows(t, from) : err;
-}
-
-/* While the file is checked, nothing of it is done. */
-static bool may_go_on(void *talk, uint64_t size)
-{
-    return dbr_talk_report(talk, 0, size) == 0;
 }
 
 int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detail *detail)
@@ -358,9 +353,7 @@ int debros_backup_restore(debros_node *node, debros_backup *backup, debros_detai
                          .ns = ns,
                          .progress = &progress};
     struct dbr_unload *from = NULL;
-    const struct dbr_source source = {
-        .path = backup->path, .may_go_on = may_go_on, .data = &t};
-    int err = dbr_unload_open(&from, &source, detail);
+    int err = dbr_restore_open(&from, &t);
     if (err != 0) {
         return err;
     }

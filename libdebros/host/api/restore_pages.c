@@ -1,5 +1,6 @@
 #include "api/restore_pages.h"
 
+#include "api/restore_stack.h"
 #include "base/alloc.h"
 #include "command/command.h"
 #include "command/types.h"
@@ -53,7 +54,7 @@ static int begin(const struct dbr_talk *t, struct dbr_unload *from, uint64_t *id
     }
     dbr_backup_trailer_encode(trailer, &pages->trailer, &key);
     dbr_keypair_wipe(&key);
-    err = dbr_unload_check(from, t->detail);
+    err = dbr_restore_step(t, from, dbr_unload_check);
     return err == 0 ? offer(t, trailer, id) : err;
 }
 

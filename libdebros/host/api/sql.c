@@ -11,7 +11,7 @@
 #include "runtime/handle.h"
 #include "runtime/local_read.h"
 
-#define TOO_LONG "a statement is longer than 1 MiB"
+#define TOO_LONG "a statement is longer than 16 MiB"
 
 /* Returns NULL, or what is wrong with the value. */
 static const char *check_value(const debros_value *value)

@@ -62,8 +62,10 @@ int dbr_talk_report(const struct dbr_talk *t, uint64_t bytes, uint64_t total)
     bool is_stopped = t->progress->is_stopped ||
                       (b->progress != NULL && !b->progress(b->data, t->before + bytes,
                                                            t->before + total + t->after));
-    *t->progress = (struct dbr_talk_progress){
-        .bytes = bytes, .total = total, .is_stopped = is_stopped};
+    *t->progress = (struct dbr_talk_progress){.bytes = bytes,
+                                              .total = total,
+                                              .is_stopped = is_stopped,
+                                              .helper = t->progress->helper};
     return is_stopped
                ? dbr_detail_set(t->detail, DEBROS_ECANCELED, "stopped by the caller")
                : 0;

@@ -1,9 +1,13 @@
-#define _GNU_SOURCE /* pthread_setname_np */
+#define _GNU_SOURCE /* pthread_setname_np, pthread_getattr_np */
 #include "driver/thread.h"
 
+#include <link.h>
 #include <signal.h>
+#include <sys/mman.h>
 
 #include "debros.h"
+
+#define EDGE (64u << 10) /* below and above a stack: whole pages on each system */
 
 /* All signals except those that a thread causes by an error of its own, and those of
  * profilers. */
@@ -37,22 +41,106 @@ static int start(pthread_t *out, const char *name, void *(*run)(void *data), voi
     return 0;
 }
 
+static int add_local_data(struct dl_phdr_info *file, size_t size, void *sum)
+{
+    (void)size;
+    for (size_t i = 0; i < file->dlpi_phnum; i++) {
+        if (file->dlpi_phdr[i].p_type == PT_TLS) {
+            *(size_t *)sum += file->dlpi_phdr[i].p_memsz;
+        }
+    }
+    return 0;
+}
+
+/* It is at the top of its own mapping. */
+struct stack {
+    char *mapping;
+    size_t size;
+    void *(*run)(void *data);
+    void *data;
+};
+
+static void *thread_main(void *data)
+{
+    struct stack *stack = data;
+    (void)stack->run(stack->data);
+    return stack;
+}
+
+/* RLIMIT_DATA counts all of a stack that the C library maps, used or not. It does not
+ * count one with MAP_GROWSDOWN. */
+static int start_with(pthread_t *out, const char *name, void *(*run)(void *data),
+                      void *data, size_t room)
+{
+    pthread_attr_t attributes;
+    /* The thread-local data of the program is in the stack too. */
+    (void)dl_iterate_phdr(add_local_data, &room);
+    room = (room / EDGE + 1) * EDGE;
+    size_t size = EDGE + room + EDGE;
+    char *mapping = mmap(NULL, size, PROT_READ | PROT_WRITE,
+                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK | MAP_GROWSDOWN, -1, 0);
+    if (mapping == MAP_FAILED) {
+        return DEBROS_ENOMEM;
+    }
+    (void)madvise(mapping, size, MADV_NOHUGEPAGE);
+    struct stack *stack = (void *)(mapping + EDGE + room);
+    *stack = (struct stack){mapping, size, run, data};
+    int err = DEBROS_ENOMEM;
+    if (mprotect(mapping, EDGE, PROT_NONE) == 0 && pthread_attr_init(&attributes) == 0) {
+        if (pthread_attr_setstack(&attributes, mapping + EDGE, room) == 0) {
+            err = start(out, name, thread_main, stack, &attributes);
+        }
+        (void)pthread_attr_destroy(&attributes);
+    }
+    if (err != 0) {
+        (void)munmap(mapping, size);
+    }
+    return err;
+}
+
+void dbr_thread_join(pthread_t thread)
+{
+    void *result = NULL; /* also if a callback of the program has ended the thread */
+    if (pthread_join(thread, &result) == 0 && result != NULL &&
+        result != PTHREAD_CANCELED) {
+        const struct stack *stack = result;
+        (void)munmap(stack->mapping, stack->size);
+    }
+}
+
+/* Callbacks of the program run on some threads, so a larger default stays. */
 int dbr_thread_start(pthread_t *out, const char *name, void *(*run)(void *data),
                      void *data)
 {
-    return start(out, name, run, data, NULL);
+    pthread_attr_t usual;
+    size_t size = 0;
+    if (pthread_attr_init(&usual) == 0) {
+        (void)pthread_attr_getstacksize(&usual, &size);
+        (void)pthread_attr_destroy(&usual);
+    }
+    return start_with(out, name, run, data,
+                      size > DBR_THREAD_STACK ? size : DBR_THREAD_STACK);
 }
 
 int dbr_thread_start_small(pthread_t *out, const char *name, void *(*run)(void *data),
                            void *data)
 {
+    return start_with(out, name, run, data, DBR_THREAD_SMALL_STACK);
+}
+
+bool dbr_thread_may_run_sql(void)
+{
+    static _Thread_local struct {
+        bool is_known;
+        void *low;
+        size_t size;
+    } stack;
     pthread_attr_t attributes;
-    int err = DEBROS_ENOMEM;
-    if (pthread_attr_init(&attributes) == 0) {
-        (void)pthread_attr_setstacksize(&attributes, DBR_THREAD_SMALL_STACK);
-        err = start(out, name, run, data, &attributes);
+    if (!stack.is_known && pthread_getattr_np(pthread_self(), &attributes) == 0) {
+        (void)pthread_attr_getstack(&attributes, &stack.low, &stack.size);
         (void)pthread_attr_destroy(&attributes);
     }
-    /* The thread-local data of the program is in the stack too, and may not fit. */
-    return err == 0 ? 0 : start(out, name, run, data, NULL);
+    stack.is_known = true;
+    uintptr_t room = (uintptr_t)__builtin_frame_address(0) - (uintptr_t)stack.low;
+    return room >= DBR_THREAD_CALLER_STACK && room <= stack.size;
 }

@@ -5,10 +5,13 @@
 #define DBR_DRIVER_THREAD_H
 
 #include <pthread.h>
+#include <stdbool.h>
 
-/* RLIMIT_DATA counts whole stacks, usually 8 MiB each. Only the SQL of users needs so
- * much. */
-#define DBR_THREAD_SMALL_STACK (1u << 20)
+/* Only the SQL of users needs the large one (db/depth.h). A stack takes memory only as
+ * far as it was used. */
+#define DBR_THREAD_STACK        (32u << 20)
+#define DBR_THREAD_SMALL_STACK  (1u << 20)
+#define DBR_THREAD_CALLER_STACK (6u << 20) /* for a schema, and a short query */
 
 /* `name` has at most 15 characters; tools such as `top` show it. Returns 0 or
  * DEBROS_ENOMEM. */
@@ -17,5 +20,10 @@ int dbr_thread_start(pthread_t *out, const char *name, void *(*run)(void *data),
 /* The same with a stack of DBR_THREAD_SMALL_STACK. */
 int dbr_thread_start_small(pthread_t *out, const char *name, void *(*run)(void *data),
                            void *data);
+/* Waits for the end of such a thread, and frees its stack. */
+void dbr_thread_join(pthread_t thread);
+/* Whether this thread of the application has DBR_THREAD_CALLER_STACK left. False on a
+ * stack of unknown size, such as that of a coroutine. */
+bool dbr_thread_may_run_sql(void);
 
 #endif

@@ -201,7 +201,7 @@ void dbr_worker_stop(struct dbr_worker *worker, bool finish)
     pthread_cond_broadcast(&worker->changed);
     pthread_mutex_unlock(&worker->lock);
     for (size_t i = 0; i < worker->n_started; i++) {
-        pthread_join(worker->threads[i].thread, NULL);
+        dbr_thread_join(worker->threads[i].thread);
     }
     worker->n_started = 0;
 }

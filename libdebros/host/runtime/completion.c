@@ -374,7 +374,7 @@ void dbr_completion_stop(struct dbr_completion *c)
     c->quitting = true;
     wake_conds(c, ALL_CONDS);
     pthread_mutex_unlock(&c->lock);
-    pthread_join(c->thread, NULL);
+    dbr_thread_join(c->thread);
     c->has_thread = false;
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/local_read.h"
 
 #include "access/partitions.h"
+#include "driver/thread.h"
 #include "runtime/node.h"
 
 void dbr_local_reads_init(struct dbr_local_reads *reads)
@@ -80,7 +81,8 @@ bool dbr_local_read(debros_node *node, debros_sql *req, const debros_statement *
 {
     /* Only the node thread knows the rights and limits of another key. */
     if (dbr_is_handle(node) || req->level != DEBROS_NONE || req->freshness != 0 ||
-        atomic_load_explicit(&node->local_reads.places, memory_order_relaxed) == 0) {
+        atomic_load_explicit(&node->local_reads.places, memory_order_relaxed) == 0 ||
+        !dbr_thread_may_run_sql()) {
         return false;
     }
     struct dbr_query_job job = {.ns = req->ns == NULL ? DBR_API_NAMESPACE : req->ns,

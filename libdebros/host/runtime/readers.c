@@ -286,7 +286,7 @@ void dbr_readers_destroy(struct dbr_readers *all)
     (void)pthread_mutex_unlock(&all->lock);
     for (size_t i = 0; i < all->n_started; i++) {
         (void)pthread_cond_signal(&all->readers[i].wake);
-        (void)pthread_join(all->readers[i].thread, NULL);
+        dbr_thread_join(all->readers[i].thread);
     }
     for (size_t i = 0; i < DBR_READERS; i++) {
         (void)pthread_cond_destroy(&all->readers[i].wake);

@@ -9,6 +9,7 @@
 #include "core/groups.h"
 #include "membership/advertised.h"
 #include "sql/sql.h"
+#include "sql/stuck.h"
 
 #define WAIT_FOR_IT "wait before you stop another member"
 
@@ -19,8 +20,15 @@ void dbr_health_check_apply(struct dbr_checks *v)
                        ? v->raft.commit_index - v->replica.applied
                        : 0;
     uint64_t still_ms = waits ? v->now - v->replica.moved_at : 0;
+    uint64_t stuck_ms = dbr_stuck_ms(dbr_group_sql_view(v->group));
     dbr_checks_add(v, "apply_lag", "entries", lag, v->limits->apply_lag);
-    if (still_ms > v->limits->apply_stuck_ms) {
+    if (stuck_ms > 0) {
+        dbr_checks_judge(v, DEBROS_UNHEALTHY,
+                         "this member has been stuck in one write for %" PRIu64
+                         " ms, so it applies nothing and cannot lead: check its disk, "
+                         "and restart it if this lasts",
+                         stuck_ms);
+    } else if (still_ms > v->limits->apply_stuck_ms) {
         dbr_checks_judge(
             v, DEBROS_UNHEALTHY,
             "%" PRIu64

@@ -56,8 +56,9 @@ static const char *check_limit(enum dbr_param param, const debros_value *value)
                    ? "a list has at most 10,000 keys"
                    : NULL;
     case DBR_PARAM_SQL:
-        return value->as.bytes.len > DBR_SQL_MAX_TEXT ? "a statement is longer than 1 MiB"
-                                                      : NULL;
+        return value->as.bytes.len > DBR_SQL_MAX_TEXT
+                   ? "a statement is longer than 16 MiB"
+                   : NULL;
     default:
         return NULL;
     }

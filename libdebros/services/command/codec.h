@@ -61,6 +61,8 @@ struct dbr_sql_frame {
     uint32_t timeout_ms;
     uint32_t hops;
     bool takes_notices;
+    uint32_t n_losses; /* these two: sql/deaths.h */
+    uint32_t age_ms;
     struct dbr_sql_transaction transaction; /* EXEC */
     struct dbr_sql_read query;              /* QUERY */
     struct dbr_sql_reply
@@ -76,6 +78,8 @@ void dbr_sql_frame_query(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
 void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id);
 /* The request `id` is not forgotten: see lease_notices.h. */
 void dbr_sql_frame_notice(struct dbr_buf *out, uint64_t id);
+/* Adds them to the request or notice in `out`. */
+void dbr_sql_frame_losses(struct dbr_buf *out, uint32_t n_losses, uint32_t age_ms);
 void dbr_sql_frame_reply(struct dbr_buf *out, uint64_t id,
                          const struct dbr_sql_reply *reply);
 /* 0, EPROTO malformed or beyond a limit, ENOMEM (also: the arena's cap). */

@@ -32,7 +32,9 @@ enum {
     PASS_MS,
     OUTER_TAGS,
     MORE_OUTER_TAGS,
-    PARTITIONS = 30
+    LOSSES,
+    PARTITIONS,
+    AGE_MS
 };
 enum { CLIENT = 1, SEQ, NS, STATEMENTS, EXPECT, OWN_CONFIRMED, OWN_CALLER, RESTRICTED };
 enum { QUERY_NS = 1, STATEMENT, LEVEL, FRESHNESS_MS, MIN_INDEX, OWN_INDEX };
@@ -124,13 +126,19 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     append_number(out, PARTITIONS, transaction->partitions);
 }
 
+void dbr_sql_frame_losses(struct dbr_buf *out, uint32_t n_losses, uint32_t age_ms)
+{
+    append_number(out, LOSSES, n_losses);
+    append_number(out, AGE_MS, age_ms);
+}
+
 /* ---- Reading ----------------------------------------------------------------------- */
 
 #define BIT(field) (1u << (field))
 
 /* The known fields of a message: the last value of each, and how often it is there. */
 struct fields {
-    uint64_t number[PARTITIONS + 1];
+    uint64_t number[AGE_MS + 1];
     debros_bytes bytes[CALLER + 1];
     uint32_t count[CALLER + 1]; /* of those with bytes */
 };
@@ -145,7 +153,7 @@ static bool read_fields(struct fields *out, debros_bytes message, uint32_t numbe
     *out = (struct fields){0};
     dbr_reader_init(&r, message);
     while (next_field(&r, &f)) {
-        uint32_t bit = f.number <= PARTITIONS ? BIT(f.number) : 0;
+        uint32_t bit = f.number <= AGE_MS ? BIT(f.number) : 0;
         if ((bit & numbers) != 0 && f.type == DBR_PROTO_VARINT) {
             out->number[f.number] = f.value;
         } else if ((bit & bytes) != 0 && f.type == DBR_PROTO_BYTES) {
@@ -319,8 +327,7 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                            debros_bytes frame)
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
-    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) |
-                           (BIT(MORE_OUTER_TAGS + 1) - BIT(STAMP)) | BIT(PARTITIONS);
+    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) | ~(BIT(STAMP) - 1);
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;
@@ -328,6 +335,8 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
     *out = (struct dbr_sql_frame){.id = f.number[ID],
                                   .timeout_ms = (uint32_t)f.number[TIMEOUT_MS],
                                   .hops = (uint32_t)f.number[HOPS],
+                                  .n_losses = (uint32_t)f.number[LOSSES],
+                                  .age_ms = (uint32_t)f.number[AGE_MS],
                                   .takes_notices = f.number[TAKES_NOTICES] != 0};
     if (f.number[CANCEL] != 0 || f.number[NOTICE] != 0) {
         out->kind = f.number[CANCEL] != 0 ? DBR_SQL_FRAME_CANCEL : DBR_SQL_FRAME_NOTICE;

@@ -58,6 +58,8 @@ struct dbr_apply_request {
     bool is_put_off;     /* out: it has not run, and needs the next batch */
     /* The one field that the node thread writes while the applier has the job. */
     atomic_bool is_abandoned;
+    /* The one that it reads: the statements run, and must end soon (sql/stuck.h). */
+    atomic_bool is_in_budget;
 };
 
 /* An entry to be proposed. */

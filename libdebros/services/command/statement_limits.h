@@ -30,6 +30,8 @@ enum dbr_excess_kind {
     DBR_EXCESS_SHARED_TEMP, /* of the temporary files of its whole namespace */
     DBR_EXCESS_DISK,        /* these would leave too little room to other namespaces */
     DBR_EXCESS_SIZE,
+    DBR_EXCESS_STACK, /* these two: db/depth.h */
+    DBR_EXCESS_DEPTH,
     DBR_EXCESS_INTERRUPT /* no limit: the progress handler has said so */
 };
 

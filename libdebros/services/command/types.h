@@ -17,7 +17,8 @@
 
 #define DBR_SQL_CLIENT_SIZE      16
 #define DBR_SQL_MAX_NAME         63u                  /* bytes of a namespace's name */
-#define DBR_SQL_MAX_TEXT         (1u << 20)           /* bytes of one statement's text */
+#define DBR_SQL_MAX_TEXT         (16u << 20)          /* bytes of one statement's text, */
+#define DBR_SQL_OLD_TEXT         (1u << 20)           /* before 0.9.5 */
 #define DBR_SQL_MAX_STATEMENTS   250000u              /* of one transaction, */
 #define DBR_SQL_OLD_STATEMENTS   1000u                /* before DBR_FEATURE_SCRIPTS */
 #define DBR_SQL_MAX_ENTRY        (4u << 20)           /* bytes of one log entry, */

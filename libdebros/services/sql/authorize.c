@@ -161,6 +161,7 @@ bool dbr_sql_authorize(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     return (!has_groups ||
             (dbr_router_admits(sql, p, now) && dbr_moving_admits_any(sql, p, now))) &&
            has_role(sql, p, now) && !refuse_commands(sql, p, now) &&
+           !dbr_deaths_refuse(sql, p, now) &&
            !(sql->config.access->has_partitions &&
              dbr_partition_check_refuses(sql, p, now)) &&
            (!has_groups || dbr_moving_admits_write(sql, p, now));

@@ -32,6 +32,7 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     at = dbr_time_min(at, dbr_upstream_deadline(sql));
     at = dbr_time_min(at, dbr_sql_log_deadline(sql));
     at = dbr_time_min(at, dbr_sql_execution_deadline(sql));
+    at = dbr_time_min(at, dbr_stuck_deadline(sql));
     at = dbr_time_min(at, dbr_leases_deadline(sql));
     at = dbr_time_min(at, dbr_lanes_deadline(sql));
     at = dbr_time_min(at, dbr_moving_deadline(sql));
@@ -185,6 +186,7 @@ void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
         dbr_route_streams_expire(sql, now);
     }
     dbr_sql_expire_log(sql, now);
+    dbr_stuck_expire(sql, now);
     dbr_moving_expire(sql, now);
     dbr_damaged_expire(sql, now);
     if (sql->own_until <= now) {

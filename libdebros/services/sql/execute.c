@@ -132,6 +132,7 @@ static void start(struct dbr_sql *sql, const struct dbr_consensus_status *status
         return;
     }
     dbr_abandon_begin(sql, batch, job);
+    dbr_stuck_begin(sql, now);
     dbr_assert(execution->job == NULL &&
                job->n_requests == job->batch.entry.n_transactions);
     job->term = execution->term;

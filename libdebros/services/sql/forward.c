@@ -8,6 +8,7 @@
 #include "command/reason.h"
 #include "sql/abandon.h"
 #include "sql/internal.h"
+#include "sql/long_texts.h"
 #include "sql/route_streams.h"
 #include "sql/upstream.h"
 
@@ -52,6 +53,13 @@ static void give_up(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
 }
 
+/* NULL: this node has not opened the stream. */
+static const struct dbr_peer_id *asked_peer(const struct dbr_sql *sql, uint64_t stream)
+{
+    const struct dbr_peer_id *peer = dbr_upstream_peer(sql, stream);
+    return peer != NULL ? peer : dbr_sql_direct_peer(sql, stream);
+}
+
 /* EAGAIN: `p` waits for earlier writes. */
 static int open_stream(struct dbr_sql *sql, struct dbr_pending *p, uint64_t *stream,
                        dbr_time now)
@@ -89,6 +97,9 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     }
     if (err != 0) { /* the connection is about to end, or has as many as it may */
         p->retry_at = now + sql->config.limits.retry_ms;
+        return;
+    }
+    if (dbr_long_texts_refuse(sql, p, asked_peer(sql, stream), now)) {
         return;
     }
     err = dbr_sql_send_request(sql, stream, p, now);
@@ -156,6 +167,9 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now)
 
 static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
 {
+    if (status == DEBROS_EUNREACHABLE) {
+        dbr_deaths_count(sql, stream, now);
+    }
     if (dbr_upstream_closed(sql, stream, now + sql->config.limits.retry_ms)) {
         if (status == DEBROS_EPROTO) {
             dbr_log(sql->config.logger, DEBROS_LOG_WARN, "sql",
@@ -295,6 +309,7 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;
+    dbr_deaths_hear(p, frame, now);
     p->takes_notices = frame->takes_notices;
     p->route.stamp = is_query ? frame->query.stamp : frame->transaction.stamp;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
@@ -431,13 +446,6 @@ static bool is_early(const struct dbr_pending *p, const struct dbr_sql_reply *re
     return p->is_query && reply->status == 0 && reply->index < p->min_index;
 }
 
-/* NULL: this node has not opened the stream. */
-static const struct dbr_peer_id *asked_peer(const struct dbr_sql *sql, uint64_t stream)
-{
-    const struct dbr_peer_id *peer = dbr_upstream_peer(sql, stream);
-    return peer != NULL ? peer : dbr_sql_direct_peer(sql, stream);
-}
-
 /* A read that went well names the peer that has answered it, if this member could not.
  * The client then knows that it is not near. Old clients ignore this hint. */
 static void take_hint(struct dbr_sql *sql, const struct dbr_pending *p,
@@ -525,11 +533,13 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
 }
 
 /* The peer is not slow: it counts as if it had just got the request. */
-static void recv_notice(struct dbr_sql *sql, uint64_t stream, uint64_t id, dbr_time now)
+static void recv_notice(struct dbr_sql *sql, uint64_t stream,
+                        const struct dbr_sql_frame *frame, dbr_time now)
 {
     struct dbr_pending *p;
-    HASH_FIND(hh, sql->table, &id, sizeof(id), p);
+    HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
     if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->upstream) {
+        dbr_deaths_hear(p, frame, now);
         p->sent_at = now;
         dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
         dbr_sql_send_notice(sql, p, now);
@@ -574,7 +584,7 @@ static void recv_frame(struct dbr_sql *sql, uint64_t stream,
     }
     bool is_ours = asked_peer(sql, stream) != NULL;
     if (err == 0 && frame.kind == DBR_SQL_FRAME_NOTICE) {
-        recv_notice(sql, stream, frame.id, now);
+        recv_notice(sql, stream, &frame, now);
     } else if (err != 0 || (is_ours != (frame.kind == DBR_SQL_FRAME_REPLY))) {
         if (err == 0 && frame.kind == DBR_SQL_FRAME_REPLY) {
             dbr_sql_reply_destroy(frame.reply); /* of a stream that we have left */

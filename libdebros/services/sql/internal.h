@@ -9,6 +9,7 @@
 #include "sql/batch_size.h"
 #include "sql/cancel.h"
 #include "sql/damaged.h"
+#include "sql/deaths.h"
 #include "sql/delays.h"
 #include "sql/lane.h"
 #include "sql/lease_table.h"
@@ -25,6 +26,7 @@
 #include "sql/slow.h"
 #include "sql/sql.h"
 #include "sql/stats.h"
+#include "sql/stuck.h"
 #include "sql/watch.h"
 
 #define DBR_SQL_TOO_LARGE "the transaction is larger than %u bytes: split it"
@@ -152,6 +154,8 @@ struct dbr_sql {
     struct dbr_lanes lanes;
     struct dbr_moving moving;
     struct dbr_damaged damaged;
+    struct dbr_deaths deaths;
+    struct dbr_stuck stuck;
     struct dbr_sessions sessions;
     struct dbr_cancels cancels;
     struct dbr_slow slow;

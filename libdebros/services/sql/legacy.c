@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "sql/internal.h"
+#include "sql/long_texts.h"
 
 /* ---- Refusals ---------------------------------------------------------------------- */
 
@@ -45,6 +46,9 @@ bool dbr_sql_legacy_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time 
         dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_OLD_VERSION,
                          "the cluster cannot do that yet: every member that holds a "
                          "replica must run libdebros 0.3 or later");
+        return true;
+    }
+    if (dbr_long_texts_refuse(sql, p, NULL, now)) {
         return true;
     }
     if (p->sent) {

@@ -14,6 +14,14 @@ static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *fram
     return err;
 }
 
+static void add_losses(struct dbr_buf *frame, const struct dbr_pending *p, dbr_time now)
+{
+    if (p->n_losses > 0) {
+        dbr_sql_frame_losses(frame, p->n_losses,
+                             (uint32_t)dbr_time_min(now - p->first_sent_at, UINT32_MAX));
+    }
+}
+
 int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
                          const struct dbr_pending *p, dbr_time now)
 {
@@ -46,6 +54,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
         t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }
+    add_losses(&frame, p, now);
     return send_frame(sql, stream, &frame, now);
 }
 
@@ -61,6 +70,7 @@ void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_t
     struct dbr_buf frame = {0};
     if (p->takes_notices && p->stream != 0) {
         dbr_sql_frame_notice(&frame, p->remote_id);
+        add_losses(&frame, p, now);
         (void)send_frame(sql, p->stream, &frame, now); /* the next one may get through */
     }
 }

@@ -387,6 +387,7 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
 {
     bool same_peer =
         route != DBR_SQL_ROUTE_PEER || dbr_peer_id_equal(peer, &sql->route_peer);
+    dbr_deaths_begin(&sql->deaths, now);
     if (route == sql->route && same_peer) {
         return;
     }
@@ -404,6 +405,9 @@ void dbr_sql_set_route(struct dbr_sql *sql, enum dbr_sql_route route,
         dbr_sessions_leave(&sql->sessions);
     } else if (old == DBR_SQL_ROUTE_PEER) {
         dbr_upstream_leave(sql, &old_peer, now);
+    }
+    if (route != DBR_SQL_ROUTE_NONE && sql->config.consensus != NULL) {
+        dbr_deaths_see_leader(sql, now);
     }
     dbr_damaged_release(sql, now);
     if (route == DBR_SQL_ROUTE_PEER) {

@@ -1,0 +1,97 @@
+#include "api/restore_stack.h"
+
+#include <semaphore.h>
+
+#include "base/detail.h"
+#include "driver/thread.h"
+
+/* The two threads take turns. */
+struct dbr_restore_helper {
+    const struct dbr_talk *talk;
+    const struct dbr_source *source; /* to be opened; NULL: `step` runs */
+    int (*step)(struct dbr_unload *from, debros_detail *detail);
+    struct dbr_unload *from;
+    int err;
+    sem_t callers_turn;
+    sem_t helpers_turn;
+    uint64_t size; /* to be reported */
+    bool has_ended;
+};
+
+static void await(sem_t *turn)
+{
+    while (sem_wait(turn) != 0) { /* a signal */
+    }
+}
+
+/* While the file is checked, nothing of it is done. */
+static bool may_go_on(void *talk, uint64_t size)
+{
+    const struct dbr_talk *t = talk;
+    struct dbr_restore_helper *helper = t->progress->helper;
+    if (helper == NULL) {
+        return dbr_talk_report(t, 0, size) == 0;
+    }
+    helper->size = size;
+    (void)sem_post(&helper->callers_turn);
+    await(&helper->helpers_turn);
+    return !t->progress->is_stopped;
+}
+
+static int work(struct dbr_restore_helper *h)
+{
+    return h->source != NULL ? dbr_unload_open(&h->from, h->source, h->talk->detail)
+                             : h->step(h->from, h->talk->detail);
+}
+
+static void *helper_main(void *data)
+{
+    struct dbr_restore_helper *helper = data;
+    helper->err = work(helper);
+    helper->has_ended = true;
+    (void)sem_post(&helper->callers_turn);
+    return NULL;
+}
+
+static int run(struct dbr_restore_helper *helper)
+{
+    const struct dbr_talk *t = helper->talk;
+    pthread_t thread = {0};
+    if (dbr_thread_may_run_sql()) {
+        return work(helper);
+    }
+    (void)sem_init(&helper->callers_turn, 0, 0);
+    (void)sem_init(&helper->helpers_turn, 0, 0);
+    t->progress->helper = helper;
+    if (dbr_thread_start(&thread, "debros-restore", helper_main, helper) == 0) {
+        for (await(&helper->callers_turn); !helper->has_ended;
+             await(&helper->callers_turn)) {
+            (void)dbr_talk_report(t, 0, helper->size);
+            (void)sem_post(&helper->helpers_turn);
+        }
+        dbr_thread_join(thread);
+    } else {
+        helper->err = dbr_detail_set(t->detail, DEBROS_ENOMEM,
+                                     "the thread that reads the file cannot be started");
+    }
+    t->progress->helper = NULL;
+    (void)sem_destroy(&helper->callers_turn);
+    (void)sem_destroy(&helper->helpers_turn);
+    return helper->err;
+}
+
+int dbr_restore_open(struct dbr_unload **out, struct dbr_talk *t)
+{
+    const struct dbr_source source = {
+        .path = t->backup->path, .may_go_on = may_go_on, .data = t};
+    struct dbr_restore_helper helper = {.talk = t, .source = &source};
+    int err = run(&helper);
+    *out = helper.from;
+    return err;
+}
+
+int dbr_restore_step(const struct dbr_talk *t, struct dbr_unload *from,
+                     int (*step)(struct dbr_unload *from, debros_detail *detail))
+{
+    return run(&(struct dbr_restore_helper){.talk = t, .step = step, .from = from});
+}
