@@ -1,5 +1,6 @@
 /* A namespace as a file and back, through a node and through a light client. */
 #include <pthread.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -121,6 +122,32 @@ static void a_caller_may_have_the_small_stack_of_musl(void **state)
     assert_int_equal(harness_exec(pair.node, "DROP TABLE deep"), 0);
 }
 
+static void a_file_with_too_deep_views_is_refused(void **state)
+{
+    sqlite3 *file = NULL;
+    sqlite3_str *sql = sqlite3_str_new(NULL);
+    debros_detail detail = {{0}};
+    (void)state;
+    name("views");
+    sqlite3_str_appendall(sql, "CREATE TABLE v(a); CREATE VIRTUAL TABLE f USING "
+                               "fts4(content=v); DROP TABLE v; "
+                               "CREATE VIEW v AS WITH s0 AS(SELECT 1)");
+    for (int i = 0; i < 3000; i++) {
+        sqlite3_str_appendf(sql,
+                            ",s%d AS(SELECT*FROM(SELECT*FROM(SELECT*FROM(SELECT*FROM("
+                            "SELECT*FROM(SELECT*FROM(SELECT*FROM(SELECT*FROM s%d))))))))",
+                            i + 1, i);
+    }
+    sqlite3_str_appendall(sql, "SELECT * FROM s3000");
+    assert_int_equal(sqlite3_open(path, &file), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(file, sqlite3_str_value(sql), NULL, NULL, NULL), 0);
+    assert_int_equal(sqlite3_close(file), SQLITE_OK);
+    sqlite3_free(sqlite3_str_finish(sql));
+    debros_backup restore = {.path = path, .ns = "views"};
+    assert_int_equal(debros_backup_restore(pair.node, &restore, &detail), DEBROS_ELIMIT);
+    assert_non_null(strstr(detail.text, "depth limit"));
+}
+
 static bool until(void *data, uint64_t bytes, uint64_t total)
 {
     (void)total;
@@ -184,6 +211,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_caller_may_have_the_small_stack_of_musl),
+        cmocka_unit_test(a_file_with_too_deep_views_is_refused),
         cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),

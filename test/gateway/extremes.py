@@ -129,7 +129,8 @@ def pairs(name: str, size: int) -> Iterator[tuple[str, str, str]]:
         keys = "{" + ",".join(numbered('"{0}":0', size // 14)) + "}"
         yield "keys", keys, keys
         yield "too deep", "[" * size, "$"
-        yield "deepest", *['{"a":' * 999 + "1" + "}" * 999] * 2
+        deepest = '{"a":' * 999 + "1" + "}" * 999
+        yield "deepest", deepest, deepest
         yield "path", "{}", "$" + fill(".a", size)
     else:
         yield "near miss", "1" * size, "1" * (size // 2) + "2"
@@ -142,8 +143,9 @@ def calls(name: str, kind: str, n_args: int, size: int) -> Iterator[Case]:
     over = " OVER()" if kind == "w" else ""
     for shape, first, other in pairs(name, size // max(n, 1)):
         sql = f'SELECT typeof("{name}"({",".join("?" * n)}){over})'
+        values = (first, other, "!") if "like" in name else (first, *[other] * n)
         may_last = "patch" in name or shape == "width"
-        yield Case(f"{name}/{n} {shape}", sql, (first, *[other] * n)[:n], may_last=may_last)
+        yield Case(f"{name}/{n} {shape}", sql, values[:n], may_last=may_last)
     for most in (127, 1000) if n_args < 0 else ():
         yield Case(f"{name}/{most}", f'SELECT "{name}"({",".join("a" * most)}){over} FROM t')
 
@@ -159,11 +161,14 @@ def searches(module: str, size: int) -> Iterator[Case]:
         sql = "SELECT count(*) FROM f WHERE f MATCH ?"
         yield Case(f"{module} {shape}", sql, (query,), schema, may_last=True)
     yield Case(f"{module} document", "INSERT INTO f VALUES(?)", (fill("a ", size),), schema)
-    schema += (f"INSERT INTO f VALUES(replace(hex(zeroblob({size // 2})),'00','a '))",)
+    filled = (
+        *schema,
+        f"INSERT INTO f VALUES(replace(hex(zeroblob({size // 2})),'00','a '))",
+    )
     newer = ["snippet(f,0,'','','',64)", "highlight(f,0,'','')", "bm25(f)"]
     for call in newer if module == "fts5" else ["snippet(f)", "offsets(f)", "matchinfo(f,'s')"]:
         sql = f"SELECT length({call}) FROM f WHERE f MATCH 'a'"
-        yield Case(f"{module} {call}", sql, (), schema, may_last=True)
+        yield Case(f"{module} {call}", sql, (), filled, may_last=True)
 
 
 def tables(module: str, size: int) -> Iterator[Case]:

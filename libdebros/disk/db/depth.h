@@ -28,4 +28,8 @@ bool dbr_depth_is_passed_by_text(const char *sql, bool counts_tables);
  * levels. Only for an SQLite that has no such limits. */
 bool dbr_depth_is_passed_by_values(const debros_statement *statement);
 
+/* For the file of a user, which has no usage.h. Returns step(data), or ELIMIT if that has
+ * failed at DBR_DEPTH_STACK. */
+int dbr_depth_guard(int (*step)(void *data), void *data, debros_detail *detail);
+
 #endif

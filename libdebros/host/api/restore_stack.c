@@ -3,6 +3,7 @@
 #include <semaphore.h>
 
 #include "base/detail.h"
+#include "db/depth.h"
 #include "driver/thread.h"
 
 /* The two threads take turns. */
@@ -38,8 +39,9 @@ static bool may_go_on(void *talk, uint64_t size)
     return !t->progress->is_stopped;
 }
 
-static int work(struct dbr_restore_helper *h)
+static int work(void *data)
 {
+    struct dbr_restore_helper *h = data;
     return h->source != NULL ? dbr_unload_open(&h->from, h->source, h->talk->detail)
                              : h->step(h->from, h->talk->detail);
 }
@@ -47,7 +49,7 @@ static int work(struct dbr_restore_helper *h)
 static void *helper_main(void *data)
 {
     struct dbr_restore_helper *helper = data;
-    helper->err = work(helper);
+    helper->err = dbr_depth_guard(work, helper, helper->talk->detail);
     helper->has_ended = true;
     (void)sem_post(&helper->callers_turn);
     return NULL;
@@ -57,9 +59,6 @@ static int run(struct dbr_restore_helper *helper)
 {
     const struct dbr_talk *t = helper->talk;
     pthread_t thread = {0};
-    if (dbr_thread_may_run_sql()) {
-        return work(helper);
-    }
     (void)sem_init(&helper->callers_turn, 0, 0);
     (void)sem_init(&helper->helpers_turn, 0, 0);
     t->progress->helper = helper;

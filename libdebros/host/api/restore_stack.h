@@ -1,5 +1,5 @@
-/* SQLite recurses over the schema of a file. If the caller's stack is too small for that,
- * a thread of ours takes these steps of a restore. Callbacks stay on the caller's. */
+/* SQLite recurses over the schema of a file. So a thread of ours takes these steps of a
+ * restore, within the limit of db/depth.h. Callbacks stay on the caller's. */
 #ifndef DBR_API_RESTORE_STACK_H
 #define DBR_API_RESTORE_STACK_H
 
