@@ -1,6 +1,7 @@
 #include "db/unload.h"
 
 #include "command/command.h"
+#include "db/source.h"
 
 #include <sqlite3.h>
 #include <stdio.h>
@@ -257,6 +258,26 @@ static void other_files_are_refused(void **state)
     assert_null(unload);
 }
 
+static void a_foreign_file_reaches_nothing_outside(void **state)
+{
+    (void)state;
+    static const char *const refused[] = {
+        "SELECT * FROM pointer", "SELECT * FROM library", "ATTACH ':memory:' AS other",
+        "PRAGMA writable_schema = ON; DELETE FROM sqlite_temp_schema"};
+    struct dbr_source source = {.path = path};
+    make("CREATE VIEW pointer AS SELECT fts3_tokenizer('simple');"
+         "CREATE VIEW library AS SELECT load_extension('none');"
+         "CREATE VIRTUAL TABLE words USING fts4;"
+         "CREATE VIEW plain AS SELECT * FROM words");
+    assert_int_equal(dbr_source_open(&source, NULL, NULL), 0);
+    run(source.sql, "SELECT * FROM plain; CREATE TEMP TABLE t(a)");
+    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+        assert_int_equal(sqlite3_exec(source.sql, refused[i], NULL, NULL, NULL),
+                         SQLITE_ERROR);
+    }
+    sqlite3_close(source.sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +285,7 @@ int main(void)
         cmocka_unit_test(keys_and_values_are_no_table),
         cmocka_unit_test(many_rows_come_in_parts),
         cmocka_unit_test(other_files_are_refused),
+        cmocka_unit_test(a_foreign_file_reaches_nothing_outside),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
