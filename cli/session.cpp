@@ -115,6 +115,9 @@ debros::Config client_config(const Target &target, const ClientSettings &setting
     config.callback_thread = false;
     if (!target.address.empty()) {
         config.bootstrap = {target.may_fall_back ? target.dir : target.address};
+        if (!target.may_fall_back && !target.loopback.empty()) {
+            config.bootstrap.push_back(target.loopback);
+        }
     }
     config.identity_path = target.identity;
     config.invite = target.code;

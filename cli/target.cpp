@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "files.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -17,6 +18,13 @@ namespace cli
 {
 namespace
 {
+
+// Empty if there is none, or if it is the first one.
+std::string loopback_in(const std::string &lines)
+{
+    size_t at = std::min(lines.find("/ip4/127."), lines.find("/ip6/::1/"));
+    return at == 0 || at == lines.npos ? "" : lines.substr(at, lines.find('\n', at) - at);
+}
 
 Target of_folder(const std::string &dir, const Options &options)
 {
@@ -42,7 +50,9 @@ Target of_folder(const std::string &dir, const Options &options)
                                             dir + "/peer.info); " + start_hint(dir));
     }
     std::string own = dir + "/operator.key";
-    return {address, resolve_key(options, exists(own) ? own : ""), dir};
+    Target target{address, resolve_key(options, exists(own) ? own : ""), dir};
+    target.loopback = loopback_in(read_all(dir + "/peer.info"));
+    return target;
 }
 
 // The library creates a missing key file. A key in memory would waste a use of the code.

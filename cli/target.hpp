@@ -13,6 +13,7 @@ struct Target {
     std::string dir; // data folder of the node; "": the target is a multiaddr
     std::string code{}; // an access code, in place of the address
     bool may_fall_back = false; // to other members, while the node of `dir` is down
+    std::string loopback = {};  // a second address, which its machine never loses
 };
 
 // Uses --node, DEBROS_NODE or the configured node.data_dir. Without them, uses the node

@@ -47,11 +47,31 @@ std::string pid_file(const Args &args)
     return args.data_dir + "/node.pid";
 }
 
+std::string wildcard_file(const Args &args)
+{
+    return args.data_dir + "/listen.info";
+}
+
+// For a wildcard, peer.info has only the addresses that the machine had at last.
+void keep_wildcards(const Args &args)
+{
+    std::string lines;
+    for (const std::string &addr : args.listen) {
+        lines += addr + "\n";
+    }
+    if (lines.find("/0.0.0.0/") != lines.npos || lines.find("/::/") != lines.npos) {
+        keep_file(wildcard_file(args), lines);
+    } else {
+        ::unlink(wildcard_file(args).c_str());
+    }
+}
+
 // The listen addresses of the last run, without /p2p/ID.
 std::vector<std::string> last_listen(const Args &args)
 {
     std::vector<std::string> addrs;
-    std::ifstream in(args.data_dir + "/peer.info");
+    std::ifstream in(exists(wildcard_file(args)) ? wildcard_file(args)
+                                                 : args.data_dir + "/peer.info");
     for (std::string line; std::getline(in, line);) {
         addrs.push_back(line.substr(0, line.find("/p2p/")));
     }
@@ -128,15 +148,12 @@ bool await_members(debros::Node &node, Signals &signals)
 
 // False: the disk has no room for them. The node runs all the same, because only a node
 // that runs can delete data.
-bool write_files(const Args &args, const debros::Node &node, const NodeHttp &http)
+bool write_files(const Args &args, const NodeHttp &http)
 {
-    std::string lines;
-    for (const auto &addr : node.listen_addrs()) {
-        lines += addr + "\n";
-    }
     try {
-        // The library has written it, unless the disk was full.
-        keep_file(args.data_dir + "/peer.info", lines);
+        if (args.listen_given) {
+            keep_wildcards(args);
+        }
         http.write_url();
         write_file(pid_file(args), std::to_string(::getpid()) + "\n");
     } catch (const Failure &failure) {
@@ -301,7 +318,7 @@ int run_node(const Configuration &config)
     PidFile pid(args);
     if (await_members(node, signals)) {
         http.start();
-        bool has_files = write_files(args, node, http);
+        bool has_files = write_files(args, http);
         auto addrs = node.listen_addrs();
         std::cout << "ready " + (addrs.empty() ? "" : addrs.front()) + "\n" +
                          http.announcement()
@@ -311,7 +328,7 @@ int run_node(const Configuration &config)
         while (signal == 0 || reopens(log, http, signal)) {
             node.check(); // throws an exception when the node has stopped by itself
             thrift.look();
-            has_files = has_files || write_files(args, node, http);
+            has_files = has_files || write_files(args, http);
             signal = http.serve(signals, check_interval_ms);
         }
     }

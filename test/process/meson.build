@@ -30,7 +30,7 @@ foreach name : ['deadline', 'dump', 'encodings', 'group_backup', 'group_files', 
 endforeach
 # Those that need network or mount namespaces say what is missing and are skipped where
 # these are not allowed.
-foreach name : ['history', 'partition', 'kill', 'power_loss', 'disk_full', 'mdns',
+foreach name : ['addresses', 'history', 'partition', 'kill', 'power_loss', 'disk_full', 'mdns',
                 'strangers', 'sqlite3']
   test('process_' + name, python, args: files(name + '_test.py'), depends: process_depends,
     env: process_env, suite: 'process', timeout: 600)

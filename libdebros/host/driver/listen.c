@@ -115,7 +115,7 @@ size_t dbr_tcp_interfaces(struct dbr_endpoint *out, size_t max,
     uv_interface_address_t *all = NULL;
     int n_all = 0;
     if (uv_interface_addresses(&all, &n_all) != 0) {
-        return 0;
+        return SIZE_MAX;
     }
     size_t n = 0;
     for (int loopback = 0; loopback <= 1; loopback++) {

@@ -59,7 +59,8 @@ void dbr_tcp_close_all(struct dbr_loop *loop);
 size_t dbr_tcp_count(const struct dbr_loop *loop);
 
 /* The addresses of this machine that a wildcard endpoint stands for, with its port.
- * Addresses that other machines can reach come first, loopback last. Returns how many. */
+ * Addresses that other machines can reach come first, loopback last. Returns how many,
+ * or SIZE_MAX if the system does not tell, as without a free descriptor. */
 size_t dbr_tcp_interfaces(struct dbr_endpoint *out, size_t max,
                           const struct dbr_endpoint *wildcard);
 

@@ -21,10 +21,11 @@ static size_t add(struct dbr_multiaddr *out, size_t n,
 }
 
 /* The addresses of the sockets. For a wildcard socket, the present addresses of the
- * machine. */
-static size_t resolve(const debros_node *node,
-                      struct dbr_multiaddr out[DBR_NODE_MAX_ADDRS])
+ * machine. False: those are missing, because the system does not tell them. */
+static bool resolve(struct dbr_multiaddr out[DBR_NODE_MAX_ADDRS], size_t *n_out,
+                    const debros_node *node)
 {
+    bool is_whole = true;
     size_t n = 0;
     for (size_t i = 0; i < node->n_listening; i++) {
         struct dbr_endpoint own[DBR_NODE_MAX_ADDRS];
@@ -33,11 +34,13 @@ static size_t resolve(const debros_node *node,
             continue;
         }
         size_t n_own = dbr_tcp_interfaces(own, DBR_COUNT(own), &node->listening[i]);
-        for (size_t k = 0; k < n_own; k++) {
+        is_whole = is_whole && n_own != SIZE_MAX;
+        for (size_t k = 0; n_own != SIZE_MAX && k < n_own; k++) {
             n = add(out, n, &own[k]);
         }
     }
-    return n;
+    *n_out = n;
+    return is_whole;
 }
 
 static const char *full_text(const debros_node *node, const struct dbr_multiaddr *addr,
@@ -135,7 +138,8 @@ int dbr_addresses_listen(debros_node *node, debros_detail *detail)
     if (err != 0) {
         return err;
     }
-    size_t n = resolve(node, node->addrs);
+    size_t n = 0;
+    (void)resolve(node->addrs, &n, node);
     for (size_t i = 0; i < n; i++) {
         full_text(node, &node->addrs[i], text);
         node->addr_texts[i] = dbr_arena_strdup(&node->config.arena, text);
@@ -170,10 +174,14 @@ void dbr_addresses_look(debros_node *node)
 {
     struct dbr_multiaddr now[DBR_NODE_MAX_ADDRS];
     char text[DBR_MULTIADDR_TEXT_SIZE];
-    size_t n = resolve(node, now);
+    size_t n = 0;
+    if (!resolve(now, &n, node)) {
+        return;
+    }
     dbr_time time = dbr_node_now(node);
     for (size_t i = 0; i < node->n_addrs; i++) {
         if (!contains(now, n, &node->addrs[i])) {
+            node->has_kept_ports = false;
             dbr_core_not_listening(node->core, &node->addrs[i], time);
             dbr_log(&node->logger, DEBROS_LOG_INFO, MODULE,
                     "no longer listens on %s: the machine has lost the address",
@@ -182,10 +190,29 @@ void dbr_addresses_look(debros_node *node)
     }
     for (size_t i = 0; i < n; i++) {
         if (!contains(node->addrs, node->n_addrs, &now[i])) {
+            node->has_kept_ports = false;
             dbr_core_listening(node->core, &now[i], time);
             log_listens(node, full_text(node, &now[i], text));
         }
     }
     memcpy(node->addrs, now, n * sizeof(now[0]));
     node->n_addrs = n;
+}
+
+dbr_time dbr_addresses_deadline(const debros_node *node)
+{
+    bool has_work = node->n_addrs > 0 && !node->has_kept_ports;
+    for (size_t i = 0; i < node->n_listening; i++) {
+        has_work = has_work || dbr_endpoint_is_wildcard(&node->listening[i]);
+    }
+    return has_work ? node->addrs_look_at : DBR_TIME_NEVER;
+}
+
+void dbr_addresses_expire(debros_node *node, dbr_time now)
+{
+    if (dbr_addresses_deadline(node) <= now) {
+        node->addrs_look_at = dbr_time_add(now, DBR_ADDRESSES_LOOK_MS);
+        dbr_addresses_look(node);
+        dbr_last_ports_keep(node);
+    }
 }

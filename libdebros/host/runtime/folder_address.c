@@ -91,3 +91,21 @@ size_t dbr_folder_address_read(struct dbr_multiaddr *out, size_t max, const char
     dbr_buf_finish(&text);
     return n;
 }
+
+size_t dbr_folder_address_read_own(struct dbr_multiaddr out[2], const char *folder)
+{
+    struct dbr_multiaddr all[DBR_FOLDER_MAX_ADDRS];
+    size_t n_all =
+        dbr_folder_address_read(all, DBR_FOLDER_MAX_ADDRS, folder, DBR_FOLDER_OWN_FILE);
+    size_t n = 0;
+    bool is_loopback = false;
+    for (size_t i = 0; i < n_all && !is_loopback; i++) {
+        struct dbr_endpoint endpoint;
+        is_loopback = dbr_multiaddr_endpoint(&all[i], &endpoint) &&
+                      dbr_endpoint_is_loopback(&endpoint);
+        if (i == 0 || is_loopback) {
+            out[n++] = all[i];
+        }
+    }
+    return n;
+}

@@ -28,5 +28,8 @@ int dbr_folder_address_write(struct dbr_fs *fs, debros_bytes text);
  * it cannot be read. */
 size_t dbr_folder_address_read(struct dbr_multiaddr *out, size_t max, const char *folder,
                                const char *name);
+/* The first address of peer.info, and one on loopback, which stays when the machine gets
+ * other addresses. Returns their number. */
+size_t dbr_folder_address_read_own(struct dbr_multiaddr out[2], const char *folder);
 
 #endif

@@ -65,13 +65,18 @@ static bool write_public(struct dbr_fs *fs, debros_bytes lines)
 
 void dbr_last_ports_keep(debros_node *node)
 {
+    char line[DBR_MULTIADDR_TEXT_SIZE];
     struct dbr_buf text = {0};
     struct dbr_buf old = {0};
-    if (node->has_kept_ports || node->n_texts == 0) {
+    if (node->has_kept_ports || node->n_addrs == 0) {
         return;
     }
-    for (size_t i = 0; i < node->n_texts; i++) {
-        dbr_buf_printf(&text, "%s\n", node->addr_texts[i]);
+    struct dbr_peer_id id;
+    dbr_peer_id_from_key(&id, node->identity.public_key);
+    for (size_t i = 0; i < node->n_addrs; i++) {
+        struct dbr_multiaddr full = node->addrs[i];
+        dbr_multiaddr_set_peer(&full, &id);
+        dbr_buf_printf(&text, "%s\n", dbr_multiaddr_text(&full, line));
     }
     int err = dbr_fs_read_file(node->fs, DBR_FOLDER_OWN_FILE, &old, text.len + 1);
     if (!text.failed && err != DEBROS_EIO) { /* an unreadable file still has the ports */

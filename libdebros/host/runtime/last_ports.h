@@ -10,8 +10,8 @@
  * is no more. It leaves out the ports of the other listen addresses. */
 uint16_t dbr_last_ports_find(const debros_node *node, const struct dbr_endpoint *wanted,
                              size_t skip);
-/* Writes peer.info, once in a run. After an error the node works without the file, and
- * the next call tries again. */
+/* Writes peer.info, if the addresses are new. After an error the node works without the
+ * file, and the next call tries again. */
 void dbr_last_ports_keep(debros_node *node);
 
 #endif

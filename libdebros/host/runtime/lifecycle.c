@@ -10,6 +10,7 @@
 #include "driver/multicast.h"
 #include "driver/tcp.h"
 #include "requests/ns_partitions.h"
+#include "runtime/addresses.h"
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
@@ -249,6 +250,7 @@ static dbr_time next_turn(debros_node *node)
         dbr_time_min(dbr_core_deadline(node->core), dbr_log_sink_deadline(&node->sink));
     next = dbr_time_min(next, dbr_workers_deadline(node));
     next = dbr_time_min(next, node->seals.wake_at);
+    next = dbr_time_min(next, dbr_addresses_deadline(node));
     if (node->phase == DBR_PHASE_JOINING || node->phase == DBR_PHASE_WAITING) {
         next = dbr_time_min(next, node->start_deadline);
     }
@@ -342,6 +344,7 @@ static dbr_time work(debros_node *node, dbr_time now)
     (void)dbr_node_now(node);
     tell_short(node, now);
     look_around(node, now);
+    dbr_addresses_expire(node, now);
     if (node->keys_are_old) {
         dbr_node_renew_keys(node);
     }

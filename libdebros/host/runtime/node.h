@@ -95,7 +95,7 @@ struct debros_node {
     debros_detail identity_detail;
     struct dbr_keypair operator_key;
     struct dbr_cluster_file cluster;
-    bool has_kept_ports;  /* peer.info has the addresses of this run */
+    bool has_kept_ports;  /* peer.info has `addrs` */
     uint64_t members_sum; /* of members.info, as this node has written it; 0: not yet */
     struct dbr_endpoint listening[DBR_CONFIG_MAX_LISTEN]; /* the addresses of its
                                                              sockets */
@@ -103,6 +103,7 @@ struct debros_node {
     struct dbr_multiaddr addrs[DBR_NODE_MAX_ADDRS]; /* the addresses that it listens on
                                                        now */
     size_t n_addrs;
+    dbr_time addrs_look_at;
     size_t n_texts; /* number of addr_texts */
     struct dbr_fs *fs;
     struct dbr_store_config store_config; /* of all its stores */

@@ -347,26 +347,30 @@ static int open_joiner(debros_node *node, debros_detail *detail)
     return create_core(node, &config, detail);
 }
 
-/* Each folder gives the address of its node, and then those of the other members. */
+/* Each folder gives the addresses of its node, and then those of the other members. */
 static int read_folders(struct dbr_core_config *out, struct dbr_multiaddr *addrs,
                         const struct dbr_config *config, debros_detail *detail)
 {
-    size_t n = config->c.n_bootstrap;
-    for (size_t i = 0; i < n; i++) {
+    size_t n = 0;
+    for (size_t i = 0; i < config->c.n_bootstrap; i++) {
         const char *folder = config->c.bootstrap[i];
-        addrs[i] = config->bootstrap[i];
-        if (!config->is_folder[i]) {
-            continue;
-        }
-        if (dbr_folder_address_read(&addrs[i], 1, folder, DBR_FOLDER_OWN_FILE) == 0) {
+        addrs[n] = config->bootstrap[i];
+        size_t n_own =
+            config->is_folder[i] ? dbr_folder_address_read_own(&addrs[n], folder) : 1;
+        if (n_own == 0) {
             return dbr_detail_set(detail, DEBROS_ENOTFOUND,
                                   "cannot read an address from %s/" DBR_FOLDER_OWN_FILE
                                   ": start the node with debros node --data-dir %s",
                                   folder, folder);
         }
-        out->n_fallback += dbr_folder_address_read(&addrs[n + out->n_fallback],
-                                                   DBR_FOLDER_MAX_ADDRS - out->n_fallback,
-                                                   folder, DBR_FOLDER_MEMBERS_FILE);
+        n += n_own;
+    }
+    for (size_t i = 0; i < config->c.n_bootstrap; i++) {
+        if (config->is_folder[i]) {
+            out->n_fallback += dbr_folder_address_read(
+                &addrs[n + out->n_fallback], DBR_FOLDER_MAX_ADDRS - out->n_fallback,
+                config->c.bootstrap[i], DBR_FOLDER_MEMBERS_FILE);
+        }
     }
     out->bootstrap = addrs;
     out->n_bootstrap = n + out->n_fallback;
@@ -375,7 +379,7 @@ static int read_folders(struct dbr_core_config *out, struct dbr_multiaddr *addrs
 
 static int open_client(debros_node *node, debros_detail *detail)
 {
-    struct dbr_multiaddr bootstrap[DBR_CONFIG_MAX_BOOTSTRAP + DBR_FOLDER_MAX_ADDRS];
+    struct dbr_multiaddr bootstrap[2 * DBR_CONFIG_MAX_BOOTSTRAP + DBR_FOLDER_MAX_ADDRS];
     int err = 0;
     if (node->config.c.data_dir != NULL) {
         err = dbr_fs_posix_create(&node->fs, node->config.c.data_dir, detail);
