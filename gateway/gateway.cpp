@@ -96,7 +96,7 @@ struct Gateway::Parts {
     // Callbacks use the context and the state of the routes.
     void await_calls()
     {
-        while (context.n_pending > 0) {
+        while (context.n_pending > 0 || context.disk.is_busy()) {
             context.loop.turn(100);
         }
     }

@@ -36,8 +36,9 @@ void probe(Exchange &exchange, bool needs_leader)
     exchange.call_with(exchange.context().node, debros_status_get, req, tell);
 }
 
-std::string http_metrics(const Counts &counts)
+std::string http_metrics(const Context &context)
 {
+    const Counts &counts = context.counts;
     std::string text = "# HELP debros_http_requests_total Answers of the HTTP server.\n"
                        "# TYPE debros_http_requests_total counter\n";
     for (const auto &[labels, count] : counts.requests) {
@@ -49,6 +50,11 @@ std::string http_metrics(const Counts &counts)
             "# TYPE debros_http_connections gauge\n"
             "debros_http_connections ";
     text += std::to_string(counts.connections);
+    text +=
+        "\n# HELP debros_http_memory_bytes Memory of large HTTP requests and answers.\n"
+        "# TYPE debros_http_memory_bytes gauge\n"
+        "debros_http_memory_bytes ";
+    text += std::to_string(context.memory.all.used());
     text += "\n# HELP debros_http_refused_connections_total Connections above "
             "http.max_connections.\n"
             "# TYPE debros_http_refused_connections_total counter\n"
@@ -63,7 +69,7 @@ void metrics(Exchange &exchange)
             throw Refusal(error);
         }
         exchange.reply({200, "text/plain; version=0.0.4; charset=utf-8",
-                        done.text + http_metrics(exchange.context().counts)});
+                        done.text + http_metrics(exchange.context())});
     };
     exchange.call(debros_metrics_get, debros_metrics{}, tell);
 }

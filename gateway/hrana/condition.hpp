@@ -24,6 +24,10 @@ class Condition
     bool follows_success(std::size_t first, std::size_t last) const;
     // Whether it is "not ok" of this step.
     bool is_failure_of(std::size_t step) const;
+    std::size_t footprint() const
+    {
+        return terms_.capacity() * sizeof(Term);
+    }
 
   private:
     enum class Type : char { ok, error, is_autocommit, negation, all, any };

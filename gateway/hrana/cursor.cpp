@@ -130,13 +130,16 @@ class Cursor final : public BatchRun
 
     Error write_rows(const debros_result &result)
     {
-        Error error;
-        for (std::size_t i = 0; !error && i < result.n_rows; i++) {
+        for (std::size_t i = 0; i < result.n_rows; i++) {
+            std::size_t start = part_.size();
             write_row(JsonWriter(part_).raw(R"({"type":"row","row":)"), result, i);
             end_line();
-            error = hold_rows(part_.size());
+            if (Error error = hold_rows(part_.size())) {
+                cut_back(part_, start);
+                return error;
+            }
         }
-        return error;
+        return {};
     }
 
     void write_end(std::int64_t rows_affected, std::optional<std::int64_t> id)
@@ -150,7 +153,7 @@ class Cursor final : public BatchRun
         std::size_t start = part_.size();
         write_begin(step.result);
         if (Error error = step.wants_rows ? write_rows(step.result) : Error()) {
-            part_.resize(start);
+            cut_back(part_, start);
             return error;
         }
         write_end(step.result.rows_affected, step.last_insert_id);

@@ -26,17 +26,17 @@ std::string with_quoted_infinity(std::string_view body)
 
 } // namespace
 
-Json parse_body(std::string_view body)
+Json parse_body(std::string_view body, const std::function<Claim()> &claim)
 {
     try {
-        return parse_json(body, JSON_DECODE_INT_AS_REAL);
+        return parse_json(body, JSON_DECODE_INT_AS_REAL, claim());
     } catch (const Refusal &refusal) {
         if (refusal.error().code != DEBROS_EINVAL ||
             body.find("1e999") == std::string_view::npos) {
             throw;
         }
     }
-    return parse_json(with_quoted_infinity(body), JSON_DECODE_INT_AS_REAL);
+    return parse_json(with_quoted_infinity(body), JSON_DECODE_INT_AS_REAL, claim());
 }
 
 void refuse_field(const char *name, const char *expected)

@@ -4,6 +4,7 @@
 #include "gateway/http/refusal.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -11,7 +12,8 @@ namespace gateway::hrana
 {
 
 // Hrana has integers of 64 bits as strings. So each number is read as a real number.
-Json parse_body(std::string_view body);
+// `claim` gives the memory for each try.
+Json parse_body(std::string_view body, const std::function<Claim()> &claim);
 
 [[noreturn]] void refuse_field(const char *name, const char *expected);
 // For a value of "type" that is not one of `known`.

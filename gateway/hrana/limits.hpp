@@ -19,8 +19,6 @@ constexpr std::size_t max_stored_bytes = 1U << 20U;
 constexpr std::size_t max_stored_bytes_of_key = 32U << 20U;
 constexpr std::size_t max_all_stored_bytes = 128U << 20U;
 
-// Of the decoded requests that run. A small body can have many statements.
-constexpr std::size_t max_all_plans_bytes = 256U << 20U;
 // Of all `sequence` requests of a pipeline, also if their SQL is stored.
 constexpr std::size_t max_sequence_bytes = 16U << 20U;
 // A cursor sends parts of about this size, and runs no step while one waits.

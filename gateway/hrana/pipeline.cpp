@@ -113,8 +113,9 @@ class Pipeline final : public BatchRun
     void end_request()
     {
         if (error_) {
-            out_.resize(request_at_);
-            write_error(json().raw(R"({"type":"error","error":)"), error_, error_code_);
+            cut_back(out_, request_at_);
+            write_error(json().raw(R"({"type":"error","error":)"), held(error_),
+                        error_code_);
         } else if (request().type == RequestType::batch) {
             json().end_array().key("step_errors").raw(step_errors_).end_array();
             json().end_object().end_object();
@@ -230,7 +231,7 @@ class Pipeline final : public BatchRun
             error = hold_rows(size());
         }
         if (error) {
-            out_.resize(start);
+            cut_back(out_, start);
             exchange_.hold(size());
             return error;
         }
@@ -251,7 +252,7 @@ class Pipeline final : public BatchRun
             error_code_ = code;
         } else {
             json().null();
-            write_error(JsonWriter(step_errors_), error, code);
+            write_error(JsonWriter(step_errors_), held(error), code);
         }
     }
 
@@ -259,6 +260,16 @@ class Pipeline final : public BatchRun
     {
         json().null();
         JsonWriter(step_errors_).null();
+    }
+
+    // The plan has room for an error of each step, but not for its message.
+    Error held(Error error)
+    {
+        if (error.reason != DEBROS_REASON_RESULT_TOO_LARGE &&
+            exchange_.hold(size() + error.message.size())) {
+            error.message = "the answer has no room for the message";
+        }
+        return error;
     }
 
     std::size_t size() const

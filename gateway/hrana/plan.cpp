@@ -62,9 +62,10 @@ void decode_each(const json_t *object, const char *name, const Decode &decode)
 class Decoder
 {
   public:
-    Decoder(const json_t *body, const StoredSql &stored)
+    Decoder(const json_t *body, const StoredSql &stored, Claim memory)
         : body_(body), stored_before_(stored)
     {
+        plan_.memory = std::move(memory);
     }
 
     Plan pipeline() &&
@@ -102,7 +103,6 @@ class Decoder
     {
         std::string_view type = text_field(json, "type");
         debros_value value{};
-        plan_.footprint += sizeof(value) + sizeof(std::string);
         if (type == "integer") {
             value.type = DEBROS_INTEGER;
             value.as.integer = decode_integer(json);
@@ -113,6 +113,7 @@ class Decoder
             value.type = DEBROS_TEXT;
             value.as.bytes =
                 bytes_of(plan_.bytes.emplace_front(text_field(json, "value")));
+            plan_.memory.add(sql::kept_value_bytes + value.as.bytes.len);
         } else if (type == "blob") {
             std::string &bytes = plan_.bytes.emplace_front();
             if (!cli::parse_base64(bytes, text_field(json, "base64"))) {
@@ -120,6 +121,7 @@ class Decoder
             }
             value.type = DEBROS_BLOB;
             value.as.bytes = bytes_of(bytes);
+            plan_.memory.add(sql::kept_value_bytes + bytes.size());
         } else if (type != "null") {
             refuse_type(type, "null, integer, float, text, blob");
         }
@@ -134,7 +136,7 @@ class Decoder
         }
         if (!has_id) {
             sql::SharedText text = sql::parse(text_field(json, "sql"));
-            plan_.footprint += text->footprint();
+            plan_.memory.add(text->footprint());
             return text;
         }
         std::int32_t id = int32_field(json, "sql_id");
@@ -170,11 +172,12 @@ class Decoder
                           ? sql::bind(statement, named, sql::UnusedName::refused)
                           : Error();
         note(*statement.text);
+        plan_.memory.add(sizeof(Step) + statement.footprint() + condition.footprint() +
+                         error.message.size() + sql::short_result_bytes);
         plan_.steps.push_back(
             {std::move(condition), !json_is_false(wants_rows), std::move(error)});
         plan_.statements.push_back(std::move(statement));
         plan_.requests.back().n_steps++;
-        plan_.footprint += sizeof(Step) + sizeof(statement);
     }
 
     void add_batch(const json_t *holder)
@@ -210,7 +213,9 @@ class Decoder
             throw Refusal(DEBROS_EINVAL,
                           "the stream already has SQL with the id " + std::to_string(id));
         }
-        return changed_stored().store(id, text_field(json, "sql"));
+        Error error = changed_stored().store(id, text_field(json, "sql"));
+        plan_.memory.add(error ? error.message.size() : stored().find(id)->footprint());
+        return error;
     }
 
     void add_request(const json_t *json)
@@ -225,7 +230,7 @@ class Decoder
         Request &request = plan_.requests.emplace_back();
         request.type = static_cast<RequestType>(known - std::begin(request_names));
         request.first = plan_.steps.size();
-        plan_.footprint += sizeof(request);
+        plan_.memory.add(sizeof(request));
         if (plan_.closes && request.type != RequestType::close) {
             throw Refusal(DEBROS_EINVAL, "no request can follow \"close\"");
         }
@@ -306,14 +311,14 @@ std::string_view baton_of(const json_t *body)
     return optional_field(body, "baton") != nullptr ? text_field(body, "baton") : "";
 }
 
-Plan decode_pipeline(const json_t *body, const StoredSql &stored)
+Plan decode_pipeline(const json_t *body, const StoredSql &stored, Claim memory)
 {
-    return Decoder(body, stored).pipeline();
+    return Decoder(body, stored, std::move(memory)).pipeline();
 }
 
-Plan decode_cursor(const json_t *body, const StoredSql &stored)
+Plan decode_cursor(const json_t *body, const StoredSql &stored, Claim memory)
 {
-    return Decoder(body, stored).cursor();
+    return Decoder(body, stored, std::move(memory)).cursor();
 }
 
 bool leaves_state(const sql::Text &text)

@@ -51,17 +51,16 @@ struct Plan {
     bool writes = false;
     // Some statement begins a transaction or changes a setting.
     bool may_leave_state = false;
-    std::size_t footprint = 0;  // about the memory that it takes
-    std::shared_ptr<void> room; // its share of the memory for all plans
+    Claim memory;
 };
 
-// Each of these throws Refusal if the body breaks the protocol.
+// Each of these throws Refusal if the body breaks the protocol, or `memory` has no room.
 
 // "" for a new stream.
 std::string_view baton_of(const json_t *body);
-Plan decode_pipeline(const json_t *body, const StoredSql &stored);
+Plan decode_pipeline(const json_t *body, const StoredSql &stored, Claim memory);
 // It has one request: the batch.
-Plan decode_cursor(const json_t *body, const StoredSql &stored);
+Plan decode_cursor(const json_t *body, const StoredSql &stored, Claim memory);
 
 // Whether this statement can give a stream state.
 bool leaves_state(const sql::Text &text);

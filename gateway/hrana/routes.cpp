@@ -5,9 +5,7 @@
 #include "gateway/hrana/limits.hpp"
 #include "gateway/hrana/pipeline.hpp"
 #include "gateway/hrana/queue.hpp"
-#include "gateway/http/byte_pool.hpp"
 #include "gateway/http/forward.hpp"
-#include "gateway/http/limits.hpp"
 
 #include <utility>
 
@@ -17,7 +15,7 @@ namespace
 {
 
 struct Endpoint {
-    Plan (*decode)(const json_t *body, const StoredSql &stored);
+    Plan (*decode)(const json_t *body, const StoredSql &stored, Claim memory);
     void (*run)(Exchange &exchange, std::shared_ptr<Streams> streams,
                 std::shared_ptr<Stream> stream, Plan plan);
 };
@@ -28,23 +26,7 @@ struct Shared {
     }
     Streams streams;
     Queue queue;
-    BytePool plans{max_all_plans_bytes};
 };
-
-void make_room(Plan &plan, const std::shared_ptr<Shared> &shared, const std::string &key)
-{
-    if (plan.footprint <= uncounted_bytes) {
-        return;
-    }
-    std::shared_ptr<BytePool::Share> share(
-        new BytePool::Share(shared->plans),
-        [shared](BytePool::Share *own) { delete own; });
-    if (!share->resize(key, plan.footprint)) {
-        throw Refusal(DEBROS_EBUSY, "the node has no memory for so many statements and "
-                                    "parameters now: send fewer, or try again later");
-    }
-    plan.room = std::move(share);
-}
 
 // Behind a balancer, the requests of a stream reach any member. False: it is this one's.
 bool forward_to_owner(Exchange &exchange, std::string_view baton)
@@ -66,14 +48,15 @@ void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint e
            bool may_wait)
 {
     std::shared_ptr<Streams> streams(shared, &shared->streams);
-    Json body = parse_body(exchange.body());
+    Memory &memory = exchange.context().memory;
+    Json body = parse_body(exchange.body(), [&] { return exchange.claim(memory.all); });
     std::string_view baton = baton_of(body.get());
     if (forward_to_owner(exchange, baton)) {
         return;
     }
     std::shared_ptr<Stream> stream = streams->find(exchange, baton);
-    Plan plan = endpoint.decode(body.get(), stream->stored);
-    make_room(plan, shared, exchange.caller()->peer());
+    Plan plan =
+        endpoint.decode(body.get(), stream->stored, exchange.claim(memory.decoded));
     const StoredSql &stored = plan.stored ? *plan.stored : stream->stored;
     if (!plan.closes && (plan.may_leave_state || plan.stored)) {
         // It is decoded again then, so that only its body takes memory meanwhile.
@@ -86,6 +69,7 @@ void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint e
         streams->reserve(*stream, stored.footprint());
     }
     streams->forget(baton);
+    body = Json();
     if (plan.stored) {
         stream->stored = std::move(*plan.stored);
     }

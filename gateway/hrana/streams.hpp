@@ -63,6 +63,7 @@ class Stream
 
     std::shared_ptr<Usage> usage_; // empty while it does not count
     std::size_t stored_bytes_ = 0;
+    BytePool::Share memory_; // for them
 };
 
 class Streams

@@ -32,6 +32,11 @@ std::uint64_t bytes_received(int fd)
 
 Connection::Connection(Loop &loop, int fd) : loop_(loop), fd_(fd), hang_up_(loop)
 {
+    watch_hang_up();
+}
+
+void Connection::watch_hang_up()
+{
     loop_.watch(fd_, EPOLLRDHUP | EPOLLONESHOT, [this] {
         has_hung_up_ = true;
         report_hang_up();
@@ -41,6 +46,16 @@ Connection::Connection(Loop &loop, int fd) : loop_(loop), fd_(fd), hang_up_(loop
 Connection::~Connection()
 {
     loop_.unwatch(fd_);
+}
+
+bool Connection::await(std::uint32_t events, Task ready)
+{
+    loop_.unwatch(fd_);
+    return loop_.watch(fd_, events, [this, ready = std::move(ready)] {
+        loop_.unwatch(fd_);
+        ready();
+        watch_hang_up();
+    });
 }
 
 void Connection::begin_request(Task on_hang_up)

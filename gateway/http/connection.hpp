@@ -25,6 +25,8 @@ class Connection
     {
         return fd_;
     }
+    // `ready` runs once, at one of these events of epoll or after cut(). False: never.
+    bool await(std::uint32_t events, Task ready);
     // The head of a request has arrived. libmicrohttpd does not watch a connection whose
     // request waits: `on_hang_up` runs a moment after the client has closed it.
     void begin_request(Task on_hang_up);
@@ -57,6 +59,7 @@ class Connection
     std::vector<std::shared_ptr<const Certificate>> certificates;
 
   private:
+    void watch_hang_up();
     void report_hang_up();
 
     Loop &loop_;

@@ -1,5 +1,8 @@
 // What all routes share. It outlives each request, and each state of a route.
 #pragma once
+#include "gateway/http/byte_pool.hpp"
+#include "gateway/http/disk_thread.hpp"
+#include "gateway/http/limits.hpp"
 #include "gateway/http/loop.hpp"
 #include "gateway/settings.hpp"
 
@@ -24,10 +27,21 @@ struct Counts {
     std::uint64_t refused_connections = 0;
 };
 
+// The one budget of all routes. Its parts have limits too, so that no stage of a request
+// takes the room of the next one.
+struct Memory {
+    BytePool all{max_memory_bytes};
+    BytePool bodies{max_all_bodies_bytes, &all};
+    BytePool decoded{max_all_decoded_bytes, &all};
+    BytePool answers{max_all_answers_bytes, &all};
+};
+
 struct Context {
     Settings settings;
     std::string url; // for other machines
+    Memory memory;
     Loop loop;
+    DiskThread disk{loop};
     // It has all rights. For the work of a request, use Exchange::caller().
     debros_node *node = nullptr;
     // The node will stop when the transactions have ended. It still serves all requests.
@@ -47,12 +61,11 @@ struct Context {
     std::int64_t last_forward_id =
         std::chrono::system_clock::now().time_since_epoch().count();
 
-    void log(debros_log_level level, const std::string &line) const
-    {
-        if (settings.log) {
-            settings.log(level, line);
-        }
-    }
+    std::size_t n_waiting_lines = 0; // of the log
+    std::size_t n_lost_lines = 0;
+
+    // The disk thread writes it.
+    void log(debros_log_level level, std::string line);
 };
 
 } // namespace gateway

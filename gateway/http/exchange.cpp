@@ -63,6 +63,15 @@ void Exchange::guard(const std::function<void()> &work)
     }
 }
 
+void Exchange::on_disk(Task work, DiskThread::Done done)
+{
+    context_.disk.run(std::move(work),
+                      [self = shared_from_this(),
+                       done = std::move(done)](const std::exception_ptr &failure) {
+                          self->guard([&] { done(failure); });
+                      });
+}
+
 void Exchange::abandon()
 {
     is_gone_ = true;
@@ -83,8 +92,8 @@ Error Exchange::hold_answer(BytePool::Share &share, std::size_t answer_bytes) co
     }
     if (caller_ && !share.resize(caller_->peer(), answer_bytes)) {
         return {DEBROS_EBUSY, DEBROS_REASON_RESULT_TOO_LARGE,
-                "the node has no memory for another large answer, because clients have "
-                "not read theirs yet"};
+                "the node has no memory for another large answer, because other requests "
+                "and unread answers use it"};
     }
     return {};
 }

@@ -46,6 +46,7 @@ class Sink
   public:
     virtual ~Sink() = default;
     // While this is false, no body is read. Exchange::wake() or an answer ends the wait.
+    // A few parts that have arrived can still follow.
     virtual bool is_ready() const = 0;
     virtual void write(std::string_view part) = 0; // can throw Refusal
 };
@@ -134,6 +135,15 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     // Tells how large the answer has become, while it is made. The error says that it is
     // too large, or that all answers together are: then leave the last part out.
     virtual Error hold(std::size_t answer_bytes) = 0;
+
+    // For other memory of this request. The route must need a token.
+    Claim claim(BytePool &pool) const
+    {
+        return {pool, caller_->peer()};
+    }
+
+    // Runs `work` on the disk thread, and then `done` inside guard().
+    void on_disk(Task work, DiskThread::Done done);
 
     // Runs a part of the route. An exception becomes the answer.
     void guard(const std::function<void()> &work);

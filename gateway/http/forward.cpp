@@ -18,8 +18,10 @@ class Forwarding : public std::enable_shared_from_this<Forwarding>
   public:
     Forwarding(Exchange &exchange, std::string member)
         : exchange_(exchange), member_(std::move(member)),
-          id_(++exchange.context().last_forward_id)
+          id_(++exchange.context().last_forward_id),
+          memory_(exchange.claim(exchange.context().memory.decoded))
     {
+        memory_.add(exchange.body().size()); // the message has a copy
     }
 
     void start(std::function<void(const Error &)> unreached)
@@ -138,6 +140,7 @@ class Forwarding : public std::enable_shared_from_this<Forwarding>
     Exchange &exchange_;
     std::string member_;
     std::int64_t id_;
+    Claim memory_;
     std::string type_;
     std::string part_;                          // has arrived, and is not sent yet
     Source::State state_ = Source::State::wait; // after this part; wait: a call runs

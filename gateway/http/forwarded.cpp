@@ -18,8 +18,8 @@ class Forwarded::Remote final : public Exchange
   public:
     Remote(Forwarded &owner, Name name)
         : Exchange(owner.context_), owner_(owner), name_(std::move(name)),
-          body_share_(owner.entrance_.bodies), answer_share_(owner.entrance_.answers),
-          timer_(owner.context_.loop)
+          body_share_(owner.context_.memory.bodies),
+          answer_share_(owner.context_.memory.answers), timer_(owner.context_.loop)
     {
     }
 

@@ -11,31 +11,46 @@ namespace gateway
 namespace
 {
 
-// A value of two bytes needs up to 200 bytes in Jansson's tree, so they are counted
-// before. Each but the first follows a comma or a bracket.
-bool has_too_many_values(std::string_view text)
+// What Jansson allocates, with the overhead of malloc() and of tables that double.
+constexpr std::size_t json_value_bytes = 48; // a number, and its place in a container
+constexpr std::size_t json_object_bytes = 192;
+constexpr std::size_t json_array_bytes = 96;
+constexpr std::size_t json_string_bytes = 48;
+constexpr std::size_t json_member_bytes = 32;
+// In the tree, in the scanner, and a repaired text.
+constexpr std::size_t json_text_copies = 3;
+
+struct TreeSize {
+    std::size_t n_values = 0;
+    std::size_t bytes = 0;
+};
+
+// Each value but the first follows a comma or a bracket.
+TreeSize measure_tree(std::string_view text)
 {
-    if (text.size() < max_json_values) {
-        return false;
-    }
-    std::size_t count = 0;
+    TreeSize size{0, json_text_copies * text.size()};
     bool is_in_string = false;
     for (std::size_t at = 0; at < text.size(); at++) {
         char c = text[at];
         if (c == '"') {
             is_in_string = !is_in_string;
+            size.bytes += is_in_string ? json_string_bytes : 0;
         } else if (is_in_string) {
             at += c == '\\' ? 1 : 0;
         } else if (c == ',' || c == '[' || c == '{') {
-            count++;
+            size.n_values++;
+            size.bytes += json_value_bytes + (c == '{' ? json_object_bytes : 0) +
+                          (c == '[' ? json_array_bytes : 0);
+        } else if (c == ':') {
+            size.bytes += json_member_bytes;
         }
     }
-    return count >= max_json_values;
+    return size;
 }
 
 } // namespace
 
-Json parse_json(std::string_view text, std::size_t flags)
+Json parse_json(std::string_view text, std::size_t flags, Claim memory)
 {
     if (text.substr(0, 3) == "\xef\xbb\xbf") {
         text.remove_prefix(3);
@@ -46,13 +61,16 @@ Json parse_json(std::string_view text, std::size_t flags)
     if (text.substr(0, 2) == "\xff\xfe" || text.substr(0, 2) == "\xfe\xff") {
         throw Refusal(DEBROS_EINVAL, "the body is UTF-16: send JSON in UTF-8");
     }
-    if (has_too_many_values(text)) {
+    TreeSize size = measure_tree(text);
+    if (size.n_values >= max_json_values) {
         throw Refusal(DEBROS_ELIMIT, "the body has more than " +
                                          std::to_string(max_json_values) +
                                          " JSON values: send it in several requests");
     }
+    memory.add(size.bytes);
     json_error_t error;
-    Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL | flags, &error));
+    Json json(json_loadb(text.data(), text.size(), JSON_ALLOW_NUL | flags, &error),
+              {std::move(memory)});
     if (std::string other; !json && (other = repair_json(text)) != text) {
         json.reset(
             json_loadb(other.data(), other.size(), JSON_ALLOW_NUL | flags, &error));

@@ -1,5 +1,7 @@
 // Reads the JSON of a request, with Jansson.
 #pragma once
+#include "gateway/http/byte_pool.hpp"
+
 #include <jansson.h>
 
 #include <memory>
@@ -13,12 +15,14 @@ struct JsonRelease {
     {
         json_decref(json);
     }
+    Claim memory; // of the tree
 };
 using Json = std::unique_ptr<json_t, JsonRelease>;
 
 // Texts can contain \u0000. A byte order mark is skipped. Throws Refusal: 400 with the
-// line and the column, or 413 for too many values. `flags` are Jansson's.
-Json parse_json(std::string_view text, std::size_t flags = 0);
+// line and the column, 413 for too many values, or 503 if `memory` has no room for the
+// tree. `flags` are Jansson's.
+Json parse_json(std::string_view text, std::size_t flags = 0, Claim memory = {});
 
 // The text of a JSON string; "" for any other value, and for NULL.
 inline std::string_view text_of(const json_t *json)

@@ -1,6 +1,7 @@
 #include "gateway/http/json_writer.hpp"
 
 #include "byte_text.hpp"
+#include "gateway/http/limits.hpp"
 
 #include <charconv>
 #include <cmath>
@@ -52,6 +53,15 @@ template <typename Number> void append_number(std::string &out, Number number)
 }
 
 } // namespace
+
+void cut_back(std::string &answer, std::size_t size)
+{
+    bool is_worth_a_copy = answer.size() - size > uncounted_bytes + size / 8;
+    answer.resize(size);
+    if (is_worth_a_copy) {
+        answer.shrink_to_fit();
+    }
+}
 
 bool is_utf8(std::string_view bytes)
 {

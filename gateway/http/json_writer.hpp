@@ -21,6 +21,9 @@ inline debros_bytes bytes_of(std::string_view text)
 
 bool is_utf8(std::string_view bytes);
 
+// Like resize(), but it frees the memory of a large end, which no share counts any more.
+void cut_back(std::string &answer, std::size_t size);
+
 // It has no state besides the string. So a copy goes on where another one has stopped,
 // and out.resize() takes back what was written.
 class JsonWriter

@@ -11,14 +11,18 @@ constexpr unsigned idle_timeout_s = 120;
 // Above http.max_connections, for probes and for clients that have yet to show a token.
 constexpr unsigned spare_connections = 16;
 constexpr std::size_t max_body_bytes = 16U << 20U;
-constexpr std::size_t max_all_bodies_bytes = 128U << 20U;
 constexpr std::size_t max_json_values = 2000000;      // in one body
 constexpr std::size_t max_answer_bytes = 128U << 20U; // unless it is streamed
+// Of all requests together, and three parts of that.
+constexpr std::size_t max_memory_bytes = 640U << 20U;
+constexpr std::size_t max_all_bodies_bytes = 128U << 20U;
+constexpr std::size_t max_all_decoded_bytes = 256U << 20U;
 constexpr std::size_t max_all_answers_bytes = 512U << 20U;
 // Smaller bodies and answers do not count, so that large ones cannot keep them out.
 constexpr std::size_t uncounted_bytes = 64U << 10U;
 // For so long, the rest of a refused body is read, so that the client can get the answer.
 constexpr int discard_timeout_ms = 10000;
+constexpr std::size_t max_waiting_log_lines = 256;
 constexpr std::size_t max_cached_tokens = 4096;
 constexpr int token_question_timeout_ms = 3000;
 // Of the requests that other members have passed on to this one.

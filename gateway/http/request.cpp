@@ -38,8 +38,9 @@ bool add_headers(MHD_Response *response, const Answer &answer)
 Request::Request(Entrance &entrance, MHD_Connection *http, Connection &connection,
                  const char *target)
     : Exchange(entrance.context), entrance_(entrance), http_(http),
-      connection_(connection), target_text_(target), body_share_(entrance.bodies),
-      answer_share_(entrance.answers), discard_(entrance.context.loop)
+      connection_(connection), target_text_(target),
+      body_share_(entrance.context.memory.bodies),
+      answer_share_(entrance.context.memory.answers), discard_(entrance.context.loop)
 {
 }
 
@@ -122,10 +123,8 @@ void Request::read_body(std::string_view part)
             body_ += part;
         }
     });
-    if (answer_) {
-        std::string().swap(body_);
-        body_share_.force(caller_->peer(), 0);
-        discard_.start(discard_timeout_ms, [this] { drop(); });
+    if (!answer_ && sink_ && !sink_->is_ready()) {
+        suspend();
     }
 }
 
@@ -207,8 +206,9 @@ ssize_t Request::read_source(char *out, std::size_t room)
 
 void Request::suspend()
 {
-    is_suspended_ = true;
-    MHD_suspend_connection(http_);
+    if (!std::exchange(is_suspended_, true)) {
+        MHD_suspend_connection(http_);
+    }
 }
 
 void Request::wake()
@@ -281,6 +281,11 @@ void Request::reply(Answer answer)
         answer_share_.force(caller_->peer(), answer.body.size());
     }
     answer_ = std::move(answer);
+    if (phase_ == Phase::body) {
+        std::string().swap(body_);
+        body_share_.release();
+        discard_.start(discard_timeout_ms, [this] { drop(); });
+    }
     wake();
 }
 

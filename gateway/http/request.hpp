@@ -20,8 +20,6 @@ struct Entrance {
     const Router &router;
     Callers callers{context};
     Seats seats{context};
-    BytePool bodies{max_all_bodies_bytes};
-    BytePool answers{max_all_answers_bytes};
     std::string default_token; // "": there is none
 };
 

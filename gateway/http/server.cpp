@@ -57,6 +57,8 @@ Server::~Server()
     for (Client &client : clients_) {
         if (client.request) {
             client.request->drop();
+        } else if (client.handshake) {
+            client.handshake->resume();
         }
     }
     current_certificate = certificate_.get();
@@ -144,6 +146,10 @@ void Server::turn(int timeout_ms)
     context_.loop.turn(timeout_ms);
     current_certificate = certificate_.get();
     MHD_run(daemon_);
+    while (!shaking_hands_.empty()) {
+        Client *client = shaking_hands_.extract(shaking_hands_.begin()).value();
+        client->handshake->suspend_unless_complete();
+    }
 }
 
 bool Server::has_requests() const
@@ -229,6 +235,22 @@ void Server::check_heads()
     next_check_.start(1000, [this] { check_heads(); });
 }
 
+void Server::add_client(MHD_Connection *http, void **state)
+{
+    int fd = MHD_get_connection_info(http, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    std::list<Client> added; // it goes if there is no memory for the rest
+    Client &client = added.emplace_back(context_.loop, fd);
+    if (certificate_) {
+        auto note = [this, &client] { shaking_hands_.insert(&client); };
+        client.handshake =
+            std::make_unique<Handshake>(context_.loop, http, client.connection, note);
+        note();
+    }
+    client.place = added.begin();
+    clients_.splice(clients_.end(), added);
+    *state = &client;
+}
+
 void Server::on_connection(void *self, MHD_Connection *http, void **state,
                            MHD_ConnectionNotificationCode what)
 {
@@ -236,13 +258,9 @@ void Server::on_connection(void *self, MHD_Connection *http, void **state,
     auto *client = static_cast<Client *>(*state);
     try {
         if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-            int fd = MHD_get_connection_info(http, MHD_CONNECTION_INFO_CONNECTION_FD)
-                         ->connect_fd;
-            auto place =
-                server.clients_.emplace(server.clients_.end(), server.context_.loop, fd);
-            place->place = place;
-            *state = &*place;
+            server.add_client(http, state);
         } else if (client != nullptr) {
+            server.shaking_hands_.erase(client);
             client->end_request();
             int fd = client->connection.has_unread_body ? client->connection.fd() : -1;
             server.entrance_.seats.leave(client->connection);

@@ -3,12 +3,14 @@
 #include "gateway/http/address.hpp"
 #include "gateway/http/certificate.hpp"
 #include "gateway/http/connection.hpp"
+#include "gateway/http/handshake.hpp"
 #include "gateway/http/request.hpp"
 
 #include <microhttpd.h>
 
 #include <list>
 #include <memory>
+#include <unordered_set>
 
 namespace gateway
 {
@@ -45,11 +47,13 @@ class Server
         void end_request();
 
         Connection connection;
+        std::unique_ptr<Handshake> handshake; // with TLS
         std::shared_ptr<Request> request;
         std::list<Client>::iterator place;
     };
 
     void start_daemon();
+    void add_client(MHD_Connection *http, void **state);
     void pause_accepting();
     bool make_room(std::size_t limit);
     void linger(int fd);
@@ -65,7 +69,8 @@ class Server
     std::shared_ptr<const Certificate> certificate_;
     int listen_fd_;
     MHD_Daemon *daemon_ = nullptr;
-    std::list<Client> clients_; // the oldest first
+    std::list<Client> clients_;                  // the oldest first
+    std::unordered_set<Client *> shaking_hands_; // in the next MHD_run()
     std::list<std::unique_ptr<Lingering>> lingering_;
     Timer next_check_;
     Timer next_accept_;

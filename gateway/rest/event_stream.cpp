@@ -225,7 +225,9 @@ void EventStream::close_feed()
 void EventStream::give_up_feed()
 {
     if (copy_.empty()) {
-        is_broken_ = readers_->stalled_bytes_ + writer_.rest().size() > max_stalled_bytes;
+        is_broken_ =
+            readers_->stalled_bytes_ + writer_.rest().size() > max_stalled_bytes ||
+            !copy_share_.resize(caller_->peer(), writer_.rest().size());
         copy_ = is_broken_ ? "" : writer_.rest();
         readers_->stalled_bytes_ += copy_.size();
         writer_.replace_rest(copy_);
@@ -237,6 +239,7 @@ void EventStream::forget_copy()
 {
     readers_->stalled_bytes_ -= copy_.size();
     std::string().swap(copy_);
+    copy_share_.release();
 }
 
 } // namespace gateway::rest

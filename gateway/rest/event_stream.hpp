@@ -86,7 +86,8 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     debros_feed feed_ = 0;
     std::string next_; // goes out before the next event of the feed
     std::string copy_; // of the rest of an event, after its feed was given up
-    Error failure_;    // of open(), after the headers
+    BytePool::Share copy_share_{context_.memory.answers};
+    Error failure_; // of open(), after the headers
     bool has_replied_ = false;
     bool is_opening_ = false;
     bool is_broken_ = false;

@@ -11,16 +11,30 @@ namespace gateway::rqlite
 namespace
 {
 
+// The disk thread reads the next part while one is sent.
 class Download final : public Source
 {
   public:
-    explicit Download(Transfers::Folder folder)
-        : folder_(std::move(folder)), size_(folder_->size())
+    Download(Exchange &exchange, Transfers::Folder folder, std::uint64_t size)
+        : exchange_(exchange), folder_(std::move(folder)), size_(size)
     {
     }
     State read(std::string &out) override
     {
-        return folder_->read(out) ? State::more : State::end;
+        if (next_->state != State::more) {
+            return next_->state;
+        }
+        out += next_->bytes;
+        next_->state = State::wait;
+        auto done = [&exchange = exchange_, next = next_](const auto &failure) {
+            next->state = failure               ? State::broken
+                          : next->bytes.empty() ? State::end
+                                                : State::more;
+            exchange.wake();
+        };
+        exchange_.on_disk(
+            [folder = folder_, next = next_] { next->bytes = folder->read(); }, done);
+        return State::wait;
     }
     std::optional<std::uint64_t> size() const override
     {
@@ -28,9 +42,31 @@ class Download final : public Source
     }
 
   private:
+    struct Part {
+        std::string bytes;
+        State state = State::more; // wait: the disk thread has the bytes
+    };
+
+    Exchange &exchange_;
     Transfers::Folder folder_;
     std::uint64_t size_;
+    std::shared_ptr<Part> next_ = std::make_shared<Part>();
 };
+
+void send_file(Exchange &exchange, const Transfers::Folder &folder, const char *type)
+{
+    auto size = std::make_shared<std::uint64_t>();
+    auto send = [&exchange, folder, type, size](const std::exception_ptr &failure) {
+        if (failure) {
+            std::rethrow_exception(failure);
+        }
+        Answer answer;
+        answer.type = type;
+        answer.source = std::make_unique<Download>(exchange, folder, *size);
+        exchange.reply(std::move(answer));
+    };
+    exchange.on_disk([folder, size] { *size = folder->size(); }, send);
+}
 
 std::vector<std::string> backup_words(const Target &target)
 {
@@ -54,19 +90,17 @@ std::vector<std::string> backup_words(const Target &target)
 
 void make_backup(Exchange &exchange, Transfers &transfers, std::vector<std::string> words)
 {
-    Transfers::Folder folder = transfers.open(exchange.ns());
     auto has = [&words](const char *word) {
         return std::find(words.begin(), words.end(), word) != words.end();
     };
     bool is_text = has(job::sql) && !has(job::compress);
-    transfers.run(exchange, folder, std::move(words),
-                  [&exchange, folder, is_text](const std::string &) {
-                      Answer answer;
-                      answer.type =
-                          is_text ? "application/sql" : "application/octet-stream";
-                      answer.source = std::make_unique<Download>(folder);
-                      exchange.reply(std::move(answer));
-                  });
+    const char *type = is_text ? "application/sql" : "application/octet-stream";
+    auto run = [&exchange, &transfers, words, type](const Transfers::Folder &folder) {
+        transfers.run(exchange, folder, words, [&exchange, folder, type](const auto &) {
+            send_file(exchange, folder, type);
+        });
+    };
+    transfers.open(exchange, 0, run);
 }
 
 // A caller who may not read gets no place among the transfers.

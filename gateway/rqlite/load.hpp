@@ -10,6 +10,6 @@ namespace gateway::rqlite
 
 // The body is read only after the leader has confirmed that the caller is an admin.
 std::shared_ptr<Sink> open_upload(Exchange &exchange, Transfers &transfers);
-void load_upload(Exchange &exchange, Transfers &transfers);
+void load_upload(Exchange &exchange);
 
 } // namespace gateway::rqlite

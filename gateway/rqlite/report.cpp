@@ -58,7 +58,7 @@ void Report::fail_last(Error error)
     if (!last_error_.empty()) {
         error.message = last_error_ + "; " + error.message;
     }
-    out_.resize(last_at_);
+    cut_back(out_, last_at_);
     item_--;
     end_item(error);
 }

@@ -62,7 +62,7 @@ class RequestReader
             return;
         }
         if (sql != last_sql_) {
-            texts_ = sql::split(sql);
+            texts_ = sql::split(sql, request_.memory);
             last_sql_ = sql;
         }
         std::vector<sql::Statement> &all = request_.statements;
@@ -77,6 +77,8 @@ class RequestReader
         if (error) {
             all.resize(begin);
         }
+        request_.memory.add(sizeof(Item) + error.message.size() +
+                            sql::short_result_bytes);
         request_.items.push_back({all.size(), std::move(error)});
     }
 
@@ -111,14 +113,13 @@ class RequestReader
             value.type = DEBROS_REAL;
             value.as.real = json_real_value(json);
         } else if (json_is_array(json)) {
-            value = keep_blob(blob_of_array(json));
+            value = keep(DEBROS_BLOB, blob_of_array(json));
         } else if (json_is_object(json)) {
             refuse("unsupported type", "has an object as the value of a parameter");
         } else if (auto blob = blob_of_literal(text_of(json))) {
-            value = keep_blob(std::move(*blob));
+            value = keep(DEBROS_BLOB, std::move(*blob));
         } else if (json_is_string(json)) {
-            value.type = DEBROS_TEXT;
-            value.as.bytes = bytes_of(text_of(json));
+            value = keep(DEBROS_TEXT, std::string(text_of(json)));
         }
         return value;
     }
@@ -138,11 +139,12 @@ class RequestReader
         return bytes;
     }
 
-    debros_value keep_blob(std::string bytes)
+    debros_value keep(debros_value_type type, std::string bytes)
     {
+        request_.memory.add(sql::kept_value_bytes + bytes.size());
         debros_value value{};
-        value.type = DEBROS_BLOB;
-        value.as.bytes = bytes_of(request_.blobs.emplace_front(std::move(bytes)));
+        value.type = type;
+        value.as.bytes = bytes_of(request_.bytes.emplace_front(std::move(bytes)));
         return value;
     }
 
@@ -155,6 +157,7 @@ class RequestReader
             if (!fill(request_.statements.back(), next)) {
                 return count_error("not enough args: a parameter has no value");
             }
+            request_.memory.add(request_.statements.back().footprint());
         }
         if (next < values_.size()) {
             return count_error("too many args: want " + std::to_string(next) + ", got " +
@@ -214,11 +217,10 @@ class RequestReader
 
 } // namespace
 
-Request read_array(std::string_view body, bool may_be_empty)
+Request read_array(const json_t *array, bool may_be_empty, Claim memory)
 {
     Request request;
-    request.json = parse_json(body);
-    const json_t *array = request.json.get();
+    request.memory = std::move(memory);
     if (!json_is_array(array)) {
         throw Refusal(DEBROS_EINVAL, "invalid request: the body must be a JSON array of "
                                      "statements, such as [\"SELECT 1\"]");
@@ -233,12 +235,13 @@ Request read_array(std::string_view body, bool may_be_empty)
     return request;
 }
 
-Request read_plain(std::string_view sql)
+Request read_plain(std::string_view sql, Claim memory)
 {
     if (sql.empty()) {
         throw Refusal(DEBROS_EINVAL, "no statements: the text is empty");
     }
     Request request;
+    request.memory = std::move(memory);
     RequestReader(request).add_text(sql);
     return request;
 }

@@ -19,21 +19,21 @@ struct Item {
     Error error;         // its values do not fit; then it has no statements
 };
 
+// It does not point into the tree of the JSON, which can be much larger.
 struct Request {
     std::vector<Item> items;
     std::vector<sql::Statement> statements;
-    // The bytes of the values:
-    Json json;
-    std::forward_list<std::string> blobs;
+    std::forward_list<std::string> bytes; // of the values
+    Claim memory;
 };
 
 // These functions throw Refusal.
 
 // A JSON array of texts, and of arrays with a text and its values. Only with
 // `may_be_empty` it can be [].
-Request read_array(std::string_view body, bool may_be_empty);
+Request read_array(const json_t *array, bool may_be_empty, Claim memory);
 // One text without values.
-Request read_plain(std::string_view sql);
+Request read_plain(std::string_view sql, Claim memory);
 // Browsers send JSON as text/plain too. No statement begins with '['.
 bool is_plain(std::string_view content_type, std::string_view body);
 

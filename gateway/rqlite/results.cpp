@@ -187,7 +187,7 @@ Error write_result(std::string &out, const debros_result &result, const Options 
     json.begin_object();
     if (result.n_columns > 0) {
         if (Error error = write_rows(out, result, options, hold)) {
-            out.resize(before);
+            cut_back(out, before);
             return error;
         }
     } else {

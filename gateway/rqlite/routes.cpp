@@ -42,10 +42,9 @@ void add_routes(Router &router, Context &context)
         [transfers](Exchange &exchange) { send_backup(exchange, *transfers); });
     add("GET", "/dump",
         [transfers](Exchange &exchange) { send_dump(exchange, *transfers); });
-    router.add(
-        {"POST", "/db/load",
-         [transfers](Exchange &exchange) { load_upload(exchange, *transfers); }, true,
-         [transfers](Exchange &exchange) { return open_upload(exchange, *transfers); }});
+    router.add({"POST", "/db/load", load_upload, true, [transfers](Exchange &exchange) {
+                    return open_upload(exchange, *transfers);
+                }});
 }
 
 } // namespace gateway::rqlite

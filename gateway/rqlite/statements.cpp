@@ -393,16 +393,20 @@ class Run : public std::enable_shared_from_this<Run>
 
 Request request_of(const Exchange &exchange, const Options &options)
 {
+    Memory &memory = exchange.context().memory;
     if (exchange.method() != "POST") {
         std::string_view sql = exchange.target().parameter("q").value_or("");
         if (sql.empty()) {
             throw Refusal(DEBROS_EINVAL, "query parameter not set: add ?q=SQL");
         }
-        return read_plain(sql);
+        return read_plain(sql, exchange.claim(memory.decoded));
     }
-    return is_plain(exchange.header("Content-Type").value_or(""), exchange.body())
-               ? read_plain(exchange.body())
-               : read_array(exchange.body(), options.queue && options.wait);
+    if (is_plain(exchange.header("Content-Type").value_or(""), exchange.body())) {
+        return read_plain(exchange.body(), exchange.claim(memory.decoded));
+    }
+    Json body = parse_json(exchange.body(), 0, exchange.claim(memory.all));
+    return read_array(body.get(), options.queue && options.wait,
+                      exchange.claim(memory.decoded));
 }
 
 } // namespace

@@ -14,22 +14,33 @@ constexpr int job_look_interval_ms = 50;
 // A node that stops waits so long while a load removes its tables.
 constexpr std::chrono::seconds job_stop_patience{3};
 
-// Where a client on this machine reaches the node.
+// Where a client on this machine reaches the node. Loopback is best, because the machine
+// may have lost its other addresses since the start.
 std::string own_address(const debros_node *node)
 {
-    const char *listen = debros_node_listen_addr(node, 0);
-    if (listen == nullptr) {
+    const char *first = debros_node_listen_addr(node, 0);
+    if (first == nullptr) {
         throw Refusal(DEBROS_ESTATE, "this node has no listen address: use another one");
     }
-    static constexpr std::pair<std::string_view, const char *> any[] = {
-        {"/ip4/0.0.0.0/", "/ip4/127.0.0.1/"}, {"/ip6/::/", "/ip6/::1/"}};
-    std::string address = listen;
-    for (const auto &[all, loopback] : any) {
-        if (address.compare(0, all.size(), all) == 0) {
-            address.replace(0, all.size(), loopback);
+    for (std::size_t i = 0; const char *listen = debros_node_listen_addr(node, i); i++) {
+        std::string address = listen;
+        if (address.rfind("/ip4/127.", 0) == 0 || address.rfind("/ip6/::1/", 0) == 0) {
+            return address;
         }
     }
-    return address;
+    return first;
+}
+
+Transfers::Folder new_folder(DiskThread &disk)
+{
+    auto remove = [&disk](WorkFolder *folder) {
+        try {
+            disk.run([folder] { delete folder; });
+        } catch (const std::bad_alloc &) {
+            delete folder;
+        }
+    };
+    return {new WorkFolder, remove};
 }
 
 } // namespace
@@ -38,11 +49,16 @@ std::string own_address(const debros_node *node)
 Transfers::Transfers(Context &context)
     : context_(context), clean_(context.loop), next_look_(context.loop)
 {
-    clean_.start(0, [this] { remove_work_folders(context_.settings); });
+    clean_.start(0, [this] {
+        context_.disk.run(
+            [&settings = context_.settings] { remove_work_folders(settings); });
+    });
 }
 
-Transfers::Folder Transfers::open(const std::string &ns)
+void Transfers::open(Exchange &exchange, std::uint64_t bytes,
+                     std::function<void(const Folder &)> opened)
 {
+    const std::string &ns = exchange.ns();
     open_.erase(std::remove_if(open_.begin(), open_.end(),
                                [](const auto &one) { return one.second.expired(); }),
                 open_.end());
@@ -52,9 +68,18 @@ Transfers::Folder Transfers::open(const std::string &ns)
         throw Refusal(DEBROS_EBUSY, "this node has too many backups and loads: nothing "
                                     "was done, so try again later");
     }
-    auto folder = std::make_shared<WorkFolder>(context_.settings);
+    Folder folder = new_folder(context_.disk);
     open_.emplace_back(ns, folder);
-    return folder;
+    auto create = [folder, bytes, &settings = context_.settings] {
+        folder->create(settings);
+        folder->need_room(bytes);
+    };
+    exchange.on_disk(create, [folder, opened = std::move(opened)](const auto &failure) {
+        if (failure) {
+            std::rethrow_exception(failure);
+        }
+        opened(folder);
+    });
 }
 
 void Transfers::run(Exchange &exchange, Folder folder, std::vector<std::string> words,
@@ -105,7 +130,6 @@ bool Transfers::start(Place place)
 {
     Exchange &exchange = *place->exchange;
     exchange.guard([&] {
-        place->folder->need_room(0);
         std::vector<std::string> args = {place->folder->path(),
                                          own_address(context_.node), exchange.ns(),
                                          std::to_string(place->folder->keep_free())};

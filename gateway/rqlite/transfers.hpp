@@ -25,8 +25,9 @@ class Transfers
 
     explicit Transfers(Context &context);
 
-    // Throws Refusal.
-    Folder open(const std::string &ns);
+    // Creates a folder with room for so many bytes. An error becomes the answer.
+    void open(Exchange &exchange, std::uint64_t bytes,
+              std::function<void(const Folder &)> opened);
     // An error of the process becomes the answer. `words` are those of job_protocol.hpp.
     void run(Exchange &exchange, Folder folder, std::vector<std::string> words,
              Done done);

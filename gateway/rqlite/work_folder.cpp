@@ -1,19 +1,16 @@
 #include "gateway/rqlite/work_folder.hpp"
 
-#include "gateway/http/limits.hpp"
 #include "gateway/http/refusal.hpp"
 #include "gateway/rqlite/job_protocol.hpp"
+#include "gateway/rqlite/limits.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <memory>
-#include <new>
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -24,7 +21,6 @@ namespace
 {
 
 constexpr std::string_view folder_prefix = "job-";
-constexpr off_t large_file_bytes = 8 << 20;
 
 [[noreturn]] void refuse_for_errno(const char *what)
 {
@@ -40,39 +36,13 @@ std::uint64_t reserve_of_disk(std::uint64_t total)
     return std::clamp<std::uint64_t>(total / 20, least, 1U << 30U);
 }
 
-void *close_descriptor(void *fd)
-{
-    ::close(*std::unique_ptr<int>(static_cast<int *>(fd)));
-    return nullptr;
-}
-
-// The last close() frees the blocks of a file, which can take seconds.
-void remove_file(int folder, const char *name)
-{
-    int fd = ::openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    ::unlinkat(folder, name, 0);
-    if (fd < 0) {
-        return;
-    }
-    bool is_large = ::lseek(fd, 0, SEEK_END) >= large_file_bytes;
-    int *held = is_large ? new (std::nothrow) int(fd) : nullptr;
-    pthread_t thread{};
-    if (held != nullptr &&
-        ::pthread_create(&thread, nullptr, close_descriptor, held) == 0) {
-        ::pthread_detach(thread);
-        return;
-    }
-    delete held;
-    ::close(fd);
-}
-
 void remove_folder(const std::string &path)
 {
     if (DIR *folder = ::opendir(path.c_str())) {
         while (const dirent *entry = ::readdir(folder)) { // NOLINT(concurrency-mt-unsafe)
             if (std::strcmp(entry->d_name, ".") != 0 &&
                 std::strcmp(entry->d_name, "..") != 0) {
-                remove_file(::dirfd(folder), entry->d_name);
+                ::unlinkat(::dirfd(folder), entry->d_name, 0);
             }
         }
         ::closedir(folder);
@@ -82,18 +52,20 @@ void remove_folder(const std::string &path)
 
 } // namespace
 
-WorkFolder::WorkFolder(const Settings &settings)
-    : path_(settings.temporary_folder + "/" + std::string(folder_prefix) + "XXXXXX")
+void WorkFolder::create(const Settings &settings)
 {
+    std::string path =
+        settings.temporary_folder + "/" + std::string(folder_prefix) + "XXXXXX";
     if (settings.temporary_folder.empty()) {
         throw Refusal(DEBROS_ESTATE, "this node has no folder for temporary files");
     }
     ::mkdir(settings.temporary_folder.c_str(), 0700);
     struct statvfs disk = {};
     if (::statvfs(settings.temporary_folder.c_str(), &disk) != 0 ||
-        ::mkdtemp(path_.data()) == nullptr) {
+        ::mkdtemp(path.data()) == nullptr) {
         refuse_for_errno("create a temporary folder");
     }
+    path_ = std::move(path);
     keep_free_ =
         2 * (settings.disk_reserve != 0
                  ? settings.disk_reserve
@@ -105,7 +77,9 @@ WorkFolder::~WorkFolder()
     if (fd_ >= 0) {
         ::close(fd_);
     }
-    remove_folder(path_);
+    if (!path_.empty()) {
+        remove_folder(path_);
+    }
 }
 
 void WorkFolder::need_room(std::uint64_t bytes) const
@@ -145,17 +119,16 @@ void WorkFolder::append(std::string_view bytes)
     }
 }
 
-bool WorkFolder::read(std::string &out)
+std::string WorkFolder::read()
 {
     open_file(O_RDONLY);
-    std::size_t before = out.size();
-    out.resize(before + uncounted_bytes);
-    ssize_t size = ::read(fd_, &out[before], uncounted_bytes);
-    out.resize(before + static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+    std::string part(file_part_bytes, '\0');
+    ssize_t size = ::read(fd_, part.data(), part.size());
     if (size < 0) {
         refuse_for_errno("read a temporary file");
     }
-    return size > 0;
+    part.resize(static_cast<std::size_t>(size));
+    return part;
 }
 
 std::uint64_t WorkFolder::size()

@@ -1,4 +1,5 @@
-// The folder of one backup or load, below Settings::temporary_folder.
+// The folder of one backup or load, below Settings::temporary_folder. All that uses
+// the disk runs on the disk thread, also the destructor.
 #pragma once
 #include "gateway/settings.hpp"
 
@@ -12,11 +13,12 @@ namespace gateway::rqlite
 class WorkFolder
 {
   public:
-    explicit WorkFolder(const Settings &settings); // throws Refusal
-    ~WorkFolder();                                 // removes it with its files
+    WorkFolder() = default;
+    ~WorkFolder(); // removes it with its files
     WorkFolder(const WorkFolder &) = delete;
     WorkFolder &operator=(const WorkFolder &) = delete;
 
+    void create(const Settings &settings); // throws Refusal
     const std::string &path() const
     {
         return path_;
@@ -31,8 +33,8 @@ class WorkFolder
 
     // These throw Refusal. The file is job::file, and stays open as long as the folder.
     void append(std::string_view bytes);
-    // Appends the next part of the file. False: there is none.
-    bool read(std::string &out);
+    // The next part of the file; empty at its end.
+    std::string read();
     std::uint64_t size();
 
   private:

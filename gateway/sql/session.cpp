@@ -129,10 +129,40 @@ Session::Submit Session::submit_of(const Step &step)
     };
 }
 
+// A call has a copy of each text that the machine changes, although many statements can
+// share one text. False: `done` gets the error.
+bool Session::make_room(Exchange &exchange, const Statement *statements, std::size_t n,
+                        const Done &done)
+{
+    constexpr std::size_t marked_copies = 3; // of one text
+    Claim memory = exchange.claim(exchange.context().memory.all);
+    bool marks_all = is_on(Setting::case_sensitive_like);
+    std::size_t largest = 0;
+    try {
+        for (std::size_t i = 0; i < n; i++) {
+            const Text &text = *statements[i].text;
+            std::size_t size = rewritten_size(text);
+            largest = std::max(largest, size);
+            marks_all |= text.setting == Setting::case_sensitive_like;
+            memory.add(sizeof(debros_statement) + sizeof(SharedText) +
+                       sizeof(std::string) +
+                       (marks_all || text.reads_counters ? size : 0));
+        }
+        memory.add(marked_copies * largest);
+    } catch (const Refusal &refusal) {
+        later(exchange,
+              [error = refusal.error(), done] { done({error, nullptr, 0, 1}); });
+        return false;
+    }
+    memory_ = std::move(memory);
+    return true;
+}
+
 void Session::drive(Exchange &exchange, Step step, const Statement *statements, Done done)
 {
     roll_back_for(step);
     if (step.action == Action::done) {
+        memory_ = Claim();
         later(exchange,
               [step = std::move(step), done = std::move(done)] { answer(step, done); });
         return;
@@ -173,6 +203,8 @@ void Session::take(Exchange &exchange, const debros_sql &sent, Error error,
 {
     Step step = std::exchange(step_, {});
     sent_ = std::vector<debros_statement>(); // an idle stream keeps no memory
+    memory_ = Claim();
+    std::string().swap(marked_);
     std::size_t first = std::min(step.before.size(), sent.n_results);
     session::Reply reply;
     if (error) {
@@ -208,6 +240,7 @@ void Session::take(Exchange &exchange, const debros_sql &sent, Error error,
 
 void Session::send_own(Exchange &exchange, const char *sql, Done done)
 {
+    memory_ = Claim();
     sent_ = {{sql, nullptr, 0}};
     debros_sql req{};
     req.base.timeout = options_.timeout;
@@ -241,6 +274,9 @@ void Session::close(Exchange &exchange, Done done)
 
 void Session::run(Exchange &exchange, const Statement &statement, Done done)
 {
+    if (!make_room(exchange, &statement, 1, done)) {
+        return;
+    }
     const Text &text = *statement.text;
     machine_.keep_child_rows(foreign_keys_.continues_rebuild(text, in_transaction()));
     Step step = machine_.run(statement.text);
@@ -262,6 +298,9 @@ void Session::run(Exchange &exchange, const Statement &statement, Done done)
 void Session::run_together(Exchange &exchange, const Statement *statements, std::size_t n,
                            Done done)
 {
+    if (!make_room(exchange, statements, n, done)) {
+        return;
+    }
     std::vector<SharedText> texts;
     bool writes = false;
     for (std::size_t i = 0; i < n; i++) {
@@ -280,8 +319,12 @@ void Session::run_together(Exchange &exchange, const Statement *statements, std:
 
 void Session::describe(Exchange &exchange, const SharedText &text, Done done)
 {
+    if (const Statement statement{text, {}}; !make_room(exchange, &statement, 1, done)) {
+        return;
+    }
     Step step = machine_.describe(text);
     if (step.action == Action::done && !step.error) {
+        memory_ = Claim();
         later(exchange,
               [text, done = std::move(done)] { done(description_of_own(*text)); });
     } else {

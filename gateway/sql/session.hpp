@@ -123,6 +123,8 @@ class Session : public std::enable_shared_from_this<Session>
     using Submit = CallOf<debros_sql>::Submit;
 
     // `statements` has the values for the texts of the step; null: there are none.
+    bool make_room(Exchange &exchange, const Statement *statements, std::size_t n,
+                   const Done &done);
     void drive(Exchange &exchange, session::Step step, const Statement *statements,
                Done done);
     // Sends a statement that the machine does not know. `sql` must stay valid.
@@ -140,6 +142,7 @@ class Session : public std::enable_shared_from_this<Session>
     bool can_use_off_ = false;
     bool has_exact_ids_ = false;
     debros_tx tx_ = 0;
+    Claim memory_;                       // for the members below
     std::string marked_;                 // the first text of the running call
     session::Step step_;                 // of the running call,
     std::vector<debros_statement> sent_; // and its statements

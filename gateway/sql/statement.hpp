@@ -11,9 +11,20 @@
 namespace gateway::sql
 {
 
+// The memory of a text or blob in a list, besides its bytes.
+constexpr std::size_t kept_value_bytes = 64;
+// A result without rows is never left out, so a request claims its memory before it runs.
+constexpr std::size_t short_result_bytes = 160;
+
 struct Statement {
     SharedText text;
     std::vector<debros_value> values; // by place. It does not own their bytes
+
+    // Its memory, without the text and the bytes of the values.
+    std::size_t footprint() const
+    {
+        return sizeof(*this) + values.capacity() * sizeof(debros_value);
+    }
 };
 
 struct NamedValue {

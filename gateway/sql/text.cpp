@@ -1,5 +1,7 @@
 #include "gateway/sql/text.hpp"
 
+#include <cstring>
+
 namespace gateway::sql
 {
 namespace
@@ -23,17 +25,34 @@ SharedText parse(std::string_view sql)
     return session::parse(sql);
 }
 
-std::vector<SharedText> split(std::string_view sql, std::size_t max)
+std::vector<SharedText> split(std::string_view sql, Claim &memory)
 {
     refuse_nul(sql);
     std::vector<SharedText> texts;
     for (auto one = take_statement(sql); !one.empty(); one = take_statement(sql)) {
-        if (texts.size() == max) {
+        if (texts.size() == max_statements) {
             throw too_many_statements();
         }
-        texts.push_back(parse(one));
+        memory.add(texts.emplace_back(parse(one))->footprint());
     }
     return texts;
+}
+
+std::size_t rewritten_size(const Text &text)
+{
+    constexpr std::size_t call_bytes = 256;
+    constexpr std::size_t copies = 5; // nested columns get their text as a name
+    if (!text.reads_counters) {
+        return text.sql.size();
+    }
+    std::size_t size = copies * text.sql.size();
+    for (const char *name : {"changes", "last_insert_rowid"}) {
+        for (const char *at = ::strcasestr(text.sql.c_str(), name); at != nullptr;
+             at = ::strcasestr(at + 1, name)) {
+            size += call_bytes;
+        }
+    }
+    return size;
 }
 
 Refusal too_many_statements()

@@ -1,5 +1,6 @@
 // The SQL of an HTTP request, as texts for a session. Pure functions.
 #pragma once
+#include "gateway/http/byte_pool.hpp"
 #include "gateway/http/refusal.hpp"
 #include "session/text.hpp"
 
@@ -23,8 +24,12 @@ constexpr std::size_t max_statements = 250000;
 // Throws Refusal (400) if the text contains a NUL.
 SharedText parse(std::string_view sql);
 
-// All statements of a text. Throws Refusal: 400 for a NUL, 413 for more than `max`.
-std::vector<SharedText> split(std::string_view sql, std::size_t max = max_statements);
+// All statements of a text. Throws Refusal: 400 for a NUL, 413 for too many, 503 if
+// `memory` has no room.
+std::vector<SharedText> split(std::string_view sql, Claim &memory);
+
+// At most the size of the text when a session has replaced its calls of the counters.
+std::size_t rewritten_size(const Text &text);
 
 Refusal too_many_statements();
 

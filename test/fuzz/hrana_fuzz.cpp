@@ -43,9 +43,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     using namespace gateway::hrana;
     for (auto decode : {decode_pipeline, decode_cursor}) {
         try {
-            gateway::Json body = parse_body({reinterpret_cast<const char *>(data), size});
+            gateway::Json body = parse_body({reinterpret_cast<const char *>(data), size},
+                                            [] { return gateway::Claim(); });
             (void)state_of(baton_of(body.get()));
-            check_plan(decode(body.get(), {}));
+            check_plan(decode(body.get(), {}, {}));
         } catch (const gateway::Refusal &) {
             continue;
         }

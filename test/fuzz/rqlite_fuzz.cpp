@@ -62,8 +62,9 @@ static void check(std::string_view text)
         if (text.substr(0, 1) == "/") {
             (void)read_options(parse_target(text));
         } else {
-            answer(is_plain("text/plain", text) ? read_plain(text)
-                                                : read_array(text, true),
+            answer(is_plain("text/plain", text)
+                       ? read_plain(text, {})
+                       : read_array(gateway::parse_json(text).get(), true, {}),
                    options);
         }
     } catch (const Refusal &refusal) {

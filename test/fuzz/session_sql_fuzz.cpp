@@ -39,7 +39,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)parse(sql);
         session::Session machine({false, size % 2 == 0, size % 3 == 0, size % 5 < 2});
         bool has_tx = false;
-        for (const SharedText &text : split(sql)) {
+        gateway::Claim memory;
+        for (const SharedText &text : split(sql, memory)) {
             std::vector<NamedValue> named;
             for (const auto &[name, place] : text->places) {
                 named.push_back({name, {}});

@@ -111,14 +111,14 @@ def new_token(folder: str, ns: str, roles: str, *flags: str) -> str:
 class Node:
     """`debros node` in a folder, with settings such as {"http.plain": "true"}."""
 
-    def __init__(self, folder: str, settings: Mapping[str, object]) -> None:
+    def __init__(self, folder: str, settings: Mapping[str, object], **env: str) -> None:
         """Starts it. It listens at a free port, unless `http.listen` says otherwise."""
         self.dir = folder
         if not Path(folder, "cluster.json").exists():
             debros("init", "--data-dir", folder)
         pairs = {"http.listen": "127.0.0.1:0", **settings}.items()
         flags = [word for key, value in pairs for word in ("--set", f"{key}={value}")]
-        self.process = Process("node", "--data-dir", folder, *flags).wait_ready()
+        self.process = Process("node", "--data-dir", folder, *flags, **env).wait_ready()
         file = Path(folder, "http.url")
         self.url = file.read_text("utf-8").strip() if file.exists() else ""
 

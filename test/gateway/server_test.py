@@ -298,6 +298,26 @@ class Single(NodeCase):
         subprocess.run(command, cwd=self.folder, check=True, capture_output=True)
         return ssl.create_default_context(cafile=f"{self.folder}/cert")
 
+    def test_the_thread_sleeps_while_handshakes_wait(self) -> None:
+        trust = self.certify("node")
+        node = self.single(
+            {f"http.{name}_file": f"{self.folder}/{name}" for name in ("cert", "key")}
+        )
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            trust.maximum_version = version
+            sent = ssl.MemoryBIO()
+            tls = trust.wrap_bio(ssl.MemoryBIO(), sent, server_hostname="127.0.0.1")
+            self.assertRaises(ssl.SSLWantReadError, tls.do_handshake)
+            hello = sent.read()
+            _, slow, _, leaving = (dial(self, node.url, hello[:n]) for n in (0, 9, None, 9))
+            self.assertEqual(node.request("GET", "/livez", tls=trust).status, 200)
+            leaving.close()
+            slow.sendall(hello[9:])
+            self.assertTrue(slow.recv(1))
+        stat = pathlib.Path(f"/proc/{node.process.process.pid}/stat")
+        until(lambda: all(") S " in stat.read_text("utf-8") for _ in range(100)), "its sleep")
+        self.assertEqual(node.process.stop(), 0)
+
     def test_tls_takes_a_new_certificate_at_sighup(self):
         def works(trust):
             try:
