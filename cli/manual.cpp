@@ -11,7 +11,7 @@ namespace
 {
 
 // Text for roff: no line is a request, and a minus sign can be copied.
-std::string escaped(const std::string &text)
+std::string as_roff(const std::string &text)
 {
     std::string out;
     bool at_start = true;
@@ -55,7 +55,7 @@ class Page
     {
         out_ = ".TH DEBROS 1 \"\" \"debros " + version + "\" \"User Commands\"\n";
         section("NAME");
-        out_ += "debros \\- " + escaped(program_.about) + "\n";
+        out_ += "debros \\- " + as_roff(program_.about) + "\n";
         section("SYNOPSIS");
         out_ += ".B debros\n.I COMMAND\n[\\fIFLAG\\fR]... [\\fIOPERAND\\fR]...\n";
         section("COMMANDS");
@@ -95,7 +95,7 @@ class Page
             std::string text = operand.name + (operand.is_many ? "..." : "");
             usage += " " + (operand.is_required ? text : "[" + text + "]");
         }
-        out_ += ".SS \"" + escaped(usage) + "\"\n" + escaped(command.about) + ".\n";
+        out_ += ".SS \"" + as_roff(usage) + "\"\n" + as_roff(command.about) + ".\n";
         for (const auto &operand : command.operands) {
             option(operand);
         }
@@ -121,9 +121,9 @@ class Page
         if (comma != name.npos) {
             name.replace(comma, 1, ", ");
         }
-        out_ += ".TP\n\\fB" + escaped(name) + "\\fR" +
-                (option.type.empty() ? "" : " \\fI" + escaped(option.type) + "\\fR") +
-                "\n" + escaped(option.about) + "\n";
+        out_ += ".TP\n\\fB" + as_roff(name) + "\\fR" +
+                (option.type.empty() ? "" : " \\fI" + as_roff(option.type) + "\\fR") +
+                "\n" + as_roff(option.about) + "\n";
     }
 
     // Lines without indentation are titles of the lines below.
@@ -140,7 +140,7 @@ class Page
                 out_ += ".nf\n";
                 is_open = true;
             } else if (!line.empty()) {
-                out_ += escaped(line) + "\n";
+                out_ += as_roff(line) + "\n";
             }
         }
         out_ += is_open ? ".fi\n" : "";

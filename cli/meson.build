@@ -1,4 +1,4 @@
-# The program `debros`. All but main() stands in an archive, which test/cli and test/fuzz link too.
+# The program `debros`. All but main() stands in two archives, which test/cli and test/fuzz link too.
 if not with_cli
   subdir_done()
 endif
@@ -15,9 +15,7 @@ dep_yaml = dependency('yaml-0.1', version: '>=0.2')
 cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml, dep_sqlite, dep_threads,
   dep_session, gateway_deps, declare_dependency(include_directories: gateway_inc)]
 
-# Each of these groups is compiled as one file: scripts/join-sources says why.
-cli_sources = []
-foreach group, sources : {
+cli_groups = {
   'parser': ['command.cpp', 'command_line.cpp', 'words.cpp'],
   'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'lines.cpp',
     'log.cpp', 'manual.cpp', 'nearest.cpp', 'options.cpp', 'params.cpp', 'schema.cpp', 'secrets.cpp',
@@ -50,11 +48,33 @@ foreach group, sources : {
     'sqltext/splitter.cpp', 'sqltext/sqlite3_script.cpp',
     'sqltext/table_rebuild.cpp'],
 }
-  cli_sources += not join_cpp ? sources : custom_target(input: sources, output: group + '_joined.cpp',
-    command: [join_sources, '@OUTPUT@', '@INPUT@'])
+# Each of these units is compiled as one file: scripts/join-sources says why.
+cli_units = {}
+foreach unit, groups : {
+  'top': ['top', 'output'],
+  'load': ['load'],
+  'sqltext': ['sqltext'],
+  'parser': ['parser'],
+  'commands': ['commands'],
+  'control': ['shell', 'config', 'migrations', 'process'],
+}
+  sources = []
+  foreach group : groups
+    sources += cli_groups[group]
+  endforeach
+  cli_units += {unit: not join_cpp ? sources : custom_target(input: sources, output: unit + '_joined.cpp',
+    command: [join_sources, '@OUTPUT@', '@INPUT@'])}
 endforeach
-cli_parts = static_library('dbr_cli', cli_sources, gateway_sources, include_directories: inc, cpp_args: edit_args,
-  dependencies: [dep_debros_headers, cli_deps])
+cli_how = {'include_directories': inc, 'dependencies': [dep_debros_headers, cli_deps]}
+# What works on each byte, row or HTTP request. A program links it whole, and so first: the linker
+# keeps the first copy of a template.
+cli_hot = static_library('dbr_cli', cli_units['top'], cli_units['load'], cli_units['sqltext'], gateway_sources,
+  cpp_args: edit_args, kwargs: cli_how)
+# The rest mostly waits for a node. With -Og, the compiler needs half of the time.
+cold_args = get_option('optimization') == '2' ? cxx.get_supported_arguments('-Og', '-Wno-maybe-uninitialized') : []
+cli_cold = static_library('dbr_cli_cold', cli_units['commands'], cli_units['parser'], cli_units['control'],
+  cpp_args: edit_args + cold_args, kwargs: cli_how)
+cli_parts = [cli_hot, cli_cold]
 # With the SQL functions of a node, for the files that users bring, and the key of an HTTP token.
 dep_cli = declare_dependency(link_with: [cli_parts, lib_db, lib_vfs, lib_command, lib_access, lib_multi, lib_crypto, lib_base],
   dependencies: [dep_debros_cpp, cli_deps, dep_sqlite_static],
@@ -64,13 +84,13 @@ to_top = []
 foreach part : get_option('bindir').split('/')
   to_top += '..'
 endforeach
-debros = executable('debros', 'main.cpp', dependencies: dep_cli,
+debros = executable('debros', 'main.cpp', link_whole: cli_hot, dependencies: dep_cli,
   install: true, install_rpath: '$ORIGIN' / '/'.join(to_top) / get_option('libdir'))
 
 # The same in one file, with the library and libraft, which Debian 12 has in its backports alone:
 # what scripts/package makes a Debian package of.
 debros_whole = executable('debros-whole', objects: debros.extract_all_objects(recursive: false),
-  link_with: [cli_parts] + layers, build_by_default: false,
+  link_whole: cli_hot, link_with: [cli_cold] + layers, build_by_default: false,
   dependencies: [cli_deps, dep_sqlite_static, dep_uv, dep_crypto, dep_proto, dependency('raft', static: true)])
 
 # Tab in a shell, and the man page: the program itself knows them.

@@ -14,5 +14,7 @@ lib_session = static_library('sql_session', session_sources, pic: true, build_by
   dependencies: dep_debros.partial_dependency(includes: true, compile_args: true))
 dep_session = declare_dependency(link_with: lib_session, include_directories: '.')
 
-hello = executable('hello', 'example/hello.cpp', dependencies: dep_debros_cpp,
+# Examples run only in tests, where the optimizer would need more time than it saves.
+cpp_example = {'dependencies': dep_debros_cpp, 'override_options': 'optimization=0'}
+hello = executable('hello', 'example/hello.cpp', kwargs: cpp_example,
   build_by_default: get_option('tests'))

@@ -38,7 +38,7 @@ std::string joined(const std::vector<std::string> &items)
     return text;
 }
 
-std::size_t index_of(const Setting &setting)
+std::size_t place_of(const Setting &setting)
 {
     return static_cast<std::size_t>(&setting - settings().data());
 }
@@ -155,7 +155,7 @@ void Configuration::put(const Setting &setting, Entry entry,
         entry.text = plain_value(setting, entry.text);
         std::string why = value_error(setting, entry.text);
         // Earlier versions accepted any value of this key.
-        if (!why.empty() && index_of(setting) == static_cast<size_t>(Key::rqlite_port)) {
+        if (!why.empty() && place_of(setting) == static_cast<size_t>(Key::rqlite_port)) {
             warnings_.push_back(
                 {entry.place, std::string(setting.path) + ": ignored; " + why});
             entry.text.clear();
@@ -163,7 +163,7 @@ void Configuration::put(const Setting &setting, Entry entry,
             problems_.push_back({entry.place, std::string(setting.path) + ": " + why});
         }
     }
-    entries_[index_of(setting)] = std::move(entry);
+    entries_[place_of(setting)] = std::move(entry);
 }
 
 void Configuration::put_text(const Setting &setting, const std::string &text,
@@ -316,10 +316,10 @@ void Configuration::assign(const std::string &text)
     } else if (setting->use != Use::works) {
         warnings_.push_back({{"--set"}, path + ": ignored; " + setting->about});
     } else if (equals + 1 == text.size()) { // selects the default
-        Entry entry = Configuration().entries_[index_of(*setting)];
+        Entry entry = Configuration().entries_[place_of(*setting)];
         entry.source = Source::flag;
         entry.place = {"--set"};
-        entries_[index_of(*setting)] = entry;
+        entries_[place_of(*setting)] = entry;
     } else {
         put_text(*setting, text.substr(equals + 1), Source::flag, "--set");
     }
@@ -368,7 +368,7 @@ void Configuration::fill(debros::Config &out, bool Setting::*is_used) const
     auto find = [&](std::string_view name) -> const Entry * {
         for (const auto &setting : settings()) {
             if (setting.*is_used && name == setting.name) {
-                return &entries_[index_of(setting)];
+                return &entries_[place_of(setting)];
             }
         }
         return nullptr;
