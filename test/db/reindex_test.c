@@ -70,7 +70,9 @@ static void an_index_on_an_expression_is_made_anew(void **state)
               "CREATE INDEX plain ON t(a)");
     r.added = 100;
     check(&r, found, "0");
+    assert_true(dbr_reindex_is_due(r.f.db));
     reindex(&r);
+    assert_false(dbr_reindex_is_due(r.f.db));
     check(&r, found, "1");
     check(&r, "PRAGMA integrity_check", "ok");
     /* The file says who did it. So it is done once. */
@@ -118,12 +120,42 @@ static void a_unique_index_that_cannot_be_made_stays(void **state)
     db_close(&r.f);
 }
 
+static void plain_indexes_need_nothing(void **state)
+{
+    (void)state;
+    struct reindex_fixture r;
+    begin(&r, "CREATE TABLE t(a); CREATE INDEX plain ON t(a)");
+    assert_false(dbr_reindex_is_due(r.f.db));
+    db_close(&r.f);
+}
+
+/* A full-text index is not made anew, and it has the texts of numbers. */
+static void the_text_of_a_real_is_the_same_in_each_sqlite(void **state)
+{
+    (void)state;
+    static const char sql[] = "SELECT (0.1 + 0.2) || ' ' || CAST(1 / 3.0 AS TEXT)";
+    static const char search[] =
+        "CREATE VIRTUAL TABLE s USING fts5(a); INSERT INTO s VALUES(1 / 7.0), (2);"
+        "DELETE FROM s WHERE rowid = 1; INSERT INTO s(s) VALUES('integrity-check')";
+    struct db_fixture f;
+    char text[64];
+    db_open(&f);
+    f.db->units_left = 1000;
+    assert_int_equal(dbr_builtin_exec(f.db, search), SQLITE_OK);
+    db_open_reader(&f);
+    assert_string_equal(db_ask(f.db, sql, text), "0.3 0.333333333333333");
+    assert_string_equal(db_ask(f.reader, sql, text), "0.3 0.333333333333333");
+    db_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_index_on_an_expression_is_made_anew),
         cmocka_unit_test(so_are_partial_ones_and_generated_columns),
         cmocka_unit_test(a_unique_index_that_cannot_be_made_stays),
+        cmocka_unit_test(plain_indexes_need_nothing),
+        cmocka_unit_test(the_text_of_a_real_is_the_same_in_each_sqlite),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

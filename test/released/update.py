@@ -186,6 +186,81 @@ class From091LeaderLast(From091LeaderFirst):
     leader_first = False
 
 
+class From091Indexes(Update, NodesCase):
+    """The old members have the system's SQLite, which computes other last digits."""
+
+    commit = "b3773bee"
+    schema = (
+        "CREATE TABLE d(id INTEGER PRIMARY KEY, x REAL, words, pair AS (json_array(id, x)))",
+        "CREATE INDEX by_text ON d(x || '')",
+        "CREATE INDEX by_json ON d(json_array(x))",
+        "CREATE INDEX by_round ON d(round(id * 0.005, 2))",
+        "CREATE UNIQUE INDEX by_pair ON d(pair)",
+        "CREATE INDEX short ON d(id) WHERE length(quote(x)) < 20",
+        "CREATE VIRTUAL TABLE f4 USING fts4(x, words, content=d)",
+        "CREATE VIRTUAL TABLE f5 USING fts5(x, words, content=d, tokenize=porter)",
+        "CREATE VIRTUAL TABLE tri USING fts5(x, words, tokenize=trigram)",
+    )
+    searches = ("f4", "f5", "tri")
+    rows = 300
+
+    def value(self, n: int, ns: str, sql: str) -> object:
+        return next(iter(self.cluster.query(n, sql, "-n", ns, "--level", "none")[0].values()))
+
+    def replace_half(self, n: int, ns: str) -> None:
+        """To delete a row, SQLite must find what an earlier leader has put into each index."""
+        half = f"(SELECT id FROM d ORDER BY id LIMIT {self.rows // 2})"
+        statements = [f"DELETE FROM {t} WHERE rowid IN {half}" for t in (*self.searches, "d")]
+        statements.append(
+            "WITH n(i) AS (SELECT ifnull(max(id), 0) + 1 FROM d UNION ALL SELECT i + 1 FROM n "
+            f"LIMIT {self.rows} - (SELECT count(*) FROM d)) "
+            "INSERT INTO d SELECT i, i / 7.0, 'Grüße running ' || i FROM n"
+        )
+        statements += [
+            f"INSERT INTO {t}(rowid, x, words) SELECT id, x, words FROM d "
+            "WHERE id > (SELECT ifnull(max(rowid), 0) FROM tri)"
+            for t in self.searches
+        ]
+        statements += [f"INSERT INTO {t}({t}) VALUES('integrity-check')" for t in ("f4", "tri")]
+        statements.append("INSERT INTO f5(f5, rank) VALUES('integrity-check', 1)")
+        for sql in statements:
+            self.old_program(n, "query", "-n", ns, sql)
+
+    def finds_all(self, n: int, ns: str) -> bool:
+        matches = [f"{t} WHERE {t} MATCH '\"' || a.x || '\" running'" for t in self.searches]
+        found = [f"EXISTS (SELECT 1 FROM {match})" for match in matches]
+        found.append("EXISTS (SELECT 1 FROM d INDEXED BY by_text WHERE x || '' = a.x || '')")
+        sql = f"SELECT count(*) FROM d a NOT INDEXED WHERE {' AND '.join(found)}"
+        return self.value(n, ns, sql) == self.rows
+
+    def is_whole(self, n: int, ns: str) -> bool:
+        return self.value(n, ns, "PRAGMA integrity_check") == "ok"
+
+    def after_step(self, n: int) -> None:
+        self.replace_half(n, "written")
+        if len(self.cluster.updated) == self.nodes - 1:
+            # An old voter would lead. So it is away while a new leader writes.
+            (old,) = set(self.cluster.numbers()) - self.cluster.updated
+            self.assertEqual(self.cluster.processes[old].stop(), 0)
+            self.replace_half(n, "written")
+            self.cluster.start(old)
+            eventually(self.cluster.is_healthy, old)
+            eventually(self.finds_all, old, "written")
+            self.replace_half(old, "written")
+        for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
+            eventually(self.finds_all, member, ns)
+
+    def test_nothing_is_lost(self) -> None:
+        for ns in "written", "idle":
+            self.old_program(1, "ns", "create", ns)
+            for sql in self.schema:
+                self.old_program(1, "query", "-n", ns, sql)
+            self.replace_half(1, ns)
+        super().test_nothing_is_lost()
+        for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
+            eventually(self.is_whole, member, ns)
+
+
 def main() -> None:
     """Runs the tests of the script that was started."""
     if not PREBUILT:

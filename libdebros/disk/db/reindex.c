@@ -6,10 +6,11 @@
 #include "db.h"
 #include "dedup.h"
 
-/* Indexes with expressions or a WHERE, and those of tables with generated columns. */
+/* Indexes with expressions or a WHERE, and those of tables with generated columns. That
+ * of the keys computes nothing. */
 static const char changing[] =
     "SELECT printf('REINDEX main.\"%w\"', s.name) FROM main.sqlite_schema s "
-    "WHERE s.type = 'index' AND ("
+    "WHERE s.type = 'index' AND s.tbl_name <> '_debros_kv' AND ("
     "EXISTS (SELECT 1 FROM pragma_index_xinfo(s.name) WHERE cid = -2) OR "
     "EXISTS (SELECT 1 FROM pragma_index_list(s.tbl_name) WHERE name = s.name AND "
     "partial) "
@@ -42,6 +43,21 @@ int dbr_reindex(struct dbr_db *db)
     db->trusted = false;
     return rc == SQLITE_OK ? dbr_dedup_set_filled_by(db, dbr_db_build_number(db->vfs))
                            : rc;
+}
+
+bool dbr_reindex_is_due(struct dbr_db *db)
+{
+    int64_t filled_by = db->dedup->filled_by;
+    if (filled_by == 0 || filled_by == dbr_db_build_number(db->vfs)) {
+        return false;
+    }
+    sqlite3_stmt *stmt = NULL;
+    db->trusted = true;
+    bool has_none = sqlite3_prepare_v2(db->sql, changing, -1, &stmt, NULL) == SQLITE_OK &&
+                    sqlite3_step(stmt) == SQLITE_DONE;
+    (void)sqlite3_finalize(stmt);
+    db->trusted = false;
+    return !has_none;
 }
 
 int dbr_reindex_file(sqlite3 *sql)

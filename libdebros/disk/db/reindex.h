@@ -13,6 +13,8 @@ struct sqlite3;
 /* Within the first transaction of a connection whose pages the log carries. SQLite's
  * code. */
 int dbr_reindex(struct dbr_db *db);
+/* Whether that may have work, by what dbr_dedup_is_paged() has read. */
+bool dbr_reindex_is_due(struct dbr_db *db);
 /* For a file that another SQLite has filled. SQLite's code. */
 int dbr_reindex_file(struct sqlite3 *sql);
 

@@ -175,7 +175,9 @@ static int admit(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->differs && !ns->fault.is_erased) { /* all others would get what it holds */
         return dbr_fault_refuse(ns, &a->job->detail);
     }
-    return a->is_inline && !dbr_namespace_has_sum(ns) ? DBR_APPLY_LATER : 0;
+    return a->is_inline && (ns->wants_reindex || !dbr_namespace_has_sum(ns))
+               ? DBR_APPLY_LATER
+               : 0;
 }
 
 /* Only the first proposal does. */
@@ -192,6 +194,7 @@ static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     bool was_replayed = false;
     ns->proposed_at = a->proposes;
+    ns->wants_reindex = false;
     int rc = dbr_dedup_set_paged(ns->db, true, &was_replayed);
     rc = rc == SQLITE_OK ? dbr_reindex(ns->db) : rc;
     if (rc == SQLITE_OK) {

@@ -9,7 +9,7 @@
  * SQLite's conversion of floating-point numbers was changed in several versions. */
 enum { MATH, ROUNDING, SUMS = 3043000 };
 
-/* From the release notes of SQLite 3.41 to 3.51. */
+/* From the release notes of SQLite 3.41 to 3.53. */
 static const struct {
     const char *name;
     uint32_t since;
@@ -66,6 +66,10 @@ static const struct {
     {"if", 3048000},
     {"unistr", 3050000},
     {"unistr_quote", 3050000},
+    {"jsonb_each", 3051000},
+    {"jsonb_tree", 3051000},
+    {"json_array_insert", 3053000},
+    {"jsonb_array_insert", 3053000},
 };
 
 static bool is_unequal(uint32_t since, const struct dbr_sql_builds *builds)
