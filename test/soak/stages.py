@@ -51,6 +51,7 @@ def suites() -> Iterator[Stage]:
         ("whole", "whole", 10, "every test, without samples"),
         ("long", "long", 12, "the long forms: more rounds, bytes, rows and nodes"),
         ("future", "future", 10, "every test, with the clock two years ahead"),
+        ("system-sqlite", "system-sqlite", 3, "the tests with the SQLite of the system"),
         ("address", "address-all", 40, "every test, under the address sanitizer"),
         ("thread", "thread-all", 6, "the tests with threads, under the thread sanitizer"),
     ):
@@ -158,6 +159,8 @@ def fuzzers(seconds: int) -> Iterator[Stage]:
 
 def applications() -> Iterator[Stage]:
     check = f'{DEBROS} {PACKAGE} python3 test/soak/sqlite_cases.py "$(test/soak/sqlite-tests)"'
+    # The judge must be the same version of SQLite.
+    check = f'LD_PRELOAD="$PWD/build/libdebros/sqlite/libdbr_sqlite_shared.so" {check}'
     needs = [*ALL, "test/soak/sqlite-tests"]
     yield Stage("sqlite", "the SQL of SQLite's own tests, compared with SQLite", needs, [check])
     runs = seed_runs("test/sessions/oracle.py", 2000, 1000, first=1)
@@ -188,6 +191,7 @@ def applications() -> Iterator[Stage]:
         ("gorm", "gorm_nginx", "GORM behind nginx with round robin"),
         ("rqlite", "rqlite_clients", "gorqlite"),
         ("migrations", "migration_tools", "Payload and golang-migrate"),
+        ("mastra", "mastra_storage", "Mastra's storage for libSQL"),
         ("libp2p", "libp2p_peers", "go-libp2p and rust-libp2p over QUIC"),
     ):
         yield Stage(name, about, CLIENTS, [f"test/soak/{program}.py build"])
@@ -196,6 +200,7 @@ def applications() -> Iterator[Stage]:
 def released() -> Iterator[Stage]:
     update = "test/released/update.py build"
     parts = [[f"{update} -k From{name}Leader"] for name in ("04", "07", "08", "09", "091")]
+    parts.append([f"{update} From091Indexes"])
     yield from family("update", "a released version is updated under load", PROGRAM, parts)
     check = "test/released/mixed.py build"
     yield Stage("mixed", "old members and clients beside groups", PROGRAM, [check])

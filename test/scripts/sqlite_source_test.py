@@ -1,0 +1,43 @@
+"""scripts/sqlite-source takes no source without its checksum or Debian's signature."""
+
+import pathlib
+import re
+import unittest
+
+from project import ROOT, ProjectCase
+
+SCRIPT = "scripts/sqlite-source"
+(VERSION,) = re.findall(r"^version=(.*)", (ROOT / SCRIPT).read_text(), re.M)
+SYSTEM = pathlib.Path("/etc/os-release").read_text()
+
+
+class Source(ProjectCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.copy(SCRIPT)
+
+    def test_a_newer_source_stays_and_an_older_one_is_not_used(self) -> None:
+        for version, code in (VERSION, 0), ("3.100.0", 0), ("3.9.0", 1):
+            self.write(".deps/sqlite/version", version)
+            said = self.call(SCRIPT, "--offline", code=code)
+            self.assertEqual("lacks jsonb()" in said, code == 1)
+
+    def test_a_changed_archive_is_refused(self) -> None:
+        self.write(f"subprojects/packagecache/sqlite3_{VERSION}.orig.tar.xz", "something else")
+        self.assertIn("does not have the SHA-256", self.call(SCRIPT, "--offline", code=1))
+        self.assertFalse((self.root / ".deps/sqlite").exists())
+
+    @unittest.skipUnless("ID=debian" in SYSTEM.split(), "only Debian uses apt for it")
+    def test_a_mirror_without_a_signature_is_refused(self) -> None:
+        (release,) = re.findall(r"^VERSION_CODENAME=(.*)", SYSTEM, re.M)
+        self.root.chmod(0o755)
+        self.write("mirror/dists/forky/Release", "Codename: forky\n")
+        self.write("etc/sources.list", f"deb file:{self.root}/mirror {release} main\n")
+        self.write("apt.conf", f'Dir::Etc "{self.root}/etc"; Dir::Cache "{self.root}";\n')
+        self.env["APT_CONFIG"] = str(self.root / "apt.conf")
+        self.assertIn("is not signed", self.call(SCRIPT, code=1))
+        self.assertFalse((self.root / ".deps/sqlite").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
