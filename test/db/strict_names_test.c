@@ -1,5 +1,7 @@
 #include "db/strict_names.h"
 
+#include <sqlite3.h>
+
 #include "store/leading.h"
 
 #define STRICT DEBROS_STRICT_NAMES
@@ -54,6 +56,10 @@ static void an_unknown_name_is_an_error(void **state)
         STRICT "ALTER TABLE main.\"t\" ADD COLUMN c AS (\"d\")"};
     for (size_t i = 0; i < DBR_COUNT(wrong); i++) {
         assert_unknown(exec(wrong[i]));
+    }
+    if (sqlite3_libversion_number() >= 3053000) {
+        assert_unknown(exec(STRICT "ALTER TABLE t ADD CONSTRAINT n CHECK (\"c\" > 0)"));
+        assert_reply(exec(STRICT "ALTER TABLE t ADD CHECK (\"a\" > 0)"), 0, "");
     }
     assert_unknown(fixture_query(&f, "default", STRICT "SELECT \"c\" FROM t"));
     assert_string_equal(rows("SELECT *, \"c\" FROM t"), "1|x|c");

@@ -64,6 +64,9 @@ static int check_new_column(struct dbr_db *db, struct dbr_sql_token alter)
     }
     struct dbr_sql_token column = dbr_sql_token_after(add);
     column = dbr_sql_token_is(column, "COLUMN") ? dbr_sql_token_after(column) : column;
+    if (dbr_rewrite_is_among(column, "CHECK CONSTRAINT ")) {
+        return SQLITE_OK; /* no column: SQLite itself reads these names */
+    }
     int rc = SQLITE_OK;
     for (struct dbr_sql_token t = column; rc == SQLITE_OK && t.type != DBR_TOKEN_END;) {
         bool has_names = dbr_sql_token_is(t, "CHECK") || dbr_sql_token_is(t, "AS");
