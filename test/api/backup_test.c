@@ -148,6 +148,23 @@ static void a_file_with_too_deep_views_is_refused(void **state)
     assert_non_null(strstr(detail.text, "depth limit"));
 }
 
+static void a_too_deep_expression_of_a_file_is_never_parsed(void **state)
+{
+    static const char sql[] = "CREATE VIEW v AS SELECT 1; PRAGMA writable_schema = ON; "
+                              "UPDATE sqlite_schema SET sql = sql || "
+                              "replace(hex(zeroblob(6000)), 0, ' COLLATE b')";
+    sqlite3 *file = NULL;
+    debros_detail detail = {{0}};
+    (void)state;
+    name("collate");
+    assert_int_equal(sqlite3_open(path, &file), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(file, sql, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_close(file), SQLITE_OK);
+    debros_backup restore = {.path = path, .ns = "collate"};
+    assert_int_equal(debros_backup_restore(pair.node, &restore, &detail), DEBROS_ELIMIT);
+    assert_non_null(strstr(detail.text, "the schema passes the depth limit"));
+}
+
 static bool until(void *data, uint64_t bytes, uint64_t total)
 {
     (void)total;
@@ -212,6 +229,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_caller_may_have_the_small_stack_of_musl),
         cmocka_unit_test(a_file_with_too_deep_views_is_refused),
+        cmocka_unit_test(a_too_deep_expression_of_a_file_is_never_parsed),
         cmocka_unit_test(a_namespace_moves_by_a_file),
         cmocka_unit_test(who_stops_it_leaves_nothing),
         cmocka_unit_test(a_restore_can_be_stopped_while_it_waits),

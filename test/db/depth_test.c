@@ -1,6 +1,7 @@
 #include "db/depth.h"
 
 #include "base/buf.h"
+#include "db/date_call.h"
 #include "store/leading.h"
 
 static struct dbr_buf text;
@@ -110,12 +111,42 @@ static void only_entries_of_statements_have_the_old_limits(void **state)
     dbr_buf_finish(&text);
 }
 
+static void only_operators_make_a_value_deep(void **state)
+{
+    static const char *const units[] = {" NOT \"a\"", " NOT_FOUND", " CANNOT",
+                                        ",\"IS NOT SET\""};
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(units); i++) {
+        debros_statement statement = {.sql = nest("SELECT '", units[i], "'", "", 11000)};
+        assert_int_equal(dbr_depth_is_passed_by_values(&statement),
+                         i == 0 && sqlite3_libversion_number() < 3053000);
+    }
+    dbr_buf_finish(&text);
+}
+
+static void a_long_date_call_never_ignores_subsec(void **state)
+{
+    struct fixture f;
+    (void)state;
+    leading_open_newest(&f);
+    const char *sql = nest("SELECT time('12:00',", "'0 day',", "'subsec')", "", 10);
+    if (dbr_date_lacks_subsec()) {
+        assert_non_null(strstr(leading_exec(&f, sql)->detail, "too many modifiers"));
+    } else {
+        assert_string_equal(leading_rows(&f, sql), "12:00:00.000");
+    }
+    fixture_finish(&f);
+    dbr_buf_finish(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wide_texts_pass_and_deep_ones_do_not),
         cmocka_unit_test(the_refusal_names_the_limit),
         cmocka_unit_test(only_entries_of_statements_have_the_old_limits),
+        cmocka_unit_test(only_operators_make_a_value_deep),
+        cmocka_unit_test(a_long_date_call_never_ignores_subsec),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -294,6 +294,23 @@ static void large_prepared_statements_are_not_kept(void **state)
     dbr_buf_finish(&sql);
 }
 
+static void long_comments_are_not_kept(void **state)
+{
+    struct dbr_buf sql = {0};
+    size_t bytes = 0;
+    (void)state;
+    for (int i = 0; i < 5; i++) {
+        sql.len = 0;
+        dbr_buf_printf(&sql, "SELECT %d; -- %600000d%c", i, 0, 0);
+        assert_reply(query((const char *)sql.data), 0, "");
+    }
+    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
+        bytes += dbr_namespace_find(f.store, "default")->readers[0]->cache[i].len;
+    }
+    assert_in_range(bytes, 1, 2 * MIB);
+    dbr_buf_finish(&sql);
+}
+
 static bool check_lock_in_pause(void *data)
 {
     sqlite3_mutex *lock = sqlite3_mutex_alloc(SQLITE_MUTEX_STATIC_MEM);
@@ -522,6 +539,7 @@ int main(void)
         TEST(a_large_read_waits_for_room_and_starts_again),
         TEST(an_open_result_keeps_its_share_of_the_pool),
         TEST(large_prepared_statements_are_not_kept),
+        TEST(long_comments_are_not_kept),
         TEST(a_read_never_pauses_with_the_lock_of_the_allocator),
         TEST(a_large_value_leaves_the_node_thread),
         TEST(each_kind_of_temporary_file_ends_at_max_temp),

@@ -137,8 +137,23 @@ void dbr_date_call(const struct dbr_date_call *call)
     answer(call, NULL, &args);
 }
 
+/* "" for NULL and numbers. */
+static const char *word_of(sqlite3_value *value)
+{
+    int type = sqlite3_value_type(value);
+    const unsigned char *text =
+        type == SQLITE_TEXT || type == SQLITE_BLOB ? sqlite3_value_text(value) : NULL;
+    return text == NULL ? "" : (const char *)text;
+}
+
 void dbr_date_call_long(const struct dbr_date_call *call)
 {
+    for (int i = 0; i < call->argc; i++) {
+        if (dbr_date_is_subsec(word_of(call->argv[i])) && dbr_date_lacks_subsec()) {
+            sqlite3_result_error(call->context, "too many modifiers beside 'subsec'", -1);
+            return;
+        }
+    }
     sqlite3_stmt *stmt = NULL;
     int rc = prepare(&stmt, call, call->function, call->argc);
     for (int i = 0; rc == SQLITE_OK && i < call->argc; i++) {
@@ -153,15 +168,6 @@ void dbr_date_call_long(const struct dbr_date_call *call)
 }
 
 /* ---- 'subsec' ---------------------------------------------------------------------- */
-
-/* "" for NULL and numbers. */
-static const char *word_of(sqlite3_value *value)
-{
-    int type = sqlite3_value_type(value);
-    const unsigned char *text =
-        type == SQLITE_TEXT || type == SQLITE_BLOB ? sqlite3_value_text(value) : NULL;
-    return text == NULL ? "" : (const char *)text;
-}
 
 /* SQLite takes these only as the first modifier. */
 static bool must_be_first(const char *modifier)

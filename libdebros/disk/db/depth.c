@@ -5,10 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "base/detail.h"
 #include "command/token.h"
 #include "rewrite.h"
-#include "vfs/meter.h"
 
 #define MAX_GROUPS       2500U /* within each other: SQLite's parser takes no more */
 #define LEVELS_PER_TABLE 4U
@@ -185,7 +183,13 @@ bool dbr_depth_is_passed_by_text(const char *sql, bool counts_tables)
 
 /* ---- Values ------------------------------------------------------------------------ */
 
-/* FTS5 makes one level of a row of AND or of OR, but not of NOT. */
+static bool is_in_word(uint8_t c)
+{
+    return (uint8_t)((c | 0x20) - 'a') < 26 || c == '_';
+}
+
+/* FTS5 makes one level of a row of AND or of OR, but not of NOT. Most values are no
+ * search texts, so a NOT in a longer word or in a string does not count. */
 static bool is_deep(debros_bytes value)
 {
     size_t levels = 0;
@@ -193,9 +197,12 @@ static bool is_deep(debros_bytes value)
         return false;
     }
     bool is_path = memcmp(value.data, "$.", 2) == 0 || memcmp(value.data, "$[", 2) == 0;
-    for (const uint8_t *at = value.data; at + 3 <= value.data + value.len; at++) {
-        levels +=
-            is_path ? *at == '.' || *at == '[' : *at == 'N' && memcmp(at, "NOT", 3) == 0;
+    bool is_quoted = false;
+    for (const uint8_t *at = value.data + 1; at + 3 < value.data + value.len; at++) {
+        is_quoted = is_quoted != (at[-1] == '"');
+        levels += is_path ? *at == '.' || *at == '['
+                          : *at == 'N' && !is_quoted && memcmp(at, "NOT", 3) == 0 &&
+                                !is_in_word(at[-1]) && !is_in_word(at[3]);
     }
     return levels > DBR_DEPTH_MAX;
 }
@@ -224,34 +231,28 @@ bool dbr_depth_is_passed_by_values(const debros_statement *statement)
 
 /* ---- Files ------------------------------------------------------------------------- */
 
-struct guard {
-    struct dbr_meter meter;
-    bool has_refused;
-};
-
-static void note_refusal(struct dbr_meter *meter)
+/* SQLite parses each row of the schema after this call. */
+static int check_object(unsigned event, void *is_refused, void *stmt, void *unused)
 {
-    DBR_CONTAINER_OF(meter, struct guard, meter)->has_refused = true;
+    enum { SQL_COLUMN = 4 };
+    (void)event;
+    (void)unused;
+    if (sqlite3_data_count(stmt) <= SQL_COLUMN) {
+        return 0;
+    }
+    const char *sql = (const char *)sqlite3_column_text(stmt, SQL_COLUMN);
+    if (sql != NULL && dbr_depth_is_passed_by_text(sql, false)) {
+        (void)sqlite3_limit(sqlite3_db_handle(stmt), SQLITE_LIMIT_SQL_LENGTH, 1);
+        *(bool *)is_refused = true;
+    }
+    return 0;
 }
 
-/* Such a file is not in our VFS, so the meter asks nothing else. */
-int dbr_depth_guard(int (*step)(void *data), void *data, debros_detail *detail)
+int dbr_depth_load_schema(sqlite3 *sql)
 {
-    static const struct dbr_meter_ops ops = {.is_too_deep = note_refusal};
-    struct guard guard = {.meter = {.ops = &ops,
-                                    .memory_mark = INT64_MAX,
-                                    .until_look = INT64_MAX,
-                                    .large = INT64_MAX,
-                                    .stack_floor = (uintptr_t)__builtin_frame_address(0) -
-                                                   DBR_DEPTH_STACK}};
-    dbr_meter_begin(&guard.meter);
-    int err = step(data);
-    dbr_meter_end();
-    return err == 0 || !guard.has_refused
-               ? err
-               : dbr_detail_set(
-                     detail, DEBROS_ELIMIT,
-                     "the schema of the file passes the depth limit, %u bytes of "
-                     "stack: drop its deepest views or triggers",
-                     DBR_DEPTH_STACK);
+    bool is_refused = false;
+    (void)sqlite3_trace_v2(sql, SQLITE_TRACE_ROW, check_object, &is_refused);
+    int rc = sqlite3_exec(sql, "SELECT count(*) FROM sqlite_schema", NULL, NULL, NULL);
+    (void)sqlite3_trace_v2(sql, 0, NULL, NULL);
+    return is_refused ? SQLITE_TOOBIG : rc;
 }

@@ -11,6 +11,7 @@
 #ifndef DBR_DB_DEPTH_H
 #define DBR_DB_DEPTH_H
 
+#include <sqlite3.h>
 #include <stdbool.h>
 
 #include "debros.h"
@@ -28,6 +29,9 @@ bool dbr_depth_is_passed_by_text(const char *sql, bool counts_tables);
  * levels. Only for an SQLite that has no such limits. */
 bool dbr_depth_is_passed_by_values(const debros_statement *statement);
 
+/* The first read of a user's file. SQLite's code; SQLITE_TOOBIG: an object passes
+ * DBR_DEPTH_MAX, and the connection can only be closed. */
+int dbr_depth_load_schema(sqlite3 *sql);
 /* For the file of a user, which has no usage.h. Returns step(data), or ELIMIT if that has
  * failed at DBR_DEPTH_STACK. */
 int dbr_depth_guard(int (*step)(void *data), void *data, debros_detail *detail);

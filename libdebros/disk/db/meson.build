@@ -20,6 +20,7 @@ lib_db = static_library('dbr_db', files(
   'dedup.c',
   'dedup_row.c',
   'depth.c',
+  'depth_guard.c',
   'description.c',
   'extra.c',
   'foreign_keys.c',

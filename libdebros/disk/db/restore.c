@@ -3,6 +3,7 @@
 #include "command/token.h"
 #include "db/backup_keys.h"
 #include "db/db.h"
+#include "db/depth.h"
 #include "db/reindex.h"
 #include "db/schema_dates.h"
 #include "db/supplied.h"
@@ -173,6 +174,7 @@ static void open_file(struct work *w, const char *path)
     w->is_ok = w->is_ok && dbr_supplied_add(w->file) == SQLITE_OK;
     if (w->is_ok) {
         (void)sqlite3_file_control(w->file, "main", DBR_VFS_SET_PROGRESS, &on_read);
+        require(w, dbr_depth_load_schema(w->file) != SQLITE_TOOBIG);
     }
 }
 

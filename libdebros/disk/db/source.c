@@ -4,6 +4,7 @@
 
 #include "base/detail.h"
 #include "db/backup_pages.h"
+#include "db/depth.h"
 #include "db/supplied.h"
 
 #define BUSY_MS 10000  /* for a program that writes the file */
@@ -87,8 +88,14 @@ int dbr_source_open(struct dbr_source *source, struct dbr_backup_pages *pages,
     if (rc == SQLITE_OK) {
         (void)sqlite3_busy_timeout(source->sql, BUSY_MS);
         dbr_source_defend(source->sql);
-        rc = sqlite3_exec(source->sql, "BEGIN; SELECT count(*) FROM sqlite_schema", NULL,
-                          NULL, NULL);
+        rc = sqlite3_exec(source->sql, "BEGIN", NULL, NULL, NULL);
+    }
+    rc = rc == SQLITE_OK ? dbr_depth_load_schema(source->sql) : rc;
+    if (rc == SQLITE_TOOBIG) {
+        return dbr_detail_set(detail, DEBROS_ELIMIT,
+                              "%s: the schema passes the depth limit, %u levels: use "
+                              "fewer operators and brackets",
+                              source->path, DBR_DEPTH_MAX);
     }
     int err = rc == SQLITE_OK ? check_end(source, detail)
                               : dbr_source_error(source, rc, detail);

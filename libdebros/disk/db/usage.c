@@ -456,7 +456,13 @@ void dbr_usage_end(struct dbr_db *db)
         (void)hold(db, 0);
     }
     int most = db->kind == DBR_DB_READER ? PREPARED_OF_READER : PREPARED_OF_WRITER;
-    if (u->meter.memory - u->memory_before > most / (int)DBR_DB_STATEMENTS) {
+    size_t texts = 0; /* SQLite does not count ours, nor a comment behind a statement */
+    for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
+        texts += db->cache[i].len;
+    }
+    if (texts > (size_t)most) {
+        dbr_db_clear_cache(db);
+    } else if (u->meter.memory - u->memory_before > most / (int)DBR_DB_STATEMENTS) {
         int bytes = 0;
         int unused = 0;
         (void)sqlite3_db_status(db->sql, SQLITE_DBSTATUS_STMT_USED, &bytes, &unused, 0);
