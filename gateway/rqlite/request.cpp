@@ -3,6 +3,7 @@
 #include "gateway/http/json_writer.hpp"
 #include "session/tokens.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <unordered_map>
@@ -117,9 +118,9 @@ class RequestReader
         } else if (json_is_object(json)) {
             refuse("unsupported type", "has an object as the value of a parameter");
         } else if (auto blob = blob_of_literal(text_of(json))) {
-            value = keep(DEBROS_BLOB, std::move(*blob));
+            value = keep(DEBROS_BLOB, *blob);
         } else if (json_is_string(json)) {
-            value = keep(DEBROS_TEXT, std::string(text_of(json)));
+            value = keep(DEBROS_TEXT, text_of(json));
         }
         return value;
     }
@@ -139,12 +140,21 @@ class RequestReader
         return bytes;
     }
 
-    debros_value keep(debros_value_type type, std::string bytes)
+    // Short values share a block, or a full body of them would not fit into the budget.
+    debros_value keep(debros_value_type type, std::string_view bytes)
     {
-        request_.memory.add(sql::kept_value_bytes + bytes.size());
+        constexpr std::size_t block_bytes = 1000;
+        auto &blocks = request_.bytes;
+        if (blocks.empty() ||
+            blocks.front().capacity() - blocks.front().size() < bytes.size()) {
+            std::size_t size = std::max(block_bytes, bytes.size());
+            request_.memory.add(sql::kept_value_bytes + size);
+            blocks.emplace_front().reserve(size);
+        }
+        std::string_view block = blocks.front().append(bytes);
         debros_value value{};
         value.type = type;
-        value.as.bytes = bytes_of(request_.bytes.emplace_front(std::move(bytes)));
+        value.as.bytes = bytes_of(block.substr(block.size() - bytes.size()));
         return value;
     }
 

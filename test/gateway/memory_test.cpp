@@ -1,5 +1,6 @@
 // The budget of memory counts what the decoders really take.
 #include "gateway/hrana/plan.hpp"
+#include "gateway/http/limits.hpp"
 #include "gateway/rqlite/request.hpp"
 
 #include "cmocka.hpp"
@@ -67,6 +68,22 @@ void statements_of_rqlite_count(void **)
     }
 }
 
+// A twentieth of the largest request, in a twentieth of the memory.
+void a_full_body_of_short_texts_fits(void **)
+{
+    const std::string key = "a";
+    const std::string rest =
+        R"x( VALUES(?,?,?,?,?,?,?,?)","a","b","c","d","e","f","g","h"])x";
+    std::string two = R"(["INSERT INTO t)" + rest + R"(,["INSERT INTO u)" + rest;
+    BytePool pool(max_all_decoded_bytes / 20);
+    rqlite::Request request = rqlite::read_array(
+        parse_json("[" + list_of(two) + "]").get(), false, Claim(pool, key));
+    for (const sql::Statement &statement : request.statements) {
+        assert_int_equal(statement.values.at(7).as.bytes.len, 1);
+        assert_memory_equal(statement.values.at(7).as.bytes.data, "h", 1);
+    }
+}
+
 void statements_of_hrana_count(void **)
 {
     hrana::StoredSql stored;
@@ -107,6 +124,7 @@ int main()
     const CMUnitTest tests[] = {
         cmocka_unit_test(trees_count),
         cmocka_unit_test(statements_of_rqlite_count),
+        cmocka_unit_test(a_full_body_of_short_texts_fits),
         cmocka_unit_test(statements_of_hrana_count),
         cmocka_unit_test(parts_share_the_whole),
     };
