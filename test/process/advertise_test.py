@@ -172,7 +172,9 @@ class Advertise(FolderCase):
         self.nodes.query(3, "CREATE TABLE t(a)")
         eventually(self.connected, 3, 2)
 
-        # Without the setting it is told of as it listens.
+        # Without the setting it is told of as it listens. The gate closes, because a node
+        # keeps each address at which it still reaches a peer.
+        self.gate.target = None
         self.assertEqual(self.nodes.processes[2].stop(), 0)
         self.launch(2)
         plain = f"/ip4/127.0.0.1/tcp/{self.listen_port(2)}"
