@@ -37,9 +37,6 @@ std::string read_operand(const std::string &operand, size_t max, const char *rul
 std::optional<std::string> read_stdin_line(size_t max);
 // Replaces the whole file at once: readers see the old text or the new one.
 void write_file(const std::string &path, const std::string &text, mode_t mode = 0644);
-// The same, and it is safe in a power failure: the file has the old text or the new one.
-// Does nothing when the file already has this text.
-void keep_file(const std::string &path, const std::string &text);
 
 // The process id in a file; 0: there is none, or it cannot be read.
 pid_t read_pid(const std::string &path);

@@ -47,31 +47,12 @@ std::string pid_file(const Args &args)
     return args.data_dir + "/node.pid";
 }
 
-std::string wildcard_file(const Args &args)
-{
-    return args.data_dir + "/listen.info";
-}
-
-// For a wildcard, peer.info has only the addresses that the machine had at last.
-void keep_wildcards(const Args &args)
-{
-    std::string lines;
-    for (const std::string &addr : args.listen) {
-        lines += addr + "\n";
-    }
-    if (lines.find("/0.0.0.0/") != lines.npos || lines.find("/::/") != lines.npos) {
-        keep_file(wildcard_file(args), lines);
-    } else {
-        ::unlink(wildcard_file(args).c_str());
-    }
-}
-
-// The listen addresses of the last run, without /p2p/ID.
+// The listen addresses at the start of the last run, without /p2p/ID.
 std::vector<std::string> last_listen(const Args &args)
 {
     std::vector<std::string> addrs;
-    std::ifstream in(exists(wildcard_file(args)) ? wildcard_file(args)
-                                                 : args.data_dir + "/peer.info");
+    std::string first = args.data_dir + "/start.info";
+    std::ifstream in(exists(first) ? first : args.data_dir + "/peer.info");
     for (std::string line; std::getline(in, line);) {
         addrs.push_back(line.substr(0, line.find("/p2p/")));
     }
@@ -151,9 +132,6 @@ bool await_members(debros::Node &node, Signals &signals)
 bool write_files(const Args &args, const NodeHttp &http)
 {
     try {
-        if (args.listen_given) {
-            keep_wildcards(args);
-        }
         http.write_url();
         write_file(pid_file(args), std::to_string(::getpid()) + "\n");
     } catch (const Failure &failure) {

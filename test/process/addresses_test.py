@@ -55,11 +55,33 @@ class Addresses(FolderCase):
 
     def test_a_node_that_starts_before_its_link_can_invite(self) -> None:
         self.move()
-        self.start(1, *ANY).kill()
-        self.start(1)  # it remembers the wildcard
+        node = self.start(1, *ANY)
         self.move("10.77.0.50")
         self.await_address("10.77.0.50")
         self.at(2, "join", self.at(1, "invite"), "--data-dir", self.dirs[2])
+        node.kill()
+        # Without the wildcard, it stays away from the network that came later.
+        self.assertIn("/127.0.0.1/", self.start(1).stdout[0])
+        self.assertFalse(Path(self.dirs[1], "start.info").exists())
+
+    def test_a_failed_join_leaves_no_addresses(self) -> None:
+        node = self.start(1)
+        token = self.at(1, "invite")
+        node.kill()
+        joiner = self.keep(2, "node", "--data-dir", self.dirs[2], "--invite", token, *ANY)
+        self.until(lambda: "listens on" in "".join(joiner.stderr))
+        joiner.stop()
+        self.assertFalse(Path(self.dirs[2], "peer.info").exists())
+
+    @soak
+    def test_a_link_that_ends_before_the_node_is_used_again(self) -> None:
+        self.until(lambda: "state UP" in self.at(1, "link", program="ip"))
+        node = self.start(1, *ANY)
+        self.move()
+        self.await_address("127.0.0.1")
+        node.kill()
+        self.move("10.77.0.1")
+        self.assertIn("/10.77.0.1/", self.start(1).stdout[0])
 
     @soak
     def test_clients_on_its_machine_go_on(self) -> None:

@@ -213,6 +213,8 @@ void dbr_addresses_expire(debros_node *node, dbr_time now)
     if (dbr_addresses_deadline(node) <= now) {
         node->addrs_look_at = dbr_time_add(now, DBR_ADDRESSES_LOOK_MS);
         dbr_addresses_look(node);
-        dbr_last_ports_keep(node);
+        if (node->phase == DBR_PHASE_RUNNING) { /* a failed join leaves no peer.info */
+            dbr_last_ports_keep(node);
+        }
     }
 }

@@ -7,7 +7,8 @@
 #include "runtime/folder_address.h"
 #include "runtime/node.h"
 
-#define PATH_SIZE 4096
+#define PATH_SIZE  4096
+#define START_FILE "start.info"
 
 /* For a wildcard, the file has the addresses that the machine had then. */
 static bool covers(const struct dbr_endpoint *listen, const struct dbr_endpoint *last)
@@ -63,6 +64,27 @@ static bool write_public(struct dbr_fs *fs, debros_bytes lines)
     return true;
 }
 
+/* Without --listen, the program listens at the addresses of the last start. Those that
+ * the machine got or lost later must not change that. So a second file has them while
+ * peer.info differs. */
+static bool write_addresses(const debros_node *node, debros_bytes lines, bool is_written)
+{
+    struct dbr_fs *fs = node->fs;
+    struct dbr_buf text = {0};
+    for (size_t i = 0; i < node->n_texts; i++) {
+        dbr_buf_printf(&text, "%s\n", node->addr_texts[i]);
+    }
+    debros_bytes first = dbr_bytes(text.data, text.len);
+    bool differs = !dbr_bytes_equal(first, lines);
+    bool ok = !text.failed && (!differs || dbr_fs_write_file(fs, START_FILE, first) == 0);
+    ok = ok && (is_written || write_public(fs, lines));
+    if (ok && !differs && fs->ops->exists(fs, START_FILE)) {
+        ok = fs->ops->remove(fs, START_FILE) == 0 && fs->ops->sync_dir(fs, ".") == 0;
+    }
+    dbr_buf_finish(&text);
+    return ok;
+}
+
 void dbr_last_ports_keep(debros_node *node)
 {
     char line[DBR_MULTIADDR_TEXT_SIZE];
@@ -82,7 +104,7 @@ void dbr_last_ports_keep(debros_node *node)
     if (!text.failed && err != DEBROS_EIO) { /* an unreadable file still has the ports */
         debros_bytes lines = dbr_bytes(text.data, text.len);
         bool is_same = err == 0 && dbr_bytes_equal(lines, dbr_bytes(old.data, old.len));
-        node->has_kept_ports = is_same || write_public(node->fs, lines);
+        node->has_kept_ports = write_addresses(node, lines, is_same);
     }
     dbr_buf_finish(&text);
     dbr_buf_finish(&old);
