@@ -363,6 +363,28 @@ static void a_heap_that_fails_ends_only_the_session(void **state)
     }
 }
 
+/* The limit of AES is 2^23 packets, so the test lowers it. */
+static void a_key_is_replaced_at_its_limit(void **state)
+{
+    (void)state;
+    enum { LIMIT = 200 };
+    struct link *l = connected(LINK_QUIC);
+    ngtcp2_conn *conn = inside(l, 0)->handshake.conn;
+    ngtcp2_crypto_ctx *ciphers = (ngtcp2_crypto_ctx *)ngtcp2_conn_get_crypto_ctx(conn);
+    assert_true(ciphers->max_encryption >= 1U << 23);
+    ciphers->max_encryption = LIMIT;
+    while (l->side[0].n_datagrams < 5 * LIMIT) {
+        link_run(l, 1000);
+        (void)transfer(l, 50000);
+    }
+    /* The limit counts: a key that cannot be replaced in time ends the connection. */
+    ciphers->max_encryption = 1;
+    assert_int_equal(send_zeros(l, 0, open_stream(l, 0), 50000), 0);
+    link_run(l, 100);
+    assert_int_not_equal(l->side[0].err, 0);
+    link_destroy(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +405,7 @@ int main(void)
         cmocka_unit_test(both_sides_can_update_their_keys),
         cmocka_unit_test(the_ids_of_streams_start_again),
         cmocka_unit_test(a_heap_that_fails_ends_only_the_session),
+        cmocka_unit_test(a_key_is_replaced_at_its_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -330,6 +330,63 @@ static void a_peer_that_drops_us_at_once_is_not_hammered(void **state)
     pipe_destroy(world);
 }
 
+/* Node 2 has its own address behind two silent ones. */
+static struct pipe_world *with_silent_addresses(struct dbr_multiaddr addrs[3])
+{
+    struct pipe_world *world = pipe_create(4);
+    for (size_t i = 0; i < 3; i++) {
+        pipe_node(world, 4 - i)->silent = i < 2;
+        addrs[i] = pipe_node(world, 4 - i)->addr;
+        assert_int_equal(dbr_multiaddr_set_peer(&addrs[i], &pipe_node(world, 2)->id), 0);
+    }
+    return world;
+}
+
+static void silent_addresses_do_not_delay_the_way_back(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr addrs[3];
+    struct pipe_world *world = with_silent_addresses(addrs);
+    struct pipe_node *a = pipe_node(world, 1), *b = pipe_node(world, 2);
+    dbr_swarm_give_addrs(a->swarm, &b->id, addrs, 3, world->now);
+    dbr_swarm_keep(a->swarm, &b->id, true, world->now);
+    pipe_sleep(world, 600);
+    assert_true(dbr_swarm_is_connected(a->swarm, &b->id));
+    assert_int_equal(world->n_dials, 3);
+    b->down = true;
+    dbr_swarm_disconnect(a->swarm, &b->id, world->now);
+    pipe_sleep(world, 14000);
+    b->down = false;
+    pipe_sleep(world, 1600);
+    assert_true(dbr_swarm_is_connected(a->swarm, &b->id));
+    pipe_destroy(world);
+}
+
+static void the_last_good_address_of_a_list_comes_first(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr addrs[3];
+    struct pipe_world *world = with_silent_addresses(addrs);
+    struct pipe_node *a = pipe_node(world, 1), *b = pipe_node(world, 2);
+    for (size_t i = 0; i < 2; i++) {
+        dbr_swarm_connect_any(a->swarm, addrs, 3, 1, world->now);
+        pipe_sleep(world, 600);
+        assert_int_equal(pipe_event(a, DBR_SWARM_CONNECT_DONE, i)->event.status, 0);
+        assert_int_equal(world->n_dials, 3 + i);
+        dbr_swarm_disconnect(a->swarm, &b->id, world->now);
+        pipe_run(world);
+    }
+    b->silent = true;
+    dbr_swarm_connect_any(a->swarm, addrs, 3, 1, world->now);
+    pipe_sleep(world, 300);
+    dbr_swarm_disconnect(a->swarm, &b->id, world->now);
+    pipe_sleep(world, 20000);
+    assert_int_equal(pipe_event(a, DBR_SWARM_CONNECT_DONE, 2)->event.status,
+                     DEBROS_ECANCELED);
+    assert_int_equal(world->n_dials, 6);
+    pipe_destroy(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +405,8 @@ int main(void)
         cmocka_unit_test(a_kept_peer_is_dialed_until_it_answers),
         cmocka_unit_test(all_addresses_are_tried_before_a_pause),
         cmocka_unit_test(a_peer_that_drops_us_at_once_is_not_hammered),
+        cmocka_unit_test(silent_addresses_do_not_delay_the_way_back),
+        cmocka_unit_test(the_last_good_address_of_a_list_comes_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

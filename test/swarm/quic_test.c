@@ -1,7 +1,7 @@
 /* QUIC in the swarm: its entrance, its dials, and how it learns of the end of a peer. */
 #include "test.h"
 
-#include "swarm/quic_conn.h"
+#include "swarm/internal.h"
 #include "udp_net.h"
 
 static struct udp_net *net;
@@ -259,7 +259,7 @@ static void tcp_comes_first_and_quic_follows(void **state)
     struct dbr_multiaddr addrs[] = {net->b.addr, addr_of("/ip4/10.0.0.2/tcp/4001")};
     dbr_swarm_give_addrs(net->a.swarm, &net->b.id, addrs, 2, net->now);
     dbr_swarm_keep(net->a.swarm, &net->b.id, true, net->now);
-    udp_sleep(net, DBR_QUIC_TRY_MS - 100);
+    udp_sleep(net, DBR_ATTEMPT_PATIENCE_MS - 100);
     assert_int_equal(net->a.n_tcp_dials, 1);
     assert_int_equal(net->a.n_quic_dials, 0);
     udp_sleep(net, 200);
@@ -284,6 +284,47 @@ static void a_node_without_quic_dials_only_given_addresses(void **state)
     assert_int_equal(dbr_swarm_dial_addrs(net->a.swarm, &net->b.id, &addr, 1), 1);
 }
 
+static void lose_all(uint32_t ms)
+{
+    struct udp_packet packet;
+    for (dbr_time until = net->now + ms; net->now < until; net->now += 10) {
+        udp_expire(net, &net->a);
+        udp_expire(net, &net->b);
+        while (udp_take(net, &packet)) {
+        }
+    }
+}
+
+/* ngtcp2 0.12 does not repeat a lost keep-alive. But it repeats the ping of the swarm. */
+static void lost_keep_alives_do_not_end_a_connection(void **state)
+{
+    (void)state;
+    connect_to_member();
+    udp_sleep(net, 1000);
+    lose_all(16000);
+    udp_sleep(net, 3000);
+    lose_all(13000);
+    udp_sleep(net, 10000);
+    assert_true(is_connected());
+}
+
+static void a_stall_dials_the_other_transport_until_it_is_over(void **state)
+{
+    (void)state;
+    struct dbr_multiaddr addrs[] = {net->b.addr, addr_of("/ip4/10.0.0.2/tcp/4001")};
+    net->a.swarm->relays = true;
+    connect_to_member();
+    dbr_swarm_give_addrs(net->a.swarm, &net->b.id, addrs, 2, net->now);
+    dbr_swarm_ping(net->a.swarm, &net->b.id, 2, net->now);
+    lose_all(DBR_STALL_SILENT_MS + 100);
+    assert_int_equal(net->a.n_tcp_dials, 1);
+    dbr_swarm_ping(net->b.swarm, &net->a.id, 3, net->now);
+    udp_sleep(net, 5000);
+    assert_true(is_connected());
+    assert_int_equal(net->a.n_quic_dials, 1);
+    assert_int_equal(net->a.swarm->n_outbound, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -304,6 +345,8 @@ int main(void)
         TEST(a_node_that_leaves_tells_its_peers),
         TEST(tcp_comes_first_and_quic_follows),
         TEST(a_node_without_quic_dials_only_given_addresses),
+        TEST(lost_keep_alives_do_not_end_a_connection),
+        TEST(a_stall_dials_the_other_transport_until_it_is_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

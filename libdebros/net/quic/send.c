@@ -3,7 +3,10 @@
  * ngtcp2 would pace each packet to the nanosecond, but our timers have milliseconds. So
  * its pacing is not used. Each millisecond allows some bytes instead, at twice the rate
  * of the congestion window; with a round trip below that, the window is the only
- * limit. */
+ * limit.
+ *
+ * ngtcp2.h asks for calls of ngtcp2_conn_update_pkt_tx_time(). In 0.12 and 1.x, they only
+ * start its pacing. test/quic/network_test.c checks the installed version. */
 #include "quic/internal.h"
 
 #define PARTS_MAX     8

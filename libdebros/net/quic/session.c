@@ -34,7 +34,9 @@ static int on_new_id(ngtcp2_conn *conn, ngtcp2_cid *id, uint8_t *token, size_t l
     return 0;
 }
 
-/* Routers forget a silent mapping, and the peer may have a shorter idle timeout. */
+/* Routers forget a silent mapping, and the peer may have a shorter idle timeout.
+ * ngtcp2 0.12 does not repeat a lost keep-alive. The ping of the swarm follows it before
+ * the timeout, and that is repeated. */
 static void keep_alive(ngtcp2_conn *conn)
 {
     uint64_t idle_ms = ngtcp2_conn_get_remote_transport_params(conn)->max_idle_timeout /
@@ -278,7 +280,9 @@ int dbr_quic_session_recv(struct dbr_quic_session *q, debros_bytes datagram,
         q->remote.port = from->port;
     }
     /* RETRY: the second part of a large ClientHello came first. ngtcp2 has kept it, and
-     * the gate of the swarm limits how many senders can do that. */
+     * the gate of the swarm limits how many senders can do that. ngtcp2.h asks for a
+     * Retry, but 0.12 and 1.x return this code in the very state in which a connection
+     * with a token goes on. test/quic/screen_test.c checks the installed version. */
     dbr_quic_check(q, result == NGTCP2_ERR_RETRY ? 0 : result);
     check_heap(q);
     return q->err;

@@ -25,6 +25,7 @@ struct dbr_addr {
     dbr_time until;
     uint8_t source;
     bool worked;    /* the peer was reached there, and no dial has failed since */
+    bool is_last_good; /* of its transport, whatever has failed since */
     bool is_quic;
     uint16_t fails; /* failed dials in a row */
     uint16_t len;

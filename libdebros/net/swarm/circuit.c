@@ -210,13 +210,13 @@ dbr_time dbr_circuit_deadline(const struct dbr_conn *conn)
  * helps. */
 static void look_for_other_ways(struct dbr_swarm *swarm, struct dbr_conn *carrier)
 {
-    carrier->is_mute = carrier->is_silent = true;
+    carrier->is_mute = true;
+    dbr_stall_probe(swarm, carrier);
     for (struct dbr_stream *s = carrier->streams; s != NULL; s = s->in_conn.next) {
         if (s->relay.circuit != NULL && s->relay.circuit->peer != NULL) {
             dbr_relay_search_start(swarm, s->relay.circuit->peer, 0);
         }
     }
-    dbr_dialer_probe(swarm, carrier->peer);
 }
 
 void dbr_circuit_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)

@@ -68,6 +68,8 @@ struct dbr_conn *dbr_conn_create(struct dbr_swarm *swarm, uint64_t id, bool inbo
     dbr_multiaddr_cut_peer(&conn->remote);
     conn->dial_at = DBR_TIME_NEVER;
     conn->unread_at = DBR_TIME_NEVER;
+    conn->asked_at = DBR_TIME_NEVER;
+    conn->beside_at = DBR_TIME_NEVER;
     conn->answer_by = DBR_TIME_NEVER;
     conn->setup_at = dbr_time_add(swarm->now, swarm->limits.setup_ms);
     dbr_list_init(&conn->in_stale);
@@ -285,6 +287,7 @@ void dbr_conn_end(struct dbr_swarm *swarm, struct dbr_conn *conn,
     vsnprintf(why, sizeof(why), format, args);
     va_end(args);
     log_end(swarm, conn, status, why);
+    dbr_stall_conn_ends(swarm, conn);
     dbr_pending_event_cancel(&conn->dial);
     end_streams(swarm, conn);
     dbr_ping_abort(swarm, conn, status == DEBROS_ETIMEDOUT ? status : DEBROS_EUNREACHABLE,
@@ -386,11 +389,11 @@ static void secured(struct dbr_swarm *swarm, struct dbr_conn *conn,
     dbr_relay_search_connected(swarm, conn);
     dbr_circuit_check_older(swarm, conn);
     dbr_peer_store_write_connected(swarm, conn);
+    dbr_dialer_succeeded(swarm, conn, peer);
     dbr_conn_retire_oldest(swarm, conn);
     if (conn->state != DBR_CONN_SECURED) {
         return;
     }
-    dbr_dialer_succeeded(swarm, conn, peer);
     if (!conn->inbound) {
         end_silent(swarm, peer);
     }
@@ -420,14 +423,23 @@ void dbr_conn_broken(struct dbr_swarm *swarm, struct dbr_conn *conn, int err)
     dbr_conn_end(swarm, conn, DBR_CONN_BROKEN, err, "%s", reason);
 }
 
+void dbr_conn_heard(struct dbr_swarm *swarm, struct dbr_conn *conn, size_t len)
+{
+    conn->received_at = swarm->now;
+    conn->bulk_at = len >= DBR_CONN_BULK_SIZE ? swarm->now : conn->bulk_at;
+    conn->is_silent = conn->is_mute = false;
+    conn->answer_by = conn->asked_at = DBR_TIME_NEVER;
+    if (conn->is_stalled) {
+        dbr_stall_is_over(swarm, conn);
+    }
+}
+
 void dbr_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn, debros_bytes bytes)
 {
     if (conn->state != DBR_CONN_HANDSHAKE && conn->state != DBR_CONN_SECURED) {
         return; /* it is already being closed */
     }
-    conn->received_at = swarm->now;
-    conn->is_silent = conn->is_mute = false;
-    conn->answer_by = DBR_TIME_NEVER;
+    dbr_conn_heard(swarm, conn, bytes.len);
     dbr_conn_touch(swarm, conn);
     int err = dbr_session_recv(conn->session, bytes, swarm->now);
     if (err != 0) {

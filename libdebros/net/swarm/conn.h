@@ -31,6 +31,7 @@
  * the last connections, a few such peers stay for a moment above the limit. */
 #define DBR_CONN_GUESTS_MAX 8u
 #define DBR_CONN_GUEST_MS   10000u
+#define DBR_CONN_BULK_SIZE  1000u /* a full packet has more bytes, on any path */
 
 enum dbr_conn_state {
     DBR_CONN_DIALING,
@@ -59,6 +60,7 @@ struct dbr_conn {
     bool is_guest;  /* it does not count for limits.connections yet */
     bool is_ending; /* its streams end because it ends */
     bool is_mute;   /* it carries circuits, and has not answered a ping in time */
+    bool is_stalled; /* see stall.h */
     bool dial_told;
     enum dbr_dial_source source;
     enum dbr_punch_role punch_role;
@@ -84,6 +86,7 @@ struct dbr_conn {
     size_t queued;                   /* bytes in the streams' own queues */
     size_t partial; /* incomplete messages of the peer: see limits.peer_memory */
     struct dbr_list requests; /* connects that wait for this connection */
+    struct dbr_conn *next_attempt; /* a later one with the same peer */
     int reason;               /* of a failed attempt: DEBROS_REASON_*, or 0 */
     struct dbr_pinger pinger;
     struct dbr_identify_exchange asked;
@@ -94,12 +97,15 @@ struct dbr_conn {
     uint64_t told_version; /* version of our identify information that the peer has; 0:
                               none */
     dbr_time dial_at;
+    dbr_time beside_at; /* the oldest attempt of a peer: when the next one begins */
     dbr_time setup_at;
     dbr_time progress_at; /* the driver has received or written output */
     dbr_time unread_at;   /* when to check for streams that the peer does not read */
     dbr_time secured_at;
     dbr_time stranger_at;
     dbr_time received_at;
+    dbr_time bulk_at;   /* see dbr_swarm_bulk_at() */
+    dbr_time asked_at;  /* the first message sent since `received_at`, or NEVER */
     dbr_time answer_by; /* it ends if it receives nothing until then */
     dbr_time retire_at;
     dbr_time drain_at;
@@ -147,6 +153,8 @@ void dbr_conn_broken(struct dbr_swarm *swarm, struct dbr_conn *conn, int err);
 void dbr_conn_close(struct dbr_swarm *swarm, struct dbr_conn *conn);
 void dbr_conn_set_state(struct dbr_swarm *swarm, struct dbr_conn *conn,
                         enum dbr_conn_state state);
+/* The peer has sent `len` bytes. */
+void dbr_conn_heard(struct dbr_swarm *swarm, struct dbr_conn *conn, size_t len);
 void dbr_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn, debros_bytes bytes);
 /* Processes one event of the session. False: there is none. */
 bool dbr_conn_step(struct dbr_swarm *swarm, struct dbr_conn *conn);

@@ -54,6 +54,7 @@ static dbr_time secured_deadline(const struct dbr_swarm *swarm, struct dbr_conn 
     deadline = dbr_time_min(deadline, guest_deadline(conn));
     deadline = dbr_time_min(deadline, dbr_circuit_deadline(conn));
     deadline = dbr_time_min(deadline, dbr_punch_deadline(conn));
+    deadline = dbr_time_min(deadline, dbr_stall_deadline(swarm, conn));
     if (has_unread(swarm, conn)) {
         deadline = dbr_time_min(deadline, conn->unread_at);
     }
@@ -90,6 +91,7 @@ dbr_time dbr_conn_deadline(const struct dbr_swarm *swarm, struct dbr_conn *conn)
             dbr_pending_event_is_queued(&conn->close) ? DBR_TIME_NEVER : conn->drain_at;
         break;
     }
+    conn->deadline = dbr_time_min(conn->deadline, conn->beside_at);
     if (conn->quic != NULL) {
         conn->deadline = dbr_time_min(conn->deadline, dbr_quic_conn_deadline(conn));
     }
@@ -130,6 +132,7 @@ static void expire_secured(struct dbr_swarm *swarm, struct dbr_conn *conn)
     dbr_identify_client_expire(swarm, conn);
     if (conn->state == DBR_CONN_SECURED) {
         dbr_punch_expire(swarm, conn);
+        dbr_stall_expire(swarm, conn);
         dbr_circuit_expire(swarm, conn);
     }
     if (conn->state == DBR_CONN_SECURED && swarm->now >= guest_deadline(conn)) {
@@ -179,6 +182,9 @@ static void expire_open(struct dbr_swarm *swarm, struct dbr_conn *conn)
 void dbr_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
     dbr_conn_touch(swarm, conn);
+    if (swarm->now >= conn->beside_at) {
+        dbr_dialer_dial_beside(swarm, conn);
+    }
     if (conn->quic != NULL && !dbr_quic_conn_expire(swarm, conn)) {
         return;
     }

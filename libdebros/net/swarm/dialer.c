@@ -32,39 +32,16 @@ static void back_off(struct dbr_swarm *swarm, struct dbr_peer *peer)
 
 /* ---- Rounds ---------------------------------------------------------------- */
 
-static void end_round(struct dbr_peer *peer)
-{
-    dbr_free(peer->redial.round);
-    peer->redial.round = NULL;
-    peer->redial.n = peer->redial.next = 0;
-}
-
-static void begin_round(struct dbr_swarm *swarm, struct dbr_peer *peer)
-{
-    struct dbr_redial *redial = &peer->redial;
-    redial->next = redial->n = 0;
-    redial->round = dbr_calloc(DBR_ADDRS_MAX, sizeof(redial->round[0]));
-    if (redial->round != NULL) {
-        redial->n = dbr_peer_store_dial_addrs(&swarm->peer_store, &peer->id,
-                                              redial->round, DBR_ADDRS_MAX, swarm->now);
-    }
-}
-
-static bool round_has_more(const struct dbr_peer *peer)
-{
-    return peer->redial.next < peer->redial.n;
-}
-
 /* Returns the next address of this round, or of a new round. False: the round has ended,
  * or the peer store has no address. */
 static bool next_addr(struct dbr_swarm *swarm, struct dbr_peer *peer,
                       struct dbr_multiaddr *addr)
 {
     if (peer->redial.round == NULL) {
-        begin_round(swarm, peer);
+        dbr_round_begin(swarm, peer, NULL, 0);
     }
-    if (!round_has_more(peer)) {
-        end_round(peer);
+    if (!dbr_round_has_more(peer)) {
+        dbr_round_end(peer);
         return false;
     }
     *addr = peer->redial.round[peer->redial.next++];
@@ -124,18 +101,6 @@ static enum dbr_dial_source source_for(const struct dbr_swarm *swarm,
                : DBR_DIAL_LISTEN_PORT;
 }
 
-/* A firewall that drops TCP does not delay QUIC for long. QUIC is last in a round. */
-static uint32_t dial_ms(const struct dbr_swarm *swarm, const struct dbr_peer *peer,
-                        const struct dbr_multiaddr *addr)
-{
-    bool has_fallback = peer != NULL && round_has_more(peer) &&
-                        dbr_multiaddr_is_quic(&peer->redial.round[peer->redial.n - 1]) &&
-                        !dbr_multiaddr_is_quic(addr);
-    return has_fallback && DBR_QUIC_TRY_MS < swarm->limits.dial_ms
-               ? DBR_QUIC_TRY_MS
-               : swarm->limits.dial_ms;
-}
-
 /* Starts a connection attempt; DIAL follows. On failure it returns NULL and a reason. */
 static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *peer,
                                       const struct dbr_multiaddr *addr, int *status)
@@ -153,11 +118,10 @@ static struct dbr_conn *start_attempt(struct dbr_swarm *swarm, struct dbr_peer *
     }
     swarm->next_conn += 2;
     conn->source = source_for(swarm, peer, addr);
-    conn->dial_at = dbr_time_add(swarm->now, dial_ms(swarm, peer, addr));
+    conn->dial_at = dbr_time_add(swarm->now, swarm->limits.dial_ms);
     if (peer != NULL) {
         conn->expected = peer->id;
-        peer->attempt = conn;
-        dbr_timers_peer_changed(&swarm->timers);
+        dbr_attempts_add(swarm, peer, conn);
     }
     swarm->stats.dialed++;
     dbr_pending_event_push(&swarm->pending_events, &conn->dial);
@@ -292,21 +256,41 @@ void dbr_dialer_probe(struct dbr_swarm *swarm, struct dbr_peer *peer)
     }
 }
 
+void dbr_dialer_dial_beside(struct dbr_swarm *swarm, const struct dbr_conn *attempt)
+{
+    struct dbr_peer *peer = dbr_peers_find(&swarm->peers, &attempt->expected);
+    const struct dbr_multiaddr *addr = dbr_attempts_take_due(swarm, peer);
+    int status;
+    if (addr != NULL) {
+        (void)start_attempt(swarm, peer, addr, &status);
+    }
+}
+
+void dbr_dialer_cancel_unanswered(struct dbr_swarm *swarm, struct dbr_peer *peer)
+{
+    struct dbr_conn *next;
+    dbr_round_end(peer);
+    for (struct dbr_conn *conn = peer->attempt; conn != NULL; conn = next) {
+        next = conn->next_attempt;
+        if (!dbr_attempt_is_answered(conn)) {
+            dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ECANCELED,
+                         "the peer answers on another connection");
+        }
+    }
+}
+
 void dbr_dialer_succeeded(struct dbr_swarm *swarm, struct dbr_conn *conn,
                           struct dbr_peer *peer)
 {
     dbr_swarm_requests_done(swarm, &conn->requests, 0, &peer->id, "");
     if (peer->attempt != NULL) {
-        /* The peer has connected to us before our own attempt was finished; the attempt
-         * continues. */
+        /* If the peer has connected to us, our own attempts continue. */
         dbr_swarm_requests_done(swarm, &peer->attempt->requests, 0, &peer->id, "");
     }
-    if (peer->attempt == conn) {
-        peer->attempt = NULL;
-        dbr_timers_peer_changed(&swarm->timers);
-    }
-    if (!dbr_conn_is_circuit(conn)) {
-        end_round(peer);
+    if (dbr_attempts_remove(swarm, peer, conn)) {
+        dbr_dialer_cancel_unanswered(swarm, peer);
+    } else if (!dbr_conn_is_circuit(conn)) {
+        dbr_round_end(peer);
     }
 }
 
@@ -360,6 +344,13 @@ static void try_again(struct dbr_swarm *swarm, struct dbr_peer *peer,
     }
 }
 
+static void move_requests(struct dbr_conn *to, struct dbr_conn *from)
+{
+    while (to != from && !dbr_list_is_empty(&from->requests)) {
+        dbr_list_push_back(&to->requests, dbr_list_pop_front(&from->requests));
+    }
+}
+
 /* An error on this side says nothing about the address. */
 static bool is_its_fault(int status)
 {
@@ -377,23 +368,24 @@ void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int statu
     dbr_list_init(&others);
     dbr_detail_set(&words, status, "%s: %s", dbr_multiaddr_text(&conn->remote, text),
                    why);
-    settle_waiters(swarm, conn, status, words.text, &others);
     if (dbr_peer_id_is_none(&conn->expected)) {
+        settle_waiters(swarm, conn, status, words.text, &others);
         return;
     }
     struct dbr_peer *peer = dbr_peers_find(&swarm->peers, &conn->expected);
-    dbr_assert(peer != NULL && peer->attempt == conn);
-    peer->attempt = NULL;
-    dbr_timers_peer_changed(&swarm->timers);
+    dbr_assert(peer != NULL && peer->attempt != NULL);
+    move_requests(conn, peer->attempt);
+    settle_waiters(swarm, conn, status, words.text, &others);
+    (void)dbr_attempts_remove(swarm, peer, conn);
     if (is_its_fault(status)) {
         dbr_peer_store_failed(&swarm->peer_store, &peer->id, &conn->remote);
     }
     try_again(swarm, peer, &others, status, words.text);
     if (peer->keep && peer->attempt == NULL && !dbr_conn_is_direct_with(peer)) {
-        if (round_has_more(peer)) {
+        if (dbr_round_has_more(peer)) {
             peer->redial.at = swarm->now;
         } else {
-            end_round(peer);
+            dbr_round_end(peer);
             back_off(swarm, peer);
             dbr_relay_search_start(swarm, peer, 0);
         }
@@ -403,7 +395,6 @@ void dbr_dialer_failed(struct dbr_swarm *swarm, struct dbr_conn *conn, int statu
 
 bool dbr_dialer_crossed(struct dbr_swarm *swarm, struct dbr_conn *conn)
 {
-    struct dbr_list *item;
     int status;
     if (conn->state != DBR_CONN_HANDSHAKE || conn->source != DBR_DIAL_LISTEN_PORT) {
         return false;
@@ -414,9 +405,10 @@ bool dbr_dialer_crossed(struct dbr_swarm *swarm, struct dbr_conn *conn)
         return false;
     }
     next->source = DBR_DIAL_ANY_PORT;
-    while ((item = dbr_list_pop_front(&conn->requests)) != NULL) {
-        dbr_list_push_back(&next->requests, item);
+    if (peer != NULL) {
+        (void)dbr_attempts_remove(swarm, peer, conn);
     }
+    move_requests(peer != NULL ? peer->attempt : next, conn);
     conn->expected = (struct dbr_peer_id){0}; /* it is not the peer's attempt now */
     dbr_conn_end(swarm, conn, DBR_CONN_BROKEN, DEBROS_ECANCELED,
                  "both ends may have dialed at the same moment; dialing again");
@@ -506,7 +498,7 @@ static void dial_next(struct dbr_swarm *swarm, struct dbr_peer *peer)
         dbr_peer_id_text(&peer->id, id_text);
         dbr_log_peer(swarm->logger, DEBROS_LOG_WARN, DBR_SWARM_MODULE, id_text,
                      "cannot dial %s: %s", id_text, start_words(status));
-        end_round(peer);
+        dbr_round_end(peer);
         back_off(swarm, peer);
     }
 }

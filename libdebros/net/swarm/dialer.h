@@ -16,8 +16,8 @@ struct dbr_conn;
 struct dbr_peer;
 struct dbr_swarm;
 
-/* One round of dials: the addresses of a peer, one after the other. For kept peers, with
- * back-off between the rounds. */
+/* One round of dials: all addresses of a peer (attempts.h). For kept peers, with back-off
+ * between the rounds. */
 struct dbr_redial {
     dbr_time at;       /* kept peers: the next round or address; NEVER: no known
                           address */
@@ -28,6 +28,10 @@ struct dbr_redial {
     struct dbr_multiaddr *round;
     size_t n;
     size_t next; /* index of the next address in this round */
+    bool first_has_refused;
+    dbr_time dialed_at;    /* the newest attempt */
+    dbr_time avoids_until; /* a transport that has stalled (stall.h): */
+    bool avoids_quic;      /* else TCP */
 };
 
 /* After a failed round: waits twice as long as the last time, from `min_ms` to `max_ms`,
@@ -79,8 +83,12 @@ void dbr_dialer_found(struct dbr_swarm *swarm, const struct dbr_peer_id *peer);
  * `lived_ms`. */
 void dbr_dialer_disconnected(struct dbr_swarm *swarm, struct dbr_peer *peer,
                              uint64_t lived_ms);
-/* Dials the next address of a peer that is connected, unless an attempt runs. */
+/* Dials the next address of a peer, also of a connected one, unless an attempt runs. */
 void dbr_dialer_probe(struct dbr_swarm *swarm, struct dbr_peer *peer);
+/* The time `beside_at` of this attempt has come. */
+void dbr_dialer_dial_beside(struct dbr_swarm *swarm, const struct dbr_conn *attempt);
+/* `peer` is connected. A handshake goes on, because the peer may use it already. */
+void dbr_dialer_cancel_unanswered(struct dbr_swarm *swarm, struct dbr_peer *peer);
 dbr_time dbr_dialer_deadline(const struct dbr_swarm *swarm);
 void dbr_dialer_expire(struct dbr_swarm *swarm);
 

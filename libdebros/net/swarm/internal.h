@@ -2,6 +2,7 @@
 #ifndef DBR_SWARM_INTERNAL_H
 #define DBR_SWARM_INTERNAL_H
 
+#include "attempts.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "circuit.h"
@@ -18,6 +19,7 @@
 #include "ping.h"
 #include "quic_conn.h"
 #include "relay.h"
+#include "stall.h"
 #include "stream.h"
 #include "swarm.h"
 #include "timers.h"

@@ -1,6 +1,7 @@
 swarm_sources = files(
   'addr_filter.c',
   'addrs.c',
+  'attempts.c',
   'circuit.c',
   'conn.c',
   'conn_choice.c',
@@ -31,6 +32,7 @@ swarm_sources = files(
   'relay_stream.c',
   'requests.c',
   'splitter.c',
+  'stall.c',
   'stream.c',
   'stream_memory.c',
   'stream_messages.c',

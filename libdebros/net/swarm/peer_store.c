@@ -397,6 +397,11 @@ static int note_found(struct dbr_peer_store *store, struct dbr_stored_peer *peer
     if (addr != NULL) {
         addr->fails = 0;
         addr->worked = true;
+        for (size_t i = 0; i < peer->addrs.n; i++) {
+            struct dbr_addr *other = peer->addrs.items[i];
+            other->is_last_good = other->is_last_good && other->is_quic != addr->is_quic;
+        }
+        addr->is_last_good = true;
     }
     return 0;
 }

@@ -27,7 +27,7 @@ struct dbr_peer {
     dbr_time since;           /* since when it is connected */
     bool inbound;             /* of the connection that was reported by CONNECTED */
     struct dbr_list conns;    /* secured connections, the one for new streams first */
-    struct dbr_conn *attempt; /* the outbound attempt, or NULL */
+    struct dbr_conn *attempt; /* the oldest outbound attempt, or NULL */
     struct dbr_redial redial;
     struct dbr_relay_search search;
     struct dbr_identify_info info;

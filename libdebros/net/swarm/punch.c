@@ -9,10 +9,11 @@
 
 struct dbr_punch {
     struct dbr_dcutr dcutr;
-    struct dbr_stream *stream;                       /* of this try, or NULL */
-    struct dbr_endpoint seen_at;                     /* the peer, as the relay sees it */
-    struct dbr_multiaddr addrs[DBR_PUNCH_ADDRS_MAX]; /* the dials of this try */
+    struct dbr_stream *stream;   /* of this try, or NULL */
+    struct dbr_endpoint seen_at; /* the peer, as the relay sees it */
+    struct dbr_multiaddr addrs[2 * DBR_PUNCH_ADDRS_MAX]; /* the dials of this try */
     size_t n_addrs;
+    bool has_tried;
 };
 
 void dbr_punch_prepare(struct dbr_swarm *swarm, struct dbr_conn *circuit,
@@ -82,8 +83,8 @@ static void keep_transport(const struct dbr_swarm *swarm, const struct dbr_conn 
 {
     const struct dbr_addr_filter_rules rules = {.is_private = true};
     struct dbr_punch *punch = circuit->punch;
-    for (size_t i = 0; i < message->n_addrs && punch->n_addrs < DBR_PUNCH_ADDRS_MAX;
-         i++) {
+    size_t end = punch->n_addrs + DBR_PUNCH_ADDRS_MAX;
+    for (size_t i = 0; i < message->n_addrs && punch->n_addrs < end; i++) {
         struct dbr_multiaddr addr = message->addrs[i];
         struct dbr_endpoint to;
         if (dbr_addr_filter_check(&addr, &circuit->peer->id, rules) ==
@@ -95,15 +96,16 @@ static void keep_transport(const struct dbr_swarm *swarm, const struct dbr_conn 
     }
 }
 
-/* Both ends choose the same transport: TCP if both have it. */
+/* TCP costs less, so it has the first try for itself. Some routers open only for UDP. */
 static void keep_addrs(const struct dbr_swarm *swarm, const struct dbr_conn *circuit,
                        const struct dbr_dcutr_message *message)
 {
     circuit->punch->n_addrs = 0;
     keep_transport(swarm, circuit, message, false);
-    if (circuit->punch->n_addrs == 0) {
+    if (circuit->punch->n_addrs == 0 || circuit->punch->has_tried) {
         keep_transport(swarm, circuit, message, true);
     }
+    circuit->punch->has_tried = true;
 }
 
 /* ---- Dials ----------------------------------------------------------------- */

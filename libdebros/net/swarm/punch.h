@@ -12,7 +12,7 @@
 #include "conn/session.h"
 #include "multi/multiaddr.h"
 
-#define DBR_PUNCH_ADDRS_MAX 2 /* dials of one try */
+#define DBR_PUNCH_ADDRS_MAX 2 /* dials of one try, for each transport */
 /* Tries with one peer, whatever its circuits and its messages. */
 #define DBR_PUNCH_BURST    6
 #define DBR_PUNCH_EVERY_MS 30000

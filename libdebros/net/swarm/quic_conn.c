@@ -129,8 +129,7 @@ void dbr_swarm_routed(struct dbr_swarm *swarm, uint64_t conn, const struct dbr_p
     }
 }
 
-/* Whether this is a dial that has got no answer yet. */
-static bool is_unanswered(const struct dbr_conn *conn)
+bool dbr_quic_conn_is_unanswered(const struct dbr_conn *conn)
 {
     return conn->state == DBR_CONN_HANDSHAKE && conn->quic->knock_at == DBR_TIME_NEVER;
 }
@@ -159,16 +158,14 @@ static uint32_t at_most(uint64_t ms, uint32_t max)
     return ms < max ? (uint32_t)ms : max;
 }
 
-static void heard(struct dbr_swarm *swarm, struct dbr_conn *conn)
+static void heard(struct dbr_swarm *swarm, struct dbr_conn *conn, size_t len)
 {
     struct dbr_quic_conn *quic = conn->quic;
     uint32_t gap_ms = at_most(swarm->now - conn->received_at, DBR_QUIC_KNOCK_MAX_MS);
     if (gap_ms > 0) {
         quic->gap_ms = ((3 * quic->gap_ms) + gap_ms) / 4;
     }
-    conn->received_at = swarm->now;
-    conn->is_silent = conn->is_mute = false;
-    conn->answer_by = DBR_TIME_NEVER;
+    dbr_conn_heard(swarm, conn, len);
     quic->knock_ms = at_most(3 * (uint64_t)quic->gap_ms, DBR_QUIC_KNOCK_MS);
     if (quic->knock_ms < DBR_QUIC_KNOCK_MIN_MS) {
         quic->knock_ms = DBR_QUIC_KNOCK_MIN_MS;
@@ -191,7 +188,7 @@ void dbr_quic_conn_recv(struct dbr_swarm *swarm, struct dbr_conn *conn,
         quic->has_failed = true; /* also if it is closing already */
         dbr_conn_broken(swarm, conn, err);
     } else if (swarm->quic->received_at(conn->session) == swarm->now) {
-        heard(swarm, conn);
+        heard(swarm, conn, datagram.len);
         if (!dbr_endpoint_same_place(from, &quic->path.remote)) {
             set_remote(swarm, quic, swarm->quic->remote(conn->session));
         }
@@ -226,9 +223,9 @@ void dbr_quic_conn_unreachable(struct dbr_swarm *swarm, struct dbr_conn *conn,
     if (!is_running(conn) || !has_sent(conn->quic, quote)) {
         return;
     }
-    if (is_unanswered(conn) && conn->quic->try_by != DBR_TIME_NEVER) {
+    if (dbr_quic_conn_is_unanswered(conn) && conn->quic->try_by != DBR_TIME_NEVER) {
         dial_next_address(swarm, conn);
-    } else if (is_unanswered(conn)) {
+    } else if (dbr_quic_conn_is_unanswered(conn)) {
         conn->reason = reason;
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_EUNREACHABLE, "%s", detail);
     } else if (reason == DEBROS_REASON_CONNECTION_REFUSED) {
@@ -391,7 +388,7 @@ dbr_time dbr_quic_conn_deadline(const struct dbr_conn *conn)
     if (conn->state == DBR_CONN_CLOSING) {
         return dbr_session_deadline(conn->session);
     }
-    if (is_unanswered(conn)) {
+    if (dbr_quic_conn_is_unanswered(conn)) {
         return dbr_time_min(quic->try_by, conn->dial_at);
     }
     return quic->has_head && dbr_peer_is_known(conn->peer) ? quic->knock_at
@@ -406,10 +403,10 @@ bool dbr_quic_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn)
     }
     if (conn->state == DBR_CONN_CLOSING) {
         quic->has_failed = dbr_session_expire(conn->session, swarm->now) != 0;
-    } else if (is_unanswered(conn) && swarm->now >= conn->dial_at) {
+    } else if (dbr_quic_conn_is_unanswered(conn) && swarm->now >= conn->dial_at) {
         dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ETIMEDOUT,
                      "no answer by QUIC: a firewall may block this UDP port");
-    } else if (is_unanswered(conn)) {
+    } else if (dbr_quic_conn_is_unanswered(conn)) {
         dial_next_address(swarm, conn);
     } else {
         quic->must_knock = true;

@@ -20,8 +20,7 @@
 #define DBR_QUIC_KNOCK_MIN_MS 20u
 #define DBR_QUIC_KNOCK_MS     125u
 #define DBR_QUIC_KNOCK_MAX_MS 1000u
-/* After so long without an answer, a dial tries the next address of its name, and a dial
- * by TCP gives way to QUIC. */
+/* After so long without an answer, a dial tries the next address of its name. */
 #define DBR_QUIC_TRY_MS 3000u
 /* While so many inbound handshakes run, each new peer must prove its address first. It is
  * below limits.conns_per_ip, so false senders cannot lock an address out. */
@@ -98,6 +97,8 @@ void dbr_quic_conn_unreachable(struct dbr_swarm *swarm, struct dbr_conn *conn,
 /* The session has no more events: it gets its turn to send, or the connection ends. */
 void dbr_quic_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn);
 /* What conn_timeouts.c does not do for all connections. */
+/* Whether this is a dial that has got no answer yet. */
+bool dbr_quic_conn_is_unanswered(const struct dbr_conn *conn);
 dbr_time dbr_quic_conn_deadline(const struct dbr_conn *conn);
 /* False: the peer is gone, and the session must not run any more. */
 bool dbr_quic_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn);

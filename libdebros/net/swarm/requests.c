@@ -119,6 +119,21 @@ void dbr_swarm_connect(struct dbr_swarm *swarm, const struct dbr_multiaddr *addr
     }
 }
 
+void dbr_swarm_connect_any(struct dbr_swarm *swarm, const struct dbr_multiaddr *addrs,
+                           size_t n, uint64_t token, dbr_time now)
+{
+    struct dbr_peer_id id;
+    struct dbr_peer *peer =
+        dbr_multiaddr_peer(addrs, &id) ? dbr_peers_find(&swarm->peers, &id) : NULL;
+    dbr_swarm_set_now(swarm, now);
+    if (n > 1 && peer != NULL && peer->attempt == NULL && !dbr_peer_is_connected(peer) &&
+        !dbr_peer_id_equal(&id, &swarm->self)) {
+        dbr_round_begin(swarm, peer, addrs, n);
+        dbr_dialer_probe(swarm, peer);
+    }
+    dbr_swarm_connect(swarm, addrs, token, now);
+}
+
 void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
                           dbr_time now)
 {
@@ -129,8 +144,10 @@ void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *id,
     }
     end_conns(swarm, peer, 0, "closed by this node");
     dbr_relay_search_cancel(swarm, peer);
-    if (peer->attempt != NULL) {
-        dbr_conn_end(swarm, peer->attempt, DBR_CONN_DEAD, DEBROS_ECANCELED,
+    struct dbr_conn *next; /* the peer may be freed with its last attempt */
+    for (struct dbr_conn *conn = peer->attempt; conn != NULL; conn = next) {
+        next = conn->next_attempt;
+        dbr_conn_end(swarm, conn, DBR_CONN_DEAD, DEBROS_ECANCELED,
                      "canceled by this node");
     }
 }
@@ -195,6 +212,20 @@ bool dbr_swarm_flush(struct dbr_swarm *swarm, uint64_t id, dbr_time now)
     return stream == NULL || stream->conn == NULL || dbr_stream_flush(swarm, stream);
 }
 
+dbr_time dbr_swarm_progress_at(struct dbr_swarm *swarm, uint64_t id, dbr_time now)
+{
+    struct dbr_stream *stream = find_stream(swarm, id);
+    dbr_swarm_set_now(swarm, now);
+    return stream != NULL && stream->conn != NULL ? dbr_stream_progress_at(swarm, stream)
+                                                  : 0;
+}
+
+dbr_time dbr_swarm_bulk_at(struct dbr_swarm *swarm, uint64_t id)
+{
+    const struct dbr_stream *stream = find_stream(swarm, id);
+    return stream != NULL && stream->conn != NULL ? stream->conn->bulk_at : 0;
+}
+
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
                      dbr_time now)
 {
@@ -204,8 +235,7 @@ bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
     if (conn == NULL || conn->peer == NULL || now < conn->received_at + silent_ms) {
         return false;
     }
-    conn->is_silent = true;
-    dbr_dialer_probe(swarm, conn->peer);
+    dbr_stall_probe(swarm, conn);
     dbr_relay_search_start(swarm, conn->peer, 0);
     return true;
 }

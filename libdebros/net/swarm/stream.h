@@ -21,6 +21,7 @@ struct dbr_swarm;
 
 #define DBR_STREAM_CHUNK     65536 /* bytes that the session gets at once */
 #define DBR_STREAM_KEEP_SIZE 8192 /* buffers above it are freed when empty */
+#define DBR_STREAM_BACKLOG_MS 250 /* a shorter backlog does not show a slow line */
 
 /* Kinds of streams that a peer can open: one for each protocol, and the standard ones of
  * libp2p. */
@@ -37,6 +38,12 @@ enum dbr_stream_kind {
     DBR_STREAM_PUNCH,    /* punch.h */
     DBR_STREAM_PING_ASK, /* ours */
     DBR_STREAM_PING_ECHO
+};
+
+/* Bytes that wait to be sent, or the received part of a message. */
+struct dbr_stream_backlog {
+    dbr_time since; /* without a break */
+    dbr_time moved_at;
 };
 
 struct dbr_stream {
@@ -62,6 +69,10 @@ struct dbr_stream {
     size_t queued;     /* its share of conn->queued */
     size_t partial;    /* its share of conn->partial */
     dbr_time moved_at; /* when the session has last accepted bytes of `out` */
+    struct dbr_stream_backlog sending;
+    struct dbr_stream_backlog receiving;
+    dbr_time progress_at;
+    size_t unmoved; /* so many bytes wait if none has left since `sending.moved_at` */
     uint64_t flush_ping; /* the ping that follows its bytes; 0: none was needed */
     struct dbr_stream *other; /* its partner at a relay, or during a move */
     struct dbr_relay_stream relay;
@@ -101,6 +112,7 @@ void dbr_stream_event(struct dbr_swarm *swarm, struct dbr_stream *stream,
 /* `owner`: NULL, or the buffer that is `message`; the stream may take its memory. */
 int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
                     debros_bytes message, struct dbr_buf *owner);
+dbr_time dbr_stream_progress_at(const struct dbr_swarm *swarm, struct dbr_stream *stream);
 bool dbr_stream_flush(struct dbr_swarm *swarm, struct dbr_stream *stream);
 void dbr_stream_finish(struct dbr_swarm *swarm, struct dbr_stream *stream);
 /* Returns the next complete message, and queues the event for the following one. False:

@@ -131,6 +131,8 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
     }
     if (before == 0) {
         stream->moved_at = swarm->now;
+        stream->sending = (struct dbr_stream_backlog){.since = swarm->now};
+        stream->unmoved = 0;
     }
     if (stream->conn->n_relay_streams[0] + stream->conn->n_relay_streams[1] > 0) {
         /* Heartbeats must not wait for a frame of each circuit. */
@@ -148,6 +150,8 @@ int dbr_stream_send(struct dbr_swarm *swarm, struct dbr_stream *stream,
         return DEBROS_ENOMEM;
     }
     stream->owes = false;
+    stream->unmoved += size;
+    stream->conn->asked_at = dbr_time_min(stream->conn->asked_at, swarm->now);
     dbr_conn_touch(swarm, stream->conn);
     if (err != 0 && !dbr_stream_pump(swarm, stream)) {
         dbr_stream_abort(swarm, stream, DEBROS_ECANCELED);
@@ -273,7 +277,9 @@ void dbr_stream_message_data(struct dbr_swarm *swarm, struct dbr_stream *stream,
 {
     debros_bytes body;
     size_t used;
+    stream->receiving.moved_at = swarm->now;
     if (stream->in_pos == stream->in.len) {
+        stream->receiving.since = swarm->now;
         clear_buffer(&stream->in, &stream->in_pos);
     } else if (stream->in_pos > 0) {
         dbr_buf_consume(&stream->in, stream->in_pos);
@@ -306,4 +312,27 @@ void dbr_stream_message_end(struct dbr_swarm *swarm, struct dbr_stream *stream)
         return;
     }
     dbr_pending_event_push(&swarm->pending_events, &stream->finished);
+}
+
+/* ---- Both ------------------------------------------------------------------ */
+
+static dbr_time progress_of(const struct dbr_stream_backlog *backlog, dbr_time now)
+{
+    return now - backlog->since >= DBR_STREAM_BACKLOG_MS ? backlog->moved_at : 0;
+}
+
+dbr_time dbr_stream_progress_at(const struct dbr_swarm *swarm, struct dbr_stream *stream)
+{
+    size_t left = waiting(stream);
+    if (left < stream->unmoved) {
+        stream->unmoved = left;
+        stream->sending.moved_at = swarm->now;
+    }
+    dbr_time out = left > 0 ? progress_of(&stream->sending, swarm->now) : 0;
+    dbr_time in =
+        stream->in_pos < stream->in.len ? progress_of(&stream->receiving, swarm->now) : 0;
+    dbr_time at = out > in ? out : in;
+    /* It outlasts the backlog, whose last window is still on the way. */
+    stream->progress_at = at > stream->progress_at ? at : stream->progress_at;
+    return stream->progress_at;
 }

@@ -253,6 +253,10 @@ void dbr_swarm_keep(struct dbr_swarm *swarm, const struct dbr_peer_id *peer, boo
  * CONNECT_DONE with `token`. */
 void dbr_swarm_connect(struct dbr_swarm *swarm, const struct dbr_multiaddr *addr,
                        uint64_t token, dbr_time now);
+/* The same for the first of `n` addresses of a peer with a class. The others are dialed
+ * beside it. The result is the first success of any, or the failure of the first. */
+void dbr_swarm_connect_any(struct dbr_swarm *swarm, const struct dbr_multiaddr *addrs,
+                           size_t n, uint64_t token, dbr_time now);
 void dbr_swarm_disconnect(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
                           dbr_time now);
 /* Measures the round-trip time to a connected peer; PING_DONE with `token`. */
@@ -264,6 +268,13 @@ void dbr_swarm_ping(struct dbr_swarm *swarm, const struct dbr_peer_id *peer,
  * the first one is still silent, the first one is closed. */
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t stream, uint32_t silent_ms,
                      dbr_time now);
+
+/* When bytes of `stream` have last moved in a lasting backlog, in either direction. 0:
+ * never. Only these calls look at the backlog, so ask regularly. */
+dbr_time dbr_swarm_progress_at(struct dbr_swarm *swarm, uint64_t stream, dbr_time now);
+/* When the connection of `stream` has last received a full packet, for any stream. The
+ * next message of `stream` may be behind such bytes. 0: never. */
+dbr_time dbr_swarm_bulk_at(struct dbr_swarm *swarm, uint64_t stream);
 
 /* For the end of a node. True: the peer has received all that was sent on `stream` before
  * the first call, or the stream has ended. Otherwise ask again after the next events. */

@@ -69,7 +69,9 @@ static void dial(struct dbr_core *core, struct dbr_contact *contact, dbr_time no
     contact->state = DBR_CONTACT_DIALING;
     contact->dialed_at = now;
     dbr_swarm_set_class(core->swarm, &contact->peer, DBR_PEER_MEMBER, now);
-    dbr_swarm_connect(core->swarm, dbr_contact_addr(contact), op->token, now);
+    struct dbr_multiaddr addrs[DBR_MEMBER_ADDRS];
+    size_t n = dbr_contact_addrs(addrs, contact);
+    dbr_swarm_connect_any(core->swarm, addrs, n, op->token, now);
 }
 
 /* A slow dial can succeed after the next one. A pool of one has no place for both. */

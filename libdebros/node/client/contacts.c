@@ -339,6 +339,17 @@ const struct dbr_multiaddr *dbr_contact_addr(const struct dbr_contact *contact)
     return place(contact, contact->next_addr);
 }
 
+size_t dbr_contact_addrs(struct dbr_multiaddr out[DBR_MEMBER_ADDRS],
+                         const struct dbr_contact *contact)
+{
+    size_t n = 1;
+    out[0] = *dbr_contact_addr(contact);
+    for (; n < n_places(contact) && n < DBR_MEMBER_ADDRS; n++) {
+        out[n] = *place(contact, (contact->next_addr + n) % n_places(contact));
+    }
+    return n;
+}
+
 bool dbr_contact_should_leave(const struct dbr_contact *contact, dbr_time now)
 {
     return contact->state == DBR_CONTACT_DIALING && contact->n_hints > 0 &&

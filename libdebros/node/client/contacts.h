@@ -113,6 +113,9 @@ struct dbr_contact *dbr_contacts_lost_near(const struct dbr_contacts *contacts);
 bool dbr_contact_should_leave(const struct dbr_contact *contact, dbr_time now);
 /* The next address to dial. The contact has at least one. */
 const struct dbr_multiaddr *dbr_contact_addr(const struct dbr_contact *contact);
+/* That one, and then the others. Returns their number. */
+size_t dbr_contact_addrs(struct dbr_multiaddr out[DBR_MEMBER_ADDRS],
+                         const struct dbr_contact *contact);
 /* An attempt has failed: stores the error. The next address is tried at once. After the
  * last address there is a pause, twice as long each time, up to `max_ms`, less a random
  * part. */
