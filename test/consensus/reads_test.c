@@ -339,6 +339,77 @@ static void strong_reads_share_barriers_two_at_most(void **state)
     rig_finish(&rig);
 }
 
+/* ---- Pulses ---- */
+
+static void bytes_arrive(struct rig *rig, uint64_t from, uint32_t ms)
+{
+    for (uint32_t i = 0; i < ms; i += 500) {
+        rig_forget(rig);
+        rig_wait(rig, 500);
+        (void)dbr_consensus_arriving(rig->c, from, rig->now);
+        rig_drain(rig);
+        assert_int_equal(rig_count(rig, DBR_CONSENSUS_READ), 0);
+    }
+}
+
+static void bytes_keep_a_follower_only_for_a_while(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_begin(&rig, 3, 0);
+    assert_int_equal(rig_append(&rig, 2, 1, 1, 1, 1, 1, 0), 0);
+    dbr_time fresh_at = rig_status(&rig).fresh_at;
+    assert_false(dbr_consensus_arriving(rig.c, 3, rig.now));
+    bytes_arrive(&rig, 2, 9000);
+    assert_int_equal(rig_status(&rig).leader, 2);
+    assert_int_equal(rig_status(&rig).fresh_at, fresh_at);
+    assert_null(rig_sent(&rig, DBR_MESSAGE_APPEND_RESULT));
+    assert_non_null(rig_sent(&rig, DBR_MESSAGE_READ_ACK));
+    bytes_arrive(&rig, 2, 3000);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_CANDIDATE);
+    send_read(&rig, DBR_MESSAGE_READ_PROBE, 2, 1, 0);
+    assert_int_equal(rig_status(&rig).leader, 2);
+    assert_int_equal(rig_vote(&rig, 2, 2, 1, 1, true), 0); /* it has stepped down */
+    assert_false(dbr_consensus_arriving(rig.c, 2, rig.now));
+    rig_finish(&rig);
+}
+
+static void bytes_and_pulses_confirm_no_read_and_commit_nothing(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 3, 0);
+    uint64_t index = propose(&rig);
+    read_at(&rig, 1);
+    bytes_arrive(&rig, 2, 9000);
+    ack(&rig, 2, 2, 0);
+    assert_int_equal(rig_count(&rig, DBR_CONSENSUS_READ), 0);
+    bytes_arrive(&rig, 2, 10500);
+    assert_int_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
+    assert_true(rig_status(&rig).commit_index < index);
+    assert_false(dbr_consensus_arriving(rig.c, 2, rig.now));
+    rig_wait(&rig, 2000);
+    assert_int_not_equal(rig_status(&rig).role, DBR_CONSENSUS_LEADER);
+    rig_finish(&rig);
+}
+
+/* It would take a second stream for a second process with the same key. */
+static void an_old_follower_gets_nothing_out_of_order(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 2, 0);
+    read_at(&rig, 1);
+    rig_drain(&rig);
+    assert_false(rig_sent(&rig, DBR_MESSAGE_READ_PROBE)->e.may_overtake);
+    const struct dbr_message result = {
+        .type = DBR_MESSAGE_APPEND_RESULT, .term = 2, .append_result.takes_pulses = true};
+    assert_int_equal(rig_recv(&rig, 2, &result), 0);
+    rig_wait(&rig, 200);
+    assert_true(rig_sent(&rig, DBR_MESSAGE_READ_PROBE)->e.may_overtake);
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +426,9 @@ int main(void)
         cmocka_unit_test(a_vote_for_another_silences_the_voter),
         cmocka_unit_test(a_follower_is_fresh_when_it_has_all_that_was_committed),
         cmocka_unit_test(strong_reads_share_barriers_two_at_most),
+        cmocka_unit_test(bytes_keep_a_follower_only_for_a_while),
+        cmocka_unit_test(bytes_and_pulses_confirm_no_read_and_commit_nothing),
+        cmocka_unit_test(an_old_follower_gets_nothing_out_of_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

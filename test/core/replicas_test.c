@@ -132,7 +132,10 @@ static void a_large_change_is_staged_and_a_snapshot_skips_it(void **state)
     (void)state;
     f.world.config.stage_pages = 32;
     groups_up(&f, 1);
+    /* No hiccups, because the leader does not wait for a much slower follower. */
+    f.world.config.is_shipped = true;
     assert_true(groups_write(&f, 1, FILL));
+    f.world.config.is_shipped = false;
     for (int i = 1; i < 3; i++) {
         await_rows(i, 300);
         assert_int_equal(dbr_group_staging_stats(groups_at(&f, i, 1))->received, 1);

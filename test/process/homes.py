@@ -7,6 +7,7 @@ import time
 from typing import Any
 
 from harness import Process, run
+from lines import Lines
 from namespaces import Network, address, ip
 from nodes import Nodes, eventually
 from routers import Home
@@ -22,6 +23,7 @@ class Router:
     name: str
     keeps_ports: bool = True
     resets: bool = False
+    keeps_udp_ports: bool = False
 
 
 PUBLIC = None
@@ -42,7 +44,9 @@ class Machines:
                 ip("route", "add", "default", "via", hub, inside=self.insides[n])
                 continue
             if place.name not in self.homes:
-                self.homes[place.name] = Home(self.network, n, place.keeps_ports, place.resets)
+                self.homes[place.name] = Home(
+                    self.network, n, place.keeps_ports, place.resets, place.keeps_udp_ports
+                )
             self.insides[n] = self.homes[place.name].add_machine()
 
     def inside(self, n: int) -> tuple[str, ...]:
@@ -57,12 +61,18 @@ class Machines:
 class Homes(Nodes):
     """Each command runs on the machine of its member. Member 1 must be public."""
 
-    def __init__(self, folder: str, machines: Machines, listen: str, **env: str) -> None:
+    def __init__(
+        self, folder: str, machines: Machines | Lines, listen: str, **env: str
+    ) -> None:
         super().__init__(folder, 1, machines, lambda _: env)
         self.address = listen
 
     def listen(self, n: int) -> str:
-        return self.address
+        return self.address.split(",")[0]
+
+    def launch(self, n: int, *more: str) -> None:
+        others = [f"--listen={other}" for other in self.address.split(",")[1:]]
+        super().launch(n, *others, *more)
 
     def run(
         self, n: int, command: str, *args: Any, **more: Any

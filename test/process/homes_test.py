@@ -158,6 +158,10 @@ class TwoHomes(HomesCase):
         cluster.kill(1)
         self.works(2, 3)
 
+    def test_routers_that_open_only_for_udp(self) -> None:
+        homes = [Router(name, keeps_ports=False, keeps_udp_ports=True) for name in "ab"]
+        self.build([PUBLIC, *homes], listen=f"{TCP},{QUIC}").wait_route(2, 3, "quic")
+
     def recovers(self, places: list[Router], route: str) -> None:
         cluster = self.build([PUBLIC, *places])
         route = route or cluster.by_relay(1)

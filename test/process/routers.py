@@ -16,6 +16,7 @@ flush ruleset
 table ip router {{
     chain leaving {{
         type nat hook postrouting priority srcnat
+        oifname "eth0" meta l4proto udp masquerade {udp_ports}
         oifname "eth0" masquerade {ports}
     }}
     chain to_router {{
@@ -30,9 +31,10 @@ table ip router {{
 """
 
 
-def rules(keeps_ports: bool, resets: bool) -> str:
+def rules(keeps_ports: bool, resets: bool, keeps_udp_ports: bool = False) -> str:
     return RULES.format(
         ports="" if keeps_ports else "fully-random",
+        udp_ports="" if keeps_ports or keeps_udp_ports else "fully-random",
         unsolicited="meta l4proto tcp reject with tcp reset" if resets else "drop",
     )
 
@@ -62,7 +64,12 @@ class Home:
     """Namespace `n` of the network is its router. The machines have numbers from 0."""
 
     def __init__(
-        self, network: Network, n: int, keeps_ports: bool = True, resets: bool = False
+        self,
+        network: Network,
+        n: int,
+        keeps_ports: bool = True,
+        resets: bool = False,
+        keeps_udp_ports: bool = False,
     ) -> None:
         self.network, self.n = network, n
         self.router = network.inside(n)
@@ -75,7 +82,7 @@ class Home:
             "link set lan up",
         )
         self.run("sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward")
-        self.run(str(NFT), "-f", "-", stdin=rules(keeps_ports, resets))
+        self.run(str(NFT), "-f", "-", stdin=rules(keeps_ports, resets, keeps_udp_ports))
 
     def run(self, *words: str, stdin: str = "") -> None:
         subprocess.run([*self.router, *words], input=stdin, text=True, check=True, timeout=60)

@@ -132,6 +132,14 @@ if with_quic
   test('sim-quic-poor', sim_test, suite: ['sim', 'soak'], timeout: 1800, env: poor_env,
     args: ['--quic', '--nodes', '3', '--count', '50', '--poor'])
 endif
+# Slow lines. `SIM_VERBOSE=1 lines_sim tcp SEED PATTERN` replays one case.
+lines_sim = executable('lines_sim', 'lines_sim.c', dependencies: dep_sim)
+test('sim-lines', lines_sim, suite: ['sim', 'large'], timeout: 600, args: 'tcp')
+if with_quic
+  test('sim-lines-quic', lines_sim, suite: ['sim', 'soak'], timeout: 600, args: 'quic')
+endif
+test('sim-lines-faults', sim_test, suite: ['sim', 'soak'], timeout: 1800,
+  args: ['--nodes', '3', '--slow', '--count', '100'])
 # Members behind routers. `homes_sim SEED` replays one run.
 homes_sim = executable('homes_sim', 'homes_sim.c', 'questions.c', dependencies: dep_sim)
 test('sim-homes', homes_sim, suite: 'sim', timeout: 120)

@@ -3,6 +3,8 @@
 #include "world.h"
 
 #define LINKS_KEPT 64 /* events until dead links are looked for */
+#define TURN_MS    20 /* of an uplink */
+#define SEGMENT    1400
 
 static bool is_of(const struct sim_world *w, const struct sim_link *link, int node,
                   uint64_t conn, int *side)
@@ -83,6 +85,7 @@ static struct dbr_buf queue_pop(struct sim_link *link, int side)
 static void link_free(struct sim_link *link)
 {
     for (int side = 0; side < 2; side++) {
+        dbr_buf_finish(&link->unsent[side]);
         while (link->queue[side] != NULL) {
             struct dbr_buf bytes = queue_pop(link, side);
             dbr_buf_finish(&bytes);
@@ -96,7 +99,7 @@ static dbr_time arrival(struct sim_world *w, struct sim_link *link, int side)
     uint64_t jitter = dbr_rng_below(&w->net_rng, 20) == 0 && !w->config.is_shipped
                           ? dbr_rng_below(&w->net_rng, 200)
                           : dbr_rng_below(&w->net_rng, 5);
-    dbr_time at = w->now + link->delay_ms + jitter;
+    dbr_time at = w->now + link->delay_ms + w->config.line.delay_ms + jitter;
     link->last[side] = at > link->last[side] ? at : link->last[side];
     return link->last[side];
 }
@@ -129,6 +132,52 @@ void sim_dial(struct sim_world *w, int node, const struct dbr_effect *effect)
     push_on(w, link, 1, SIM_ACCEPT, arrival(w, link, 1));
 }
 
+static void plan_turn(struct sim_world *w, int node, dbr_time at)
+{
+    if (!w->nodes[node].has_uplink_turn) {
+        w->nodes[node].has_uplink_turn = true;
+        sim_push(w, (struct sim_event){.at = at, .type = SIM_UPLINK, .node = node});
+    }
+}
+
+/* A lost segment comes a round trip later, and holds up those behind it. */
+static size_t send_segment(struct sim_world *w, struct sim_link *link, int side)
+{
+    const struct sim_line *line = &w->config.line;
+    struct dbr_buf *unsent = &link->unsent[side];
+    struct dbr_buf segment = {0};
+    dbr_buf_add(&segment, unsent->data, unsent->len < SEGMENT ? unsent->len : SEGMENT);
+    dbr_buf_consume(unsent, segment.len);
+    if (line->lost_one_in != 0 && dbr_rng_below(&w->net_rng, line->lost_one_in) == 0) {
+        dbr_time at = w->now + 3 * (dbr_time)line->delay_ms;
+        link->last[side] = at > link->last[side] ? at : link->last[side];
+    }
+    queue_push(link, side, segment);
+    push_on(w, link, side, SIM_BYTES, arrival(w, link, side));
+    return segment.len;
+}
+
+/* The links of a node share its uplink equally. Its kernel takes any number of bytes. */
+void sim_uplink_turn(struct sim_world *w, int node)
+{
+    size_t bytes_per_ms = w->config.line.kbit / 8;
+    size_t sent = 0;
+    size_t before = 1;
+    while (sent != before && sent < bytes_per_ms * TURN_MS) {
+        before = sent;
+        for (struct sim_link *link = w->links; link != NULL; link = link->next) {
+            int side = link->node[0] == node;
+            if (link->node[1 - side] == node && link->unsent[side].len > 0) {
+                sent += send_segment(w, link, side);
+            }
+        }
+    }
+    w->nodes[node].has_uplink_turn = false;
+    if (sent > 0) {
+        plan_turn(w, node, w->now + (sent + bytes_per_ms - 1) / bytes_per_ms);
+    }
+}
+
 void sim_write(struct sim_world *w, int node, uint64_t conn)
 {
     int side;
@@ -147,6 +196,13 @@ void sim_write(struct sim_world *w, int node, uint64_t conn)
                                 .len = bytes.len};
     link->n_events++;
     sim_push(w, written);
+    w->nodes[node].sent_bytes += bytes.len;
+    if (w->config.line.kbit != 0) {
+        dbr_buf_add(&link->unsent[1 - side], bytes.data, bytes.len);
+        dbr_buf_finish(&bytes);
+        plan_turn(w, node, w->now);
+        return;
+    }
     queue_push(link, 1 - side, bytes);
     push_on(w, link, 1 - side, SIM_BYTES, arrival(w, link, 1 - side));
 }
@@ -253,7 +309,7 @@ static void deliver(struct sim_world *w, struct sim_node *node, struct sim_link 
                     int side)
 {
     struct dbr_buf bytes = queue_pop(link, side);
-    uint64_t style = dbr_rng_below(&w->net_rng, 3);
+    uint64_t style = w->config.line.kbit != 0 ? 0 : dbr_rng_below(&w->net_rng, 3);
     while (style == 1 && link->queue[side] != NULL) {
         struct dbr_buf more = queue_pop(link, side);
         dbr_buf_add(&bytes, more.data, more.len);
@@ -327,6 +383,7 @@ void sim_net_event(struct sim_world *w, struct sim_event *event)
     bool waits = event->type == SIM_BYTES
                      ? is_parted(w, link, event->side)
                      : event->type == SIM_HANGUP && (link->queue[event->side] != NULL ||
+                                                     link->unsent[event->side].len > 0 ||
                                                      is_parted(w, link, event->side));
     if (link->is_forgotten && (event->type == SIM_BYTES || event->type == SIM_HANGUP)) {
         link->n_events--;

@@ -6,6 +6,7 @@
  *       --public N                      only the first N members can be dialed
  *       --poor                          and now and then no memory
  *       --quic                          all addresses are those of QUIC
+ *       --slow                          each node sends 1 Mbit/s
  *   sim_test --matrix --first SEED --count COUNT    every kind of faults with every load
  *       --diagonal                      only with one load each, which takes turns
  *   sim_test --points NAME,NAME --count COUNT       nodes die at each of these failpoints
@@ -46,11 +47,12 @@ static void set_replay(const struct sim_config *c)
 {
     snprintf(replay, sizeof(replay),
              "build/test/sim/sim_test --nodes %d --voters %d --fault-ms %u --nemesis %s "
-             "--work %s%s%s%s%s --seed %llu",
+             "--work %s%s%s%s%s%s --seed %llu",
              c->n_nodes, c->voters != 0 ? c->voters : 3, c->fault_ms,
              sim_nemesis_names[c->nemesis],
              c->workload < SIM_WORK_COUNT ? sim_workload_names[c->workload] : "any",
              c->poor ? " --poor" : "", c->quic ? " --quic" : "",
+             c->line.kbit != 0 ? " --slow" : "",
              c->failpoint == NULL                ? ""
              : strchr(c->failpoint, ',') == NULL ? " --points "
                                                  : " --together --points ",
@@ -351,6 +353,10 @@ static void parse_only(struct options *o, const char *value)
 
 static bool parse_flag(struct options *o, const char *flag)
 {
+    if (strcmp(flag, "--slow") == 0) {
+        o->config.line = (struct sim_line){1000, 10, 100};
+        return true;
+    }
     bool *to = strcmp(flag, "--verbose") == 0    ? &o->config.verbose
                : strcmp(flag, "--twice") == 0    ? &o->twice
                : strcmp(flag, "--poor") == 0     ? &o->config.poor

@@ -8,6 +8,7 @@
 #define LATE_ONE_IN     20
 #define LATE_MS         60
 #define MTU             1500
+#define QUEUE_MS        100 /* of an uplink */
 
 struct sim_datagram {
     struct dbr_list link; /* of the world, which frees what is still on its way */
@@ -31,11 +32,39 @@ static bool happens(struct sim_world *w, uint64_t one_in)
     return dbr_rng_below(&w->net_rng, one_in) == 0;
 }
 
+/* When the datagram has passed the line of its sender; NEVER: it is lost. */
+static dbr_time pass_line(struct sim_world *w, struct sim_node *from, size_t len)
+{
+    const struct sim_line *line = &w->config.line;
+    uint64_t now_us = w->now * 1000;
+    uint64_t begin_us = from->uplink_free_us > now_us ? from->uplink_free_us : now_us;
+    if (begin_us - now_us > QUEUE_MS * 1000) {
+        return DBR_TIME_NEVER;
+    }
+    from->uplink_free_us = begin_us + len * 8000 / line->kbit;
+    from->sent_bytes += len;
+    return line->lost_one_in != 0 && happens(w, line->lost_one_in)
+               ? DBR_TIME_NEVER
+               : from->uplink_free_us / 1000 + line->delay_ms;
+}
+
+static dbr_time pass_by_chance(struct sim_world *w)
+{
+    if (happens(w, LOST_ONE_IN)) {
+        return DBR_TIME_NEVER;
+    }
+    return w->now + dbr_rng_below(&w->net_rng, happens(w, LATE_ONE_IN) ? LATE_MS : 3);
+}
+
 static void transmit(struct sim_world *w, int from, int to, debros_bytes bytes,
                      bool is_returned)
 {
-    if (w->blocked[from][to] || w->group[from] != w->group[to] || bytes.len > MTU ||
-        happens(w, LOST_ONE_IN)) {
+    if (w->blocked[from][to] || w->group[from] != w->group[to] || bytes.len > MTU) {
+        return;
+    }
+    dbr_time at = w->config.line.kbit != 0 ? pass_line(w, &w->nodes[from], bytes.len)
+                                           : pass_by_chance(w);
+    if (at == DBR_TIME_NEVER) {
         return;
     }
     struct sim_datagram *datagram = malloc(sizeof(*datagram) + bytes.len);
@@ -44,12 +73,10 @@ static void transmit(struct sim_world *w, int from, int to, debros_bytes bytes,
     memcpy(datagram->bytes, bytes.data, bytes.len);
     dbr_list_init(&datagram->link);
     dbr_list_push_back(&w->datagrams, &datagram->link);
-    uint64_t jitter = dbr_rng_below(&w->net_rng, happens(w, LATE_ONE_IN) ? LATE_MS : 3);
-    sim_push(w,
-             (struct sim_event){.at = w->now + 1 + (dbr_time)((from + to) % 8) + jitter,
-                                .type = SIM_DATAGRAM,
-                                .node = to,
-                                .datagram = datagram});
+    sim_push(w, (struct sim_event){.at = at + 1 + (dbr_time)((from + to) % 8),
+                                   .type = SIM_DATAGRAM,
+                                   .node = to,
+                                   .datagram = datagram});
 }
 
 void sim_udp_dial(struct sim_world *w, int node, const struct dbr_effect *effect)

@@ -153,6 +153,8 @@ static void run_event(struct sim_world *w, struct sim_event *event)
         sim_net_event(w, event);
     } else if (event->type == SIM_DATAGRAM) {
         sim_datagram_arrives(w, event->node, event->datagram);
+    } else if (event->type == SIM_UPLINK) {
+        sim_uplink_turn(w, event->node);
     } else if (event->type == SIM_LOAD) {
         sim_load(w);
     } else if (event->type == SIM_NEMESIS) {
@@ -168,7 +170,7 @@ static void run_event(struct sim_world *w, struct sim_event *event)
 static bool waits(const struct sim_world *w, const struct sim_event *event)
 {
     return event->node >= 0 && event->type != SIM_CRASH && event->type != SIM_RESTART &&
-           w->nodes[event->node].paused_until > w->now;
+           event->type != SIM_UPLINK && w->nodes[event->node].paused_until > w->now;
 }
 
 bool sim_step(struct sim_world *w, dbr_time until)

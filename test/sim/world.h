@@ -10,7 +10,7 @@
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
  *   stamps.c    no log has a stamp without its pages
- *   net.c       links: delay, cuts, stalls, partitions, routers
+ *   net.c       links: delay, bandwidth, cuts, stalls, partitions, routers
  *   udp.c       datagrams: lost, repeated, reordered
  *   load.c      requests and their answers
  *   workload.c  what the requests write, and the model of it
@@ -73,6 +73,13 @@ extern const char *const sim_workload_names[SIM_WORK_COUNT];
 extern const char *const sim_nemesis_names[SIM_NEMESIS_COUNT];
 extern const char *const sim_seen_names[SIM_SEEN_COUNT];
 
+/* The uplink of each node. A test may set it while the world runs. */
+struct sim_line {
+    uint32_t kbit;        /* per second, at least 8; 0: no limit */
+    uint32_t delay_ms;    /* in each direction */
+    uint32_t lost_one_in; /* packets; 0: none */
+};
+
 struct sim_config {
     uint64_t seed;
     int n_nodes;       /* members; one light client beside them */
@@ -90,6 +97,7 @@ struct sim_config {
     uint64_t disk_size;         /* of each member; 0: any */
     uint32_t stage_pages;       /* a larger change is staged; 0: default */
     uint32_t scrub_ms;          /* for one pass over all pages; 0: none */
+    struct sim_line line;
     bool quic;                  /* all addresses are those of QUIC */
     bool mdns;                  /* nodes ask the local network, which a test has to be */
     bool poor;                  /* now and then a node finds no memory */
@@ -147,6 +155,7 @@ enum sim_event_type {
     SIM_NEMESIS, /* the next fault, number `len` */
     SIM_RELIEF,  /* the end of fault `len` */
     SIM_DATAGRAM,
+    SIM_UPLINK, /* the links of the node get their next turn */
     SIM_REPLICA /* a job of replicas.c; `len` says which */
 };
 
@@ -176,6 +185,7 @@ struct sim_link {
     uint64_t conn[2];
     uint64_t incarnation[2];
     bool open[2];
+    struct dbr_buf unsent[2];   /* towards that side; it waits for the uplink */
     struct sim_chunk *queue[2]; /* towards that side, oldest first */
     dbr_time last[2];           /* arrival of the newest of them */
     uint32_t delay_ms;
@@ -266,6 +276,9 @@ struct sim_node {
     enum sim_phase phase;
     uint64_t incarnation;
     uint64_t next_conn;
+    uint64_t sent_bytes;
+    bool has_uplink_turn;    /* SIM_UPLINK is planned */
+    uint64_t uplink_free_us; /* when its last datagram has left */
     bool has_cluster;
     bool is_at_home; /* behind a router: nobody can dial it */
     bool is_apart; /* in a cluster of its own, by a test */
@@ -461,6 +474,7 @@ void sim_network_load(struct sim_world *w);
 /* net.c */
 void sim_dial(struct sim_world *w, int node, const struct dbr_effect *effect);
 void sim_write(struct sim_world *w, int node, uint64_t conn);
+void sim_uplink_turn(struct sim_world *w, int node);
 void sim_close(struct sim_world *w, int node, uint64_t conn);
 void sim_net_event(struct sim_world *w, struct sim_event *event);
 void sim_cut(struct sim_world *w, struct sim_link *link);

@@ -209,6 +209,8 @@ def released() -> Iterator[Stage]:
     needs = [*ALL, f"{update} From04LeaderFirst"]  # it builds 0.4, which one act needs
     check = "bench/compare-sizes --mb 200 --folder build/soak"
     yield Stage("sizes", "changes of 200 MB on nodes with 256 MiB", needs, [check])
+    parts = [[f"test/soak/slow_lines.py build -k test_{k}_"] for k in ("tcp", "quic", "a")]
+    yield from family("lines", "real members on slow and narrow lines", ALL, parts)
     check = "bench/compare-restore --folder build/soak"
     yield Stage("restore", "a backup of 2 GB into a new cluster with 256 MiB", ALL, [check])
     check = "bench/compare-repair --mb 200 --folder build/soak"

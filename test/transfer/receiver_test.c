@@ -178,6 +178,23 @@ static void other_chunks_are_refused(void **state)
     rig_finish(&rig);
 }
 
+static void a_chunk_that_still_arrives_is_not_asked_for_again(void **state)
+{
+    (void)state;
+    struct rig rig;
+    rig_init(&rig, NULL);
+    rig_offer(&rig);
+    rig.busy = true;
+    rig_fetch(&rig);
+    for (int i = 0; i < 20; i++) {
+        rig_wait(&rig, 5000);
+        dbr_transfer_arriving(rig.to.t, rig.now);
+    }
+    assert_int_equal(rig.to.counts[DBR_TRANSFER_OPEN], 1);
+    assert_int_equal(rig.to.counts[DBR_TRANSFER_FETCHED], 0);
+    rig_finish(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +208,7 @@ int main(void)
         cmocka_unit_test(the_same_one_goes_on),
         cmocka_unit_test(an_older_or_malformed_one_is_refused),
         cmocka_unit_test(other_chunks_are_refused),
+        cmocka_unit_test(a_chunk_that_still_arrives_is_not_asked_for_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -440,10 +440,14 @@ void dbr_group_expire(struct dbr_group *group, dbr_time now)
         return;
     }
     if (dbr_consensus_deadline(group->consensus) <= now) {
+        dbr_raft_links_tick(group, now);
         dbr_consensus_expire(group->consensus, now);
     }
     dbr_sql_part_expire(group, now);
     if (dbr_transfer_deadline(group->transfer) <= now) {
+        uint64_t stream = dbr_transfer_stream(group->transfer);
+        dbr_transfer_arriving(group->transfer,
+                              dbr_swarm_progress_at(group->config.swarm, stream, now));
         dbr_transfer_expire(group->transfer, now);
     }
     dbr_scrub_expire(group, now);

@@ -1,6 +1,3 @@
-/* Consensus messages over streams of /debros/raft: each node sends on streams that it
- * opened, one for each server. In group 0 every stream begins with the cluster's id, and
- * in the others with the head of streams.h. */
 #include "group/raft_link.h"
 
 #include "base/alloc.h"
@@ -8,9 +5,14 @@
 #include "base/hash.h"
 #include "cluster/duplicate_identity.h"
 #include "consensus/consensus.h"
+#include "consensus/pulse.h"
 #include "group/internal.h"
 #include "group/streams.h"
+#include "sql/progress.h"
 #include "swarm/swarm.h"
+
+#define OVERDUE_SHARE 5U /* of the election timeout: two heartbeats */
+#define CONGESTED_MS  10000U /* after a backlog has last moved */
 
 static struct dbr_raft_link *link_get(struct dbr_group *group, uint64_t server,
                                       const char *address)
@@ -34,19 +36,20 @@ static struct dbr_raft_link *link_get(struct dbr_group *group, uint64_t server,
     return link;
 }
 
-static int link_open(struct dbr_group *group, struct dbr_raft_link *link, dbr_time now)
+static int link_open(uint64_t *stream, struct dbr_group *group,
+                     const struct dbr_raft_link *link, dbr_time now)
 {
     DBR_FAILPOINT("core.raft_link.link_open");
-    int err = dbr_streams_open(group, &link->stream, group->config.protocols.raft,
+    int err = dbr_streams_open(group, stream, group->config.protocols.raft,
                                link->server, &link->peer, now);
     if (err != 0) {
-        link->stream = 0;
+        *stream = 0;
         return err;
     }
     if (group->config.id != 0) {
         return 0;
     }
-    return dbr_swarm_send(group->config.swarm, link->stream, group->config.cluster, now);
+    return dbr_swarm_send(group->config.swarm, *stream, group->config.cluster, now);
 }
 
 /* What cannot be sent now is dropped: raft sends again. */
@@ -57,7 +60,7 @@ void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address
     if (link == NULL || !dbr_swarm_is_connected(group->config.swarm, &link->peer)) {
         return;
     }
-    if (link->stream == 0 && link_open(group, link, now) != 0) {
+    if (link->stream == 0 && link_open(&link->stream, group, link, now) != 0) {
         return;
     }
     int err = dbr_swarm_send(group->config.swarm, link->stream, message, now);
@@ -66,6 +69,25 @@ void dbr_raft_send(struct dbr_group *group, uint64_t server, const char *address
                      "a message of %zu bytes for %s cannot be sent: %s", message.len,
                      address, debros_strerror(err));
     }
+}
+
+bool dbr_raft_overtake(struct dbr_group *group, uint64_t server, debros_bytes message,
+                       dbr_time now)
+{
+    struct dbr_swarm *swarm = group->config.swarm;
+    struct dbr_raft_link *link;
+    HASH_FIND(hh, group->raft.links, &server, sizeof(server), link);
+    if (link == NULL || !link->is_congested) {
+        return false;
+    }
+    if (link->bypass == 0 &&
+        (link_open(&link->bypass, group, link, now) != 0 ||
+         dbr_swarm_send(swarm, link->bypass, dbr_bytes_str(""), now) != 0)) {
+        dbr_swarm_reset(swarm, link->bypass, now);
+        link->bypass = 0;
+        return false;
+    }
+    return dbr_swarm_send(swarm, link->bypass, message, now) == 0;
 }
 
 /* NULL: the stream is reset. */
@@ -97,7 +119,7 @@ static struct dbr_raft_inbound *greet(struct dbr_group *group,
     return inbound;
 }
 
-/* Contact, for the checks of health. */
+/* Contact, for the checks of health. `stream`: 0, unless it is the usual one. */
 static void heard(struct dbr_group *group, uint64_t server, const char *address,
                   uint64_t stream, dbr_time now)
 {
@@ -106,7 +128,7 @@ static void heard(struct dbr_group *group, uint64_t server, const char *address,
     struct dbr_raft_link *link = link_get(group, server, address);
     if (link != NULL) {
         link->heard_at = now;
-        if (dbr_duplicate_hear(&link->duplicate, stream, now)) {
+        if (stream != 0 && dbr_duplicate_hear(&link->duplicate, stream, now)) {
             dbr_log_peer(group->config.logger, DEBROS_LOG_ERROR, "cluster", address,
                          "%s runs twice, in another process with the same key: stop the "
                          "one whose folder is a copy, and let it join with a new folder",
@@ -131,12 +153,65 @@ static void recv(struct dbr_group *group, const struct dbr_swarm_event *event,
             return;
         }
     }
+    inbound->message_at = now;
+    if (event->message.len == 0) {
+        inbound->is_bypass = true;
+        return;
+    }
     int err = dbr_consensus_recv(group->consensus, inbound->server, event->message, now);
-    heard(group, inbound->server, inbound->peer, event->stream, now);
+    heard(group, inbound->server, inbound->peer, inbound->is_bypass ? 0 : event->stream,
+          now);
     if (err != 0) {
         dbr_log_peer(group->config.logger, DEBROS_LOG_WARN, "raft", inbound->peer,
                      "malformed message of %s", inbound->peer);
         dbr_swarm_reset(group->config.swarm, event->stream, now);
+    }
+}
+
+static void look_at_link(struct dbr_group *group, struct dbr_raft_link *link,
+                         dbr_time now)
+{
+    struct dbr_swarm *swarm = group->config.swarm;
+    dbr_time moved_at = dbr_swarm_progress_at(swarm, link->stream, now);
+    link->is_congested = moved_at != 0 && now - moved_at < CONGESTED_MS;
+    if (link->is_congested) {
+        dbr_consensus_congested(group->consensus, link->server, now);
+        dbr_progress_replicates(group->sql, moved_at);
+    } else if (link->bypass != 0) {
+        dbr_swarm_finish(swarm, link->bypass, now);
+        link->bypass = 0;
+    }
+    dbr_staging_arriving(group->staging, link->server,
+                         dbr_swarm_progress_at(swarm, link->staging_inbound, now));
+}
+
+/* A crowded line loses packets, and then TCP pauses for seconds. */
+static void look_at_inbound(struct dbr_group *group, struct dbr_raft_inbound *in,
+                            dbr_time now)
+{
+    uint64_t election_ms = group->config.election_ms;
+    dbr_time overdue_at = in->message_at + election_ms / OVERDUE_SHARE;
+    if (in->is_bypass || now < overdue_at) {
+        return;
+    }
+    dbr_time bulk_at = dbr_swarm_bulk_at(group->config.swarm, in->stream);
+    dbr_time at = bulk_at >= overdue_at ? bulk_at : in->crowded_at;
+    if (at != 0 && now < at + DBR_PULSE_GAP_ELECTIONS * election_ms &&
+        dbr_consensus_arriving(group->consensus, in->server, now)) {
+        in->crowded_at = at;
+        heard(group, in->server, in->peer, 0, now);
+    }
+}
+
+void dbr_raft_links_tick(struct dbr_group *group, dbr_time now)
+{
+    struct dbr_raft_link *link;
+    for (link = group->raft.links; link != NULL; link = link->hh.next) {
+        look_at_link(group, link, now);
+    }
+    for (struct dbr_raft_inbound *in = group->raft.inbound; in != NULL;
+         in = in->hh.next) {
+        look_at_inbound(group, in, now);
     }
 }
 
@@ -162,6 +237,9 @@ static void closed(struct dbr_group *group, uint64_t stream)
     {
         if (link->stream == stream) {
             link->stream = 0;
+            link->is_congested = false;
+        } else if (link->bypass == stream) {
+            link->bypass = 0;
         }
     }
 }

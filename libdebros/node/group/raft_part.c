@@ -79,7 +79,10 @@ static void consensus_event(struct dbr_group *group,
 {
     switch (event->type) {
     case DBR_CONSENSUS_SEND:
-        dbr_raft_send(group, event->to, event->address, event->data, now);
+        if (!event->may_overtake ||
+            !dbr_raft_overtake(group, event->to, event->data, now)) {
+            dbr_raft_send(group, event->to, event->address, event->data, now);
+        }
         break;
     case DBR_CONSENSUS_LOG:
         event->op->group = group->config.id;

@@ -2,6 +2,7 @@
 
 #include "group/internal.h"
 #include "group/streams.h"
+#include "sql/progress.h"
 
 bool dbr_staging_part_has(void *group, uint64_t term, uint64_t number)
 {
@@ -53,6 +54,10 @@ void dbr_staging_part_stream(struct dbr_group *group, const struct dbr_swarm_eve
 {
     if (event->type == DBR_SWARM_STREAM_MESSAGE) {
         uint64_t server = dbr_streams_server(group, event);
+        struct dbr_raft_link *link = find_link(group, server);
+        if (link != NULL) {
+            link->staging_inbound = event->stream;
+        }
         if (dbr_staging_recv(group->staging, server, event->message, now) != 0) {
             char peer[DBR_PEER_ID_TEXT_SIZE];
             dbr_log(group->config.logger, DEBROS_LOG_WARN, "staging",
@@ -110,6 +115,9 @@ bool dbr_staging_part_step(struct dbr_group *group, struct dbr_group_event *out,
     if (event.type == DBR_STAGING_APPLY) {
         dbr_applier_submit(group, event.apply);
     } else if (event.type == DBR_STAGING_BULK) {
+        if (event.bulk->type == DBR_BULK_READ_STAGED) { /* a follower wants more */
+            dbr_progress_replicates(group->sql, now);
+        }
         event.bulk->group = group->config.id;
         *out = (struct dbr_group_event){.type = DBR_GROUP_BULK, .job = event.bulk};
     } else if (send_on(group, find_link(group, event.to), event.data, now) != 0) {

@@ -82,8 +82,26 @@ void dbr_consensus_connection(struct dbr_consensus *c, uint64_t id, bool is_open
         dbr_absence_note(c, id, is_open);
         if (is_open) { /* an offer cannot have reached it without a connection */
             dbr_snapshot_lost(c, id);
+        } else {
+            dbr_pulse_doubt(c, id);
         }
     }
+}
+
+void dbr_consensus_congested(struct dbr_consensus *c, uint64_t id, dbr_time now)
+{
+    if (begin_turn(c, now)) {
+        dbr_pulse_send(c, id);
+    }
+}
+
+bool dbr_consensus_arriving(struct dbr_consensus *c, uint64_t id, dbr_time now)
+{
+    if (!begin_turn(c, now) || !dbr_pulse_bytes(c, id)) {
+        return false;
+    }
+    dbr_consensus_settle(c);
+    return true;
 }
 
 void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now)
@@ -303,6 +321,7 @@ static void look_at_clock(struct dbr_consensus *c)
 static void tick(struct dbr_consensus *c)
 {
     c->next_tick = dbr_time_add(c->now, c->config.heartbeat_ms);
+    dbr_pulse_tick(c);
     dbr_repair_forget_leader(c);
     look_at_clock(c);
     dbr_lost_log_tick(c);

@@ -127,6 +127,11 @@ void dbr_consensus_lost(struct dbr_consensus *c, uint64_t id, dbr_time now);
  * has none does not wait for the election timeout. Optional. */
 void dbr_consensus_connection(struct dbr_consensus *c, uint64_t id, bool is_open,
                               dbr_time now);
+/* For slow lines (pulse.h), once in a heartbeat. The first: messages for server `id` wait
+ * behind others. The second: bytes of it arrive, but no message; returns whether that
+ * counts as contact. Optional. */
+void dbr_consensus_congested(struct dbr_consensus *c, uint64_t id, dbr_time now);
+bool dbr_consensus_arriving(struct dbr_consensus *c, uint64_t id, dbr_time now);
 /* Every op up to `seq` is durable. A failed op is never reported: the executor retries
  * (ENOSPC) or stops the node (EIO). */
 void dbr_consensus_log_done(struct dbr_consensus *c, uint64_t seq, dbr_time now);
@@ -222,6 +227,7 @@ enum dbr_consensus_event_type {
 struct dbr_consensus_event {
     enum dbr_consensus_event_type type;
     uint64_t to;
+    bool may_overtake; /* SEND: `to` takes it on a second stream, too */
     const char *address;
     debros_bytes data;         /* valid until the next call on this machine, */
     struct dbr_shared *memory; /* APPLY: or as long as the caller holds this */

@@ -75,6 +75,7 @@ static bool poll_message(struct dbr_consensus *c, struct dbr_consensus_event *ev
     }
     event->type = DBR_CONSENSUS_SEND;
     event->to = m->to;
+    event->may_overtake = m->may_overtake;
     event->address = m->address;
     event->data = dbr_bytes(m->data.data, m->data.len);
     return true;

@@ -16,6 +16,9 @@ struct dbr_follower {
     struct dbr_retention_need need;
     struct dbr_disk_room room; /* as it has told last */
     uint32_t faults;           /* the same: faults.h */
+    bool takes_pulses;         /* the same: pulse.h */
+    dbr_time spoke_at;         /* its last answer; 0: none */
+    dbr_time pulsed_at;        /* its last pulse; the same */
 };
 
 struct dbr_followers {

@@ -160,6 +160,7 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
     if (v->role == DBR_CONSENSUS_FOLLOWER && v->term == m->term &&
         v->leader == m->server) {
         dbr_absence_note(c, m->server, true);
+        c->pulse = (struct dbr_pulse){m->server, m->term, c->now};
         dbr_reads_heard(c, m->append.commit);
         dbr_lag_heard(c, &m->append);
         c->faults.of_leader = m->append.faults;
@@ -228,6 +229,8 @@ static void deliver_result(struct dbr_consensus *c, const struct dbr_message *m)
     if (f != NULL) {
         f->room = m->append_result.room;
         f->faults = m->append_result.faults;
+        f->takes_pulses = m->append_result.takes_pulses;
+        f->spoke_at = c->now;
     }
     if (is_ours) {
         dbr_divergence_note(c, m, m->append_result.differs);
@@ -266,6 +269,7 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         deliver_result(c, m);
         break;
     case DBR_MESSAGE_VOTE:
+        dbr_pulse_doubt(c, m->server);
         dbr_repair_forget_leader(c);
         if (!dbr_lost_log_denies(c, m)) {
             dbr_step_receive(c, m, dbr_repair_is_guest(c));
@@ -281,7 +285,11 @@ static void dispatch(struct dbr_consensus *c, struct dbr_message *m)
         break;
     case DBR_MESSAGE_READ_PROBE:
     case DBR_MESSAGE_READ_ACK:
-        dbr_reads_recv(c, m);
+        if (m->read.round == 0) {
+            dbr_pulse_recv(c, m);
+        } else {
+            dbr_reads_recv(c, m);
+        }
         break;
     }
 }

@@ -21,6 +21,7 @@
 #include "consensus/old_entries.h"
 #include "consensus/outbox.h"
 #include "consensus/post.h"
+#include "consensus/pulse.h"
 #include "consensus/reads.h"
 #include "consensus/refetch.h"
 #include "consensus/repairs.h"
@@ -104,6 +105,7 @@ struct dbr_consensus {
     struct dbr_inbox inbox;
     struct dbr_repairs repairs;
     struct dbr_absence absence;
+    struct dbr_pulse pulse;
     struct dbr_divergences divergences;
     struct dbr_lost_log lost_log;
     struct dbr_snapshots snapshots;

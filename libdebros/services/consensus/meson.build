@@ -18,6 +18,7 @@ consensus_sources = files(
   'old_entries.c',
   'outbox.c',
   'post.c',
+  'pulse.c',
   'reads.c',
   'refetch.c',
   'repair_append.c',

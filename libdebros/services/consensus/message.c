@@ -117,6 +117,7 @@ static int encode_small(struct dbr_buf *out, DbrPb__RaftMessage *header,
         result.needs_snapshot = m->append_result.needs_snapshot;
         result.refetches = m->append_result.refetches;
         result.faults = m->append_result.faults;
+        result.takes_pulses = m->append_result.takes_pulses;
         result.lost = m->append_result.lost;
         result.free_bytes = m->append_result.room.free_bytes;
         result.owed_bytes = m->append_result.room.owed_bytes;
@@ -305,6 +306,7 @@ static int decode_result(struct dbr_message *m, const DbrPb__RaftAppendResult *b
                                     .needs_snapshot = b->needs_snapshot,
                                     .refetches = b->refetches,
                                     .faults = b->faults,
+                                    .takes_pulses = b->takes_pulses,
                                     .lost = b->lost,
                                     .room = {.free_bytes = b->free_bytes,
                                              .owed_bytes = b->owed_bytes,

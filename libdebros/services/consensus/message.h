@@ -53,6 +53,7 @@ struct dbr_message {
             uint64_t needs_snapshot; /* see stop.h: of this index or a later one */
             uint64_t refetches;      /* see refetch.h: the same */
             uint32_t faults;         /* see faults.h */
+            bool takes_pulses;       /* see pulse.h */
             uint64_t lost;           /* see lost_log.h: an index; 0: none */
         } append_result;
         struct {

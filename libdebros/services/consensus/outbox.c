@@ -47,8 +47,9 @@ void dbr_outbox_finish(struct dbr_outbox *outbox)
     outbox->shown = NULL;
 }
 
-void dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to, const char *address,
-                    uint64_t after_seq, struct dbr_buf *data)
+struct dbr_outbox_message *dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to,
+                                          const char *address, uint64_t after_seq,
+                                          struct dbr_buf *data)
 {
     struct dbr_outbox_message *m = NULL;
     bool full = outbox->n >= DBR_OUTBOX_MESSAGES_MAX ||
@@ -58,7 +59,7 @@ void dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to, const char *address,
     }
     if (m == NULL) {
         dbr_buf_finish(data);
-        return;
+        return NULL;
     }
     m->to = to;
     dbr_configuration_address_copy(m->address, address);
@@ -67,6 +68,7 @@ void dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to, const char *address,
     outbox->n++;
     outbox->bytes += m->data.len;
     dbr_list_push_back(&outbox->messages, &m->link);
+    return m;
 }
 
 const struct dbr_outbox_message *dbr_outbox_next(struct dbr_outbox *outbox,

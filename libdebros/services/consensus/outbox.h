@@ -25,15 +25,17 @@ struct dbr_outbox_message {
     uint64_t to;
     char address[DBR_SERVER_ADDRESS_MAX];
     uint64_t after_seq; /* of the op that must be durable */
+    bool may_overtake;
     struct dbr_buf data;
 };
 
 void dbr_outbox_init(struct dbr_outbox *outbox, size_t max_bytes);
 void dbr_outbox_finish(struct dbr_outbox *outbox);
 /* Takes `data`. When the outbox is full, or memory is short, the message is lost: that
- * does no harm. */
-void dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to, const char *address,
-                    uint64_t after_seq, struct dbr_buf *data);
+ * does no harm, and the result is NULL. */
+struct dbr_outbox_message *dbr_outbox_add(struct dbr_outbox *outbox, uint64_t to,
+                                          const char *address, uint64_t after_seq,
+                                          struct dbr_buf *data);
 /* The next message that may go, valid until the next call; or NULL. */
 const struct dbr_outbox_message *dbr_outbox_next(struct dbr_outbox *outbox,
                                                  uint64_t durable_seq);

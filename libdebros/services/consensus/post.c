@@ -25,5 +25,10 @@ void dbr_post(struct dbr_consensus *c, const struct dbr_message *message)
         return;
     }
     uint64_t after = c->config.bare ? 0 : c->log.last_meta_seq;
-    dbr_outbox_add(&c->outbox, message->server, address, after, &data);
+    struct dbr_outbox_message *posted =
+        dbr_outbox_add(&c->outbox, message->server, address, after, &data);
+    if (posted != NULL && message->type == DBR_MESSAGE_READ_PROBE) {
+        const struct dbr_follower *f = dbr_follower_of(c, message->server);
+        posted->may_overtake = f != NULL && f->takes_pulses;
+    }
 }

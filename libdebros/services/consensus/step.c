@@ -17,6 +17,7 @@ struct dbr_step {
     const struct dbr_log_entry *given; /* the same ones as they came */
     struct raft_server guests[DBR_CONFIGURATION_SERVERS_MAX + 1];
     bool is_broken;
+    bool is_mute; /* the event under way gets no answer */
 };
 
 /* ---- Errors ----------------------------------------------------------------- */
@@ -263,6 +264,7 @@ static void send_message(struct dbr_consensus *c, const struct raft_message *fro
         m.append_result.is_busy = dbr_backlog_is_busy(c);
         m.append_result.room = c->room;
         m.append_result.faults = c->faults.own;
+        m.append_result.takes_pulses = true;
         m.append_result.refetches = dbr_refetch_index(c);
         m.append_result.lost = dbr_lost_log_report(c);
         dbr_stop_tell(c, &m.append_result);
@@ -299,7 +301,7 @@ static void carry_out(struct dbr_consensus *c, struct raft_update *update)
         raft_free(update->snapshot.chunk.base);
         dbr_writes_install(c);
     }
-    for (unsigned i = 0; i < update->messages.n; i++) {
+    for (unsigned i = 0; i < update->messages.n && !c->step->is_mute; i++) {
         send_message(c, &update->messages.batch[i]);
     }
 }
@@ -470,6 +472,25 @@ void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message
     if (take_message(c, message, &m) == 0) { /* else as good as lost on the way */
         check_result(c, as_voter ? step_as_voter(c, &event) : step_raft(c, &event));
     }
+}
+
+/* libraft notes a contact only for a message. So it gets one that changes nothing else:
+ * an answer that acknowledges no entry, or an empty append behind the end of the log. */
+void dbr_step_contact(struct dbr_consensus *c, const struct dbr_server *server)
+{
+    struct dbr_message m = {
+        .server = server->id, .address = server->address, .term = c->view.term};
+    if (dbr_consensus_leads(c)) {
+        m.type = DBR_MESSAGE_APPEND_RESULT;
+        m.append_result = (struct dbr_message_result){0};
+    } else {
+        m.type = DBR_MESSAGE_APPEND;
+        m.append = (struct dbr_message_append){.prev_index = DBR_MESSAGE_NUMBER_MAX,
+                                               .prev_term = m.term};
+    }
+    c->step->is_mute = true;
+    dbr_step_receive(c, &m, false);
+    c->step->is_mute = false;
 }
 
 bool dbr_step_is_due(const struct dbr_consensus *c)

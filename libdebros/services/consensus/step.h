@@ -33,6 +33,8 @@ void dbr_step_destroy(struct dbr_consensus *c);
 /* `as_voter`: as if this server were one by its own configuration; not when it leads. */
 void dbr_step_receive(struct dbr_consensus *c, const struct dbr_message *message,
                       bool as_voter);
+/* A follower of this leader is alive, or the leader of this term. */
+void dbr_step_contact(struct dbr_consensus *c, const struct dbr_server *server);
 /* Has its clock run out? */
 bool dbr_step_is_due(const struct dbr_consensus *c);
 void dbr_step_timeout(struct dbr_consensus *c, bool as_voter);

@@ -532,7 +532,6 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     dbr_sql_finish(sql, p, frame->reply, now);
 }
 
-/* The peer is not slow: it counts as if it had just got the request. */
 static void recv_notice(struct dbr_sql *sql, uint64_t stream,
                         const struct dbr_sql_frame *frame, dbr_time now)
 {
@@ -540,9 +539,7 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream,
     HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
     if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->upstream) {
         dbr_deaths_hear(p, frame, now);
-        p->sent_at = now;
-        dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
-        dbr_sql_send_notice(sql, p, now);
+        dbr_progress_note(sql, p, now);
     }
 }
 

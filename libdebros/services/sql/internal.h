@@ -19,6 +19,7 @@
 #include "sql/owners.h"
 #include "sql/pending.h"
 #include "sql/pins.h"
+#include "sql/progress.h"
 #include "sql/request_log.h"
 #include "sql/routes.h"
 #include "sql/sessions.h"
@@ -159,6 +160,7 @@ struct dbr_sql {
     struct dbr_sessions sessions;
     struct dbr_cancels cancels;
     struct dbr_slow slow;
+    struct dbr_progress progress;
     struct dbr_request_log log;
     struct dbr_list directs; /* direct.c's: streams to certain peers */
     dbr_time sweep_at;       /* the same: for results that nobody reads; NEVER: none */

@@ -35,6 +35,7 @@ sql_sources = files(
   'partition_check.c',
   'pending.c',
   'pins.c',
+  'progress.c',
   'queue.c',
   'read_lanes.c',
   'reads.c',

@@ -216,6 +216,9 @@ void dbr_upstream_expire(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED && p->leave_at <= now) {
+            p->leave_at = dbr_progress_keeps_until(sql, p, now);
+        }
+        if (p->state == DBR_PENDING_FORWARDED && p->leave_at <= now) {
             if (p->is_query) {
                 dbr_sql_call_off(sql, p, now);
             }

@@ -340,6 +340,17 @@ void dbr_stage_receiver_recv(struct dbr_staging *s, uint64_t from,
     }
 }
 
+void dbr_staging_arriving(struct dbr_staging *s, uint64_t server, dbr_time at)
+{
+    for (struct dbr_list *i = s->changes.next; i != &s->changes; i = i->next) {
+        struct dbr_staging_change *change = DBR_STAGING_CHANGE_OF(i);
+        if (change->fetch.source == server && at > change->fetch.progress_at) {
+            change->fetch.progress_at = at;
+            change->heard_at = at > change->heard_at ? at : change->heard_at;
+        }
+    }
+}
+
 void dbr_stage_receiver_lost(struct dbr_staging *s, uint64_t server)
 {
     for (struct dbr_list *i = s->changes.next; i != &s->changes; i = i->next) {

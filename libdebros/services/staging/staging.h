@@ -78,6 +78,8 @@ void dbr_staging_end(struct dbr_staging *s, struct dbr_stage_id id);
 /* Returns 0 or EPROTO. */
 int dbr_staging_recv(struct dbr_staging *s, uint64_t from, debros_bytes message,
                      dbr_time now);
+/* A part of a message of this server has arrived at this time. */
+void dbr_staging_arriving(struct dbr_staging *s, uint64_t server, dbr_time at);
 /* Messages to or from this server were lost, or it cannot be reached. */
 void dbr_staging_lost(struct dbr_staging *s, uint64_t server);
 /* Any job of the applier is back, also one of others. It stays the caller's. */

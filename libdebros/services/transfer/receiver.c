@@ -210,6 +210,18 @@ void dbr_transfer_set_rtt(struct dbr_transfer *t, uint64_t stream, uint32_t rtt_
     }
 }
 
+uint64_t dbr_transfer_stream(const struct dbr_transfer *t)
+{
+    return t->receiver.stream;
+}
+
+void dbr_transfer_arriving(struct dbr_transfer *t, dbr_time at)
+{
+    struct dbr_receiver *r = &t->receiver;
+    r->heard = at > r->heard ? at : r->heard;
+    r->talked = at > r->talked ? at : r->talked;
+}
+
 void dbr_receiver_stream_closed(struct dbr_transfer *t)
 {
     struct dbr_receiver *r = &t->receiver;

@@ -97,6 +97,10 @@ void dbr_transfer_opened(struct dbr_transfer *t, uint64_t stream, int status,
                          dbr_time now);
 /* The round-trip time of the connection of `stream`; 0: not known. */
 void dbr_transfer_set_rtt(struct dbr_transfer *t, uint64_t stream, uint32_t rtt_ms);
+/* The stream on which it fetches; 0: none. */
+uint64_t dbr_transfer_stream(const struct dbr_transfer *t);
+/* A part of a message has arrived on that stream at this time. */
+void dbr_transfer_arriving(struct dbr_transfer *t, dbr_time at);
 
 /* ---- In: both ------------------------------------------------------------------ */
 
