@@ -132,14 +132,17 @@ static void a_large_change_is_staged_and_a_snapshot_skips_it(void **state)
     (void)state;
     f.world.config.stage_pages = 32;
     groups_up(&f, 1);
-    /* No hiccups, because the leader does not wait for a much slower follower. */
-    f.world.config.is_shipped = true;
+    /* The leader does not wait for a follower that is much slower than the other one. */
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        link->delay_ms = 5;
+    }
+    f.world.config.is_shipped = true; /* no hiccups */
     assert_true(groups_write(&f, 1, FILL));
-    f.world.config.is_shipped = false;
     for (int i = 1; i < 3; i++) {
         await_rows(i, 300);
         assert_int_equal(dbr_group_staging_stats(groups_at(&f, i, 1))->received, 1);
     }
+    f.world.config.is_shipped = false;
     sim_crash_node(&f.world, 2, false);
     insert(1, 150);
     sim_start_node(&f.world, 2);
