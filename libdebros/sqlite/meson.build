@@ -42,11 +42,8 @@ foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_
                 'SECURE_DELETE', 'SOUNDEX', 'THREADSAFE=1', 'USE_URI']
   sqlite_args += '-DSQLITE_' + name
 endforeach
-# Our only change: a REAL that becomes a text has 15 digits, as before 3.53. Full-text indexes, keys and
-# the statements of old logs hold such texts. SQLITE_DBCONFIG_FP_DIGITS would damage indexes: it does
-# not reach the copy of a value by which FTS5 deletes a row.
 sqlite_changed = custom_target(input: sqlite_source / 'sqlite3.c', output: 'sqlite3.c', capture: true,
-  command: [find_program('sed'), '/nFpDigit [=:] 17/s/17/15/', '@INPUT@'])
+  command: [find_program('sed'), '-f', files('changes.sed'), '@INPUT@'])
 # The compiler sees no folder. So ccache compiles once for all build folders.
 sqlite_object = custom_target(input: sqlite_changed, output: 'sqlite3.o',
   command: [find_program('sh'), '-c', 'cd "$0" && exec "$@"', '@OUTDIR@', cc.cmd_array(), sqlite_args,

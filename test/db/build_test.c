@@ -32,11 +32,33 @@ static void supplied_functions_make_another_build(void **state)
     db_close(&f);
 }
 
+static void full_text_tables_of_debian_12_stay_usable(void **state)
+{
+    (void)state;
+    static const char schema[] =
+        "CREATE VIRTUAL TABLE s USING fts4(a, b, c); CREATE TABLE log(n);"
+        "CREATE VIRTUAL TABLE words USING fts4aux(s);"
+        "CREATE TRIGGER g AFTER INSERT ON s_segdir BEGIN INSERT INTO log VALUES(1); END;"
+        "INSERT INTO s VALUES('x', 'y', 'z'); SELECT * FROM words";
+    int version = sqlite3_libversion_number();
+    if (version >= 3041000 && version < 3053000) {
+        return; /* that of another system, which refuses the trigger */
+    }
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    (void)sqlite3_db_config(sql, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
+    assert_int_equal(sqlite3_exec(sql, schema, NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(sql, "DELETE FROM s_segdir", NULL, NULL, NULL),
+                     SQLITE_ERROR);
+    (void)sqlite3_close(sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_build_names_sqlite_and_its_mathematics),
         cmocka_unit_test(supplied_functions_make_another_build),
+        cmocka_unit_test(full_text_tables_of_debian_12_stay_usable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,14 @@
+# Our changes of sqlite3.c. Each keeps databases of SQLite 3.40 usable. test/db/build_test.c and
+# test/db/reindex_test.c fail if a new version needs one that no longer fits.
+
+# A REAL that becomes a text has 15 digits. Full-text indexes, keys and the statements of old logs
+# hold such texts. SQLITE_DBCONFIG_FP_DIGITS would damage indexes: it does not reach the copy of a
+# value by which FTS5 deletes a row.
+/nFpDigit [=:] 17/s/17/15/
+
+# fts4aux does not know the number of columns. 3.53.4 calls each index with three of them damaged.
+/^static int fts3auxNextMethod/,/^}/s/pFts3->nColumn+1/SQLITE_MAX_COLUMN/
+
+# Triggers on shadow tables, as sqlite-utils makes them. In defensive mode, SQLite could neither
+# read nor restore a schema that has one. The shadow tables stay read-only.
+/cannot create triggers on virtual tables/,+4s/sqlite3ReadOnlyShadowTables(db)/0/
