@@ -393,6 +393,30 @@ static void bytes_and_pulses_confirm_no_read_and_commit_nothing(void **state)
     rig_finish(&rig);
 }
 
+static void a_leader_without_a_majority_makes_nobody_fresh(void **state)
+{
+    (void)state;
+    struct rig rig;
+    lead(&rig, 3, 0);
+    bytes_arrive(&rig, 2, 1500);
+    assert_false(rig_sent(&rig, DBR_MESSAGE_APPEND)->message.append.is_unsure);
+    bytes_arrive(&rig, 2, 1500);
+    assert_true(rig_sent(&rig, DBR_MESSAGE_APPEND)->message.append.is_unsure);
+    rig_finish(&rig);
+    rig_begin(&rig, 3, 0);
+    rig_wait(&rig, 100);
+    struct dbr_message m = {
+        .type = DBR_MESSAGE_APPEND,
+        .term = 1,
+        .append = {.prev_index = 1, .prev_term = 1, .commit = 1, .is_unsure = true}};
+    assert_int_equal(rig_recv(&rig, 2, &m), 0);
+    assert_int_equal(rig_status(&rig).fresh_at, 0);
+    m.append.is_unsure = false;
+    assert_int_equal(rig_recv(&rig, 2, &m), 0);
+    assert_int_equal(rig_status(&rig).fresh_at, rig.now);
+    rig_finish(&rig);
+}
+
 /* It would take a second stream for a second process with the same key. */
 static void an_old_follower_gets_nothing_out_of_order(void **state)
 {
@@ -428,6 +452,7 @@ int main(void)
         cmocka_unit_test(strong_reads_share_barriers_two_at_most),
         cmocka_unit_test(bytes_keep_a_follower_only_for_a_while),
         cmocka_unit_test(bytes_and_pulses_confirm_no_read_and_commit_nothing),
+        cmocka_unit_test(a_leader_without_a_majority_makes_nobody_fresh),
         cmocka_unit_test(an_old_follower_gets_nothing_out_of_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -150,6 +150,35 @@ static void a_crowded_line_may_pause(void **state)
     end((uint64_t)6 * MB);
 }
 
+static int read_at_leader(enum debros_level level, uint32_t freshness_ms)
+{
+    struct sim_op *op = sim_test_op(&f.world, leader, DBR_REQUEST_QUERY);
+    op->statements[0].sql = "SELECT count(*) FROM file";
+    op->request.level = level;
+    op->request.freshness_ms = freshness_ms;
+    int status = sim_test_run(&f.world, op, 100);
+    sim_op_free(op);
+    return status;
+}
+
+static void a_cut_off_leader_soon_serves_no_weak_read(void **state)
+{
+    (void)state;
+    begin(2000);
+    begin_large_write();
+    wait_ms(1000);
+    assert_int_equal(read_at_leader(DEBROS_WEAK, 0), 0);
+    assert_int_equal(read_at_leader(DEBROS_NONE, 500), 0);
+    f.world.group[leader] = 1;
+    wait_ms(2200);
+    assert_int_not_equal(read_at_leader(DEBROS_WEAK, 0), 0);
+    assert_int_not_equal(read_at_leader(DEBROS_AUTO, 0), 0);
+    assert_int_equal(read_at_leader(DEBROS_NONE, 500), DEBROS_ESTATE);
+    assert_int_equal(read_at_leader(DEBROS_NONE, 0), 0);
+    assert_int_equal(status_of(leader).role, DBR_CONSENSUS_LEADER);
+    fixture_down(&f);
+}
+
 static void writes_of_each_size_keep_the_leader(void **state)
 {
     (void)state;
@@ -185,6 +214,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_linearizable_read_passes_a_large_entry),
         cmocka_unit_test(a_leader_that_hangs_in_a_large_entry_is_replaced),
         cmocka_unit_test(a_crowded_line_may_pause),
+        cmocka_unit_test(a_cut_off_leader_soon_serves_no_weak_read),
         cmocka_unit_test(staged_pages_come_once_on_a_very_slow_line),
         TEST_SOAK(cmocka_unit_test(writes_of_each_size_keep_the_leader)),
     };

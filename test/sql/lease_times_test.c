@@ -116,6 +116,49 @@ static void a_cut_off_holder_loses_it_soon(void **state)
     }
 }
 
+/* Its heartbeats wait behind its statement, which needs 6 s. */
+static struct sim_op *hold_and_upload(void)
+{
+    static uint8_t bytes[1500000];
+    hold(f.client, 1, 0);
+    tenant_wait(&f, 1000);
+    f.world.config.line = (struct sim_line){2000, 5, 0};
+    struct sim_op *op = tx_op(&f, f.client, 1, "INSERT INTO t VALUES(length(?))");
+    op->params[0] = dbr_sql_blob(bytes, sizeof(bytes));
+    op->statements[0].params = op->params;
+    op->statements[0].n_params = 1;
+    return tx_submit(&f, op, 15000);
+}
+
+static void an_upload_keeps_it_from_a_late_writer(void **state)
+{
+    (void)state;
+    struct sim_op *upload = hold_and_upload();
+    tenant_wait(&f, 4000);
+    struct sim_op *write = start_patient(leader, 0, ADD);
+    (void)tx_await(&f, upload);
+    assert_false(write->done);
+    sim_op_free(upload);
+    f.world.config.line = (struct sim_line){0};
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    takes_about(0, write);
+}
+
+static void an_upload_that_is_cut_off_loses_it_soon(void **state)
+{
+    (void)state;
+    struct sim_op *upload = hold_and_upload();
+    struct sim_op *write = start_patient(leader, 0, ADD);
+    tenant_wait(&f, 4000);
+    assert_false(write->done);
+    f.world.group[f.client] = 1;
+    f.world.config.line = (struct sim_line){0};
+    assert_in_range(tx_await(&f, write), 0, DBR_LEASE_SILENCE_MS + MOMENT_MS);
+    (void)tx_await(&f, upload);
+    sim_op_free(upload);
+    sim_op_free(write);
+}
+
 static void a_pause_outlasts_the_leader(void **state)
 {
     (void)state;
@@ -299,6 +342,8 @@ int main(void)
         TEST(pauses_do_not_add_up),
         TEST(one_pause_has_a_limit),
         TEST(a_cut_off_holder_loses_it_soon),
+        TEST(an_upload_keeps_it_from_a_late_writer),
+        TEST(an_upload_that_is_cut_off_loses_it_soon),
         TEST(a_pause_outlasts_the_leader),
         TEST(keys_pass_a_holder_and_its_queue),
         TEST(keys_wait_as_long_as_the_last_replay_has_taken),

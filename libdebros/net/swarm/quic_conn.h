@@ -96,9 +96,9 @@ void dbr_quic_conn_unreachable(struct dbr_swarm *swarm, struct dbr_conn *conn,
                                debros_bytes quote, int reason, const char *detail);
 /* The session has no more events: it gets its turn to send, or the connection ends. */
 void dbr_quic_conn_flush(struct dbr_swarm *swarm, struct dbr_conn *conn);
-/* What conn_timeouts.c does not do for all connections. */
 /* Whether this is a dial that has got no answer yet. */
 bool dbr_quic_conn_is_unanswered(const struct dbr_conn *conn);
+/* What conn_timeouts.c does not do for all connections. */
 dbr_time dbr_quic_conn_deadline(const struct dbr_conn *conn);
 /* False: the peer is gone, and the session must not run any more. */
 bool dbr_quic_conn_expire(struct dbr_swarm *swarm, struct dbr_conn *conn);

@@ -188,6 +188,9 @@ int dbr_consensus_propose_buf(struct dbr_consensus *c, struct dbr_buf *data,
 int dbr_consensus_read(struct dbr_consensus *c, uint64_t token, dbr_time now);
 /* The same by an entry of the log, which several calls may share. */
 int dbr_consensus_read_strong(struct dbr_consensus *c, uint64_t token, dbr_time now);
+/* Whether this leader has heard no majority for so long that it may have a successor. On
+ * a crowded line it still leads for a while: pulse.h. */
+bool dbr_consensus_is_unsure(const struct dbr_consensus *c, dbr_time now);
 /* A leader tells its commit index now, and not only with the next entry or heartbeat. */
 void dbr_consensus_tell_commit(struct dbr_consensus *c, dbr_time now);
 /* One configuration change at a time: add (as standby), change role, or remove

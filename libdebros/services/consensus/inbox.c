@@ -161,7 +161,9 @@ static void deliver_append(struct dbr_consensus *c, const struct dbr_message *ap
         v->leader == m->server) {
         dbr_absence_note(c, m->server, true);
         c->pulse = (struct dbr_pulse){m->server, m->term, c->now};
-        dbr_reads_heard(c, m->append.commit);
+        if (!m->append.is_unsure) {
+            dbr_reads_heard(c, m->append.commit);
+        }
         dbr_lag_heard(c, &m->append);
         c->faults.of_leader = m->append.faults;
         c->faults.term = m->term;

@@ -43,6 +43,7 @@ static int encode_append(struct dbr_buf *out, DbrPb__RaftMessage *header,
     body.commit = a->commit;
     body.prev_sum = a->prev_sum;
     body.lagging = a->lagging;
+    body.is_unsure = a->is_unsure;
     body.faults = a->faults;
     body.keep_from = a->keep_from;
     body.match_index = a->match_index;
@@ -259,6 +260,7 @@ static int decode_append(struct dbr_message *m, const DbrPb__RaftAppend *b,
                                             .commit = b->commit,
                                             .prev_sum = b->prev_sum,
                                             .lagging = b->lagging,
+                                            .is_unsure = b->is_unsure,
                                             .faults = b->faults,
                                             .keep_from = b->keep_from,
                                             .match_index = b->match_index,

@@ -76,6 +76,20 @@ void dbr_pulse_tick(struct dbr_consensus *c)
     }
 }
 
+bool dbr_consensus_is_unsure(const struct dbr_consensus *c, dbr_time now)
+{
+    const struct dbr_configuration *members = dbr_history_newest(&c->members);
+    uint64_t sure_ms = (uint64_t)DBR_PULSE_SURE_ELECTIONS * c->config.election_ms;
+    unsigned majority = (dbr_configuration_voters(members) / 2) + 1;
+    unsigned heard = dbr_configuration_is_voter(members, c->config.id);
+    for (size_t i = 0; i < c->followers.n && heard < majority; i++) {
+        const struct dbr_follower *f = &c->followers.items[i];
+        heard += f->spoke_at != 0 && now < f->spoke_at + sure_ms &&
+                 dbr_configuration_is_voter(members, f->id);
+    }
+    return heard < majority;
+}
+
 void dbr_pulse_doubt(struct dbr_consensus *c, uint64_t id)
 {
     struct dbr_follower *f = dbr_follower_of(c, id);

@@ -9,7 +9,8 @@
  * count only for a limited time after its last message.
  *
  * Both only delay an election, or the end of a leadership. They confirm no read, commit
- * no entry, and make no replica fresh. */
+ * no entry, and make no replica fresh. A leader that gets no message of a majority is
+ * unsure: it asks before a weak read too, and its appends make no replica fresh. */
 #ifndef DBR_CONSENSUS_PULSE_H
 #define DBR_CONSENSUS_PULSE_H
 
@@ -20,6 +21,7 @@
 
 #define DBR_PULSE_BYTES_ELECTIONS 10U /* timeouts for which bytes count */
 #define DBR_PULSE_GAP_ELECTIONS   5U  /* and for which a crowded line may pause */
+#define DBR_PULSE_SURE_ELECTIONS  2U  /* what DEBROS_WEAK promises */
 
 struct dbr_consensus;
 struct dbr_message;

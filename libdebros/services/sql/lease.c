@@ -441,6 +441,7 @@ void dbr_leases_flush(struct dbr_sql *sql, dbr_time now)
         if (dbr_time_add(lease->notice_at, STALL_MS) <= now) {
             lease->holder.alive_at = now; /* its heartbeats are not read yet */
         }
+        dbr_progress_of_holder(sql, &lease->holder, now);
         if (knows_roles(sql)) {
             step(sql, lease, now);
         } else {

@@ -36,16 +36,12 @@ dbr_time dbr_progress_keeps_until(const struct dbr_sql *sql, const struct dbr_pe
     return patient > moving ? patient : moving;
 }
 
-/* The heartbeats of a holder wait behind its own large statement. */
-static void look_at_holders(struct dbr_sql *sql, dbr_time now)
+void dbr_progress_of_holder(const struct dbr_sql *sql, struct dbr_lease_holder *holder,
+                            dbr_time now)
 {
-    struct dbr_list *active = &sql->leases.active;
-    for (struct dbr_list *item = active->next; item != active; item = item->next) {
-        struct dbr_lease *lease = DBR_LIST_ENTRY(item, struct dbr_lease, link);
-        if (lease->state == DBR_LEASE_TAKEN &&
-            moves_until(sql, lease->holder.stream, now) > now) {
-            lease->holder.alive_at = now;
-        }
+    if (holder->stream != 0) {
+        dbr_time at = dbr_swarm_progress_at(sql->config.swarm, holder->stream, now);
+        holder->alive_at = at > holder->alive_at ? at : holder->alive_at;
     }
 }
 
@@ -64,5 +60,4 @@ void dbr_progress_look(struct dbr_sql *sql, dbr_time now)
             dbr_sql_send_notice(sql, p, now);
         }
     }
-    look_at_holders(sql, now);
 }

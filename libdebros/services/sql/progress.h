@@ -14,6 +14,7 @@
 #define DBR_PROGRESS_LOOK_MS 500U
 #define DBR_PROGRESS_GAP_MS  3000U /* bytes move in steps of half a window */
 
+struct dbr_lease_holder;
 struct dbr_pending;
 struct dbr_sql;
 
@@ -29,6 +30,9 @@ void dbr_progress_note(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 /* Until when a peer that is the route no longer keeps `p`. */
 dbr_time dbr_progress_keeps_until(const struct dbr_sql *sql, const struct dbr_pending *p,
                                   dbr_time now);
+/* Its heartbeats wait behind its own large statement, so those bytes count instead. */
+void dbr_progress_of_holder(const struct dbr_sql *sql, struct dbr_lease_holder *holder,
+                            dbr_time now);
 void dbr_progress_look(struct dbr_sql *sql, dbr_time now);
 
 #endif

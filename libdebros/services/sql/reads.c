@@ -134,6 +134,10 @@ void dbr_sql_read_here(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         dbr_sql_set_busy(sql, p, DBR_PENDING_CATCHING);
     } else if (is_fresh) {
         dbr_sql_start_query(sql, p, now);
+    } else if (sql->route == DBR_SQL_ROUTE_SELF &&
+               dbr_consensus_is_unsure(sql->config.consensus, now)) {
+        dbr_sql_fail_for(sql, p, now, DEBROS_ESTATE, DEBROS_REASON_STALE_READ,
+                         "stale read: this leader hears no majority of the voters");
     } else if (sql->route == DBR_SQL_ROUTE_SELF) {
         read_weak(sql, p); /* the leader's databases may lag behind its log */
         dbr_sql_catch_up(sql, now);
@@ -186,7 +190,8 @@ void dbr_sql_start_reads(struct dbr_sql *sql, dbr_time now)
     DBR_LIST_FOREACH(item, tmp, &sql->waiting)
     {
         struct dbr_pending *p = DBR_LIST_ENTRY(item, struct dbr_pending, link);
-        if (p->is_query && p->retry_at <= now && p->level == DEBROS_WEAK) {
+        if (p->is_query && p->retry_at <= now && p->level == DEBROS_WEAK &&
+            !dbr_consensus_is_unsure(sql->config.consensus, now)) {
             if (p->own_index != 0 && p->transaction.caller.kind == DBR_CALLER_MEMBER) {
                 dbr_consensus_tell_commit(sql->config.consensus, now);
             }
