@@ -88,6 +88,8 @@ class Build:
         program = into / 'mutant'
         words[words.index('-o') + 1] = str(program)
         words = [str(copy) if word == archive else word for word in words]
+        origin = str((self.folder / test).resolve().parent)  # of the test's shared libraries
+        words = [word.replace('$ORIGIN', origin) for word in words]
         done = self.run(words)
         if done.returncode != 0:
             raise Stale('the mutant does not link:\n' + done.stderr)
