@@ -12,14 +12,16 @@
 namespace session
 {
 
-constexpr const char *unknown_id = "last_insert_rowid() is not known, because its row "
-                                   "was rolled back: read it before the rollback";
+constexpr const char *unknown_id =
+    "last_insert_rowid() is not known after this rollback or leader change: read it in "
+    "the transaction of its row";
 
 struct Counters {
     std::int64_t last_insert_id = 0;
     std::int64_t changes = 0;
     std::int64_t total_changes = 0;
-    // False after the rollback of DEBROS_TX_NO_INSERT_ID, by a leader before 0.9.5.
+    // False after the rollback of DEBROS_TX_NO_INSERT_ID, by a leader before 0.9.5; and
+    // after some DEBROS_COUNTERS_LOST, which can also set `mixes_changes`.
     bool knows_id = true;
     bool knows_total = true; // false after DEBROS_COUNTERS_LOST
     // Writes have overlapped, so nobody knows which one a caller means. Then a call

@@ -16,6 +16,7 @@ constexpr std::size_t max_together_bytes = 16U << 20U; // the limit of the libra
 constexpr int sqlite_error = 1;
 constexpr int sqlite_constraint = 19;
 constexpr unsigned keys_bit = bit_of(Setting::foreign_keys);
+constexpr unsigned defer_bit = bit_of(Setting::defer_foreign_keys);
 constexpr const char *nested_begin = "cannot start a transaction within a transaction";
 
 // By Setting. case_sensitive_like travels as a comment in each statement.
@@ -128,7 +129,8 @@ Session::Session(Options options, State state)
 bool Session::has_state() const
 {
     return in_transaction() || expects_rollback_ || state_.keeps_child_rows ||
-           state_.settings != default_settings;
+           state_.settings != default_settings || !state_.counters.knows_id ||
+           state_.counters.mixes_changes;
 }
 
 // ---- Settings -------------------------------------------------------------------------
@@ -166,7 +168,7 @@ void Session::set(const Text &text)
 void Session::forget_transaction()
 {
     tx_ = {};
-    state_.settings &= ~bit_of(Setting::defer_foreign_keys);
+    state_.settings &= ~defer_bit;
 }
 
 Step Session::roll_back()
@@ -313,6 +315,22 @@ bool Session::names_transaction(const Text &text) const
            std::count(all.begin(), all.end(), all[0]) == 1;
 }
 
+// ROLLBACK TO that savepoint, after the cluster has ended the transaction. For the
+// program it goes on, with its settings.
+Step Session::begin_again(const Text &text)
+{
+    unsigned settings = state_.settings;
+    bool keeps_child_rows = tx_.keeps_child_rows;
+    bool has_keys_off = tx_.has_keys_off;
+    roll_back();
+    state_.settings = settings;
+    tx_.keeps_child_rows = keeps_child_rows;
+    tx_.has_keys_off = has_keys_off;
+    Step step = open_savepoint(text);
+    step.rolls_back = true;
+    return step;
+}
+
 bool Session::commits(const Text &text) const
 {
     return text.kind == Kind::commit ||
@@ -375,6 +393,14 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
             return refuse(sql_error(unknown_id), i + 1);
         }
         std::string sql = rewritten(text, counters, earlier, step.settings_);
+        // The leader ends this setting only at a COMMIT of the script.
+        if (is_script && text.kind == Kind::get && bit_of(text.setting) == defer_bit &&
+            (step.settings_ & defer_bit) == 0) {
+            sql = "SELECT 0 AS defer_foreign_keys";
+        }
+        if (!is_inside && text.writes) {
+            step.settings_ &= ~defer_bit;
+        }
         if (!sql.empty()) {
             step.rewritten_.resize(i);
             step.rewritten_.push_back(std::move(sql));
@@ -447,12 +473,26 @@ Step Session::run_alone(std::vector<SharedText> texts, Form form) const
     return step;
 }
 
+// After DEBROS_COUNTERS_LOST. An error or the id 0 does not tell what has happened.
+void Session::doubt_counters(const Step &step, const Reply &reply)
+{
+    bool inserts = std::any_of(step.texts.begin(), step.texts.end(),
+                               [](const SharedText &text) { return text->may_insert(); });
+    bool has_id = !reply.changes.empty() && reply.changes.back().last_insert_id != 0;
+    state_.counters.knows_id &= has_id || !inserts;
+    state_.counters.mixes_changes |=
+        reply.error || has_any(step.texts, &Text::drops_table);
+}
+
 void Session::after_alone(const Step &step, const Reply &reply)
 {
     if (step.action != Action::exec) {
         return;
     }
     note_changes(step, reply);
+    if (step.counters && (step.counters->flags & DEBROS_COUNTERS_LOST) != 0) {
+        doubt_counters(step, reply);
+    }
     if (step.is_together_) {
         expects_rollback_ = static_cast<bool>(reply.error);
         std::size_t failed = reply.error ? failed_text(step, reply) : 0;
@@ -610,10 +650,7 @@ Step Session::run(const SharedText &text, unsigned flags)
         return refuse(std::move(error));
     }
     if (tx_.abort && text->kind == Kind::rollback_to && names_transaction(*text)) {
-        roll_back();
-        Step again = open_savepoint(*text);
-        again.rolls_back = true;
-        return again;
+        return begin_again(*text);
     }
     if (tx_.abort && !begins_or_ends(*text)) {
         return refuse(aborted(tx_.abort));

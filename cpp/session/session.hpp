@@ -159,6 +159,12 @@ class Session
         keeps_child_rows_ = keeps;
     }
 
+    // Outside a transaction, for a driver that runs a failed call again.
+    void set_counters(const Counters &counters)
+    {
+        state_.counters = counters;
+    }
+
     bool in_transaction() const
     {
         return tx_.is_open;
@@ -199,9 +205,11 @@ class Session
     void add_savepoints(Step &step) const;
     Step open_savepoint(const Text &text);
     bool names_transaction(const Text &text) const;
+    Step begin_again(const Text &text);
     Step end_savepoint(const Text &text);
     void forget_transaction();
     bool take_counters(const Step &step);
+    void doubt_counters(const Step &step, const Reply &reply);
     void note_changes(const Step &step, const Reply &reply);
     void after_alone(const Step &step, const Reply &reply);
     Step after_begin(const Step &step, const Reply &reply);

@@ -260,6 +260,7 @@ class Run : public std::enable_shared_from_this<Run>
             session_->is_on(sql::Setting::defer_foreign_keys)) {
             return false;
         }
+        before_group_ = session_->state().counters;
         n_grouped_ = at == failed_begin_ ? 0 : count_enclosed_writes(all(), at);
         if (n_grouped_ > 0) {
             session_->run_together(exchange_, &all()[at + 1], n_grouped_,
@@ -319,10 +320,8 @@ class Run : public std::enable_shared_from_this<Run>
         } else if (!is_own_error(outcome.error)) {
             give_up(in_rqlite_words(outcome.error, true), n_grouped_);
             return;
-        } else if (outcome.failed == 1 && outcome.error.code == DEBROS_ESQL) {
-            report_.add_error(outcome.error);
-            group_max_ = 1;
         } else {
+            session_->set_counters(before_group_);
             group_max_ = outcome.failed > 0 ? outcome.failed - 1 : n_grouped_ / 2;
         }
         go_on();
@@ -336,6 +335,7 @@ class Run : public std::enable_shared_from_this<Run>
             report_.add_result({}, 0);
             deferred_ = Deferred::unknown;
         } else if (is_own_error(outcome.error)) {
+            session_->set_counters(before_group_);
             failed_begin_ = report_.next(); // SQLite goes on after an error
         } else {
             give_up(in_rqlite_words(outcome.error, true), n_grouped_ + 2);
@@ -386,7 +386,8 @@ class Run : public std::enable_shared_from_this<Run>
     bool has_snapshot_ = false;
     Clock::time_point sent_;
     Deferred deferred_ = Deferred::unknown;
-    std::size_t n_grouped_ = 0; // statements in the running call
+    std::size_t n_grouped_ = 0;      // statements in the running call
+    session::Counters before_group_; // after an error, its statements run again
     std::size_t group_max_ = first_group;
     std::size_t failed_begin_ = SIZE_MAX; // its transaction runs step by step
 };

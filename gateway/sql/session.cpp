@@ -90,6 +90,7 @@ Session::~Session()
 bool Session::can_stream(const Text &text) const
 {
     return !in_transaction() && !is_on(Setting::case_sensitive_like) &&
+           session::TempTables().lost_in(text, state().lost_tables).empty() &&
            text.n_statements == 1 && !text.writes && !text.reads_counters &&
            (text.verb == "SELECT" || text.verb == "WITH" || text.verb == "VALUES");
 }

@@ -105,6 +105,10 @@ class Session : public std::enable_shared_from_this<Session>
     {
         return machine_.state();
     }
+    void set_counters(const session::Counters &counters)
+    {
+        machine_.set_counters(counters);
+    }
     // Whether the id 0 in the last results is a real one, if they have changed rows.
     bool has_exact_ids() const
     {

@@ -207,6 +207,19 @@ class Connections(unittest.TestCase):
         db.execute("INSERT INTO parent VALUES (0, 0)")
         self.assertEqual(db.execute("SELECT * FROM log").fetchall(), [(7,)] * 4 + [(0,)])
 
+    def test_a_default_in_a_trigger_sees_its_changes(self) -> None:
+        """SQLite's authorizer does not show this call."""
+        script = """
+            CREATE TABLE log(n DEFAULT (changes()), id);
+            CREATE TRIGGER i AFTER INSERT ON parent BEGIN
+                INSERT INTO log(id) VALUES (1); INSERT INTO log(id) VALUES (2); END;
+            UPDATE parent SET name = 0;
+            INSERT INTO parent VALUES (7, 0);
+        """
+        self._compare(
+            lambda db: db.executescript(script).execute("SELECT * FROM log").fetchall()
+        )
+
     def test_a_change_of_the_schema_can_be_rolled_back(self) -> None:
         """Unlike in sqlite3, also as the first statement."""
         db = self._connect("READ COMMITTED")

@@ -250,6 +250,9 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner)
 {
     struct dbr_db *db = data;
+    if (action == SQLITE_INSERT && inner != NULL) {
+        db->trigger_inserts = true;
+    }
     if (action == SQLITE_INSERT) {
         dbr_cached_settings_see_insert(db, a);
     }

@@ -118,7 +118,7 @@ static void changes(sqlite3_context *context, int argc, sqlite3_value **argv)
         sqlite3_result_int64(context, n);
     } else if ((c->own.flags & DEBROS_COUNTERS_CHANGES) != 0) {
         sqlite3_result_int64(context, c->own.changes);
-    } else if (db->schema_reads_changes && n == MANY_CHANGES &&
+    } else if (n == MANY_CHANGES &&
                total - c->total_before >= n) { /* it could be either */
         sqlite3_result_error(context, "changes() is not known: use a transaction", -1);
     } else {
@@ -218,10 +218,10 @@ int dbr_counters_before(struct dbr_db *db, const char *sql)
     }
     if ((c->own.flags & DEBROS_COUNTERS_CHANGES) == 0) {
         int64_t n = c->mark.values[DBR_COUNTER_CHANGES];
-        n = n > MANY_CHANGES || c->mark.is_unknown[DBR_COUNTER_CHANGES] ? MANY_CHANGES
-                                                                        : n;
-        bool matters =
-            db->schema_reads_changes || dbr_sql_token_is(dbr_sql_token(sql), "DROP");
+        bool is_known = !c->mark.is_unknown[DBR_COUNTER_CHANGES];
+        n = is_known && n < MANY_CHANGES ? n : MANY_CHANGES;
+        bool matters = db->schema_reads_changes || (db->trigger_inserts && is_known) ||
+                       dbr_sql_token_is(dbr_sql_token(sql), "DROP");
         rc = matters && n != sqlite3_changes64(db->sql) ? set_changes(db, n) : rc;
     }
     c->changes_before = sqlite3_changes64(db->sql);

@@ -124,6 +124,7 @@ struct dbr_db {
     /* counters.c */
     struct dbr_counters counters;
     bool schema_reads_changes; /* a trigger or view with changes() was compiled */
+    bool trigger_inserts;      /* the same with an INSERT, whose defaults may call it */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
     bool has_catalog;  /* the virtual tables of catalog.h */

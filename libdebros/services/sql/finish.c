@@ -114,7 +114,8 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
         note_groups(p, reply);
     }
     if (p->is_local) {
-        if (reply != NULL && reply->status == 0 && dbr_sql_is_client(sql)) {
+        if (reply != NULL && dbr_sql_is_client(sql) &&
+            (reply->status == 0 || reply->counters.flags != 0)) { /* also OR FAIL */
             dbr_own_writes_note(&sql->own_writes, p, reply->index);
         }
         if (reply != NULL && reply->reason == DBR_SQL_REASON_CANCELED) {
