@@ -121,6 +121,12 @@ const std::string &Step::sql(std::size_t i) const
                                                            : texts.at(i)->sql;
 }
 
+void Step::add_mark(std::size_t i, std::string_view mark)
+{
+    rewritten_.resize(std::max(rewritten_.size(), i + 1));
+    rewritten_[i] = with_mark(sql(i), mark);
+}
+
 Session::Session(Options options, State state)
     : options_(options), state_(std::move(state))
 {
@@ -420,6 +426,24 @@ Step Session::call_with(std::vector<SharedText> texts, bool is_script) const
     return step;
 }
 
+// What set() does, for a script in one request. Its other statements keep their foreign
+// keys, so the leader must switch them.
+void Session::protect_drops(Step &step) const
+{
+    bool keeps = state_.keeps_child_rows;
+    bool is_inside = false;
+    for (std::size_t i = 0; i < step.texts.size(); i++) {
+        const Text &text = *step.texts[i];
+        is_inside = begins_or_ends(text) ? text.kind == Kind::begin : is_inside;
+        if (text.kind == Kind::set && text.setting == Setting::foreign_keys) {
+            keeps = is_inside && !text.is_on;
+        } else if (keeps && text.drops_table) {
+            step.add_mark(i, "/*debros:keep*/");
+        }
+    }
+    step.keeps_child_rows_ = keeps;
+}
+
 void Session::mark_counters(Step &step, bool is_autocommit) const
 {
     auto first = std::find_if(step.texts.begin(), step.texts.end(),
@@ -433,8 +457,7 @@ void Session::mark_counters(Step &step, bool is_autocommit) const
     }
     std::string mark = mark_of(in_transaction() ? tx_.before : state_.counters,
                                is_autocommit, options_.shows_last_id);
-    step.rewritten_.resize(std::max(step.rewritten_.size(), i + 1));
-    step.rewritten_[i] = with_mark(step.sql(i), mark);
+    step.add_mark(i, mark);
     step.counters = std::make_shared<debros_counters>();
 }
 
@@ -467,7 +490,10 @@ Step Session::run_alone(std::vector<SharedText> texts, Form form) const
     }
     step.action = Action::exec;
     mark_counters(step, form == Form::statement);
-    if (first.verb != "VACUUM") {
+    if (form == Form::script && options_.switches_keys_inside) {
+        protect_drops(step);
+        add_settings(step, default_settings, state_.settings);
+    } else if (first.verb != "VACUUM") {
         add_settings(step, default_settings, settings_for(step.texts));
     }
     return step;
@@ -495,6 +521,8 @@ void Session::after_alone(const Step &step, const Reply &reply)
     }
     if (step.is_together_) {
         expects_rollback_ = static_cast<bool>(reply.error);
+        state_.keeps_child_rows =
+            step.keeps_child_rows_.value_or(state_.keeps_child_rows);
         std::size_t failed = reply.error ? failed_text(step, reply) : 0;
         unsigned reached = failed == 0 ? step.settings_ : state_.settings;
         for (std::size_t i = 0; i + 1 < failed; i++) {

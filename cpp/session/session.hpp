@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -100,9 +101,12 @@ class Step
 
   private:
     friend class Session;
+    void add_mark(std::size_t i, std::string_view mark);
+
     std::vector<std::string> rewritten_; // by text; missing or empty: it is unchanged
     bool is_begin_ = false;              // if it fails, there is no transaction
     bool is_together_ = false;
+    std::optional<bool> keeps_child_rows_; // at the end of a script
     // What the leader has after `before`. Of a script: the settings at its end.
     unsigned settings_ = 0;
     std::size_t n_savepoints_ = 0;
@@ -198,6 +202,7 @@ class Session
     void set(const Text &text);
     void drop_lost(const Text &text);
     Step call_with(std::vector<SharedText> texts, bool is_script) const;
+    void protect_drops(Step &step) const;
     void mark_counters(Step &step, bool is_autocommit) const;
     Step run_alone(std::vector<SharedText> texts, Form form) const;
     Step run_inside(std::vector<SharedText> texts, unsigned flags);

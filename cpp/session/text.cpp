@@ -268,7 +268,9 @@ void add_parameter(Text &text, std::string_view word)
         number = std::clamp<std::size_t>(std::strtoull(name.c_str() + 1, nullptr, 10), 1,
                                          too_many_parameters);
     }
-    if (text.places.emplace(std::move(name), number - 1).second) {
+    if (text.places.size() >= 2 * too_many_parameters) { // ?1, ?01, ?001, ...
+        text.n_parameters = too_many_parameters;
+    } else if (text.places.emplace(std::move(name), number - 1).second) {
         text.n_parameters = std::max(text.n_parameters, number);
     }
 }

@@ -30,7 +30,7 @@
  *       creates the first admin key, operator.key, which allows everything. Both sides
  *       prove their keys when they connect, and the connection is encrypted. Other keys
  *       get roles: see debros_ns_grant().
- *   What are the size limits?  A statement: 1 MiB of text, 32,766 parameters. A
+ *   What are the size limits?  A statement: 16 MiB of text, 32,766 parameters. A
  *       transaction: 250,000 statements, 16 MiB. A row or a value: 64 MiB in the
  *       database, 16 MiB in a result. A result: 16 MiB, or any size with
  *       debros_sql_stream(). A key: 1 KiB, its value: 1 MiB. A message: 1 MiB less 4 KiB.
@@ -633,7 +633,7 @@ typedef struct debros_value {
  * with this comment, that is an error. The setting `strict_names` adds it to all. */
 #define DEBROS_STRICT_NAMES "/*strict_names*/"
 
-/* One SQL statement of at most 1 MiB. The parameters replace ?, ?NNN and named parameters
+/* One SQL statement of up to 16 MiB. The parameters replace ?, ?NNN and named parameters
  * by position, and their number must match. */
 typedef struct debros_statement {
     const char *sql;

@@ -193,6 +193,7 @@ int dbr_foreign_keys_choose(struct dbr_db *db, const char **sql)
     if (rc == SQLITE_OK && !is_off && db->proposes != 0 &&
         dbr_sql_token_is(verb, "DROP")) {
         rc = choose_for_drop(&is_off, db, *sql);
+        is_off = is_off || (mark != NULL && is_mark(mark, "keep"));
     }
     /* PRAGMA foreign_keys would do nothing in the transaction of the store. A change
      * expires all prepared statements, so nobody switches back before it is needed. */

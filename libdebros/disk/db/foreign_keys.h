@@ -10,6 +10,7 @@
  *   remember_rqlite  the same, and the OFF holds for all that has the mark rqlite.
  *   rqlite           the rest of the transaction came by the routes of rqlite.
  *   rqlite_on        the same, after an ON in that request.
+ *   keep             from any session: this DROP TABLE runs without foreign keys.
  *
  * Earlier versions ignore the comments, and refuse such an OFF. */
 #ifndef DBR_DB_FOREIGN_KEYS_H
