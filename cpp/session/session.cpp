@@ -492,7 +492,8 @@ Step Session::run_alone(std::vector<SharedText> texts, Form form) const
     mark_counters(step, form == Form::statement);
     if (form == Form::script && options_.switches_keys_inside) {
         protect_drops(step);
-        add_settings(step, default_settings, state_.settings);
+        add_settings(step, default_settings,
+                     keeps_child_rows_ ? settings_for(step.texts) : state_.settings);
     } else if (first.verb != "VACUUM") {
         add_settings(step, default_settings, settings_for(step.texts));
     }
