@@ -14,6 +14,7 @@
 #include <ctime>
 #include <fstream>
 #include <iostream>
+#include <sstream>
 #include <memory>
 #include <optional>
 
@@ -52,7 +53,8 @@ std::vector<std::string> last_listen(const Args &args)
 {
     std::vector<std::string> addrs;
     std::string first = args.data_dir + "/start.info";
-    std::ifstream in(exists(first) ? first : args.data_dir + "/peer.info");
+    std::string path = exists(first) ? first : args.data_dir + "/peer.info";
+    std::istringstream in(exists(path) ? read_all(path) : "");
     for (std::string line; std::getline(in, line);) {
         addrs.push_back(line.substr(0, line.find("/p2p/")));
     }
