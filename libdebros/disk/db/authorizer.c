@@ -250,10 +250,8 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
                      const char *schema, const char *inner)
 {
     struct dbr_db *db = data;
-    if (action == SQLITE_INSERT && inner != NULL) {
-        db->trigger_inserts = true;
-    }
     if (action == SQLITE_INSERT) {
+        db->trigger_inserts = db->trigger_inserts || inner != NULL;
         dbr_cached_settings_see_insert(db, a);
     }
     if (db->trusted || db->kv.is_named) {

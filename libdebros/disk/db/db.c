@@ -474,6 +474,7 @@ static int prepare_anew(struct dbr_db *db, const char *text, sqlite3_stmt **out,
     const char *sql = db->kv.is_named ? dbr_kv_statement(db, text) : text;
     int rc = dbr_usage_allows_text(db, sql) ? dbr_dates_read_text(db, sql)
                                             : SQLITE_INTERRUPT;
+    rc = rc == SQLITE_OK ? dbr_db_tell_planner(db) : rc;
     rc = rc == SQLITE_OK ? rewrite_like(db, &like, &sql) : rc;
     if (rc == SQLITE_OK && dbr_db_runs_alone(db) && !db->kv.is_named) {
         rc = dbr_catalog_rewrite(&catalog, &sql, db->sql, &db->has_catalog);

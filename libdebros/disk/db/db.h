@@ -127,6 +127,7 @@ struct dbr_db {
     bool trigger_inserts;      /* the same with an INSERT, whose defaults may call it */
     /* functions.c */
     bool has_supplied; /* the functions of supplied.h, extra.h and like.h */
+    bool has_new_wildcards; /* the planner does not know them yet */
     bool has_catalog;  /* the virtual tables of catalog.h */
     struct dbr_work work;
     struct dbr_wildcards wildcards[2];
@@ -234,6 +235,8 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
 int dbr_db_need_admin(struct dbr_db *db, const char *what);
 bool dbr_db_allows_module(const char *name); /* of virtual tables */
 int dbr_db_add_functions(struct dbr_db *db, bool system);
+/* Before a statement is prepared: see wildcards.h. SQLite's code. */
+int dbr_db_tell_planner(struct dbr_db *db);
 /* Sets `has_supplied`, and adds or removes these functions. SQLite's code. */
 int dbr_db_supply(struct dbr_db *db, bool is_on);
 /* Sets `proposes`, between transactions, with the functions that belong to it. SQLite's

@@ -121,13 +121,25 @@ static int progress_of_call(void *data)
 /* SQLite cannot get its own back, so these stay. They have the same results. */
 static int replace_slow_functions(struct dbr_db *db)
 {
-    bool was_trusted = db->trusted;
-    db->trusted = true;
     db->work = (struct dbr_work){.progress = progress_of_call, .data = db};
     int rc = dbr_supplied_bound_unhex(db->sql, &db->work);
     rc = rc == SQLITE_OK ? dbr_substrings_add(db->sql, &db->work) : rc;
     rc = rc == SQLITE_OK ? dbr_wildcards_add(db->wildcards, db->sql, &db->work) : rc;
+    db->has_new_wildcards = rc == SQLITE_OK;
+    return rc;
+}
+
+/* Not at the open: a reader meets its schema in a read, with the limits of that. */
+int dbr_db_tell_planner(struct dbr_db *db)
+{
+    if (!db->has_new_wildcards) {
+        return SQLITE_OK;
+    }
+    bool was_trusted = db->trusted;
+    db->trusted = true;
+    int rc = dbr_wildcards_use_indexes(db->wildcards, db->sql);
     db->trusted = was_trusted;
+    db->has_new_wildcards = rc != SQLITE_OK;
     return rc;
 }
 

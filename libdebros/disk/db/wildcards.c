@@ -201,16 +201,20 @@ static void call(sqlite3_context *context, int argc, sqlite3_value **argv)
 int dbr_wildcards_add(struct dbr_wildcards out[2], sqlite3 *sql, struct dbr_work *work)
 {
     bool skips_blobs = sqlite3_compileoption_used("LIKE_DOESNT_MATCH_BLOBS") != 0;
-    out[0] = (struct dbr_wildcards){'*', '?', '[', skips_blobs, true, work};
-    out[1] = (struct dbr_wildcards){'%', '_', 0, skips_blobs, true, work};
+    out[0] = (struct dbr_wildcards){'*', '?', '[', skips_blobs, false, work};
+    out[1] = (struct dbr_wildcards){'%', '_', 0, skips_blobs, false, work};
     int rc = sqlite3_create_function(sql, "glob", 2, FLAGS, &out[0], call, NULL, NULL);
     for (int n = 2; rc == SQLITE_OK && n <= 3; n++) {
         rc = sqlite3_create_function(sql, "like", n, FLAGS, &out[1], call, NULL, NULL);
     }
-    if (rc == SQLITE_OK) {
-        rc = sqlite3_exec(sql, "SELECT glob(0, 0), like(0, 0), like(0, 0, 0)", NULL, NULL,
+    return rc;
+}
+
+int dbr_wildcards_use_indexes(struct dbr_wildcards both[2], sqlite3 *sql)
+{
+    both[0].is_new = both[1].is_new = true;
+    int rc = sqlite3_exec(sql, "SELECT glob(0, 0), like(0, 0), like(0, 0, 0)", NULL, NULL,
                           NULL);
-    }
-    out[0].is_new = out[1].is_new = false;
+    both[0].is_new = both[1].is_new = false;
     return rc;
 }

@@ -23,6 +23,8 @@ struct dbr_wildcards {
 /* Replaces SQLite's for good. `out` and `work` must live as long as the connection.
  * SQLite's code. */
 int dbr_wildcards_add(struct dbr_wildcards out[2], sqlite3 *sql, struct dbr_work *work);
+/* After that, before the first query. It can read the schema. SQLite's code. */
+int dbr_wildcards_use_indexes(struct dbr_wildcards both[2], sqlite3 *sql);
 /* Sets the result of `text GLOB pattern`. */
 void dbr_wildcards_glob(sqlite3_context *context, struct dbr_work *work,
                         const char *pattern, const char *text);
