@@ -24,12 +24,24 @@ void dbr_deaths_see_leader(struct dbr_sql *sql, dbr_time now)
     deaths->term = status.term;
 }
 
+/* The SQL of keys is our own, and a lock should outlast a power cut. */
+static bool can_kill(const struct dbr_pending *p)
+{
+    const struct dbr_sql_transaction *t = &p->transaction;
+    for (size_t i = 0; i < t->n_statements; i++) {
+        if (!dbr_command_is_kv(dbr_command_type(t->statements[i].sql))) {
+            return !p->internal && !dbr_sql_is_watch(p);
+        }
+    }
+    return false;
+}
+
 void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream, dbr_time now)
 {
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream && !p->internal &&
-            !dbr_sql_is_watch(p) && p->n_losses < DBR_DEATHS_MAX) {
+        if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream && can_kill(p) &&
+            p->n_losses < DBR_DEATHS_MAX) {
             p->first_sent_at = p->n_losses == 0 ? p->sent_at : p->first_sent_at;
             p->n_losses++;
             dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
