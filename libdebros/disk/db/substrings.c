@@ -222,8 +222,11 @@ static void rtrim(sqlite3_context *context, int argc, sqlite3_value **argv)
 int dbr_substrings_add(sqlite3 *sql, struct dbr_work *work)
 {
     sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(sql, "SELECT replace(0, '', '')", -1, &stmt, NULL);
-    bool is_older = rc == SQLITE_OK && sqlite3_step(stmt) == SQLITE_ROW &&
+    /* Later versions are not asked, because their SELECT reads the schema. */
+    int rc = sqlite3_libversion_number() < 3047000
+                 ? sqlite3_prepare_v2(sql, "SELECT replace(0, '', '')", -1, &stmt, NULL)
+                 : SQLITE_OK;
+    bool is_older = stmt != NULL && sqlite3_step(stmt) == SQLITE_ROW &&
                     sqlite3_column_type(stmt, 0) == SQLITE_INTEGER;
     rc = rc == SQLITE_OK ? sqlite3_finalize(stmt) : rc;
     const struct {
