@@ -34,8 +34,18 @@ struct call {
     int floor;    /* the oldest version that a read may show */
     bool is_in_doubt;
     uint64_t n_stops; /* of members, when it was sent */
+    uint64_t n_lives; /* the same, also with the ends that have kept their power */
     char value[KEY_SIZE];
 };
+
+static uint64_t count_lives(const struct disks *d)
+{
+    uint64_t n = 0;
+    for (int i = 0; i < d->w.config.n_nodes; i++) {
+        n += d->w.nodes[i].incarnation;
+    }
+    return n;
+}
 
 struct space {
     struct version versions[VERSIONS];
@@ -104,6 +114,7 @@ static void send_write(struct disks *d, struct call *c)
         "UPDATE version SET n = iif(n = ?1 - 1, ?1, NULL)", c->op->params + 2, 1};
     c->op->request.n_statements = c->action == VACUUM ? 1 : 2;
     c->n_stops = d->result.seen[SIM_SEEN_CRASH];
+    c->n_lives = count_lives(d);
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -149,6 +160,7 @@ static void send_read(struct disks *d, struct call *c, int node, enum debros_lev
                     c->op->request.min_index != 0;
     c->floor = is_fresh ? s->acked : 1;
     c->n_stops = d->result.seen[SIM_SEEN_CRASH];
+    c->n_lives = count_lives(d);
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -215,7 +227,7 @@ static void end_call(struct disks *d, struct call *c)
     bool is_worn_out = strstr(detail, "each time no answer came") != NULL &&
                        d->result.seen[SIM_SEEN_CRASH] > c->n_stops;
     is_worn_out = is_worn_out || (strstr(detail, "two leaders were lost") != NULL &&
-                                  d->result.seen[SIM_SEEN_CRASH] > c->n_stops + 1);
+                                  count_lives(d) >= c->n_lives + 2);
     bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) || is_worn_out;
     d->n_worn_out += is_worn_out;
     if (is_ok && c->action >= SELECT) {

@@ -324,7 +324,8 @@ int main(int argc, char **argv)
            counts.stops[RUNNING], counts.stops[CLEAN], counts.stops[KILL],
            counts.stops[POWER_CUT], counts.stops[BLACKOUT], counts.at_leaders,
            counts.ended);
-    printf("%u requests used up their attempts while members stopped\n", counts.worn_out);
+    printf("%u requests used up their attempts or leaders while members stopped\n",
+           counts.worn_out);
     printf("%llu seeds: %u failed\n", (unsigned long long)count, failed);
     return failed != 0 || (count >= MANY_SEEDS && !has_all);
 }
