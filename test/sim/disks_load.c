@@ -13,6 +13,7 @@
 #define VERSIONS   2000
 #define READERS    4
 #define TICK_MS    10
+#define HANGUP_MS  300 /* so long a request can go to a member that has ended */
 #define REQUEST_MS 30000
 /* Some rows have overflow pages. */
 #define BODY(n) "printf('%0*d', iif(id % 16 = 5, 5000, 1200), " n ")"
@@ -34,18 +35,9 @@ struct call {
     int floor;    /* the oldest version that a read may show */
     bool is_in_doubt;
     uint64_t n_stops; /* of members, when it was sent */
-    uint64_t n_lives; /* the same, also with the ends that have kept their power */
+    dbr_time sent_at;
     char value[KEY_SIZE];
 };
-
-static uint64_t count_lives(const struct disks *d)
-{
-    uint64_t n = 0;
-    for (int i = 0; i < d->w.config.n_nodes; i++) {
-        n += d->w.nodes[i].incarnation;
-    }
-    return n;
-}
 
 struct space {
     struct version versions[VERSIONS];
@@ -114,7 +106,7 @@ static void send_write(struct disks *d, struct call *c)
         "UPDATE version SET n = iif(n = ?1 - 1, ?1, NULL)", c->op->params + 2, 1};
     c->op->request.n_statements = c->action == VACUUM ? 1 : 2;
     c->n_stops = d->result.seen[SIM_SEEN_CRASH];
-    c->n_lives = count_lives(d);
+    c->sent_at = d->w.now;
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -160,7 +152,7 @@ static void send_read(struct disks *d, struct call *c, int node, enum debros_lev
                     c->op->request.min_index != 0;
     c->floor = is_fresh ? s->acked : 1;
     c->n_stops = d->result.seen[SIM_SEEN_CRASH];
-    c->n_lives = count_lives(d);
+    c->sent_at = d->w.now;
     sim_op_begin(&d->w, c->op, REQUEST_MS);
 }
 
@@ -227,7 +219,7 @@ static void end_call(struct disks *d, struct call *c)
     bool is_worn_out = strstr(detail, "each time no answer came") != NULL &&
                        d->result.seen[SIM_SEEN_CRASH] > c->n_stops;
     is_worn_out = is_worn_out || (strstr(detail, "two leaders were lost") != NULL &&
-                                  count_lives(d) >= c->n_lives + 2);
+                                  d->w.ended_at[0] + HANGUP_MS >= c->sent_at);
     bool has_ended = !c->op->done || !sim_is_usable(&d->w, c->op->node) || is_worn_out;
     d->n_worn_out += is_worn_out;
     if (is_ok && c->action >= SELECT) {

@@ -33,6 +33,8 @@ static void end_node(struct sim_world *w, int i)
 {
     struct sim_node *node = &w->nodes[i];
     node->incarnation++;
+    w->ended_at[0] = w->ended_at[1];
+    w->ended_at[1] = w->now;
     sim_node_links_die(w, i);
     sim_drop_jobs(w, i);
     dbr_core_destroy(node->core);

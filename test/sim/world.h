@@ -333,6 +333,7 @@ struct sim_world {
     int64_t budget_ms;           /* the clock of writers.c */
     int64_t look_ms;             /* by a test: each look at it adds so much */
     dbr_time writers_busy_until; /* by a test */
+    dbr_time ended_at[2];        /* the last two nodes that have ended, the older first */
     dbr_time now;
     struct timeline timeline; /* struct sim_event */
     struct sim_node nodes[SIM_NODES_MAX];

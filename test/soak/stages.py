@@ -14,6 +14,9 @@ PROGRAM = ["scripts/setup test", f"{BUILD} product test/process/load"]
 CLIENTS = ["scripts/setup test soak", f"{BUILD} all"]
 DEBROS = 'DEBROS="$PWD/build/cli/debros"'
 PACKAGE = 'PYTHONPATH="$PWD/build/bindings/python"'
+# For a judge in Python. Other versions compute other digits and statistics.
+OUR_SQLITE = "libdebros/sqlite/libdbr_sqlite_shared.so"
+SAME_SQLITE = f'LD_PRELOAD="$PWD/build/{OUR_SQLITE}"'
 MESON = "meson test -C build --no-rebuild --print-errorlogs --timeout-multiplier 1000"
 SIM = "build/test/sim"
 CHECK_SECONDS = 900
@@ -140,9 +143,10 @@ def faults(garbage: int) -> Iterator[Stage]:
         for at, n in slices(0, garbage, CHECK_SECONDS)
     ]
     yield from family("garbage", "strangers send garbage to a node under load", ALL, parts)
-    oracle = f"{DEBROS} /usr/bin/python3 test/backups/oracle.py"
+    oracle = f"{SAME_SQLITE} {DEBROS} /usr/bin/python3 test/backups/oracle.py"
     parts = [[f"{oracle} --first {at} --count {n}"] for at, n in slices(1, 1000, 250)]
-    yield from family("backups", "generated databases come back unchanged", PROGRAM, parts)
+    needs = [*PROGRAM, f"{BUILD} {OUR_SQLITE}"]
+    yield from family("backups", "generated databases come back unchanged", needs, parts)
 
 
 def fuzzers(seconds: int) -> Iterator[Stage]:
@@ -159,8 +163,7 @@ def fuzzers(seconds: int) -> Iterator[Stage]:
 
 def applications() -> Iterator[Stage]:
     check = f'{DEBROS} {PACKAGE} python3 test/soak/sqlite_cases.py "$(test/soak/sqlite-tests)"'
-    # The judge must be the same version of SQLite.
-    check = f'LD_PRELOAD="$PWD/build/libdebros/sqlite/libdbr_sqlite_shared.so" {check}'
+    check = f"{SAME_SQLITE} {check}"
     needs = [*ALL, "test/soak/sqlite-tests"]
     yield Stage("sqlite", "the SQL of SQLite's own tests, compared with SQLite", needs, [check])
     runs = seed_runs("test/sessions/oracle.py", 2000, 1000, first=1)
