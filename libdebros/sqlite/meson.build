@@ -55,5 +55,6 @@ dep_sqlite_static = declare_dependency(dependencies: sqlite_needs,
   link_with: static_library('dbr_sqlite', sqlite_object, pic: true, link_language: 'c'))
 dep_sqlite_shared = declare_dependency(dependencies: dep_sqlite,
   link_with: shared_library('dbr_sqlite_shared', sqlite_object, dependencies: sqlite_needs, link_language: 'c',
-    build_by_default: false))
+    # A sanitizer's free() has no version, and --wrap of a test would then take that call too.
+    link_args: '-fno-sanitize=all', build_by_default: false))
 summary('SQLite', import('fs').read(sqlite_source / 'version').strip() + ', private', section: 'Build')
