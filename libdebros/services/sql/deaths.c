@@ -36,12 +36,19 @@ static bool can_kill(const struct dbr_pending *p)
     return false;
 }
 
+/* A client can notice a death first, and ask a follower that still has that leader. */
+static bool is_counted(const struct dbr_sql *sql, const struct dbr_pending *p)
+{
+    return p->n_losses > 0 && sql->config.consensus != NULL &&
+           sql->deaths.leader_at[DBR_DEATHS_MAX - 1] <= p->first_sent_at;
+}
+
 void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream, dbr_time now)
 {
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream && can_kill(p) &&
-            p->n_losses < DBR_DEATHS_MAX) {
+            !is_counted(sql, p) && p->n_losses < DBR_DEATHS_MAX) {
             p->first_sent_at = p->n_losses == 0 ? p->sent_at : p->first_sent_at;
             p->n_losses++;
             dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
