@@ -74,6 +74,7 @@ static void fill(struct sim_world *w, struct sim_op *op)
     r->ns = "default";
     r->statements = op->statements;
     r->n_statements = 1;
+    op->statements[0].sql = ""; /* not each kind of request sets it */
     r->type = DBR_REQUEST_EXEC;
     switch (op->kind) {
     case SIM_OP_INVITE:
