@@ -20,6 +20,7 @@ static int set_up(void **state)
     db_open(&f);
     assert_int_equal(dbr_builtin_exec(f.db, schema), SQLITE_OK);
     db_open_reader(&f);
+    assert_int_equal(dbr_db_tell_planner(f.reader), SQLITE_OK);
     both[1] = f.reader->sql;
     assert_int_equal(sqlite3_open(":memory:", &both[0]), SQLITE_OK);
     return sqlite3_exec(both[0], schema, NULL, NULL, NULL);

@@ -220,6 +220,21 @@ class Connections(unittest.TestCase):
             lambda db: db.executescript(script).execute("SELECT * FROM log").fetchall()
         )
 
+    def test_a_setting_does_not_forget_a_broken_key(self) -> None:
+        """SQLite 3.53 does."""
+        db = self._connect("SERIALIZABLE")
+        db.executescript("CREATE TABLE late(p REFERENCES parent DEFERRABLE INITIALLY DEFERRED)")
+        with self.assertRaisesRegex(debros.SqlError, "FOREIGN"), db._database().begin() as tx:
+            tx.execute("INSERT INTO late VALUES (77)")
+            tx.execute("PRAGMA defer_foreign_keys = OFF")
+
+    def test_like_uses_an_index(self) -> None:
+        """The node has its own LIKE."""
+        db = self._connect("autocommit")
+        db.execute("CREATE TABLE t(a TEXT COLLATE NOCASE UNIQUE)")
+        plan = db.execute("EXPLAIN QUERY PLAN SELECT * FROM t WHERE a LIKE 'x%'").fetchall()
+        self.assertIn("SEARCH", plan[0][-1])
+
     def test_a_change_of_the_schema_can_be_rolled_back(self) -> None:
         """Unlike in sqlite3, also as the first statement."""
         db = self._connect("READ COMMITTED")

@@ -49,6 +49,19 @@ void dbr_orphans_watch(struct dbr_db *db)
     (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
 }
 
+void dbr_orphans_watch_deferred(struct dbr_db *db)
+{
+    struct dbr_orphans *orphans = &db->script.orphans;
+    int n_open = 0;
+    int unused = 0;
+    (void)sqlite3_db_status(db->sql, SQLITE_DBSTATUS_DEFERRED_FKS, &n_open, &unused, 0);
+    if (n_open != 0 && !orphans->watches_deferred) {
+        orphans->are_anywhere = true; /* nobody may have noted their tables */
+    }
+    orphans->watches_deferred = true;
+    dbr_orphans_watch(db);
+}
+
 void dbr_orphans_see_write(struct dbr_orphans *orphans, const char *table)
 {
     if (strcmp(table, DBR_SCRIPT_RESTORING) == 0) {

@@ -15,6 +15,7 @@ struct dbr_db;
 struct dbr_orphans {
     bool are_possible; /* foreign keys were off, or deferred */
     bool are_allowed;  /* what changes now is not searched */
+    bool watches_deferred;
     bool are_anywhere;
     bool alters_changed; /* the running ALTER TABLE is of one of `changed` */
     uint32_t n_changed;
@@ -23,6 +24,9 @@ struct dbr_orphans {
 
 /* From now on, the authorizer tells which tables change. */
 void dbr_orphans_watch(struct dbr_db *db);
+/* The same, before PRAGMA defer_foreign_keys. Switched off, SQLite forgets which
+ * references are open: 3.53 also those from before it was switched on. */
+void dbr_orphans_watch_deferred(struct dbr_db *db);
 void dbr_orphans_see_write(struct dbr_orphans *orphans, const char *table);
 void dbr_orphans_see_alter(struct dbr_orphans *orphans, const char *table);
 /* After each statement. */

@@ -361,8 +361,7 @@ int dbr_script_do(struct dbr_db *db, const char **wrong)
         switch_keys(db);
         return SQLITE_OK;
     case DBR_SCRIPT_DEFER_FOREIGN_KEYS:
-        /* Switched off, it forgets which references are open. */
-        dbr_orphans_watch(db);
+        dbr_orphans_watch_deferred(db);
         script->defers = script->is_on && db->proposes != 0;
         return dbr_builtin_exec(db, script->is_on ? "PRAGMA defer_foreign_keys = ON"
                                                   : "PRAGMA defer_foreign_keys = OFF");
