@@ -49,13 +49,19 @@ void dbr_orphans_watch(struct dbr_db *db)
     (void)sqlite3_db_config(db->sql, SQLITE_DBCONFIG_ENABLE_FKEY, 1, NULL);
 }
 
-void dbr_orphans_watch_deferred(struct dbr_db *db)
+bool dbr_orphans_are_counted(struct dbr_db *db)
 {
-    struct dbr_orphans *orphans = &db->script.orphans;
     int n_open = 0;
     int unused = 0;
     (void)sqlite3_db_status(db->sql, SQLITE_DBSTATUS_DEFERRED_FKS, &n_open, &unused, 0);
-    if (n_open != 0 && !orphans->watches_deferred) {
+    return n_open != 0;
+}
+
+void dbr_orphans_watch_deferred(struct dbr_db *db)
+{
+    struct dbr_orphans *orphans = &db->script.orphans;
+    if (!orphans->watches_deferred && dbr_orphans_are_counted(db)) {
+        orphans->were_counted = true;
         orphans->are_anywhere = true; /* nobody may have noted their tables */
     }
     orphans->watches_deferred = true;

@@ -16,6 +16,7 @@ struct dbr_orphans {
     bool are_possible; /* foreign keys were off, or deferred */
     bool are_allowed;  /* what changes now is not searched */
     bool watches_deferred;
+    bool were_counted; /* before that */
     bool are_anywhere;
     bool alters_changed; /* the running ALTER TABLE is of one of `changed` */
     uint32_t n_changed;
@@ -27,6 +28,8 @@ void dbr_orphans_watch(struct dbr_db *db);
 /* The same, before PRAGMA defer_foreign_keys. Switched off, SQLite forgets which
  * references are open: 3.53 also those from before it was switched on. */
 void dbr_orphans_watch_deferred(struct dbr_db *db);
+/* Whether SQLite would refuse a commit, because of deferred keys. */
+bool dbr_orphans_are_counted(struct dbr_db *db);
 void dbr_orphans_see_write(struct dbr_orphans *orphans, const char *table);
 void dbr_orphans_see_alter(struct dbr_orphans *orphans, const char *table);
 /* After each statement. */

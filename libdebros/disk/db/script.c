@@ -329,6 +329,10 @@ static int end_transaction(struct dbr_db *db)
         script->keys = DBR_KEYS_ON;
     }
     script->keys = script->keys == DBR_KEYS_ON ? DBR_KEYS_ON : DBR_KEYS_OFF;
+    if (script->word == DBR_SCRIPT_COMMIT && script->orphans.were_counted &&
+        dbr_orphans_are_counted(db)) {
+        return SQLITE_OK; /* the count stays, and fails the request */
+    }
     bool defers = script->defers;
     script->defers = false;
     return defers ? dbr_builtin_exec(db, "PRAGMA defer_foreign_keys = OFF") : SQLITE_OK;

@@ -130,11 +130,7 @@ static int run_all(struct attempt *t)
         }
     }
     /* Deferred foreign keys would stop the commit of the whole batch. */
-    int open = 0;
-    int unused = 0;
-    (void)sqlite3_db_status(t->ns->db->sql, SQLITE_DBSTATUS_DEFERRED_FKS, &open, &unused,
-                            0);
-    if (t->err == 0 && open != 0) {
+    if (t->err == 0 && dbr_orphans_are_counted(t->ns->db)) {
         dbr_counters_fail_commit(t->ns->db);
         return attempt_fail(t, DEBROS_ESQL, SQLITE_CONSTRAINT_FOREIGNKEY, count,
                             "FOREIGN KEY constraint failed");
