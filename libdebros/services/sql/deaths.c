@@ -2,6 +2,8 @@
 
 #include "sql/internal.h"
 
+#define NEXT_DEATH_MS 20U /* at least: it takes an election, and the request again */
+
 void dbr_deaths_begin(struct dbr_deaths *deaths, dbr_time now)
 {
     for (size_t i = 0; !deaths->has_begun && i < DBR_DEATHS_MAX; i++) {
@@ -37,10 +39,12 @@ static bool can_kill(const struct dbr_pending *p)
 }
 
 /* A client can notice a death first, and ask a follower that still has that leader. */
-static bool is_counted(const struct dbr_sql *sql, const struct dbr_pending *p)
+static bool is_counted(const struct dbr_sql *sql, const struct dbr_pending *p,
+                       dbr_time now)
 {
-    return p->n_losses > 0 && sql->config.consensus != NULL &&
-           sql->deaths.leader_at[DBR_DEATHS_MAX - 1] <= p->first_sent_at;
+    bool has_same_leader = sql->config.consensus != NULL &&
+                           sql->deaths.leader_at[DBR_DEATHS_MAX - 1] <= p->first_lost_at;
+    return p->n_losses > 0 && (has_same_leader || now < p->first_lost_at + NEXT_DEATH_MS);
 }
 
 void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream, dbr_time now)
@@ -48,8 +52,8 @@ void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream, dbr_time now)
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
         if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream && can_kill(p) &&
-            !is_counted(sql, p) && p->n_losses < DBR_DEATHS_MAX) {
-            p->first_sent_at = p->n_losses == 0 ? p->sent_at : p->first_sent_at;
+            !is_counted(sql, p, now) && p->n_losses < DBR_DEATHS_MAX) {
+            p->first_lost_at = p->n_losses == 0 ? now : p->first_lost_at;
             p->n_losses++;
             dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
         }
@@ -61,13 +65,13 @@ void dbr_deaths_hear(struct dbr_pending *p, const struct dbr_sql_frame *frame,
 {
     if (frame->n_losses > p->n_losses) {
         p->n_losses = frame->n_losses;
-        p->first_sent_at = now - dbr_time_min(frame->age_ms, now);
+        p->first_lost_at = now - dbr_time_min(frame->age_ms, now);
     }
 }
 
 bool dbr_deaths_refuse(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
-    if (p->n_losses < DBR_DEATHS_MAX || sql->deaths.leader_at[0] <= p->first_sent_at) {
+    if (p->n_losses < DBR_DEATHS_MAX || sql->deaths.leader_at[0] <= p->first_lost_at) {
         return false;
     }
     dbr_sql_fail_for(sql, p, now, DEBROS_ETIMEDOUT,

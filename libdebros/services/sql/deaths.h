@@ -3,8 +3,8 @@
  *
  * A sender cannot tell a death from a bad line, and a leader cannot tell it from another
  * change. So both must agree. The request carries how many connections have ended while a
- * peer had it, and its age. The member refuses it if that has happened twice, and the
- * leader has changed twice in this time. Its own start counts as a change. */
+ * peer had it, and the time since the first. The member refuses it if that has happened
+ * twice, and the leader has changed twice since. Its own start counts as a change. */
 #ifndef DBR_SQL_DEATHS_H
 #define DBR_SQL_DEATHS_H
 

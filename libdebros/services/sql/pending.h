@@ -70,7 +70,7 @@ struct dbr_pending {
     uint32_t attempts; /* to a peer or into the log */
     uint32_t redirects;
     uint32_t n_losses;      /* see deaths.h */
-    dbr_time first_sent_at; /* to a peer that was lost */
+    dbr_time first_lost_at;
     uint32_t n_quota;    /* attempts that a peer has refused with DEBROS_REASON_QUOTA */
     uint32_t room_runs;  /* that have found no room, */
     uint32_t room_waits; /* and those of them that have hoped for a checkpoint */

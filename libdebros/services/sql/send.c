@@ -18,7 +18,7 @@ static void add_losses(struct dbr_buf *frame, const struct dbr_pending *p, dbr_t
 {
     if (p->n_losses > 0) {
         dbr_sql_frame_losses(frame, p->n_losses,
-                             (uint32_t)dbr_time_min(now - p->first_sent_at, UINT32_MAX));
+                             (uint32_t)dbr_time_min(now - p->first_lost_at, UINT32_MAX));
     }
 }
 
