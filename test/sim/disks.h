@@ -61,6 +61,7 @@ struct disks_member {
     /* A database that is ahead of the log looks exactly like an old log, if it is a whole
      * other one, or if the log has lost its note of the snapshot that brought it. */
     bool may_doubt_log;
+    bool had_other_database;
     int n_ends;
     struct {
         enum disks_fault fault;

@@ -1,6 +1,7 @@
 /* After the faults nobody asks for anything, so only scrubbing finds what is left. */
 #include <stdio.h>
 
+#include "base/reader.h"
 #include "core/frame.h"
 #include "core/groups.h"
 #include "disks.h"
@@ -117,6 +118,19 @@ static size_t list_files(struct file *files, size_t n, const struct sim_world *w
     return n;
 }
 
+/* The file of another database can be longer. What is behind the last page stays until
+ * the next checkpoint or start, and nobody reads it. */
+static size_t used_bytes(struct sim_world *w, int node, const uint8_t *data, size_t len)
+{
+    enum { AT_PAGE_COUNT = 28 };
+    struct dbr_reader header;
+    dbr_reader_init(&header, dbr_bytes(data, len));
+    (void)dbr_reader_bytes(&header, AT_PAGE_COUNT);
+    size_t used = (size_t)dbr_reader_be32(&header) * DBR_PAGE_SIZE;
+    const struct disks *d = DBR_CONTAINER_OF(w, struct disks, w);
+    return d->members[node].had_other_database && used < len ? used : len;
+}
+
 static void compare(struct sim_world *w, const struct file *a, const struct file *b)
 {
     struct dbr_buf own = {0};
@@ -124,6 +138,8 @@ static void compare(struct sim_world *w, const struct file *a, const struct file
     const uint8_t *other = sim_disk_data(w->nodes[b->node].disk, b->path, &len);
     int err =
         dbr_fs_read_file(sim_disk_fs(w->nodes[a->node].disk), a->path, &own, FILE_MAX);
+    len = used_bytes(w, b->node, other, len);
+    own.len = used_bytes(w, a->node, own.data, own.len);
     if (err != 0 || own.len == 0 || own.len != len || len % DBR_PAGE_SIZE != 0) {
         sim_fail(w, "damage left: %s of n%d has %zu bytes (%s), and %zu at n%d", a->path,
                  a->node, own.len, debros_err_name(err), len, b->node);

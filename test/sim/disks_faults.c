@@ -195,7 +195,7 @@ static bool change_database(struct disks_member *m, const char *path)
         debros_bytes content = content_of(disk_of(m), from);
         sim_disk_put(disk_of(m), to, content.len > 0 ? content : dbr_bytes_str(""));
     }
-    m->may_doubt_log = true;
+    m->may_doubt_log = m->had_other_database = true;
     note_hit(m, FAULT_OTHER_FILE, path, 0);
     return true;
 }
