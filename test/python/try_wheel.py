@@ -12,8 +12,9 @@ import venv
 
 PROGRAM = '''
 import debros, importlib.metadata, importlib.util
-[dialect] = importlib.metadata.entry_points(group="sqlalchemy.dialects")
-assert importlib.util.find_spec(dialect.module)
+dialects = importlib.metadata.entry_points(group="sqlalchemy.dialects")
+assert dialects.names == {"debros", "sqlite.debros"}
+assert all(importlib.util.find_spec(dialect.module) for dialect in dialects)
 with debros.Node("data", create=True) as node:
     print(node.execute("SELECT 'it works'")[0][0])
 with open("/proc/self/maps") as maps:
@@ -23,7 +24,7 @@ with open("/proc/self/maps") as maps:
 # What every system with Python has, besides Python's own.
 SYSTEM = ('libc.', 'libm.', 'libgcc_s', 'libstdc++', 'ld-linux', 'libpython', 'libpthread',
           'libdl.', 'librt.', 'libz.', 'libexpat', 'libutil.', 'libssl.', 'libcrypto.',
-          'libuuid.')
+          'libuuid.', 'libbz2.', 'liblzma.')
 
 
 def main():
