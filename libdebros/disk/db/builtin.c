@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "access/store_queries.h"
 #include "base/check.h"
 #include "db.h"
 
@@ -46,26 +47,14 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_ANSWER_FIND] =
         "SELECT reply FROM _debros_answers WHERE client = ?1 AND seq = ?2",
     [DBR_BUILTIN_NAMESPACES] = "SELECT name, created FROM namespaces",
-    [DBR_BUILTIN_OWN_NAMESPACES] =
-        "SELECT name, created FROM namespaces WHERE NOT EXISTS("
-        "SELECT 1 FROM cluster WHERE key = 'at:' || name)",
+    [DBR_BUILTIN_OWN_NAMESPACES] = DBR_QUERY_OWN_NAMESPACES,
     [DBR_BUILTIN_FEATURE_LEVEL] =
         "SELECT value, (SELECT value FROM cluster WHERE key = 'gap_from'), "
         "(SELECT value FROM cluster WHERE key = 'gap_to') FROM cluster WHERE key = "
         "'rules'",
-    [DBR_BUILTIN_SIZE_LIMITS] =
-        "SELECT name, min(value), iif(name = parent, 0, (SELECT value FROM cluster WHERE "
-        "key = 'ns:' || parent || ':partitions')) FROM (SELECT name, substr(name, 1, "
-        "instr(name || '~', '~') - 1) AS parent FROM namespaces) CROSS JOIN cluster ON "
-        "key IN ('ns:' || parent || ':max_size', 'ns:' || parent || "
-        "':max_size" DBR_CEILING_SUFFIX "') GROUP BY name",
-    [DBR_BUILTIN_IS_ERASING] =
-        "SELECT 1 FROM cluster WHERE key IN ('gone:' || ?1, "
-        "'ns:' || substr(?1, 1, instr(?1 || '~', '~') - 1) || ':erasing')",
-    [DBR_BUILTIN_MOVING] =
-        "SELECT name, max(value) FROM namespaces CROSS JOIN cluster ON key IN "
-        "('ns:' || name || ':moving', 'ns:' || name || ':moved') WHERE EXISTS("
-        "SELECT 1 FROM cluster WHERE key IN ('groups', 'copied')) GROUP BY name",
+    [DBR_BUILTIN_SIZE_LIMITS] = DBR_QUERY_SIZE_LIMITS,
+    [DBR_BUILTIN_IS_ERASING] = DBR_QUERY_IS_ERASING,
+    [DBR_BUILTIN_MOVING] = DBR_QUERY_MOVING,
     [DBR_BUILTIN_ACCESS] = DBR_ACCESS_QUERY,
     [DBR_BUILTIN_SCHEMA_VERSION] = "PRAGMA schema_version",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/detail.h"
+#include "cluster/groups.h"
 #include "cluster/recovery.h"
 #include "command/codec.h"
 #include "runtime/replica_folders.h"
@@ -280,10 +281,7 @@ static int wish_for_others(struct dbr_recovered_groups *groups, struct dbr_store
                            debros_recovery *recovery, debros_detail *detail)
 {
     struct dbr_query_job *job = NULL;
-    int err = ask(&job, store,
-                  "SELECT id, id IN (SELECT value FROM cluster WHERE key GLOB 'at:*') "
-                  "FROM groups",
-                  detail);
+    int err = ask(&job, store, dbr_groups_in_use, detail);
     for (size_t i = 0; job != NULL && i < job->reply->results->n_rows; i++) {
         const debros_value *row = &job->reply->results->cells[2 * i];
         if (!has_wish(groups, (uint32_t)row[0].as.integer)) {

@@ -223,7 +223,7 @@ void dbr_ns_request_revoke(struct dbr_core *core, struct dbr_operation *op, dbr_
     } else if (dbr_ns_request_has_peer(peer, core, op, now)) {
         dbr_operation_commands(&commands, op, r->target);
         if (core->access->has_groups) {
-            dbr_recovery_assume_row(&commands, "may", r->target, peer);
+            dbr_recovery_assume_grant(&commands, r->target, peer);
         }
         dbr_tenancy_revoke(&commands, r->target, peer);
         (void)dbr_operation_propose(core, op, &commands, now);
@@ -342,7 +342,7 @@ void dbr_ns_request_set(struct dbr_core *core, struct dbr_operation *op, dbr_tim
                                limit, is_ceiling, r->number);
     }
     if (core->access->has_groups && r->number == 0) {
-        dbr_recovery_assume_row(&commands, "ns", r->target, r->subject);
+        dbr_recovery_assume_setting(&commands, r->target, r->subject);
     }
     dbr_tenancy_set(&commands, r->target, r->subject, r->number);
     (void)dbr_operation_propose(core, op, &commands, now);

@@ -3,17 +3,17 @@
 #include "base/buf.h"
 #include "cluster/internal.h"
 
+/* clang-format off */
 const char dbr_commands_ns_list[] =
     "SELECT name FROM namespaces WHERE NOT instr(name, '~') AND "
     "(?1 IS NULL OR EXISTS(SELECT 1 FROM cluster WHERE "
-    "key IN ('may:' || name || ':' || ?1, 'may:*:' || ?1) AND NOT " HAS_EXPIRED
+    "key IN " KEYS_OF_ROLES("name", "?1") " AND NOT " HAS_EXPIRED
     ")) ORDER BY name";
 
-/* clang-format off */
 /* The admin keys that came with the node ?1, and with the other nodes. */
-#define OWN_KEY    "(SELECT value FROM cluster WHERE key = 'operator:' || ?1)"
-#define OTHER_KEYS \
-    "(SELECT value FROM cluster WHERE key GLOB 'operator:*' AND key <> 'operator:' || ?1)"
+#define OWN_KEY    VALUE_OF(KEY_OPERATOR("?1"))
+#define OTHERS     OPERATOR_KEYS " WHERE member <> ?1"
+#define OTHER_KEYS "(SELECT admin FROM " OTHERS ")"
 /* About a row of `clients`. The key ?2 stays in both cases. */
 #define ENDS_WITH_NODE \
     "(peer <> ?2 AND peer IN " OWN_KEY " AND peer NOT IN " OTHER_KEYS ")"
@@ -26,14 +26,12 @@ static const char admit_again[] =
     "INSERT OR IGNORE INTO clients(peer, added) SELECT ?2, unixepoch('now') "
     "WHERE ?2 <> '' AND ?1 NOT IN (SELECT peer FROM members)";
 static const char link_again[] =
-    "INSERT OR IGNORE INTO cluster(key, value) SELECT 'operator:' || ?1, peer "
+    "INSERT OR IGNORE INTO cluster(key, value) SELECT " KEY_OPERATOR("?1") ", peer "
     "FROM clients WHERE peer = ?2";
 static const char end_lost_keys[] =
     "DELETE FROM clients WHERE " ENDS_WITH_OTHERS " AND (" HAS_LASTING_ADMIN
     " OR EXISTS(SELECT 1 FROM clients WHERE NOT " ENDS_WITH_OTHERS "))";
-static const char forget_others[] =
-    "DELETE FROM cluster WHERE key GLOB 'operator:*' AND key <> 'operator:' || ?1 "
-    "OR key GLOB 'invite:*'";
+static const char forget_others[] = DELETE_ALL(OTHERS) " OR " IS_AMONG(INVITE_MAKERS);
 
 static const char use_invite[] =
     "UPDATE invites SET used_by = ?1 WHERE key = ?2 AND expires > unixepoch('now') "
@@ -75,9 +73,8 @@ static void add_operator(struct dbr_commands *c, const struct dbr_peer_id *node,
     debros_value params[] = {dbr_sql_text(dbr_peer_id_text(node, ids[0])),
                              dbr_sql_text(dbr_peer_id_text(operator_id, ids[1]))};
     add_peer(c, add_client, operator_id);
-    dbr_commands_add(
-        c, NULL, "INSERT OR REPLACE INTO cluster(key, value) VALUES('operator:' || ?, ?)",
-        params, 2);
+    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES(" KEY_OPERATOR("?1") ", ?2)",
+                     params, 2);
 }
 
 void dbr_commands_bootstrap(struct dbr_commands *c, const uint8_t cluster_id[16],
@@ -137,14 +134,14 @@ void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t
     dbr_commands_add(c, NULL, "DELETE FROM invites WHERE expires <= unixepoch('now')",
                      NULL, 0);
     dbr_commands_add(c, NULL,
-                     "DELETE FROM cluster WHERE key GLOB 'invite:*' AND substr(key, 8) "
-                     "NOT IN (SELECT hex(invites.key) FROM invites)",
+                     DELETE_ALL(INVITE_MAKERS
+                                " WHERE token NOT IN (SELECT hex(key) FROM invites)"),
                      NULL, 0);
     dbr_commands_add(c, &too_many,
                      "INSERT INTO invites(key, expires) SELECT ?1, ?2 WHERE "
                      "(SELECT count(*) FROM invites WHERE used_by IS NULL) < ?3",
                      params, 3);
-    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES('invite:' || hex(?1), ?2)",
+    dbr_commands_add(c, NULL, "REPLACE INTO cluster VALUES(" KEY_INVITE("?1") ", ?2)",
                      maker, 2);
 }
 
@@ -188,8 +185,8 @@ void dbr_commands_remove(struct dbr_commands *c, const struct dbr_peer_id *node,
         params, 1);
     dbr_revocation_begin(c, bar_removed, params, 2);
     dbr_commands_add(c, NULL, "DELETE FROM clients WHERE " ENDS_WITH_NODE, params, 2);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'operator:' || ?1", params,
-                     1);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_OPERATOR("?1"),
+                     params, 1);
     /* An old member would let the node in again with its token. */
     dbr_commands_add(c, NULL, "DELETE FROM invites WHERE used_by = ?1", params, 1);
     dbr_revocation_keep_an_admin(c);

@@ -13,35 +13,32 @@ enum { OF_CLUSTER, OF_NAMESPACES, OF_CLIENTS, OF_REPLICAS, OF_COPIED, N_TABLES }
 #define IS_OPEN_GROUP "EXISTS(SELECT 1 FROM groups WHERE id = ?1 AND state = 'open')"
 #define SEATS \
     "SELECT 3, CAST(number AS TEXT), state || ' ' || peer FROM replicas WHERE "
-#define UNDER_NAME(kind) \
-    " FROM scopes CROSS JOIN cluster ON key > '" kind ":' || name || ':' " \
-    "AND key < '" kind ":' || name || ';' WHERE " IS_COPIED("key")
+#define IN_SCOPES(is) " FROM scopes CROSS JOIN cluster ON " is " WHERE " IS_COPIED("key")
 
 /* The value of the row `moving` is an index of the group's own log: see ns_move.h. */
-#define IS_HOLD(key) key " GLOB 'ns:*:moving'"
+#define IS_HOLD(key) IS_SETTING(key, "moving")
 #define COMPARED     "iif(" IS_HOLD("key") ", 1, value)"
-#define COMING       " FROM (" MOVING_NAMES("?1") ")"
+#define COMING       " FROM " NAMES_OF("?1")
 #define TAKERS \
     "(SELECT taker FROM " GONE " WHERE giver = ?1 UNION SELECT value FROM names " \
-    "CROSS JOIN cluster ON key = 'ns:' || name || ':moves_to' " \
-    "WHERE EXISTS(SELECT 1 FROM cluster WHERE key = 'ns:' || name || ':moved'))"
+    "CROSS JOIN cluster ON key = " KEY_SETTING("name", "moves_to") " " \
+    "WHERE " HAS_ROW(KEY_SETTING("name", "moved")) ")"
 
 /* Of a grant only the roles count. */
 const char dbr_copy_source_query[] =
-    "WITH names(name) AS (SELECT '*' UNION ALL SELECT substr(key, 4) FROM cluster "
-    "WHERE key GLOB 'at:*' AND value = ?1 AND " IS_OPEN_GROUP "), "
+    "WITH names(name) AS (SELECT '*' UNION ALL SELECT name FROM " PLACES " "
+    "WHERE place = ?1 AND " IS_OPEN_GROUP "), "
     "scopes(name) AS (SELECT name FROM names UNION "
     "SELECT " PARENT_OF("name") " FROM names) "
-    "SELECT 0, key, " ROLES UNDER_NAME("may") " UNION ALL "
-    "SELECT 0, key, " COMPARED UNDER_NAME("ns") " UNION ALL "
-    "SELECT 0, 'ns:' || name || ':moved', 1" COMING " UNION ALL "
+    "SELECT 0, key, " ROLES IN_SCOPES(IS_GRANT_IN("name")) " UNION ALL "
+    "SELECT 0, key, " COMPARED IN_SCOPES(IS_SETTING_IN("name")) " UNION ALL "
+    "SELECT 0, " KEY_SETTING("name", "moved") ", 1" COMING " UNION ALL "
     "SELECT 1, name, 0" COMING " UNION ALL "
-    "SELECT 0, substr(key, 1, length(key) - length(':' || ?1)), value FROM cluster "
-    "WHERE key GLOB 'gone:*' AND key GLOB 'gone:*:' || ?1 UNION ALL "
-    "SELECT 0, 'first:' || taker, " FIRST_SEAT("taker") " FROM " TAKERS " UNION ALL "
+    "SELECT 0, " KEY_GONE("name", "0") ", taker FROM " GONE " WHERE giver = ?1 UNION ALL "
+    "SELECT 0, " KEY_FIRST("taker") ", " FIRST_SEAT("taker") " FROM " TAKERS " UNION ALL "
     "SELECT 0, 'open', 1 WHERE " IS_OPEN_GROUP " UNION ALL "
-    "SELECT 0, 'kept:' || substr(key, 4), 1 FROM cluster WHERE key GLOB 'at:*' "
-    "AND value = ?1 AND substr(key, 4) NOT IN (SELECT name FROM namespaces) UNION ALL "
+    "SELECT 0, " KEY_KEPT("name") ", 1 FROM " PLACES " "
+    "WHERE place = ?1 AND name NOT IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 1, name, 0 FROM names WHERE name IN (SELECT name FROM namespaces) UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL "
     SEATS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
@@ -50,8 +47,8 @@ const char dbr_copy_source_query[] =
 
 const char dbr_copy_own_query[] =
     "SELECT 0, key, " COMPARED " FROM cluster "
-    "WHERE key = 'open' OR key GLOB 'gone:*' OR key GLOB 'kept:*' "
-    "OR key GLOB 'first:*' OR " IS_COPIED("key")
+    "WHERE key = 'open' OR " IS_AMONG(GONE) " OR " IS_AMONG(KEPT_NAMES) " "
+    "OR " IS_AMONG(FIRST_SEATS) " OR " IS_COPIED("key")
     " UNION ALL SELECT 1, name, 0 FROM namespaces UNION ALL "
     "SELECT 2, peer, 0 FROM clients UNION ALL " SEATS "1 UNION ALL "
     "SELECT 4, '', value FROM cluster WHERE key = 'copied' ORDER BY 1, 2";

@@ -14,19 +14,18 @@ enum { OF_GROUP, OF_SEAT, OF_PLACEMENT };
 /* clang-format off */
 #define SEAT_WORDS \
     "iif(number <= " OLD_NUMBERS ", ' old', '') || " \
-    "iif(" ROW_OF("absent", "peer") ", ' absent', '') || " \
-    "ifnull(' heir ' || " ROW_OF("heir", "number") ", '')"
-/* clang-format on */
+    "iif(" VALUE_OF(KEY_ABSENT("peer")) ", ' absent', '') || " \
+    "ifnull(' heir ' || " VALUE_OF(KEY_HEIR("number")) ", '')"
 
 const char dbr_directory_query[] =
     "SELECT 0, id, ifnull(leader, 0), changed, CASE WHEN ?1 THEN (SELECT count(*) FROM "
-    "cluster WHERE key GLOB 'at:*' AND value = id AND substr(key, 4) IN (SELECT name "
-    "FROM namespaces)) ELSE 0 END, state FROM groups UNION ALL "
+    PLACES " WHERE place = id AND name IN (SELECT name FROM namespaces)) ELSE 0 END, "
+    "state FROM groups UNION ALL "
     "SELECT 1, number, group_id, 0, 0, state || ' ' || peer || " SEAT_WORDS
     " FROM replicas UNION ALL "
-    "SELECT 2, CAST(substr(key, 11 + instr(substr(key, 11), ':')) AS INTEGER), "
-    "CAST(value AS INTEGER), 0, 0, substr(key, 11) || ': ' || value FROM cluster "
-    "WHERE key GLOB 'placement:*' ORDER BY 1, 2";
+    "SELECT 2, id, CAST(value AS INTEGER), 0, 0, what || ': ' || value FROM " PLACEMENT
+    " ORDER BY 1, 2";
+/* clang-format on */
 
 static const char *const states[] = {[DBR_SEAT_FOUNDER] = "founder",
                                      [DBR_SEAT_WANTED] = "wanted",

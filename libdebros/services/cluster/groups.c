@@ -5,21 +5,18 @@
 
 /* clang-format off */
 #define RAISE "UPDATE groups SET changed = max(changed + 1, debros_index())"
-#define CONCERNS(ns) "(" ns " = '*' OR id = " GROUP_OF(ns) ")"
+#define CONCERNS(ns) "(" ns " = '*' OR id = " PLACE_OF(ns) ")"
 
-#define AFTER_COLON(key) "substr(" key ", instr(" key ", ':') + 1)"
-#define NS_OF(key) "substr(" AFTER_COLON(key) ", 1, instr(" AFTER_COLON(key) ", ':') - 1)"
 #define TRIGGER(name, event, when, ns) \
     "CREATE TRIGGER IF NOT EXISTS " name " AFTER " event " WHEN " when \
     " BEGIN " RAISE " WHERE " CONCERNS(ns) "; END"
 #define ON_ROW(name, event, key) \
-    TRIGGER(name, event " ON cluster", IS_COPIED(key), NS_OF(key))
+    TRIGGER(name, event " ON cluster", IS_COPIED(key), NS_IN(key))
 
-#define HAS_PARTITION_OF(ns) \
-    "id IN (SELECT value FROM cluster WHERE " IS_PARTITION_OF("key", "'at:' || " ns) ")"
+#define HAS_PARTITION_OF(ns) "id IN " PLACES_OF_PARTITIONS(ns)
 #define ON_PARENT(name, event, key) \
     "CREATE TRIGGER IF NOT EXISTS " name " AFTER " event " ON cluster WHEN " \
-    IS_COPIED(key) " BEGIN " RAISE " WHERE " HAS_PARTITION_OF(NS_OF(key)) "; END"
+    IS_COPIED(key) " BEGIN " RAISE " WHERE " HAS_PARTITION_OF(NS_IN(key)) "; END"
 
 #define CREATE_GROUPS \
     "CREATE TABLE IF NOT EXISTS groups(id INTEGER PRIMARY KEY AUTOINCREMENT, " \
@@ -39,7 +36,7 @@ static const char *const schema[] = {
     TRIGGER("namespace_deleted", "DELETE ON namespaces", "1", "OLD.name"),
     /* A statement that names `groups` would fail in a cluster without the table. */
     "CREATE TRIGGER IF NOT EXISTS any_group AFTER INSERT ON cluster "
-    "WHEN NEW.key GLOB 'at:*' AND NEW.value = 'any' BEGIN UPDATE cluster "
+    "WHEN " IS_PLACE("NEW.key") " AND NEW.value = 'any' BEGIN UPDATE cluster "
     "SET value = (" GROUPS_BY_LOAD " LIMIT 1) WHERE key = NEW.key; "
     "DELETE FROM cluster WHERE key = NEW.key AND value IS NULL; END",
     "INSERT OR IGNORE INTO cluster VALUES('groups', 1)"};
@@ -50,37 +47,39 @@ static const char *const for_partitions[] = {
     ON_PARENT("parent_row_deleted", "DELETE", "OLD.key")};
 
 #define IS_TAKEN(ns) \
-    "(" ns " IN (SELECT name FROM namespaces) OR EXISTS(SELECT 1 FROM cluster AS state " \
-    "WHERE state.key IN ('ns:' || " PARENT_OF(ns) " || ':dropped', " \
-    "'ns:' || " PARENT_OF(ns) " || ':erasing')))"
+    "(" ns " IN (SELECT name FROM namespaces) OR " IS_DROPPED(PARENT_OF(ns)) ")"
 #define USABLE_GROUPS "SELECT id FROM groups WHERE state IN ('new', 'open')"
 #define EMPTY_GROUPS \
-    USABLE_GROUPS " AND id NOT IN (SELECT value FROM cluster AS at " \
-    "WHERE at.key GLOB 'at:*' AND " IS_TAKEN("substr(at.key, 4)") ")"
+    USABLE_GROUPS " AND id NOT IN (SELECT place FROM " PLACES " " \
+    "WHERE " IS_TAKEN("name") ")"
 
 static const char add_group[] =
     "INSERT INTO groups(state, changed) SELECT 'new', debros_index() "
-    "WHERE NOT EXISTS(" EMPTY_GROUPS ") AND " GROUP_OF("?1") " IS NULL";
+    "WHERE NOT EXISTS(" EMPTY_GROUPS ") AND " PLACE_OF("?1") " IS NULL";
 static const char take_empty_group[] =
-    "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, id FROM (" EMPTY_GROUPS ") "
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("?1") ", id "
+    "FROM (" EMPTY_GROUPS ") "
     "ORDER BY id LIMIT 1";
 
 #define FILES_AT "instr(addrs, '" FILES_MARK "')"
 /* `loads` has the namespaces of each group, with ?1 and those that move there. */
 static const char require_files[] =
     REQUIRE "CASE WHEN EXISTS(SELECT 1 FROM members WHERE " FILES_AT ") "
-    "THEN NOT EXISTS(WITH loads(id, n, grows) AS MATERIALIZED (SELECT value, count(*), "
-    "max(key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") ") FROM cluster "
-    "WHERE key GLOB 'at:*' AND (key = 'at:' || ?1 OR substr(key, 4) IN (SELECT name "
-    "FROM namespaces)) OR key GLOB 'ns:*:moves_to' GROUP BY value) "
+    "THEN NOT EXISTS(WITH loads(id, n, grows) AS MATERIALIZED (SELECT place, count(*), "
+    "max(is_new) FROM (SELECT place, " PARENT_OF("name") " = ?1 AS is_new FROM " PLACES
+    " WHERE name = ?1 OR name IN (SELECT name FROM namespaces) "
+    "UNION ALL SELECT target, 0 FROM " MOVING_NAMESPACES ") GROUP BY place) "
     "SELECT 1 FROM members JOIN replicas USING (peer) JOIN loads ON id = group_id "
     "WHERE " FILES_AT " AND " IS_LIVE " GROUP BY peer "
     "HAVING max(grows) AND sum(n) > CAST(substr(addrs, " FILES_AT " + "
     "length('" FILES_MARK "')) AS INTEGER)) ELSE 1 END";
 
+const char dbr_groups_in_use[] =
+    "SELECT id, id IN (SELECT place FROM " PLACES ") FROM groups";
+
 const char dbr_groups_concerned[] =
     "SELECT id, changed FROM groups WHERE (state = 'open' OR state = 'away' AND id IN "
-    "(SELECT value FROM cluster WHERE key GLOB 'at:*')) "
+    "(SELECT place FROM " PLACES ")) "
     "AND (" CONCERNS("?1") " OR " HAS_PARTITION_OF("?1") ")";
 /* clang-format on */
 
@@ -136,7 +135,7 @@ static void place_in_new_group(struct dbr_commands *c, const debros_value *ns,
     dbr_commands_add(c, NULL, add_group, ns, 1);
     dbr_groups_need_room(c, max_groups);
     dbr_commands_add(c, NULL, take_empty_group, ns, 1);
-    dbr_commands_add(c, &was_elsewhere, REQUIRE GROUP_OF("?1") " IN (" EMPTY_GROUPS ")",
+    dbr_commands_add(c, &was_elsewhere, REQUIRE PLACE_OF("?1") " IN (" EMPTY_GROUPS ")",
                      ns, 1);
 }
 
@@ -152,11 +151,11 @@ static void place_in_group(struct dbr_commands *c, const debros_value *ns, uint6
                          REQUIRE "EXISTS(SELECT 1 FROM cluster WHERE key = 'groups')",
                          NULL, 0);
         dbr_commands_add(c, &no_group, REQUIRE "?2 IN (" USABLE_GROUPS ")", params, 2);
-        dbr_commands_add(c, NULL, "INSERT OR IGNORE INTO cluster VALUES('at:' || ?1, ?2)",
+        dbr_commands_add(c, NULL,
+                         "INSERT OR IGNORE INTO cluster VALUES(" KEY_PLACE("?1") ", ?2)",
                          params, 2);
     }
-    dbr_commands_add(c, &was_elsewhere, REQUIRE "ifnull(" GROUP_OF("?1") ", 0) = ?2",
-                     params, 2);
+    dbr_commands_add(c, &was_elsewhere, REQUIRE GROUP_OF("?1") " = ?2", params, 2);
 }
 
 uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
@@ -173,7 +172,8 @@ void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns)
 {
     debros_value name = dbr_sql_text(ns);
     dbr_commands_add(
-        c, NULL, "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, 'any' WHERE " IS_AUTO,
+        c, NULL,
+        "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("?1") ", 'any' WHERE " IS_AUTO,
         &name, 1);
 }
 
@@ -283,6 +283,6 @@ void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number)
     dbr_commands_add(
         c, NULL, "DELETE FROM replicas WHERE number = ?1 AND state IN ('left', 'lost')",
         &param, 1);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'placement:move:' || ?1",
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_REPLICA_MOVE("?1"),
                      &param, 1);
 }

@@ -47,6 +47,8 @@ void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
 /* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
 void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
 
+/* The id of each group, and whether it has a name. */
+extern const char dbr_groups_in_use[];
 /* The id and `changed` of the open groups that copy the rows of the namespace ?1. */
 extern const char dbr_groups_concerned[];
 

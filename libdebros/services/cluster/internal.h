@@ -4,6 +4,7 @@
 #define DBR_CLUSTER_INTERNAL_H
 
 #include "cluster/commands.h"
+#include "cluster/schema.h"
 
 /* clang-format off */
 /* The tables that the other groups have too. */
@@ -21,44 +22,30 @@
     "INSERT INTO sqlite_sequence SELECT column1, value FROM cluster, " \
     "(VALUES('groups'), ('replicas')) WHERE key = 'old_numbers' " \
     "AND column1 NOT IN (SELECT name FROM sqlite_sequence)"
-/* Whether they copy the row of `cluster` with this key: see copy.h. */
-#define IS_COPIED(key) \
-    "(" key " GLOB 'may:*' OR " key " GLOB 'ns:*' AND " key " NOT GLOB '*:last_backup')"
 
 /* The mark `max_namespaces` of a member is a line with this start, and the number. */
 #define FILES_MARK "files for "
 
 /* Whether the setting `groups` is auto. */
-#define IS_AUTO "EXISTS(SELECT 1 FROM cluster WHERE key = 'placement:groups')"
+#define IS_AUTO HAS_ROW(KEY_AUTO_GROUPS)
 /* The column `id` of the groups above 0 that take new namespaces, those with the fewest
  * first. Requests for a group that is still new wait until it opens. */
 #define GROUPS_BY_LOAD \
-    "SELECT id FROM groups LEFT JOIN (SELECT value AS used, count(*) AS n FROM cluster " \
-    "JOIN namespaces ON name = substr(key, 4) WHERE key GLOB 'at:*' GROUP BY value) " \
-    "ON used = id WHERE state IN ('new', 'open') ORDER BY ifnull(n, 0), state = 'new', id"
-
-/* The column `name` of the namespaces that move to this group: see ns_move.h. */
-#define MOVING_NAMES(target) \
-    "SELECT substr(key, 4, length(key) - length('ns::moves_to')) AS name FROM cluster " \
-    "WHERE key GLOB 'ns:*:moves_to' AND value = " target
+    "SELECT id FROM groups LEFT JOIN (SELECT place, count(*) AS n FROM " PLACES " " \
+    "JOIN namespaces USING(name) GROUP BY place) ON place = id " \
+    "WHERE state IN ('new', 'open') ORDER BY ifnull(n, 0), state = 'new', id"
 
 /* Changes one row if the condition that follows is true. */
 #define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
 
 /* About the namespace ?1. */
 #define IS_LISTED     "EXISTS(SELECT 1 FROM namespaces WHERE name = ?1)"
-#define SETTING(name) "'ns:' || ?1 || ':" name "'"
-#define HAS(name)     "EXISTS(SELECT 1 FROM cluster WHERE key = " SETTING(name) ")"
-#define UNDER(kind)   "'" kind ":' || ?1 || "
-#define ALL_OF(kind)  "(key > " UNDER(kind) "':' AND key < " UNDER(kind) "';')"
+#define SETTING(word) KEY_SETTING("?1", word)
+#define HAS(word)     HAS_ROW(SETTING(word))
 #define IS_BUILT_IN   "?1 IN ('*', '" DEBROS_RAW_TOPICS "')"
-#define GROUP_OF(ns)  "(SELECT value FROM cluster WHERE key = 'at:' || " ns ")"
-#define GRANT_KEY     "'may:' || ?1 || ':' || ?2"
+#define GRANT_KEY     KEY_GRANT("?1", "?2")
 
-/* See access/partitions.h. PARTITIONS has the columns i and name, for those of ?1. */
-#define PARENT_OF(ns) "substr(" ns ", 1, instr(" ns " || '~', '~') - 1)"
-#define IS_PARTITION_OF(name, ns) \
-    "(" name " > " ns " || '~' AND " name " < " ns " || '~:')"
+/* The columns i and name, for the partitions of ?1. */
 #define PARTITIONS \
     "(WITH RECURSIVE numbers(i, n) AS (SELECT 0, value FROM cluster WHERE key = " \
     SETTING("partitions") " UNION ALL SELECT i + 1, n FROM numbers WHERE i + 1 < n) " \
@@ -66,24 +53,14 @@
 #define LIST_PARTITIONS \
     DBR_SQL_ADD_NAMESPACE " SELECT name, debros_index() FROM " PARTITIONS
 
-/* About a row of `cluster` that is a grant. */
-#define GRANT_NS   "substr(key, 5, instr(substr(key, 5), ':') - 1)"
-#define GRANT_PEER "substr(key, 5 + instr(substr(key, 5), ':'))"
-#define ROLES      "substr(value, 1, instr(value, ' '))"
-#define EXPIRES    "instr(" ROLES ", '@')"
-#define HAS_EXPIRED \
-    "(" EXPIRES " AND CAST(substr(value, " EXPIRES " + 1) AS INTEGER) " \
-    "<= unixepoch('now'))"
-
 #define IS_OPERATOR(peer) \
     peer " IN (SELECT peer FROM clients UNION ALL SELECT peer FROM members)"
 #define IS_ADMIN(ns, peer) \
     "(" IS_OPERATOR(peer) " OR EXISTS(SELECT 1 FROM cluster WHERE key IN " \
-    "('may:' || " ns " || ':' || " peer ", 'may:*:' || " peer ") " \
-    "AND instr(" ROLES ", 'admin') AND NOT " HAS_EXPIRED "))"
+    KEYS_OF_ROLES(ns, peer) " AND instr(" ROLES ", 'admin') AND NOT " HAS_EXPIRED "))"
 /* Whether a grant makes a key an admin of the cluster for ever. */
 #define HAS_LASTING_ADMIN \
-    "EXISTS(SELECT 1 FROM cluster WHERE key > 'may:*:' AND key < 'may:*;' " \
+    "EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("'*'") " " \
     "AND instr(" ROLES ", 'admin') AND NOT " EXPIRES ")"
 
 /* The id of a token or a code: see dbr_invite_id(). */
@@ -91,7 +68,7 @@
 
 /* About a row of `invites`. Tokens of versions before 0.8 have no maker. */
 #define IS_OPEN   "used_by IS NULL AND expires > unixepoch('now')"
-#define MAKER_ROW "FROM cluster AS maker WHERE maker.key = 'invite:' || hex(invites.key)"
+#define MAKER_ROW "FROM cluster AS maker WHERE maker.key = " KEY_INVITE("invites.key")
 #define MAKER_IS_GONE \
     "EXISTS(SELECT 1 " MAKER_ROW " AND NOT " IS_ADMIN("'*'", "maker.value") ")"
 

@@ -20,8 +20,7 @@ const char dbr_members_query[] = MEMBERS "UNION ALL SELECT 1, peer, '' FROM clie
 const char dbr_members_access_query[] = MEMBERS "UNION ALL " DBR_ACCESS_QUERY;
 const char dbr_members_find_query[] =
     "SELECT 1 WHERE ?1 IN (SELECT peer FROM members UNION ALL SELECT peer FROM clients)"
-    " OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'may:*' AND substr(key, -length(?1) "
-    "- 1) = ':' || ?1)";
+    " OR EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_OF("?1") ")";
 
 static const char *const reach_lines[] = {[DBR_REACH_PARTLY] = "relay partly",
                                           [DBR_REACH_HIDDEN] = "relay hidden"};

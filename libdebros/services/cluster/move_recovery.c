@@ -6,19 +6,17 @@
 
 /* clang-format off */
 #define GROUPS_IN(state) "(SELECT id FROM groups WHERE state = " state ")"
-/* The columns name and target. */
 #define MOVING_IF(condition) \
-    "(SELECT * FROM (SELECT " NAME_IN("key") " AS name, value AS target FROM cluster " \
-    "WHERE key GLOB 'ns:*:moves_to') WHERE " condition ")"
+    "(SELECT name, target FROM " MOVING_NAMESPACES " WHERE " condition ")"
 
 /* About rows of GONE. A target reports again when its `changed` rises. */
 #define TO_HAND(condition) \
-    "(SELECT taker FROM " GONE " WHERE " ROW_OF("handed", "taker") " IS NULL AND " \
+    "(SELECT taker FROM " GONE " WHERE " VALUE_OF(KEY_HANDED("taker")) " IS NULL AND " \
     condition ")"
 #define WAKE(condition) \
     "UPDATE groups SET changed = changed + 1 WHERE id IN " TO_HAND(condition)
 #define HAND(condition) \
-    "INSERT OR IGNORE INTO cluster SELECT 'handed:' || taker, " FIRST_SEAT("taker") \
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_HANDED("taker") ", " FIRST_SEAT("taker") \
     " FROM " TO_HAND(condition)
 #define IS_AWAY "taker IN " GROUPS_IN("'away'")
 /* clang-format on */
@@ -35,14 +33,15 @@ static void add_all(struct dbr_commands *c, const char *const *statements, size_
 /* ---- Group 0 is lost --------------------------------------------------------------- */
 
 /* clang-format off */
-#define MOVED MOVING_IF(ROW("'ns:' || name || ':moved'") " IS NOT NULL")
+#define MOVED MOVING_IF(HAS_ROW(KEY_SETTING("name", "moved")))
 
 /* The row `moved` may never have been committed. So such a target is handed only when its
  * source has reported. */
 static const char *const lose_home[] = {
     HAND("taker IN " GROUPS_IN("'open'")),
-    "REPLACE INTO cluster SELECT " GONE_KEY("name", AT("name")) ", target FROM " MOVED,
-    "REPLACE INTO cluster SELECT 'at:' || name, target FROM " MOVED,
+    "REPLACE INTO cluster SELECT " KEY_GONE("name", GROUP_OF("name")) ", target "
+    "FROM " MOVED,
+    "REPLACE INTO cluster SELECT " KEY_PLACE("name") ", target FROM " MOVED,
     "DELETE FROM cluster WHERE " IS_OF_MOVE("key"),
     CREATE_MOVES,
     "DELETE FROM moves"};
@@ -64,10 +63,9 @@ void dbr_move_recovery_lose_home(struct dbr_commands *c)
 #define READY MOVING_IF("target IN " TARGETS_IN("'ready'"))
 
 static const char *const lose_source[] = {
-    "REPLACE INTO cluster SELECT " GONE_KEY("name", "?1") ", target FROM " READY,
-    "REPLACE INTO cluster SELECT 'at:' || name, target FROM " READY,
-    "DELETE FROM cluster WHERE key IN (SELECT 'ns:' || name || column1 FROM "
-    MOVING_IF("target IN " TARGETS) ", (VALUES(':moves_to'), (':moving'), (':moved')))",
+    "REPLACE INTO cluster SELECT " KEY_GONE("name", "?1") ", target FROM " READY,
+    "REPLACE INTO cluster SELECT " KEY_PLACE("name") ", target FROM " READY,
+    DELETE_MOVE_OF(MOVING_IF("target IN " TARGETS)),
     "UPDATE groups SET state = 'open', changed = changed + 1 "
     "WHERE id IN " TARGETS_IN("'ready'"),
     "UPDATE replicas SET state = 'lost' WHERE " IS_LIVE " AND group_id IN "
@@ -80,13 +78,13 @@ static const char cancel_the_rest[] =
     TARGETS;
 
 /* The heir may be behind, so its report must not take the namespaces back. */
-#define HEIR ROW_OF("lost", "?1")
+#define HEIR HEIR_OF_GROUP("?1")
 static const char *const retire[] = {
     WAKE("giver = ?1 AND " IS_AWAY),
     HAND("giver = ?1 AND " IS_AWAY),
-    "REPLACE INTO cluster SELECT " GONE_KEY("name", HEIR) ", taker FROM " GONE
+    "REPLACE INTO cluster SELECT " KEY_GONE("name", HEIR) ", taker FROM " GONE
     " WHERE giver = ?1 AND " HEIR " <> 0",
-    "DELETE FROM cluster WHERE key GLOB 'gone:*' AND key GLOB 'gone:*:' || ?1"};
+    DELETE_ALL(GONE " WHERE giver = ?1")};
 /* clang-format on */
 
 void dbr_move_recovery_lose_source(struct dbr_commands *c, uint32_t group)
@@ -109,34 +107,33 @@ void dbr_move_recovery_retire(struct dbr_commands *c, uint32_t group)
 /* Not a name that was erased and created again since the switch. */
 #define RETURNING \
     "(SELECT name, giver FROM " GONE " JOIN namespaces USING(name) " \
-    "WHERE " AT("name") " = ?1 AND ?1 IN (taker, " ROW_OF("lost", "taker") ") " \
-    "AND created <= ifnull(" ROW_OF("switched", "taker") ", created) " \
+    "WHERE " GROUP_OF("name") " = ?1 AND ?1 IN (taker, " HEIR_OF_GROUP("taker") ") " \
+    "AND created <= ifnull(" VALUE_OF(KEY_SWITCHED("taker")) ", created) " \
     "AND (giver = 0 OR giver IN (SELECT id FROM groups)))"
-#define AGAIN ROW_OF("emptied", "?1")
+#define AGAIN VALUE_OF(KEY_EMPTIED("?1"))
 
 /* The lost group may have had higher versions than the source. So the writes wait from
  * the start, and the next target skips indexes. */
 static const char *const lose_target[] = {
     "INSERT INTO groups(state, changed) SELECT 'moving', debros_index() "
     "WHERE EXISTS" RETURNING,
-    "REPLACE INTO cluster VALUES('emptied:' || ?1, "
+    "REPLACE INTO cluster VALUES(" KEY_EMPTIED("?1") ", "
     "iif(changes() = 1, last_insert_rowid(), 0))",
-    "INSERT OR IGNORE INTO cluster SELECT 'emptied:' || substr(key, 6), 0 FROM cluster "
-    "WHERE key GLOB 'lost:*' AND value = ?1",
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_EMPTIED("lost") ", 0 "
+    "FROM " LOST_GROUPS " WHERE heir = ?1",
     "INSERT INTO moves SELECT " AGAIN ", giver, 'planned', 0, 0, 0, '' FROM " RETURNING
     " LIMIT 1",
-    "REPLACE INTO cluster SELECT 'ns:' || name || column1, column2 FROM " RETURNING
-    ", (VALUES(':moves_to', " AGAIN "), (':moving', debros_index()))",
+    "REPLACE INTO cluster SELECT " KEY_ANY_SETTING("name", "column1") ", column2 "
+    "FROM " RETURNING ", (VALUES('moves_to', " AGAIN "), ('moving', debros_index()))",
     "UPDATE groups SET changed = changed + 1 "
     "WHERE id IN (SELECT giver FROM " RETURNING ")",
-    "REPLACE INTO cluster SELECT 'at:' || name, giver FROM " RETURNING};
+    "REPLACE INTO cluster SELECT " KEY_PLACE("name") ", giver FROM " RETURNING};
 /* clang-format on */
 
 void dbr_move_recovery_lose_target(struct dbr_commands *c, uint32_t group)
 {
     add_all(c, lose_target, DBR_COUNT(lose_target), group);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key GLOB 'at:*' AND value = 0",
-                     NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(PLACES " WHERE place = 0"), NULL, 0);
 }
 
 /* ---- Afterwards -------------------------------------------------------------------- */
@@ -145,8 +142,7 @@ void dbr_move_recovery_lose_target(struct dbr_commands *c, uint32_t group)
 #define HAS_STOPPED IS_AWAY " AND giver NOT IN " GROUPS_IN("'away'")
 
 static const char *const settle[] = {
-    "DELETE FROM cluster WHERE key IN (SELECT gone FROM " GONE " WHERE " AT("name")
-    " = giver)",
+    DELETE_ALL(GONE " WHERE " GROUP_OF("name") " = giver"),
     WAKE(HAS_STOPPED),
     HAND(HAS_STOPPED),
     CREATE_MOVES,

@@ -25,16 +25,14 @@ enum {
 /* clang-format off */
 #define HAS_ENDED "state IN ('done', 'canceled')"
 
-/* Each of these has the column `name`. */
+/* The column `name` of the list ?1. */
 #define LISTED_NAMES \
     "(WITH RECURSIVE list(name, rest) AS (SELECT '', ?1 || ' ' UNION ALL " \
     "SELECT substr(rest, 1, instr(rest, ' ') - 1), substr(rest, instr(rest, ' ') + 1) " \
     "FROM list WHERE rest <> '') SELECT DISTINCT name FROM list WHERE name <> '')"
-#define NAMES_OF(target) "(" MOVING_NAMES(target) ")"
 
-#define ROW(setting)  "'ns:' || name || ':" setting "'"
-#define VALUE_OF(key) "(SELECT value FROM cluster WHERE key = " key ")"
-#define GROUP_OF_NAME "ifnull(" VALUE_OF("'at:' || name") ", 0)"
+#define ROW(word)     KEY_SETTING("name", word)
+#define GROUP_OF_NAME GROUP_OF("name")
 #define CHANGED(id)   "ifnull((SELECT changed FROM groups WHERE id = " id "), 0)"
 
 /* About the move with the target ?1. */
@@ -44,9 +42,7 @@ enum {
     "(" STATE_IS("'planned', 'moving'") " OR " STATE_IS("'moved'") " AND NOT EXISTS(" \
     "SELECT 1 FROM groups WHERE id = ?1 AND state = 'ready'))"
 #define SET_MOVE(columns) "UPDATE moves SET " columns " WHERE target = ?1"
-#define DELETE_ROWS \
-    "DELETE FROM cluster WHERE key IN (SELECT 'ns:' || name || column1 FROM " \
-    NAMES_OF("?1") ", (VALUES(':moves_to'), (':moving'), (':moved')))"
+#define DELETE_ROWS DELETE_MOVE_OF(NAMES_OF("?1"))
 #define LEAVE_SEATS \
     "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND " \
     TARGET_IS("'moving', 'ready'")
@@ -55,22 +51,28 @@ enum {
  * source may have the only files until its move is done. */
 #define IDLE_GROUP \
     "(SELECT min(id) FROM groups WHERE state IN ('new', 'open') " \
-    "AND id NOT IN (SELECT value FROM cluster WHERE key GLOB 'at:*') " \
+    "AND id NOT IN (SELECT place FROM " PLACES ") " \
     "AND id NOT IN (SELECT giver FROM " GONE "))"
+#define WITHOUT_GROUP " WHERE id NOT IN (SELECT id FROM groups)"
+
+static const char require_no_move[] =
+    REQUIRE "NOT " HAS("moves_to") " AND NOT EXISTS(SELECT 1 FROM cluster WHERE "
+    IS_SETTING_IN_PARTITION("?1") " AND " IS_SETTING("+key", "moves_to") ")";
 
 /* The recovery of a group gives its namespaces another group. So the source counts only
  * after the switch, and the target only before it. A recovery of group 0 can find more
  * moves than may be planned. */
 const char dbr_ns_move_query[] =
     "SELECT target, src, holder, " CHANGED("holder") ", " CHANGED("src") ", attempts, "
-    "bytes, status, target IN (SELECT value FROM cluster WHERE key GLOB 'emptied:*'), "
+    "bytes, status, target IN (SELECT again FROM " EMPTIED_GROUPS "), "
     "ifnull(" VALUE_OF("'gap_to'") ", 0), "
     "state, note, ifnull(names, '') FROM (SELECT *, "
-    "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " NAMES_OF("target") "), source) AS src, "
+    "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " NAMES_OF("moves.target") "), source) "
+    "AS src, "
     "ifnull((SELECT max(" GROUP_OF_NAME ") FROM " GONE " WHERE taker = target), target) "
     "AS holder, iif(state = 'switched', "
     "(SELECT group_concat(name, ' ') FROM " GONE " WHERE taker = target), "
-    "(SELECT group_concat(name, ' ') FROM " NAMES_OF("target") ")) AS names "
+    "(SELECT group_concat(name, ' ') FROM " NAMES_OF("moves.target") ")) AS names "
     "FROM moves WHERE iif(?1, target = ?1, NOT " HAS_ENDED ")) ORDER BY target LIMIT 16";
 _Static_assert(DBR_NS_MOVES_MAX == 16, "the limit of the query");
 
@@ -185,13 +187,8 @@ static void end_idle_group(struct dbr_commands *c)
                      NULL, 0);
     dbr_commands_add(c, NULL, "DELETE FROM groups WHERE id = " IDLE_GROUP, NULL, 0);
     /* Also the rows of targets that were canceled. */
-    dbr_commands_add(c, NULL,
-                     "DELETE FROM cluster WHERE key GLOB 'placement:*' "
-                     "AND rtrim(key, '0123456789') IN ('placement:voted:', "
-                     "'placement:pinned:') AND CAST(substr(key, "
-                     "length(rtrim(key, '0123456789')) + 1) AS INTEGER) "
-                     "NOT IN (SELECT id FROM groups)",
-                     NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(VOTED_GROUPS WITHOUT_GROUP), NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(PINNED_GROUPS WITHOUT_GROUP), NULL, 0);
 }
 
 size_t dbr_ns_move_plan(struct dbr_commands *c, const char *names, uint32_t max_groups)
@@ -334,14 +331,15 @@ void dbr_ns_move_switch(struct dbr_commands *c, const struct dbr_ns_move *move)
         params, 2);
     dbr_commands_add(
         c, NULL,
-        "REPLACE INTO cluster SELECT " GONE_KEY("name", "?2") ", ?1 FROM " NAMES_OF("?1"),
+        "REPLACE INTO cluster SELECT " KEY_GONE("name", "?2") ", ?1 FROM " NAMES_OF("?1"),
         params, 2);
-    dbr_commands_add(c, NULL,
-                     "REPLACE INTO cluster VALUES('switched:' || ?1, debros_index())",
-                     params, 1);
-    dbr_commands_add(c, NULL,
-                     "REPLACE INTO cluster SELECT 'at:' || name, ?1 FROM " NAMES_OF("?1"),
-                     params, 1);
+    dbr_commands_add(
+        c, NULL, "REPLACE INTO cluster VALUES(" KEY_SWITCHED("?1") ", debros_index())",
+        params, 1);
+    dbr_commands_add(
+        c, NULL,
+        "REPLACE INTO cluster SELECT " KEY_PLACE("name") ", ?1 FROM " NAMES_OF("?1"),
+        params, 1);
     dbr_commands_add(c, NULL, DELETE_ROWS, params, 1);
     dbr_commands_add(c, NULL, SET_MOVE("state = 'switched', source = ?2"), params, 2);
     dbr_commands_expect(
@@ -356,12 +354,11 @@ void dbr_ns_move_finish(struct dbr_commands *c, const struct dbr_ns_move *move)
     debros_value id = dbr_sql_integer(move->target);
     dbr_commands_expect(c, 1, SET_MOVE("state = 'done'") " AND state = 'switched'", &id,
                         1);
+    dbr_commands_add(c, NULL, DELETE_ALL(GONE " WHERE taker = ?1"), &id, 1);
     dbr_commands_add(
-        c, NULL, "DELETE FROM cluster WHERE key GLOB 'gone:*' AND value = ?1", &id, 1);
-    dbr_commands_add(c, NULL,
-                     "DELETE FROM cluster WHERE key GLOB 'switched:*' "
-                     "AND key NOT IN (SELECT 'switched:' || taker FROM " GONE ")",
-                     NULL, 0);
+        c, NULL,
+        DELETE_ALL(SWITCHED_TARGETS " WHERE target NOT IN (SELECT taker FROM " GONE ")"),
+        NULL, 0);
     dbr_groups_raise(c, move->source);
 }
 
@@ -372,13 +369,7 @@ void dbr_ns_move_need_none(struct dbr_commands *c, const char *ns)
         "the namespace moves to another group: wait for that, or cancel it (debros ns "
         "move --cancel)"};
     debros_value name = dbr_sql_text(ns);
-    dbr_commands_add(
-        c, &moves,
-        REQUIRE "NOT " HAS("moves_to") " AND NOT EXISTS(SELECT 1 FROM cluster "
-                                       "WHERE key > " UNDER("ns") "'~' AND key < " UNDER(
-                                           "ns") "'~:' "
-                                                 "AND key GLOB '*:moves_to')",
-        &name, 1);
+    dbr_commands_add(c, &moves, require_no_move, &name, 1);
 }
 
 /* ---- In the target ----------------------------------------------------------------- */

@@ -10,15 +10,9 @@
     "source INTEGER NOT NULL, state TEXT NOT NULL, attempts INTEGER NOT NULL, " \
     "bytes INTEGER NOT NULL, status INTEGER NOT NULL, note TEXT NOT NULL)"
 
-#define GONE_KEY(name, source) \
-    "'gone:' || " name " || iif(" source ", ':' || " source ", '')"
-/* The files that sources have not erased yet: the columns gone (the key), name, giver and
- * taker. */
-#define GONE \
-    "(SELECT gone, name, CAST(substr(gone, length(name) + 7) AS INTEGER) AS giver, " \
-    "taker FROM (SELECT key AS gone, value AS taker, " \
-    "substr(key, 6, instr(substr(key, 6) || ':', ':') - 1) AS name " \
-    "FROM cluster WHERE key GLOB 'gone:*'))"
+/* The column `name` of the namespaces that move to this group. */
+#define NAMES_OF(group) \
+    "(SELECT name FROM " MOVING_NAMESPACES " WHERE target = " group ")"
 
 /* The seats of earlier founders have lower numbers. */
 #define FIRST_SEAT(group) \

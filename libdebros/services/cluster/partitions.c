@@ -6,25 +6,25 @@
 
 /* clang-format off */
 const char dbr_partitions_groups[] =
-    "SELECT ifnull(" GROUP_OF("name") ", 0) FROM (SELECT i, name FROM " PARTITIONS " "
+    "SELECT " GROUP_OF("name") " FROM (SELECT i, name FROM " PARTITIONS " "
     "UNION ALL SELECT 1 << 30, ?1) ORDER BY i";
 
 /* The groups take turns, the emptiest first. */
 static const char spread[] =
     "WITH turns(turn, id) AS MATERIALIZED (SELECT row_number() OVER () - 1, id "
     "FROM (" GROUPS_BY_LOAD " LIMIT -1)) "
-    "INSERT OR IGNORE INTO cluster SELECT 'at:' || name, id FROM " PARTITIONS " "
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("name") ", id FROM " PARTITIONS " "
     "JOIN turns ON turn = i % (SELECT count(*) FROM turns)";
 /* A program asks it for the count, and that must not need group 0. */
 static const char join_first_partition[] =
-    "INSERT OR IGNORE INTO cluster SELECT 'at:' || ?1, value FROM cluster "
-    "WHERE key = 'at:' || ?1 || '~00'";
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("?1") ", value FROM cluster "
+    "WHERE key = " KEY_PLACE("?1") " || '~00'";
 static const char join_parent[] =
-    "INSERT OR IGNORE INTO cluster SELECT 'at:' || name, " GROUP_OF("?1") " "
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("name") ", " PLACE_OF("?1") " "
     "FROM " PARTITIONS;
 static const char require_one_group[] =
     REQUIRE "NOT EXISTS(SELECT 1 FROM " PARTITIONS " "
-    "WHERE " GROUP_OF("name") " <> " GROUP_OF("?1") ")";
+    "WHERE " PLACE_OF("name") " <> " PLACE_OF("?1") ")";
 /* clang-format on */
 
 void dbr_partitions_create(struct dbr_commands *c, const char *ns, uint32_t count,

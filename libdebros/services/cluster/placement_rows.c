@@ -5,7 +5,7 @@
 #include "cluster/internal.h"
 
 /* clang-format off */
-#define WISHED    "FROM cluster WHERE key GLOB 'placement:move:*' AND value = ?3"
+#define WISHED    "FROM " REPLICA_MOVES " WHERE taker = ?3"
 #define FROM_SEAT "FROM replicas WHERE group_id = ?1 AND peer = ?2 AND state = 'wanted'"
 
 static const char add_groups[] =
@@ -17,7 +17,7 @@ static const char add_groups[] =
 static void drop_wish(struct dbr_commands *c, const struct dbr_seat *seat)
 {
     debros_value number = dbr_sql_integer(seat->number);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'placement:move:' || ?1",
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_REPLICA_MOVE("?1"),
                      &number, 1);
 }
 
@@ -75,12 +75,12 @@ void dbr_placement_set_auto(struct dbr_commands *c, bool is_auto)
 {
     debros_value n = dbr_sql_integer(DBR_GROUPS_AUTO_MIN);
     dbr_commands_add(c, NULL,
-                     "DELETE FROM cluster WHERE key = 'placement:groups' "
-                     "OR key GLOB 'placement:pinned:*'",
+                     "DELETE FROM cluster WHERE key = " KEY_AUTO_GROUPS " "
+                     "OR " IS_AMONG(PINNED_GROUPS),
                      NULL, 0);
     if (is_auto) {
         dbr_groups_make_tables(c);
-        dbr_commands_add(c, NULL, "INSERT INTO cluster VALUES('placement:groups', 1)",
+        dbr_commands_add(c, NULL, "INSERT INTO cluster VALUES(" KEY_AUTO_GROUPS ", 1)",
                          NULL, 0);
         dbr_commands_add(c, NULL, add_groups, &n, 1);
     }
@@ -90,10 +90,10 @@ void dbr_placement_set_replace_after(struct dbr_commands *c, uint64_t ms)
 {
     debros_value value = dbr_sql_integer(ms);
     dbr_groups_need_level(c);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = 'placement:replace_after'",
-                     NULL, 0);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_REPLACE_AFTER, NULL,
+                     0);
     dbr_commands_add(c, NULL,
-                     "INSERT INTO cluster SELECT 'placement:replace_after', ?1 WHERE ?1",
+                     "INSERT INTO cluster SELECT " KEY_REPLACE_AFTER ", ?1 WHERE ?1",
                      &value, 1);
 }
 
@@ -129,11 +129,11 @@ void dbr_placement_wish(struct dbr_commands *c, uint64_t group, const char *from
         params, 3);
     dbr_commands_add(c, NULL,
         "DELETE FROM cluster "
-        "WHERE key IN (SELECT 'placement:move:' || number " FROM_SEAT ")",
+        "WHERE key IN (SELECT " KEY_REPLICA_MOVE("number") " " FROM_SEAT ")",
         params, 2);
     dbr_commands_add(c, &has_replica,
         REQUIRE "NOT EXISTS(SELECT 1 FROM replicas WHERE group_id = ?1 AND " IS_LIVE
-        " AND (peer = ?3 OR 'placement:move:' || number IN (SELECT key " WISHED ")))",
+        " AND (peer = ?3 OR number IN (SELECT replica " WISHED ")))",
         params, 3);
     dbr_commands_add(c, &no_room,
         REQUIRE "(SELECT count(*) FROM replicas WHERE peer = ?3 AND " IS_LIVE ") + "
@@ -141,10 +141,10 @@ void dbr_placement_wish(struct dbr_commands *c, uint64_t group, const char *from
         "AND NOT (SELECT instr(addrs, 'disk full') FROM members WHERE peer = ?3)",
         params, 4);
     dbr_commands_add(c, NULL,
-        "INSERT INTO cluster SELECT 'placement:move:' || number, ?3 " FROM_SEAT,
+        "INSERT INTO cluster SELECT " KEY_REPLICA_MOVE("number") ", ?3 " FROM_SEAT,
         params, 3);
     dbr_commands_add(c, NULL,
-        "REPLACE INTO cluster VALUES('placement:pinned:' || ?1, 1)", params, 1);
+        "REPLACE INTO cluster VALUES(" KEY_PINNED("?1") ", 1)", params, 1);
     /* clang-format on */
 }
 
@@ -152,7 +152,8 @@ void dbr_placement_voted(struct dbr_commands *c, uint32_t group, uint64_t number
 {
     debros_value params[] = {dbr_sql_integer(group), dbr_sql_integer(number)};
     dbr_commands_add(c, NULL,
-                     "INSERT INTO cluster VALUES('placement:voted:' || ?1, ?2) "
-                     "ON CONFLICT(key) DO UPDATE SET value = max(value, ?2)",
+                     "INSERT INTO cluster VALUES(" KEY_VOTED(
+                         "?1") ", ?2) "
+                               "ON CONFLICT(key) DO UPDATE SET value = max(value, ?2)",
                      params, 2);
 }

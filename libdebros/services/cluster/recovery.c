@@ -11,7 +11,7 @@ const char dbr_recovery_sure_query[] =
 
 const char dbr_recovery_strays_begin[] = "SELECT column2 FROM (VALUES ";
 const char dbr_recovery_strays_end[] =
-    ") WHERE " ROW_OF("lost", "column1") " IS NOT NULL "
+    ") WHERE " HEIR_OF_GROUP("column1") " IS NOT NULL "
     "OR column1 IN (SELECT id FROM groups WHERE state <> 'away') AND NOT EXISTS("
     "SELECT 1 FROM replicas WHERE number = column2 AND group_id = column1 "
     "AND state <> 'lost')";
@@ -23,23 +23,23 @@ static const char note_ended[] =
     "CREATE TRIGGER IF NOT EXISTS row_ended AFTER DELETE ON cluster "
     "WHEN " IS_COPIED("OLD.key") " AND (" IS_OLD("OLD.rowid") " "
     "OR EXISTS(SELECT 1 FROM groups WHERE state = 'away')) "
-    "BEGIN INSERT OR IGNORE INTO cluster VALUES('ended:' || OLD.key, 1); END";
+    "BEGIN INSERT OR IGNORE INTO cluster VALUES(" KEY_ENDED("OLD.key") ", 1); END";
 static const char note_return[] =
     "CREATE TRIGGER IF NOT EXISTS member_returned AFTER INSERT ON members "
-    "BEGIN DELETE FROM cluster WHERE key = 'absent:' || NEW.peer; END";
+    "BEGIN DELETE FROM cluster WHERE key = " KEY_ABSENT("NEW.peer") "; END";
 static const char note_absent[] =
-    "INSERT OR IGNORE INTO cluster SELECT 'absent:' || peer, 1 FROM replicas "
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_ABSENT("peer") ", 1 FROM replicas "
     "WHERE ?1 IN (0, group_id) AND " IS_LIVE " AND peer NOT IN (SELECT peer FROM "
     "members)";
 
 /* A replica that has left may have the last folder, or even found the heir. */
 static const char *const retire[] = {
-    "UPDATE cluster SET value = " ROW_OF("lost", "?1") " WHERE value = ?1 "
-    "AND (key GLOB 'at:*' OR key GLOB 'lost:*')",
+    "UPDATE cluster SET value = " HEIR_OF_GROUP("?1") " WHERE value = ?1 "
+    "AND (" IS_PLACE("key") " OR " IS_AMONG(LOST_GROUPS) ")",
     "UPDATE replicas SET state = 'lost' WHERE group_id = ?1",
     "DELETE FROM groups WHERE id = ?1",
-    "DELETE FROM cluster WHERE key IN ('away:' || ?1, 'sure:' || ?1, 'handed:' || ?1, "
-    "'placement:voted:' || ?1, 'placement:pinned:' || ?1)"};
+    "DELETE FROM cluster WHERE key IN (" KEYS_OF_AWAY("?1") ", "
+    KEY_VOTED("?1") ", " KEY_PINNED("?1") ")"};
 /* clang-format on */
 
 void dbr_recovery_triggers(struct dbr_commands *c)
@@ -67,7 +67,7 @@ void dbr_recovery_retire(struct dbr_commands *c, uint32_t group)
 
 /* A repeated recovery adds two entries, and makes the gap of the first one longer. */
 static const char begin_gap[] = "REPLACE INTO cluster SELECT 'gap_from', debros_index() "
-                                "WHERE debros_index() - 2 IS NOT " ROW("'gap_to'");
+                                "WHERE debros_index() - 2 IS NOT " VALUE_OF("'gap_to'");
 
 void dbr_recovery_mark(struct dbr_commands *c, uint64_t index)
 {
@@ -99,13 +99,14 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
 {
     debros_value leap = dbr_sql_integer(DBR_RECOVERY_LEAP);
     struct dbr_buf sql = {0};
-    dbr_commands_expect(c, 1, REQUIRE ROW("'groups'") " IS NOT NULL", NULL, 0);
+    dbr_commands_expect(c, 1, REQUIRE VALUE_OF("'groups'") " IS NOT NULL", NULL, 0);
     dbr_commands_add(
         c, NULL,
-        "INSERT OR IGNORE INTO cluster SELECT 'away:' || id, changed FROM groups", NULL,
-        0);
-    dbr_buf_str(&sql, "INSERT OR IGNORE INTO cluster SELECT 'sure:' || column1, column2 "
-                      "FROM (VALUES ");
+        "INSERT OR IGNORE INTO cluster SELECT " KEY_AWAY("id") ", changed FROM groups",
+        NULL, 0);
+    dbr_buf_str(&sql, "INSERT OR IGNORE INTO cluster SELECT " KEY_SURE(
+                          "column1") ", column2 "
+                                     "FROM (VALUES ");
     dbr_buf_str(&sql, sure[0] != '\0' ? sure : "(0, 0)");
     dbr_buf_str(&sql, ") WHERE column1 IN (SELECT id FROM groups)");
     dbr_buf_u8(&sql, 0);
@@ -113,7 +114,7 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
     c->failed = c->failed || sql.failed;
     dbr_buf_finish(&sql);
     dbr_move_recovery_lose_home(c);
-    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key GLOB 'ended:*'", NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(ENDED_ROWS), NULL, 0);
     dbr_commands_add(c, NULL, keep_folders, NULL, 0);
     dbr_commands_add(c, NULL, send_away, &leap, 1);
     dbr_move_recovery_settle(c);
@@ -124,19 +125,22 @@ void dbr_recovery_send_away(struct dbr_commands *c, const char *sure)
 }
 
 /* clang-format off */
-static const char assume_row[] =
-    "INSERT OR IGNORE INTO cluster SELECT ?2 || ':' || ?1 || ':' || ?3, '' "
-    "WHERE EXISTS(SELECT 1 FROM groups WHERE state = 'away' AND (id IN (SELECT value "
-    "FROM cluster WHERE key = 'at:' || ?1 OR " IS_PARTITION_OF("key", "'at:' || ?1") ") "
-    "OR NOT " IS_LISTED " AND NOT " IS_BUILT_IN "))";
+#define ASSUME(key) \
+    "INSERT OR IGNORE INTO cluster SELECT " key ", '' " \
+    "WHERE EXISTS(SELECT 1 FROM groups WHERE state = 'away' AND (id IN " \
+    PLACES_OF_ALL("?1") " OR NOT " IS_LISTED " AND NOT " IS_BUILT_IN "))"
 /* clang-format on */
 
-void dbr_recovery_assume_row(struct dbr_commands *c, const char *kind, const char *ns,
-                             const char *name)
+void dbr_recovery_assume_grant(struct dbr_commands *c, const char *ns, const char *peer)
 {
-    const debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(kind),
-                                   dbr_sql_text(name)};
-    dbr_commands_add(c, NULL, assume_row, params, 3);
+    const debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(peer)};
+    dbr_commands_add(c, NULL, ASSUME(GRANT_KEY), params, 2);
+}
+
+void dbr_recovery_assume_setting(struct dbr_commands *c, const char *ns, const char *name)
+{
+    const debros_value params[] = {dbr_sql_text(ns), dbr_sql_text(name)};
+    dbr_commands_add(c, NULL, ASSUME(KEY_ANY_SETTING("?1", "?2")), params, 2);
 }
 
 /* ---- Another group is lost --------------------------------------------------------- */
@@ -144,7 +148,7 @@ void dbr_recovery_assume_row(struct dbr_commands *c, const char *kind, const cha
 /* clang-format off */
 /* ?1 is the group, ?2 the replica or 0, and ?3 its member. */
 #define STATE "(SELECT state FROM groups WHERE id = ?1)"
-#define HEIR  ROW_OF("lost", "?1")
+#define HEIR  HEIR_OF_GROUP("?1")
 
 /* Only the first of two recoveries passes, because it deletes the group. */
 static const char require_lost_group[] =
@@ -155,26 +159,28 @@ static const char require_lost_group[] =
  * to be deleted. */
 static const char require_ancestor[] =
     REQUIRE "(?4 = ?1 AND " IS_UNKNOWN("?1") " OR " STATE " IN ('away', 'open') "
-    "AND ?1 IN (?4, " ROW_OF("lost", "?4") ")) "
+    "AND ?1 IN (?4, " HEIR_OF_GROUP("?4") ")) "
     "AND NOT EXISTS(SELECT 1 FROM replicas WHERE number = ?2 AND state = 'left')";
 /* The heir of a group that has not reported does so in its place. */
 static const char add_heir[] =
     "INSERT INTO groups(state, changed) "
     "SELECT iif(?2 = 0 OR " STATE " IS 'open', 'open', 'away'), "
     "1 + ifnull((SELECT changed FROM groups WHERE id = ?1), 0) "
-    "WHERE ?2 <> 0 OR EXISTS(SELECT 1 FROM cluster WHERE key GLOB 'at:*' AND value = ?1)";
+    "WHERE ?2 <> 0 OR EXISTS(SELECT 1 FROM " PLACES " WHERE place = ?1)";
 static const char note_heir[] =
-    "INSERT INTO cluster VALUES('lost:' || ?1, iif(changes() = 1, "
+    "INSERT INTO cluster VALUES(" KEY_LOST("?1") ", iif(changes() = 1, "
     "last_insert_rowid(), 0))";
 static const char pass_on_rows[] =
-    "INSERT INTO cluster SELECT column1 || " HEIR ", ifnull(" ROW("column1 || ?1") ", 0) "
-    "FROM (VALUES('away:'), ('sure:')) "
+    "INSERT INTO cluster SELECT column1, ifnull(" VALUE_OF("column2") ", 0) "
+    "FROM (VALUES(" KEY_AWAY(HEIR) ", " KEY_AWAY("?1") "), "
+    "(" KEY_SURE(HEIR) ", " KEY_SURE("?1") ")) "
     "WHERE (SELECT state FROM groups WHERE id = " HEIR ") = 'away'";
 static const char add_founder[] =
     "INSERT INTO replicas(group_id, peer, state) SELECT id, ?3, 'wanted' FROM groups "
     "WHERE id = " HEIR;
 static const char note_founder[] =
-    "INSERT INTO cluster SELECT 'heir:' || number, ?2 FROM replicas WHERE group_id = "
+    "INSERT INTO cluster SELECT " KEY_HEIR("number") ", ?2 FROM replicas "
+    "WHERE group_id = "
     HEIR;
 static const char let_founder_lead[] =
     "UPDATE groups SET leader = (SELECT max(number) FROM replicas) WHERE id = " HEIR;
@@ -218,7 +224,7 @@ static const struct {
     {"REPLACE INTO cluster SELECT 'gap_from', debros_index() "
      "WHERE ?1 NOT IN (SELECT number FROM replicas)", 1},
     {"REPLACE INTO cluster SELECT 'inherited', value FROM cluster "
-     "WHERE key = 'copied' AND value > 0 AND " ROW("'open'") " IS NOT NULL", 0},
+     "WHERE key = 'copied' AND value > 0 AND " VALUE_OF("'open'") " IS NOT NULL", 0},
     {"REPLACE INTO cluster VALUES('copied', 0), ('open', 1), ('heir_of', ?4), "
      "('gap_to', ?5)", 5},
     {"DELETE FROM replicas", 0},

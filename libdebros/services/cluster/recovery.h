@@ -34,11 +34,12 @@ extern const char dbr_recovery_sure_query[];
 /* The transaction after that one. It fails in a cluster without groups. */
 void dbr_recovery_send_away(struct dbr_commands *c, const char *sure);
 
-/* Comes before the deletion of the row KIND:NS:NAME, in a cluster with a directory. A
+/* These come before the deletion of such a row, in a cluster with a directory. A
  * group that is away can have this row although group 0 lacks it. So the row is made, and
  * its deletion counts against the report. */
-void dbr_recovery_assume_row(struct dbr_commands *c, const char *kind, const char *ns,
-                             const char *name);
+void dbr_recovery_assume_grant(struct dbr_commands *c, const char *ns, const char *peer);
+void dbr_recovery_assume_setting(struct dbr_commands *c, const char *ns,
+                                 const char *name);
 
 /* ---- Another group is lost ---- */
 

@@ -25,34 +25,25 @@ enum { COPIED, HEIR_OF, IS_OPEN_COPY, N_HEADS }; /* the first rows */
 
 const char dbr_report_query[] =
     "SELECT 0, 0, max(value) FROM cluster WHERE key IN ('copied', 'inherited') UNION ALL "
-    "SELECT 0, 1, ifnull(" ROW("'heir_of'") ", 0) UNION ALL "
-    "SELECT 0, 2, " ROW("'open'") " IS NOT NULL UNION ALL "
+    "SELECT 0, 1, ifnull(" VALUE_OF("'heir_of'") ", 0) UNION ALL "
+    "SELECT 0, 2, " VALUE_OF("'open'") " IS NOT NULL UNION ALL "
     "SELECT " RULE ", key, value FROM cluster WHERE " IS_COPIED("key")
     " AND NOT " IS_OF_MOVE("key") " UNION ALL "
     "SELECT " CLIENT ", peer, 0 FROM clients UNION ALL "
     "SELECT " SEAT ", number, state || ' ' || peer FROM replicas UNION ALL "
     "SELECT " HOLDS ", name, 1 FROM namespaces UNION ALL "
-    "SELECT " HOLDS ", substr(key, 6), 0 FROM cluster WHERE key GLOB 'kept:*' UNION ALL "
-    "SELECT " FIRST ", CAST(substr(key, 7) AS INTEGER), value FROM cluster "
-    "WHERE key GLOB 'first:*' UNION ALL "
+    "SELECT " HOLDS ", name, 0 FROM " KEPT_NAMES " UNION ALL "
+    "SELECT " FIRST ", target, seat FROM " FIRST_SEATS " UNION ALL "
     "SELECT " GAVE ", name, taker FROM " GONE " UNION ALL "
-    "SELECT " GAVE ", " NAME_IN("key") ", value FROM cluster WHERE key GLOB "
-    "'ns:*:moves_to' "
-    "AND " ROW("'ns:' || " NAME_IN("cluster.key") " || ':moved'") " IS NOT NULL "
+    "SELECT " GAVE ", name, target FROM " MOVING_NAMESPACES " "
+    "WHERE " HAS_ROW(KEY_SETTING("name", "moved")) " "
     "ORDER BY 1, 2";
 
 /* ?1 is the group, ?2 its `copied`, ?3 whether it is open, and ?4 who reports. */
-#define NS_IN(key) \
-    "substr(" key ", instr(" key ", ':') + 1, " \
-    "instr(substr(" key ", instr(" key ", ':') + 1), ':') - 1)"
-#define IS_DROPPED(name) \
-    "EXISTS(SELECT 1 FROM cluster AS d WHERE d.key IN " \
-    "('ns:' || " name " || ':dropped', 'ns:' || " name " || ':erasing'))"
-#define IS_ERASING(name) \
-    "EXISTS(SELECT 1 FROM cluster AS e WHERE e.key = 'ns:' || " name " || ':erasing')"
+#define IS_ERASING(name) HAS_ROW(KEY_SETTING(name, "erasing"))
 #define IS_NEW(name) \
     "EXISTS(SELECT 1 FROM namespaces AS n WHERE n.name = " name " AND n.created > " \
-    ROW("'recovered'") ")"
+    VALUE_OF("'recovered'") ")"
 #define MERGES    "EXISTS" OF(PARENT)
 #define REPORTED \
     "(SELECT p.value FROM report AS p WHERE p.kind = " RULE " AND p.key = cluster.key)"
@@ -67,16 +58,16 @@ const char dbr_report_query[] =
 /* A namespace only moves to groups with higher numbers. An heir has the place of the
  * group that it follows. */
 #define RANK(group) \
-    "ifnull((SELECT min(CAST(substr(l.key, 6) AS INTEGER)) FROM cluster AS l " \
-    "WHERE l.key GLOB 'lost:*' AND l.value <> 0 AND l.value = " group "), " group ")"
+    "ifnull((SELECT min(lost) FROM " LOST_GROUPS " " \
+    "WHERE heir <> 0 AND heir = " group "), " group ")"
 /* About a row HOLDS or GAVE. */
 #define TAKER \
-    "ifnull((SELECT ifnull(" ROW_OF("lost", "g.value") ", g.value) FROM report AS g " \
+    "ifnull((SELECT ifnull(" HEIR_OF_GROUP("g.value") ", g.value) FROM report AS g " \
     "WHERE g.kind = " GAVE " AND g.key = report.key), ?1)"
 #define IS_NAME "kind IN (" HOLDS ", " GAVE ")"
 /* About a row of `namespaces`: the group has given it to one that has not reported. */
 #define IS_MISSING \
-    MERGES " AND " AT("name") " = ?1 AND created <= " ROW("'recovered'") \
+    MERGES " AND " GROUP_OF("name") " = ?1 AND created <= " VALUE_OF("'recovered'") \
     " AND name NOT IN (SELECT key FROM report WHERE " IS_NAME ")"
 
 struct step {
@@ -90,30 +81,33 @@ static const char require_away[] =
 static const char create_table[] =
     "CREATE TABLE IF NOT EXISTS report(kind, key, value, PRIMARY KEY(kind, key)) "
     "WITHOUT ROWID";
-static const char note_heir[] = "INSERT OR IGNORE INTO cluster VALUES('lost:' || ?1, ?2)";
+static const char note_heir[] =
+    "INSERT OR IGNORE INTO cluster VALUES(" KEY_LOST("?1") ", ?2)";
 
 /* The founder of an earlier attempt of a move can lead a log of its own. */
 static const char require_last_attempt[] =
     REQUIRE "(?3 OR (SELECT ifnull(max(key), 0) FROM report WHERE kind = " SEAT ") >= "
-    "ifnull(" ROW_OF("handed", "?1") ", 0))";
+    "ifnull(" VALUE_OF(KEY_HANDED("?1")) ", 0))";
 
 static const struct step merge[] = {
     /* A source that has not stopped keeps its namespaces: the move may have been
      * canceled. So does one whose target has left nothing. */
-    {"REPLACE INTO cluster SELECT 'at:' || name, ?1 FROM " GONE
+    {"REPLACE INTO cluster SELECT " KEY_PLACE("name") ", ?1 FROM " GONE
      " WHERE ?3 AND giver = ?1 "
-     "AND " AT("name") " IN (SELECT id FROM groups WHERE id = taker AND state = 'away') "
-     "AND " ROW_OF("handed", "taker") " IS NULL AND name IN " OF(HOLDS) " "
+     "AND " GROUP_OF("name") " IN (SELECT id FROM groups WHERE id = taker "
+     "AND state = 'away') "
+     "AND " VALUE_OF(KEY_HANDED("taker")) " IS NULL AND name IN " OF(HOLDS) " "
      "AND name NOT IN " OF(GAVE), 3},
     {"UPDATE report SET value = ?1 WHERE kind = " GAVE " AND ("
-     ROW_OF("emptied", "report.value") " IS NOT NULL OR " ROW_OF("lost", "report.value")
+     VALUE_OF(KEY_EMPTIED("report.value")) " IS NOT NULL "
+     "OR " HEIR_OF_GROUP("report.value")
      " = 0)", 1},
 
     /* A copy that group 0 knows, or an older one, changes nothing. Nor does one that is
      * not open: its group may have begun again without it. */
-    {"DELETE FROM report WHERE ?2 <= " ROW_OF("sure", "?1") " OR NOT ?3 AND (kind <> "
+    {"DELETE FROM report WHERE ?2 <= " VALUE_OF(KEY_SURE("?1")) " OR NOT ?3 AND (kind <> "
      SEAT
-     " OR ?1 IN (SELECT id FROM groups) AND " ROW_OF("handed", "?1") " IS NULL)", 3},
+     " OR ?1 IN (SELECT id FROM groups) AND " VALUE_OF(KEY_HANDED("?1")) " IS NULL)", 3},
     {"INSERT INTO report SELECT " PARENT ", '*', 0 WHERE ?3 AND EXISTS" OF(SEAT), 3},
     {"INSERT OR IGNORE INTO groups(id, state, changed) "
      "SELECT id, 'away', " HIGH_CHANGED " FROM (SELECT ?1 AS id UNION SELECT " TAKER
@@ -122,51 +116,56 @@ static const struct step merge[] = {
     /* The names. */
     {"DELETE FROM report WHERE kind = " HOLDS " AND iif(" IS_NEW("report.key") ", "
      "NOT value, "
-     RANK(AT("report.key")) " > " RANK(TAKER) ")", 1},
-    {"DELETE FROM report WHERE kind = " GAVE " AND " RANK(AT("report.key")) " > "
+     RANK(GROUP_OF("report.key")) " > " RANK(TAKER) ")", 1},
+    {"DELETE FROM report WHERE kind = " GAVE " AND " RANK(GROUP_OF("report.key")) " > "
      RANK(TAKER) " AND key NOT IN " OF(HOLDS), 1},
     {"INSERT OR IGNORE INTO report SELECT " PARENT ", parent, "
-     "?2 > ifnull(" ROW_OF("away", "?1") ", 0) AND (" AT("parent") " <> 0 "
+     "?2 > ifnull(" VALUE_OF(KEY_AWAY("?1")) ", 0) AND (" GROUP_OF("parent") " <> 0 "
      "OR parent NOT IN (SELECT name FROM namespaces)) "
      "FROM (SELECT " PARENT_OF("key") " AS parent FROM report WHERE kind = " HOLDS
      ")", 2},
-    {"UPDATE groups SET changed = changed + 1 WHERE id IN (SELECT " AT("report.key") " "
+    {"UPDATE groups SET changed = changed + 1 "
+     "WHERE id IN (SELECT " GROUP_OF("report.key") " "
      "FROM report WHERE " IS_NAME " UNION SELECT " TAKER " FROM report "
      "WHERE " IS_NAME ")", 1},
     {"INSERT OR IGNORE INTO namespaces SELECT key, 1 FROM report WHERE kind = " GAVE " "
-     "AND " AT("report.key") " <> " TAKER " "
+     "AND " GROUP_OF("report.key") " <> " TAKER " "
      "AND NOT " IS_DROPPED(PARENT_OF("report.key")), 1},
-    {"REPLACE INTO cluster SELECT 'at:' || key, " TAKER " FROM report WHERE " IS_NAME, 1},
-    {"REPLACE INTO cluster SELECT " GONE_KEY("key", "?1") ", value FROM report "
+    {"REPLACE INTO cluster SELECT " KEY_PLACE("key") ", " TAKER " FROM report "
+     "WHERE " IS_NAME, 1},
+    {"REPLACE INTO cluster SELECT " KEY_GONE("key", "?1") ", value FROM report "
      "WHERE kind = " GAVE " AND value <> ?1", 1},
-    {"REPLACE INTO cluster SELECT 'handed:' || key, value FROM report WHERE kind = " FIRST
+    {"REPLACE INTO cluster SELECT " KEY_HANDED("key") ", value FROM report "
+     "WHERE kind = " FIRST
      " AND key IN (SELECT id FROM groups WHERE state = 'away')", 0},
 
     /* Their grants and settings. */
-    {"DELETE FROM cluster WHERE " IS_DECIDED " AND (" REPORTED " IS NULL OR key GLOB "
-     "'may:*' "
+    {"DELETE FROM cluster WHERE " IS_DECIDED " AND (" REPORTED " IS NULL OR " IS_GRANT " "
      "AND " REPORTED " <> " ROLES " AND NOT " MAY_ADD("cluster.key") ")", 0},
     {"UPDATE cluster SET value = " REPORTED " || substr(value, instr(value, ' ') + 1) "
-     "WHERE key GLOB 'may:*' AND " IS_DECIDED " AND " REPORTED " <> " ROLES, 0},
-    {"UPDATE cluster SET value = " REPORTED " WHERE key GLOB 'ns:*' AND " IS_DECIDED
-     " AND key NOT GLOB '*:erasing' AND " REPORTED " <> value", 0},
+     "WHERE " IS_GRANT " AND " IS_DECIDED " AND " REPORTED " <> " ROLES, 0},
+    {"UPDATE cluster SET value = " REPORTED " WHERE " IS_SETTING("key", "*") " "
+     "AND " IS_DECIDED
+     " AND NOT " IS_SETTING("key", "erasing") " AND " REPORTED " <> value", 0},
     {"INSERT OR IGNORE INTO cluster(rowid, key, value) SELECT " OLD_ROWID ", key, "
-     "CASE WHEN key GLOB 'may:*' THEN value || unixepoch('now') || ' ' || ?4 || ' "
+     "CASE WHEN " IS_GRANT " THEN value || unixepoch('now') || ' ' || ?4 || ' "
      "recovered' "
-     "WHEN key GLOB '*:erasing' THEN debros_index() ELSE value END FROM report "
+     "WHEN " IS_SETTING("key", "erasing") " THEN debros_index() ELSE value END "
+     "FROM report "
      "WHERE kind = " RULE " AND " NS_IN("key") " IN " OF(PARENT) " "
-     "AND (key GLOB 'ns:*' OR " MAY_ADD("report.key") ") "
-     "AND (key GLOB 'ns:*:partitions' OR NOT " IS_ERASING(NS_IN("report.key")) ") "
-     "AND " ROW_OF("ended", "report.key") " IS NULL", 4},
+     "AND (" IS_SETTING("key", "*") " OR " MAY_ADD("report.key") ") "
+     "AND (" IS_SETTING("key", "partitions") " "
+     "OR NOT " IS_ERASING(NS_IN("report.key")) ") "
+     "AND " VALUE_OF(KEY_ENDED("report.key")) " IS NULL", 4},
 
     /* The list. A missing namespace must not seem empty, so it counts as dropped. */
     {"INSERT OR IGNORE INTO cluster(rowid, key, value) SELECT " OLD_ROWID ", "
-     "'ns:' || name || ':dropped', unixepoch('now') FROM namespaces "
+     KEY_SETTING("name", "dropped") ", unixepoch('now') FROM namespaces "
      "WHERE " IS_MISSING " AND NOT instr(name, '~')", 1},
-    {"DELETE FROM namespaces WHERE " IS_MISSING " OR created <= " ROW("'recovered'")
+    {"DELETE FROM namespaces WHERE " IS_MISSING " OR created <= " VALUE_OF("'recovered'")
      " AND name IN (SELECT key FROM report WHERE kind = " HOLDS " AND NOT value) "
      "OR " PARENT_OF("name") " IN " OF(PARENT) " AND " IS_DROPPED(PARENT_OF("name")), 1},
-    {"INSERT OR IGNORE INTO namespaces SELECT name, iif(" AT("name") " = 0, "
+    {"INSERT OR IGNORE INTO namespaces SELECT name, iif(" GROUP_OF("name") " = 0, "
      "debros_index(), 1) "
      "FROM (SELECT key AS name FROM report WHERE kind = " HOLDS " AND value UNION "
      "SELECT " PARENT_OF("key") " FROM report WHERE kind = " HOLDS " AND value) "
@@ -174,12 +173,11 @@ static const struct step merge[] = {
 
     /* The admin keys. Those that came with a new join stay, and so does the last. */
     {"INSERT OR IGNORE INTO report SELECT " CLIENT ", value, 0 FROM cluster "
-     "WHERE key GLOB 'operator:*' AND NOT " IS_OLD("cluster.rowid"), 0},
+     "WHERE " IS_AMONG(OPERATOR_KEYS) " AND NOT " IS_OLD("cluster.rowid"), 0},
     {"DELETE FROM clients WHERE " MERGES " AND peer NOT IN " OF(CLIENT) " AND ("
      HAS_LASTING_ADMIN " OR EXISTS(SELECT 1 FROM clients WHERE peer IN " OF(CLIENT)
      "))", 0},
-    {"DELETE FROM cluster WHERE key GLOB 'operator:*' "
-     "AND value NOT IN (SELECT peer FROM clients)", 0},
+    {DELETE_ALL(OPERATOR_KEYS " WHERE admin NOT IN (SELECT peer FROM clients)"), 0},
 
     /* The seats. */
     {"UPDATE replicas SET state = 'lost' WHERE group_id = ?1 AND " IS_LIVE " "
@@ -189,10 +187,10 @@ static const struct step merge[] = {
      "FROM report WHERE kind = " SEAT, 1},
 
     {"UPDATE groups SET state = 'open', changed = max(changed, ?2) + 1 WHERE id = ?1 "
-     "AND (?3 OR " ROW_OF("handed", "?1") " IS NOT NULL)", 3},
+     "AND (?3 OR " VALUE_OF(KEY_HANDED("?1")) " IS NOT NULL)", 3},
     {"UPDATE replicas SET state = 'wanted' WHERE group_id = ?1 AND state = 'founder' "
      "AND ?1 IN (SELECT id FROM groups WHERE state = 'open')", 1},
-    {"DELETE FROM cluster WHERE key IN ('away:' || ?1, 'sure:' || ?1, 'handed:' || ?1) "
+    {"DELETE FROM cluster WHERE key IN (" KEYS_OF_AWAY("?1") ") "
      "AND ?1 IN (SELECT id FROM groups WHERE state = 'open')", 1},
     {"DELETE FROM report", 0}};
 /* clang-format on */

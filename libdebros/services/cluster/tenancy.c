@@ -17,7 +17,7 @@
 /* The code is only an address for the key, which keeps the roles that it has. */
 #define GETS_NOTHING \
     "(" HAS_ROLES " OR " IS_BARRED " AND EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED "))"
-#define EXPIRED_GRANTS " FROM cluster WHERE key GLOB 'may:*' AND " HAS_EXPIRED
+#define EXPIRED_GRANTS GRANTS " WHERE " HAS_EXPIRED
 
 /* The rule of access/pools.h, for the namespace ?1 and a pool of ?3 slots. Such a limit
  * has no default, so the lower one of its value and its ceiling counts. */
@@ -25,15 +25,12 @@
     "(" held " < min(?3 - " used ", ifnull((SELECT min(value) FROM cluster " \
     "WHERE key IN (" SETTING(limit) ", " SETTING(limit DBR_CEILING_SUFFIX) ")), ?3)))"
 #define COUNT(from) "(SELECT count(*) FROM " from ")"
-#define DROPPED \
-    "SELECT substr(key, 4, length(key) - length('ns::dropped')) FROM cluster " \
-    "WHERE key GLOB 'ns:*:dropped'"
 /* Codes that are used up stay for a while, and so do those of a dropped namespace. */
 #define USED_UP   "codes INDEXED BY used_codes WHERE uses = 0"
 #define OWN_CODES COUNT("codes WHERE ns = ?1") " - " COUNT(USED_UP " AND ns = ?1")
 #define ALL_CODES \
     "(" COUNT("codes") " - " COUNT(USED_UP) " - " \
-    COUNT("codes WHERE uses > 0 AND ns IN (" DROPPED ")") ")"
+    COUNT("codes WHERE uses > 0 AND ns IN (SELECT name FROM " DROPPED_NAMESPACES ")") ")"
 /* SQLite counts a whole table very quickly. That is enough while it is small. */
 #define IS_SMALL(table, limit) HAS_SHARE(COUNT(table), COUNT(table), limit)
 #define HAS_SHARE_OF_CODES \
@@ -42,13 +39,13 @@
 /* ?3 is the name of a limit, ?4 its new value, and ?5 counts if it has no ceiling. */
 #define IS_BELOW_CEILING \
     "?4 <= ifnull((SELECT value FROM cluster " \
-    "WHERE key = 'ns:' || ?1 || ':' || ?3 || '" DBR_CEILING_SUFFIX "'), ?5)"
+    "WHERE key = " KEY_ANY_SETTING("?1", "?3") " || '" DBR_CEILING_SUFFIX "'), ?5)"
 
 static const char require_share_of_grants[] =
     REQUIRE "CASE WHEN EXISTS(" OWN_GRANT ") THEN 1 "
     "WHEN " IS_SMALL("cluster", "max_grants") " THEN 1 ELSE "
-    HAS_SHARE(COUNT("cluster WHERE " ALL_OF("may")),
-              COUNT("cluster WHERE key > 'may:' AND key < 'may;'"), "max_grants") " END";
+    HAS_SHARE(COUNT("cluster WHERE " IS_GRANT_IN("?1")),
+              COUNT(GRANTS), "max_grants") " END";
 /* Version 0.7 revokes an admin, and leaves its codes. They are looked for only when their
  * room may be needed. */
 static const char delete_orphans[] =
@@ -93,7 +90,7 @@ static const char require_due[] =
     REQUIRE "(" HAS("erasing") " OR unixepoch('now') >= "
     "?2 + (SELECT value FROM cluster WHERE key = " SETTING("dropped") "))";
 static const char delete_rights[] =
-    "DELETE FROM cluster WHERE " ALL_OF("may") " OR " ALL_OF("ns") " "
+    "DELETE FROM cluster WHERE " IS_GRANT_IN("?1") " OR " IS_SETTING_IN("?1") " "
     "AND key NOT IN (" SETTING("erasing") ", " SETTING("partitions") ")";
 static const char free_name[] =
     "DELETE FROM cluster WHERE key IN (" SETTING("erasing") ", " SETTING("partitions")
@@ -103,8 +100,7 @@ static const char free_name[] =
 /* A trigger, so that it also stops the statement that an old member sends. */
 static const char keep_name[] =
     "CREATE TRIGGER IF NOT EXISTS name_is_taken BEFORE INSERT ON namespaces WHEN "
-    "EXISTS(SELECT 1 FROM cluster WHERE key IN ('ns:' || NEW.name || ':dropped', 'ns:' "
-    "|| NEW.name || ':erasing')) BEGIN SELECT RAISE(IGNORE); END";
+    IS_DROPPED("NEW.name") " BEGIN SELECT RAISE(IGNORE); END";
 
 static const struct dbr_refusal no_namespace = {
     DEBROS_ENOTFOUND, DEBROS_REASON_NO_SUCH_NAMESPACE,
@@ -167,9 +163,7 @@ static void end_admin_key(struct dbr_commands *c, const char *ns, const char *pe
     debros_value id = dbr_sql_text(peer);
     if (strcmp(ns, DBR_ALL_NAMESPACES) == 0) {
         dbr_commands_add(c, NULL, "DELETE FROM clients WHERE peer = ?1", &id, 1);
-        dbr_commands_add(c, NULL,
-                         "DELETE FROM cluster WHERE key GLOB 'operator:*' AND value = ?1",
-                         &id, 1);
+        dbr_commands_add(c, NULL, DELETE_ALL(OPERATOR_KEYS " WHERE admin = ?1"), &id, 1);
         dbr_revocation_keep_an_admin(c);
     }
 }
@@ -221,9 +215,8 @@ void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer
 
 void dbr_tenancy_end_grants(struct dbr_commands *c)
 {
-    dbr_revocation_begin(
-        c, BAR "SELECT " GRANT_NS ", " GRANT_PEER ", NULL" EXPIRED_GRANTS, NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE" EXPIRED_GRANTS, NULL, 0);
+    dbr_revocation_begin(c, BAR "SELECT ns, peer, NULL FROM " EXPIRED_GRANTS, NULL, 0);
+    dbr_commands_add(c, NULL, DELETE_ALL(EXPIRED_GRANTS), NULL, 0);
     dbr_revocation_end(c);
 }
 
@@ -341,11 +334,12 @@ void dbr_tenancy_set(struct dbr_commands *c, const char *ns, const char *setting
     need_namespace(c, params);
     if (value == 0) {
         dbr_commands_add(c, NULL,
-                         "DELETE FROM cluster WHERE key = 'ns:' || ?1 || ':' || ?2",
+                         "DELETE FROM cluster WHERE key = " KEY_ANY_SETTING("?1", "?2"),
                          params, 2);
     } else {
         dbr_commands_add(c, NULL,
-                         "REPLACE INTO cluster VALUES('ns:' || ?1 || ':' || ?2, ?3)",
+                         "REPLACE INTO cluster VALUES(" KEY_ANY_SETTING("?1", "?2")
+                         ", ?3)",
                          params, 3);
     }
 }
