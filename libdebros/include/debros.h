@@ -563,6 +563,13 @@ DEBROS_API int debros_node_check(debros_node *node, debros_detail *detail);
  * Errors: EINVAL `peer` is not a peer id; ESTATE `node` is a client; ENOMEM. */
 DEBROS_API int debros_node_as(debros_node *node, const char *peer, debros_node **out);
 
+/* For a server that divides its own memory or threads between namespaces: names the one
+ * that pays for a request of `handle` about `ns`. That is `ns` if the key has a role
+ * there, else "*" if it has one for all, else another of its namespaces. So neither more
+ * keys nor other names give a tenant a larger share. "": this member knows no role of the
+ * key, or `handle` is not of debros_node_as(). It gives no right, and never blocks. */
+DEBROS_API void debros_node_payer(debros_node *handle, const char *ns, char payer[64]);
+
 /* The peer id of the node as text, valid until debros_node_destroy(). "" until the
  * identity is known: after create, if it is in memory or on disk, else in the callback of
  * start. */

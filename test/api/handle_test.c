@@ -360,6 +360,28 @@ static void backups_need_their_roles(void **state)
     assert_int_equal(debros_backup_make(writer, &backup, NULL), DEBROS_EACCES);
 }
 
+static void check_payer(debros_node *handle, const char *ns, const char *expected)
+{
+    char payer[64];
+    debros_node_payer(handle, ns, payer);
+    assert_string_equal(payer, expected);
+}
+
+static void a_key_pays_only_with_its_own_namespaces(void **state)
+{
+    (void)state;
+    debros_node *both = handle_for('p');
+    check_payer(both, "default", "");
+    grant(both, "default", "reader");
+    check_payer(both, "other", "default");
+    grant(both, "*", "reader");
+    check_payer(both, NULL, "default");
+    check_payer(both, "default~01", "default");
+    check_payer(both, "other", "*");
+    check_payer(node, "default", "");
+    debros_node_destroy(both);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +396,7 @@ int main(void)
         cmocka_unit_test(a_feed_belongs_to_its_key),
         cmocka_unit_test(a_key_has_a_share_of_the_pending_requests),
         cmocka_unit_test(backups_need_their_roles),
+        cmocka_unit_test(a_key_pays_only_with_its_own_namespaces),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

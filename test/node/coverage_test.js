@@ -17,6 +17,7 @@ const LACKS = {
   debros_sql_is_write: 'run() takes reads and writes',
   debros_sql_message: 'an error has the number of its statement',
   debros_node_as: 'a matter for the HTTP gateway',
+  debros_node_payer: 'a matter for the HTTP gateway',
   debros_rpc_call: 'a matter for the HTTP gateway',
   debros_rpc_accept: 'a matter for the HTTP gateway',
   debros_rpc_reply: 'a matter for the HTTP gateway',

@@ -1,5 +1,8 @@
 /* The calls that read the state of a node. They need no request. */
+#include <stdio.h>
+
 #include "access/losses.h"
+#include "access/pools.h"
 #include "base/detail.h"
 #include "runtime/fork.h"
 #include "runtime/node.h"
@@ -33,6 +36,20 @@ int debros_node_check(debros_node *node, debros_detail *detail)
     }
     pthread_mutex_unlock(&node->completion.lock);
     return err;
+}
+
+void debros_node_payer(debros_node *handle, const char *ns, char payer[64])
+{
+    debros_node *node = dbr_node_behind(handle);
+    payer[0] = '\0';
+    if (dbr_is_handle(handle) && !dbr_fork_is_child(node)) {
+        pthread_mutex_lock(&node->completion.lock);
+        (void)snprintf(payer, DBR_POOL_NAME_SIZE, "%s",
+                       dbr_known_keys_payer(&node->known_keys,
+                                            &dbr_handle_of(handle)->key,
+                                            ns != NULL ? ns : "default"));
+        pthread_mutex_unlock(&node->completion.lock);
+    }
 }
 
 const char *debros_node_peer_id(const debros_node *node)

@@ -11,6 +11,7 @@ struct dbr_known_key;
 struct dbr_known_keys {
     struct dbr_known_key *block;
     struct dbr_known_key *table; /* by peer id */
+    struct dbr_arena names;
 };
 
 /* Returns 0 or ENOMEM; then it is empty. */
@@ -20,5 +21,8 @@ void dbr_known_keys_finish(struct dbr_known_keys *keys);
  * never. */
 uint64_t dbr_known_keys_until(const struct dbr_known_keys *keys,
                               const struct dbr_peer_id *peer);
+/* See debros_node_payer(). It is valid as long as `keys`. */
+const char *dbr_known_keys_payer(const struct dbr_known_keys *keys,
+                                 const struct dbr_peer_id *peer, const char *ns);
 
 #endif
