@@ -1335,6 +1335,11 @@ DEBROS_API int debros_group_list(debros_node *node, debros_ns *req, debros_ns_cb
  * is no such group, member or replica. EEXISTS: `to_peer` has a replica of the group.
  * ELIMIT: it has no room for another one. EINVAL: group 0. */
 DEBROS_API int debros_group_move(debros_node *node, debros_ns *req, debros_ns_cb cb);
+/* Ends `group`, and its members delete its folders. ESTATE: it has a namespace, also a
+ * dropped one, or a part in a move. ECONFLICT: it keeps the names of erased namespaces.
+ * With `now` they are forgotten: a new namespace with such a name then gets versions and
+ * lock numbers that were given out before. ENOTFOUND: there is no such group above 0. */
+DEBROS_API int debros_group_end(debros_node *node, debros_ns *req, debros_ns_cb cb);
 
 /* ---- Running requests -------------------------------------------------------------- */
 
@@ -1608,6 +1613,15 @@ typedef struct debros_member {
     uint32_t leads;        /* and the number of these groups that it leads */
 } debros_member;
 
+/* Why a Raft group needs a member: see debros_cluster_can_stop(). */
+typedef struct debros_obstacle {
+    uint64_t group;
+    const char *detail; /* for people */
+    bool is_removal;    /* the replica of a removed member has not left yet */
+    bool is_stuck;      /* and it cannot until a member returns, or an operator acts */
+    uint64_t reserved[2];
+} debros_obstacle;
+
 typedef struct debros_cluster debros_cluster;
 typedef void (*debros_cluster_cb)(debros_cluster *req, int status);
 
@@ -1618,19 +1632,38 @@ struct debros_cluster {
     const debros_member *members;
     size_t n_members;
     debros_cluster_cb cb; /* for the library */
-    void *reserved[8];
+    const debros_obstacle *obstacles; /* out: can_stop */
+    size_t n_obstacles;
+    void *reserved[6];
 };
 
 /* Lists all members, as the leader sees them. EQUORUM: there is no known leader. */
 DEBROS_API int debros_cluster_members(debros_node *node, debros_cluster *req,
                                       debros_cluster_cb cb);
-/* Removes a member. target: its peer id, or an address that ends in /p2p/ID. The admin
- * key that was created with the node is removed too, unless the caller uses it: then it
- * stays until debros_ns_revoke(). Members disconnect the node at once, and another member
- * replaces it in the Raft group. Its folder does not change. ENOTFOUND: it is not a
- * member, or it is the last one. ESTATE: its key is the last admin key. */
+/* Removes a member. target: its peer id or name, or an address that ends in /p2p/ID. Its
+ * rights end at once. So does the admin key that was created with the node, unless the
+ * caller uses it: then it stays until debros_ns_revoke(). Its replicas leave when their
+ * successors have the data, so stop it only when debros_cluster_can_stop() agrees.
+ * ENOTFOUND: it is not a member, or it is the last one. ESTATE: its key is the last admin
+ * key. Only for a member that runs: ESTATE with DEBROS_REASON_NO_MAJORITY: a group has
+ * none without it. ELIMIT: no member has room for one of its replicas. EBUSY: group 0
+ * needs it until a new member has the data. */
 DEBROS_API int debros_cluster_remove(debros_node *node, debros_cluster *req,
                                      debros_cluster_cb cb);
+/* The same for a member whose rights must end although its replicas cannot leave yet.
+ * They keep their votes until they can. Another voter of group 0 must run. */
+DEBROS_API int debros_cluster_force_remove(debros_node *node, debros_cluster *req,
+                                           debros_cluster_cb cb);
+/* Makes a removed member a member again, with its admin key. ENOTFOUND: it was not
+ * removed. ESTATE: all its replicas have left, so it must join again. */
+DEBROS_API int debros_cluster_cancel_remove(debros_node *node, debros_cluster *req,
+                                            debros_cluster_cb cb);
+/* Tells whether members may stop together now. target: up to 64, with spaces between
+ * them. They may if `n_obstacles` is 0: each of their groups keeps a majority that
+ * answers and has the data, and those that were removed have no replica left. It reserves
+ * nothing. ENOTFOUND: one is not known. EQUORUM: group 0 has no leader. */
+DEBROS_API int debros_cluster_can_stop(debros_node *node, debros_cluster *req,
+                                       debros_cluster_cb cb);
 /* Makes another voter the leader. target: its peer id, an address that ends in /p2p/ID,
  * or NULL for the best voter. ETIMEDOUT: it did not become the leader, and the old leader
  * continues. */

@@ -215,6 +215,14 @@ class Node
         inputs.to_peer = std::move(to);
         return manage(debros_group_move, std::move(inputs));
     }
+    // Ends a group without namespaces. See debros_group_end() for `forget_names`.
+    Operation<Done> end_group(std::uint64_t group, bool forget_names = false)
+    {
+        detail::NsInputs inputs{};
+        inputs.group = group;
+        inputs.now = forget_names;
+        return manage(debros_group_end, std::move(inputs));
+    }
     Operation<std::vector<std::string>> namespaces()
     {
         return net<std::vector<std::string>, detail::read_names>(debros_ns_list);
@@ -376,6 +384,29 @@ class Node
     {
         return cluster<Done, detail::read_nothing>(debros_cluster_remove,
                                                    std::move(peer));
+    }
+    // The same, although its replicas cannot leave yet.
+    Operation<Done> force_remove_member(std::string peer)
+    {
+        return cluster<Done, detail::read_nothing>(debros_cluster_force_remove,
+                                                   std::move(peer));
+    }
+    // Takes a removal back, while the member still has a replica.
+    Operation<Done> cancel_removal(std::string peer)
+    {
+        return cluster<Done, detail::read_nothing>(debros_cluster_cancel_remove,
+                                                   std::move(peer));
+    }
+    // What speaks against stopping these members together now; empty: nothing.
+    Operation<std::vector<Obstacle>>
+    stop_obstacles(const std::vector<std::string> &members)
+    {
+        std::string all;
+        for (const std::string &member : members) {
+            all += (all.empty() ? "" : " ") + member;
+        }
+        return cluster<std::vector<Obstacle>, detail::read_obstacles>(
+            debros_cluster_can_stop, std::move(all));
     }
     // Makes another voter the leader; "": the most suitable one.
     Operation<Done> transfer_leadership(std::string peer = "")

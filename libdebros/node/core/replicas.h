@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "debros.h"
 
-#define DBR_REPLICAS_MAX 16u /* that run in one member, with that of group 0 */
+#define DBR_REPLICAS_MAX 32u /* that run in one member, with that of group 0 */
 
 struct dbr_commands;
 struct dbr_core;

@@ -174,6 +174,8 @@ struct dbr_request {
     uint32_t rtt_us;
     debros_member *members;
     size_t n_members;
+    debros_obstacle *obstacles;
+    size_t n_obstacles;
     const debros_record *record;
     const debros_table *table;
     uint64_t index; /* STREAM */

@@ -24,6 +24,8 @@
 #include "multi/peer_id.h"
 
 #define DBR_SEATS_MAX 15 /* live ones of a member */
+/* The same, if a group would else lack a voter: so that a cluster can shrink. */
+#define DBR_SEATS_WITH_RESERVE 31
 
 enum dbr_seat_state {
     DBR_SEAT_FOUNDER, /* the first voter of a group that is not open yet */

@@ -23,6 +23,14 @@ struct Member {
     std::uint32_t leads = 0;          // and how many of these it leads
 };
 
+// See debros_obstacle.
+struct Obstacle {
+    std::uint64_t group = 0;
+    std::string detail;
+    bool is_removal = false;
+    bool is_stuck = false;
+};
+
 // See debros_verify_replica.
 struct VerifiedReplica {
     std::string member;
@@ -70,6 +78,16 @@ inline Member from_c(const debros_member &m)
 inline std::vector<Member> read_members(const debros_cluster &req)
 {
     return list<Member>(req.members, req.n_members, from_c);
+}
+
+inline Obstacle from_c(const debros_obstacle &o)
+{
+    return {o.group, text(o.detail), o.is_removal, o.is_stuck};
+}
+
+inline std::vector<Obstacle> read_obstacles(const debros_cluster &req)
+{
+    return list<Obstacle>(req.obstacles, req.n_obstacles, from_c);
 }
 
 inline Done read_nothing(const debros_cluster &)
