@@ -1,6 +1,7 @@
 #include "directory/copies.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "cluster/copy.h"
 #include "cluster/groups.h"
 #include "cluster/placement_rows.h"
@@ -39,6 +40,7 @@ static struct dbr_copier *find(const struct dbr_core *core, uint64_t replica)
 
 static void destroy(struct dbr_core *core, struct dbr_copier *copier)
 {
+    dbr_assert(find(core, copier->replica) == copier);
     HASH_DELETE(hh, core->directory->copiers, copier);
     dbr_sql_reply_destroy(copier->own_rows);
     dbr_free(copier);
@@ -96,6 +98,7 @@ static struct dbr_copier *end_step(struct dbr_core *core, const struct dbr_opera
                                    bool is_done, dbr_time now)
 {
     struct dbr_copier *copier = find(core, op->id);
+    dbr_assert(copier != NULL && copier->is_copying);
     copier->is_copying = false;
     copier->again_at = is_done ? now : dbr_time_add(now, AGAIN_MS);
     return copier;
@@ -144,6 +147,8 @@ static void commit(struct dbr_core *core, struct dbr_copier *copier,
     struct dbr_sql_transaction t;
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
+    dbr_assert(!copier->is_copying && copier->own_rows != NULL);
+    dbr_assert(source->copied > copier->own.copied);
     copier->is_copying =
         op != NULL &&
         dbr_copy_difference(&t, &arena, copier->group, &copier->own, source) &&
@@ -218,6 +223,7 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
                      struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_copier *copier = find(core, op->id);
+    dbr_assert(copier != NULL && copier->is_reporting);
     copier->is_reporting = false;
     copier->voted = reply != NULL && reply->status == 0 ? copier->voted : 0;
     if (reply != NULL && (reply->status == 0 || reply->status == DEBROS_ECONFLICT)) {

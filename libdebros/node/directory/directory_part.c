@@ -1,5 +1,6 @@
 #include "directory/directory_part.h"
 
+#include "base/check.h"
 #include "core/frame.h"
 #include "directory/copies.h"
 #include "directory/forwarders.h"
@@ -51,6 +52,7 @@ static void take(struct dbr_core *core, const struct dbr_operation *op,
     struct dbr_directory_state *state = core->directory;
     const debros_result *rows = dbr_question_rows(reply);
     (void)op;
+    dbr_assert(state->is_reading);
     state->is_reading = false;
     /* The access table may be from the leader. Then nothing else tells when the own
      * replica has come as far. */
@@ -70,6 +72,7 @@ static void read_table(struct dbr_core *core, dbr_time now)
     const struct dbr_sql_read read = {.statement = {dbr_directory_query, &counts, 1},
                                       .level =
                                           is_local ? DEBROS_NONE : DEBROS_LINEARIZABLE};
+    dbr_assert(!state->is_reading);
     state->access_index = core->access->index;
     state->read_at = now;
     state->is_reading =

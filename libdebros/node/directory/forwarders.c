@@ -320,6 +320,7 @@ static void probed(struct dbr_core *core, const struct dbr_operation *op,
                    struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_forwarder *f = find(core, (uint32_t)op->id);
+    dbr_assert(f != NULL && f->is_probing);
     f->is_probing = false;
     f->is_in_doubt = dbr_question_rows(reply) == NULL;
     if (f->is_in_doubt) {
@@ -339,6 +340,7 @@ static void probe(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
     const struct dbr_peer_id *peer = replica_at(core, f->group, f->n_probes++);
     const struct dbr_sql_read read = {
         .ns = DBR_SQL_SYSTEM_NAMESPACE, .statement.sql = "SELECT 1", .group = f->group};
+    dbr_assert(f->is_active && !f->is_probing);
     f->probed_at = now;
     if (peer == NULL) {
         doubt_directory(core);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/check.h"
 #include "base/reader.h"
 #include "cluster/copy.h"
 #include "cluster/recovery.h"
@@ -55,6 +56,7 @@ static uint64_t mib_of(uint64_t bytes)
 static void fail(const struct founding *f, int status, const char *what)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
+    dbr_assert(status < 0);
     f->seat->status = status;
     (void)snprintf(f->seat->why, sizeof(f->seat->why), "member %s: %.160s",
                    dbr_peer_id_text(&f->core->self, id), what);
@@ -65,6 +67,7 @@ static void fail(const struct founding *f, int status, const char *what)
 static void go_on(const struct founding *f, enum dbr_founder_phase phase,
                   uint64_t progress)
 {
+    dbr_assert(phase >= f->seat->phase);
     if (phase != f->seat->phase || progress != f->seat->progress) {
         f->seat->phase = phase;
         f->seat->progress = progress;
@@ -194,6 +197,7 @@ static void end_export(struct dbr_core *core)
     if (group != NULL) {
         dbr_export_end(group);
     }
+    dbr_assert(core->directory->moves->export_seat != 0);
     core->directory->moves->export_seat = 0;
 }
 
@@ -308,6 +312,7 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&first, &arena);
+    dbr_assert(f->seat->phase == DBR_FOUNDER_COPIES && export->status == 0);
     dbr_copy_found(&first);
     /* A new leader of the source can have set its clock back since the measurement. */
     uint64_t clock_ms = f->seat->clock_ms;

@@ -1,6 +1,7 @@
 #include "directory/move_list.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "core/frame.h"
 #include "directory/questions.h"
 #include "directory/state.h"
@@ -57,6 +58,7 @@ static void take(struct dbr_core *core, const struct dbr_operation *op,
 {
     struct dbr_move_list *list = core->directory->moves;
     const debros_result *rows = dbr_question_rows(reply);
+    dbr_assert(list->is_reading);
     list->is_reading = false;
     if (rows != NULL && reply->index >= list->index) {
         clear(list);

@@ -1,6 +1,7 @@
 #include "directory/move_steps.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "command/command.h"
 #include "core/frame.h"
 #include "directory/move_list.h"
@@ -96,6 +97,7 @@ static void make_step(struct dbr_core *core, const struct dbr_mover_view *view,
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     dbr_mover_next(&step, &commands, view, move, &work->memory, now);
+    dbr_assert(!work->is_stepping && work->target == move->target);
     work->then = step.then;
     if (step.type == DBR_MOVER_COMMIT) {
         work->is_stepping =

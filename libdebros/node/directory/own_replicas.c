@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "cluster/copy.h"
 #include "cluster/groups.h"
 #include "cluster/leap.h"
@@ -18,6 +19,7 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
 {
     (void)op;
     (void)now;
+    dbr_assert(core->directory->is_reporting);
     core->directory->is_reporting = false;
     dbr_sql_reply_destroy(reply);
 }
@@ -75,6 +77,7 @@ static bool create(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
     const struct dbr_group *older = dbr_groups_find(core, seat->group);
     const struct dbr_directory_group *group =
         dbr_directory_find(&core->directory->table, seat->group);
+    dbr_assert(seat->state < DBR_SEAT_LEAVING);
     if (older != NULL) { /* a member gets a new seat only when its last one has ended */
         dbr_replicas_stop(core, dbr_group_server(older), now);
     }

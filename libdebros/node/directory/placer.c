@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "cluster/placement_rows.h"
 #include "cluster/server_id.h"
 #include "core/frame.h"
@@ -99,6 +100,7 @@ static void placed(struct dbr_core *core, const struct dbr_operation *op,
                    struct dbr_sql_reply *reply, dbr_time now)
 {
     (void)op;
+    dbr_assert(core->directory->placer.is_placing);
     core->directory->placer.is_placing = false;
     if (reply != NULL && reply->status == 0) {
         core->directory->look_at = now;

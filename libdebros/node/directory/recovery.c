@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/buf.h"
+#include "base/check.h"
 #include "cluster/recovery.h"
 #include "cluster/report.h"
 #include "core/frame.h"
@@ -95,6 +96,7 @@ static void checked(struct dbr_core *core, const struct dbr_operation *op,
     struct dbr_recovery *r = core->directory->recovery;
     const debros_result *rows = dbr_question_rows(reply);
     size_t n = rows != NULL && rows->n_columns == 1 ? rows->n_rows : 0;
+    dbr_assert(r->is_checking);
     r->is_checking = false;
     for (size_t i = 0; i < n; i++) {
         dbr_replicas_stop(core, (uint64_t)rows->cells[i].as.integer, now);
@@ -156,6 +158,7 @@ static void reported(struct dbr_core *core, const struct dbr_operation *op,
                      struct dbr_sql_reply *reply, dbr_time now)
 {
     struct dbr_recovery *r = core->directory->recovery;
+    dbr_assert(r->is_reporting && op->id < DBR_COUNT(r->attempts));
     r->is_reporting = false;
     r->look_at = now;
     if (reply != NULL && reply->status == 0) {
@@ -186,6 +189,7 @@ static void send_report(struct dbr_core *core, const struct dbr_operation *quest
         dbr_sql_exec(dbr_group_sql(core->group), op->token, t.ns, t.statements,
                      t.n_statements, t.expect, DBR_SQL_OF_NODE,
                      dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now) == 0;
+    dbr_assert(core->directory->recovery->is_reporting);
     core->directory->recovery->is_reporting = is_sent;
     if (is_sent) {
         op->id = question->id;
@@ -215,6 +219,7 @@ static bool report(struct dbr_core *core, struct dbr_group *group, size_t slot,
          last->again_at > now)) {
         return false;
     }
+    dbr_assert(!state->recovery->is_reporting);
     *last = next;
     struct dbr_operation *op =
         dbr_question_ask(core, dbr_group_sql(group), read, slot,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "cluster/groups.h"
 #include "core/frame.h"
 #include "core/request_kinds.h"
@@ -16,6 +17,7 @@
 static void end(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
 {
     struct dbr_sync sync = *op->sync;
+    dbr_assert(sync.n_open == 0);
     dbr_sql_reply_destroy(sync.groups);
     dbr_free(op->sync);
     op->sync = NULL;
@@ -54,6 +56,7 @@ static void copied(struct dbr_core *core, const struct dbr_operation *question,
         note_late(op, question->group);
     }
     if (op != NULL) {
+        dbr_assert(op->sync != NULL && op->sync->n_open > 0);
         op->sync->n_open--;
         ask_more(core, op, now);
     }
@@ -80,6 +83,7 @@ static void ask_group(struct dbr_core *core, struct dbr_operation *op,
         return;
     }
     question->group = read.group;
+    dbr_assert(op->sync->n_open < WINDOW);
     op->sync->n_open++;
     if (op->request != NULL) {
         op->request->group = read.group;
@@ -108,6 +112,7 @@ static void ask_groups(struct dbr_core *core, const struct dbr_operation *questi
         dbr_sql_reply_destroy(reply);
         return;
     }
+    dbr_assert(op->sync != NULL && op->sync->groups == NULL);
     op->sync->groups = reply;
     if (rows == NULL || rows->n_columns != 2) {
         note_late(op, 0);
@@ -143,6 +148,7 @@ bool dbr_sync_begin(struct dbr_core *core, struct dbr_operation *op,
     }
     const debros_value ns = dbr_sql_text(scope);
     const struct dbr_sql_read read = {.statement = {dbr_groups_concerned, &ns, 1}};
+    dbr_assert(op->sync == NULL);
     op->sync = dbr_calloc(1, sizeof(*op->sync));
     if (op->sync == NULL) {
         dbr_sql_reply_fail(reply, DEBROS_ENOMEM, "out of memory");

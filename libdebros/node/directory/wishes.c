@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "cluster/groups.h"
 #include "cluster/recovery.h"
 #include "core/effects.h"
@@ -77,6 +78,7 @@ static void decide(struct dbr_core *core, struct wish *wish, const char *how)
 {
     dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups", "group %" PRIu32 " %s",
             wish->what.group, how);
+    dbr_assert(!wish->is_decided);
     wish->is_decided = true;
     dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_RECOVERED,
                                                .group = wish->what.group});
@@ -102,6 +104,7 @@ static void end_proposal(struct dbr_core *core, const struct dbr_operation *op,
 {
     struct dbr_wishes *all = core->directory->wishes;
     (void)now;
+    dbr_assert(op->id < all->n && all->items[op->id].is_proposing);
     all->items[op->id].is_proposing = false;
     if (reply == NULL || (reply->status != 0 && reply->status != DEBROS_ECONFLICT)) {
         all->heard_at = 0;
@@ -174,6 +177,7 @@ static void group_0_answered(struct dbr_core *core, const struct dbr_operation *
     bool is_heard = dbr_question_rows(reply) != NULL;
     (void)op;
     dbr_sql_reply_destroy(reply);
+    dbr_assert(all->is_asking);
     all->is_asking = false;
     if (!is_heard) {
         return;
@@ -197,6 +201,7 @@ static void probed(struct dbr_core *core, const struct dbr_operation *op,
     struct wish *wish = &core->directory->wishes->items[op->id];
     const debros_result *rows = dbr_question_rows(reply);
     (void)now;
+    dbr_assert(wish->is_probing);
     wish->is_probing = false;
     if (is_open(wish) && rows != NULL && rows->n_rows > 0) {
         decide(core, wish, "has a majority, so it needs no recovery, and stays as it is");
