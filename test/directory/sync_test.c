@@ -110,12 +110,14 @@ static void a_canceled_command_waits_no_longer(void **state)
 static void an_old_member_cannot_change_roles(void **state)
 {
     (void)state;
-    const debros_statement statement = {.sql = "DELETE FROM clients"};
+    const debros_statement statements[] = {
+        {.sql = "DELETE FROM clients"},
+        {.sql = "DELETE FROM cluster WHERE key GLOB 'operator:*'"}};
     struct dbr_sql_transaction t = {.key.seq = 1,
                                     .ns = DBR_SQL_SYSTEM_NAMESPACE,
                                     .for_user = true,
-                                    .statements = &statement,
-                                    .n_statements = 1};
+                                    .statements = statements,
+                                    .n_statements = 2};
     int leader = fixture_leader(&f);
     const struct dbr_caller from = {f.world.nodes[(leader + 1) % 3].id,
                                     DBR_CALLER_MEMBER};

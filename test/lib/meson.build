@@ -36,7 +36,7 @@ lib_sim = static_library('dbr_sim', 'sim_disk.c', 'look.c', 'timeline.c', '../si
   '../sim/lanes.c', '../sim/moves.c', '../sim/writers.c', '../sim/stamps.c',
   '../sim/bulk.c', '../sim/network.c', '../sim/net.c', '../sim/load.c', '../sim/workload.c',
   '../sim/history.c', '../sim/memory.c', '../sim/nemesis.c', '../sim/points.c', '../sim/run.c',
-  '../sim/replicas.c', '../sim/udp.c', '../sim/wakeups.c', '../sim/groups_cluster.c',
+  '../sim/replicas.c', '../sim/udp.c', '../sim/wakeups.c', '../sim/invariants.c', '../sim/groups_cluster.c',
   '../sim/disaster.c', '../sim/trial.c', '../sim/trial_keys.c', '../sim/trial_rows.c',
   include_directories: [inc, include_directories('../sim')], dependencies: [dep_proto, dep_sqlite, dep_threads, dep_fault])
 dep_sim = declare_dependency(link_with: lib_sim, dependencies: [dep_inside, dep_test, dep_fault],

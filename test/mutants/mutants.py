@@ -9,6 +9,7 @@ and the test is linked with the copy. Nothing in BUILD or in the sources changes
 
 A mutant: `name`; `file`; `old`, a text that the file holds once, and `new`; `test`, an
 executable of BUILD with its arguments, that must fail. `quick`: also in `make test`.
+`is_invariant`: its name is a fault of cluster/invariants.c, which the test must report.
 """
 import argparse
 import json
@@ -126,6 +127,8 @@ def kill(build, mutant):
             return True, f'{test} hung for {SECONDS_MAX} s'
         if done.returncode == 127:
             return False, f'{test} cannot be run: {done.stderr.strip()}'
+        if mutant.get('is_invariant') and mutant['name'] not in done.stdout + done.stderr:
+            return False, f'{words}, and has not reported this invariant'
         if done.returncode != 0 and not build.passes(test, arguments):
             return False, f'{test} fails without the mutant, too'
         return done.returncode != 0, words

@@ -125,6 +125,7 @@ void sim_apply_done(struct sim_world *w, int i)
     if (w->now % 2 == 0 || !dbr_store_apply_inline(node->store, job)) {
         dbr_store_apply(node->store, job);
     }
+    sim_check_invariants(w, i, node->store, job);
     if (died(w, i)) {
         return;
     }

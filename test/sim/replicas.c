@@ -190,6 +190,9 @@ static void store_event(struct sim_world *w, int i, struct sim_replica *replica,
     struct sim_node *node = &w->nodes[i];
     struct dbr_chain *queue = &replica->queue[kind];
     int err = run(w, replica, kind);
+    if (kind == DBR_JOB_APPLY) {
+        sim_check_invariants(w, i, replica->storage.store, queue->head);
+    }
     SIM_TRACE_TURN(w, "n%d group %u, job %zu: %s", i, replica->group, kind,
                    debros_err_name(err));
     if (node->is_doomed) {

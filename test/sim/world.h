@@ -7,6 +7,7 @@
  *   lanes.c     a node's effects, and the jobs of its store
  *   replicas.c  the same for its replicas of groups above 0
  *   wakeups.c   no part of a node was forgotten in a turn
+ *   invariants.c  the rows of _system fit together after each commit
  *   network.c   what is known of the network: some of it is made, kept, found again
  *   bulk.c      jobs on the files of snapshots, and what befalls these
  *   stamps.c    no log has a stamp without its pages
@@ -334,6 +335,7 @@ struct sim_world {
     int64_t look_ms;             /* by a test: each look at it adds so much */
     dbr_time writers_busy_until; /* by a test */
     dbr_time ended_at[2];        /* the last two nodes that have ended, the older first */
+    uint64_t invariants_index; /* of group 0, at the last check */
     dbr_time now;
     struct timeline timeline; /* struct sim_event */
     struct sim_node nodes[SIM_NODES_MAX];
@@ -429,6 +431,8 @@ struct dbr_store *sim_replica_store(struct sim_world *w, int i, uint32_t group);
 void sim_drain(struct sim_world *w, int i);
 /* After a turn: fails if a part that the node has not visited needed a visit. */
 void sim_check_wakeups(struct sim_world *w, int i);
+void sim_check_invariants(struct sim_world *w, int i, struct dbr_store *store,
+                          const struct dbr_apply_job *applied);
 void sim_log_done(struct sim_world *w, int i);
 void sim_log_read_done(struct sim_world *w, int i, struct dbr_log_read *read);
 void sim_apply_done(struct sim_world *w, int i);

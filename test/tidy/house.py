@@ -239,3 +239,7 @@ MAX_FUNCTION_LINES = 60
 
 # Sources that no machine of ours wrote by hand, or that are data.
 NOT_OURS = ['subprojects/', 'generated/', 'test/vectors/', 'test/interop/node_modules/']
+
+# The prefixes of the keys in the table `cluster`, in SQL. `ns::` begins a row of an answer.
+CLUSTER_KEYS = ("'(absent|at|away|emptied|ended|first|gone|handed|heir|invite|kept|lost|may|ns"
+                "|operator|placement|sure|switched):(?!:)")

@@ -265,6 +265,14 @@ def check_calls(source):
                 yield source.code.count('\n', 0, match.start()) + 1, f'calls {match.group(1)}()'
 
 
+def check_cluster_keys(source):
+    if source.folder in (None, 'access') or source.path.endswith('cluster/schema.h'):
+        return
+    for match in re.finditer(house.CLUSTER_KEYS, source.text):
+        yield (source.text.count('\n', 0, match.start()) + 1,
+               f'{match.group()} spells a key of the table `cluster`: use cluster/schema.h')
+
+
 def check_house(source, root):
     """Each source is built."""
     if source.folder is None or not source.name.endswith('.c'):
@@ -335,7 +343,7 @@ def check_sources(root):
                        check_includes(source, root)]
         if source.is_c:
             checks += [check_comments(source), check_types(source), check_calls(source),
-                       check_house(source, root)]
+                       check_cluster_keys(source), check_house(source, root)]
         if path.endswith('.h'):
             checks.append(check_guard(source))
         for check in checks:

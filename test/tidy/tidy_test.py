@@ -57,6 +57,9 @@ class Sources(unittest.TestCase):
     def check_c(self, expected, line):
         self.check(expected, 'libdebros/net/conn/pipe.c', CODE + line + '\n')
 
+    def test_a_key_of_the_cluster_outside_its_schema(self):
+        self.check_c('cluster/schema.h', """const char dbr_q[] = "key GLOB 'gone:*'";""")
+
     def check_include(self, expected, include, folder='conn'):
         """In a header of `folder`."""
         guard = f'DBR_{folder.upper()}_X_H'

@@ -8,6 +8,7 @@ cluster_sources = files(
   'group_report.c',
   'groups.c',
   'http_url.c',
+  'invariants.c',
   'invite.c',
   'leap.c',
   'listings.c',
