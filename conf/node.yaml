@@ -14,6 +14,15 @@ node:
   # (default: none)
   data_dir: data/node
 
+  # The name of this member in lists, messages and commands: up to 63 letters, digits,
+  # dots, hyphens and underscores. If not set: the name of the host. (default: none)
+  name: ""
+
+  # A name for the members that can fail together with this one, such as a rack or a data
+  # center. The voters of each group are spread over the zones. If not set: the member is
+  # a zone of its own. (default: none)
+  zone: ""
+
   # Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or /ip4/0.0.0.0/udp/4001/quic-v1. With
   # port 0 the kernel chooses a port. At most 16 multiaddrs. (default:
   # /ip4/127.0.0.1/tcp/0)

@@ -560,6 +560,10 @@ export interface Member {
   replicas: number;
   /** How many of these groups it leads. */
   leads: number;
+  /** Its setting `nodeName`. Calls take it for the id, if it is unique. */
+  name: string;
+  /** Its setting `zone`, or ''. */
+  zone: string;
 }
 
 export interface DhtRecord {
@@ -755,6 +759,8 @@ export interface NamespaceInfo extends NamespaceSettings {
   movesTo: number;
   /** The setting of the name '*'. */
   autoGroups: boolean;
+  /** The setting of the name '*', or ''. */
+  leaderZone: string;
   /** The last automatic backup. */
   lastBackup: Date | null;
   dropped: Date | null;
@@ -808,8 +814,8 @@ export class Connection extends Namespace {
   /** Lists the roles of this connection's key. */
   whoami(options?: CallOptions): Promise<Grant[]>;
   showNamespace(name: string, options?: CallOptions): Promise<NamespaceInfo>;
-  /** Changes the given settings, one after the other. `ceilings` and `maxTime` need an admin of the cluster. `autoGroups` and `replaceAfter` (ms) are for the name '*'. */
-  setNamespace(name: string, settings: Partial<NamespaceSettings> & NamespaceLimits & { ceilings?: NamespaceLimits; autoGroups?: boolean; replaceAfter?: number }, options?: CallOptions): Promise<void>;
+  /** Changes the given settings, one after the other. `ceilings` and `maxTime` need an admin of the cluster. `autoGroups`, `replaceAfter` (ms) and `leaderZone` are for the name '*'. */
+  setNamespace(name: string, settings: Partial<NamespaceSettings> & NamespaceLimits & { ceilings?: NamespaceLimits; autoGroups?: boolean; replaceAfter?: number; leaderZone?: string }, options?: CallOptions): Promise<void>;
   /** Drops a namespace. It is erased after 7 days, or with `now` at once. */
   dropNamespace(name: string, options?: CallOptions & { now?: boolean }): Promise<void>;
   /** Lists the namespaces that undropNamespace() can bring back. */

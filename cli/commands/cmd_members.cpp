@@ -68,6 +68,13 @@ int members(const Args &args)
     if (shows_groups) {
         sheet.columns.insert(sheet.columns.end(), {"replicas", "leads"});
     }
+    bool shows_zone = format != Format::table ||
+                      std::any_of(all.begin(), all.end(),
+                                  [](const auto &m) { return !m.zone.empty(); });
+    if (shows_zone) {
+        sheet.columns.emplace_back("zone");
+    }
+    sheet.columns.emplace_back("name");
     for (const auto &m : all) {
         bool has_log = m.role != DEBROS_ROLE_LEARNER;
         sheet.cells.insert(
@@ -87,6 +94,10 @@ int members(const Args &args)
                                {debros::Value(std::int64_t{m.replicas}),
                                 debros::Value(std::int64_t{m.leads})});
         }
+        if (shows_zone) {
+            sheet.cells.emplace_back(debros::Value(m.zone));
+        }
+        sheet.cells.emplace_back(debros::Value(m.name));
     }
     write_stdout(render(format, sheet));
     return exit_done;
@@ -479,7 +490,7 @@ void add_commands(Command app)
 
     command = group.command("transfer", "make another voter the leader");
     command.option("PEER", args->peer,
-                   "the peer id of the voter (default: the best one)");
+                   "the name or peer id of the voter (default: the best one)");
     add_client_options(command, *args);
     command.run(transfer, args);
 

@@ -165,6 +165,17 @@ debros::Value value_of(const debros::NamespaceInfo &info, const std::string &nam
     return {};
 }
 
+void tell_cluster_settings(const debros::NamespaceInfo &info)
+{
+    if (info.auto_groups) {
+        std::cerr << "The cluster has the setting groups=auto.\n";
+    }
+    if (!info.leader_zone.empty()) {
+        std::cerr << "The cluster has the setting leader_zone=" << info.leader_zone
+                  << ".\n";
+    }
+}
+
 int show(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -175,8 +186,8 @@ int show(const Args &args)
     }
     if (args.grants || args.name == "*") {
         write_stdout(render(format, sheet_of(info.grants)));
-        if (info.auto_groups && format == Format::table) {
-            std::cerr << "The cluster has the setting groups=auto.\n";
+        if (format == Format::table) {
+            tell_cluster_settings(info);
         }
         return exit_done;
     }
@@ -258,8 +269,8 @@ std::pair<std::string, std::uint64_t> parse_setting(const std::string &text)
         throw UsageError(text + " is not a setting of a namespace: use max_size=SIZE, "
                                 "backup=TIME, read_only=true, "
                                 "rqlite_no_foreign_keys=true, or a limit of `debros ns "
-                                "show NAME --limits`; for '*', groups=auto or "
-                                "replace_after=TIME");
+                                "show NAME --limits`; for '*', groups=auto, "
+                                "replace_after=TIME or leader_zone=ZONE");
     }
     std::string value = text.substr(at + 1);
     std::uint64_t bytes = 0;
@@ -293,8 +304,14 @@ int set(const Args &args)
 {
     Format format = parse_format(args.format);
     std::vector<std::pair<std::string, std::uint64_t>> settings;
+    const std::string zone_key = "leader_zone=";
+    std::optional<std::string> zone;
     for (const auto &text : args.settings) {
-        settings.push_back(parse_setting(text));
+        if (args.name == "*" && text.rfind(zone_key, 0) == 0) {
+            zone = text.substr(zone_key.size());
+        } else {
+            settings.push_back(parse_setting(text));
+        }
     }
     // A higher value may need its new ceiling.
     std::stable_partition(settings.begin(), settings.end(),
@@ -302,6 +319,9 @@ int set(const Args &args)
     Session session(args);
     for (const auto &[key, value] : settings) {
         session.node().set_namespace(args.name, key, value).get();
+    }
+    if (zone) {
+        session.node().set_leader_zone(*zone).get();
     }
     if (args.name == "*") {
         report_done(format, "changed the settings of the cluster",
@@ -417,7 +437,8 @@ void add_commands(Command app)
     add("set", "change settings of a namespace", set)
         .option("SETTING", args->settings,
                 "such as max_size=2GiB, max_size.ceiling=8GiB, max_time=5m, backup=6h or "
-                "read_only=true; for '*', groups=auto or replace_after=10m; KEY= removes "
+                "read_only=true; for '*', groups=auto, replace_after=10m or "
+                "leader_zone=ZONE; KEY= removes "
                 "one")
         .required();
 

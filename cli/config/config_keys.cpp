@@ -33,6 +33,21 @@ const Setting working[] = {
      "--data-dir", "DIR",
      "the folder of the node",
      nullptr, {}},
+    {"node.name", Kind::text, "",
+     "The name of this member in lists, messages and commands: up to 63 letters, "
+     "digits, dots, hyphens and underscores. If not set: the name of the host.",
+     Use::works, 0, 0, "node_name", true, false, false,
+     "--name", "NAME",
+     "the name of this member (default: the name of the host)",
+     nullptr, {}},
+    {"node.zone", Kind::text, "",
+     "A name for the members that can fail together with this one, such as a rack or"
+     " a data center. The voters of each group are spread over the zones. If not "
+     "set: the member is a zone of its own.",
+     Use::works, 0, 0, "zone", true, false, false,
+     "--zone", "ZONE",
+     "the rack or data center of this member",
+     nullptr, {}},
     {"node.listen_addresses", Kind::listen, "/ip4/127.0.0.1/tcp/0",
      "Listen addresses, such as /ip4/0.0.0.0/tcp/4001 or "
      "/ip4/0.0.0.0/udp/4001/quic-v1. With port 0 the kernel chooses a port. At most "

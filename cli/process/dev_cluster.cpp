@@ -122,6 +122,7 @@ void DevCluster::launch(Member &member, const std::string &invite)
                                      "--set",
                                      "discovery.bootstrap_peers="};
     auto index = static_cast<size_t>(&member - members_.data());
+    args.insert(args.end(), {"--name", "node" + std::to_string(index + 1)});
     auto http = http_.node_args(index);
     args.insert(args.end(), http.begin(), http.end());
     // 0: the port of the last run, or any

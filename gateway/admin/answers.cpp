@@ -104,6 +104,8 @@ void put_member(JsonWriter &json, const debros_member &member)
     json.key("needs_relay").boolean(member.needs_relay);
     json.key("replicas").natural(member.replicas);
     json.key("leads").natural(member.leads);
+    put_text(json, "name", debros_member_name(&member));
+    put_text(json, "zone", debros_member_zone(&member));
 }
 
 void put_grant(JsonWriter &json, const debros_grant &grant)

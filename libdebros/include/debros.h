@@ -393,6 +393,13 @@ typedef struct debros_config {
      * damage. With 0 it checks only the pages that it uses. From 0 to 8760. Default:
      * 168. */
     uint32_t scrub_hours;
+    /* The name of this member in lists, messages and commands: up to 63 letters, digits,
+     * dots, hyphens and underscores. If not set: the name of the host. */
+    const char *node_name;
+    /* A name for the members that can fail together with this one, such as a rack or a
+     * data center. The voters of each group are spread over the zones. If not set: the
+     * member is a zone of its own. */
+    const char *zone;
     /* END settings */
     /* clang-format on */
 } debros_config;
@@ -1235,6 +1242,7 @@ typedef struct debros_ns_info {
     uint64_t moves_to;                /* show: the group to which it moves now; 0: none */
     bool auto_groups;                 /* show of "*", group_list: the setting "groups" */
     bool rqlite_no_foreign_keys;      /* show: the setting with this name */
+    const char *leader_zone;          /* show of "*": that setting, or "" */
 } debros_ns_info;
 
 typedef struct debros_ns debros_ns;
@@ -1248,8 +1256,8 @@ struct debros_ns {
     const char *note;    /* grant, token: at most 200 bytes; can be NULL */
     const char *setting; /* set: "backup" (ms), "read_only" (1), "rqlite_no_foreign_keys"
                             (1), the name of a debros_ns_limit, or that name and
-                            ".ceiling". For "*" also "groups" (1: auto) and
-                            "replace_after" (ms) */
+                            ".ceiling". For "*" also "groups" (1: auto),
+                            "replace_after" (ms) and "leader_zone" (in `text`) */
     uint64_t value;      /* set; 0 removes the setting */
     uint32_t uses;       /* code: how many keys can use it; 0: one */
     uint32_t ttl_s;      /* grant_for, token; code: 0: 7 days; at most 365 days */
@@ -1262,7 +1270,8 @@ struct debros_ns {
     uint64_t partitions;      /* create_in: 0, or a power of two from 2 to 256 */
     const char *to_peer;      /* group_move */
     const char *const *names; /* move: more names than `ns`; NULL, or ends with NULL */
-    uint64_t reserved[2];
+    const char *text;         /* set of "leader_zone"; NULL or "" removes it */
+    char reserved[16 - sizeof(char *)];
 };
 
 /* Errors of these functions: ENOTFOUND, EINVAL, EACCES, those of a write, and ESTATE
@@ -1612,6 +1621,12 @@ typedef struct debros_member {
     uint32_t replicas;     /* that it has of the groups above 0, */
     uint32_t leads;        /* and the number of these groups that it leads */
 } debros_member;
+
+/* The settings `node_name` and `zone` of a member in a result; "" if it has told none.
+ * `member` must not be a copy. The text is valid as long as `member`. Calls that remove,
+ * choose or move a member take its name for its peer id, if that name is unique. */
+DEBROS_API const char *debros_member_name(const debros_member *member);
+DEBROS_API const char *debros_member_zone(const debros_member *member);
 
 /* Why a Raft group needs a member: see debros_cluster_can_stop(). */
 typedef struct debros_obstacle {

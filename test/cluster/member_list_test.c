@@ -6,7 +6,7 @@ static void a_list_travels(void **state)
 {
     (void)state;
     const char *const addrs[] = {"/ip4/127.0.0.1/tcp/1", "/dns4/a.example/tcp/2"};
-    const debros_member members[] = {{.id = "first",
+    const debros_member members[] = {{.id = "first\0db1\0west",
                                       .addrs = addrs,
                                       .n_addrs = 2,
                                       .role = DEBROS_ROLE_LEADER,
@@ -14,7 +14,7 @@ static void a_list_travels(void **state)
                                       .rtt_us = 90,
                                       .route = "relay second",
                                       .needs_relay = true},
-                                     {.id = "second",
+                                     {.id = "second\0\033[2J\0",
                                       .role = DEBROS_ROLE_LEARNER,
                                       .connected = true,
                                       .lag = 7,
@@ -32,6 +32,9 @@ static void a_list_travels(void **state)
         dbr_member_list_decode(&got, &n, &arena, dbr_bytes(bytes.data, bytes.len)), 0);
     assert_int_equal(n, 2);
     assert_string_equal(got[0].id, "first");
+    assert_string_equal(dbr_member_list_name(&got[0]), "db1");
+    assert_string_equal(dbr_member_list_zone(&got[0]), "west");
+    assert_string_equal(dbr_member_list_name(&got[1]), "");
     assert_int_equal(got[0].n_addrs, 2);
     assert_string_equal(got[0].addrs[1], addrs[1]);
     assert_int_equal(got[0].role, DEBROS_ROLE_LEADER);

@@ -40,12 +40,12 @@ class Comes(harness.FolderCase):
 
     def test_a_lost_machine_is_replaced_and_the_rest_recovers(self):
         self.must("init", "--data-dir", self.path("a"))
-        nodes = {"a": self.start("a", "--set", "http.advertise=https://a.example")}
+        nodes = {"a": self.start("a", "--set", "http.advertise=https://a.example", "--name", "a")}
         for name in "bcd":
             nodes[name] = self.join(name, "a")
         self.until("a", ["leader", "follower", "follower", "standby"])
         self.assertRegex(self.must("cluster", "members", "--node", self.path("a")),
-                         r"addrs +http_url\n.*/p2p/\w+ +https://a\.example\n")
+                         r"addrs +http_url +name\n.*/p2p/\w+ +https://a\.example +a\n")
         self.must("query", "--node", self.path("a"), "CREATE TABLE t(n)")
         nodes["b"].stop(signal.SIGKILL)
         self.until("a", ["leader", "follower", "follower", "learner"])

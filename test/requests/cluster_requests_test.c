@@ -7,6 +7,7 @@
 #include "core/frame.h"
 #include "core/request.h"
 #include "group/status.h"
+#include "cluster/member_list.h"
 #include "requests/cluster_requests.h"
 #include "swarm/swarm.h"
 
@@ -141,8 +142,9 @@ static void every_node_knows_the_url_of_a_member(void **state)
     run(8000);
     assert_url(id, "https://b");
     /* What a leader of 0.7 answers. */
-    debros_member old = {.id = id, .http_url = ""};
+    debros_member old = {.http_url = ""};
     struct dbr_request request = {.members = &old, .n_members = 1};
+    old.id = dbr_member_list_id(&request.arena, id, "", "");
     dbr_cluster_request_amend_members(f.world.nodes[0].core, &request);
     assert_string_equal(old.http_url, "https://b");
     dbr_arena_finish(&request.arena);

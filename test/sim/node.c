@@ -219,6 +219,8 @@ static int create_core(struct sim_world *w, int i, struct dbr_core_config *confi
     config->identity = &node->key;
     config->agent = node->agent;
     config->http_url = node->http_url;
+    config->name = node->member_name;
+    config->zone = node->zone;
     config->voters = (uint32_t)(node->voters != 0 ? node->voters : w->config.voters);
     if (!w->config.is_shipped) {
         set_small_limits(w, config);

@@ -262,6 +262,8 @@ struct sim_node {
     struct dbr_quic *quic; /* of this core, if the world has QUIC */
     const char *agent; /* the program that it runs; NULL: this one */
     const char *http_url;
+    const char *member_name;
+    const char *zone;
     int voters; /* its setting; 0: that of the world */
     struct dbr_log *log;
     struct dbr_store *store;

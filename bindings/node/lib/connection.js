@@ -151,10 +151,16 @@ class Connection extends Namespace {
     return info;
   }
 
-  async setNamespace(name, { ceilings = {}, ...settings }, options) {
+  async setNamespace(name, { ceilings = {}, leaderZone, ...settings }, options) {
+    if (leaderZone !== undefined && name !== '*') {
+      throw new TypeError(`leaderZone is a setting of the name '*', not of '${name}'`);
+    }
     const all = [...translate(ceilings, LIMITS, '.ceiling'), ...translate(settings, SETTINGS)];
     for (const [setting, value] of all) {
       await this.#link.request('setNamespace', [name, setting, value], options);
+    }
+    if (leaderZone !== undefined) {
+      await this.#link.request('setLeaderZone', [leaderZone], options);
     }
   }
 

@@ -654,6 +654,10 @@ class Connection
     {
         return begin(node().set_namespace(ns, setting, value), ms);
     }
+    std::uint32_t set_leader_zone(std::uint32_t ms, const std::string &zone)
+    {
+        return begin(node().set_leader_zone(zone), ms);
+    }
     std::uint32_t drop_namespace(std::uint32_t ms, const std::string &ns, bool now)
     {
         return begin(node().drop_namespace(ns, now), ms);

@@ -384,6 +384,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::NamespaceInfo &info)
                                                                         info.group);
     object("partitionGroups", info.partition_groups);
     object("movesTo", info.moves_to)("autoGroups", info.auto_groups);
+    object("leaderZone", info.leader_zone);
     object("rqliteNoForeignKeys", info.rqlite_no_foreign_keys);
     object("maxSize", info.max_size)("backup", info.backup)("readOnly", info.read_only);
     object("lastBackup", date_or_null(env, info.last_backup))("limits", info.limits);
@@ -508,6 +509,7 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     object("httpUrl", member.http_url)("rtt", member.rtt);
     object("route", member.route)("needsRelay", member.needs_relay);
     object("replicas", member.replicas)("leads", member.leads);
+    object("name", member.name)("zone", member.zone);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
 }

@@ -104,6 +104,7 @@ class AsyncRoles:
         ceilings: Mapping[str, float] | None = None,
         auto_groups: bool | None = None,
         replace_after: float | None = None,
+        leader_zone: str | None = None,
     ) -> None:
         """Changes the given settings, one after the other. 0 removes a setting.
 
@@ -111,7 +112,10 @@ class AsyncRoles:
         `ceilings`, such as {"max_size": 2**30}, bind the admin of the namespace. They and
         `max_time` need an admin of the cluster. See docs/operate/tenants.md.
         `auto_groups` and `replace_after` are for the name "*": see docs/operate/groups.md.
+        So is `leader_zone`, which "" removes.
         """
+        if leader_zone is not None and name != "*":
+            raise TypeError(f'leader_zone is a setting of the name "*", not of {name!r}')
         limits = {
             "max_size": max_size,
             "max_time": max_time,
@@ -143,6 +147,8 @@ class AsyncRoles:
                 )
                 number = _round_up(value * 1000) if is_time else value
                 await self._native.set_namespace(name, setting, number)
+        if leader_zone is not None:
+            await self._native.set_leader_zone(leader_zone)
 
     def drop_namespace(self, name: str, *, now: bool = False) -> Reply[None]:
         """Drops a namespace. It is erased after 7 days, or with `now` at once."""

@@ -368,6 +368,10 @@ class Member(_Member):
     """How many replicas it has of the Raft groups above 0."""
     leads: int = 0
     """How many of these groups it leads."""
+    name: str = ""
+    """Its setting `node_name`. Calls take it for the id, if it is unique."""
+    zone: str = ""
+    """Its setting `zone`, or ""."""
 
     def __repr__(self) -> str:
         items = super().__repr__()
@@ -592,6 +596,8 @@ class NamespaceInfo(_NamespaceInfo):
     moves_to: int = 0
     """The group to which it moves now; 0: none. It is no item of the tuple."""
     auto_groups: bool = False
+    """The setting of the name "*". It is no item of the tuple."""
+    leader_zone: str = ""
     """The setting of the name "*". It is no item of the tuple."""
     rqlite_no_foreign_keys: bool = False
     """On rqlite's routes, foreign keys are off by default. It is no item of the tuple."""

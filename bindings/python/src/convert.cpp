@@ -483,6 +483,8 @@ py::object to_python(const std::vector<debros::Member> &members)
         member.attr("needs_relay") = py::bool_(m.needs_relay);
         member.attr("replicas") = m.replicas;
         member.attr("leads") = m.leads;
+        member.attr("name") = to_python(m.name);
+        member.attr("zone") = to_python(m.zone);
         return member;
     });
 }

@@ -122,6 +122,7 @@ py::object info_of(debros::Result<debros::NamespaceInfo> &&result)
     shown.attr("group") = info.group;
     shown.attr("moves_to") = info.moves_to;
     shown.attr("auto_groups") = info.auto_groups;
+    shown.attr("leader_zone") = info.leader_zone;
     shown.attr("rqlite_no_foreign_keys") = info.rqlite_no_foreign_keys;
     py::list groups;
     for (std::uint64_t group : info.partition_groups) {
@@ -223,6 +224,10 @@ void bind_roles(py::class_<Connection, std::shared_ptr<Connection>> &c)
         +[](Connection &self, Text ns, Text setting, std::int64_t value) {
             return self.run(self.node()->set_namespace(
                 name_from(ns), setting, static_cast<std::uint64_t>(value)));
+        });
+    c.def(
+        "set_leader_zone", +[](Connection &self, Text zone) {
+            return self.run(self.node()->set_leader_zone(zone));
         });
     c.def(
         "drop_namespace", +[](Connection &self, Text ns, bool now) {

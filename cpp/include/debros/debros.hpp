@@ -327,6 +327,15 @@ class Node
         inputs.value = value;
         return manage(debros_ns_set, std::move(inputs));
     }
+    // Keeps the leaders of all groups in this zone, while it has a member that can lead.
+    // "" removes the setting.
+    Operation<Done> set_leader_zone(std::string zone)
+    {
+        detail::NsInputs inputs{"*"};
+        inputs.setting = "leader_zone";
+        inputs.zone = std::move(zone);
+        return manage(debros_ns_set, std::move(inputs));
+    }
     // The namespace is erased after 7 days, or with `now` at once.
     Operation<Done> drop_namespace(std::string name, bool now = false)
     {

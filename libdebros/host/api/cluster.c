@@ -1,6 +1,7 @@
 /* Calls about the members of the cluster: each checks its arguments and submits a
  * call. */
 #include "base/check.h"
+#include "cluster/member_list.h"
 #include "runtime/handle.h"
 
 static int submit(debros_node *node, debros_cluster *req, debros_cluster_cb cb,
@@ -19,6 +20,16 @@ static int submit(debros_node *node, debros_cluster *req, debros_cluster_cb cb,
     call->callback.cluster = cb;
     call->request.target = req->target;
     return dbr_call_submit(node, call);
+}
+
+const char *debros_member_name(const debros_member *member)
+{
+    return member != NULL && member->id != NULL ? dbr_member_list_name(member) : "";
+}
+
+const char *debros_member_zone(const debros_member *member)
+{
+    return member != NULL && member->id != NULL ? dbr_member_list_zone(member) : "";
 }
 
 int debros_cluster_members(debros_node *node, debros_cluster *req, debros_cluster_cb cb)

@@ -231,7 +231,21 @@ int debros_ns_show(debros_node *node, debros_ns *req, debros_ns_cb cb)
 
 int debros_ns_set(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
-    return submit(node, req, cb, DBR_REQUEST_NS_SET, req->setting, req->value);
+    struct dbr_call *call = NULL;
+    dbr_assert(node != NULL);
+    bool has_text = strcmp(or_empty(req->setting), "leader_zone") == 0;
+    const char *text = has_text ? or_empty(req->text) : "";
+    if (strlen(text) > DBR_SQL_MAX_NAME || has_whole_token(text)) {
+        return dbr_call_refuse(&req->base, DEBROS_EINVAL,
+                               "leader_zone takes the name of a zone, with at most 63 "
+                               "characters");
+    }
+    int err = prepare(&call, req, cb, DBR_REQUEST_NS_SET, req->setting, req->value);
+    if (call == NULL) {
+        return err;
+    }
+    call->request.note = text;
+    return dbr_call_submit(node, call);
 }
 
 int debros_ns_drop(debros_node *node, debros_ns *req, debros_ns_cb cb)

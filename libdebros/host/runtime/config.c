@@ -19,6 +19,8 @@ _Static_assert(DBR_CONFIG_MAX_CHUNK == DBR_TRANSFER_CHUNK, "a message has one ch
 /* Larger than any header's struct, so that a wrong size does not cause a long read. */
 #define MAX_SIZE 65536u
 
+#define HOST_NAME_SIZE 257
+
 size_t dbr_config_memory(const debros_config *config)
 {
     if (config->max_memory != 0) {
@@ -223,10 +225,22 @@ static int parse_advertise(struct dbr_config *out, debros_detail *detail)
     return 0;
 }
 
+/* A name that is not valid, such as "(none)", leaves the member without one. */
+static bool name_by_host(struct dbr_config *out)
+{
+    char host[HOST_NAME_SIZE] = "";
+    if (out->c.node_name == NULL || out->c.node_name[0] == '\0') {
+        (void)gethostname(host, sizeof(host) - 1);
+        host[DBR_MEMBER_NAME_SIZE - 1] = '\0';
+        out->c.node_name = dbr_arena_strdup(&out->arena, host);
+    }
+    return out->c.node_name != NULL;
+}
+
 static bool copy_all(struct dbr_config *out)
 {
     debros_config *c = &out->c;
-    if (!dbr_settings_copy(c, &out->arena)) {
+    if (!dbr_settings_copy(c, &out->arena) || !name_by_host(out)) {
         return false;
     }
     out->identity_path = c->identity_path;
@@ -288,6 +302,12 @@ int dbr_config_init(struct dbr_config *out, const debros_config *from,
     }
     if (err == 0) {
         err = check_http_url(c->http_url, detail);
+    }
+    if (err == 0) {
+        err = dbr_name_check("node_name", c->node_name, detail);
+    }
+    if (err == 0) {
+        err = dbr_name_check("zone", c->zone, detail);
     }
     if (err != 0) {
         return err;

@@ -163,6 +163,12 @@ static bool read_row(struct lists *to, struct dbr_arena *arena, const debros_val
     if (row[1].type == DEBROS_TEXT && dbr_bytes_equal(kind, dbr_bytes_str("replica"))) {
         return info->n_groups == 0 || read_replica(to, arena, &key, row[1].as.bytes);
     }
+    if (row[1].type == DEBROS_TEXT &&
+        dbr_bytes_equal(kind, dbr_bytes_str("leader_zone"))) {
+        debros_bytes zone = row[1].as.bytes;
+        info->leader_zone = dbr_arena_strndup(arena, (const char *)zone.data, zone.len);
+        return info->leader_zone != NULL;
+    }
     to->is_shown = to->is_shown || dbr_bytes_equal(kind, dbr_bytes_str("ns"));
     if (row[1].type != DEBROS_INTEGER) {
         return true;
@@ -225,6 +231,7 @@ int dbr_ns_info_decode(const debros_ns_info **out, struct dbr_arena *arena,
         to.replicas == NULL) {
         return DEBROS_ENOMEM;
     }
+    to.info->leader_zone = "";
     for (size_t i = 0; i < rows->n_rows; i++) {
         if (rows->cells[2 * i].type != DEBROS_TEXT) {
             return DEBROS_EPROTO;

@@ -77,6 +77,10 @@ static bool tell_namespace(char line[LINE_SIZE], const struct dbr_operation *op)
 {
     const struct dbr_request *r = op->request;
     const char *verb = "created";
+    if (r->type == DBR_REQUEST_NS_SET && strcmp(r->subject, "leader_zone") == 0) {
+        (void)snprintf(line, LINE_SIZE, "set leader_zone=%.63s in '*'", r->note);
+        return true;
+    }
     if (r->type == DBR_REQUEST_NS_SET) {
         (void)snprintf(line, LINE_SIZE, "set %s=%" PRIu64 " in '%s'", r->subject,
                        r->number, r->target);

@@ -109,6 +109,8 @@ struct dbr_core_config {
     const struct dbr_heir_wish *wishes; /* from the same folder; borrowed for create */
     size_t n_wishes;
     const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
+    const char *name;     /* MEMBER: cluster/names.h; the same */
+    const char *zone;
     const char *agent; /* the agent string for identify; NULL: this version of
                           libdebros */
     /* The peer cache from the disk. NULL: nothing stores it, so there are no jobs for

@@ -224,6 +224,8 @@ static void defaults(struct dbr_core_config *config)
 {
     config->agent = config->agent != NULL ? config->agent : "debros/" DEBROS_VERSION;
     config->http_url = config->http_url != NULL ? config->http_url : "";
+    config->name = config->name != NULL ? config->name : "";
+    config->zone = config->zone != NULL ? config->zone : "";
     config->dht_protocol =
         config->dht_protocol != NULL ? config->dht_protocol : DBR_DHT_PROTOCOL;
     config->connect_ms = config->connect_ms != 0 ? config->connect_ms : 30000;

@@ -73,16 +73,22 @@ static void announce(struct dbr_core *core, dbr_time now)
         dbr_duplicate_tell(&core->advertised->duplicate, addrs, n);
         look_for_duplicate(core, me, now);
     }
-    /* A node without an address keeps the last ones. */
+    /* A node without an address keeps the last ones. It runs only for a command then,
+     * which may lack its flags: so it keeps its names too. */
+    bool keeps = n == 0 && me->n_addrs > 0;
     const struct dbr_multiaddr *wanted = n > 0 ? addrs : me->addrs;
     n = n > 0 ? n : me->n_addrs;
-    const struct dbr_member_marks marks = {
+    struct dbr_member_marks marks = {
         .voters = core->config.voters,
         .reach = core->advertised->reach.told,
         .lacks_room = core->advertised->lacks_room,
         .has_slow_disk = core->advertised->has_slow_disk,
         .max_namespaces = core->advertised->max_namespaces};
+    dbr_name_copy(marks.name, dbr_bytes_str(keeps ? me->marks.name : core->config.name));
+    dbr_name_copy(marks.zone, dbr_bytes_str(keeps ? me->marks.zone : core->config.zone));
     if (is_announced(me, wanted, n) && has_url(me, core->config.http_url) &&
+        strcmp(me->marks.name, marks.name) == 0 &&
+        strcmp(me->marks.zone, marks.zone) == 0 &&
         me->marks.voters == marks.voters && me->marks.reach == marks.reach &&
         me->marks.lacks_room == marks.lacks_room &&
         me->marks.has_slow_disk == marks.has_slow_disk &&

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "cluster/commands.h"
 #include "cluster/member_list.h"
-#include "cluster/members.h"
+#include "cluster/names.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
@@ -45,6 +45,19 @@ static const char *url_of(const struct dbr_core *core, const struct dbr_member *
     return url != NULL ? url : "";
 }
 
+static const char *id_of(const struct dbr_core *core, const struct dbr_member *member,
+                         struct dbr_arena *arena)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_member_marks marks = member->marks;
+    if (dbr_peer_id_equal(&member->peer, &core->self)) {
+        dbr_name_copy(marks.name, dbr_bytes_str(core->config.name));
+        dbr_name_copy(marks.zone, dbr_bytes_str(core->config.zone));
+    }
+    return dbr_member_list_id(arena, dbr_peer_id_text(&member->peer, id), marks.name,
+                              marks.zone);
+}
+
 static uint32_t count_seats(const struct dbr_core *core, const struct dbr_peer_id *peer)
 {
     const struct dbr_directory *table = &core->directory->table;
@@ -71,7 +84,7 @@ static void fill_member(const struct dbr_core *core, struct dbr_request *request
                                     dbr_multiaddr_text(&member->addrs[i], text));
     }
     *out = (debros_member){
-        .id = dbr_arena_strdup(&request->arena, dbr_peer_id_text(&member->peer, text)),
+        .id = id_of(core, member, &request->arena),
         .addrs = addrs,
         .n_addrs = addrs != NULL ? member->n_addrs : 0,
         .role = role_of(status, server),
@@ -113,10 +126,11 @@ static void run_members(struct dbr_core *core, struct dbr_operation *op, dbr_tim
         if (!core->membership->members.items[i].is_client) {
             fill_member(core, request, &status, &core->membership->members.items[i],
                         &members[n++]);
+            members = members[n - 1].id != NULL ? members : NULL;
         }
     }
     request->members = members;
-    request->n_members = n;
+    request->n_members = members != NULL ? n : 0;
     dbr_operation_done(core, op, members == NULL ? DEBROS_ENOMEM : 0, NULL, now);
 }
 
@@ -140,14 +154,17 @@ void dbr_cluster_request_amend_members(const struct dbr_core *core,
     for (size_t i = 0; i < request->n_members; i++) {
         debros_member *out = &request->members[i];
         struct dbr_peer_id peer;
-        if (dbr_peer_id_parse(&peer, out->id, strlen(out->id)) != 0 ||
-            (out->http_url[0] != '\0' && !dbr_peer_id_equal(&peer, &core->self))) {
-            continue;
-        }
         const struct dbr_member *member =
-            dbr_members_find(&core->membership->members, &peer);
-        if (member != NULL) {
+            dbr_peer_id_parse(&peer, out->id, strlen(out->id)) == 0
+                ? dbr_members_find(&core->membership->members, &peer)
+                : NULL;
+        bool is_self = member != NULL && dbr_peer_id_equal(&peer, &core->self);
+        if (member != NULL && (is_self || out->http_url[0] == '\0')) {
             out->http_url = url_of(core, member, &request->arena);
+        }
+        if (member != NULL && (is_self || dbr_member_list_name(out)[0] == '\0')) {
+            const char *id = id_of(core, member, &request->arena);
+            out->id = id != NULL ? id : out->id;
         }
     }
 }
@@ -164,7 +181,7 @@ static void run_transfer(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     int err = 0;
     dbr_group_raft_status(core->group, &status);
     if (target != NULL && target[0] != '\0') {
-        err = dbr_peer_request_target(&peer, target, &detail);
+        err = dbr_peer_request_member(&peer, core, target, &detail);
         server = dbr_server_id(&peer);
         const struct dbr_server *known = dbr_group_find(&status, server);
         if (err == 0 && (known == NULL || known->role != DBR_SERVER_VOTER)) {
@@ -217,7 +234,7 @@ void dbr_cluster_request_remove(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_peer_id peer;
     debros_detail detail;
     struct dbr_commands commands;
-    int err = dbr_peer_request_target(&peer, op->request->target, &detail);
+    int err = dbr_peer_request_member(&peer, core, op->request->target, &detail);
     if (err != 0) {
         dbr_operation_done(core, op, err, detail.text, now);
         return;
@@ -227,10 +244,26 @@ void dbr_cluster_request_remove(struct dbr_core *core, struct dbr_operation *op,
     (void)dbr_operation_propose(core, op, &commands, now);
 }
 
+/* A leader of an older version knows no names. */
+static void replace_name(const struct dbr_core *core, struct dbr_request *request)
+{
+    struct dbr_peer_id peer;
+    debros_detail why;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    if (request->type != DBR_REQUEST_TRANSFER || request->target == NULL ||
+        dbr_member_by_name(&peer, &core->membership->members, request->target, &why) !=
+            0) {
+        return;
+    }
+    const char *copy = dbr_arena_strdup(&request->arena, dbr_peer_id_text(&peer, id));
+    request->target = copy != NULL ? copy : request->target;
+}
+
 void dbr_cluster_request_run(struct dbr_core *core, struct dbr_operation *op,
                              dbr_time now)
 {
     if (!dbr_group_leads(core->group)) {
+        replace_name(core, op->request);
         dbr_ask_leader(core, op, now);
     } else if (op->request->type == DBR_REQUEST_TRANSFER) {
         run_transfer(core, op, now);

@@ -4,12 +4,14 @@
 
 #include "base/detail.h"
 #include "base/hash.h"
+#include "cluster/names.h"
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
 #include "dht/link.h"
 #include "discovery/dht_part.h"
 #include "discovery/offers.h"
+#include "membership/membership.h"
 #include "requests/views.h"
 #include "swarm/swarm.h"
 
@@ -29,6 +31,14 @@ int dbr_peer_request_target(struct dbr_peer_id *out, const char *text,
                              "the address %.200s does not end in /p2p/PEER-ID", text);
     }
     return err != 0 ? DEBROS_EINVAL : 0;
+}
+
+int dbr_peer_request_member(struct dbr_peer_id *out, const struct dbr_core *core,
+                            const char *text, debros_detail *detail)
+{
+    return dbr_name_is_valid(dbr_bytes_str(text))
+               ? dbr_member_by_name(out, &core->membership->members, text, detail)
+               : dbr_peer_request_target(out, text, detail);
 }
 
 void dbr_peer_request_dial(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -57,7 +67,7 @@ void dbr_peer_request_disconnect(struct dbr_core *core, struct dbr_operation *op
     struct dbr_peer_id peer;
     debros_detail detail;
     struct dbr_request *request = op->request;
-    int err = dbr_peer_request_target(&peer, request->target, &detail);
+    int err = dbr_peer_request_member(&peer, core, request->target, &detail);
     if (err != 0) {
         dbr_operation_done(core, op, err, detail.text, now);
         return;

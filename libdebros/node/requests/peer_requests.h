@@ -14,6 +14,9 @@ struct dbr_operation;
 /* Parses a peer id, or a multiaddr that ends in one. 0; EINVAL, with detail. */
 int dbr_peer_request_target(struct dbr_peer_id *out, const char *text,
                             debros_detail *detail);
+/* The same, or the unique name of a member. It asks only the table of this node. */
+int dbr_peer_request_member(struct dbr_peer_id *out, const struct dbr_core *core,
+                            const char *text, debros_detail *detail);
 void dbr_peer_request_list(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 void dbr_peer_request_dial(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
 void dbr_peer_request_disconnect(struct dbr_core *core, struct dbr_operation *op,

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/detail.h"
+#include "cluster/names.h"
 #include "cluster/placement_rows.h"
 #include "core/frame.h"
 #include "core/operations.h"
@@ -20,10 +21,17 @@ static int check_setting(const struct dbr_request *r, debros_detail *why)
                                                ": use 1 for auto, or 0 for off",
                                                r->number);
     }
+    if (strcmp(r->subject, "leader_zone") == 0) {
+        return r->number == 0 ? dbr_name_check("leader_zone", r->note, why)
+                              : dbr_detail_set(why, DEBROS_EINVAL,
+                                               "leader_zone cannot be the number %" PRIu64
+                                               ": give the zone as a text",
+                                               r->number);
+    }
     if (strcmp(r->subject, "replace_after") != 0) {
         return dbr_detail_set(why, DEBROS_EINVAL,
-                              "\"%.64s\" is not a setting of the cluster: use groups or "
-                              "replace_after, or the name of a namespace",
+                              "\"%.64s\" is not a setting of the cluster: use groups, "
+                              "replace_after or leader_zone, or the name of a namespace",
                               r->subject);
     }
     return r->number == 0 || (r->number >= REPLACE_MIN_MS && r->number <= UINT32_MAX)
@@ -48,6 +56,8 @@ void dbr_placement_request_set(struct dbr_core *core, struct dbr_operation *op,
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     if (strcmp(r->subject, "groups") == 0) {
         dbr_placement_set_auto(&commands, r->number != 0);
+    } else if (strcmp(r->subject, "leader_zone") == 0) {
+        dbr_placement_set_leader_zone(&commands, r->note);
     } else {
         dbr_placement_set_replace_after(&commands, r->number);
     }
@@ -63,11 +73,11 @@ void dbr_placement_request_move(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_peer_id to;
     char ids[2][DBR_PEER_ID_TEXT_SIZE];
     debros_detail why;
-    int err = r->number != 0 ? dbr_peer_request_target(&from, r->subject, &why)
+    int err = r->number != 0 ? dbr_peer_request_member(&from, core, r->subject, &why)
                              : dbr_detail_set(&why, DEBROS_EINVAL,
                                               "group 0 chooses its members itself: name "
                                               "another one from `debros group list`");
-    err = err != 0 ? err : dbr_peer_request_target(&to, r->note, &why);
+    err = err != 0 ? err : dbr_peer_request_member(&to, core, r->note, &why);
     if (err != 0) {
         dbr_operation_done(core, op, err, why.text, now);
         return;

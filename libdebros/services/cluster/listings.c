@@ -38,6 +38,7 @@ const char dbr_listing_show[] =
     "OR " IS_ADMIN("?1", "?2") ") "
     "UNION ALL " GROUP_ROWS " "
     "UNION ALL SELECT 'ns::groups', 1 WHERE ?1 = '*' AND " IS_AUTO " "
+    "UNION ALL SELECT 'leader_zone', " VALUE_OF(KEY_LEADER_ZONE) " WHERE ?1 = '*' "
     "UNION ALL VALUES('ns::size', ?3), ('ns::tables', ?4), ('ns::keys', ?5)) "
     "WHERE " IS_BUILT_IN " OR " IS_LISTED " OR " HAS("dropped");
 

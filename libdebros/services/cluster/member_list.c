@@ -3,9 +3,33 @@
 #include "base/proto.h"
 #include "cluster.pb-c.h"
 #include "http_url.h"
+#include "name_text.h"
 #include "route_text.h"
 
 #define ARENA_MAX (64u << 20)
+
+const char *dbr_member_list_id(struct dbr_arena *arena, const char *id, const char *name,
+                               const char *zone)
+{
+    const size_t sizes[] = {strlen(id) + 1, strlen(name) + 1, strlen(zone) + 1};
+    char *all = dbr_arena_alloc(arena, sizes[0] + sizes[1] + sizes[2]);
+    if (all != NULL) {
+        memcpy(all, id, sizes[0]);
+        memcpy(all + sizes[0], name, sizes[1]);
+        memcpy(all + sizes[0] + sizes[1], zone, sizes[2]);
+    }
+    return all;
+}
+
+const char *dbr_member_list_name(const debros_member *member)
+{
+    return strchr(member->id, '\0') + 1;
+}
+
+const char *dbr_member_list_zone(const debros_member *member)
+{
+    return strchr(dbr_member_list_name(member), '\0') + 1;
+}
 
 static DbrPb__MemberRow *row(struct dbr_arena *arena, const debros_member *from)
 {
@@ -15,6 +39,8 @@ static DbrPb__MemberRow *row(struct dbr_arena *arena, const debros_member *from)
     }
     dbr_pb__member_row__init(pb);
     pb->id = dbr_proto_text(from->id);
+    pb->name = dbr_proto_text(dbr_member_list_name(from));
+    pb->zone = dbr_proto_text(dbr_member_list_zone(from));
     pb->addrs = dbr_proto_texts(arena, from->addrs, from->n_addrs);
     pb->n_addrs = pb->addrs != NULL ? from->n_addrs : 0;
     pb->role = (uint32_t)from->role;
@@ -48,6 +74,16 @@ void dbr_member_list_encode(struct dbr_buf *out, const debros_member *members, s
     dbr_arena_finish(&arena);
 }
 
+static const char *take_id(struct dbr_arena *arena, const DbrPb__MemberRow *pb)
+{
+    char name[DBR_MEMBER_NAME_SIZE];
+    char zone[DBR_MEMBER_NAME_SIZE];
+    const char *id = dbr_arena_strndup(arena, (const char *)pb->id.data, pb->id.len);
+    dbr_name_copy(name, dbr_proto_view(pb->name));
+    dbr_name_copy(zone, dbr_proto_view(pb->zone));
+    return id != NULL ? dbr_member_list_id(arena, id, name, zone) : NULL;
+}
+
 /* False: out of memory. */
 static bool take_row(debros_member *out, struct dbr_arena *arena,
                      const DbrPb__MemberRow *pb)
@@ -62,7 +98,7 @@ static bool take_row(debros_member *out, struct dbr_arena *arena,
     }
     debros_bytes url = dbr_bytes(pb->http_url.data, pb->http_url.len);
     *out = (debros_member){
-        .id = dbr_arena_strndup(arena, (const char *)pb->id.data, pb->id.len),
+        .id = take_id(arena, pb),
         .addrs = addrs,
         .n_addrs = pb->n_addrs,
         .role = pb->role <= DEBROS_ROLE_CLIENT ? (enum debros_role)pb->role

@@ -9,6 +9,13 @@
 
 #define DBR_MEMBER_LIST_MAX 65536u
 
+/* A debros_member cannot grow, so its name and zone lie behind the end of its `id`. The
+ * library makes the `id` of each one with this function. NULL: out of memory. */
+const char *dbr_member_list_id(struct dbr_arena *arena, const char *id, const char *name,
+                               const char *zone);
+const char *dbr_member_list_name(const debros_member *member);
+const char *dbr_member_list_zone(const debros_member *member);
+
 /* When memory is short, `out` is marked as failed. */
 void dbr_member_list_encode(struct dbr_buf *out, const debros_member *members, size_t n);
 /* Decodes into `arena`. Returns 0, EPROTO or ENOMEM. */

@@ -11,11 +11,17 @@
 enum { COLUMN_IS_CLIENT, COLUMN_PEER, COLUMN_ADDRS, N_COLUMNS };
 
 #define MARK_DIGITS 9
+#define NAME_MARK   "name="
+#define ZONE_MARK   "zone="
+/* The first column of that row, which no row of the access table has. */
+#define OF_LEADER_ZONE 100
 
 /* The oldest first. `added` has whole seconds of several clocks; the rowid only grows. */
 #define MEMBERS "SELECT * FROM (SELECT 0, peer, addrs FROM members ORDER BY rowid) "
 
-const char dbr_members_query[] = MEMBERS "UNION ALL SELECT 1, peer, '' FROM clients";
+const char dbr_members_query[] =
+    MEMBERS "UNION ALL SELECT 1, peer, '' FROM clients "
+            "UNION ALL SELECT 100, value, '' FROM cluster WHERE key = " KEY_LEADER_ZONE;
 
 const char dbr_members_access_query[] = MEMBERS "UNION ALL " DBR_ACCESS_QUERY;
 const char dbr_members_find_query[] =
@@ -37,6 +43,14 @@ static void write_line(struct dbr_buf *out, const char *line)
     }
 }
 
+static void write_name(struct dbr_buf *out, const char *mark, const char *name)
+{
+    if (name[0] != '\0') {
+        dbr_buf_str(out, mark);
+        write_line(out, name);
+    }
+}
+
 void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks)
 {
     dbr_assert(marks.voters <= DBR_VOTERS_MAX);
@@ -48,6 +62,17 @@ void dbr_member_marks_write(struct dbr_buf *out, struct dbr_member_marks marks)
         char line[sizeof(FILES_MARK "4294967295")];
         (void)snprintf(line, sizeof(line), FILES_MARK "%u", marks.max_namespaces);
         write_line(out, line);
+    }
+    write_name(out, NAME_MARK, marks.name);
+    write_name(out, ZONE_MARK, marks.zone);
+}
+
+static void read_name(char name[DBR_MEMBER_NAME_SIZE], const char *mark,
+                      debros_bytes line)
+{
+    const size_t start = strlen(mark);
+    if (line.len > start && memcmp(line.data, mark, start) == 0) {
+        dbr_name_copy(name, dbr_bytes(line.data + start, line.len - start));
     }
 }
 
@@ -91,6 +116,8 @@ static void take_mark(struct dbr_member_marks *marks, debros_bytes line)
     marks->has_slow_disk =
         find_line(speed_lines, DBR_COUNT(speed_lines), line, marks->has_slow_disk);
     marks->max_namespaces = read_files_mark(line, marks->max_namespaces);
+    read_name(marks->name, NAME_MARK, line);
+    read_name(marks->zone, ZONE_MARK, line);
 }
 
 /* Each line has a multiaddr, the URL or a mark. It skips others. Returns 0 or ENOMEM. */
@@ -150,6 +177,13 @@ static bool is_for_access(const debros_value *row)
     return row[0].type == DEBROS_INTEGER && row[0].as.integer > DBR_ACCESS_OPERATOR;
 }
 
+static void take_leader_zone(struct dbr_members *members, const debros_value *row)
+{
+    if (row[0].as.integer == OF_LEADER_ZONE && row[1].type == DEBROS_TEXT) {
+        dbr_name_copy(members->leader_zone, row[1].as.bytes);
+    }
+}
+
 int dbr_members_take(struct dbr_members *members, const debros_result *rows)
 {
     if (rows->n_columns != N_COLUMNS) {
@@ -159,6 +193,9 @@ int dbr_members_take(struct dbr_members *members, const debros_result *rows)
     size_t n = 0;
     while (n < rows->n_rows && !is_for_access(&rows->cells[n * N_COLUMNS])) {
         n++;
+    }
+    if (n < rows->n_rows) {
+        take_leader_zone(&taken, &rows->cells[n * N_COLUMNS]);
     }
     taken.items = dbr_calloc(n + 1, sizeof(*taken.items));
     if (taken.items == NULL) {

@@ -3,6 +3,7 @@
 #define DBR_CLUSTER_MEMBERS_H
 
 #include "base/buf.h"
+#include "cluster/name_text.h"
 #include "multi/multiaddr.h"
 #include "multi/peer_id.h"
 
@@ -27,6 +28,9 @@ struct dbr_member_marks {
     bool has_slow_disk;
     /* Of all its groups above 0: see directory/own_files.h. 0: it has no low limit. */
     uint32_t max_namespaces;
+    /* See names.h. "": it has none. */
+    char name[DBR_MEMBER_NAME_SIZE];
+    char zone[DBR_MEMBER_NAME_SIZE];
 };
 
 struct dbr_member {
@@ -42,11 +46,13 @@ struct dbr_member {
 struct dbr_members {
     struct dbr_member *items; /* on the heap: the members by age, then the clients */
     size_t n;
+    /* The setting of the cluster, or "". Only dbr_members_query reads it. */
+    char leader_zone[DBR_MEMBER_NAME_SIZE];
 };
 
 /* The query whose rows dbr_members_take() reads. */
 extern const char dbr_members_query[];
-/* The rows of dbr_members_query, followed by the other rows of the access table. */
+/* The members, followed by the other rows of the access table. */
 extern const char dbr_members_access_query[];
 /* A query that returns one row when the peer with the id ?1 (text) is listed. */
 extern const char dbr_members_find_query[];

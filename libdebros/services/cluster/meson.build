@@ -17,6 +17,8 @@ cluster_sources = files(
   'message.c',
   'move_recovery.c',
   'mover.c',
+  'name_text.c',
+  'names.c',
   'ns_move.c',
   'partitions.c',
   'placement.c',

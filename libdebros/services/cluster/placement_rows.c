@@ -97,6 +97,16 @@ void dbr_placement_set_replace_after(struct dbr_commands *c, uint64_t ms)
                      &value, 1);
 }
 
+void dbr_placement_set_leader_zone(struct dbr_commands *c, const char *zone)
+{
+    debros_value value = dbr_sql_text(zone);
+    dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_LEADER_ZONE, NULL,
+                     0);
+    dbr_commands_add(c, NULL,
+                     "INSERT INTO cluster SELECT " KEY_LEADER_ZONE ", ?1 WHERE ?1 <> ''",
+                     &value, 1);
+}
+
 void dbr_placement_wish(struct dbr_commands *c, uint64_t group, const char *from,
                         const char *to)
 {

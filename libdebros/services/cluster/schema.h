@@ -105,6 +105,7 @@
                 SCHEMA_TAIL(SCHEMA_REST("placement:")) " AS INTEGER) AS id")
 #define KEY_AUTO_GROUPS          "'placement:groups'"
 #define KEY_REPLACE_AFTER        "'placement:replace_after'"
+#define KEY_LEADER_ZONE          "'placement:leader_zone'"
 #define KEY_VOTED(group)         "'placement:voted:' || " group
 #define VOTED_GROUPS             SCHEMA_NUMBERED("placement:voted:", "id", "voted")
 #define KEY_PINNED(group)        "'placement:pinned:' || " group

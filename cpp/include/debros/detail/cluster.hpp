@@ -21,6 +21,8 @@ struct Member {
     bool needs_relay = false;         // for some other member
     std::uint32_t replicas = 0;       // that it has of the groups above 0,
     std::uint32_t leads = 0;          // and how many of these it leads
+    std::string name{};               // "": it has told none
+    std::string zone{};
 };
 
 // See debros_obstacle.
@@ -72,6 +74,8 @@ inline Member from_c(const debros_member &m)
     out.needs_relay = m.needs_relay;
     out.replicas = m.replicas;
     out.leads = m.leads;
+    out.name = debros_member_name(&m);
+    out.zone = debros_member_zone(&m);
     return out;
 }
 

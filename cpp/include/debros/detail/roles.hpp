@@ -57,6 +57,7 @@ struct NamespaceInfo {
     std::uint64_t moves_to = 0; // the group to which it moves now; 0: none
     bool auto_groups = false;   // of "*": the setting "groups"
     bool rqlite_no_foreign_keys = false;
+    std::string leader_zone{}; // of "*"; "": none
 };
 
 // See debros_replica.
@@ -110,6 +111,7 @@ struct NsInputs {
     std::vector<std::string> names{};
     mutable std::vector<const char *> c_names{};
     std::string to_peer{};
+    std::string zone{};
 
     void fill(debros_ns &req) const
     {
@@ -121,6 +123,7 @@ struct NsInputs {
         req.note = note.c_str();
         req.setting = setting.c_str();
         req.value = value;
+        req.text = zone.c_str();
         req.uses = uses;
         req.ttl_s = fits ? static_cast<std::uint32_t>(ttl.count()) : UINT32_MAX;
         req.now = now;
@@ -213,7 +216,8 @@ inline NamespaceInfo read_ns_info(const debros_ns &req)
             {info.partition_groups, info.partition_groups + info.n_partitions},
             info.moves_to,
             info.auto_groups,
-            info.rqlite_no_foreign_keys};
+            info.rqlite_no_foreign_keys,
+            text(info.leader_zone)};
 }
 
 inline std::uint64_t read_group(const debros_ns &req)
