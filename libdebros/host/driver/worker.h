@@ -14,7 +14,7 @@
 struct dbr_loop;
 struct dbr_worker;
 
-#define DBR_WORKER_MAX_THREADS 16
+#define DBR_WORKER_MAX_THREADS 32
 
 struct dbr_worker_config {
     const char *name; /* thread name, at most 15 characters */
