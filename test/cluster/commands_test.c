@@ -103,6 +103,7 @@ static void join_tokens_have_a_limit_and_leave_nothing_behind(void **state)
     dbr_commands_invite(&c, key_of(2), (uint64_t)unix_time + 600, id(KEY));
     assert_int_equal(run(), DEBROS_ELIMIT);
     unix_time += 600;
+    dbr_expired_delete_invites(&c, agreed_time());
     invite(2, id(KEY));
     assert_int_equal(number("SELECT count(*) FROM invites"), 1);
     assert_int_equal(number("SELECT count(*) FROM cluster WHERE key GLOB 'invite:*'"), 1);

@@ -72,7 +72,7 @@ static void an_expired_grant_and_an_ended_admin_key_bar_too(void **state)
     assert_int_equal(grant("default", "bob", DBR_RIGHT_READ, 60), 0);
     unix_time += 60;
     assert_int_equal(redeem("bob", &code), DEBROS_ENOTFOUND);
-    dbr_tenancy_end_grants(&c);
+    dbr_expired_delete_grants(&c, agreed_time());
     assert_int_equal(run(), 0);
     assert_int_equal(redeem("bob", &code), DEBROS_ENOTFOUND);
 

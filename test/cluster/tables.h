@@ -6,6 +6,7 @@
 #include <sqlite3.h>
 
 #include "access/access.h"
+#include "cluster/expired.h"
 #include "cluster/tenancy.h"
 #include "fixture.h"
 
@@ -84,6 +85,12 @@ static inline int run(void)
     sql(status == 0 ? "RELEASE run" : "ROLLBACK TO run; RELEASE run");
     dbr_commands_init(&c, &memory);
     return status;
+}
+
+/* All clocks are right. */
+static inline struct dbr_proven_time agreed_time(void)
+{
+    return (struct dbr_proven_time){(uint64_t)unix_time, (uint64_t)unix_time, 0};
 }
 
 static inline bool is_admin(const char *ns, const char *peer)

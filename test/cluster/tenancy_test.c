@@ -42,7 +42,7 @@ static void no_role_and_no_drop_while_an_old_member_could_lead(void **state)
     assert_int_equal(run(), DEBROS_ESTATE);
     dbr_tenancy_drop(&c, "default");
     assert_int_equal(run(), DEBROS_ESTATE);
-    dbr_tenancy_begin_erase(&c, "default", false);
+    dbr_tenancy_begin_erase(&c, "default");
     assert_int_equal(run(), DEBROS_ESTATE);
 }
 
@@ -99,7 +99,7 @@ static void a_grant_ends_at_its_time_unless_it_is_replaced(void **state)
     assert_true(is_admin("default", "bob"));
     unix_time++;
     assert_false(is_admin("default", "bob"));
-    dbr_tenancy_end_grants(&c);
+    dbr_expired_delete_grants(&c, agreed_time());
     assert_int_equal(run(), 0);
     unix_time -= 30;
     assert_false(is_admin("default", "bob"));

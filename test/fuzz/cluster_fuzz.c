@@ -2,6 +2,7 @@
  * and decoded once more. */
 #include "base/alloc.h"
 #include "cluster/invite.h"
+#include "cluster/clocks.h"
 #include "cluster/http_url.h"
 #include "cluster/member_list.h"
 #include "cluster/message.h"
@@ -63,9 +64,22 @@ static void check_members(debros_bytes bytes)
     dbr_arena_finish(&arena);
 }
 
+static void check_clock(debros_bytes bytes)
+{
+    struct dbr_buf out = {0};
+    int64_t ms[2];
+    if (dbr_clocks_decode(&ms[0], bytes)) {
+        dbr_clocks_encode(&out, ms[0]);
+        dbr_assert(dbr_clocks_decode(&ms[1], dbr_bytes(out.data, out.len)));
+        dbr_assert(ms[0] == ms[1]);
+    }
+    dbr_buf_finish(&out);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_members(dbr_bytes(data, size));
+    check_clock(dbr_bytes(data, size));
     check_invite(data, size);
     check_frame(dbr_bytes(data, size));
     return 0;

@@ -13,6 +13,7 @@
 #include "core/group_table.h"
 #include "core/handles.h"
 #include "core/jobs.h"
+#include "core/ns_sweep.h"
 #include "core/operations.h"
 #include "core/parts.h"
 #include "core/replica_list.h"
@@ -34,6 +35,7 @@
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
+#include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
 #include "swarm/identify.h"
 #include "swarm/ping.h"
@@ -168,6 +170,8 @@ struct node {
     struct dbr_learner learner;
     struct dbr_access access;
     struct dbr_tenants tenants;
+    struct dbr_ns_sweep sweep;
+    struct dbr_wall_clocks clocks;
     struct dbr_membership membership;
     struct dbr_advertised_addrs advertised;
     struct dbr_discovery discovery;
@@ -202,6 +206,8 @@ static struct dbr_core *allocate(void)
     core->learner = &node->learner;
     core->access = &node->access;
     core->tenants = &node->tenants;
+    core->sweep = &node->sweep;
+    core->clocks = &node->clocks;
     core->membership = &node->membership;
     core->advertised = &node->advertised;
     core->discovery = &node->discovery;

@@ -41,6 +41,7 @@ struct dbr_core {
     struct dbr_wakeups *wakeups;
     struct dbr_operations *operations;
     struct dbr_handles *handles;
+    struct dbr_ns_sweep *sweep;
     struct dbr_core_stats *stats;
     struct {
         dbr_time at; /* when STOPPED is due if everything is written and sent;
@@ -66,6 +67,7 @@ struct dbr_core {
     struct dbr_token_bucket joins;
     struct dbr_other_clusters *others;
     struct dbr_health *health;
+    struct dbr_wall_clocks *clocks;
 
     struct dbr_directory_state *directory;
 

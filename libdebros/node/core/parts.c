@@ -32,6 +32,7 @@
 #include "membership/membership.h"
 #include "membership/other_clusters.h"
 #include "membership/tenants.h"
+#include "membership/wall_clocks.h"
 #include "messaging/gossip_link.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/message.h"
@@ -111,6 +112,12 @@ static const struct dbr_part parts[DBR_PARTS] = {
                              .nodes = MEMBERS,
                              .deadline = dbr_advertised_deadline,
                              .expire = dbr_advertised_expire},
+    [DBR_PART_CLOCKS] = {.name = "clocks",
+                         .nodes = MEMBERS,
+                         .create = dbr_wall_clocks_create,
+                         .deadline = dbr_wall_clocks_deadline,
+                         .expire = dbr_wall_clocks_expire,
+                         .wakes_exactly = true},
     [DBR_PART_TENANTS] = {.name = "tenants",
                           .nodes = MEMBERS,
                           .create = dbr_tenants_create,
@@ -381,6 +388,12 @@ static const struct {
                              .stream = dbr_tables_part_stream,
                              .protocol = {DBR_PROTOCOL_TABLES_ID, DBR_PEER_MEMBER,
                                           DBR_TABLES_MAX, 2 * (size_t)DBR_TABLES_MAX}},
+    [DBR_PROTOCOL_CLOCK] = {.nodes = MEMBERS,
+                            .stream = dbr_wall_clocks_stream,
+                            .wakes_exactly = true,
+                            .protocol = {"/debros/clock/1.0.0", DBR_PEER_MEMBER,
+                                         DBR_CLOCKS_MESSAGE_MAX,
+                                         16 * (size_t)DBR_CLOCKS_MESSAGE_MAX}},
     [DBR_PROTOCOL_RPC] = {.nodes = MEMBERS,
                           .stream = dbr_rpc_stream,
                           .wakes_exactly = true,

@@ -34,6 +34,7 @@ enum {
     DBR_PROTOCOL_STAGING_2,
     DBR_PROTOCOL_TABLES, /* only in a cluster with groups */
     DBR_PROTOCOL_RPC,    /* only if the program accepts calls */
+    DBR_PROTOCOL_CLOCK,
     DBR_PROTOCOLS
 };
 

@@ -8,6 +8,7 @@
 #include "core/frame.h"
 #include "core/replica_list.h"
 #include "core/wake.h"
+#include "membership/wall_clocks.h"
 
 /* ---- The list -------------------------------------------------------------------- */
 
@@ -133,7 +134,7 @@ int dbr_replicas_inherit(struct dbr_core *core, uint32_t group, uint64_t number,
         struct dbr_replica_job *job = dbr_replicas_find(core, number)->creation;
         job->heir = heir;
         job->home_index = home_index;
-        job->wall_ms = core->wall_ms;
+        job->wall_ms = dbr_wall_clocks_best(core, core->now);
         job->random = dbr_rng_u64(core->rng);
     }
     return err;

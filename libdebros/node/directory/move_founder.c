@@ -16,6 +16,7 @@
 #include "group/export.h"
 #include "group/group.h"
 #include "group/status.h"
+#include "membership/wall_clocks.h"
 
 #define LOOK_MS    20
 #define NOTE_MS    2000 /* between two reports of the progress */
@@ -300,7 +301,8 @@ static bool create(const struct founding *f, const struct dbr_group *source,
     bool is_behind = dbr_leap_is_behind(export->index, f->move->recovered_to) ||
                      (dbr_leap_is_made(home) && !dbr_leap_is_made(export->index));
     uint64_t index = f->move->leaps || is_behind
-                         ? dbr_leap_index(export->index, home, f->core->wall_ms)
+                         ? dbr_leap_index(export->index, home,
+                                          dbr_wall_clocks_best(f->core, f->core->now))
                          : export->index;
     const struct dbr_replica_seed seed = {.group = f->move->source,
                                           .number = dbr_group_server(source),

@@ -13,6 +13,7 @@
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "group/status.h"
+#include "membership/wall_clocks.h"
 
 static void reported(struct dbr_core *core, const struct dbr_operation *op,
                      struct dbr_sql_reply *reply, dbr_time now)
@@ -56,8 +57,8 @@ static void report(struct dbr_core *core, const struct dbr_seat *seat, dbr_time 
 static int found(struct dbr_core *core, const struct dbr_seat *seat, dbr_time now)
 {
     uint64_t home = core->directory->index;
-    const struct dbr_replica_seed leap = {.index = dbr_leap_index(0, home, core->wall_ms),
-                                          .names = ""};
+    const struct dbr_replica_seed leap = {
+        .index = dbr_leap_index(0, home, dbr_wall_clocks_best(core, now)), .names = ""};
     struct dbr_commands first;
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);

@@ -5,6 +5,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "cluster/names.h"
+#include "core/frame.h"
+#include "membership/membership.h"
 #include "base/text.h"
 
 void dbr_checks_judge(struct dbr_checks *v, enum debros_health_state state,
@@ -36,15 +39,24 @@ void dbr_checks_add_floor(struct dbr_checks *v, const char *name, const char *un
     v->checks[v->n - 1].is_floor = true;
 }
 
-void dbr_short_ids_add(struct dbr_short_ids *names, const char *id)
+void dbr_short_ids_add(const struct dbr_checks *v, struct dbr_short_ids *names,
+                       const char *id)
 {
+    struct dbr_peer_id peer;
     size_t len = strlen(id);
-    if (names->n++ < DBR_SHORT_IDS_MAX) {
-        names->len +=
-            (size_t)snprintf(names->text + names->len, sizeof(names->text) - names->len,
-                             "%s%s", names->n > 1 ? ", " : "",
-                             len > DBR_LOG_PEER_LEN ? id + len - DBR_LOG_PEER_LEN : id);
+    if (names->n++ >= DBR_SHORT_IDS_MAX) {
+        return;
     }
+    const char *name = dbr_peer_id_parse(&peer, id, len) == 0
+                           ? dbr_member_unique_name(&v->core->membership->members, &peer)
+                           : NULL;
+    const char *comma = names->n > 1 ? ", " : "";
+    const char *end = len > DBR_LOG_PEER_LEN ? id + len - DBR_LOG_PEER_LEN : id;
+    char *at = names->text + names->len;
+    size_t left = sizeof(names->text) - names->len;
+    names->len +=
+        (size_t)(name != NULL ? snprintf(at, left, "%s%s (%s)", comma, name, end)
+                              : snprintf(at, left, "%s%s", comma, end));
 }
 
 const char *dbr_short_ids_text(struct dbr_short_ids *names)

@@ -4,11 +4,12 @@
 
 #include "base/arena.h"
 #include "base/logger.h"
+#include "cluster/name_text.h"
 #include "consensus/consensus.h"
 #include "group/status.h"
 #include "membership/health.h"
 
-#define DBR_CHECKS_MAX        28U
+#define DBR_CHECKS_MAX        32U
 #define DBR_CHECK_REASON_SIZE 768
 #define DBR_SHORT_IDS_MAX     4 /* peers named in a reason; the others are only counted */
 
@@ -42,14 +43,15 @@ __attribute__((format(printf, 3, 4)))
 void dbr_checks_judge(struct dbr_checks *v, enum debros_health_state state,
                       const char *reason, ...);
 
-/* A text like "abcd1234, efgh5678 and 3 more". */
+/* A text like "abcd1234, db2 (efgh5678) and 3 more". */
 struct dbr_short_ids {
-    char text[DBR_SHORT_IDS_MAX * (DBR_LOG_PEER_LEN + 2) + 32];
+    char text[DBR_SHORT_IDS_MAX * (DBR_MEMBER_NAME_SIZE + DBR_LOG_PEER_LEN + 4) + 32];
     size_t len;
     size_t n;
 };
 
-void dbr_short_ids_add(struct dbr_short_ids *names, const char *id);
+void dbr_short_ids_add(const struct dbr_checks *v, struct dbr_short_ids *names,
+                       const char *id);
 const char *dbr_short_ids_text(struct dbr_short_ids *names);
 
 #endif

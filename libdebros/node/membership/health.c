@@ -13,6 +13,7 @@
 #include "membership/peer_health.h"
 #include "membership/pool_health.h"
 #include "membership/replica_health.h"
+#include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)
@@ -151,6 +152,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     check_other_replicas(&v);
     dbr_health_check_repairs(&v);
     dbr_health_check_voters(&v);
+    dbr_health_check_clocks(&v);
     check_groups(&v);
     check_hubs(&v);
     debros_health *health = dbr_arena_calloc(v.arena, 1, sizeof(*health));

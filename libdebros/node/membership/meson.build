@@ -18,6 +18,7 @@ membership_sources = files(
   'relay_health.c',
   'replica_health.c',
   'tenants.c',
+  'wall_clocks.c',
 )
 lib_membership = static_library('dbr_membership', membership_sources, include_directories: inc,
   dependencies: [dep_proto], pic: true)

@@ -25,7 +25,7 @@ void dbr_health_check_quorum(struct dbr_checks *v)
         }
         voters++;
         if (!dbr_quorum_reaches(v->core->group, &v->raft, server, v->now)) {
-            dbr_short_ids_add(&lost, server->address);
+            dbr_short_ids_add(v, &lost, server->address);
         }
     }
     uint64_t reachable = voters - lost.n;
@@ -108,7 +108,7 @@ void dbr_health_check_peers(struct dbr_checks *v)
         no_route = info.no_route != DBR_NO_ROUTE_UNKNOWN ? info.no_route : no_route;
         known++;
         if (!info.connected) {
-            dbr_short_ids_add(&lost, dbr_peer_id_text(&member->peer, id));
+            dbr_short_ids_add(v, &lost, dbr_peer_id_text(&member->peer, id));
         }
     }
     uint64_t connected = known - lost.n;
@@ -142,7 +142,7 @@ void dbr_health_check_relays(struct dbr_checks *v)
     }
     dbr_checks_add(v, "relays", "members", is_at_risk ? found.n_direct : 0, 0);
     if (is_at_risk && found.n_direct == 1) {
-        dbr_short_ids_add(&relay, dbr_peer_id_text(&found.direct, id));
+        dbr_short_ids_add(v, &relay, dbr_peer_id_text(&found.direct, id));
         dbr_checks_judge(
             v, DEBROS_DEGRADED,
             "%zu voters need a relay, and %s is the only one: its loss can take the "
@@ -170,7 +170,7 @@ void dbr_health_check_voters(struct dbr_checks *v)
         const struct dbr_member *member = &members->items[i];
         if (dbr_member_wants_other_voters(member, v->core->config.voters) &&
             !dbr_peer_id_equal(&member->peer, &v->core->self)) {
-            dbr_short_ids_add(&others, dbr_peer_id_text(&member->peer, id));
+            dbr_short_ids_add(v, &others, dbr_peer_id_text(&member->peer, id));
         }
     }
     if (others.n > 0) {
@@ -213,7 +213,7 @@ void dbr_health_check_bootstrap(struct dbr_checks *v)
         return;
     }
     for (size_t i = 0; i < others->n; i++) {
-        dbr_short_ids_add(&foreign, dbr_peer_id_text(&others->peers[i], id));
+        dbr_short_ids_add(v, &foreign, dbr_peer_id_text(&others->peers[i], id));
     }
     dbr_checks_add(v, "bootstrap", "peers", foreign.n, 0);
     dbr_checks_judge(

@@ -91,7 +91,7 @@ void dbr_health_check_followers(struct dbr_checks *v)
     uint32_t voters = v->has_place ? dbr_group_lagging_voters(group) : 0;
     for (size_t i = 0; i < v->raft.n_servers; i++) {
         if (dbr_group_server_status(group, v->raft.servers[i].id).lags) {
-            dbr_short_ids_add(&behind, v->raft.servers[i].address);
+            dbr_short_ids_add(v, &behind, v->raft.servers[i].address);
         }
     }
     dbr_checks_add(v, "followers", "members", behind.n > 0 ? behind.n : voters, 0);
@@ -157,10 +157,10 @@ void dbr_health_check_copies(struct dbr_checks *v)
     size_t n = dbr_group_duplicates(v->group, twice, DBR_COUNT(twice), v->now);
     for (size_t i = 0; i < raft->n_divergences; i++) {
         const struct dbr_server *s = dbr_group_find(raft, raft->divergences[i].server);
-        dbr_short_ids_add(&others, s != NULL ? s->address : "a former member");
+        dbr_short_ids_add(v, &others, s != NULL ? s->address : "a former member");
     }
     for (size_t i = 0; i < n; i++) {
-        dbr_short_ids_add(&duplicates, dbr_peer_id_text(&twice[i], id));
+        dbr_short_ids_add(v, &duplicates, dbr_peer_id_text(&twice[i], id));
     }
     dbr_checks_add(v, "copies", "members",
                    others.n + duplicates.n + (raft->lost_index != 0) +
@@ -175,7 +175,7 @@ void dbr_health_check_copies(struct dbr_checks *v)
                          raft->lost_index);
     }
     if (others.n > 0) {
-        dbr_short_ids_add(&self, dbr_peer_id_text(&v->core->self, id));
+        dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
         dbr_checks_judge(
             v, raft->role == DBR_CONSENSUS_LEADER ? DEBROS_DEGRADED : DEBROS_UNHEALTHY,
             "the logs of this node, %s, and of %s differ at entry %" PRIu64
@@ -190,7 +190,7 @@ static void check_damage_of_others(struct dbr_checks *v)
     struct dbr_short_ids damaged = {.text = ""};
     for (size_t i = 0; i < v->raft.n_servers; i++) {
         if (dbr_group_server_status(v->group, v->raft.servers[i].id).has_damage) {
-            dbr_short_ids_add(&damaged, v->raft.servers[i].address);
+            dbr_short_ids_add(v, &damaged, v->raft.servers[i].address);
         }
     }
     if (damaged.n > 0) {
@@ -233,7 +233,7 @@ void dbr_health_check_replica(struct dbr_checks *v)
     } else if (advice[0] == '\0') {
         advice = "it repairs itself from the other replicas: keep all members running";
     }
-    dbr_short_ids_add(&self, dbr_peer_id_text(&v->core->self, id));
+    dbr_short_ids_add(v, &self, dbr_peer_id_text(&v->core->self, id));
     dbr_checks_add(v, "replica", "faults", n > 0 ? n : 1, 0);
     dbr_checks_judge(v, DEBROS_DEGRADED, "on this member, %s: %s; %s", self.text, what,
                      advice);

@@ -1,7 +1,7 @@
 #include "membership/tenants.h"
 
 #include "cluster/server_id.h"
-#include "cluster/tenancy.h"
+#include "cluster/expired.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/groups.h"
@@ -13,6 +13,7 @@
 #include "group/status.h"
 #include "membership/clients.h"
 #include "membership/membership.h"
+#include "membership/wall_clocks.h"
 #include "messaging/pubsub_link.h"
 #include "pubsub/pubsub.h"
 #include "requests/result_cursor.h"
@@ -22,6 +23,7 @@
 
 #define MODULE   "access"
 #define AGAIN_MS 50
+#define PROVE_MAX_MS 3600000
 #define SWEEP_MS 10000 /* the request that erases a namespace needs no help before this  \
                         */
 
@@ -150,7 +152,7 @@ static void act_on_losses(struct dbr_core *core, struct dbr_access old, dbr_time
 
 /* Each member ends a grant by its own wall clock, so also without a leader. The clock of
  * the cluster would not do: it stands while the cluster is down. The leader deletes the
- * row, so that the grant stays over when a clock is set back. */
+ * row when its end is proven, so that the grant stays over when a clock is set back. */
 
 /* At each full second, and not once at the end, because the wall clock can jump. */
 static void plan_expiry(struct dbr_core *core, dbr_time now)
@@ -175,16 +177,32 @@ static bool has_new_expiry(const struct dbr_core *core)
     return false;
 }
 
+/* Without an agreed time, only the transaction can tell. Then the tries get rarer. */
+static bool may_be_proven(struct dbr_core *core, uint64_t agreed_s, dbr_time now)
+{
+    struct dbr_tenants *tenants = core->tenants;
+    if (agreed_s != 0 || now < tenants->prove_at) {
+        return core->access->first_expiry <= agreed_s;
+    }
+    tenants->prove_ms = dbr_time_min(2 * tenants->prove_ms + 500, PROVE_MAX_MS);
+    tenants->prove_at = dbr_time_add(now, tenants->prove_ms);
+    return true;
+}
+
 /* If it fails, the next look tries again. */
 static void delete_expired(struct dbr_core *core, dbr_time now)
 {
+    struct dbr_proven_time time = dbr_wall_clocks_prove(core, now);
+    if (!may_be_proven(core, time.agreed_s, now)) {
+        return;
+    }
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_END_GRANTS, DBR_TIME_NEVER);
     struct dbr_commands commands;
     struct dbr_arena arena;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
-    dbr_tenancy_end_grants(&commands);
+    dbr_expired_delete_grants(&commands, time);
     (void)dbr_operation_propose(core, op, &commands, now);
     dbr_arena_finish(&arena);
 }
@@ -194,6 +212,7 @@ static void look_for_expiry(struct dbr_core *core, dbr_time now)
     bool is_due = core->access->first_expiry <= core->access->time;
     plan_expiry(core, now);
     if (is_due && has_new_expiry(core)) {
+        core->tenants->prove_at = core->tenants->prove_ms = 0;
         act_on_losses(core, *core->access, now);
     }
     core->tenants->acted_time = core->access->time;

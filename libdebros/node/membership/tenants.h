@@ -14,6 +14,8 @@ struct dbr_tenants {
     dbr_time classify_at; /* when to check the class of all connected tenants */
     dbr_time sweep_at;    /* when to look for dropped namespaces whose time is over */
     dbr_time expiry_at;   /* when to look for grants that have expired */
+    dbr_time prove_at;    /* when to try again to delete them, without an agreed time */
+    uint64_t prove_ms;    /* the pause before that */
     uint64_t acted_time;  /* the time of the table when the connections were checked */
     struct dbr_pool_log connections;
 };

@@ -6,6 +6,7 @@
 #include "base/detail.h"
 #include "base/reader.h"
 #include "base/text.h"
+#include "cluster/expired.h"
 #include "cluster/invite.h"
 #include "cluster/listings.h"
 #include "cluster/message.h"
@@ -18,6 +19,7 @@
 #include "crypto/hash.h"
 #include "group/group.h"
 #include "membership/advertised.h"
+#include "membership/wall_clocks.h"
 #include "requests/ns_partitions.h"
 #include "requests/placement_requests.h"
 #include "sql/sql.h"
@@ -261,6 +263,7 @@ void dbr_ns_request_code(struct dbr_core *core, struct dbr_operation *op, dbr_ti
                             .uses = r->number != 0 ? (uint32_t)r->number : 1};
     op->expires = (uint64_t)(core->wall_ms / 1000) + code.ttl_s;
     dbr_operation_commands(&commands, op, r->target);
+    dbr_expired_delete_codes(&commands, dbr_wall_clocks_prove(core, now));
     dbr_tenancy_add_code(&commands, &code, dbr_peer_id_text(&op->caller.peer, by));
     (void)dbr_operation_propose(core, op, &commands, now);
     dbr_keypair_wipe(&key);
@@ -420,10 +423,15 @@ void dbr_ns_request_drop(struct dbr_core *core, struct dbr_operation *op, dbr_ti
     }
     dbr_operation_commands(&commands, op, r->target);
     dbr_ns_move_need_none(&commands, r->target);
+    uint64_t agreed_s = dbr_wall_clocks_prove(core, now).agreed_s;
     if (r->number == DBR_DROP_KEEP) {
         dbr_tenancy_drop(&commands, r->target);
+        dbr_drops_begin(&commands, r->target, agreed_s);
     } else {
-        dbr_tenancy_begin_erase(&commands, r->target, r->number != DBR_DROP_ERASE);
+        if (r->number != DBR_DROP_ERASE) {
+            dbr_drops_need_due(&commands, r->target, agreed_s);
+        }
+        dbr_tenancy_begin_erase(&commands, r->target);
         op->then = find_databases;
     }
     (void)dbr_operation_propose(core, op, &commands, now);

@@ -6,6 +6,7 @@
 
 #include "cluster/commands.h"
 #include "cluster/groups.h"
+#include "cluster/expired.h"
 #include "cluster/invite.h"
 #include "cluster/members.h"
 #include "command/types.h"
@@ -14,10 +15,10 @@
 #include "core/request.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"
+#include "membership/wall_clocks.h"
 #include "sql/sql.h"
 
 #define INVITE_TTL_S     3600
-#define INVITE_TTL_MAX_S 604800
 
 bool dbr_system_request_has_new_name(struct dbr_core *core, struct dbr_operation *op,
                                      dbr_time now)
@@ -74,7 +75,7 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     struct dbr_multiaddr addrs[1];
     char by[DBR_PEER_ID_TEXT_SIZE];
     uint32_t ttl = op->request->ttl_s != 0 ? op->request->ttl_s : INVITE_TTL_S;
-    if (ttl > INVITE_TTL_MAX_S) {
+    if (ttl > DBR_INVITE_TTL_MAX_S) {
         dbr_operation_done(core, op, DEBROS_EINVAL,
                            "an invite is valid for at most 604,800 seconds", now);
         return;
@@ -89,6 +90,7 @@ void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
     op->expires = (uint64_t)(core->wall_ms / 1000) + ttl;
     dbr_keypair_from_seed(&key, op->seed);
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_expired_delete_invites(&commands, dbr_wall_clocks_prove(core, now));
     dbr_commands_invite(&commands, key.public_key, op->expires,
                         dbr_peer_id_text(&op->caller.peer, by));
     (void)dbr_operation_propose(core, op, &commands, now);

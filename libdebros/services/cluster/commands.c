@@ -131,8 +131,6 @@ void dbr_commands_invite(struct dbr_commands *c, const uint8_t key[32], uint64_t
     debros_value params[] = {dbr_sql_blob(key, 32), dbr_sql_integer(expires),
                              dbr_sql_integer(DBR_INVITES_MAX)};
     debros_value maker[] = {params[0], dbr_sql_text(by)};
-    dbr_commands_add(c, NULL, "DELETE FROM invites WHERE expires <= unixepoch('now')",
-                     NULL, 0);
     dbr_commands_add(c, NULL,
                      DELETE_ALL(INVITE_MAKERS
                                 " WHERE token NOT IN (SELECT hex(key) FROM invites)"),

@@ -11,6 +11,8 @@
 #define DBR_COMMANDS_MAX 48
 #define DBR_INVITES_MAX  16384 /* join tokens that can be used */
 
+#define DBR_INVITE_TTL_MAX_S 604800U
+
 /* What it means when a statement does not change the expected number of rows. */
 struct dbr_refusal {
     int status;

@@ -55,9 +55,12 @@
 
 #define IS_OPERATOR(peer) \
     peer " IN (SELECT peer FROM clients UNION ALL SELECT peer FROM members)"
-#define IS_ADMIN(ns, peer) \
+#define IS_ADMIN_IF(ns, peer, condition) \
     "(" IS_OPERATOR(peer) " OR EXISTS(SELECT 1 FROM cluster WHERE key IN " \
-    KEYS_OF_ROLES(ns, peer) " AND instr(" ROLES ", 'admin') AND NOT " HAS_EXPIRED "))"
+    KEYS_OF_ROLES(ns, peer) " AND instr(" ROLES ", 'admin')" condition "))"
+#define IS_ADMIN(ns, peer) IS_ADMIN_IF(ns, peer, " AND NOT " HAS_EXPIRED)
+/* For deletions: the clock by which its grant has expired may be wrong. */
+#define MAY_BE_ADMIN(ns, peer) IS_ADMIN_IF(ns, peer, "")
 /* Whether a grant makes a key an admin of the cluster for ever. */
 #define HAS_LASTING_ADMIN \
     "EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("'*'") " " \
@@ -75,6 +78,9 @@
 /* About a row of `codes`. A mark before its roles keeps version 0.7 from accepting a code
  * from which a key is barred: that version would not check it. */
 #define CODE_ROLES "ltrim(roles, '!')"
+/* When it was made; 0 for a code of a version before 0.9.6. */
+#define CODE_SINCE \
+    "ifnull((SELECT since FROM code_times WHERE code = codes.public_key), 0)"
 /* clang-format on */
 
 /* Adds a statement that must change `expect` rows, or the result is ECONFLICT. */
@@ -89,6 +95,8 @@ void dbr_commands_expect(struct dbr_commands *c, int32_t expect, const char *sql
 /* Creates the tables `codes` and `barred`, which a cluster has only when it needs them.
  */
 void dbr_revocation_tables(struct dbr_commands *c);
+/* The same, and the table for CODE_SINCE. */
+void dbr_revocation_code_times(struct dbr_commands *c);
 /* Comes before the change. `losers` is BAR and a query for namespace, peer and NULL. */
 #define BAR "REPLACE INTO barred "
 void dbr_revocation_begin(struct dbr_commands *c, const char *losers,

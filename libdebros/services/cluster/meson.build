@@ -1,10 +1,13 @@
 cluster_sources = files(
   'builder.c',
+  'clocks.c',
   'commands.c',
   'copy.c',
   'directory.c',
+  'drops.c',
   'duplicate_identity.c',
   'encode.c',
+  'expired.c',
   'group_report.c',
   'groups.c',
   'http_url.c',

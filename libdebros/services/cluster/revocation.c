@@ -11,6 +11,13 @@ static const char index_codes[] = "CREATE INDEX IF NOT EXISTS codes_by_ns ON cod
 static const char create_barred[] =
     "CREATE TABLE IF NOT EXISTS barred(ns TEXT, peer TEXT, last_code INTEGER, "
     "PRIMARY KEY(ns, peer)) WITHOUT ROWID";
+static const char create_code_times[] = "CREATE TABLE IF NOT EXISTS code_times(code BLOB "
+                                        "PRIMARY KEY, since INTEGER NOT NULL) "
+                                        "WITHOUT ROWID";
+/* A trigger, because old members delete codes too. */
+static const char end_code_times[] =
+    "CREATE TRIGGER IF NOT EXISTS code_ends AFTER DELETE ON codes BEGIN "
+    "DELETE FROM code_times WHERE code = OLD.public_key; END";
 
 /* clang-format off */
 #define NEW_ROWS "FROM barred WHERE last_code IS NULL"
@@ -25,11 +32,11 @@ static const char create_barred[] =
     "HAVING count(*) * (SELECT count(DISTINCT ns) FROM barred) > ?1"
 
 static const char cancel_codes[] =
-    "DELETE FROM codes WHERE expires <= unixepoch('now') OR made_by IN "
-    "(SELECT peer " NEW_ROWS ") AND NOT " IS_ADMIN("codes.ns", "codes.made_by");
+    "DELETE FROM codes WHERE made_by IN "
+    "(SELECT peer " NEW_ROWS ") AND NOT " MAY_BE_ADMIN("codes.ns", "codes.made_by");
 static const char cancel_invites[] =
     "DELETE FROM invites WHERE EXISTS(SELECT 1 " NEW_ROWS " AND ns = '*') "
-    "AND " MAKER_IS_GONE;
+    "AND EXISTS(SELECT 1 " MAKER_ROW " AND NOT " MAY_BE_ADMIN("'*'", "maker.value") ")";
 static const char mark_codes[] =
     "UPDATE codes SET roles = '!' || roles WHERE roles NOT GLOB '!*' "
     "AND " IS_FOR("SELECT ns " NEW_ROWS);
@@ -39,7 +46,9 @@ static const char forget_keys[] =
     "SELECT 1 FROM codes WHERE codes.ns IN (barred.ns, '*') AND " IS_OLDER ") "
     "AND NOT (ns = '*' AND EXISTS(SELECT 1 FROM codes WHERE " IS_OLDER "))";
 /* A revocation must not fail. So the namespaces with more than their share of the rows
- * lose their codes, and then need no rows. */
+ * lose their codes, and then need no rows. Codes that have expired go first. */
+static const char make_room_gently[] =
+    "DELETE FROM codes WHERE expires <= iif(" IS_FULL ", unixepoch('now'), NULL)";
 static const char make_room[] =
     "DELETE FROM codes WHERE CASE WHEN " IS_FULL " THEN " IS_FOR(FULLEST) " END";
 static const char note_last_code[] =
@@ -52,6 +61,13 @@ void dbr_revocation_tables(struct dbr_commands *c)
     dbr_commands_add(c, NULL, create_codes, NULL, 0);
     dbr_commands_add(c, NULL, index_codes, NULL, 0);
     dbr_commands_add(c, NULL, create_barred, NULL, 0);
+}
+
+void dbr_revocation_code_times(struct dbr_commands *c)
+{
+    dbr_revocation_tables(c);
+    dbr_commands_add(c, NULL, create_code_times, NULL, 0);
+    dbr_commands_add(c, NULL, end_code_times, NULL, 0);
 }
 
 void dbr_revocation_begin(struct dbr_commands *c, const char *losers,
@@ -67,6 +83,7 @@ void dbr_revocation_end(struct dbr_commands *c)
     dbr_commands_add(c, NULL, cancel_codes, NULL, 0);
     dbr_commands_add(c, NULL, cancel_invites, NULL, 0);
     dbr_commands_add(c, NULL, mark_codes, NULL, 0);
+    dbr_commands_add(c, NULL, make_room_gently, &max, 1);
     dbr_commands_add(c, NULL, forget_keys, &max, 1);
     dbr_commands_add(c, NULL, make_room, &max, 1);
     dbr_commands_add(c, NULL, forget_keys, &max, 1);

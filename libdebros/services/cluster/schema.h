@@ -53,9 +53,10 @@
 #define GRANT_PEER        SCHEMA_TAIL(SCHEMA_REST("may:"))
 #define ROLES             "substr(value, 1, instr(value, ' '))"
 #define EXPIRES           "instr(" ROLES ", '@')"
-#define HAS_EXPIRED \
-    "(" EXPIRES " AND CAST(substr(value, " EXPIRES " + 1) AS INTEGER) " \
-    "<= unixepoch('now'))"
+#define GRANT_END         "CAST(substr(value, " EXPIRES " + 1) AS INTEGER)"
+#define GRANT_SINCE       "CAST(substr(value, instr(value, ' ') + 1) AS INTEGER)"
+/* By one clock: enough for a refusal, but not for a deletion (expired.h). */
+#define HAS_EXPIRED       "(" EXPIRES " AND " GRANT_END " <= unixepoch('now'))"
 
 /* `word` is the name of a setting without quotes, and `setting` an expression for it. */
 #define KEY_SETTING(ns, word)        "'ns:' || " ns " || ':" word "'"

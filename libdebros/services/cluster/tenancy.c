@@ -10,14 +10,18 @@
 #define IS_ADMIN_KEY "(?1 = '*' AND ?2 IN (SELECT peer FROM clients))"
 #define HAS_ROLES \
     "EXISTS(" OWN_GRANT " AND instr(" ROLES ", ?3) AND NOT " HAS_EXPIRED ")"
+/* A grant that has expired bars from older codes, also before it is deleted. */
+#define HAS_OUTLIVED(grants) \
+    "EXISTS(SELECT 1 FROM cluster WHERE " grants " AND " HAS_EXPIRED " " \
+    "AND " GRANT_END " > " CODE_SINCE ")"
 #define IS_BARRED \
     "(EXISTS(SELECT 1 FROM barred WHERE peer = ?2 AND last_code >= codes.rowid " \
     "AND (?1 = '*' OR barred.ns IN (?1, '*'))) " \
-    "OR EXISTS(" OWN_GRANT " AND " HAS_EXPIRED "))"
+    "OR " HAS_OUTLIVED("key IN " KEYS_OF_ROLES("?1", "?2")) " " \
+    "OR ?1 = '*' AND " HAS_OUTLIVED(IS_GRANT_OF("?2")) ")"
 /* The code is only an address for the key, which keeps the roles that it has. */
 #define GETS_NOTHING \
     "(" HAS_ROLES " OR " IS_BARRED " AND EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED "))"
-#define EXPIRED_GRANTS GRANTS " WHERE " HAS_EXPIRED
 
 /* The rule of access/pools.h, for the namespace ?1 and a pool of ?3 slots. Such a limit
  * has no default, so the lower one of its value and its ceiling counts. */
@@ -25,9 +29,13 @@
     "(" held " < min(?3 - " used ", ifnull((SELECT min(value) FROM cluster " \
     "WHERE key IN (" SETTING(limit) ", " SETTING(limit DBR_CEILING_SUFFIX) ")), ?3)))"
 #define COUNT(from) "(SELECT count(*) FROM " from ")"
-/* Codes that are used up stay for a while, and so do those of a dropped namespace. */
+/* Codes stay for a while when they are used up, expired, or of a dropped namespace. */
 #define USED_UP   "codes INDEXED BY used_codes WHERE uses = 0"
-#define OWN_CODES COUNT("codes WHERE ns = ?1") " - " COUNT(USED_UP " AND ns = ?1")
+#define EXPIRED \
+    "codes INDEXED BY codes_by_time WHERE expires <= unixepoch('now') AND uses > 0"
+#define OWN_CODES \
+    COUNT("codes WHERE ns = ?1") " - " COUNT(USED_UP " AND ns = ?1") " - " \
+    COUNT(EXPIRED " AND ns = ?1")
 #define ALL_CODES \
     "(" COUNT("codes") " - " COUNT(USED_UP) " - " \
     COUNT("codes WHERE uses > 0 AND ns IN (SELECT name FROM " DROPPED_NAMESPACES ")") ")"
@@ -42,9 +50,9 @@
     "WHERE key = " KEY_ANY_SETTING("?1", "?3") " || '" DBR_CEILING_SUFFIX "'), ?5)"
 
 static const char require_share_of_grants[] =
-    REQUIRE "CASE WHEN EXISTS(" OWN_GRANT ") THEN 1 "
+    REQUIRE "CASE WHEN EXISTS(" OWN_GRANT " AND NOT " HAS_EXPIRED ") THEN 1 "
     "WHEN " IS_SMALL("cluster", "max_grants") " THEN 1 ELSE "
-    HAS_SHARE(COUNT("cluster WHERE " IS_GRANT_IN("?1")),
+    HAS_SHARE(COUNT("cluster WHERE " IS_GRANT_IN("?1") " AND NOT " HAS_EXPIRED),
               COUNT(GRANTS), "max_grants") " END";
 /* Version 0.7 revokes an admin, and leaves its codes. They are looked for only when their
  * room may be needed. */
@@ -53,7 +61,7 @@ static const char delete_orphans[] =
     "(SELECT DISTINCT ns AS space, made_by AS maker FROM codes "
     "LIMIT iif(" IS_SMALL("codes", "max_codes") ", 0, -1)) "
     "CROSS JOIN codes ON ns = space AND made_by = maker "
-    "WHERE NOT " IS_ADMIN("space", "maker") ")";
+    "WHERE NOT " MAY_BE_ADMIN("space", "maker") ")";
 /* With these, a new code needs no look at the rows of the others. */
 static const char *const index_codes[] = {
     "CREATE INDEX IF NOT EXISTS used_codes ON codes(ns) WHERE uses = 0",
@@ -82,13 +90,17 @@ static const char use_code[] =
     "AND expires > unixepoch('now') "
     "AND (uses > 0 AND NOT " IS_BARRED " OR " GETS_NOTHING ") "
     "AND " IS_ADMIN("?1", "codes.made_by");
+/* The new grant replaces one that has expired, so that one bars by a row from now on. */
+static const char bar_if_expired[] =
+    BAR "SELECT ?1, ?2, (SELECT ifnull(max(rowid), 0) FROM codes "
+    "WHERE " CODE_SINCE " < " GRANT_END " OR rowid <= "
+    "(SELECT last_code FROM barred WHERE barred.ns = ?1 AND peer = ?2)) "
+    "FROM cluster WHERE key = " GRANT_KEY " AND " HAS_EXPIRED;
 static const char grant_by_code[] =
     "INSERT INTO cluster SELECT " GRANT_KEY ", ?3 || ' ' || unixepoch('now') || ' ' || "
     "made_by || ' access code' FROM codes WHERE public_key = ?4 AND NOT " GETS_NOTHING
-    " ON CONFLICT(key) DO UPDATE SET value = ?3 || ',' || value";
-static const char require_due[] =
-    REQUIRE "(" HAS("erasing") " OR unixepoch('now') >= "
-    "?2 + (SELECT value FROM cluster WHERE key = " SETTING("dropped") "))";
+    " ON CONFLICT(key) DO UPDATE SET value = "
+    "iif(" HAS_EXPIRED ", excluded.value, ?3 || ',' || value)";
 static const char delete_rights[] =
     "DELETE FROM cluster WHERE " IS_GRANT_IN("?1") " OR " IS_SETTING_IN("?1") " "
     "AND key NOT IN (" SETTING("erasing") ", " SETTING("partitions") ")";
@@ -213,13 +225,6 @@ void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer
     dbr_revocation_end(c);
 }
 
-void dbr_tenancy_end_grants(struct dbr_commands *c)
-{
-    dbr_revocation_begin(c, BAR "SELECT ns, peer, NULL FROM " EXPIRED_GRANTS, NULL, 0);
-    dbr_commands_add(c, NULL, DELETE_ALL(EXPIRED_GRANTS), NULL, 0);
-    dbr_revocation_end(c);
-}
-
 /* ---- Access codes ------------------------------------------------------------------ */
 
 static const struct dbr_refusal no_code = {
@@ -245,18 +250,18 @@ void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
                              dbr_sql_text(by)};
     debros_value pool[] = {params[0], {0}, dbr_sql_integer(DBR_CODES_MAX)};
     need_namespace(c, params);
-    dbr_revocation_tables(c);
+    dbr_revocation_code_times(c);
     for (size_t i = 0; i < DBR_COUNT(index_codes); i++) {
         dbr_commands_add(c, NULL, index_codes[i], NULL, 0);
     }
-    dbr_commands_add(c, NULL, "DELETE FROM codes WHERE expires <= unixepoch('now')", NULL,
-                     0);
     /* A used-up code stays while there is room, because its last user may ask again. */
     dbr_commands_add(c, NULL, "DELETE FROM " USED_UP " AND " COUNT("codes") " >= ?3",
                      pool, DBR_COUNT(pool));
     dbr_commands_add(c, NULL, delete_orphans, pool, DBR_COUNT(pool));
     dbr_commands_add(c, &too_many, REQUIRE HAS_SHARE_OF_CODES, pool, DBR_COUNT(pool));
     dbr_commands_add(c, NULL, put_code, params, DBR_COUNT(params));
+    dbr_commands_add(c, NULL, "REPLACE INTO code_times VALUES(?2, unixepoch('now'))",
+                     params, 2);
 }
 
 void dbr_tenancy_revoke_code(struct dbr_commands *c, const char *ns, const char *id)
@@ -276,8 +281,9 @@ void dbr_tenancy_redeem(struct dbr_commands *c, const struct dbr_code *code,
                              dbr_sql_text(dbr_roles_text(code->rights)),
                              dbr_sql_blob(code->key, DBR_PUBLIC_KEY_SIZE)};
     need_namespace(c, params);
-    dbr_revocation_tables(c);
+    dbr_revocation_code_times(c);
     dbr_commands_add(c, &no_code, use_code, params, DBR_COUNT(params));
+    dbr_commands_add(c, NULL, bar_if_expired, params, 2);
     need_share_of_grants(c, params);
     dbr_commands_add(c, NULL, grant_by_code, params, DBR_COUNT(params));
 }
@@ -371,22 +377,18 @@ void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns)
     debros_value name = dbr_sql_text(ns);
     dbr_commands_add(c, &not_dropped,
                      "DELETE FROM cluster WHERE key = " SETTING("dropped"), &name, 1);
+    dbr_drops_end(c, ns);
     dbr_commands_add(c, NULL, LIST_PARTITIONS, &name, 1);
     dbr_commands_ns_create(c, ns);
 }
 
-void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_if_due)
+void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns)
 {
-    debros_value params[] = {dbr_sql_text(ns), dbr_sql_integer(DBR_UNDROP_S)};
+    debros_value params[] = {dbr_sql_text(ns)};
     need_feature_level(c);
-    if (only_if_due) {
-        dbr_commands_add(c, &no_namespace, require_due, params, 2);
-    } else {
-        dbr_commands_add(c, &no_namespace,
-                         REQUIRE "(" IS_LISTED
-                                 " OR " HAS("dropped") " OR " HAS("erasing") ")",
-                         params, 1);
-    }
+    dbr_commands_add(c, &no_namespace, REQUIRE "(" IS_LISTED " OR " IS_DROPPED("?1") ")",
+                     params, 1);
+    dbr_drops_end(c, ns);
     unlist(c, params);
     dbr_revocation_tables(c);
     dbr_commands_add(c, NULL, "DELETE FROM codes WHERE ns = ?1", params, 1);

@@ -6,10 +6,10 @@
 
 #include "access/limits.h"
 #include "cluster/commands.h"
+#include "cluster/drops.h"
 #include "command/types.h"
 
-#define DBR_CODES_MAX 8192   /* the size of their pool: see access/pools.h */
-#define DBR_UNDROP_S  604800 /* so long a dropped namespace can come back */
+#define DBR_CODES_MAX 8192 /* the size of their pool: see access/pools.h */
 
 struct dbr_code {
     const uint8_t *key; /* the public key, 32 bytes */
@@ -25,8 +25,6 @@ void dbr_tenancy_need_admin(struct dbr_commands *c, const char *ns, const char *
 /* A `ttl_s` of 0: the grant does not expire. */
 void dbr_tenancy_grant(struct dbr_commands *c, const char *ns, const char *peer,
                        uint32_t rights, const char *by, const char *note, uint32_t ttl_s);
-/* Revokes all grants that have expired. */
-void dbr_tenancy_end_grants(struct dbr_commands *c);
 void dbr_tenancy_revoke(struct dbr_commands *c, const char *ns, const char *peer);
 void dbr_tenancy_add_code(struct dbr_commands *c, const struct dbr_code *code,
                           const char *by);
@@ -47,7 +45,7 @@ void dbr_tenancy_drop(struct dbr_commands *c, const char *ns);
 void dbr_tenancy_undrop(struct dbr_commands *c, const char *ns);
 /* Drops `ns` for ever, with its roles, codes and settings. The name stays taken until its
  * database is empty (DBR_CMD_ERASE) and dbr_tenancy_end_erase() has run. */
-void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns, bool only_if_due);
+void dbr_tenancy_begin_erase(struct dbr_commands *c, const char *ns);
 /* `index`: the log entry of dbr_tenancy_begin_erase(). */
 void dbr_tenancy_end_erase(struct dbr_commands *c, const char *ns, uint64_t index);
 

@@ -1,0 +1,249 @@
+#include "membership/wall_clocks.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "core/frame.h"
+#include "core/parts.h"
+#include "membership/checks.h"
+#include "membership/membership.h"
+
+#define LOOK_MS   1000U
+#define ANSWER_MS 2000U /* a later answer tells too little */
+#define RETRY_MS  5000U
+/* All ask the same few members, so the pause grows with the cluster. */
+#define PAUSE_MS       60000U
+#define PER_MEMBER_MS  500U
+#define JUMP_MS        2000U
+#define CANDIDATES_MAX 64U /* the hubs: each member is connected with one */
+
+static int64_t own_base(const struct dbr_core *core, dbr_time now)
+{
+    return core->wall_ms - (int64_t)now;
+}
+
+static bool has_jumped(const struct dbr_core *core, dbr_time now)
+{
+    return dbr_clocks_distance(own_base(core, now), core->clocks->own_base) > JUMP_MS;
+}
+
+/* ---- What the readings say --------------------------------------------------------- */
+
+/* False: there is none, and `out` is the own base. */
+static bool find_agreed(int64_t *out, const struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_wall_clocks *clocks = core->clocks;
+    int64_t bases[DBR_CLOCKS_MAX] = {own_base(core, now)};
+    size_t n = 1;
+    for (size_t i = 0; i < clocks->n; i++) {
+        if (clocks->peers[i].is_known) {
+            bases[n++] = clocks->peers[i].base;
+        }
+    }
+    const int64_t *agreed = dbr_clocks_agreed(bases, n, clocks->n + 1 - n);
+    *out = agreed != NULL ? *agreed : bases[0];
+    return agreed != NULL;
+}
+
+static uint64_t seconds_of(int64_t ms)
+{
+    return ms > 0 ? (uint64_t)ms / 1000 : 0;
+}
+
+struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_time now)
+{
+    int64_t base = 0;
+    struct dbr_proven_time time = {.own_s = seconds_of(core->wall_ms)};
+    if (find_agreed(&base, core, now)) {
+        time.agreed_s = seconds_of(base + (int64_t)now);
+    }
+    if (dbr_group_leads(core->group) && !has_jumped(core, now)) {
+        time.steady_s = seconds_of((int64_t)now - (int64_t)core->clocks->steady_since);
+    }
+    return time;
+}
+
+int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now)
+{
+    int64_t base = 0;
+    (void)find_agreed(&base, core, now);
+    return base + (int64_t)now;
+}
+
+void dbr_health_check_clocks(struct dbr_checks *v)
+{
+    const struct dbr_core *core = v->core;
+    const struct dbr_peer_clock own = {
+        .peer = core->self, .is_known = true, .base = own_base(core, v->now)};
+    struct dbr_short_ids wrong = {.text = ""};
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    int64_t base = 0;
+    uint64_t most_ms = 0;
+    bool is_agreed = find_agreed(&base, core, v->now);
+    for (size_t i = 0; i <= core->clocks->n; i++) {
+        const struct dbr_peer_clock *clock = i == 0 ? &own : &core->clocks->peers[i - 1];
+        uint64_t ms = dbr_clocks_distance(clock->base, base);
+        if (clock->is_known && ms > DBR_CLOCKS_AGREE_MS) {
+            dbr_short_ids_add(v, &wrong, dbr_peer_id_text(&clock->peer, id));
+            most_ms = ms > most_ms ? ms : most_ms;
+        }
+    }
+    if (wrong.n > 0) {
+        dbr_checks_add(v, "clocks", "ms", most_ms, DBR_CLOCKS_AGREE_MS);
+        dbr_checks_judge(v, DEBROS_DEGRADED,
+                         "the clock of %s differs from %s by up to %" PRIu64
+                         " s, so roles and tokens can be refused too early or too late: "
+                         "compare `date -u`, and turn on NTP",
+                         dbr_short_ids_text(&wrong),
+                         is_agreed ? "those of most members" : "that of this member",
+                         (most_ms + 500) / 1000);
+    }
+}
+
+/* ---- Questions and answers --------------------------------------------------------- */
+
+static struct dbr_peer_clock *find(struct dbr_wall_clocks *clocks,
+                                   const struct dbr_peer_id *peer)
+{
+    for (size_t i = 0; i < clocks->n; i++) {
+        if (dbr_peer_id_equal(&clocks->peers[i].peer, peer)) {
+            return &clocks->peers[i];
+        }
+    }
+    return NULL;
+}
+
+/* If it fails, the question runs out of time. */
+static void tell(struct dbr_core *core, uint64_t stream, dbr_time now)
+{
+    struct dbr_buf message = {0};
+    dbr_clocks_encode(&message, core->wall_ms);
+    if (!message.failed) {
+        (void)dbr_swarm_send_buf(core->swarm, stream, &message, now);
+    }
+    dbr_buf_finish(&message);
+}
+
+static void end_question(struct dbr_core *core, struct dbr_peer_clock *clock,
+                         dbr_time now)
+{
+    if (clock->stream != 0) {
+        dbr_swarm_reset(core->swarm, clock->stream, now);
+        clock->stream = 0;
+    }
+}
+
+static void ask(struct dbr_core *core, struct dbr_peer_clock *clock, dbr_time now)
+{
+    uint64_t stream = 0;
+    end_question(core, clock, now);
+    clock->asked_at = now;
+    clock->ask_at = dbr_time_add(now, RETRY_MS);
+    if (dbr_swarm_open(core->swarm, &stream, &clock->peer, DBR_PROTOCOL_CLOCK, now) ==
+        0) {
+        clock->stream = stream;
+        tell(core, stream, now);
+    }
+}
+
+static void rest(const struct dbr_core *core, struct dbr_peer_clock *clock, dbr_time now)
+{
+    clock->ask_at =
+        dbr_time_add(now, PAUSE_MS + PER_MEMBER_MS * core->membership->members.n);
+}
+
+/* A member that was suspended within a turn tells an old time. So a surprise is checked
+ * again soon. */
+static void take_answer(struct dbr_core *core, struct dbr_peer_clock *clock,
+                        int64_t wall_ms, dbr_time now)
+{
+    int64_t expected = clock->is_known ? clock->base : own_base(core, now);
+    clock->is_known = true;
+    clock->base = wall_ms - (int64_t)(now - (now - clock->asked_at) / 2);
+    end_question(core, clock, now);
+    if (dbr_clocks_distance(clock->base, expected) <= JUMP_MS) {
+        rest(core, clock, now);
+    }
+}
+
+void dbr_wall_clocks_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
+                            dbr_time now)
+{
+    struct dbr_peer_clock *clock = find(core->clocks, &event->peer);
+    bool is_ours = clock != NULL && clock->stream == event->stream;
+    int64_t wall_ms = 0;
+    if (is_ours && event->type == DBR_SWARM_STREAM_CLOSED &&
+        event->status == DEBROS_EPROTO) {
+        clock->is_known = false; /* it runs an older version */
+        rest(core, clock, now);
+    }
+    if (event->type != DBR_SWARM_STREAM_MESSAGE) {
+        return;
+    }
+    if (!dbr_clocks_decode(&wall_ms, event->message)) {
+        dbr_swarm_reset(core->swarm, event->stream, now);
+    } else if (!is_ours) {
+        tell(core, event->stream, now);
+        if (clock != NULL &&
+            dbr_clocks_distance(wall_ms - (int64_t)now, clock->base) > JUMP_MS) {
+            clock->ask_at = now;
+        }
+    } else if (now - clock->asked_at <= ANSWER_MS) {
+        take_answer(core, clock, wall_ms, now);
+    }
+}
+
+/* A reading ends with its connection. */
+static void choose_peers(struct dbr_core *core, dbr_time now)
+{
+    const struct dbr_members *members = &core->membership->members;
+    struct dbr_wall_clocks *clocks = core->clocks;
+    struct dbr_wall_clocks old = *clocks;
+    clocks->n = 0;
+    for (size_t i = 0; i < members->n && i < CANDIDATES_MAX &&
+                       !members->items[i].is_client && clocks->n < DBR_COUNT(old.peers);
+         i++) {
+        const struct dbr_peer_id *peer = &members->items[i].peer;
+        if (!dbr_peer_id_equal(peer, &core->self) &&
+            dbr_swarm_is_connected(core->swarm, peer)) {
+            const struct dbr_peer_clock *known = find(&old, peer);
+            clocks->peers[clocks->n++] =
+                known != NULL ? *known : (struct dbr_peer_clock){.peer = *peer};
+        }
+    }
+    for (size_t i = 0; i < old.n; i++) {
+        if (old.peers[i].stream != 0 && find(clocks, &old.peers[i].peer) == NULL) {
+            end_question(core, &old.peers[i], now);
+        }
+    }
+}
+
+int dbr_wall_clocks_create(struct dbr_core *core, dbr_time now)
+{
+    *core->clocks = (struct dbr_wall_clocks){.own_base = own_base(core, now),
+                                             .steady_since = now,
+                                             .look_at = dbr_time_add(now, LOOK_MS)};
+    return 0;
+}
+
+dbr_time dbr_wall_clocks_deadline(const struct dbr_core *core)
+{
+    return core->clocks->look_at;
+}
+
+void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_wall_clocks *clocks = core->clocks;
+    bool is_new = has_jumped(core, now);
+    clocks->look_at = dbr_time_add(now, LOOK_MS);
+    clocks->own_base = is_new ? own_base(core, now) : clocks->own_base;
+    if (is_new || !dbr_group_leads(core->group)) {
+        clocks->steady_since = now;
+    }
+    choose_peers(core, now);
+    for (size_t i = 0; i < clocks->n && !core->is_stopping; i++) {
+        if (is_new || clocks->peers[i].ask_at <= now) {
+            ask(core, &clocks->peers[i], now);
+        }
+    }
+}

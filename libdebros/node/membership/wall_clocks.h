@@ -1,0 +1,43 @@
+/* Reads the wall clocks of the oldest connected members, for cluster/clocks.h. Each
+ * reading is one question and one answer on a new stream of /debros/clock/1.0.0. A member
+ * whose clock has jumped asks at once, and its question makes the others ask back. */
+#ifndef DBR_MEMBERSHIP_WALL_CLOCKS_H
+#define DBR_MEMBERSHIP_WALL_CLOCKS_H
+
+#include "base/clock.h"
+#include "cluster/clocks.h"
+#include "multi/peer_id.h"
+
+struct dbr_checks;
+struct dbr_core;
+struct dbr_swarm_event;
+
+struct dbr_peer_clock {
+    struct dbr_peer_id peer;
+    bool is_known;
+    int64_t base;
+    uint64_t stream; /* of the open question; 0: none */
+    dbr_time asked_at;
+    dbr_time ask_at;
+};
+
+struct dbr_wall_clocks {
+    struct dbr_peer_clock peers[DBR_CLOCKS_MAX - 1];
+    size_t n;
+    int64_t own_base; /* after its last jump */
+    dbr_time steady_since;
+    dbr_time look_at;
+};
+
+struct dbr_proven_time dbr_wall_clocks_prove(const struct dbr_core *core, dbr_time now);
+/* For what cannot wait: the agreed Unix time in ms, or else that of this member. */
+int64_t dbr_wall_clocks_best(const struct dbr_core *core, dbr_time now);
+void dbr_health_check_clocks(struct dbr_checks *v);
+
+int dbr_wall_clocks_create(struct dbr_core *core, dbr_time now);
+void dbr_wall_clocks_stream(struct dbr_core *core, const struct dbr_swarm_event *event,
+                            dbr_time now);
+dbr_time dbr_wall_clocks_deadline(const struct dbr_core *core);
+void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now);
+
+#endif
