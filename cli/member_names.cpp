@@ -50,4 +50,24 @@ std::string MemberNames::label(const std::string &id) const
     return word == id ? id : word + " (" + id + ")";
 }
 
+Sheet with_names(const Sheet &sheet, const std::vector<std::string> &ids,
+                 debros::Node &client)
+{
+    std::vector<debros::Member> members;
+    if (!ids.empty()) {
+        auto listed = client.members().timeout(std::chrono::seconds(1)).wait();
+        members = listed ? *listed : members;
+    }
+    MemberNames names(members);
+    Sheet named{sheet.columns, {}};
+    named.columns.emplace_back("name");
+    for (size_t row = 0; row < sheet.rows(); row++) {
+        for (size_t column = 0; column < sheet.columns.size(); column++) {
+            named.cells.push_back(sheet.at(row, column));
+        }
+        named.cells.emplace_back(debros::Value(names.name_of(ids.at(row))));
+    }
+    return named;
+}
+
 } // namespace cli

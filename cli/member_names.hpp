@@ -1,5 +1,7 @@
 // The names of the members, for lists and messages that have only peer ids.
 #pragma once
+#include "output/output.hpp"
+
 #include <debros/debros.hpp>
 
 #include <map>
@@ -29,5 +31,10 @@ class MemberNames
     std::map<std::string, std::string> names_;
     std::multimap<std::string, std::string> ids_;
 };
+
+// Adds the last column `name`, for the peer id of each row. The list does not wait long
+// for a leader.
+Sheet with_names(const Sheet &sheet, const std::vector<std::string> &ids,
+                 debros::Node &client);
 
 } // namespace cli

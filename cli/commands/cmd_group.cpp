@@ -81,11 +81,9 @@ void add_commands(Command app)
 
     command = group.command("move", "move a replica to another member");
     command.option("GROUP", options->group, "the number of the group").required();
-    command
-        .option("FROM", options->from, "the peer id of the member that has the replica")
+    command.option("FROM", options->from, "the member that has the replica: name or id")
         .required();
-    command.option("TO", options->to, "the peer id of the member that gets it")
-        .required();
+    command.option("TO", options->to, "the member that gets it: name or id").required();
     add_client_options(command, *options);
     command.run(move, options);
 }

@@ -1,6 +1,7 @@
 // status, peers, connect, ping, identify: the network as a node sees it.
 #include "commands/commands.hpp"
 #include "errors.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
 
@@ -180,6 +181,7 @@ int peers(const Args &args)
     Sheet sheet{{"id", "connected", "direction", "since", "member", "rtt_ms", "agent",
                  "services", "addrs", "route"},
                 {}};
+    std::vector<std::string> ids;
     for (const auto &p : session.node().peers(args.service).get()) {
         if (p.client) {
             continue; // a client, such as this program
@@ -189,8 +191,9 @@ int peers(const Args &args)
                             time_value(p.since), p.member, rtt_ms(p.rtt),
                             debros::Value(p.agent), p.services, p.addrs,
                             debros::Value(p.route)});
+        ids.push_back(p.id);
     }
-    write_stdout(render(format, sheet));
+    write_stdout(render(format, with_names(sheet, ids, session.node())));
     return exit_done;
 }
 

@@ -1,6 +1,7 @@
 // requests: lists what the cluster works on and what was slow, and cancels a request.
 #include "commands/commands.hpp"
 #include "errors.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
 
@@ -84,8 +85,13 @@ int list(const Args &args, Format format)
     Session session(args);
     debros::RequestList found = is_slow ? session.node().slow_requests(args.only).get()
                                         : session.node().requests(args.only).get();
-    write_stdout(
-        render(format, is_slow ? slow(found, for_people) : running(found, for_people)));
+    std::vector<std::string> ids;
+    ids.reserve(found.requests.size());
+    for (const auto &request : found.requests) {
+        ids.push_back(request.member);
+    }
+    Sheet sheet = is_slow ? slow(found, for_people) : running(found, for_people);
+    write_stdout(render(format, with_names(sheet, ids, session.node())));
     if (found.n_more > 0) {
         std::cerr << "the list is full, and lacks " << plural(found.n_more, "request")
                   << ": choose a namespace with -n\n";

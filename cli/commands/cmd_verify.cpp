@@ -1,6 +1,7 @@
 // cluster verify: all replicas check their pages now.
 #include "commands/commands.hpp"
 #include "errors.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "output/progress.hpp"
 #include "session.hpp"
@@ -97,7 +98,12 @@ int verify(const Args &args)
     Format format = parse_format(args.format);
     Session session(args);
     debros::Verification found = run_to_end(session.node(), args.name);
-    write_stdout(render(format, describe(found)));
+    std::vector<std::string> ids;
+    ids.reserve(found.replicas.size());
+    for (const auto &replica : found.replicas) {
+        ids.push_back(replica.member);
+    }
+    write_stdout(render(format, with_names(describe(found), ids, session.node())));
     if (std::uint64_t n = count(found, DEBROS_VERIFY_DAMAGED)) {
         throw Failure(exit_failed, "damage remains on " + plural(n, "replica") +
                                        ": `debros health` there says what to do");

@@ -4,7 +4,8 @@
 #define DBR_TEST_CLUSTER_PLACEMENT_MODEL_H
 
 #include "cluster/placement.h"
-#include "test.h"
+#include "cluster/zones.h"
+#include "zone_oracle.h"
 
 #define MODEL_MEMBERS 1024
 #define MODEL_SEATS   8192
@@ -17,6 +18,7 @@ static struct model {
     struct dbr_place places[MODEL_MEMBERS];
     size_t n_places;
     uint32_t voters;
+    size_t leader_zone;
     uint64_t last_seat;
     uint32_t stuck; /* this group does nothing */
     dbr_time now;
@@ -97,6 +99,9 @@ static inline void model_look(void)
 {
     const struct dbr_placement_view view = {&m.directory, m.places,    m.n_places,
                                             m.voters,     model_is_up, NULL};
+    for (struct dbr_place *p = m.places; p < m.places + m.n_places; p++) {
+        p->is_far = dbr_zone_is_far(p->marks.zone, zone_names[m.leader_zone]);
+    }
     assert_int_equal(dbr_placement_look(&m.placement, &view, m.now), 0);
 }
 
@@ -247,6 +252,38 @@ static inline enum dbr_placement_wait_type model_waits(uint32_t group)
 {
     model_look();
     return dbr_placement_waits(&m.placement, group).type;
+}
+
+static inline void model_set_zone(struct dbr_place *place, size_t zone)
+{
+    dbr_name_copy(place->marks.zone, dbr_bytes_str(zone_names[zone]));
+}
+
+/* Each group is spread as well as the members with room allow, and led from the leaders'
+ * zone if it has a seat there. */
+static inline void model_assert_zones(void)
+{
+    static bool has_room[MODEL_MEMBERS];
+    for (size_t i = 0; i < m.n_places; i++) {
+        has_room[i] =
+            m.places[i].is_online &&
+            model_count(model_member(&m.places[i].peer), DBR_SEAT_WANTED) < DBR_SEATS_MAX;
+    }
+    for (uint32_t id = 1; id <= m.directory.n_groups; id++) {
+        const struct dbr_seat *leader =
+            dbr_directory_find_seat(&m.directory, m.groups[id - 1].leader);
+        struct zone_counts counts = {0};
+        for (size_t i = 0; i < m.n_places; i++) {
+            bool votes = dbr_directory_has_peer(&m.directory, id, &m.places[i].peer);
+            counts.voters[zone_number(m.places[i].marks.zone)] += votes;
+            counts.able[zone_number(m.places[i].marks.zone)] += votes || has_room[i];
+        }
+        assert_spread(&counts, m.leader_zone);
+        if (m.leader_zone != 0 && counts.voters[m.leader_zone] > 0) {
+            assert_string_equal(model_place(model_member(&leader->peer))->marks.zone,
+                                zone_names[m.leader_zone]);
+        }
+    }
 }
 
 #endif

@@ -399,6 +399,105 @@ static void any_history_ends_even_and_at_rest(void **state)
     }
 }
 
+static void new_groups_begin_in_three_zones(void **state)
+{
+    (void)state;
+    model_up(test_is_brief() ? 60 : 600, true);
+    for (size_t i = 0; i < m.n_places; i++) {
+        model_set_zone(&m.places[i], 1 + 3 * i / m.n_places);
+    }
+    model_settle();
+    assert_even();
+    model_assert_zones();
+    assert_int_equal(m.n_moves, 0);
+}
+
+static void a_zone_that_comes_back_gets_its_replicas_again(void **state)
+{
+    (void)state;
+    begin(6);
+    m.directory.is_auto = false;
+    for (size_t i = 0; i < 6; i++) {
+        model_set_zone(&m.places[i], 1 + i / 2);
+    }
+    model_settle();
+    model_assert_zones();
+    assert_true(m.n_moves <= 6);
+    for (int is_back = 0; is_back < 2; is_back++) {
+        m.n_moves = 0;
+        m.places[0].is_online = m.places[1].is_online = is_back;
+        model_wait(DBR_PLACEMENT_REPLACE_MS);
+        model_settle();
+        assert_whole();
+        model_assert_zones();
+        assert_int_equal(m.n_moves, 6);
+    }
+}
+
+static void with_two_zones_that_of_the_leaders_has_each_majority(void **state)
+{
+    (void)state;
+    begin(6);
+    for (size_t i = 0; i < 6; i++) {
+        model_set_zone(&m.places[i], 1 + i / 4);
+    }
+    m.leader_zone = 2;
+    model_settle();
+    assert_whole();
+    assert_true(n_seats[4] == 6 && n_seats[5] == 6 && n_led[4] == 3 && n_led[5] == 3);
+}
+
+/* Low zones get more members. */
+static void disturb_zones(struct dbr_rng *rng, size_t n_zones, bool have_all)
+{
+    size_t zone = 1 + dbr_rng_below(rng, 1 + dbr_rng_below(rng, n_zones));
+    uint64_t what = dbr_rng_below(rng, 30);
+    for (struct dbr_place *p = m.places; p < m.places + m.n_places; p++) {
+        if (what < 2 && zone_number(p->marks.zone) == zone) {
+            p->is_online = what == 0 || p == m.places;
+        } else if (have_all && p->marks.zone[0] == '\0') {
+            model_set_zone(p, zone);
+        }
+    }
+    struct dbr_place *place = &m.places[dbr_rng_below(rng, m.n_places)];
+    if (what == 2) {
+        m.leader_zone = dbr_rng_below(rng, 2) * (1 + dbr_rng_below(rng, n_zones));
+    } else if (what == 3) {
+        m.voters = 3 + 2 * (uint32_t)dbr_rng_below(rng, 3);
+    } else if (what == 4) {
+        place->marks.reach = (enum dbr_reach)dbr_rng_below(rng, 3);
+    } else if (what < 15) {
+        model_set_zone(place, zone);
+    }
+}
+
+static void any_history_with_zones_ends_spread_and_at_rest(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 600; seed += test_stride(19)) {
+        struct dbr_rng rng;
+        dbr_rng_seed(&rng, seed);
+        begin(3 + seed % 13);
+        m.directory.is_auto = seed % 4 != 0;
+        size_t n_zones = seed % 7 == 0 ? ORACLE_ZONES - 1 : 2 + seed % 3;
+        for (uint64_t i = 10 + dbr_rng_below(&rng, 100); i > 0; i--) {
+            disturb(&rng);
+            disturb_zones(&rng, n_zones, seed % 5 != 0);
+            model_decide();
+        }
+        for (size_t i = 0; i < m.n_places; i++) {
+            m.places[i].is_online = true;
+            m.places[i].marks.lacks_room = false;
+        }
+        m.stuck = 0;
+        m.n_moves = 0;
+        model_settle();
+        assert_whole();
+        model_assert_zones();
+        assert_true(m.n_moves <= 2 * m.directory.n_seats);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +521,10 @@ int main(void)
         TEST(members_behind_relays_get_replicas_last),
         TEST(only_a_lasting_need_for_a_relay_moves_data),
         TEST(a_member_with_a_slow_disk_should_not_lead),
+        TEST(new_groups_begin_in_three_zones),
+        TEST(a_zone_that_comes_back_gets_its_replicas_again),
+        TEST(with_two_zones_that_of_the_leaders_has_each_majority),
+        TEST(any_history_with_zones_ends_spread_and_at_rest),
         TEST(any_history_ends_even_and_at_rest)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 
 #include "base/rng.h"
 #include "cluster/voters.h"
+#include "zone_oracle.h"
 
 /* Places and presence of members as letters: v s p - (voter, standby, spare, none),
  * capital: online and current. Behind it ! says that it is lost, x that it is removed,
@@ -221,6 +222,59 @@ static void any_group_keeps_its_majority_and_comes_to_rest(void **state)
     }
 }
 
+/* A new standby is behind until nothing else can happen. */
+static void come_to_rest(struct dbr_group_member *all, size_t n, size_t wanted)
+{
+    size_t which = 0;
+    for (int steps = 0, calm = 0; calm < 2; steps++) {
+        enum dbr_voter_change change = dbr_voters_next(all, n, wanted, &which);
+        calm = change == DBR_CHANGE_NOTHING ? calm + 1 : 0;
+        assert_true(steps < 60);
+        if (calm == 0) {
+            apply(all, n, change, which);
+            all[which].is_current &= change != DBR_CHANGE_ADD;
+        }
+        for (size_t i = 0; i < n && calm > 0; i++) {
+            all[i].is_current = all[i].is_online;
+        }
+    }
+}
+
+static void any_group_spreads_over_its_zones(void **state)
+{
+    struct dbr_rng rng;
+    (void)state;
+    dbr_rng_seed(&rng, 2);
+    for (size_t round = 0; round < 10000; round++) {
+        struct dbr_group_member all[14];
+        struct zone_counts counts = {0};
+        size_t n = 1 + round % DBR_COUNT(all);
+        size_t wanted = 3 + 2 * dbr_rng_below(&rng, 3);
+        size_t n_zones = 2 + dbr_rng_below(&rng, 5);
+        size_t leader_zone = dbr_rng_below(&rng, n_zones);
+        if (make_group(all, n, &rng) <= 0) {
+            continue;
+        }
+        for (size_t i = 0; i < n; i++) {
+            size_t zone = (round % 3 != 0) + dbr_rng_below(&rng, n_zones);
+            all[i].zone = zone_names[zone];
+            all[i].is_far = leader_zone != 0 && zone != leader_zone;
+            counts.able[zone]++;
+        }
+        come_to_rest(all, n, wanted);
+        for (size_t i = 0; i < n; i++) {
+            all[i].is_online = all[i].is_settled = true;
+            all[i].is_silent = all[i].is_lost = false;
+        }
+        come_to_rest(all, n, wanted);
+        for (size_t i = 0; i < n; i++) {
+            counts.voters[zone_number(all[i].zone)] +=
+                all[i].suffrage == DBR_SUFFRAGE_VOTER;
+        }
+        assert_spread(&counts, leader_zone);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +289,7 @@ int main(void)
         cmocka_unit_test(who_needs_no_relay_is_preferred),
         cmocka_unit_test(no_vote_moves_without_need),
         cmocka_unit_test(any_group_keeps_its_majority_and_comes_to_rest),
+        cmocka_unit_test(any_group_spreads_over_its_zones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

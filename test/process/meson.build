@@ -51,5 +51,7 @@ test('process_hundred', python, args: files('hundred_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 900, is_parallel: false, priority: -1)
 test('process_six', python, args: files('six_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
+test('process_zones', python, args: files('zones_test.py'), depends: debros,
+  env: process_env, suite: ['process', 'soak'], timeout: 1800)
 test('process_stuck', python, args: files('stuck_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)

@@ -69,7 +69,7 @@ class Verify(NodesCase):
             self.assertTrue(0 < self.verify(name)[0]["pages"] < everything)
         flags = ("--node", self.cluster.dir(2))
         lines = run("cluster", "verify", *flags, "-o", "csv").stdout.splitlines()
-        self.assertEqual(lines[0], "group,member,pages,damaged,repaired,state,detail")
+        self.assertEqual(lines[0], "group,member,pages,damaged,repaired,state,detail,name")
         self.fails(run("cluster", "verify", "nothing", *flags), 4, "no namespace 'nothing'")
 
     def test_another_damaged_page_on_each_member(self) -> None:

@@ -4,8 +4,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "cluster/names.h"
 #include "cluster/placement_rows.h"
 #include "cluster/server_id.h"
+#include "cluster/zones.h"
 #include "core/frame.h"
 #include "directory/questions.h"
 #include "directory/state.h"
@@ -39,6 +41,7 @@ size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
                                       .has_group_0 = server != NULL &&
                                                      server->role != DBR_SERVER_SPARE,
                                       .is_online = is_connected(core, peer)};
+        out[n - 1].is_far = dbr_zone_is_far(out[n - 1].marks.zone, members->leader_zone);
     }
     return n;
 }
@@ -116,19 +119,22 @@ static void tell(const struct dbr_core *core, const struct dbr_placement_step *s
         [DBR_CAUSE_NO_ROOM] = "the disk of that member has no room",
         [DBR_CAUSE_WISH] = "an operator has moved it",
         [DBR_CAUSE_SURPLUS] = "there are enough others (database.voters)",
+        [DBR_CAUSE_ZONE] = "the group needs a voter in another zone",
         [DBR_CAUSE_RELAY] = "that member needs a relay",
         [DBR_CAUSE_BALANCE] = "another member has fewer replicas"};
     const struct dbr_logger *logger = core->config.logger;
-    char peer[DBR_PEER_ID_TEXT_SIZE];
+    const struct dbr_members *members = &core->membership->members;
+    char peer[DBR_LABEL_SIZE];
     if (step->leaving != NULL) {
         dbr_log(logger, DEBROS_LOG_INFO, "groups",
                 "replica %" PRIu64 " of group %u leaves %s, because %s",
                 step->leaving->number, step->group->id,
-                dbr_peer_id_text(&step->leaving->peer, peer), causes[step->cause]);
+                dbr_member_label(peer, members, &step->leaving->peer),
+                causes[step->cause]);
     }
     for (size_t i = 0; i < step->n_added; i++) {
         dbr_log(logger, DEBROS_LOG_INFO, "groups", "%s gets a replica of group %u",
-                dbr_peer_id_text(&step->added[i], peer), step->group->id);
+                dbr_member_label(peer, members, &step->added[i]), step->group->id);
     }
     if (step->type == DBR_STEP_DROP_WISH) {
         dbr_log(logger, DEBROS_LOG_WARN, "groups",
@@ -136,7 +142,7 @@ static void tell(const struct dbr_core *core, const struct dbr_placement_step *s
                 " of group %u does not move to %s: that member is gone, "
                 "or has a replica of the group by now",
                 step->seat->number, step->group->id,
-                dbr_peer_id_text(&step->seat->moves_to, peer));
+                dbr_member_label(peer, members, &step->seat->moves_to));
     }
 }
 

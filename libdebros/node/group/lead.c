@@ -58,6 +58,11 @@ void dbr_lead_look(struct dbr_group *group, const struct dbr_group_seat *seat,
     lead->pause_ms =
         lead->pause_ms < DBR_LEAD_PAUSE_MAX_MS ? lead->pause_ms : DBR_LEAD_PAUSE_MAX_MS;
     lead->again_at = dbr_time_add(now, lead->pause_ms);
+    if (group->config.id == 0) {
+        dbr_log(group->config.logger, DEBROS_LOG_INFO, "cluster",
+                "a voter in the leader_zone leads from now on");
+        return;
+    }
     dbr_log(group->config.logger, DEBROS_LOG_INFO, "cluster",
             "replica %" PRIu64 " leads from now on, so that the leaders are spread",
             seat->number);

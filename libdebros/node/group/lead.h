@@ -1,4 +1,4 @@
-/* The leader of a group above 0 hands over to the replica that should lead, when that one
+/* The leader of a group hands over to the replica that should lead, when that one
  * has been current and healthy for some seconds. Other rules can take the leadership from
  * it again. So each further try waits four times as long, and there is no loop. */
 #ifndef DBR_GROUP_LEAD_H
@@ -23,7 +23,8 @@ struct dbr_lead {
     uint64_t pause_ms; /* 0: there was no try */
 };
 
-/* With each look of a leader whose seats all vote. */
+/* With each look of a leader whose seats all vote. In group 0, `seat` is a voter in the
+ * leaders' zone, with its server id. */
 void dbr_lead_look(struct dbr_group *group, const struct dbr_group_seat *seat,
                    dbr_time now);
 

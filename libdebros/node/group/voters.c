@@ -3,9 +3,10 @@
 #include "group/voters.h"
 
 #include "base/failpoint.h"
-#include "cluster/members.h"
+#include "cluster/names.h"
 #include "cluster/server_id.h"
 #include "cluster/voters.h"
+#include "cluster/zones.h"
 #include "consensus/consensus.h"
 #include "group/applier.h"
 #include "group/feature_level.h"
@@ -71,6 +72,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         const struct dbr_member *member = dbr_members_find(members, &c->peer);
         c->suffrage = place_of(server);
         c->reach = member != NULL ? member->marks.reach : DBR_REACH_DIRECT;
+        c->zone = member != NULL ? member->marks.zone : "";
+        c->is_far = dbr_zone_is_far(c->zone, members->leader_zone);
         c->is_leader = server->id == group->server;
         c->is_removed = member == NULL;
         c->is_settled = is_settled(group, &c->peer, now);
@@ -88,6 +91,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
             out[n++] = (struct dbr_group_member){
                 .peer = member->peer,
                 .reach = member->marks.reach,
+                .zone = member->marks.zone,
+                .is_far = dbr_zone_is_far(member->marks.zone, members->leader_zone),
                 .is_settled = is_settled(group, &member->peer, now),
                 .is_online = dbr_feature_level_is_supported(group, &member->peer, now)};
         }
@@ -137,13 +142,17 @@ static const char *reason_of(enum dbr_voter_change change,
     if (change != DBR_CHANGE_RETIRE && change != DBR_CHANGE_REMOVE) {
         return "";
     }
+    if (change == DBR_CHANGE_RETIRE && (who->zone[0] != '\0' || who->is_far)) {
+        return ", because the others are enough, and spread as well over the zones";
+    }
     return who->reach != DBR_REACH_DIRECT
                ? ", because it needs a relay"
                : ", because there are enough others (database.voters)";
 }
 
-static void tell_change(const struct dbr_group *group, enum dbr_voter_change change,
-                        const struct dbr_group_member *who, int err)
+static void tell_change(const struct dbr_group *group, const struct dbr_members *members,
+                        enum dbr_voter_change change, const struct dbr_group_member *who,
+                        int err)
 {
     static const char *const words[] = {[DBR_CHANGE_ADD] = "becomes a standby",
                                         [DBR_CHANGE_STANDBY] = "becomes a standby",
@@ -153,9 +162,11 @@ static void tell_change(const struct dbr_group *group, enum dbr_voter_change cha
                                         [DBR_CHANGE_REMOVE] = "leaves the raft group"};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     const char *word = change < DBR_COUNT(words) ? words[change] : "";
+    char label[DBR_LABEL_SIZE];
     dbr_peer_id_text(&who->peer, peer);
+    dbr_member_label(label, members, &who->peer);
     dbr_log_peer(group->config.logger, err == 0 ? DEBROS_LOG_INFO : DEBROS_LOG_WARN,
-                 "cluster", peer, "%s %s%s: %s", peer, word, reason_of(change, who),
+                 "cluster", peer, "%s %s%s: %s", label, word, reason_of(change, who),
                  err == 0 ? "under way" : debros_strerror(err));
 }
 
@@ -164,7 +175,7 @@ static void warn_of_settings(struct dbr_group *group, const struct dbr_members *
 {
     for (size_t i = 0; i < members->n && group->voters.warned_term != term; i++) {
         const struct dbr_member *member = &members->items[i];
-        char peer[DBR_PEER_ID_TEXT_SIZE];
+        char peer[DBR_LABEL_SIZE];
         if (dbr_member_wants_other_voters(member, group->config.voters) &&
             !dbr_peer_id_equal(&member->peer, &group->config.self)) {
             group->voters.warned_term = term;
@@ -173,7 +184,7 @@ static void warn_of_settings(struct dbr_group *group, const struct dbr_members *
                     "number of voters changes with the leader; give all members the same "
                     "value",
                     group->config.voters, member->marks.voters,
-                    dbr_peer_id_text(&member->peer, peer));
+                    dbr_member_label(peer, members, &member->peer));
         }
     }
 }
@@ -199,6 +210,26 @@ bool dbr_voters_may_change(struct dbr_group *group,
     return status->term == group->voters.led_term && may_change(group, status);
 }
 
+static void lead_from_zone(struct dbr_group *group, const struct dbr_group_member *all,
+                           size_t n, dbr_time now)
+{
+    const struct dbr_group_member *best = NULL;
+    for (const struct dbr_group_member *m = all; m < all + n; m++) {
+        if (m->is_leader && !m->is_far) {
+            return;
+        }
+        if (m->suffrage == DBR_SUFFRAGE_VOTER && !m->is_far && !m->is_silent &&
+            m->is_current && (best == NULL || m->reach < best->reach)) {
+            best = m;
+        }
+    }
+    if (best != NULL) {
+        const struct dbr_group_seat seat = {.number = dbr_server_id(&best->peer),
+                                            .peer = best->peer};
+        dbr_lead_look(group, &seat, now);
+    }
+}
+
 void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *members,
                        dbr_time now)
 {
@@ -214,7 +245,9 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     enum dbr_voter_change change = dbr_voters_next(all, n, group->config.voters, &which);
     if (change != DBR_CHANGE_NOTHING) {
         int err = change_place(group, change, &all[which].peer, now);
-        tell_change(group, change, &all[which], err);
+        tell_change(group, members, change, &all[which], err);
+    } else {
+        lead_from_zone(group, all, n, now);
     }
 }
 

@@ -2,7 +2,7 @@
  * event of the cluster, none for requests. */
 #include "membership/event_log.h"
 
-#include "cluster/members.h"
+#include "cluster/names.h"
 #include "cluster/server_id.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
@@ -25,6 +25,7 @@ void dbr_event_log_connection(const struct dbr_core *core, const struct dbr_peer
                               bool is_open)
 {
     char id[DBR_PEER_ID_TEXT_SIZE];
+    char label[DBR_LABEL_SIZE];
     struct dbr_peer_info info = {0};
     bool is_member = dbr_swarm_peer_info(core->swarm, peer, &info) &&
                      info.cls == DBR_PEER_MEMBER && core->config.mode == DBR_CORE_MEMBER;
@@ -36,7 +37,8 @@ void dbr_event_log_connection(const struct dbr_core *core, const struct dbr_peer
         core->config.logger, DEBROS_LOG_INFO, CLUSTER, dbr_peer_id_text(peer, id),
         is_open ? "%s %s is connected"
                 : "the connection with %s %s is lost: the node dials it until it answers",
-        is_listed(core, peer) ? "member" : "bootstrap peer", id);
+        is_listed(core, peer) ? "member" : "bootstrap peer",
+        dbr_member_label(label, &core->membership->members, peer));
 }
 
 static void compare(const struct dbr_core *core, const struct dbr_members *a,
@@ -45,10 +47,12 @@ static void compare(const struct dbr_core *core, const struct dbr_members *a,
     for (size_t i = 0; i < a->n; i++) {
         const struct dbr_member *member = &a->items[i];
         char id[DBR_PEER_ID_TEXT_SIZE];
+        char label[DBR_LABEL_SIZE];
         if (dbr_members_find(b, &member->peer) == NULL) {
             dbr_log_peer(core->config.logger, DEBROS_LOG_INFO, CLUSTER,
                          dbr_peer_id_text(&member->peer, id), "%s %s %s",
-                         member->is_client ? "client" : "member", id, word);
+                         member->is_client ? "client" : "member",
+                         dbr_member_label(label, a, &member->peer), word);
         }
     }
 }

@@ -14,6 +14,7 @@
 #include "membership/pool_health.h"
 #include "membership/replica_health.h"
 #include "membership/wall_clocks.h"
+#include "membership/zone_health.h"
 #include "messaging/pubsub_link.h"
 
 void dbr_health_limits_default(struct dbr_health_limits *limits)
@@ -153,6 +154,7 @@ int dbr_health_view(const struct dbr_core *core, struct dbr_request *request,
     dbr_health_check_repairs(&v);
     dbr_health_check_voters(&v);
     dbr_health_check_clocks(&v);
+    dbr_health_check_zones(&v);
     check_groups(&v);
     check_hubs(&v);
     debros_health *health = dbr_arena_calloc(v.arena, 1, sizeof(*health));

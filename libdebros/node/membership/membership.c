@@ -125,12 +125,16 @@ void dbr_membership_changed(struct dbr_core *core, dbr_time now)
     core->membership->look_at = now;
 }
 
+static bool has_tables(const struct dbr_core *core)
+{
+    return dbr_group_is_in_group(core->group) && !dbr_group_lacks_system(core->group);
+}
+
 static void look(struct dbr_core *core, dbr_time now)
 {
     struct dbr_operation *op =
         dbr_operation_create(core, DBR_OPERATION_MEMBERS, DBR_TIME_NEVER);
-    bool is_local =
-        dbr_group_is_in_group(core->group) && !dbr_group_lacks_system(core->group);
+    bool is_local = has_tables(core);
     /* A replica gets each later access table from its applier. */
     core->membership->reads_access = !is_local || !core->access->is_current;
     struct dbr_sql_read read = {.ns = DBR_SQL_SYSTEM_NAMESPACE,
@@ -306,6 +310,8 @@ void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *re
     }
     if (!changed_meanwhile && !core->access->is_current) {
         core->membership->look_at = dbr_time_add(now, RETRY_MS);
+    } else if (!changed_meanwhile && core->membership->reads_access && has_tables(core)) {
+        core->membership->look_at = now; /* that query lacks the leaders' zone */
     } else if (!changed_meanwhile && !dbr_group_has_replica(core->group)) {
         bool is_told = core->learner->ask_at == DBR_TIME_NEVER;
         core->membership->look_at = dbr_time_add(now, is_told ? TOLD_MS : REFRESH_MS);

@@ -19,6 +19,7 @@ membership_sources = files(
   'replica_health.c',
   'tenants.c',
   'wall_clocks.c',
+  'zone_health.c',
 )
 lib_membership = static_library('dbr_membership', membership_sources, include_directories: inc,
   dependencies: [dep_proto], pic: true)

@@ -74,6 +74,9 @@ static bool fill_team(struct dbr_placement_map *map, struct dbr_map_team *team)
 /* The founder leads first. The oldest member comes last: it often leads group 0. */
 static bool founds_better(const struct dbr_map_member *a, const struct dbr_map_member *b)
 {
+    if (a->place.is_far != b->place.is_far) {
+        return b->place.is_far;
+    }
     if (dbr_map_reach(a) != dbr_map_reach(b)) {
         return dbr_map_reach(a) < dbr_map_reach(b);
     }
@@ -295,7 +298,9 @@ static bool grant_wish(struct plan *p, const struct dbr_map_seat *seat)
 static uint32_t surplus_rank(const struct dbr_map_seat *seat)
 {
     bool leads = seat->row->number == seat->group->row->leader;
-    return (uint32_t)dbr_map_reach(seat->member) << 16 | (uint32_t)!leads << 8 |
+    struct dbr_map_team others = dbr_map_team(seat->group, seat);
+    return dbr_map_zone_cost(&others, seat->member) << 24 |
+           (uint32_t)dbr_map_reach(seat->member) << 16 | (uint32_t)!leads << 8 |
            seat->member->n_staying;
 }
 

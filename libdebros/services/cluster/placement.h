@@ -3,9 +3,9 @@
  *
  * A *move* gives a group a new seat, and mostly marks another one as leaving. It ends
  * when the new seat votes and the old one has left. Repairs come first, then the
- * operator's moves, then those that only improve. Each of the last kind lowers the relays
- * that the groups need, or else the sum of the squares of the members' seats. So they
- * end. */
+ * operator's moves, then those that only improve. Each of the last kind lowers the cost
+ * of zones.h, or else the relays that the groups need, or else the sum of the squares of
+ * the members' seats. So they end. */
 #ifndef DBR_CLUSTER_PLACEMENT_H
 #define DBR_CLUSTER_PLACEMENT_H
 
@@ -25,6 +25,7 @@ struct dbr_place {
     struct dbr_member_marks marks;
     bool has_group_0;
     bool is_online; /* connected, and its program has groups */
+    bool is_far;    /* see dbr_zone_is_far() */
 };
 
 struct dbr_placement_view {
@@ -60,6 +61,7 @@ enum dbr_placement_cause {
     DBR_CAUSE_NO_ROOM,
     DBR_CAUSE_WISH,
     DBR_CAUSE_SURPLUS,
+    DBR_CAUSE_ZONE,
     DBR_CAUSE_RELAY,
     DBR_CAUSE_BALANCE
 };

@@ -1,6 +1,7 @@
 /* Which member gets a seat, and which seat would be better at another member. */
 #include "base/check.h"
 #include "cluster/placement_map.h"
+#include "cluster/zones.h"
 
 #define N_REACHES (DBR_REACH_HIDDEN + 1)
 
@@ -26,6 +27,17 @@ unsigned dbr_map_burden(const struct dbr_map_team *team, enum dbr_reach reach)
         has_relayed |= dbr_map_reach(team->members[i]) != DBR_REACH_DIRECT;
     }
     return 2U * (reach == DBR_REACH_HIDDEN) + (reach != DBR_REACH_DIRECT && has_relayed);
+}
+
+unsigned dbr_map_zone_cost(const struct dbr_map_team *team,
+                           const struct dbr_map_member *member)
+{
+    unsigned n_mates = 0;
+    for (size_t i = 0; i < team->n; i++) {
+        n_mates += dbr_zone_is_shared(member->place.marks.zone,
+                                      team->members[i]->place.marks.zone);
+    }
+    return dbr_zone_cost(n_mates, member->place.is_far);
 }
 
 /* ---- One more seat ----------------------------------------------------------------- */
@@ -100,12 +112,14 @@ static uint64_t rank_of(const struct dbr_map_member *member,
 {
     const struct dbr_map_search *search = &member->search;
     uint64_t seats = member->n_staying - (search->is_holder && member->n_staying > 0);
-    uint64_t rank = dbr_map_burden(team, dbr_map_reach(member));
+    uint64_t rank = member->n_live - search->is_holder >= DBR_SEATS_MAX;
+    rank = rank << 6 | dbr_map_zone_cost(team, member);
+    rank = rank << 2 | dbr_map_burden(team, dbr_map_reach(member));
     rank = rank << 1 | !(team->heals && search->has_lost_it);
     rank = rank << 8 | (uint8_t)seats;
     rank = rank << 16 | (uint16_t)(UINT16_MAX - search->n_shared);
     rank = rank << 1 | member->place.has_group_0;
-    return rank << 32 | (uint32_t)member->age;
+    return rank << 24 | (uint32_t)member->age;
 }
 
 struct dbr_map_member *dbr_map_choose(struct dbr_placement_map *map,
@@ -127,20 +141,25 @@ struct dbr_map_member *dbr_map_choose(struct dbr_placement_map *map,
 
 /* ---- A better place ---------------------------------------------------------------- */
 
-enum gain { NO_GAIN, BALANCE, RELAY };
+enum gain { NO_GAIN, BALANCE, RELAY, ZONE };
 
-/* Of a move to a member with this reach and so many seats. */
 static enum gain gain_of(const struct dbr_placement_map *map,
                          const struct dbr_map_seat *seat, const struct dbr_map_team *team,
-                         enum dbr_reach reach, uint32_t n_seats)
+                         const struct dbr_map_member *to)
 {
-    unsigned before = dbr_map_burden(team, seat->member->lasting_reach);
-    unsigned after = dbr_map_burden(team, reach);
+    unsigned before = dbr_map_zone_cost(team, seat->member);
+    unsigned after = dbr_map_zone_cost(team, to);
+    if (after != before) {
+        return after < before ? ZONE : NO_GAIN;
+    }
+    before = dbr_map_burden(team, seat->member->lasting_reach);
+    after = dbr_map_burden(team, dbr_map_reach(to));
     if (after != before) {
         return after < before ? RELAY : NO_GAIN;
     }
-    return map->directory->is_auto && n_seats + 2 <= seat->member->n_staying ? BALANCE
-                                                                             : NO_GAIN;
+    return map->directory->is_auto && to->n_staying + 2 <= seat->member->n_staying
+               ? BALANCE
+               : NO_GAIN;
 }
 
 /* The replica that should lead moves last. */
@@ -159,31 +178,62 @@ static bool may_improve(const struct dbr_map_seat *seat)
            group->is_whole && group->n_staying == group->n_wanted;
 }
 
-/* The score if the emptiest members, with `fewest` seats, were not in its group. Few
- * groups have these members, so few seats need a search that finds nothing. */
+/* The emptiest member of each of the best zones. They are more than a team has, so no
+ * other member with their reach is a better place for any seat. */
+struct hopes {
+    const struct dbr_map_member *members[DBR_VOTERS_MAX];
+    size_t n;
+};
+
+static bool is_better_hope(const struct dbr_map_member *a, const struct dbr_map_member *b)
+{
+    return a->place.is_far != b->place.is_far ? b->place.is_far
+                                              : a->n_staying < b->n_staying;
+}
+
+static void add_hope(struct hopes *hopes, const struct dbr_map_member *member)
+{
+    const struct dbr_map_member **rival = hopes->members;
+    bool is_new_zone = true;
+    for (size_t i = 0; i < hopes->n && is_new_zone; i++) {
+        const struct dbr_map_member **other = &hopes->members[i];
+        is_new_zone = strcmp((*other)->place.marks.zone, member->place.marks.zone) != 0;
+        rival = !is_new_zone || is_better_hope(*rival, *other) ? other : rival;
+    }
+    if (is_new_zone && hopes->n < DBR_VOTERS_MAX) {
+        hopes->members[hopes->n++] = member;
+    } else if (is_better_hope(member, *rival)) {
+        *rival = member;
+    }
+}
+
+/* The score if the hopes were not in its group. Few groups have these members, so few
+ * seats need a search that finds nothing. */
 static uint32_t hope_of(const struct dbr_placement_map *map,
                         const struct dbr_map_seat *seat, const struct dbr_map_team *team,
-                        const uint32_t fewest[N_REACHES])
+                        const struct hopes hopes[N_REACHES])
 {
     enum gain best = NO_GAIN;
     for (enum dbr_reach reach = 0; reach < N_REACHES; reach++) {
-        enum gain gain = fewest[reach] != UINT32_MAX
-                             ? gain_of(map, seat, team, reach, fewest[reach])
-                             : NO_GAIN;
-        best = gain > best ? gain : best;
+        for (size_t i = 0; i < hopes[reach].n; i++) {
+            enum gain gain = gain_of(map, seat, team, hopes[reach].members[i]);
+            best = gain > best ? gain : best;
+        }
     }
     return score_of(seat, best);
 }
 
 bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *map)
 {
-    uint32_t fewest[N_REACHES] = {UINT32_MAX, UINT32_MAX, UINT32_MAX};
+    static const enum dbr_placement_cause causes[] = {[BALANCE] = DBR_CAUSE_BALANCE,
+                                                      [RELAY] = DBR_CAUSE_RELAY,
+                                                      [ZONE] = DBR_CAUSE_ZONE};
+    struct hopes hopes[N_REACHES] = {0};
     uint32_t best = 0;
     for (size_t i = 0; i < map->n_members; i++) {
         const struct dbr_map_member *member = &map->members[i];
-        if (dbr_map_has_room(member) &&
-            member->n_staying < fewest[dbr_map_reach(member)]) {
-            fewest[dbr_map_reach(member)] = member->n_staying;
+        if (dbr_map_has_room(member)) {
+            add_hope(&hopes[dbr_map_reach(member)], member);
         }
     }
     for (size_t i = 0; i < map->n_seats && map->n_awaited == 0; i++) {
@@ -193,15 +243,12 @@ bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *m
         }
         struct dbr_map_team team = dbr_map_team(seat->group, seat);
         const struct dbr_map_member *to =
-            hope_of(map, seat, &team, fewest) > best ? dbr_map_choose(map, &team) : NULL;
-        enum gain gain = to != NULL
-                             ? gain_of(map, seat, &team, dbr_map_reach(to), to->n_staying)
-                             : NO_GAIN;
+            hope_of(map, seat, &team, hopes) > best ? dbr_map_choose(map, &team) : NULL;
+        enum gain gain = to != NULL ? gain_of(map, seat, &team, to) : NO_GAIN;
         if (to != NULL && score_of(seat, gain) > best) {
             best = score_of(seat, gain);
             *out = (struct dbr_placement_step){.type = DBR_STEP_SEATS,
-                                               .cause = gain == RELAY ? DBR_CAUSE_RELAY
-                                                                      : DBR_CAUSE_BALANCE,
+                                               .cause = causes[gain],
                                                .group = seat->group->row,
                                                .leaving = seat->row,
                                                .added = {to->place.peer},

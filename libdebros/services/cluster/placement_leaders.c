@@ -9,14 +9,18 @@ static bool can_lead(const struct dbr_map_seat *seat)
            !member->is_lost && !member->place.marks.has_slow_disk;
 }
 
-/* No other replica that can lead has a better reach. */
+static unsigned distance_of(const struct dbr_map_seat *seat)
+{
+    return (unsigned)seat->member->place.is_far << 8 | dbr_map_reach(seat->member);
+}
+
+/* No other replica that can lead is nearer: by the leaders' zone, or else by its reach. */
 static bool is_fit(const struct dbr_map_seat *seat)
 {
     bool has_better = false;
     DBR_FOREACH_SEAT(other, seat->group)
     {
-        has_better |=
-            can_lead(other) && dbr_map_reach(other->member) < dbr_map_reach(seat->member);
+        has_better |= can_lead(other) && distance_of(other) < distance_of(seat);
     }
     return can_lead(seat) && !has_better;
 }

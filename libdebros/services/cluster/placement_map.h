@@ -127,13 +127,17 @@ struct dbr_map_team dbr_map_team(const struct dbr_map_group *group,
                                  const struct dbr_map_seat *without);
 /* What a member with this reach adds to the team's need for relays; 0 is best. */
 unsigned dbr_map_burden(const struct dbr_map_team *team, enum dbr_reach reach);
+/* The cost (zones.h) of this member beside the team. */
+unsigned dbr_map_zone_cost(const struct dbr_map_team *team,
+                           const struct dbr_map_member *member);
 /* Whether the member can open the files of the group, which can be NULL. */
 bool dbr_map_has_files(const struct dbr_map_member *member,
                        const struct dbr_map_group *group);
 /* The best member for one more seat, in O(members). NULL: none has room. */
 struct dbr_map_member *dbr_map_choose(struct dbr_placement_map *map,
                                       const struct dbr_map_team *team);
-/* The move that saves a relay, or with the setting `groups` evens out the seats. */
+/* The move that spreads a group over the zones, or saves a relay, or with the setting
+ * `groups` evens out the seats. */
 bool dbr_map_improve(struct dbr_placement_step *out, struct dbr_placement_map *map);
 
 /* ---- placement_leaders.c ---- */

@@ -1,5 +1,7 @@
 #include "voters.h"
 
+#include "zones.h"
+
 #define FEW_VOTERS 3 /* up to so many, every member votes */
 
 /* The members, and the one that the next change concerns. */
@@ -10,11 +12,13 @@ struct view {
     size_t voters;
     size_t places; /* voters and standbys */
     size_t max_places;
+    size_t end_of_voters; /* no member from here on votes */
     const struct dbr_group_member *chosen;
 };
 
 typedef bool (*member_test)(const struct dbr_group_member *member);
-typedef unsigned (*member_score)(const struct dbr_group_member *member);
+typedef unsigned (*member_score)(const struct view *v,
+                                 const struct dbr_group_member *member);
 
 /* ---- Tests and scores ------------------------------------------------------------ */
 
@@ -75,27 +79,45 @@ static bool is_settled_successor(const struct dbr_group_member *member)
     return is_successor(member) && member->is_settled;
 }
 
-static unsigned oldest_first(const struct dbr_group_member *member)
+static unsigned oldest_first(const struct view *v, const struct dbr_group_member *member)
 {
+    (void)v;
     (void)member;
     return 0;
 }
 
-static unsigned worth(const struct dbr_group_member *member)
+static bool keeps_vote(const struct dbr_group_member *member)
 {
-    return 4U * member->is_current + DBR_REACH_HIDDEN - member->reach;
+    return member->suffrage == DBR_SUFFRAGE_VOTER && !member->is_removed &&
+           !member->is_lost;
+}
+
+/* As a voter in the place of `holder`, which can be the member itself. */
+static unsigned zone_cost(const struct view *v, const struct dbr_group_member *member,
+                          const struct dbr_group_member *holder)
+{
+    unsigned n_mates = 0;
+    for (size_t i = 0; i < v->end_of_voters; i++) {
+        const struct dbr_group_member *mate = &v->members[i];
+        n_mates += mate != holder && keeps_vote(mate) &&
+                   dbr_zone_is_shared(member->zone, mate->zone);
+    }
+    return dbr_zone_cost(n_mates, member->is_far);
+}
+
+static unsigned worth(const struct view *v, const struct dbr_group_member *member)
+{
+    return 256U * member->is_current +
+           4U * (DBR_ZONE_COST_MAX - zone_cost(v, member, member)) + DBR_REACH_HIDDEN -
+           member->reach;
 }
 
 /* Silent voters go first. So those that answer stay a majority. */
-static unsigned burden_as_voter(const struct dbr_group_member *member)
+static unsigned burden_as_voter(const struct view *v,
+                                const struct dbr_group_member *member)
 {
-    return 16U * member->is_lost + 8U * member->is_silent + 2U * member->reach +
-           !member->is_leader;
-}
-
-static unsigned burden_as_standby(const struct dbr_group_member *member)
-{
-    return 2U * member->reach + member->is_silent;
+    return 1024U * member->is_lost + 512U * member->is_silent +
+           8U * zone_cost(v, member, member) + 2U * member->reach + !member->is_leader;
 }
 
 /* ---- Searches -------------------------------------------------------------------- */
@@ -117,21 +139,65 @@ static bool choose(struct view *v, enum dbr_suffrage suffrage, member_test test,
     for (size_t i = 0; i < v->n; i++) {
         const struct dbr_group_member *member = &v->members[i];
         if (member->suffrage == suffrage && test(member) &&
-            (v->chosen == NULL || score(member) > score(v->chosen))) {
+            (v->chosen == NULL || score(v, member) > score(v, v->chosen))) {
             v->chosen = member;
         }
     }
     return v->chosen != NULL;
 }
 
-/* Chooses a member that is better than `holder`. A member that others can dial is in the
- * way only if two voters need a relay: they may need it for each other. */
-static bool choose_better(struct view *v, const struct dbr_group_member *holder,
+/* A member that others can dial is in the way only if two voters need a relay: they may
+ * need it for each other. */
+static bool saves_relay(const struct view *v, const struct dbr_group_member *member,
+                        const struct dbr_group_member *holder)
+{
+    return member->reach < holder->reach &&
+           (holder->reach == DBR_REACH_HIDDEN ||
+            count(v, DBR_SUFFRAGE_VOTER, needs_relay) > 1);
+}
+
+/* Whether it would be better than one of the voters. */
+static bool should_vote(const struct view *v, const struct dbr_group_member *member)
+{
+    bool is_better = false;
+    for (size_t i = 0; i < v->end_of_voters && !is_better && answers(member); i++) {
+        const struct dbr_group_member *holder = &v->members[i];
+        if (keeps_vote(holder)) {
+            unsigned before = zone_cost(v, holder, holder);
+            unsigned after = zone_cost(v, member, holder);
+            is_better = after != before ? after < before : saves_relay(v, member, holder);
+        }
+    }
+    return is_better;
+}
+
+static unsigned promise(const struct view *v, const struct dbr_group_member *member)
+{
+    return should_vote(v, member) ? 4U + worth(v, member)
+                                  : (unsigned)(DBR_REACH_HIDDEN - member->reach);
+}
+
+static unsigned burden_as_standby(const struct view *v,
+                                  const struct dbr_group_member *member)
+{
+    return 8U * !should_vote(v, member) + 2U * member->reach + member->is_silent;
+}
+
+static bool choose_better_voter(struct view *v, enum dbr_suffrage suffrage,
+                                member_test test)
+{
+    return choose(v, suffrage, test, promise) && should_vote(v, v->chosen);
+}
+
+/* Chooses a member that would take the place of the standby `worst`. */
+static bool choose_better(struct view *v, const struct dbr_group_member *worst,
                           enum dbr_suffrage suffrage, member_test test)
 {
-    return (holder->reach == DBR_REACH_HIDDEN ||
-            count(v, DBR_SUFFRAGE_VOTER, needs_relay) > 1) &&
-           choose(v, suffrage, test, worth) && v->chosen->reach < holder->reach;
+    bool has_next_voter = choose_better_voter(v, DBR_SUFFRAGE_STANDBY, any);
+    return choose(v, suffrage, test, promise) &&
+           burden_as_standby(v, v->chosen) < burden_as_standby(v, worst) &&
+           (saves_relay(v, v->chosen, worst) ||
+            (!has_next_voter && should_vote(v, v->chosen)));
 }
 
 /* ---- Steps, in the order of their urgency ---------------------------------------- */
@@ -205,8 +271,7 @@ static enum dbr_voter_change make_odd(struct view *v)
 static enum dbr_voter_change improve_voters(struct view *v)
 {
     return count(v, DBR_SUFFRAGE_VOTER, is_silent) == 0 &&
-                   choose(v, DBR_SUFFRAGE_VOTER, any, burden_as_voter) &&
-                   choose_better(v, v->chosen, DBR_SUFFRAGE_STANDBY, is_settled_successor)
+                   choose_better_voter(v, DBR_SUFFRAGE_STANDBY, is_settled_successor)
                ? DBR_CHANGE_VOTER
                : DBR_CHANGE_NOTHING;
 }
@@ -243,6 +308,9 @@ enum dbr_voter_change dbr_voters_next(const struct dbr_group_member *members, si
         make_odd,     improve_voters, improve_standbys};
     struct view v = {.members = members, .n = n, .wanted = wanted};
     v.voters = count(&v, DBR_SUFFRAGE_VOTER, any);
+    for (size_t i = 0; i < n; i++) {
+        v.end_of_voters = keeps_vote(&members[i]) ? i + 1 : v.end_of_voters;
+    }
     v.places = v.voters + count(&v, DBR_SUFFRAGE_STANDBY, any);
     /* The place of a lost voter is free for any member, and is filled later. */
     v.max_places = wanted + DBR_STANDBYS_WANTED + count(&v, DBR_SUFFRAGE_VOTER, is_lost);

@@ -21,6 +21,8 @@ struct dbr_group_member {
     struct dbr_peer_id peer;
     enum dbr_suffrage suffrage;
     enum dbr_reach reach;
+    const char *zone; /* see zones.h, whose cost counts before the reach */
+    bool is_far;
     bool is_leader;
     bool is_online;
     bool is_settled; /* connected for so long that it would have told of a relay */
