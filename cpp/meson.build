@@ -4,8 +4,8 @@ dep_debros_cpp = declare_dependency(include_directories: inc_cpp, dependencies: 
 install_subdir('include/debros', install_dir: get_option('includedir'))
 
 # The SQL session of the gateway, the shell and the drivers. It is not installed.
-session_sources = files('session/counters.cpp', 'session/piece.cpp', 'session/session.cpp',
-  'session/temp_tables.cpp', 'session/text.cpp', 'session/tokens.cpp')
+session_sources = files('session/counters.cpp', 'session/piece.cpp', 'session/rewriting.cpp',
+  'session/session.cpp', 'session/temp_tables.cpp', 'session/text.cpp', 'session/tokens.cpp')
 if join_cpp
   session_sources = custom_target(input: session_sources, output: 'session_joined.cpp',
     command: [join_sources, '@OUTPUT@', '@INPUT@'])
