@@ -96,7 +96,7 @@ struct Gateway::Parts {
     // Callbacks use the context and the state of the routes.
     void await_calls()
     {
-        while (context.n_pending > 0 || context.disk.is_busy()) {
+        while (context.is_busy()) {
             context.loop.turn(100);
         }
     }
@@ -173,11 +173,36 @@ void Gateway::serve(int timeout_ms, int wake_fd)
 
 void Gateway::reload()
 {
-    const Settings &settings = parts_->context.settings;
-    std::shared_ptr<const Certificate> certificate = certificate_of(settings);
-    parts_->entrance.default_token = default_token_of(settings);
-    if (certificate && parts_->server) {
-        parts_->server->replace(std::move(certificate));
+    run_chore("the old certificate and token stay in use", [&parts = *parts_] {
+        auto certificate = certificate_of(parts.context.settings);
+        std::string token = default_token_of(parts.context.settings);
+        parts.context.loop.ask([&] {
+            parts.entrance.default_token = std::move(token);
+            if (certificate && parts.server) {
+                parts.server->replace(std::move(certificate));
+            }
+        });
+    });
+}
+
+void Gateway::run_chore(const std::string &complaint, std::function<void()> work)
+{
+    Context &context = parts_->context;
+    auto report = [&context, complaint](const std::exception_ptr &failure) {
+        try {
+            if (failure) {
+                std::rethrow_exception(failure);
+            }
+        } catch (const std::exception &exception) {
+            context.log(DEBROS_LOG_ERROR, complaint + ": " + exception.what());
+        }
+    };
+    try {
+        if (!context.chores.has_waiting(complaint)) {
+            context.chores.run(std::move(work), report, complaint);
+        }
+    } catch (const std::bad_alloc &) {
+        report(std::current_exception());
     }
 }
 

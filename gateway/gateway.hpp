@@ -1,4 +1,4 @@
-// The HTTP server of a member. All of it runs on the thread that calls serve().
+// The HTTP server of a member. Only the thread that has created it may call it.
 #pragma once
 #include "gateway/settings.hpp"
 
@@ -31,9 +31,12 @@ class Gateway
     // Serves requests and runs the callbacks of the node, until the time has passed or
     // `wake_fd` is readable.
     void serve(int timeout_ms, int wake_fd);
-    // Reads the certificate and the default token again. Throws Refusal; then the old
-    // ones stay.
+    // Reads the certificate and the default token again. After an error, which is logged,
+    // the old ones stay.
     void reload();
+    // Runs work with files on another thread. An exception is logged after `complaint`.
+    // It does nothing if work with the same complaint still waits for its turn.
+    void run_chore(const std::string &complaint, std::function<void()> work);
     // Lets open transactions end, for up to `drain_ms`. Then it refuses new requests, and
     // answers the running ones in what is left of the time. Call it after start().
     void stop(int timeout_ms);

@@ -54,7 +54,7 @@ std::string http_metrics(const Context &context)
         "\n# HELP debros_http_memory_bytes Memory of large HTTP requests and answers.\n"
         "# TYPE debros_http_memory_bytes gauge\n"
         "debros_http_memory_bytes ";
-    text += std::to_string(context.memory.all.used());
+    text += std::to_string(context.memory.used());
     text += "\n# HELP debros_http_refused_connections_total Connections above "
             "http.max_connections.\n"
             "# TYPE debros_http_refused_connections_total counter\n"

@@ -10,6 +10,7 @@
 #include "session.hpp"
 #include "target.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <ctime>
 #include <fstream>
@@ -225,11 +226,13 @@ bool reopens(LogWriter &log, NodeHttp &http, int signal)
     if (signal != SIGUSR1 && (signal != SIGHUP || !has_files)) {
         return false;
     }
-    if (!log.reopen()) {
-        std::cerr << "debros: node: the log file cannot be opened again: the node still "
-                     "uses the old one\n";
-    }
     http.reload();
+    http.run_chore("the old log file stays in use", [&log] {
+        if (!log.reopen()) {
+            std::cerr << "debros: node: the log file cannot be opened again: the node "
+                         "still uses the old one\n";
+        }
+    });
     return true;
 }
 
@@ -288,6 +291,7 @@ int run_node(const Configuration &config)
     } else {
         make_directory(args.data_dir);
     }
+    std::atomic<bool> lacks_files = false; // and no chore writes them
     NodeHttp http(config, wanted_listen(args), log);
     http.configure(args);
     auto started = start_or_join(args, signals, log);
@@ -298,7 +302,7 @@ int run_node(const Configuration &config)
     PidFile pid(args);
     if (await_members(node, signals)) {
         http.start();
-        bool has_files = write_files(args, http);
+        lacks_files = !write_files(args, http);
         auto addrs = node.listen_addrs();
         std::cout << "ready " + (addrs.empty() ? "" : addrs.front()) + "\n" +
                          http.announcement()
@@ -308,7 +312,10 @@ int run_node(const Configuration &config)
         while (signal == 0 || reopens(log, http, signal)) {
             node.check(); // throws an exception when the node has stopped by itself
             thrift.look();
-            has_files = has_files || write_files(args, http);
+            if (lacks_files.exchange(false)) {
+                http.run_chore("node.pid is missing",
+                               [&] { lacks_files = !write_files(args, http); });
+            }
             signal = http.serve(signals, check_interval_ms);
         }
     }

@@ -118,6 +118,7 @@ NodeHttp::NodeHttp(const Configuration &config, const std::vector<std::string> &
 
 NodeHttp::~NodeHttp()
 {
+    gateway_.reset(); // a chore may write the file
     if (is_started_) {
         ::unlink(url_file(data_dir_).c_str());
     }
@@ -132,6 +133,7 @@ void NodeHttp::open(gateway::Settings settings)
         log(level, message);
     };
     gateway_ = std::make_unique<gateway::Gateway>(std::move(settings));
+    url_ = gateway_->url();
     if (allowed < wanted) {
         log(DEBROS_LOG_WARN, "the limit of open files allows only " +
                                  std::to_string(allowed) + " connections: for " +
@@ -178,8 +180,8 @@ void NodeHttp::start()
 
 void NodeHttp::write_url() const
 {
-    if (gateway_) {
-        write_file(url_file(data_dir_), gateway_->url() + "\n");
+    if (!url_.empty()) {
+        write_file(url_file(data_dir_), url_ + "\n");
     } else {
         ::unlink(url_file(data_dir_).c_str());
     }
@@ -202,13 +204,17 @@ int NodeHttp::serve(Signals &signals, int timeout_ms)
 
 void NodeHttp::reload()
 {
-    try {
-        if (gateway_) {
-            gateway_->reload();
-        }
-    } catch (const gateway::Refusal &refusal) {
-        log(DEBROS_LOG_ERROR,
-            std::string("the old certificate and token stay in use: ") + refusal.what());
+    if (gateway_) {
+        gateway_->reload();
+    }
+}
+
+void NodeHttp::run_chore(const std::string &complaint, std::function<void()> work)
+{
+    if (gateway_) {
+        gateway_->run_chore(complaint, std::move(work));
+    } else {
+        work();
     }
 }
 

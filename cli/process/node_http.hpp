@@ -53,6 +53,8 @@ class NodeHttp
     }
     // Reads the certificate and the default token again. A failure is logged.
     void reload();
+    // For work with files, which must not hold requests: see Gateway::run_chore().
+    void run_chore(const std::string &complaint, std::function<void()> work);
     // Answers the running requests, and closes the port.
     void stop(int timeout_ms);
 
@@ -63,6 +65,7 @@ class NodeHttp
     LogWriter &log_;
     debros_log_level log_level_;
     std::string data_dir_;
+    std::string url_;
     bool is_asked_for_; // by http.listen, not only by database.rqlite_port
     bool has_certificate_ = false;
     std::unique_ptr<debros::Node> node_; // destroyed after the gateway

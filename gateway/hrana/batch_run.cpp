@@ -37,7 +37,7 @@ Error BatchRun::hold_rows(std::size_t answer_bytes)
     return error;
 }
 
-Error BatchRun::check_begin(const sql::Text &text, std::string_view rest)
+Error BatchRun::check_begin(const sql::Text &text, bool has_rest)
 {
     auto has_sql = [](const Request &later) {
         return later.n_steps > 0 || later.type == RequestType::sequence;
@@ -46,7 +46,7 @@ Error BatchRun::check_begin(const sql::Text &text, std::string_view rest)
         (text.kind == sql::Kind::begin || text.kind == sql::Kind::savepoint) &&
         text.n_statements == 1 && !stream_->session->in_transaction();
     if (!stream_->has_just_begun || !plan_.closes || step() + 1 < batch().n_steps ||
-        !sql::take_statement(rest).empty() ||
+        has_rest ||
         std::any_of(&batch() + 1, &std::as_const(plan_.requests).back(), has_sql)) {
         return {};
     }

@@ -55,9 +55,9 @@ class BatchRun : public std::enable_shared_from_this<BatchRun>
     }
     // Says how large the answer has become with the rows of the current step.
     Error hold_rows(std::size_t answer_bytes);
-    // Runs before each statement. `rest` is the SQL behind it in a sequence. It refuses
+    // Runs before each statement. `has_rest`: more follow in its sequence. It refuses
     // a BEGIN after which the stream closes: the next writes would commit one by one.
-    Error check_begin(const sql::Text &text, std::string_view rest = {});
+    Error check_begin(const sql::Text &text, bool has_rest = false);
 
     virtual void resume() = 0;
     // These three are about step(). An error means that nothing was written.

@@ -70,7 +70,7 @@ class Pipeline final : public BatchRun
             step_errors_ = "[";
             break;
         case RequestType::sequence:
-            rest_ = request().text->sql;
+            n_taken_ = 0;
             keys_off_.reset();
             break;
         case RequestType::get_autocommit:
@@ -148,14 +148,18 @@ class Pipeline final : public BatchRun
         return std::static_pointer_cast<Pipeline>(shared_from_this());
     }
 
+    bool has_rest() const
+    {
+        return n_taken_ < request().sequence.size();
+    }
+
     bool advance_sequence()
     {
-        std::string_view sql = sql::take_statement(rest_);
-        if (sql.empty()) {
+        if (!has_rest()) {
             return true;
         }
-        sql::SharedText text = sql::parse(sql);
-        error_ = check_begin(*text, rest_);
+        sql::SharedText text = request().sequence[n_taken_++];
+        error_ = check_begin(*text, has_rest());
         if (error_) {
             return true;
         }
@@ -191,13 +195,8 @@ class Pipeline final : public BatchRun
             (session.is_on(sql::Setting::foreign_keys) && !keys_off_)) {
             return nullptr;
         }
-        std::string_view rest = rest_;
-        sql::SharedText next = sql::parse(sql::take_statement(rest));
-        if (!next->renames_table) {
-            return nullptr;
-        }
-        rest_ = rest;
-        return next;
+        bool renames = has_rest() && request().sequence[n_taken_]->renames_table;
+        return renames ? request().sequence[n_taken_++] : nullptr;
     }
 
     bool advance_describe()
@@ -287,7 +286,7 @@ class Pipeline final : public BatchRun
     Error error_;
     const char *error_code_ = nullptr;
     std::string step_errors_;
-    std::string_view rest_;                // of a sequence
+    std::size_t n_taken_ = 0;              // statements of a sequence
     sql::SharedText keys_off_;             // the PRAGMA, if the sequence has had it
     std::vector<sql::Statement> sequence_; // its statements that run now
 };

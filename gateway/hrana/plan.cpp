@@ -191,18 +191,23 @@ class Decoder
                     });
     }
 
-    void check_sequence(std::string_view rest)
+    void split_sequence(Request &request)
     {
-        n_sequence_bytes_ += rest.size();
+        n_sequence_bytes_ += request.text->sql.size();
         if (n_sequence_bytes_ > max_sequence_bytes) {
             throw Refusal(DEBROS_ELIMIT, "the sequences of the pipeline have more than " +
                                              std::to_string(max_sequence_bytes) +
                                              " bytes of SQL: divide it");
         }
-        for (auto one = sql::take_statement(rest); !one.empty();
-             one = sql::take_statement(rest)) {
+        // A short body can name a long stored text many times.
+        auto [first, is_new] =
+            sequences_.try_emplace(request.text.get(), plan_.requests.size() - 1);
+        request.sequence = is_new ? sql::split(request.text->sql, plan_.memory)
+                                  : plan_.requests[first->second].sequence;
+        plan_.memory.add(request.sequence.size() * sizeof(sql::SharedText));
+        for (const sql::SharedText &text : request.sequence) {
             count_statement();
-            note(*sql::parse(one));
+            note(*text);
         }
     }
 
@@ -245,7 +250,7 @@ class Decoder
             return add_batch(json);
         case RequestType::sequence:
             request.text = decode_text(json);
-            return check_sequence(request.text->sql);
+            return split_sequence(request);
         case RequestType::describe:
             request.text = decode_text(json);
             return;
@@ -273,6 +278,7 @@ class Decoder
     const StoredSql &stored_before_;
     std::size_t n_statements_ = 0;
     std::size_t n_sequence_bytes_ = 0;
+    std::map<const sql::Text *, std::size_t> sequences_; // the first request of each
 };
 
 // Whether it has the same effect in one request as in an interactive transaction.

@@ -36,8 +36,9 @@ struct Request {
     RequestType type = RequestType::close;
     std::size_t first = 0; // its steps in the plan; `execute` has one
     std::size_t n_steps = 0;
-    sql::SharedText text; // of `sequence` and `describe`
-    Error error;          // it fails with this, and does not run
+    sql::SharedText text;                  // of `sequence` and `describe`
+    std::vector<sql::SharedText> sequence; // the statements of that text
+    Error error;                           // it fails with this, and does not run
 };
 
 // It does not point into the tree of the JSON, which can be much larger.

@@ -28,53 +28,99 @@ struct Shared {
     Queue queue;
 };
 
-// Behind a balancer, the requests of a stream reach any member. False: it is this one's.
-bool forward_to_owner(Exchange &exchange, std::string_view baton)
+// A request until it runs. A refusal leaves the stream and its baton as they are.
+class Arrival : public std::enable_shared_from_this<Arrival>
 {
-    std::string member(member_of(baton));
-    if (member.empty() || member == debros_node_peer_id(exchange.context().node)) {
-        return false;
+  public:
+    // `stream` has the place for which the request has waited, or is empty.
+    Arrival(Exchange &exchange, std::shared_ptr<Shared> shared, Endpoint endpoint,
+            std::shared_ptr<Stream> stream = nullptr)
+        : exchange_(exchange), shared_(std::move(shared)), endpoint_(endpoint),
+          placed_(std::move(stream))
+    {
     }
-    forward(exchange, member, [member](const Error &error) {
-        throw Expired("the stream has expired, and its transaction is not committed. It "
-                      "was at the member " +
-                      in_quotes(member) + ": " + error.message);
-    });
-    return true;
-}
 
-// A refusal leaves the stream and its baton as they are.
-void start(Exchange &exchange, const std::shared_ptr<Shared> &shared, Endpoint endpoint,
-           bool may_wait)
-{
-    std::shared_ptr<Streams> streams(shared, &shared->streams);
-    Memory &memory = exchange.context().memory;
-    Json body = parse_body(exchange.body(), [&] { return exchange.claim(memory.all); });
-    std::string_view baton = baton_of(body.get());
-    if (forward_to_owner(exchange, baton)) {
-        return;
+    void start()
+    {
+        exchange_.compute(
+            exchange_.body().size(), [this] { decode(); },
+            [self = shared_from_this()] {
+                self->is_foreign() ? self->pass_on() : self->run();
+            });
     }
-    std::shared_ptr<Stream> stream = streams->find(exchange, baton);
-    Plan plan =
-        endpoint.decode(body.get(), stream->stored, exchange.claim(memory.decoded));
-    const StoredSql &stored = plan.stored ? *plan.stored : stream->stored;
-    if (!plan.closes && (plan.may_leave_state || plan.stored)) {
-        // It is decoded again then, so that only its body takes memory meanwhile.
-        auto again = [&exchange, weak = std::weak_ptr(shared), endpoint] {
-            start(exchange, weak.lock(), endpoint, false);
-        };
-        if (may_wait && member_of(baton).empty() && shared->queue.hold(exchange, again)) {
+
+  private:
+    // Behind a balancer, the requests of a stream reach any member.
+    bool is_foreign() const
+    {
+        std::string_view member = member_of(baton_);
+        return !member.empty() && member != debros_node_peer_id(exchange_.context().node);
+    }
+
+    void decode()
+    {
+        Json body = parse_body(exchange_.body(),
+                               [this] { return exchange_.claim(&Amounts::trees); });
+        baton_ = baton_of(body.get());
+        if (is_foreign()) {
             return;
         }
-        streams->reserve(*stream, stored.footprint());
+        StoredSql stored; // if that of the stream changes, the baton works no longer
+        if (!state_of(baton_)) {
+            exchange_.context().loop.ask(
+                [&] { stored = shared_->streams.find(exchange_, baton_)->stored; });
+        }
+        plan_ = endpoint_.decode(body.get(), stored, exchange_.claim(&Amounts::decoded));
     }
-    streams->forget(baton);
-    body = Json();
-    if (plan.stored) {
-        stream->stored = std::move(*plan.stored);
+
+    void pass_on()
+    {
+        std::string member(member_of(baton_));
+        forward(exchange_, member, [member](const Error &error) {
+            throw Expired("the stream has expired, and its transaction is not committed. "
+                          "It was at the member " +
+                          in_quotes(member) + ": " + error.message);
+        });
     }
-    endpoint.run(exchange, streams, std::move(stream), std::move(plan));
-}
+
+    // It is decoded again then, so that only its body takes memory meanwhile.
+    bool waits_for_place(const std::shared_ptr<Stream> &stream)
+    {
+        auto again = [&exchange = exchange_, weak = std::weak_ptr(shared_),
+                      endpoint = endpoint_, stream] {
+            weak.lock()->streams.reserve(*stream, 0);
+            std::make_shared<Arrival>(exchange, weak.lock(), endpoint, stream)->start();
+        };
+        return !placed_ && member_of(baton_).empty() &&
+               shared_->queue.hold(exchange_, again);
+    }
+
+    void run()
+    {
+        std::shared_ptr<Streams> streams(shared_, &shared_->streams);
+        std::shared_ptr<Stream> stream =
+            placed_ ? placed_ : streams->find(exchange_, baton_);
+        if (!plan_.closes && (plan_.may_leave_state || plan_.stored)) {
+            if (waits_for_place(stream)) {
+                return;
+            }
+            streams->reserve(*stream,
+                             (plan_.stored ? *plan_.stored : stream->stored).footprint());
+        }
+        streams->forget(baton_);
+        if (plan_.stored) {
+            stream->stored = std::move(*plan_.stored);
+        }
+        endpoint_.run(exchange_, streams, std::move(stream), std::move(plan_));
+    }
+
+    Exchange &exchange_;
+    std::shared_ptr<Shared> shared_;
+    Endpoint endpoint_;
+    std::shared_ptr<Stream> placed_;
+    std::string baton_;
+    Plan plan_;
+};
 
 Answer answer_with_code(const Refusal &refusal)
 {
@@ -100,7 +146,7 @@ void add_routes(Router &router, Context &context)
     };
     auto add = [&](std::string_view path, Endpoint endpoint) {
         auto run = [shared, endpoint](Exchange &exchange) {
-            start(exchange, shared, endpoint, true);
+            std::make_shared<Arrival>(exchange, shared, endpoint)->start();
         };
         Route route{"POST", path, run};
         route.refusal_answer = answer_with_code;

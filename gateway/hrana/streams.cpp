@@ -42,7 +42,7 @@ Usage::Amount node_limit(const Usage::Amount &of_key)
 
 Stream::Stream(const Exchange &exchange, sql::State state)
     : session(std::make_shared<sql::Session>(exchange, sql::Options(), std::move(state))),
-      memory_(exchange.context().memory.all)
+      account_(exchange.account())
 {
 }
 
@@ -66,7 +66,7 @@ void Stream::reserve(const std::shared_ptr<Usage> &usage, std::size_t stored_byt
     check_room("this token", of_key, {max_streams_of_key, max_stored_bytes_of_key},
                too_many_requests);
     check_room("this node", total, node_limit(of_key), 0);
-    memory_.force(key, stored_bytes); // the plan has claimed what is new
+    memory_.force(account_, stored_bytes); // the plan has claimed what is new
     usage->streams.insert(this);
     usage->of_key[key] = of_key;
     usage->total = total;

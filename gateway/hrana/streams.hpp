@@ -63,7 +63,8 @@ class Stream
 
     std::shared_ptr<Usage> usage_; // empty while it does not count
     std::size_t stored_bytes_ = 0;
-    BytePool::Share memory_; // for them
+    SharedAccount account_; // of its first request
+    Share memory_;
 };
 
 class Streams

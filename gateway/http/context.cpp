@@ -3,6 +3,12 @@
 namespace gateway
 {
 
+bool Context::is_busy() const
+{
+    return n_pending > 0 || disk.is_busy() || logger.is_busy() || chores.is_busy() ||
+           medium_texts.is_busy() || long_texts.is_busy();
+}
+
 void Context::log(debros_log_level level, std::string line)
 {
     if (!settings.log) {
@@ -19,8 +25,8 @@ void Context::log(debros_log_level level, std::string line)
         }
     };
     try {
-        disk.run([this, level, line = std::move(line)] { settings.log(level, line); },
-                 written);
+        logger.run([this, level, line = std::move(line)] { settings.log(level, line); },
+                   written);
         n_waiting_lines++;
     } catch (const std::bad_alloc &) {
         n_lost_lines++;

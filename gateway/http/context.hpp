@@ -1,7 +1,7 @@
 // What all routes share. It outlives each request, and each state of a route.
 #pragma once
-#include "gateway/http/byte_pool.hpp"
-#include "gateway/http/disk_thread.hpp"
+#include "gateway/http/memory.hpp"
+#include "gateway/http/worker.hpp"
 #include "gateway/http/limits.hpp"
 #include "gateway/http/loop.hpp"
 #include "gateway/settings.hpp"
@@ -27,21 +27,17 @@ struct Counts {
     std::uint64_t refused_connections = 0;
 };
 
-// The one budget of all routes. Its parts have limits too, so that no stage of a request
-// takes the room of the next one.
-struct Memory {
-    BytePool all{max_memory_bytes};
-    BytePool bodies{max_all_bodies_bytes, &all};
-    BytePool decoded{max_all_decoded_bytes, &all};
-    BytePool answers{max_all_answers_bytes, &all};
-};
-
 struct Context {
     Settings settings;
     std::string url; // for other machines
-    Memory memory;
+    Memory memory{{max_memory_bytes, max_all_bodies_bytes, max_all_decoded_bytes}};
     Loop loop;
-    DiskThread disk{loop};
+    // One that is stalled holds none of the others.
+    Worker disk{loop}; // backups and loads
+    Worker logger{loop};
+    Worker chores{loop};       // see Gateway::run_chore()
+    Worker medium_texts{loop}; // see Exchange::compute()
+    Worker long_texts{loop};
     // It has all rights. For the work of a request, use Exchange::caller().
     debros_node *node = nullptr;
     // The node will stop when the transactions have ended. It still serves all requests.
@@ -64,7 +60,9 @@ struct Context {
     std::size_t n_waiting_lines = 0; // of the log
     std::size_t n_lost_lines = 0;
 
-    // The disk thread writes it.
+    // Whether a call or a worker has yet to end.
+    bool is_busy() const;
+    // It never waits.
     void log(debros_log_level level, std::string line);
 };
 

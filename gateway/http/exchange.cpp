@@ -63,7 +63,37 @@ void Exchange::guard(const std::function<void()> &work)
     }
 }
 
-void Exchange::on_disk(Task work, DiskThread::Done done)
+const SharedAccount &Exchange::account() const
+{
+    if (!account_) {
+        char payer[64] = "";
+        if (caller_) {
+            debros_node_payer(caller_->node(), ns_.c_str(), payer);
+        }
+        account_ = std::make_shared<Account>(
+            Account{context_.memory, payer, caller_ ? caller_->peer() : "", {}});
+    }
+    return account_;
+}
+
+void Exchange::compute_apart(std::size_t bytes, Task work, Task done)
+{
+    auto work_if_wanted = [this, work = std::move(work)] {
+        if (!is_gone()) {
+            work();
+        }
+    };
+    auto go_on = [self = shared_from_this(),
+                  done = std::move(done)](const std::exception_ptr &failure) {
+        if (!self->is_gone()) {
+            self->guard([&] { failure ? std::rethrow_exception(failure) : done(); });
+        }
+    };
+    (bytes > max_medium_text_bytes ? context_.long_texts : context_.medium_texts)
+        .run(std::move(work_if_wanted), std::move(go_on), account()->payer);
+}
+
+void Exchange::on_disk(Task work, Worker::Done done)
 {
     context_.disk.run(std::move(work),
                       [self = shared_from_this(),
@@ -82,7 +112,7 @@ void Exchange::abandon()
     }
 }
 
-Error Exchange::hold_answer(BytePool::Share &share, std::size_t answer_bytes) const
+Error Exchange::hold_answer(Share &share, std::size_t answer_bytes) const
 {
     if (answer_bytes > max_answer_bytes) {
         return {DEBROS_ELIMIT, DEBROS_REASON_RESULT_TOO_LARGE,
@@ -90,7 +120,12 @@ Error Exchange::hold_answer(BytePool::Share &share, std::size_t answer_bytes) co
                     std::to_string(max_answer_bytes >> 20U) +
                     " MiB: ask for less in one request"};
     }
-    if (caller_ && !share.resize(caller_->peer(), answer_bytes)) {
+    int err = caller_ ? share.resize(account(), answer_bytes) : 0;
+    if (err == DEBROS_ELIMIT) {
+        return {DEBROS_ELIMIT, DEBROS_REASON_RESULT_TOO_LARGE,
+                "the request and its answer need too much memory: divide the request"};
+    }
+    if (err != 0) {
         return {DEBROS_EBUSY, DEBROS_REASON_RESULT_TOO_LARGE,
                 "the node has no memory for another large answer, because other requests "
                 "and unread answers use it"};

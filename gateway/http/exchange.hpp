@@ -1,12 +1,13 @@
 // One HTTP request and its answer, as a route sees them.
 #pragma once
-#include "gateway/http/byte_pool.hpp"
+#include "gateway/http/memory.hpp"
 #include "gateway/http/call.hpp"
 #include "gateway/http/caller.hpp"
 #include "gateway/http/context.hpp"
 #include "gateway/http/refusal.hpp"
 #include "gateway/http/target.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -136,14 +137,29 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     // too large, or that all answers together are: then leave the last part out.
     virtual Error hold(std::size_t answer_bytes) = 0;
 
-    // For other memory of this request. The route must need a token.
-    Claim claim(BytePool &pool) const
+    // For other memory of this request.
+    const SharedAccount &account() const;
+    Claim claim(Part part) const
     {
-        return {pool, caller_->peer()};
+        return {account(), part};
     }
 
+    // Runs `work`, whose time grows with a text of so many bytes, and then `done`. For a
+    // short text, both run at once. Otherwise `work` runs on another thread, where it may
+    // read the request and take memory, and `done` runs inside guard(). An exception of
+    // `work` becomes the answer. If the client is gone, both can be left out.
+    template <typename Work, typename Done>
+    void compute(std::size_t bytes, Work work, Done done)
+    {
+        if (bytes > max_short_text_bytes) {
+            compute_apart(bytes, std::move(work), std::move(done));
+        } else {
+            work();
+            done();
+        }
+    }
     // Runs `work` on the disk thread, and then `done` inside guard().
-    void on_disk(Task work, DiskThread::Done done);
+    void on_disk(Task work, Worker::Done done);
 
     // Runs a part of the route. An exception becomes the answer.
     void guard(const std::function<void()> &work);
@@ -179,7 +195,7 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     // Cancels the running calls.
     void abandon();
     // Does the work of hold().
-    Error hold_answer(BytePool::Share &share, std::size_t answer_bytes) const;
+    Error hold_answer(Share &share, std::size_t answer_bytes) const;
 
     const Route *route_ = nullptr;
     std::string method_;
@@ -191,11 +207,13 @@ class Exchange : public std::enable_shared_from_this<Exchange>
     std::shared_ptr<Caller> caller_;
 
   private:
+    void compute_apart(std::size_t bytes, Task work, Task done);
     std::size_t free_slot();
 
     Context &context_;
-    std::vector<Call *> calls_; // those that run; NULL in a free slot
-    bool is_gone_ = false;
+    std::vector<Call *> calls_;     // those that run; NULL in a free slot
+    mutable SharedAccount account_; // from its first use on
+    std::atomic<bool> is_gone_ = false;
 };
 
 } // namespace gateway

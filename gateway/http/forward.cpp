@@ -19,7 +19,7 @@ class Forwarding : public std::enable_shared_from_this<Forwarding>
     Forwarding(Exchange &exchange, std::string member)
         : exchange_(exchange), member_(std::move(member)),
           id_(++exchange.context().last_forward_id),
-          memory_(exchange.claim(exchange.context().memory.decoded))
+          memory_(exchange.claim(&Amounts::decoded))
     {
         memory_.add(exchange.body().size()); // the message has a copy
     }

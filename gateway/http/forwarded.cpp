@@ -18,8 +18,7 @@ class Forwarded::Remote final : public Exchange
   public:
     Remote(Forwarded &owner, Name name)
         : Exchange(owner.context_), owner_(owner), name_(std::move(name)),
-          body_share_(owner.context_.memory.bodies),
-          answer_share_(owner.context_.memory.answers), timer_(owner.context_.loop)
+          timer_(owner.context_.loop)
     {
     }
 
@@ -28,19 +27,18 @@ class Forwarded::Remote final : public Exchange
         method_ = "POST";
         target_.path = call.path;
         ns_ = call.ns;
-        key_ = call.key;
         route_ = owner_.entrance_.router.find(method_, target_.path).route;
         if (route_ == nullptr || !route_->takes_forwarded) {
             throw Refusal(DEBROS_ENOTFOUND,
                           "this member takes no forwarded " + in_quotes(call.path));
         }
+        caller_ = std::make_shared<Caller>(context().node, std::string(call.key), "");
         if (owner_.running_.size() > max_forwarded_requests ||
-            !body_share_.resize(key_, call.body.size())) {
+            body_share_.resize(account(), call.body.size()) != 0) {
             throw Refusal(DEBROS_EBUSY, "the member that must run this request has no "
                                         "room now: nothing was done, so try again later");
         }
         body_ = call.body;
-        caller_ = std::make_shared<Caller>(context().node, key_, "");
         route_->handle(*this);
     }
 
@@ -73,7 +71,7 @@ class Forwarded::Remote final : public Exchange
     void reply(Answer answer) override
     {
         if (!answer_ && !is_gone()) {
-            answer_share_.force(key_, answer.body.size());
+            answer_share_.force(account(), answer.body.size());
             state_ = answer.source ? Source::State::more : Source::State::end;
             answer_ = std::move(answer);
             wake();
@@ -107,7 +105,7 @@ class Forwarded::Remote final : public Exchange
             state_ = Source::State::broken;
             guard([&] { state_ = answer.source->read(answer.body); });
         } while (state_ == Source::State::more && answer.body.empty());
-        answer_share_.force(key_, answer.body.size());
+        answer_share_.force(account(), answer.body.size());
     }
 
     void send_part(Answer &answer)
@@ -130,9 +128,8 @@ class Forwarded::Remote final : public Exchange
 
     Forwarded &owner_;
     Name name_;
-    std::string key_;
-    BytePool::Share body_share_;
-    BytePool::Share answer_share_;
+    Share body_share_{&Amounts::bodies};
+    Share answer_share_;
     std::optional<debros_rpc_id> waiting_;
     std::optional<Answer> answer_; // its body has what the source has made last
     std::size_t n_sent_ = 0;

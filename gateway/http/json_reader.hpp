@@ -1,6 +1,6 @@
 // Reads the JSON of a request, with Jansson.
 #pragma once
-#include "gateway/http/byte_pool.hpp"
+#include "gateway/http/memory.hpp"
 
 #include <jansson.h>
 
@@ -20,8 +20,8 @@ struct JsonRelease {
 using Json = std::unique_ptr<json_t, JsonRelease>;
 
 // Texts can contain \u0000. A byte order mark is skipped. Throws Refusal: 400 with the
-// line and the column, 413 for too many values, or 503 if `memory` has no room for the
-// tree. `flags` are Jansson's.
+// line and the column, 413 for too many values, or that of `memory`.
+// `flags` are Jansson's.
 Json parse_json(std::string_view text, std::size_t flags = 0, Claim memory = {});
 
 // The text of a JSON string; "" for any other value, and for NULL.

@@ -13,13 +13,15 @@ constexpr unsigned spare_connections = 16;
 constexpr std::size_t max_body_bytes = 16U << 20U;
 constexpr std::size_t max_json_values = 2000000;      // in one body
 constexpr std::size_t max_answer_bytes = 128U << 20U; // unless it is streamed
-// Of all requests together, and three parts of that.
+// Of all requests together, and two parts of that.
 constexpr std::size_t max_memory_bytes = 640U << 20U;
-constexpr std::size_t max_all_bodies_bytes = 128U << 20U;
-constexpr std::size_t max_all_decoded_bytes = 256U << 20U;
-constexpr std::size_t max_all_answers_bytes = 512U << 20U;
+constexpr std::size_t max_all_bodies_bytes = 256U << 20U;
+constexpr std::size_t max_all_decoded_bytes = 512U << 20U;
 // Smaller bodies and answers do not count, so that large ones cannot keep them out.
 constexpr std::size_t uncounted_bytes = 64U << 10U;
+// The loop decodes only short texts itself. Medium ones do not wait for long ones.
+constexpr std::size_t max_short_text_bytes = 16U << 10U;
+constexpr std::size_t max_medium_text_bytes = 1U << 20U;
 // For so long, the rest of a refused body is read, so that the client can get the answer.
 constexpr int discard_timeout_ms = 10000;
 constexpr std::size_t max_waiting_log_lines = 256;

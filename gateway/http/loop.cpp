@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <future>
 
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -39,6 +40,18 @@ void Loop::post(Task task)
     if (posted_.size() == 1) {
         ::eventfd_write(wake_fd_, 1);
     }
+}
+
+void Loop::ask(const Task &task)
+{
+    if (std::this_thread::get_id() == thread_) {
+        task();
+        return;
+    }
+    auto asked = std::make_shared<std::packaged_task<void()>>(task);
+    std::future<void> outcome = asked->get_future();
+    post([asked = std::move(asked)] { (*asked)(); });
+    outcome.get();
 }
 
 bool Loop::watch(int fd, std::uint32_t events, Task ready)

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <thread>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -23,8 +24,10 @@ class Loop
     Loop(const Loop &) = delete;
     Loop &operator=(const Loop &) = delete;
 
-    // Runs the task in a later turn. This is the only function for other threads.
+    // Runs the task in a later turn. Only these two functions are for other threads.
     void post(Task task);
+    // Waits until the loop has run the task, and throws what that has thrown.
+    void ask(const Task &task);
     // `events` are those of epoll. False: the kernel has refused it.
     bool watch(int fd, std::uint32_t events, Task ready);
     void unwatch(int fd);
@@ -38,6 +41,7 @@ class Loop
     void run_posted();
     void run_timers();
 
+    std::thread::id thread_ = std::this_thread::get_id();
     int epoll_fd_;
     int wake_fd_;
     std::unordered_map<int, Task> watched_;

@@ -38,9 +38,7 @@ bool add_headers(MHD_Response *response, const Answer &answer)
 Request::Request(Entrance &entrance, MHD_Connection *http, Connection &connection,
                  const char *target)
     : Exchange(entrance.context), entrance_(entrance), http_(http),
-      connection_(connection), target_text_(target),
-      body_share_(entrance.context.memory.bodies),
-      answer_share_(entrance.context.memory.answers), discard_(entrance.context.loop)
+      connection_(connection), target_text_(target), discard_(entrance.context.loop)
 {
 }
 
@@ -183,7 +181,7 @@ ssize_t Request::read_source(char *out, std::size_t room)
         is_woken_ = false;
         source_state_ = Source::State::broken;
         guard([&] { source_state_ = answer.source->read(part); });
-        answer_share_.force(caller_ ? caller_->peer() : "", part.size());
+        answer_share_.force(account(), part.size());
     }
     std::size_t size = is_gone() ? 0 : part.copy(out, room, n_sent_);
     n_sent_ += size;
@@ -278,7 +276,7 @@ void Request::reply(Answer answer)
         if (error) {
             answer = answer_of(Refusal(error));
         }
-        answer_share_.force(caller_->peer(), answer.body.size());
+        answer_share_.force(account(), answer.body.size());
     }
     answer_ = std::move(answer);
     if (phase_ == Phase::body) {

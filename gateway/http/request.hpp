@@ -1,7 +1,7 @@
 // An exchange on a connection of libmicrohttpd: from the head of the request, through the
 // token and the body, to the last byte of the answer.
 #pragma once
-#include "gateway/http/byte_pool.hpp"
+#include "gateway/http/memory.hpp"
 #include "gateway/http/callers.hpp"
 #include "gateway/http/connection.hpp"
 #include "gateway/http/exchange.hpp"
@@ -78,8 +78,8 @@ class Request final : public Exchange
     bool is_confirming_ = false;
     bool is_suspended_ = false;
     bool has_body_ = false;
-    BytePool::Share body_share_;
-    BytePool::Share answer_share_;
+    Share body_share_{&Amounts::bodies};
+    Share answer_share_;
     std::optional<Answer> answer_;
     Timer discard_;
     // Of a streamed answer, whose current part is in its `body`.

@@ -206,7 +206,7 @@ void Request::make_room(std::size_t body_bytes)
         return;
     }
     body_bytes = std::min(std::max(body_bytes, 2 * body_.size()), max_body_bytes);
-    if (!body_share_.resize(caller_->peer(), body_bytes)) {
+    if (body_share_.resize(account(), body_bytes) != 0) {
         throw Refusal(DEBROS_EBUSY, "the node has no memory for another large body now: "
                                     "nothing was done, so try again later");
     }

@@ -72,7 +72,8 @@ void Readers::check()
 
 EventStream::EventStream(Exchange &exchange, std::shared_ptr<Readers> readers)
     : exchange_(exchange.shared_from_this()), context_(exchange.context()),
-      caller_(exchange.caller()), readers_(std::move(readers)),
+      caller_(exchange.caller()), account_(exchange.account()),
+      readers_(std::move(readers)),
       place_(readers_->streams_.insert(readers_->streams_.end(), this)),
       comment_timer_(context_.loop)
 {
@@ -227,7 +228,7 @@ void EventStream::give_up_feed()
     if (copy_.empty()) {
         is_broken_ =
             readers_->stalled_bytes_ + writer_.rest().size() > max_stalled_bytes ||
-            !copy_share_.resize(caller_->peer(), writer_.rest().size());
+            copy_share_.resize(account_, writer_.rest().size()) != 0;
         copy_ = is_broken_ ? "" : writer_.rest();
         readers_->stalled_bytes_ += copy_.size();
         writer_.replace_rest(copy_);

@@ -79,6 +79,7 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     std::weak_ptr<Exchange> exchange_;
     Context &context_;
     std::shared_ptr<Caller> caller_;
+    SharedAccount account_;
     std::shared_ptr<Readers> readers_;
     std::list<EventStream *>::iterator place_;
     EventWriter writer_;
@@ -86,7 +87,7 @@ class EventStream : public std::enable_shared_from_this<EventStream>
     debros_feed feed_ = 0;
     std::string next_; // goes out before the next event of the feed
     std::string copy_; // of the rest of an event, after its feed was given up
-    BytePool::Share copy_share_{context_.memory.answers};
+    Share copy_share_;
     Error failure_; // of open(), after the headers
     bool has_replied_ = false;
     bool is_opening_ = false;

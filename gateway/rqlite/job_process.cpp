@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <charconv>
 #include <csignal>
-#include <cstring>
+#include <system_error>
 #include <utility>
 
 #include <spawn.h>
@@ -51,6 +51,29 @@ int spawn_this_program(pid_t &pid, std::vector<std::string> &args, int input)
     return err;
 }
 
+std::string no_process(int err)
+{
+    return "the node cannot start a process for the file: " +
+           std::generic_category().message(err);
+}
+
+// 0: there is no process, and `input` has got an answer in its place.
+pid_t spawn_or_answer(std::vector<std::string> &args, int input) noexcept
+{
+    try {
+        pid_t pid = 0;
+        int err = spawn_this_program(pid, args, input);
+        if (err == 0) {
+            return pid;
+        }
+        std::string answer = std::to_string(DEBROS_EBUSY) + " 0 " + no_process(err);
+        ::send(input, answer.data(), answer.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        return 0;
+    } catch (const std::bad_alloc &) {
+        return 0;
+    }
+}
+
 bool take_number(std::string_view &text, int &number)
 {
     auto read = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -86,20 +109,24 @@ JobProcess::JobProcess(Context &context, std::vector<std::string> args,
     int pair[2] = {-1, -1};
     int err = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     socket_ = pair[0];
-    if (err == 0) {
-        bool is_ready = ::send(socket_, line.data(), line.size(), MSG_DONTWAIT) > 0 &&
-                        context_.loop.watch(socket_, EPOLLIN, [this] { read_answer(); });
-        err = is_ready ? spawn_this_program(pid_, args, pair[1]) : ENOMEM;
-        ::close(pair[1]);
-        if (err != 0) {
-            context_.loop.unwatch(socket_);
-            ::close(socket_);
-        }
-    }
     if (err != 0) {
-        throw Refusal(DEBROS_EBUSY,
-                      std::string("the node cannot start a process for the file: ") +
-                          std::strerror(err)); // NOLINT(concurrency-mt-unsafe)
+        throw Refusal(DEBROS_EBUSY, no_process(err));
+    }
+    auto spawn = [pid = pid_, args = std::move(args), input = pair[1]]() mutable {
+        *pid = spawn_or_answer(args, input);
+        ::close(input);
+    };
+    try {
+        if (::send(socket_, line.data(), line.size(), MSG_DONTWAIT) <= 0 ||
+            !context_.loop.watch(socket_, EPOLLIN, [this] { read_answer(); })) {
+            throw Refusal(DEBROS_EBUSY, no_process(ENOMEM));
+        }
+        context_.disk.run(std::move(spawn)); // the system reads the program's file
+    } catch (const std::exception &) {
+        context_.loop.unwatch(socket_);
+        ::close(socket_);
+        ::close(pair[1]);
+        throw;
     }
     context_.n_pending++;
 }
@@ -132,7 +159,7 @@ void JobProcess::read_answer()
 // The socket closes a moment before the process has ended.
 void JobProcess::collect()
 {
-    if (::waitpid(pid_, nullptr, WNOHANG) == 0) {
+    if (*pid_ != 0 && ::waitpid(*pid_, nullptr, WNOHANG) == 0) {
         next_look_.start(collect_interval_ms, [this] { collect(); });
         return;
     }

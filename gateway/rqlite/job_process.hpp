@@ -3,7 +3,9 @@
 #include "gateway/http/context.hpp"
 #include "gateway/http/refusal.hpp"
 
+#include <atomic>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -37,7 +39,8 @@ class JobProcess
     Ended ended_;
     Timer next_look_;
     int socket_ = -1;
-    pid_t pid_ = 0;
+    // The disk thread sets it before the socket can close. 0: it has not started.
+    std::shared_ptr<std::atomic<pid_t>> pid_ = std::make_shared<std::atomic<pid_t>>(0);
     std::string answer_;
 };
 

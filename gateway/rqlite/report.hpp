@@ -32,6 +32,10 @@ class Report
     {
         return is_full_;
     }
+    std::size_t size() const
+    {
+        return out_.size();
+    }
     void note_index(std::uint64_t index);
 
     void add_result(const debros_result &result, double seconds);

@@ -371,7 +371,12 @@ class Run : public std::enable_shared_from_this<Run>
                 sequence_ + 1,
                 static_cast<std::uint64_t>(std::chrono::nanoseconds(now).count()));
         }
-        exchange_.reply_json(report_.finish(sequence_));
+        exchange_.compute(
+            options_.pretty ? report_.size() : 0,
+            [this, number = sequence_] { answer_ = report_.finish(number); },
+            [self = shared_from_this()] {
+                self->exchange_.reply_json(std::move(self->answer_));
+            });
     }
 
     Exchange &exchange_;
@@ -380,6 +385,7 @@ class Run : public std::enable_shared_from_this<Run>
     Request request_;
     std::uint64_t &sequence_;
     Report report_;
+    std::string answer_;
     std::shared_ptr<sql::Session> session_;
     sql::Statement own_; // not one of the client
     bool writes_ = false;
@@ -392,22 +398,16 @@ class Run : public std::enable_shared_from_this<Run>
     std::size_t failed_begin_ = SIZE_MAX; // its transaction runs step by step
 };
 
-Request request_of(const Exchange &exchange, const Options &options)
+std::string_view input_of(const Exchange &exchange)
 {
-    Memory &memory = exchange.context().memory;
-    if (exchange.method() != "POST") {
-        std::string_view sql = exchange.target().parameter("q").value_or("");
-        if (sql.empty()) {
-            throw Refusal(DEBROS_EINVAL, "query parameter not set: add ?q=SQL");
-        }
-        return read_plain(sql, exchange.claim(memory.decoded));
+    if (exchange.method() == "POST") {
+        return exchange.body();
     }
-    if (is_plain(exchange.header("Content-Type").value_or(""), exchange.body())) {
-        return read_plain(exchange.body(), exchange.claim(memory.decoded));
+    std::string_view sql = exchange.target().parameter("q").value_or("");
+    if (sql.empty()) {
+        throw Refusal(DEBROS_EINVAL, "query parameter not set: add ?q=SQL");
     }
-    Json body = parse_json(exchange.body(), 0, exchange.claim(memory.all));
-    return read_array(body.get(), options.queue && options.wait,
-                      exchange.claim(memory.decoded));
+    return sql;
 }
 
 } // namespace
@@ -416,9 +416,24 @@ void run_statements(Exchange &exchange, Endpoint endpoint, std::uint64_t &sequen
 {
     Options options = read_options(exchange.target());
     options.queue = options.queue && endpoint == Endpoint::execute;
-    std::make_shared<Run>(exchange, endpoint, options, request_of(exchange, options),
-                          sequence)
-        ->start();
+    std::string_view input = input_of(exchange);
+    bool is_sql = exchange.method() != "POST" ||
+                  is_plain(exchange.header("Content-Type").value_or(""), input);
+    auto request = std::make_shared<Request>();
+    auto decode = [&exchange, options, input, is_sql, request] {
+        if (is_sql) {
+            *request = read_plain(input, exchange.claim(&Amounts::decoded));
+            return;
+        }
+        Json body = parse_json(input, 0, exchange.claim(&Amounts::trees));
+        *request = read_array(body.get(), options.queue && options.wait,
+                              exchange.claim(&Amounts::decoded));
+    };
+    auto run = [&exchange, endpoint, options, request, &sequence] {
+        std::make_shared<Run>(exchange, endpoint, options, std::move(*request), sequence)
+            ->start();
+    };
+    exchange.compute(input.size(), decode, run);
 }
 
 } // namespace gateway::rqlite

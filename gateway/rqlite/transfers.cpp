@@ -31,7 +31,7 @@ std::string own_address(const debros_node *node)
     return first;
 }
 
-Transfers::Folder new_folder(DiskThread &disk)
+Transfers::Folder new_folder(Worker &disk)
 {
     auto remove = [&disk](WorkFolder *folder) {
         try {

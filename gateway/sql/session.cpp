@@ -136,7 +136,7 @@ bool Session::make_room(Exchange &exchange, const Statement *statements, std::si
                         const Done &done)
 {
     constexpr std::size_t marked_copies = 3; // of one text
-    Claim memory = exchange.claim(exchange.context().memory.all);
+    Claim memory = exchange.claim(&Amounts::all);
     bool marks_all = is_on(Setting::case_sensitive_like);
     std::size_t largest = 0;
     try {
@@ -273,6 +273,32 @@ void Session::close(Exchange &exchange, Done done)
     remember(exchange, foreign_keys_.last_word().value_or(true), std::move(done));
 }
 
+// The machine scans some texts again. A worker gets a copy of it, because the loop can
+// look at this session meanwhile.
+template <typename Ask, typename Then>
+void Session::ask_machine(Exchange &exchange, const Statement *statements, std::size_t n,
+                          Ask ask, Then then)
+{
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < n; i++) {
+        const Text &text = *statements[i].text;
+        bytes +=
+            text.reads_counters || !state().lost_tables.empty() ? text.sql.size() : 0;
+    }
+    if (bytes <= max_short_text_bytes) {
+        then(ask(machine_));
+        return;
+    }
+    auto copy = std::make_shared<std::pair<session::Session, Step>>(machine_, Step());
+    exchange.compute(
+        bytes,
+        [copy, ask = std::move(ask)]() mutable { copy->second = ask(copy->first); },
+        [self = shared_from_this(), copy, then = std::move(then)]() mutable {
+            self->machine_ = std::move(copy->first);
+            then(std::move(copy->second));
+        });
+}
+
 void Session::run(Exchange &exchange, const Statement &statement, Done done)
 {
     if (!make_room(exchange, &statement, 1, done)) {
@@ -280,7 +306,19 @@ void Session::run(Exchange &exchange, const Statement &statement, Done done)
     }
     const Text &text = *statement.text;
     machine_.keep_child_rows(foreign_keys_.continues_rebuild(text, in_transaction()));
-    Step step = machine_.run(statement.text);
+    auto ask = [&statement](session::Session &machine) {
+        return machine.run(statement.text);
+    };
+    auto then = [this, &exchange, &statement, done = std::move(done)](Step step) mutable {
+        drive_one(exchange, std::move(step), statement, std::move(done));
+    };
+    ask_machine(exchange, &statement, 1, ask, std::move(then));
+}
+
+void Session::drive_one(Exchange &exchange, Step step, const Statement &statement,
+                        Done done)
+{
+    const Text &text = *statement.text;
     bool is_of_keys = !step.error && text.setting == Setting::foreign_keys;
     if (!step.error) {
         foreign_keys_.note(text, in_transaction());
@@ -308,14 +346,21 @@ void Session::run_together(Exchange &exchange, const Statement *statements, std:
         writes |= texts.emplace_back(statements[i].text)->writes;
         foreign_keys_.note(*statements[i].text, true);
     }
-    Step step = machine_.run_together(std::move(texts));
-    if (step.error || writes || (n == 1 && statements->text->kind == Kind::ordinary)) {
-        drive(exchange, std::move(step), statements, std::move(done));
-    } else if (n == 0) {
-        later(exchange, [done = std::move(done)] { done({}); });
-    } else {
-        read_snapshot(shared_from_this(), exchange, statements, n, std::move(done));
-    }
+    auto ask = [texts = std::move(texts)](session::Session &machine) mutable {
+        return machine.run_together(std::move(texts));
+    };
+    auto then = [this, &exchange, statements, n, writes,
+                 done = std::move(done)](Step step) mutable {
+        if (step.error || writes ||
+            (n == 1 && statements->text->kind == Kind::ordinary)) {
+            drive(exchange, std::move(step), statements, std::move(done));
+        } else if (n == 0) {
+            later(exchange, [done = std::move(done)] { done({}); });
+        } else {
+            read_snapshot(shared_from_this(), exchange, statements, n, std::move(done));
+        }
+    };
+    ask_machine(exchange, statements, n, std::move(ask), std::move(then));
 }
 
 void Session::describe(Exchange &exchange, const SharedText &text, Done done)

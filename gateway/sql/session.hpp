@@ -41,9 +41,10 @@ struct Outcome {
     std::uint64_t index = 0; // the log entry that it wrote or saw; 0: none
 };
 
-// Create it with std::make_shared(). One call runs at a time. `done` runs exactly once,
-// in a later turn and inside Exchange::guard(), and can make the next call. The
-// statements and the bytes of their values must stay valid until then.
+// Create it with std::make_shared(). One call runs at a time. `done` runs once, unless
+// the client is gone. It runs in a later turn and inside Exchange::guard(), and can make
+// the next call. The statements and the bytes of their values must stay valid until
+// then.
 class Session : public std::enable_shared_from_this<Session>
 {
   public:
@@ -126,9 +127,14 @@ class Session : public std::enable_shared_from_this<Session>
   private:
     using Submit = CallOf<debros_sql>::Submit;
 
-    // `statements` has the values for the texts of the step; null: there are none.
     bool make_room(Exchange &exchange, const Statement *statements, std::size_t n,
                    const Done &done);
+    template <typename Ask, typename Then>
+    void ask_machine(Exchange &exchange, const Statement *statements, std::size_t n,
+                     Ask ask, Then then);
+    void drive_one(Exchange &exchange, session::Step step, const Statement &statement,
+                   Done done);
+    // `statements` has the values for the texts of the step; null: there are none.
     void drive(Exchange &exchange, session::Step step, const Statement *statements,
                Done done);
     // Sends a statement that the machine does not know. `sql` must stay valid.

@@ -1,6 +1,6 @@
 // The SQL of an HTTP request, as texts for a session. Pure functions.
 #pragma once
-#include "gateway/http/byte_pool.hpp"
+#include "gateway/http/memory.hpp"
 #include "gateway/http/refusal.hpp"
 #include "session/text.hpp"
 
@@ -24,8 +24,8 @@ constexpr std::size_t max_statements = 250000;
 // Throws Refusal (400) if the text contains a NUL.
 SharedText parse(std::string_view sql);
 
-// All statements of a text. Throws Refusal: 400 for a NUL, 413 for too many, 503 if
-// `memory` has no room.
+// All statements of a text. Throws Refusal: 400 for a NUL, 413 for too many, or that
+// of `memory`.
 std::vector<SharedText> split(std::string_view sql, Claim &memory);
 
 // At most the size of the text when a session has replaced its calls of the counters.

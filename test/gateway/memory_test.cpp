@@ -1,6 +1,7 @@
 // The budget of memory counts what the decoders really take.
 #include "gateway/hrana/plan.hpp"
 #include "gateway/http/limits.hpp"
+#include "gateway/http/worker.hpp"
 #include "gateway/rqlite/request.hpp"
 
 #include "cmocka.hpp"
@@ -29,25 +30,34 @@ std::size_t allocated()
     return info.uordblks + info.hblkhd;
 }
 
+SharedAccount account_in(Memory &memory, const char *ns = "a", const char *key = "1")
+{
+    return std::make_shared<Account>(Account{memory, ns, key, {}});
+}
+
+Claim claim_in(Memory &memory)
+{
+    return {account_in(memory), &Amounts::decoded};
+}
+
 // Half of the room in a vector can be untouched, so that takes no memory.
 template <typename Decode> void check_count(const Decode &decode)
 {
-    const std::string key = "a";
-    BytePool pool(64 * mib);
+    Memory pool({128 * mib, 0, 128 * mib});
     {
         std::size_t before = allocated();
-        auto kept = decode(Claim(pool, key));
+        auto kept = decode(claim_in(pool));
         assert_in_range(allocated() - before, 0, pool.used() / 4 * 5);
     }
     assert_int_equal(pool.used(), 0);
-    BytePool small(mib / 16);
+    Memory small({mib / 8, 0, mib / 8});
     unsigned status = 0;
     try {
-        decode(Claim(small, key));
+        decode(claim_in(small));
     } catch (const Refusal &refusal) {
         status = refusal.status();
     }
-    assert_int_equal(status, 503);
+    assert_int_equal(status, 413);
 }
 
 void trees_count(void **)
@@ -71,13 +81,12 @@ void statements_of_rqlite_count(void **)
 // A twentieth of the largest request, in a twentieth of the memory.
 void a_full_body_of_short_texts_fits(void **)
 {
-    const std::string key = "a";
     const std::string rest =
         R"x( VALUES(?,?,?,?,?,?,?,?)","a","b","c","d","e","f","g","h"])x";
     std::string two = R"(["INSERT INTO t)" + rest + R"(,["INSERT INTO u)" + rest;
-    BytePool pool(max_all_decoded_bytes / 20);
+    Memory pool({max_memory_bytes / 20, 0, max_all_decoded_bytes / 20});
     rqlite::Request request = rqlite::read_array(
-        parse_json("[" + list_of(two) + "]").get(), false, Claim(pool, key));
+        parse_json("[" + list_of(two) + "]").get(), false, claim_in(pool));
     for (const sql::Statement &statement : request.statements) {
         assert_int_equal(statement.values.at(7).as.bytes.len, 1);
         assert_memory_equal(statement.values.at(7).as.bytes.data, "h", 1);
@@ -99,22 +108,56 @@ void statements_of_hrana_count(void **)
     }
 }
 
-void parts_share_the_whole(void **)
+void a_namespace_gets_half_of_what_others_leave(void **)
 {
-    BytePool whole(16 * mib);
-    BytePool bodies(8 * mib, &whole);
-    BytePool answers(16 * mib, &whole);
-    BytePool::Share body(bodies);
-    BytePool::Share answer(answers);
-    BytePool::Share other(answers);
-    assert_false(body.resize("a", 8 * mib));
-    assert_true(body.resize("a", 7 * mib));
-    assert_false(answer.resize("a", 8 * mib));
-    assert_true(answer.resize("a", 7 * mib));
-    assert_false(other.resize("b", 3 * mib));
-    assert_true(other.resize("b", 2 * mib));
+    Memory memory({32 * mib, 16 * mib, 0});
+    SharedAccount first = account_in(memory);
+    Share body(&Amounts::bodies);
+    Share answers[4];
+    assert_int_equal(body.resize(first, 8 * mib), DEBROS_ELIMIT);
+    assert_int_equal(body.resize(first, 7 * mib), 0);
+    assert_int_equal(answers[0].resize(first, 8 * mib), DEBROS_ELIMIT);
+    const struct {
+        const char *ns;
+        const char *key;
+        std::size_t room;
+    } others[] = {{"a", "1", 7 * mib}, {"a", "2", 2 * mib}, {"b", "3", 7 * mib}};
+    Share *answer = &answers[1];
+    for (const auto &[ns, key, room] : others) {
+        SharedAccount other = account_in(memory, ns, key);
+        assert_int_equal(answer->resize(other, room + 1), DEBROS_EBUSY);
+        assert_int_equal(answer++->resize(other, room), 0);
+    }
     body.release();
-    assert_int_equal(whole.used(), 9 * mib);
+    assert_int_equal(memory.used(), 16 * mib);
+}
+
+void a_tree_leaves_an_eighth(void **)
+{
+    Memory memory({32 * mib, 0, 0});
+    SharedAccount first = account_in(memory);
+    SharedAccount other = account_in(memory, "b");
+    Share tree(&Amounts::trees);
+    Share answer;
+    assert_int_equal(tree.resize(first, 28 * mib + 1), DEBROS_ELIMIT);
+    assert_int_equal(tree.resize(first, 28 * mib), 0);
+    assert_int_equal(answer.resize(other, 4 * mib), DEBROS_EBUSY);
+    assert_int_equal(answer.resize(other, 3 * mib), 0);
+}
+
+void owners_take_turns_at_a_worker(void **)
+{
+    Loop loop;
+    Worker worker(loop);
+    std::string order;
+    worker.run([&loop] { loop.ask([] {}); }, nullptr, "a"); // it waits for the loop
+    for (const char *job : {"a1", "a2", "a3", "b1", "b2"}) {
+        worker.run([&order, job] { order += job; }, nullptr, {job, 1});
+    }
+    while (worker.is_busy()) {
+        loop.turn(100);
+    }
+    assert_string_equal(order.c_str(), "b1a1b2a2a3");
 }
 
 } // namespace
@@ -126,7 +169,9 @@ int main()
         cmocka_unit_test(statements_of_rqlite_count),
         cmocka_unit_test(a_full_body_of_short_texts_fits),
         cmocka_unit_test(statements_of_hrana_count),
-        cmocka_unit_test(parts_share_the_whole),
+        cmocka_unit_test(a_namespace_gets_half_of_what_others_leave),
+        cmocka_unit_test(a_tree_leaves_an_eighth),
+        cmocka_unit_test(owners_take_turns_at_a_worker),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

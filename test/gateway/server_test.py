@@ -181,17 +181,22 @@ class Server(GatewayCase):
         self.assertEqual(values.status, 413)
 
     def test_large_bodies_leave_room_for_small_ones_and_for_other_tokens(self):
-        def offer(*headers):
-            sent = head("POST", "/db/query", f"Content-Length: {16 * MIB}", *headers)
+        def offer(*headers, path="/db/query"):
+            sent = head("POST", path, f"Content-Length: {16 * MIB}", *headers)
             own = dial(self, self.url(3), sent[:-2] + b"Expect: 100-continue\r\n\r\n")
             return own, int(own.recv(12)[9:])
 
         held = [offer() for _ in range(8)]
         self.assertEqual([status for _, status in held], [100] * 7 + [503])
+        tokens = [f"Authorization: Bearer {self.token()}" for _ in range(2)]
+        self.assertEqual([offer(token)[1] for token in tokens], [100, 503])
+        self.assertEqual(offer(tokens[1], path="/ns/foreign/db/query")[1], 503)
         other = f"Authorization: Bearer {self.admin_token}"
-        self.assertEqual([offer(other)[1], offer(other)[1]], [100, 503])
+        others = [offer(other) for _ in range(4)]
+        self.assertEqual([status for _, status in others], [100] * 3 + [503])
         self.assertEqual(self.request("PUT", "/kv/small", "1", node=3).status, 204)
-        held[0][0].close()
+        for own, _ in held[0], *others:
+            own.close()
         until(lambda: offer()[1] == http.HTTPStatus.CONTINUE, "room for a body")
 
     def test_a_long_url_fits_and_a_longer_one_is_refused(self):

@@ -3,6 +3,7 @@
  * call fails. */
 #include <dlfcn.h>
 #include <errno.h>
+#include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,6 +62,15 @@ char *mkdtemp(char *path)
 int rmdir(const char *path)
 {
     return passes("rmdir", path) ? REAL(rmdir)(path) : -1;
+}
+
+int posix_spawn(pid_t *pid, const char *path, const posix_spawn_file_actions_t *actions,
+                const posix_spawnattr_t *attributes, char *const args[],
+                char *const env[])
+{
+    return passes("posix_spawn", args[2]) /* the folder of the job */
+               ? REAL(posix_spawn)(pid, path, actions, attributes, args, env)
+               : EIO;
 }
 
 /* NOLINTEND(concurrency-mt-unsafe,readability-inconsistent-*) */
