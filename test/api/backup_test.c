@@ -91,7 +91,9 @@ static void *restore_and_read(void *status)
     debros_statement read = {.sql = "SELECT b FROM deep"};
     debros_sql req = {.level = DEBROS_NONE, .statements = &read, .n_statements = 1};
     is_caller = true;
+    debros_backup parted = {.path = path, .ns = "parted", .replace = true};
     int err = debros_backup_restore(pair.node, &restore, NULL);
+    err = err == 0 ? debros_backup_make(pair.node, &parted, NULL) : err;
     err = err == 0 ? debros_sql_query(pair.node, &req, NULL) : err;
     *(int *)status = err == 0 ? debros_wait(pair.node, &req.base) : err;
     debros_release(pair.node, &req.base);
@@ -110,6 +112,15 @@ static void a_caller_may_have_the_small_stack_of_musl(void **state)
         len += (size_t)snprintf(sql + len, sizeof(sql) - len, i > 0 ? " ISNULL" : "))");
     }
     assert_int_equal(harness_exec(pair.node, sql), 0);
+    debros_ns create = {.ns = "parted", .group = DEBROS_ANY_GROUP, .partitions = 2};
+    assert_int_equal(debros_ns_create_in(pair.node, &create, NULL), 0);
+    assert_int_equal(debros_wait(pair.node, &create.base), 0);
+    debros_release(pair.node, &create.base);
+    debros_statement table = {.sql = sql};
+    debros_sql exec = {.ns = "parted", .statements = &table, .n_statements = 1};
+    assert_int_equal(debros_sql_exec(pair.node, &exec, NULL), 0);
+    assert_int_equal(debros_wait(pair.node, &exec.base), 0);
+    debros_release(pair.node, &exec.base);
     name("deep");
     debros_backup backup = {.path = path};
     assert_int_equal(debros_backup_make(pair.node, &backup, NULL), 0);

@@ -24,7 +24,7 @@ struct office {
 struct sender {
     struct office *office;
     size_t number;
-    pthread_t thread;
+    struct dbr_thread thread;
 };
 
 static void on_mail(void *data, struct dbr_list *mail)

@@ -37,7 +37,7 @@ static void a_wake_from_another_thread_ends_the_sleep(void **state)
     (void)state;
     struct bench bench;
     struct alarm alarm = {0};
-    pthread_t thread;
+    struct dbr_thread thread;
     bench_init(&bench, until_woken);
     bench.data = &alarm;
     assert_int_equal(dbr_wake_open(&alarm.wake, bench.loop, on_wake, &alarm), 0);

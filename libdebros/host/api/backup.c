@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/secret.h"
+#include "driver/thread.h"
 #include "files/atomic_file.h"
 #include "files/fs.h"
 #include "files/path.h"
@@ -182,12 +183,44 @@ static const char *path_of(char out[2 * DBR_PATH_MAX], const struct dbr_atomic_f
     return out;
 }
 
+/* SQLite recurses over the schema of the namespace, so these steps need our stack. */
+struct merge {
+    struct dbr_backup_keys *keys;
+    const struct dbr_atomic_file *to;
+    struct dbr_atomic_file part;
+    debros_detail *detail;
+};
+
+static int open_keys(void *data)
+{
+    struct merge *m = data;
+    char path[2 * DBR_PATH_MAX];
+    return dbr_backup_keys_open(&m->keys, path_of(path, m->to), m->detail);
+}
+
+static int add_keys(void *data)
+{
+    struct merge *m = data;
+    char path[2 * DBR_PATH_MAX];
+    return dbr_backup_keys_add(m->keys, path_of(path, &m->part), m->detail);
+}
+
+static int end_keys(void *data)
+{
+    struct merge *m = data;
+    return dbr_backup_keys_end(m->keys, m->detail);
+}
+
+static int close_keys(void *keys)
+{
+    dbr_backup_keys_close(keys);
+    return 0;
+}
+
 /* One partition at a time goes through `part`, so the disk needs little more room. */
-static int add_partitions(const struct dbr_talk *parent, struct dbr_backup_keys *keys,
-                          struct dbr_atomic_file *part)
+static int add_partitions(const struct dbr_talk *parent, struct merge *m)
 {
     char name[DBR_PARTITION_NAME_SIZE];
-    char path[2 * DBR_PATH_MAX];
     debros_backup backup = *parent->backup;
     struct dbr_talk t = *parent;
     uint64_t sum = 0;
@@ -197,8 +230,8 @@ static int add_partitions(const struct dbr_talk *parent, struct dbr_backup_keys 
         t.ns = dbr_partition_name(name, dbr_bytes_str(parent->ns), i);
         t.before = parent->backup->bytes + sum;
         t.after = i > 0 ? sum / i * (t.partitions - i - 1) : 0;
-        err = download(&t, part, false);
-        err = err == 0 ? dbr_backup_keys_add(keys, path_of(path, part), t.detail) : err;
+        err = download(&t, &m->part, false);
+        err = err == 0 ? dbr_thread_call(add_keys, m, t.detail) : err;
         sum += backup.bytes;
     }
     return err;
@@ -206,24 +239,24 @@ static int add_partitions(const struct dbr_talk *parent, struct dbr_backup_keys 
 
 static int download_with_partitions(const struct dbr_talk *t, struct dbr_atomic_file *to)
 {
-    char path[2 * DBR_PATH_MAX];
-    struct dbr_atomic_file part = {0};
-    struct dbr_backup_keys *keys = NULL;
+    struct merge m = {.to = to, .detail = t->detail};
     int err = download(t, to, false);
     if (err == 0) {
-        err = dbr_atomic_file_open(&part, to->fs, to->name);
+        err = dbr_atomic_file_open(&m.part, to->fs, to->name);
         err = err == 0 ? 0 : file_failed(t, to, err);
     }
-    err = err == 0 ? dbr_backup_keys_open(&keys, path_of(path, to), t->detail) : err;
-    err = err == 0 ? add_partitions(t, keys, &part) : err;
-    dbr_atomic_file_abort(&part);
-    err = err == 0 ? dbr_backup_keys_end(keys, t->detail) : err;
+    err = err == 0 ? dbr_thread_call(open_keys, &m, t->detail) : err;
+    err = err == 0 ? add_partitions(t, &m) : err;
+    dbr_atomic_file_abort(&m.part);
+    err = err == 0 ? dbr_thread_call(end_keys, &m, t->detail) : err;
     if (err == 0) {
         err = to->fs->ops->sync(to->fs, to->file);
         err = err == 0 ? to->fs->ops->size(to->fs, to->file, &t->backup->bytes) : err;
         err = err == 0 ? verify(t, to, t->backup->bytes) : file_failed(t, to, err);
     }
-    dbr_backup_keys_close(keys);
+    if (dbr_thread_call(close_keys, m.keys, NULL) != 0) {
+        dbr_backup_keys_close(m.keys);
+    }
     return err;
 }
 

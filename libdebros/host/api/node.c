@@ -138,8 +138,8 @@ int debros_node_as(debros_node *node, const char *peer, debros_node **out)
 static void end_thread(debros_node *node)
 {
     if (node->has_thread) {
-        dbr_assert(!pthread_equal(node->thread, pthread_self())); /* a callback must not
-                                                                     do this */
+        /* A callback must not do this. */
+        dbr_assert(!pthread_equal(node->thread.id, pthread_self()));
         dbr_mailbox_post(node->mailbox, &node->end.link);
         dbr_thread_join(node->thread);
     }

@@ -11,6 +11,7 @@
 #include "base/detail.h"
 #include "crypto/system.h"
 #include "driver/loop.h"
+#include "driver/thread.h"
 #include "runtime/cluster_file.h"
 #include "runtime/config.h"
 #include "runtime/folder_address.h"
@@ -238,11 +239,24 @@ static int work_on_folder(const debros_config *from, debros_recovery *recovery,
     return err;
 }
 
+struct call {
+    const debros_config *config;
+    debros_recovery *recovery;
+    debros_detail *detail;
+};
+
+static int run_call(void *data)
+{
+    const struct call *call = data;
+    return work_on_folder(call->config, call->recovery, call->detail);
+}
+
+/* It opens the databases of users, so it needs our stack. */
 int debros_recover(const debros_config *config, debros_recovery *recovery,
                    debros_detail *detail)
 {
     dbr_assert(recovery != NULL);
-    return work_on_folder(config, recovery, detail);
+    return dbr_thread_call(run_call, &(struct call){config, recovery, detail}, detail);
 }
 
 int debros_keep_groups(const debros_config *config, debros_detail *detail)

@@ -58,7 +58,7 @@ static void *helper_main(void *data)
 static int run(struct dbr_restore_helper *helper)
 {
     const struct dbr_talk *t = helper->talk;
-    pthread_t thread = {0};
+    struct dbr_thread thread = {0};
     (void)sem_init(&helper->callers_turn, 0, 0);
     (void)sem_init(&helper->helpers_turn, 0, 0);
     t->progress->helper = helper;

@@ -5,9 +5,9 @@
 #include <signal.h>
 #include <sys/mman.h>
 
-#include "debros.h"
+#include "base/detail.h"
 
-#define EDGE (64u << 10) /* below and above a stack: whole pages on each system */
+#define EDGE (64u << 10) /* below a stack: whole pages on each system */
 
 /* All signals except those that a thread causes by an error of its own, and those of
  * profilers. */
@@ -52,43 +52,28 @@ static int add_local_data(struct dl_phdr_info *file, size_t size, void *sum)
     return 0;
 }
 
-/* It is at the top of its own mapping. */
-struct stack {
-    char *mapping;
-    size_t size;
-    void *(*run)(void *data);
-    void *data;
-};
-
-static void *thread_main(void *data)
-{
-    struct stack *stack = data;
-    (void)stack->run(stack->data);
-    return stack;
-}
-
 /* RLIMIT_DATA counts all of a stack that the C library maps, used or not. It does not
  * count one with MAP_GROWSDOWN. */
-static int start_with(pthread_t *out, const char *name, void *(*run)(void *data),
-                      void *data, size_t room)
+static int start_with(struct dbr_thread *out, const char *name,
+                      void *(*run)(void *data), void *data, size_t room)
 {
     pthread_attr_t attributes;
     /* The thread-local data of the program is in the stack too. */
     (void)dl_iterate_phdr(add_local_data, &room);
     room = (room / EDGE + 1) * EDGE;
-    size_t size = EDGE + room + EDGE;
+    size_t size = EDGE + room;
     char *mapping = mmap(NULL, size, PROT_READ | PROT_WRITE,
                          MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK | MAP_GROWSDOWN, -1, 0);
     if (mapping == MAP_FAILED) {
         return DEBROS_ENOMEM;
     }
     (void)madvise(mapping, size, MADV_NOHUGEPAGE);
-    struct stack *stack = (void *)(mapping + EDGE + room);
-    *stack = (struct stack){mapping, size, run, data};
+    out->mapping = mapping;
+    out->size = size;
     int err = DEBROS_ENOMEM;
     if (mprotect(mapping, EDGE, PROT_NONE) == 0 && pthread_attr_init(&attributes) == 0) {
         if (pthread_attr_setstack(&attributes, mapping + EDGE, room) == 0) {
-            err = start(out, name, thread_main, stack, &attributes);
+            err = start(&out->id, name, run, data, &attributes);
         }
         (void)pthread_attr_destroy(&attributes);
     }
@@ -98,19 +83,16 @@ static int start_with(pthread_t *out, const char *name, void *(*run)(void *data)
     return err;
 }
 
-void dbr_thread_join(pthread_t thread)
+void dbr_thread_join(struct dbr_thread thread)
 {
-    void *result = NULL; /* also if a callback of the program has ended the thread */
-    if (pthread_join(thread, &result) == 0 && result != NULL &&
-        result != PTHREAD_CANCELED) {
-        const struct stack *stack = result;
-        (void)munmap(stack->mapping, stack->size);
+    if (pthread_join(thread.id, NULL) == 0) {
+        (void)munmap(thread.mapping, thread.size);
     }
 }
 
 /* Callbacks of the program run on some threads, so a larger default stays. */
-int dbr_thread_start(pthread_t *out, const char *name, void *(*run)(void *data),
-                     void *data)
+int dbr_thread_start(struct dbr_thread *out, const char *name,
+                     void *(*run)(void *data), void *data)
 {
     pthread_attr_t usual;
     size_t size = 0;
@@ -122,10 +104,35 @@ int dbr_thread_start(pthread_t *out, const char *name, void *(*run)(void *data),
                       size > DBR_THREAD_STACK ? size : DBR_THREAD_STACK);
 }
 
-int dbr_thread_start_small(pthread_t *out, const char *name, void *(*run)(void *data),
-                           void *data)
+int dbr_thread_start_small(struct dbr_thread *out, const char *name,
+                           void *(*run)(void *data), void *data)
 {
     return start_with(out, name, run, data, DBR_THREAD_SMALL_STACK);
+}
+
+struct call {
+    int (*step)(void *data);
+    void *data;
+    int err;
+};
+
+static void *call_main(void *data)
+{
+    struct call *call = data;
+    call->err = call->step(call->data);
+    return NULL;
+}
+
+int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail)
+{
+    struct call call = {step, data, DEBROS_ECANCELED};
+    struct dbr_thread thread;
+    if (dbr_thread_start(&thread, "debros-call", call_main, &call) != 0) {
+        return dbr_detail_set(detail, DEBROS_ENOMEM,
+                              "the thread that reads the database cannot be started");
+    }
+    dbr_thread_join(thread);
+    return call.err;
 }
 
 bool dbr_thread_may_run_sql(void)

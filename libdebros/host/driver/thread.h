@@ -7,21 +7,31 @@
 #include <pthread.h>
 #include <stdbool.h>
 
+#include "debros.h"
+
 /* Only the SQL of users needs the large one (db/depth.h). A stack takes memory only as
  * far as it was used. */
 #define DBR_THREAD_STACK        (32u << 20)
 #define DBR_THREAD_SMALL_STACK  (1u << 20)
 #define DBR_THREAD_CALLER_STACK (6u << 20) /* for a schema, and a short query */
 
+struct dbr_thread {
+    pthread_t id;
+    char *mapping; /* of its stack */
+    size_t size;
+};
+
 /* `name` has at most 15 characters; tools such as `top` show it. Returns 0 or
  * DEBROS_ENOMEM. */
-int dbr_thread_start(pthread_t *out, const char *name, void *(*run)(void *data),
-                     void *data);
+int dbr_thread_start(struct dbr_thread *out, const char *name,
+                     void *(*run)(void *data), void *data);
 /* The same with a stack of DBR_THREAD_SMALL_STACK. */
-int dbr_thread_start_small(pthread_t *out, const char *name, void *(*run)(void *data),
-                           void *data);
+int dbr_thread_start_small(struct dbr_thread *out, const char *name,
+                           void *(*run)(void *data), void *data);
 /* Waits for the end of such a thread, and frees its stack. */
-void dbr_thread_join(pthread_t thread);
+void dbr_thread_join(struct dbr_thread thread);
+/* Returns step(data), which runs on a stack of DBR_THREAD_STACK; or ENOMEM. */
+int dbr_thread_call(int (*step)(void *data), void *data, debros_detail *detail);
 /* Whether this thread of the application has DBR_THREAD_CALLER_STACK left. False on a
  * stack of unknown size, such as that of a coroutine. */
 bool dbr_thread_may_run_sql(void);

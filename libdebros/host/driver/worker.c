@@ -11,7 +11,7 @@
 struct worker_thread {
     struct dbr_worker *worker;
     size_t number;
-    pthread_t thread;
+    struct dbr_thread thread;
 };
 
 struct dbr_worker {

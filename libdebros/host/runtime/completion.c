@@ -243,12 +243,12 @@ int dbr_completion_dispatch(struct dbr_completion *c, size_t max)
 bool dbr_completion_is_here(const struct dbr_completion *c)
 {
     return c->mode == DBR_CALLBACKS_INLINE && c->in_callback &&
-           pthread_equal(c->thread, pthread_self());
+           pthread_equal(c->thread.id, pthread_self());
 }
 
 static void deliver_here(struct dbr_completion *c)
 {
-    c->thread = pthread_self();
+    c->thread.id = pthread_self();
     c->in_callback = true;
     while (!is_quiet(c)) {
         (void)deliver_next(c, SIZE_MAX);
@@ -369,7 +369,7 @@ void dbr_completion_stop(struct dbr_completion *c)
     if (!c->has_thread) {
         return;
     }
-    dbr_assert(!pthread_equal(c->thread, pthread_self()));
+    dbr_assert(!pthread_equal(c->thread.id, pthread_self()));
     pthread_mutex_lock(&c->lock);
     c->quitting = true;
     wake_conds(c, ALL_CONDS);

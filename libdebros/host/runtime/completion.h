@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include "driver/thread.h"
 #include "runtime/call.h"
 #include "runtime/feed.h"
 
@@ -43,7 +44,7 @@ struct dbr_completion {
     bool has_thread;
     bool is_blocked;  /* THREAD: the running callback has waited for a request */
     bool in_callback; /* INLINE: the node thread, `thread`, is running callbacks */
-    pthread_t thread;
+    struct dbr_thread thread;
     int fds[2]; /* RING: the application polls [0]; otherwise -1 */
 };
 

@@ -9,6 +9,7 @@
 #include "db/build.h"
 #include "driver/loop.h"
 #include "driver/mailbox.h"
+#include "driver/thread.h"
 #include "runtime/backup_schedule.h"
 #include "runtime/cluster_file.h"
 #include "runtime/completion.h"
@@ -53,8 +54,8 @@ struct debros_node {
     struct dbr_logger logger;
     struct dbr_loop *loop;
     struct dbr_mailbox *mailbox;
-    pthread_t thread;
-    pthread_t backup_thread;
+    struct dbr_thread thread;
+    struct dbr_thread backup_thread;
     bool has_thread;
     bool has_backup_thread;
     struct dbr_mail end; /* the message that debros_node_destroy() sends */

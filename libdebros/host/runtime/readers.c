@@ -15,7 +15,7 @@
 struct reader {
     struct dbr_readers *all;
     size_t number;
-    pthread_t thread;
+    struct dbr_thread thread;
     pthread_cond_t wake;
     /* Guarded by the lock. */
     bool is_busy;
