@@ -2,6 +2,9 @@
 #include "sql/deaths.h"
 
 #include "applier.h"
+#include "group/status.h"
+#include "sim/activity.h"
+#include "sql/internal.h"
 #include "sql/stuck.h"
 
 #define WRITE "INSERT INTO t(id) VALUES(1)"
@@ -28,14 +31,14 @@ static struct sim_op *begin(int node, const char *sql)
 }
 
 /* The member whose applier has the write; -1: none. */
-static int runner(void)
+static int runner(const char *sql)
 {
     for (int i = 0; i < f.client; i++) {
         for (struct dbr_apply_job *job = f.world.nodes[i].apply_head; job != NULL;
              job = job->next) {
             const struct dbr_sql_entry *entry = &job->batch.entry;
             for (size_t k = 0; k < entry->n_transactions; k++) {
-                if (strcmp(entry->transactions[k].statements->sql, WRITE) == 0) {
+                if (strcmp(entry->transactions[k].statements->sql, sql) == 0) {
                     return i;
                 }
             }
@@ -49,7 +52,7 @@ static int count_deaths(const struct sim_op *op, int most, dbr_time away_ms)
 {
     int n = 0;
     for (dbr_time end = f.world.now + 60000; !op->done && sim_step(&f.world, end);) {
-        int node = runner();
+        int node = runner(op->statements[0].sql);
         if (node >= 0 && n < most) {
             sim_crash_node(&f.world, node, false);
             sim_restart_in(&f.world, node, away_ms);
@@ -75,6 +78,69 @@ static void no_third_leader_runs_it(void **state)
         assert_int_equal(applier_end(&f, op), 0);
         fixture_down(&f);
     }
+}
+
+static void keys_outlast_two_leaders(void **state)
+{
+    (void)state;
+    up();
+    struct sim_op *op = sim_test_op(&f.world, f.client, DBR_REQUEST_EXEC);
+    op->params[0] = op->params[1] = dbr_sql_blob("k", 1);
+    op->statements[0] = (debros_statement){DBR_COMMAND(DBR_CMD_KV_PUT), op->params, 2};
+    tx_submit(&f, op, 60000);
+    assert_int_equal(count_deaths(op, DBR_DEATHS_MAX, 300), DBR_DEATHS_MAX);
+    assert_int_equal(applier_end(&f, op), 0);
+    fixture_down(&f);
+}
+
+static void a_stop_is_no_death(void **state)
+{
+    (void)state;
+    fixture_up(&f, 1);
+    struct sim_op *op = begin(f.client, WRITE);
+    unsigned n_stops = 0;
+    for (dbr_time end = f.world.now + 60000; !op->done && sim_step(&f.world, end);) {
+        if (runner(WRITE) == 0 && n_stops < DBR_DEATHS_MAX) {
+            n_stops++;
+            dbr_core_stop(f.world.nodes[0].core, f.world.now);
+            sim_drain(&f.world, 0);
+            f.world.nodes[0].paused_until = f.world.nodes[0].not_before =
+                f.world.now + 200;
+            pass(100); /* its last bytes arrive, but the write does not end */
+            sim_crash_node(&f.world, 0, false);
+            sim_restart_in(&f.world, 0, 300);
+        }
+    }
+    assert_int_equal(n_stops, DBR_DEATHS_MAX);
+    assert_int_equal(applier_end(&f, op), 0);
+    fixture_down(&f);
+}
+
+/* The client notices it first, and a follower passes the write on to the same leader. */
+static void a_death_that_two_have_seen_counts_once(void **state)
+{
+    (void)state;
+    int leader = up();
+    f.world.nodes[leader].apply_running = true;
+    struct sim_op *op = begin(f.client, WRITE);
+    pass(100);
+    f.world.blocked[f.client][leader] = true;
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        if (link->node[0] == f.client && link->node[1] == leader) {
+            sim_cut(&f.world, link);
+        }
+    }
+    pass(500);
+    sim_crash_node(&f.world, leader, false);
+    const struct dbr_sql *client =
+        dbr_group_sql_view(f.world.nodes[f.client].core->group);
+    uint32_t n_losses = 0;
+    for (dbr_time end = f.world.now + 60000; !op->done && sim_step(&f.world, end);) {
+        n_losses = client->table != NULL ? client->table->n_losses : n_losses;
+    }
+    assert_int_equal(n_losses, 1);
+    assert_int_equal(applier_end(&f, op), 0);
+    fixture_down(&f);
 }
 
 static void a_bad_line_is_no_death(void **state)
@@ -153,6 +219,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_third_leader_runs_it),
+        cmocka_unit_test(keys_outlast_two_leaders),
+        cmocka_unit_test(a_stop_is_no_death),
+        cmocka_unit_test(a_death_that_two_have_seen_counts_once),
         cmocka_unit_test(a_bad_line_is_no_death),
         cmocka_unit_test(a_stuck_leader_hands_over),
         cmocka_unit_test(an_old_member_gets_no_long_text),

@@ -127,7 +127,7 @@ static struct sim_op *hold_and_upload(void)
     op->params[0] = dbr_sql_blob(bytes, sizeof(bytes));
     op->statements[0].params = op->params;
     op->statements[0].n_params = 1;
-    return tx_submit(&f, op, 15000);
+    return tx_submit(&f, op, 19000);
 }
 
 static void an_upload_keeps_it_from_a_late_writer(void **state)
@@ -142,6 +142,18 @@ static void an_upload_keeps_it_from_a_late_writer(void **state)
     f.world.config.line = (struct sim_line){0};
     assert_int_equal(tx_commit(&f, f.client, 1), 0);
     takes_about(0, write);
+}
+
+static void a_forwarded_upload_keeps_it_on_both_lines(void **state)
+{
+    f.world.blocked[f.client][leader] = f.world.blocked[leader][f.client] = true;
+    for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
+        if (link->node[0] == f.client && link->node[1] == leader) {
+            sim_cut(&f.world, link);
+        }
+    }
+    tenant_wait(&f, 5000);
+    an_upload_keeps_it_from_a_late_writer(state);
 }
 
 static void an_upload_that_is_cut_off_loses_it_soon(void **state)
@@ -343,6 +355,7 @@ int main(void)
         TEST(one_pause_has_a_limit),
         TEST(a_cut_off_holder_loses_it_soon),
         TEST(an_upload_keeps_it_from_a_late_writer),
+        TEST(a_forwarded_upload_keeps_it_on_both_lines),
         TEST(an_upload_that_is_cut_off_loses_it_soon),
         TEST(a_pause_outlasts_the_leader),
         TEST(keys_pass_a_holder_and_its_queue),

@@ -226,6 +226,13 @@ dbr_time dbr_swarm_bulk_at(struct dbr_swarm *swarm, uint64_t id)
     return stream != NULL && stream->conn != NULL ? stream->conn->bulk_at : 0;
 }
 
+dbr_time dbr_swarm_secured_at(struct dbr_swarm *swarm, uint64_t id)
+{
+    const struct dbr_stream *stream = find_stream(swarm, id);
+    return stream != NULL && stream->conn != NULL ? stream->conn->secured_at
+                                                  : DBR_TIME_NEVER;
+}
+
 bool dbr_swarm_probe(struct dbr_swarm *swarm, uint64_t id, uint32_t silent_ms,
                      dbr_time now)
 {

@@ -275,6 +275,8 @@ dbr_time dbr_swarm_progress_at(struct dbr_swarm *swarm, uint64_t stream, dbr_tim
 /* When the connection of `stream` has last received a full packet, for any stream. The
  * next message of `stream` may be behind such bytes. 0: never. */
 dbr_time dbr_swarm_bulk_at(struct dbr_swarm *swarm, uint64_t stream);
+/* When the connection of `stream` was secured. DBR_TIME_NEVER: it has none. */
+dbr_time dbr_swarm_secured_at(struct dbr_swarm *swarm, uint64_t stream);
 
 /* For the end of a node. True: the peer has received all that was sent on `stream` before
  * the first call, or the stream has ended. Otherwise ask again after the next events. */

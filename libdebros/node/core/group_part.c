@@ -250,6 +250,9 @@ static uint32_t bit_of(const struct dbr_core *core, const struct dbr_group *grou
 bool dbr_group_part_stop(struct dbr_core *core, dbr_time now)
 {
     core->stop.handing_over = 0;
+    if (core->group != NULL) {
+        dbr_sql_announce_stop(dbr_group_sql(core->group), now);
+    }
     DBR_FOREACH_GROUP(group, core)
     {
         core->stop.handing_over |= dbr_group_stop(group, now) ? bit_of(core, group) : 0;

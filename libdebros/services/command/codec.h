@@ -55,14 +55,21 @@ enum dbr_sql_frame_kind {
     DBR_SQL_FRAME_NOTICE
 };
 
+/* See sql/deaths.h. */
+struct dbr_sql_losses {
+    uint32_t n;
+    uint32_t age_ms; /* these two are of the first one */
+    uint32_t peer;
+    bool sender_stops;
+};
+
 struct dbr_sql_frame {
     uint64_t id;
     enum dbr_sql_frame_kind kind;
     uint32_t timeout_ms;
     uint32_t hops;
     bool takes_notices;
-    uint32_t n_losses; /* these two: sql/deaths.h */
-    uint32_t age_ms;
+    struct dbr_sql_losses losses;
     struct dbr_sql_transaction transaction; /* EXEC */
     struct dbr_sql_read query;              /* QUERY */
     struct dbr_sql_reply
@@ -79,7 +86,7 @@ void dbr_sql_frame_cancel(struct dbr_buf *out, uint64_t id);
 /* The request `id` is not forgotten: see lease_notices.h. */
 void dbr_sql_frame_notice(struct dbr_buf *out, uint64_t id);
 /* Adds them to the request or notice in `out`. */
-void dbr_sql_frame_losses(struct dbr_buf *out, uint32_t n_losses, uint32_t age_ms);
+void dbr_sql_frame_losses(struct dbr_buf *out, const struct dbr_sql_losses *losses);
 void dbr_sql_frame_reply(struct dbr_buf *out, uint64_t id,
                          const struct dbr_sql_reply *reply);
 /* 0, EPROTO malformed or beyond a limit, ENOMEM (also: the arena's cap). */

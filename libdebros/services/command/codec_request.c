@@ -22,7 +22,9 @@ enum {
     LEASE,
     TAKES_NOTICES,
     NOTICE,
-    STAMP = 19,
+    STOPS = 17,
+    LOST_PEER,
+    STAMP,
     OWNER,
     GROUP,
     FOLLOWS_GROUPS,
@@ -126,10 +128,12 @@ void dbr_sql_frame_exec(struct dbr_buf *out, uint64_t id, uint32_t timeout_ms,
     append_number(out, PARTITIONS, transaction->partitions);
 }
 
-void dbr_sql_frame_losses(struct dbr_buf *out, uint32_t n_losses, uint32_t age_ms)
+void dbr_sql_frame_losses(struct dbr_buf *out, const struct dbr_sql_losses *losses)
 {
-    append_number(out, LOSSES, n_losses);
-    append_number(out, AGE_MS, age_ms);
+    append_number(out, LOSSES, losses->n);
+    append_number(out, AGE_MS, losses->age_ms);
+    append_number(out, LOST_PEER, losses->peer);
+    append_number(out, STOPS, losses->sender_stops);
 }
 
 /* ---- Reading ----------------------------------------------------------------------- */
@@ -327,7 +331,7 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
                            debros_bytes frame)
 {
     const uint32_t bytes = BIT(EXEC) | BIT(QUERY) | BIT(REPLY) | BIT(CALLER);
-    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) | ~(BIT(STAMP) - 1);
+    const uint32_t known = (BIT(NOTICE + 1) - BIT(ID)) | ~(BIT(STOPS) - 1);
     struct fields f;
     if (!read_fields(&f, frame, known & ~bytes, bytes)) {
         return DEBROS_EPROTO;
@@ -335,8 +339,10 @@ int dbr_sql_request_decode(struct dbr_sql_frame *out, struct dbr_arena *arena,
     *out = (struct dbr_sql_frame){.id = f.number[ID],
                                   .timeout_ms = (uint32_t)f.number[TIMEOUT_MS],
                                   .hops = (uint32_t)f.number[HOPS],
-                                  .n_losses = (uint32_t)f.number[LOSSES],
-                                  .age_ms = (uint32_t)f.number[AGE_MS],
+                                  .losses = {.n = (uint32_t)f.number[LOSSES],
+                                             .age_ms = (uint32_t)f.number[AGE_MS],
+                                             .peer = (uint32_t)f.number[LOST_PEER],
+                                             .sender_stops = f.number[STOPS] != 0},
                                   .takes_notices = f.number[TAKES_NOTICES] != 0};
     if (f.number[CANCEL] != 0 || f.number[NOTICE] != 0) {
         out->kind = f.number[CANCEL] != 0 ? DBR_SQL_FRAME_CANCEL : DBR_SQL_FRAME_NOTICE;

@@ -40,8 +40,9 @@ dbr_time dbr_sql_deadline(const struct dbr_sql *sql)
     if (sql->table != NULL) {
         at = dbr_time_min(at, sql->slow.look_at);
     }
-    if (sql->table != NULL &&
-        (sql->route == DBR_SQL_ROUTE_SELF || !dbr_list_is_empty(&sql->busy))) {
+    if (sql->proxies != NULL ||
+        (sql->table != NULL &&
+         (sql->route == DBR_SQL_ROUTE_SELF || !dbr_list_is_empty(&sql->busy)))) {
         at = dbr_time_min(at, sql->progress.look_at);
     }
     if (sql->routes.groups != NULL) {
@@ -185,7 +186,8 @@ static dbr_time ends_at(const struct dbr_sql *sql, struct dbr_pending *p, dbr_ti
 void dbr_sql_expire(struct dbr_sql *sql, dbr_time now)
 {
     dbr_sql_sweep(sql, now);
-    if (sql->table != NULL && sql->progress.look_at <= now) {
+    if ((sql->table != NULL || sql->proxies != NULL) && sql->progress.look_at <= now) {
+        dbr_lease_proxies_look(sql, now);
         dbr_progress_look(sql, now);
     }
     dbr_upstream_expire(sql, now);

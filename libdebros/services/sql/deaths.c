@@ -2,8 +2,6 @@
 
 #include "sql/internal.h"
 
-#define NEXT_DEATH_MS 20U /* at least: it takes an election, and the request again */
-
 void dbr_deaths_begin(struct dbr_deaths *deaths, dbr_time now)
 {
     for (size_t i = 0; !deaths->has_begun && i < DBR_DEATHS_MAX; i++) {
@@ -38,34 +36,62 @@ static bool can_kill(const struct dbr_pending *p)
     return false;
 }
 
-/* A client can notice a death first, and ask a follower that still has that leader. */
-static bool is_counted(const struct dbr_sql *sql, const struct dbr_pending *p,
-                       dbr_time now)
+static uint32_t short_id(const struct dbr_peer_id *peer)
 {
-    bool has_same_leader = sql->config.consensus != NULL &&
-                           sql->deaths.leader_at[DBR_DEATHS_MAX - 1] <= p->first_lost_at;
-    return p->n_losses > 0 && (has_same_leader || now < p->first_lost_at + NEXT_DEATH_MS);
+    uint32_t id = 0;
+    for (size_t i = 0; i < peer->len; i++) {
+        id = id << 8U | peer->bytes[i];
+    }
+    return id;
 }
 
-void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream, dbr_time now)
+/* A client can notice a death first, and ask a member that still has that leader. */
+void dbr_deaths_sent(const struct dbr_sql *sql, struct dbr_pending *p,
+                     const struct dbr_peer_id *peer)
+{
+    p->is_excused =
+        p->n_losses > 0 && short_id(peer) == p->first_lost_peer &&
+        dbr_swarm_secured_at(sql->config.swarm, p->upstream) < p->first_lost_at;
+}
+
+void dbr_deaths_count(struct dbr_sql *sql, uint64_t stream,
+                      const struct dbr_peer_id *peer, dbr_time now)
 {
     for (struct dbr_list *i = sql->busy.next; i != &sql->busy; i = i->next) {
         struct dbr_pending *p = DBR_LIST_ENTRY(i, struct dbr_pending, link);
-        if (p->state == DBR_PENDING_FORWARDED && p->upstream == stream && can_kill(p) &&
-            !is_counted(sql, p, now) && p->n_losses < DBR_DEATHS_MAX) {
-            p->first_lost_at = p->n_losses == 0 ? now : p->first_lost_at;
-            p->n_losses++;
-            dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
+        if (p->state != DBR_PENDING_FORWARDED || p->upstream != stream || p->is_excused ||
+            p->n_losses >= DBR_DEATHS_MAX || !can_kill(p)) {
+            continue;
+        }
+        if (p->n_losses++ == 0) {
+            p->first_lost_at = now;
+            p->first_lost_peer = short_id(peer);
+        }
+        dbr_sql_send_notice(sql, p, now); /* this member may be the next to die */
+    }
+}
+
+void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now)
+{
+    sql->deaths.is_stopping = true;
+    for (; sql != NULL; sql = dbr_siblings_next(sql)) {
+        for (const struct dbr_pending *p = sql->table; p != NULL; p = p->hh.next) {
+            dbr_sql_send_notice(sql, p, now);
         }
     }
 }
 
-void dbr_deaths_hear(struct dbr_pending *p, const struct dbr_sql_frame *frame,
-                     dbr_time now)
+void dbr_deaths_hear(struct dbr_sql *sql, struct dbr_pending *p,
+                     const struct dbr_sql_frame *frame, dbr_time now)
 {
-    if (frame->n_losses > p->n_losses) {
-        p->n_losses = frame->n_losses;
-        p->first_lost_at = now - dbr_time_min(frame->age_ms, now);
+    p->is_excused = p->is_excused || frame->losses.sender_stops;
+    if (frame->losses.n > p->n_losses) {
+        p->n_losses = frame->losses.n;
+        p->first_lost_at = now - dbr_time_min(frame->losses.age_ms, now);
+        p->first_lost_peer = frame->losses.peer;
+    }
+    if (sql->home->deaths.is_stopping) {
+        dbr_sql_send_notice(sql, p, now);
     }
 }
 

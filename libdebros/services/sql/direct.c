@@ -133,6 +133,7 @@ int dbr_sql_send_directly(struct dbr_sql *sql, struct dbr_pending *p,
     p->sent_at = now;
     p->upstream = stream;
     p->leave_at = DBR_TIME_NEVER;
+    dbr_deaths_sent(sql, p, peer);
     dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     return 0;
 }

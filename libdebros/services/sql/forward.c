@@ -99,7 +99,8 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         p->retry_at = now + sql->config.limits.retry_ms;
         return;
     }
-    if (dbr_long_texts_refuse(sql, p, asked_peer(sql, stream), now)) {
+    const struct dbr_peer_id *peer = asked_peer(sql, stream);
+    if (dbr_long_texts_refuse(sql, p, peer, now)) {
         return;
     }
     err = dbr_sql_send_request(sql, stream, p, now);
@@ -117,6 +118,7 @@ void dbr_sql_forward(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         p->sent_at = now;
         p->upstream = stream;
         p->leave_at = DBR_TIME_NEVER;
+        dbr_deaths_sent(sql, p, peer);
         dbr_sql_set_busy(sql, p, DBR_PENDING_FORWARDED);
     }
 }
@@ -167,8 +169,9 @@ void dbr_sql_hurry_lost(struct dbr_sql *sql, dbr_time now)
 
 static void stream_closed(struct dbr_sql *sql, uint64_t stream, int status, dbr_time now)
 {
-    if (status == DEBROS_EUNREACHABLE) {
-        dbr_deaths_count(sql, stream, now);
+    const struct dbr_peer_id *asked = asked_peer(sql, stream);
+    if (status == DEBROS_EUNREACHABLE && asked != NULL) {
+        dbr_deaths_count(sql, stream, asked, now);
     }
     if (dbr_upstream_closed(sql, stream, now + sql->config.limits.retry_ms)) {
         if (status == DEBROS_EPROTO) {
@@ -309,8 +312,8 @@ static void recv_request(struct dbr_sql *sql, uint64_t stream,
     p->stream = stream;
     p->remote_id = frame->id;
     p->hops = frame->hops;
-    dbr_deaths_hear(p, frame, now);
     p->takes_notices = frame->takes_notices;
+    dbr_deaths_hear(sql, p, frame, now);
     p->route.stamp = is_query ? frame->query.stamp : frame->transaction.stamp;
     p->from_client = from->kind != DBR_CALLER_MEMBER;
     p->transaction.caller = caller;
@@ -504,6 +507,7 @@ static void recv_reply(struct dbr_sql *sql, uint64_t stream, struct dbr_sql_fram
     take_hint(sql, p, frame->reply, now);
     if (!p->is_local) {
         dbr_pins_note(&sql->home->pins, p, frame->reply, now);
+        dbr_lease_proxy_note(sql, p, frame->reply, now);
     }
     if (frame->reply->reason == 0 && frame->reply->status != 0) {
         frame->reply->reason =
@@ -538,7 +542,7 @@ static void recv_notice(struct dbr_sql *sql, uint64_t stream,
     struct dbr_pending *p;
     HASH_FIND(hh, sql->table, &frame->id, sizeof(frame->id), p);
     if (p != NULL && p->state == DBR_PENDING_FORWARDED && stream == p->upstream) {
-        dbr_deaths_hear(p, frame, now);
+        dbr_deaths_hear(sql, p, frame, now);
         dbr_progress_note(sql, p, now);
     }
 }

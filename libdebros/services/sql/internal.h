@@ -12,6 +12,7 @@
 #include "sql/deaths.h"
 #include "sql/delays.h"
 #include "sql/lane.h"
+#include "sql/lease_proxy.h"
 #include "sql/lease_table.h"
 #include "sql/moving.h"
 #include "sql/near.h"
@@ -156,6 +157,7 @@ struct dbr_sql {
     struct dbr_moving moving;
     struct dbr_damaged damaged;
     struct dbr_deaths deaths;
+    struct dbr_lease_proxy *proxies;
     struct dbr_stuck stuck;
     struct dbr_sessions sessions;
     struct dbr_cancels cancels;

@@ -182,6 +182,7 @@ static void add_call(struct dbr_sql *sql, struct dbr_lease *lease, struct dbr_pe
                      dbr_time now)
 {
     lease->holder.stream = own_stream(p);
+    lease->holder.via = p->stream;
     lease->holder.tag = p->transaction.scope.tag;
     lease->used_at = now;
     p->lease_lost = lease->holder.lost_before;
@@ -587,6 +588,7 @@ void dbr_lease_heartbeat(struct dbr_sql *sql, struct dbr_pending *p, dbr_time no
     if (lease != NULL && dbr_lease_is_of_holder(lease, p)) {
         lease->holder.tag = p->transaction.scope.tag;
         lease->holder.stream = own_stream(p);
+        lease->holder.via = p->stream;
         lease->holder.alive_at = lease->used_at = now;
         activate(sql, lease, now); /* the voters hear of it */
     } else if (lease != NULL && dbr_lease_is_of(&lease->lender, p)) {

@@ -36,6 +36,7 @@ struct dbr_lease_holder {
     uint32_t tag;              /* of its transaction; 0: its heartbeats cannot arrive */
     uint32_t max_pause_ms;     /* the same */
     uint64_t stream;           /* of its last call; 0: not its own connection */
+    uint64_t via;              /* the same, also if a member has passed it on */
     bool is_known;             /* a call has run, so the holder may know that it is one */
     bool is_logged;            /* as one that makes others wait */
     int lost_before;           /* why the holder has had to take it again; or 0 */

@@ -23,6 +23,7 @@ sql_sources = files(
   'leader.c',
   'lease.c',
   'lease_notices.c',
+  'lease_proxy.c',
   'lease_table.c',
   'lease_times.c',
   'legacy.c',

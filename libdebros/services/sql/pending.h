@@ -69,8 +69,10 @@ struct dbr_pending {
     bool lost;         /* with its stream: another peer may have it at once */
     uint32_t attempts; /* to a peer or into the log */
     uint32_t redirects;
-    uint32_t n_losses;      /* see deaths.h */
+    uint32_t n_losses; /* these four: see deaths.h */
+    uint32_t first_lost_peer;
     dbr_time first_lost_at;
+    bool is_excused;     /* FORWARDED: the end of this connection is no loss */
     uint32_t n_quota;    /* attempts that a peer has refused with DEBROS_REASON_QUOTA */
     uint32_t room_runs;  /* that have found no room, */
     uint32_t room_waits; /* and those of them that have hoped for a checkpoint */

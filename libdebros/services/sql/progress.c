@@ -39,8 +39,8 @@ dbr_time dbr_progress_keeps_until(const struct dbr_sql *sql, const struct dbr_pe
 void dbr_progress_of_holder(const struct dbr_sql *sql, struct dbr_lease_holder *holder,
                             dbr_time now)
 {
-    if (holder->stream != 0) {
-        dbr_time at = dbr_swarm_progress_at(sql->config.swarm, holder->stream, now);
+    if (holder->via != 0) {
+        dbr_time at = dbr_swarm_progress_at(sql->config.swarm, holder->via, now);
         holder->alive_at = at > holder->alive_at ? at : holder->alive_at;
     }
 }

@@ -19,7 +19,7 @@ struct dbr_pending;
 struct dbr_sql;
 
 struct dbr_progress {
-    dbr_time look_at; /* counts only while there are requests */
+    dbr_time look_at; /* counts only while there are requests, or proxies of leases */
     dbr_time replicated_at;
 };
 

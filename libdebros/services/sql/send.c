@@ -14,12 +14,16 @@ static int send_frame(struct dbr_sql *sql, uint64_t stream, struct dbr_buf *fram
     return err;
 }
 
-static void add_losses(struct dbr_buf *frame, const struct dbr_pending *p, dbr_time now)
+static void add_losses(struct dbr_buf *frame, const struct dbr_sql *sql,
+                       const struct dbr_pending *p, dbr_time now)
 {
-    if (p->n_losses > 0) {
-        dbr_sql_frame_losses(frame, p->n_losses,
-                             (uint32_t)dbr_time_min(now - p->first_lost_at, UINT32_MAX));
-    }
+    dbr_time age_ms = p->n_losses > 0 ? now - p->first_lost_at : 0;
+    const struct dbr_sql_losses losses = {.n = p->n_losses,
+                                          .age_ms =
+                                              (uint32_t)dbr_time_min(age_ms, UINT32_MAX),
+                                          .peer = p->first_lost_peer,
+                                          .sender_stops = sql->home->deaths.is_stopping};
+    dbr_sql_frame_losses(frame, &losses);
 }
 
 int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
@@ -54,7 +58,7 @@ int dbr_sql_send_request(struct dbr_sql *sql, uint64_t stream,
         t.is_repeated = t.is_repeated || p->attempts > 0;
         dbr_sql_frame_exec(&frame, p->id, left, p->hops + 1, &t);
     }
-    add_losses(&frame, p, now);
+    add_losses(&frame, sql, p, now);
     return send_frame(sql, stream, &frame, now);
 }
 
@@ -70,7 +74,7 @@ void dbr_sql_send_notice(struct dbr_sql *sql, const struct dbr_pending *p, dbr_t
     struct dbr_buf frame = {0};
     if (p->takes_notices && p->stream != 0) {
         dbr_sql_frame_notice(&frame, p->remote_id);
-        add_losses(&frame, p, now);
+        add_losses(&frame, sql, p, now);
         (void)send_frame(sql, p->stream, &frame, now); /* the next one may get through */
     }
 }

@@ -103,6 +103,7 @@ void dbr_sql_destroy(struct dbr_sql *sql)
     dbr_sql_execution_finish(sql);
     destroy_batches(&sql->reads);
     dbr_leases_finish(&sql->leases);
+    dbr_lease_proxies_finish(sql);
     dbr_lanes_finish(&sql->lanes);
     dbr_sessions_finish(&sql->sessions);
     dbr_cancels_finish(&sql->cancels);

@@ -179,6 +179,8 @@ void dbr_sql_refuse(struct dbr_sql *sql, int status, const char *why, dbr_time n
  * The home does this in all siblings. Another replica first passes on what the home has
  * given it. */
 void dbr_sql_abort(struct dbr_sql *sql, int status, dbr_time now);
+/* For the home: the node stops in order, which its peers must not take for a death. */
+void dbr_sql_announce_stop(struct dbr_sql *sql, dbr_time now);
 
 /* ---- In: the network ------------------------------------------------------------ */
 
