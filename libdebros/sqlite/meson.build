@@ -19,6 +19,10 @@ if not has_private_sqlite
   dep_sqlite = dependency('sqlite3', version: '>=3.37', not_found_message: missing)
   dep_sqlite_static = dep_sqlite
   dep_sqlite_shared = dep_sqlite
+  warning('With the system\'s SQLite, max_time stops neither json_patch(), a full-text search nor the planner.' +
+    (dep_sqlite.version().version_compare('<3.53') ?
+     ' A very deep search text or JSON path that SQL computes can end a node.' : '') +
+    ' See docs/use/sql.md#the-systems-sqlite')
   summary('SQLite', dep_sqlite.version() + ', of the system', section: 'Build')
   subdir_done()
 endif
@@ -43,7 +47,7 @@ foreach name : ['ALLOW_ROWID_IN_VIEW', 'ENABLE_COLUMN_METADATA', 'ENABLE_DBSTAT_
   sqlite_args += '-DSQLITE_' + name
 endforeach
 sqlite_changed = custom_target(input: sqlite_source / 'sqlite3.c', output: 'sqlite3.c', capture: true,
-  command: [find_program('sed'), '-f', files('changes.sed'), '@INPUT@'])
+  command: [find_program('sed'), '-f', files('changes.sed'), '-f', files('stops.sed'), '@INPUT@'])
 # The compiler sees no folder. So ccache compiles once for all build folders.
 sqlite_object = custom_target(input: sqlite_changed, output: 'sqlite3.o',
   command: [find_program('sh'), '-c', 'cd "$0" && exec "$@"', '@OUTDIR@', cc.cmd_array(), sqlite_args,

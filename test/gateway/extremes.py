@@ -12,7 +12,7 @@ class Case:
     sql: str
     values: tuple[str, ...] = ()
     schema: tuple[str, ...] = ()
-    may_last: bool = False  # SQLite cannot be stopped in it: docs/operate/security.md
+    may_last: bool = False  # the system's SQLite cannot be stopped in it: docs/use/sql.md
 
 
 def fill(unit: str, size: int) -> str:
@@ -41,6 +41,19 @@ def chain(step: str) -> Callable[[int], list[str]]:
 def objects(first: str, units: list[str], last: str) -> Callable[[int], list[str]]:
     """Objects of the schema, each of which uses the one before."""
     return lambda n: [first, *(s for unit in units for s in numbered(unit, n)), last.format(n)]
+
+
+def wide(unit: str) -> Callable[[int], list[str]]:
+    """Expressions side by side, which the planner may compare with each other."""
+    return lambda n: [f"SELECT a IN(a{''.join(numbered(unit, n))})FROM t"]
+
+
+def tree(operator: str, terms: list[str]) -> str:
+    """Joins any number of terms, within the limit for the depth."""
+    while len(terms) > 1:
+        groups = (terms[i : i + 100] for i in range(0, len(terms), 100))
+        terms = ["(" + f" {operator} ".join(group) + ")" for group in groups]
+    return terms[0]
 
 
 SUM = "+a" * 400
@@ -80,6 +93,17 @@ GRAMMAR: dict[str, Callable[[int], list[str]]] = {
     "upsert": lambda n: ["INSERT INTO t VALUES(1)" + " ON CONFLICT(a)DO NOTHING" * n],
     "windows": lambda n: ["SELECT 1 WINDOW w0 AS()" + "".join(numbered(",w{0} AS(w{1})", n))],
     "many windows": lambda n: ["SELECT 1" + "".join(numbered(",sum(1)OVER(ORDER BY {0})", n))],
+    "used windows": lambda n: [
+        f"SELECT 1 IN(1{',sum(1)OVER w0' * n})WINDOW w0 AS(){''.join(numbered(',w{0} AS()', n))}"
+    ],
+    "constants": wide(",a+{0}"),
+    "aggregates": wide(",sum({0})"),
+    "subqueries": wide(",(SELECT {0})"),
+    "lists": wide(",a IN(SELECT {0})"),
+    "names": wide(",:p{0}"),
+    "terms": lambda n: ["SELECT 1 FROM t,t u WHERE " + tree("AND", numbered("t.a>u.a+{0}", n))],
+    "equals": lambda n: ["SELECT 1 FROM t,t u WHERE " + tree("AND", ["t.a=u.a"] * n)],
+    "choices": lambda n: ["SELECT 1 FROM t WHERE " + tree("OR", numbered("a>{0}", n))],
     "with in with": lambda n: ["WITH s AS(" * n + "SELECT 1" + ")SELECT*FROM s" * n],
     "with": chain("(SELECT*FROM @)"),
     "with materialized": chain("MATERIALIZED(SELECT*FROM @)"),
@@ -150,6 +174,12 @@ def calls(name: str, kind: str, n_args: int, size: int) -> Iterator[Case]:
         yield Case(f"{name}/{most}", f'SELECT "{name}"({",".join("a" * most)}){over} FROM t')
 
 
+def repeated(module: str) -> tuple[str, ...]:
+    """A document whose hits fit into memory also for thousands of terms."""
+    text = "replace(hex(zeroblob(10000)),'00','a ')"
+    return f"CREATE VIRTUAL TABLE f USING {module}(a)", f"INSERT INTO f VALUES({text})"
+
+
 def searches(module: str, size: int) -> Iterator[Case]:
     """Queries, documents and functions of a full-text index."""
     schema = (f"CREATE VIRTUAL TABLE f USING {module}(a)", "INSERT INTO f VALUES('a b')")
@@ -169,6 +199,29 @@ def searches(module: str, size: int) -> Iterator[Case]:
     for call in newer if module == "fts5" else ["snippet(f)", "offsets(f)", "matchinfo(f,'s')"]:
         sql = f"SELECT length({call}) FROM f WHERE f MATCH 'a'"
         yield Case(f"{module} {call}", sql, (), filled, may_last=True)
+        many = sql.replace("'a'", "'a" + " OR a" * 2000 + "'")
+        yield Case(f"{module} {call} of many", many, (), repeated(module), may_last=True)
+    near = f"NEAR({'a ' * 2000})" if module == "fts5" else "a" + " NEAR a" * 10
+    for shape, query in {"near": near, "phrase": f'"{"a " * 2000}b"'}.items():
+        sql = "SELECT count(*) FROM f WHERE f MATCH ?"
+        yield Case(f"{module} hits {shape}", sql, (query,), repeated(module), may_last=True)
+    rows = "WITH n(i) AS(SELECT 1 UNION ALL SELECT 1 FROM n LIMIT 100000)"
+    filled = (schema[0], f"{rows} INSERT INTO f SELECT 'a' FROM n")
+    query = f"({tree('OR', [*numbered('w{0}', 2000), 'a'])}) NOT a"
+    yield Case(f"{module} rows", sql, (query,), filled, may_last=True)
+
+
+def products(size: int) -> Iterator[Case]:
+    """Many steps, each with the same large value."""
+    value = "WITH v(x) AS MATERIALIZED(SELECT ?) SELECT "
+    for name, unit in {"calls": ",length(x)", "sums": ",x+0"}.items():
+        sql = f"{value} 2 IN(1{unit * 20000})FROM v"
+        yield Case(f"many {name}", sql, ("1" * size,), may_last=True)
+    sql = "SELECT length(json_extract(?" + ",'$[#-1]'" * 999 + "))"
+    yield Case("many paths", sql, (f"[{fill('1,', size)}1]",), may_last=True)
+    key = '"' + "." * (size // 2) + '"'
+    sql = "SELECT length(path) FROM json_tree(?,?)"
+    yield Case("many dots", sql, (f"{{{key}:1}}", f"$.{key}"), may_last=True)
 
 
 def tables(module: str, size: int) -> Iterator[Case]:

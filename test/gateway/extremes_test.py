@@ -6,6 +6,7 @@ WALK_BYTES. Without it, a sample runs. WALK_ONLY is a regular expression for nam
 """
 
 import os
+import pathlib
 import re
 import resource
 import time
@@ -24,6 +25,8 @@ ONLY = re.compile(os.environ.get("WALK_ONLY", "" if PART else SAMPLE))
 MEMORY = 2 << 30
 MOST_OBJECTS = 3000  # each CREATE reads the whole schema
 PATIENCE_S = 40
+PRIVATE_SQLITE = pathlib.Path(os.environ["DEBROS"]).parents[1] / "libdebros/sqlite/sqlite3.c"
+STOPS = pathlib.Path(__file__).parents[2] / "libdebros/sqlite/stops.sed"
 
 
 def chosen(items: list[Any]) -> list[Any]:
@@ -92,7 +95,8 @@ class Extremes(NodeCase):
         """Runs it while the neighbour writes and reads. Returns its error."""
         is_plain = not case.schema and not case.sql.startswith("CREATE")
         ns = self.plain if is_plain else self.new_namespace(case.schema)
-        patience_s = 4 if case.may_last else PATIENCE_S
+        may_last = case.may_last and not PRIVATE_SQLITE.exists()
+        patience_s = 4 if may_last else PATIENCE_S
         began, longest, is_idle = time.monotonic(), 0.0, False
         try:
             with ThreadPoolExecutor(1) as pool:
@@ -109,7 +113,7 @@ class Extremes(NodeCase):
             times = f"{took:5.1f} s, neighbour {longest:4.1f} s"
             print(f"{times}: {route} {case.name}: {sent.result()[:70]}")
             is_idle = took < patience_s - 1
-            self.assertTrue(is_idle or case.may_last, "max_time has not stopped it")
+            self.assertTrue(is_idle or may_last, "max_time has not stopped it")
         except BaseException:
             is_idle = False
             raise
@@ -150,6 +154,25 @@ class Extremes(NodeCase):
             for case in extremes.tables(name, SIZE):
                 self.walk(case)
 
+    def test_products(self) -> None:
+        """No single step of these is slow."""
+        for case in chosen(list(extremes.products(SIZE))):
+            self.walk(case)
+
+    def test_loops_of_sqlite_stop(self) -> None:
+        """Each change has found its place. Without it, these would run for minutes."""
+        if not PRIVATE_SQLITE.exists():
+            return
+        source = PRIVATE_SQLITE.read_text()
+        added = re.findall(r"(?<=\\\n)(.*dbr.*?)\\?\n", STOPS.read_text())
+        self.assertGreater(len(added), 20)
+        self.assertEqual([s for s in added if source.count(s) < added.count(s)], [])
+        cases = [c for c in extremes.searches("fts5", 400000) if "snippet" in c.name]
+        cases.append(next(extremes.calls("json_patch", "s", 2, 4000000)))
+        cases.append(Case("plan", extremes.GRAMMAR["constants"](200000)[0]))
+        for case in cases:
+            self.assertIn("max_time", self.send(case, [case.sql, *case.values], "query"))
+
     def is_too_deep(self, name: str, depth: int, route: str) -> bool:
         """Whether this form is refused, and not just stopped."""
         *schema, sql = extremes.GRAMMAR[name](depth)
@@ -167,7 +190,8 @@ class Extremes(NodeCase):
                 self.is_too_deep(name, high, "execute")
                 if not PART:
                     continue
-                self.assertEqual(self.is_too_deep(name, 1, "query"), name == "open brackets")
+                is_wrong = name in {"open brackets", "names"}  # these get no values
+                self.assertEqual(self.is_too_deep(name, 1, "query"), is_wrong)
                 while high - low > 1 + low // 4:
                     depth = max(int((low * high) ** 0.5), low + 1)
                     is_refused = self.is_too_deep(name, depth, "query")

@@ -42,9 +42,8 @@ bool dbr_db_is_over_budget(struct dbr_db *db)
     return is_over;
 }
 
-int dbr_db_progress(void *data)
+static int must_stop(struct dbr_db *db)
 {
-    struct dbr_db *db = data;
     if (dbr_db_is_over_budget(db)) {
         return 1;
     }
@@ -74,6 +73,13 @@ int dbr_db_progress(void *data)
     return (deadline->canceled != NULL && atomic_load(deadline->canceled)) ||
            (deadline->now_ms != NULL &&
             deadline->now_ms(deadline->data) >= deadline->at_ms);
+}
+
+int dbr_db_progress(void *data)
+{
+    int stops = must_stop(data);
+    dbr_usage_note_look(data, stops != 0);
+    return stops;
 }
 
 /* One step of the virtual machine can walk through a whole table: DELETE without WHERE,

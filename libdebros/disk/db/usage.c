@@ -20,6 +20,8 @@
 /* One step of SQLite can make a large value, and a row of such steps never calls the
  * progress handler. So the allocator calls it, after so many bytes. */
 #define BYTES_BETWEEN_LOOKS (4 << 20)
+/* The same for a parser, the planner or a search, whose blocks are small. */
+#define BLOCKS_BETWEEN_LOOKS 512
 
 /* The temporary files of a namespace grow by so much between two looks at the disk. */
 #define DISK_STEP (256 << 10)
@@ -45,6 +47,7 @@ static bool refuse(struct dbr_usage *u, enum dbr_excess_kind why)
     if (u->excess == DBR_EXCESS_NONE) {
         u->excess = why;
     }
+    u->meter.least = 0;
     return false;
 }
 
@@ -319,6 +322,15 @@ static bool seems_too_large(struct dbr_usage *u)
     return (thread.ru_minflt - u->first_faults) * sysconf(_SC_PAGESIZE) > memory_limit(u);
 }
 
+void dbr_usage_note_look(struct dbr_db *db, bool stops)
+{
+    struct dbr_meter *meter = &db->usage.meter;
+    if (!db->quick) {
+        meter->until_look = BYTES_BETWEEN_LOOKS;
+        meter->least = stops ? 0 : meter->least; /* a rollback needs many blocks */
+    }
+}
+
 bool dbr_usage_must_stop(struct dbr_db *db)
 {
     struct dbr_usage *u = &db->usage;
@@ -392,6 +404,7 @@ bool dbr_usage_enter(struct dbr_db *db, enum dbr_usage_kind kind)
     u->is_counted = kind != DBR_USAGE_KEYS;
     if (u->is_counted) {
         u->meter.large = BYTES_BETWEEN_LOOKS;
+        u->meter.least = db->quick ? 0 : BYTES_BETWEEN_LOOKS / BLOCKS_BETWEEN_LOOKS;
         u->meter.stack_floor = (uintptr_t)__builtin_frame_address(0) -
                                (db->quick ? DBR_DEPTH_QUICK_STACK : DBR_DEPTH_STACK);
         dbr_meter_begin(&u->meter);

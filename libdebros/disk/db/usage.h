@@ -26,8 +26,8 @@
 #define DBR_USAGE_CACHE   (3 << 20) /* on top of the limit, for SQLite's page cache */
 #define DBR_USAGE_TEMPS   2         /* times max_temp, for a whole namespace */
 
-/* SQLite cannot be stopped while it parses, or in a function of JSON or of a search. So
- * more bytes than these leave a thread that other requests wait for. */
+/* Without sqlite/stops.sed, the planner and the functions of JSON or of a search cannot
+ * be stopped. So more bytes than these leave a thread that other requests wait for. */
 #define DBR_USAGE_SHARED_TEXT  (256 << 10)
 #define DBR_USAGE_SHARED_VALUE (128 << 10)
 
@@ -102,6 +102,8 @@ void dbr_usage_end(struct dbr_db *db);
 void dbr_usage_trim(struct dbr_db *db);
 /* For the progress handler. */
 bool dbr_usage_must_stop(struct dbr_db *db);
+/* After that. The allocator calls the handler only while nothing else does. */
+void dbr_usage_note_look(struct dbr_db *db, bool stops);
 
 /* After DBR_EXCESS_SHARED_MEMORY of a read that was reset. True: it has got room, and can
  * start again. */

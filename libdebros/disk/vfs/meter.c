@@ -39,7 +39,7 @@ static bool may_allocate(struct dbr_meter *meter, int64_t bytes)
         meter->ops->is_too_deep(meter);
         return false;
     }
-    meter->until_look -= bytes;
+    meter->until_look -= bytes > meter->least ? bytes : meter->least;
     if (meter->until_look >= 0 && bytes <= meter->large &&
         meter->memory + bytes <= meter->memory_mark) {
         return true;

@@ -34,6 +34,7 @@ struct dbr_meter {
     int64_t memory;
     int64_t memory_mark;
     int64_t until_look;    /* each allocation takes from it, and nothing gives back */
+    int64_t least;         /* that one takes */
     int64_t large;         /* for one block */
     uintptr_t stack_floor; /* an address; the stack grows downwards */
     int64_t temp;
