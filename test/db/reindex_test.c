@@ -53,6 +53,13 @@ static void reindex(struct reindex_fixture *r)
     must(r, "COMMIT");
 }
 
+static bool is_due(struct reindex_fixture *r)
+{
+    bool out = false;
+    assert_int_equal(dbr_reindex_is_due(&out, r->f.db), SQLITE_OK);
+    return out;
+}
+
 static void check(struct reindex_fixture *r, const char *sql, const char *expected)
 {
     char text[64];
@@ -70,9 +77,9 @@ static void an_index_on_an_expression_is_made_anew(void **state)
               "CREATE INDEX plain ON t(a)");
     r.added = 100;
     check(&r, found, "0");
-    assert_true(dbr_reindex_is_due(r.f.db));
+    assert_true(is_due(&r));
     reindex(&r);
-    assert_false(dbr_reindex_is_due(r.f.db));
+    assert_false(is_due(&r));
     check(&r, found, "1");
     check(&r, "PRAGMA integrity_check", "ok");
     /* The file says who did it. So it is done once. */
@@ -125,11 +132,11 @@ static void plain_indexes_need_nothing(void **state)
     (void)state;
     struct reindex_fixture r;
     begin(&r, "CREATE TABLE t(a); CREATE INDEX plain ON t(a)");
-    assert_false(dbr_reindex_is_due(r.f.db));
+    assert_false(is_due(&r));
     db_close(&r.f);
 }
 
-/* A full-text index is not made anew, and it has the texts of numbers. */
+/* A full-text index has the texts of numbers. */
 static void the_text_of_a_real_is_the_same_in_each_sqlite(void **state)
 {
     (void)state;

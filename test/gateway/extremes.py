@@ -94,7 +94,8 @@ GRAMMAR: dict[str, Callable[[int], list[str]]] = {
     "windows": lambda n: ["SELECT 1 WINDOW w0 AS()" + "".join(numbered(",w{0} AS(w{1})", n))],
     "many windows": lambda n: ["SELECT 1" + "".join(numbered(",sum(1)OVER(ORDER BY {0})", n))],
     "used windows": lambda n: [
-        f"SELECT 1 IN(1{',sum(1)OVER w0' * n})WINDOW w0 AS(){''.join(numbered(',w{0} AS()', n))}"
+        f"SELECT 1 IN(1{',sum(1)OVER w0' * n})WINDOW w0 AS()"
+        + "".join(numbered(",w{0} AS()", n))
     ],
     "constants": wide(",a+{0}"),
     "aggregates": wide(",sum({0})"),

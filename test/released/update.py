@@ -8,11 +8,14 @@ write and read meanwhile.
 If DEBROS_RELEASED names a folder, nothing is built: each version is in its COMMIT/build.
 """
 
+import contextlib
 import itertools
 import os
 import pathlib
+import sqlite3
 import subprocess
 import sys
+import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -200,9 +203,18 @@ class From091Indexes(Update, NodesCase):
         "CREATE VIRTUAL TABLE f4 USING fts4(x, words, content=d)",
         "CREATE VIRTUAL TABLE f5 USING fts5(x, words, content=d, tokenize=porter)",
         "CREATE VIRTUAL TABLE tri USING fts5(x, words, tokenize=trigram)",
+        "CREATE TABLE zero AS SELECT 'before' || char(0) || 'behind' AS a",
+        "CREATE VIRTUAL TABLE own USING fts5(a, tokenize=trigram)",
+        "CREATE VIRTUAL TABLE outside USING fts5(a, content=zero, tokenize=trigram)",
+        "INSERT INTO own SELECT a FROM zero",
+        "INSERT INTO outside(rowid, a) SELECT rowid, a FROM zero",
     )
     searches = ("f4", "f5", "tri")
     rows = 300
+    missed = (
+        "SELECT count(*) FROM d a NOT INDEXED WHERE NOT EXISTS "
+        "(SELECT 1 FROM d INDEXED BY by_pair WHERE pair = a.pair)"
+    )
 
     def value(self, n: int, ns: str, sql: str) -> object:
         return next(iter(self.cluster.query(n, sql, "-n", ns, "--level", "none")[0].values()))
@@ -248,7 +260,15 @@ class From091Indexes(Update, NodesCase):
             eventually(self.finds_all, old, "written")
             self.replace_half(old, "written")
         for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
+            if ns == "idle" or member in self.cluster.updated:
+                self.assertEqual(self.value(member, ns, self.missed), 0, (member, ns))
             eventually(self.finds_all, member, ns)
+
+    def check_zero_bytes(self, ns: str) -> None:
+        """The old tokenizer has stopped at the zero byte."""
+        for table in "own", "outside":
+            sql = f"SELECT count(*) AS n FROM {table}('behind')"
+            self.assertEqual(self.cluster.query(1, sql, "-n", ns), [{"n": 1}], (ns, table))
 
     def test_nothing_is_lost(self) -> None:
         for ns in "written", "idle":
@@ -256,7 +276,18 @@ class From091Indexes(Update, NodesCase):
             for sql in self.schema:
                 self.old_program(1, "query", "-n", ns, sql)
             self.replace_half(1, ns)
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.old_program(1, "backup", f"{folder}/pages", "-n", "idle")
+        with contextlib.closing(sqlite3.connect(f"{folder}/rows")) as plain:
+            plain.executescript(";".join(self.schema))
         super().test_nothing_is_lost()
+        self.check_zero_bytes("idle")
+        for command, file in ("restore", "pages"), ("restore", "rows"), ("load", "rows"):
+            self.old_program(1, "ns", "create", command + file)
+            done = self.cluster.run(1, command, f"{folder}/{file}", "-n", command + file)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.check_zero_bytes(command + file)
+            eventually(self.is_whole, 1, command + file)
         for member, ns in itertools.product(self.cluster.numbers(), ("written", "idle")):
             eventually(self.is_whole, member, ns)
 

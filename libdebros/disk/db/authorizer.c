@@ -285,12 +285,12 @@ int dbr_db_authorize(void *data, int action, const char *a, const char *b,
     case SQLITE_RECURSIVE:
         return SQLITE_OK;
     case SQLITE_READ:
+        dbr_stale_see_read(&db->stale, a);
+        return check_names(db, a, NULL);
     case SQLITE_INSERT:
     case SQLITE_UPDATE:
     case SQLITE_DELETE: /* also for DROP TABLE */
-        if (action != SQLITE_READ) {
-            dbr_orphans_see_write(&db->script.orphans, a);
-        }
+        dbr_orphans_see_write(&db->script.orphans, a);
         return check_names(db, a, NULL);
     case SQLITE_ANALYZE:
     case SQLITE_REINDEX:

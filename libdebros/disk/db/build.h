@@ -2,6 +2,7 @@
 #ifndef DBR_DB_BUILD_H
 #define DBR_DB_BUILD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define DBR_DB_BUILD_MAX 64u
@@ -12,7 +13,13 @@ void dbr_db_build(char out[DBR_DB_BUILD_MAX]);
 
 struct dbr_vfs;
 
-/* The same as a number, never 0. Counted once for each store. */
+/* The same as a number, never 0. The first connection of a store counts it. */
 int64_t dbr_db_build_number(struct dbr_vfs *vfs);
+
+/* Whether two builds differ at most in their mathematical functions. */
+static inline bool dbr_db_is_same_version(int64_t a, int64_t b)
+{
+    return a >> 32 == b >> 32;
+}
 
 #endif

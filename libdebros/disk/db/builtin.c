@@ -19,10 +19,14 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
         "(SELECT idx FROM _debros_requests ORDER BY id DESC LIMIT 1), 0)) END"
         " FROM _debros_meta WHERE id = 1",
     [DBR_BUILTIN_META_SET] = "UPDATE _debros_meta SET applied = ?1 WHERE id = 1",
-    [DBR_BUILTIN_PAGED_GET] = "SELECT applied FROM _debros_meta WHERE id = 2",
+    [DBR_BUILTIN_PAGED_GET] =
+        "SELECT applied, id = 2 FROM _debros_meta WHERE id BETWEEN 2 AND 3 ORDER BY id",
     [DBR_BUILTIN_PAGED_SET] = "INSERT INTO _debros_meta VALUES(2, 3, 0)",
-    [DBR_BUILTIN_FILLED_SET] = "UPDATE _debros_meta SET applied = ?1 WHERE id = 2",
-    [DBR_BUILTIN_PAGED_CLEAR] = "DELETE FROM _debros_meta WHERE id = 2",
+    [DBR_BUILTIN_FILLED_SET] = "REPLACE INTO _debros_meta VALUES(iif(?2, 2, 3), 3, ?1)",
+    [DBR_BUILTIN_INDEX_MARKS] =
+        "SELECT applied FROM _debros_meta WHERE id BETWEEN 2 AND " DBR_STALE_BROKEN_ROW
+        " ORDER BY id",
+    [DBR_BUILTIN_PAGED_CLEAR] = "DELETE FROM _debros_meta WHERE id BETWEEN 2 AND 3",
     [DBR_BUILTIN_KEYS_OFF] = "SELECT format, applied FROM _debros_meta WHERE id = ?1",
     [DBR_BUILTIN_REQUEST_LAST] = "SELECT seq + count - 1 FROM _debros_requests WHERE "
                                  "client = ?1 ORDER BY seq DESC LIMIT 1",

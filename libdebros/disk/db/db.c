@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/exhaustion.h"
+#include "build.h"
 #include "catalog.h"
 #include "changes.h"
 #include "checkpointer.h"
@@ -252,6 +253,7 @@ static int open_db(struct dbr_db **out, struct dbr_vfs *vfs, enum dbr_db_kind ki
     db->ns = "";
     db->dates = dates;
     db->vfs = vfs;
+    db->build = dbr_db_build_number(vfs);
     int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE |
                 (applier ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY);
     const char *name = applier ? dbr_leader_file_vfs(vfs) : dbr_vfs_reader(vfs);
@@ -304,6 +306,7 @@ void dbr_db_close(struct dbr_db *db)
     dbr_usage_reset(db);
     dbr_db_clear_cache(db);
     dbr_changes_drop(db);
+    dbr_stale_finish(&db->stale);
     dbr_dedup_destroy(db->dedup);
     for (size_t i = 0; i < DBR_COUNT(db->internal); i++) {
         (void)sqlite3_finalize(db->internal[i]);
@@ -331,6 +334,7 @@ void dbr_db_clear_cache(struct dbr_db *db)
 {
     db->kv.table = DBR_KV_UNKNOWN;
     db->dates_known = false; /* whoever calls this has changed the schema, or undone it */
+    db->stale.is_known = false;
     for (size_t i = 0; i < DBR_DB_STATEMENTS; i++) {
         cached_free(&db->cache[i]);
     }

@@ -17,6 +17,7 @@
 #include "rows.h"
 #include "script.h"
 #include "command/job.h"
+#include "stale.h"
 #include "unreadable.h"
 #include "usage.h"
 #include "vfs/vfs.h"
@@ -104,6 +105,8 @@ struct dbr_db {
     struct dbr_script script;
     char refusal[192]; /* "" or why the last statement was denied */
     struct dbr_unreadable unreadable;
+    int64_t build; /* build.h */
+    struct dbr_stale stale;
     /* dates_needed.c */
     uint32_t feature_level;           /* of the entry that runs */
     struct dbr_dates_set dates;       /* the functions that the connection has; set at

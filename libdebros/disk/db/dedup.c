@@ -122,10 +122,10 @@ int dbr_dedup_is_paged(struct dbr_db *db, bool *out)
     if (!dedup->knows_paged) {
         rc = dbr_builtin_get(db, DBR_BUILTIN_PAGED_GET, &stmt);
         rc = rc == SQLITE_OK ? dbr_builtin_step(db, stmt) : rc;
+        dedup->is_paged = rc == SQLITE_ROW && sqlite3_column_int(stmt, 1) != 0;
         dedup->filled_by = rc == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
         (void)sqlite3_reset(stmt);
         dedup->knows_paged = rc == SQLITE_ROW || rc == SQLITE_DONE;
-        dedup->is_paged = rc == SQLITE_ROW;
     }
     *out = dedup->is_paged;
     return dedup->knows_paged ? SQLITE_OK : rc;
@@ -161,6 +161,7 @@ int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build)
     int rc = dbr_builtin_get(db, DBR_BUILTIN_FILLED_SET, &stmt);
     if (rc == SQLITE_OK) {
         (void)sqlite3_bind_int64(stmt, 1, build);
+        (void)sqlite3_bind_int(stmt, 2, db->dedup->is_paged);
         rc = dbr_builtin_step(db, stmt);
         (void)sqlite3_reset(stmt);
     }

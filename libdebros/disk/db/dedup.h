@@ -34,7 +34,7 @@ int dbr_dedup_is_paged(struct dbr_db *db, bool *out);
 /* Within a transaction: notes it in the file. *changed: that was otherwise. */
 int dbr_dedup_set_paged(struct dbr_db *db, bool is_paged, bool *changed);
 
-/* Who has filled the indexes of a file that is paged, as build.h numbers it. */
+/* Who has filled the indexes, as build.h numbers it. */
 int dbr_dedup_is_filled_by(struct dbr_db *db, int64_t build, bool *out);
 int dbr_dedup_set_filled_by(struct dbr_db *db, int64_t build);
 

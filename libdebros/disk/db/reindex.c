@@ -1,66 +1,87 @@
 #include "reindex.h"
 
-#include <sqlite3.h>
-
-#include "build.h"
 #include "db.h"
 #include "dedup.h"
+#include "search_drift.h"
 
-/* Indexes with expressions or a WHERE, and those of tables with generated columns. That
- * of the keys computes nothing. */
-static const char changing[] =
-    "SELECT printf('REINDEX main.\"%w\"', s.name) FROM main.sqlite_schema s "
-    "WHERE s.type = 'index' AND s.tbl_name <> '_debros_kv' AND ("
-    "EXISTS (SELECT 1 FROM pragma_index_xinfo(s.name) WHERE cid = -2) OR "
-    "EXISTS (SELECT 1 FROM pragma_index_list(s.tbl_name) WHERE name = s.name AND "
-    "partial) "
-    "OR EXISTS (SELECT 1 FROM pragma_table_xinfo(s.tbl_name) WHERE hidden IN (2, 3)))";
-
-static int make_anew(sqlite3 *sql, bool may_skip)
+/* Takes `text`. */
+static int run(sqlite3 *sql, char *text)
 {
-    sqlite3_stmt *stmt = NULL;
-    int rc = sqlite3_prepare_v2(sql, changing, -1, &stmt, NULL);
-    while (rc == SQLITE_OK && (rc = sqlite3_step(stmt)) == SQLITE_ROW) {
-        const char *text = (const char *)sqlite3_column_text(stmt, 0);
-        rc = text == NULL ? SQLITE_NOMEM : sqlite3_exec(sql, text, NULL, NULL, NULL);
-        /* Two rows may be the same now, for a UNIQUE index: it stays as it is. */
-        bool is_refused = (rc & 0xff) == SQLITE_CONSTRAINT || rc == SQLITE_ERROR;
-        rc = is_refused && may_skip ? SQLITE_OK : rc;
+    int rc = text != NULL ? sqlite3_exec(sql, text, NULL, NULL, NULL) : SQLITE_NOMEM;
+    sqlite3_free(text);
+    return rc;
+}
+
+static int fill(sqlite3 *sql, const struct dbr_stale_index *index)
+{
+    const char *name = index->name;
+    if (index->search == NULL) {
+        return run(sql, sqlite3_mprintf("REINDEX main.\"%w\"", name));
     }
-    (void)sqlite3_finalize(stmt);
-    return rc == SQLITE_DONE ? SQLITE_OK : rc;
+    bool is_needed = false;
+    int rc = dbr_search_needs_rebuild(&is_needed, sql, name, index->search);
+    return is_needed ? run(sql, sqlite3_mprintf(DBR_SEARCH_REBUILD, name, name)) : rc;
+}
+
+/* Two rows may be the same now for a UNIQUE index, or a function may refuse a value. */
+static int fill_or_break(sqlite3 *sql, const struct dbr_stale_index *index)
+{
+    static const char note[] =
+        "INSERT INTO main._debros_meta SELECT " DBR_STALE_BROKEN_ROW
+        ", 3, " DBR_STALE_NAME " FROM (SELECT %Q AS name) s WHERE 1 "
+        "ON CONFLICT DO UPDATE SET applied = applied || excluded.applied";
+    int rc = fill(sql, index);
+    bool is_refused = (rc & 0xff) == SQLITE_CONSTRAINT || (rc & 0xff) == SQLITE_ERROR ||
+                      rc == SQLITE_TOOBIG;
+    return is_refused ? run(sql, sqlite3_mprintf(note, index->name)) : rc;
+}
+
+int dbr_reindex_is_due(bool *out, struct dbr_db *db)
+{
+    bool is_own = false;
+    int rc = dbr_dedup_is_filled_by(db, db->build, &is_own);
+    rc = rc == SQLITE_OK && !is_own ? dbr_stale_load(db) : rc;
+    *out = rc == SQLITE_OK && !is_own && dbr_stale_has_any(db);
+    return rc;
+}
+
+int dbr_reindex_skip(struct dbr_db *db)
+{
+    bool is_own = false;
+    int rc = dbr_dedup_is_filled_by(db, db->build, &is_own);
+    if (rc != SQLITE_OK || is_own || dbr_db_is_unreadable(db)) {
+        return rc;
+    }
+    db->stale.is_known = false;
+    return dbr_dedup_set_filled_by(db, db->build);
 }
 
 int dbr_reindex(struct dbr_db *db)
 {
-    bool is_same = true;
-    int rc = dbr_dedup_is_filled_by(db, dbr_db_build_number(db->vfs), &is_same);
-    if (rc != SQLITE_OK || is_same) {
-        return rc;
+    static const char forget[] =
+        "DELETE FROM main._debros_meta WHERE id = " DBR_STALE_BROKEN_ROW;
+    bool is_due = false;
+    int rc = dbr_reindex_is_due(&is_due, db);
+    if (is_due) {
+        rc = dbr_builtin_exec(db, forget);
+        db->trusted = true;
+        for (const struct dbr_stale_index *i = db->stale.list;
+             rc == SQLITE_OK && i != NULL; i = i->next) {
+            rc = fill_or_break(db->sql, i);
+        }
+        db->trusted = false;
     }
-    db->trusted = true;
-    rc = make_anew(db->sql, true);
-    db->trusted = false;
-    return rc == SQLITE_OK ? dbr_dedup_set_filled_by(db, dbr_db_build_number(db->vfs))
-                           : rc;
+    return rc == SQLITE_OK ? dbr_reindex_skip(db) : rc;
 }
 
-bool dbr_reindex_is_due(struct dbr_db *db)
+int dbr_reindex_file(sqlite3 *sql, int64_t filled_by, int64_t build)
 {
-    int64_t filled_by = db->dedup->filled_by;
-    if (filled_by == 0 || filled_by == dbr_db_build_number(db->vfs)) {
-        return false;
+    struct dbr_stale stale = {.filled_by = filled_by};
+    int rc = dbr_stale_list(&stale, sql, build, "");
+    for (const struct dbr_stale_index *i = stale.list; rc == SQLITE_OK && i != NULL;
+         i = i->next) {
+        rc = fill(sql, i);
     }
-    sqlite3_stmt *stmt = NULL;
-    db->trusted = true;
-    bool has_none = sqlite3_prepare_v2(db->sql, changing, -1, &stmt, NULL) == SQLITE_OK &&
-                    sqlite3_step(stmt) == SQLITE_DONE;
-    (void)sqlite3_finalize(stmt);
-    db->trusted = false;
-    return !has_none;
-}
-
-int dbr_reindex_file(sqlite3 *sql)
-{
-    return make_anew(sql, false);
+    dbr_stale_finish(&stale);
+    return rc;
 }

@@ -1,21 +1,21 @@
-/* An index on an expression holds what functions gave on the machine that led. Where a
- * machine with another SQLite or other mathematics leads, it would look for values that
- * are not there. So a database says who has filled its indexes, and the next leader makes
- * those anew that may hold something else. */
+/* Fills the indexes again that are stale for this build (stale.h). All functions return
+ * SQLite's code. Those with `db` need a transaction of the applier. */
 #ifndef DBR_DB_REINDEX_H
 #define DBR_DB_REINDEX_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct dbr_db;
 struct sqlite3;
 
-/* Within the first transaction of a connection whose pages the log carries. SQLite's
- * code. */
+/* Whether no SQL may write before dbr_reindex(). It reads only the schema. */
+int dbr_reindex_is_due(bool *out, struct dbr_db *db);
+/* If it is due, its time grows with the tables. The indexes are then of this build. */
 int dbr_reindex(struct dbr_db *db);
-/* Whether that may have work, by what dbr_dedup_is_paged() has read. */
-bool dbr_reindex_is_due(struct dbr_db *db);
-/* For a file that another SQLite has filled. SQLite's code. */
-int dbr_reindex_file(struct sqlite3 *sql);
+/* Only notes that, because it was not due when the transaction began. */
+int dbr_reindex_skip(struct dbr_db *db);
+/* For a file that is no namespace yet. It fails if an index would be broken. */
+int dbr_reindex_file(struct sqlite3 *sql, int64_t filled_by, int64_t build);
 
 #endif

@@ -13,9 +13,9 @@
 struct dbr_db;
 
 struct dbr_restore {
-    const char *path;   /* a temporary file. SQLite must be able to trust its pages */
-    bool is_same_build; /* this SQLite has filled its indexes: reindex.h */
-    uint64_t max_size;  /* bytes; 0: there is no limit */
+    const char *path;  /* a temporary file. SQLite must be able to trust its pages */
+    int64_t filled_by; /* stale.h */
+    uint64_t max_size; /* bytes; 0: there is no limit */
 };
 
 /* `db` is an applier's connection without a transaction. It stops like a statement of a

@@ -195,6 +195,29 @@ static int refuse_write(struct dbr_run *out)
                 "this statement writes: use exec");
 }
 
+static int check_indexes(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
+                         const debros_statement *statement, sqlite3_stmt *stmt)
+{
+    const struct dbr_stale_index *index = NULL;
+    int rc = dbr_stale_find(&index, db, stmt, statement, bind);
+    if (rc != SQLITE_OK || index == NULL) {
+        return rc != SQLITE_OK ? explain(out, db, vfs, rc) : 0;
+    }
+    if (index->is_broken) {
+        return fail(out, DEBROS_ESQL, SQLITE_CORRUPT_INDEX,
+                    "SQLite %s could not fill the index %.80s again, because it computes "
+                    "other values than the one before: drop the index, and create it "
+                    "again to see why",
+                    sqlite3_libversion(), index->name);
+    }
+    if (dbr_db_is_unreadable(db)) {
+        return refuse_unreadable(out, db, "another SQLite has filled its index");
+    }
+    db->stopped = db->quick; /* only the node knows what to do */
+    return fail(out, DEBROS_ESTATE, DBR_SQL_REASON_STALE_INDEX,
+                "another SQLite has filled the index %.80s", index->name);
+}
+
 /* 0 and a bound statement. */
 static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
                    const debros_statement *statement, sqlite3_stmt **stmt)
@@ -241,6 +264,9 @@ static int prepare(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs *vfs,
     if (db->kind == DBR_DB_READER && !sqlite3_stmt_readonly(*stmt) &&
         sqlite3_stmt_isexplain(*stmt) == 0 && !dbr_pragma_has_no_value(statement->sql)) {
         return refuse_write(out);
+    }
+    if (*stmt != NULL && check_indexes(out, db, vfs, statement, *stmt) != 0) {
+        return out->err;
     }
     rc = dbr_usage_allows_values(db, statement) ? bind(*stmt, statement)
                                                 : SQLITE_INTERRUPT;
@@ -332,6 +358,9 @@ static int run_statement(struct dbr_run *out, struct dbr_db *db, struct dbr_vfs 
     (void)sqlite3_reset(stmt);
     (void)sqlite3_clear_bindings(stmt);
     rc = dbr_cached_settings_publish(db, statement->sql);
+    if (rc == SQLITE_OK && out->err == 0 && db->changes_schema) {
+        rc = dbr_stale_forget_dropped(db);
+    }
     if (rc != SQLITE_OK) {
         explain(out, db, vfs, rc);
         out->undone = sqlite3_get_autocommit(db->sql) != 0;

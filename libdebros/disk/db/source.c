@@ -5,6 +5,7 @@
 #include "base/detail.h"
 #include "db/backup_pages.h"
 #include "db/depth.h"
+#include "db/search_drift.h"
 #include "db/supplied.h"
 
 #define BUSY_MS 10000  /* for a program that writes the file */
@@ -121,6 +122,28 @@ static bool is_harmless(const char *finding)
     return is_null || is_fts4 || strcmp(finding, "ok") == 0;
 }
 
+/* Another SQLite has found other words. The target makes such an index from its texts. */
+static bool is_drift(sqlite3 *sql, const char *finding)
+{
+    static const char query[] =
+        "SELECT name, sql FROM main.sqlite_schema WHERE type = 'table' AND ?1 IN ("
+        "'fts5: checksum mismatch for table \"' || name || '\"', "
+        "'malformed inverted index for FTS5 table main.' || name)";
+    sqlite3_stmt *row = NULL;
+    bool is_found = false;
+    if (sqlite3_prepare_v2(sql, query, -1, &row, NULL) == SQLITE_OK &&
+        sqlite3_bind_text(row, 1, finding, -1, SQLITE_STATIC) == SQLITE_OK &&
+        sqlite3_step(row) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(row, 0);
+        const char *create = (const char *)sqlite3_column_text(row, 1);
+        if (name != NULL && create != NULL) {
+            (void)dbr_search_needs_rebuild(&is_found, sql, name, create);
+        }
+    }
+    (void)sqlite3_finalize(row);
+    return is_found;
+}
+
 int dbr_source_check(struct dbr_source *source, debros_detail *detail)
 {
     sqlite3_stmt *stmt = NULL;
@@ -130,7 +153,7 @@ int dbr_source_check(struct dbr_source *source, debros_detail *detail)
     rc = rc == SQLITE_OK ? sqlite3_step(stmt) : rc;
     while (err == 0 && rc == SQLITE_ROW) {
         const char *finding = (const char *)sqlite3_column_text(stmt, 0);
-        if (finding == NULL || is_harmless(finding)) {
+        if (finding == NULL || is_harmless(finding) || is_drift(source->sql, finding)) {
             rc = finding == NULL ? SQLITE_NOMEM : sqlite3_step(stmt);
         } else {
             err = dbr_detail_set(detail, DEBROS_EINVAL, "%s is damaged: %s", source->path,

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "db/script.h"
+#include "db/search_drift.h"
 #include "db/supplied.h"
 
 /* Another name with our prefix is the user's. The node refuses it, so it is not lost. */
@@ -351,6 +352,17 @@ static const char numbers[] =
     "user_version <> 0 UNION ALL SELECT 'PRAGMA application_id = ' || application_id "
     "FROM temp.pragma_application_id WHERE application_id <> 0";
 
+/* Its shadow tables travel, and any SQLite may have filled them. */
+static void add_rebuild(struct reading *r, const struct dbr_source_table *t)
+{
+    bool is_needed = false;
+    note(r, r->sql, dbr_search_needs_rebuild(&is_needed, r->sql, t->name, t->create));
+    if (is_needed) {
+        const char *rebuild = format(r, DBR_SEARCH_REBUILD, t->name, t->name);
+        add_statements(r, format(r, "SELECT %Q", rebuild));
+    }
+}
+
 static void add_settings(struct reading *r)
 {
     const struct dbr_source_table *t = r->schema->virtual_tables;
@@ -358,6 +370,9 @@ static void add_settings(struct reading *r)
     for (; t != NULL; t = t->next) {
         if (t->kind != DBR_SOURCE_SHADOW) {
             add_search_settings(r, t->name);
+        }
+        if (t->kind == DBR_SOURCE_DERIVED && r->err == 0) {
+            add_rebuild(r, t);
         }
     }
     if (has_table(r, r->sql, "sqlite_sequence")) {

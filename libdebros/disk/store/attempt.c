@@ -278,6 +278,7 @@ static int undo(struct attempt *t)
     }
     if (t->undone) {
         ns->begun = false;
+        ns->db->dedup->knows_paged = false; /* the marks are undone too */
         if (t->is_open) {
             dbr_dedup_drop(ns->db);
         }

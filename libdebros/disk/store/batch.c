@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "db/changes.h"
+#include "db/reindex.h"
 #include "pages/leader_file.h"
 
 void dbr_apply_discard(struct dbr_namespace *ns)
@@ -50,8 +51,9 @@ int dbr_apply_adopt_trial(struct dbr_apply *a, struct dbr_namespace *ns)
     ns->db->is_restricted = false;
     ns->in_entry = true;
     int err = use_transaction(a, ns, dbr_db_propose(ns->db, a->proposes));
+    int rc = err == 0 ? dbr_reindex_skip(ns->db) : SQLITE_OK;
     sqlite3_set_last_insert_rowid(ns->db->sql, id);
-    return err;
+    return rc == SQLITE_OK ? err : dbr_apply_storage_error(a, ns, rc);
 }
 
 int dbr_apply_begin(struct dbr_apply *a, struct dbr_namespace *ns)
@@ -96,6 +98,7 @@ void dbr_apply_use_item(const struct dbr_apply *a, const struct dbr_apply_item *
 {
     const struct dbr_store_config *config = &a->store->config;
     db->feature_level = item->feature_level;
+    db->stale.is_checked = true;
     db->number = item->number;
     db->kv.clock_ms = item->clock_ms;
     db->caller = item->transaction->caller.peer;

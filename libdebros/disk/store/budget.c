@@ -45,11 +45,15 @@ bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
     return item->request->is_put_off;
 }
 
+bool dbr_budget_has_lanes(const struct dbr_apply *a, const struct dbr_namespace *ns)
+{
+    return is_measured(a) && ns != a->store->system && !dbr_db_is_unreadable(ns->db);
+}
+
 bool dbr_budget_applies(const struct dbr_apply *a, const struct dbr_apply_item *item,
                         const struct dbr_namespace *ns)
 {
-    return is_measured(a) && ns != a->store->system && !dbr_db_is_unreadable(ns->db) &&
-           dbr_sql_may_be_long(item->transaction);
+    return dbr_budget_has_lanes(a, ns) && dbr_sql_may_be_long(item->transaction);
 }
 
 bool dbr_budget_may_stage(const struct dbr_apply *a, const struct dbr_apply_item *item)

@@ -24,5 +24,7 @@ void dbr_budget_end(struct dbr_namespace *ns);
 uint32_t dbr_budget_used(const struct dbr_apply *a);
 /* Asks for the long lane. */
 void dbr_budget_move(struct dbr_apply *a, const struct dbr_apply_item *item);
+/* Whether any write of `ns` could move to the long lane. */
+bool dbr_budget_has_lanes(const struct dbr_apply *a, const struct dbr_namespace *ns);
 
 #endif

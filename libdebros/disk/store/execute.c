@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
-#include "db/reindex.h"
 #include "pages/proposals.h"
 #include "store/attempt.h"
 #include "store/budget.h"
@@ -11,6 +10,7 @@
 #include "store/encode.h"
 #include "store/erase.h"
 #include "store/long_write.h"
+#include "store/refill.h"
 #include "store/replicate.h"
 #include "store/restore.h"
 #include "store/transaction.h"
@@ -160,7 +160,8 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
     if (err != 0 || is_answered) {
         return err;
     }
-    err = is_refused ? refuse(a, item, ns) : run_new(a, item, ns);
+    err = is_refused ? refuse(a, item, ns) : dbr_refill_admit(a, item, ns);
+    err = is_refused || err != 0 ? err : run_new(a, item, ns);
     if (err == DBR_APPLY_LATER && !a->is_inline) {
         dbr_budget_move(a, item);
         return DEBROS_EAGAIN;
@@ -175,9 +176,7 @@ static int admit(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns->differs && !ns->fault.is_erased) { /* all others would get what it holds */
         return dbr_fault_refuse(ns, &a->job->detail);
     }
-    return a->is_inline && (ns->wants_reindex || !dbr_namespace_has_sum(ns))
-               ? DBR_APPLY_LATER
-               : 0;
+    return a->is_inline && !dbr_namespace_has_sum(ns) ? DBR_APPLY_LATER : 0;
 }
 
 /* Only the first proposal does. */
@@ -194,9 +193,7 @@ static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
 {
     bool was_replayed = false;
     ns->proposed_at = a->proposes;
-    ns->wants_reindex = false;
     int rc = dbr_dedup_set_paged(ns->db, true, &was_replayed);
-    rc = rc == SQLITE_OK ? dbr_reindex(ns->db) : rc;
     if (rc == SQLITE_OK) {
         ns->is_paged = true;
         ns->image_at = was_replayed || owes_image(ns) ? a->proposes : ns->image_at;

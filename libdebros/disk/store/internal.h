@@ -77,10 +77,6 @@ struct dbr_namespace {
     struct dbr_checks checks;
     /* Expired keys need a damaged page. They wait until so many pages are repaired. */
     uint64_t expires_after;
-    /* db/reindex.h: at open, another SQLite had filled its indexes; and no write of this
-     * member has looked at them since then, or since the last one of another leader. */
-    bool had_other_sqlite;
-    bool wants_reindex;
     enum dbr_lost_stage lost;
     bool is_replaced;     /* by an entry with all pages: the files have the old ones */
     struct dbr_ranges ranges; /* each commit by pages notes its own before it is made */

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "store/attempt.h"
+#include "store/refill.h"
 #include "store/replicate.h"
 #include "store/transaction.h"
 #include "store/vacuum.h"
@@ -50,6 +51,9 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
     }
     if (err == 0 && !is_answered) {
         err = dbr_apply_begin_item(a, item, ns, &is_answered);
+    }
+    if (err == 0 && !is_answered) {
+        err = dbr_refill_admit(a, item, ns);
     }
     if (err != 0 || is_answered) {
         return err;

@@ -11,6 +11,7 @@
 #include "pages/proposals.h"
 #include "store/attempt.h"
 #include "store/disk.h"
+#include "store/refill.h"
 #include "store/restore.h"
 #include "store/stages.h"
 #include "store/transaction.h"
@@ -46,7 +47,8 @@ static int begin_write(struct dbr_apply *a, const struct dbr_apply_item *item,
         return dbr_apply_adopt_trial(a, ns);
     }
     int err = dbr_apply_begin_item(a, item, ns, &is_known);
-    if (err != 0 || is_known || dbr_db_is_unreadable(ns->db)) {
+    if (err != 0 || is_known || dbr_db_is_unreadable(ns->db) ||
+        (!item->request->refills && dbr_refill_admit(a, item, ns) != 0)) {
         return DEBROS_EAGAIN;
     }
     /* These two need to be outside of a transaction. */
@@ -189,6 +191,8 @@ static int run_write(struct dbr_apply *a, const struct dbr_apply_item *item)
     int err = is_done ? dbr_vacuum_rewrite(a, item, ns) : 0;
     if (dbr_store_restore_is(item)) {
         err = dbr_store_restore(a, item, ns, &is_done);
+    } else if (item->request->refills) {
+        err = dbr_refill_run(a, item, ns);
     }
     if (err == 0) {
         err = dbr_attempt_run_long(a, item, is_done ? DBR_ATTEMPT_DONE : kind);

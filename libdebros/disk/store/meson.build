@@ -35,6 +35,7 @@ store_sources = files(
   'quarantine.c',
   'query.c',
   'read.c',
+  'refill.c',
   'registry.c',
   'repair_jobs.c',
   'replicate.c',

@@ -7,7 +7,6 @@
 #include "base/exhaustion.h"
 #include "base/failpoint.h"
 #include "db/dedup.h"
-#include "db/reindex.h"
 #include "db/run.h"
 #include "pages/examine.h"
 #include "pages/incoming.h"
@@ -176,7 +175,6 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
     ns->db = o->db;
     ns->applied = ns->reached = o->applied;
     ns->is_paged = o->is_paged;
-    ns->wants_reindex = ns->had_other_sqlite = dbr_reindex_is_due(ns->db);
     ns->logged = (struct dbr_committed){0};
     ns->fault.is_closed = o->is_stand_in;
     if (dbr_namespace_limit(store, ns) != 0) {

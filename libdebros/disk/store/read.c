@@ -1,5 +1,7 @@
 #include "store/read.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "command/description.h"
 #include "db/dedup.h"
@@ -78,6 +80,7 @@ bool dbr_store_begin_read(struct dbr_store *store, const struct dbr_query_job *j
     dbr_rng_seed(&db->rng, store->config.seed + db->used_at);
     dbr_store_set_deadline(store, job, db);
     db->ends = &store->ends_queries;
+    db->stale.is_checked = strcmp(job->ns, DBR_SQL_SYSTEM_NAMESPACE) != 0;
     db->caller = job->caller;
     db->kv.clock_ms = dbr_store_clock(store);
     int rc = dbr_dedup_applied(db, meta, &seen);

@@ -13,9 +13,8 @@ bool dbr_store_restore_is(const struct dbr_apply_item *item)
 static int run(struct dbr_apply *a, const struct dbr_apply_item *item,
                struct dbr_namespace *ns, const struct dbr_upload *upload)
 {
-    bool is_same_build = upload->trailer.filled_by == ns->db->dedup->filled_by;
     const struct dbr_restore from = {.path = upload->path,
-                                     .is_same_build = is_same_build,
+                                     .filled_by = upload->trailer.filled_by,
                                      .max_size = dbr_namespace_limit(a->store, ns)};
     ns->db->deadline = (struct dbr_db_deadline){.canceled = &item->request->is_abandoned};
     ns->is_stale = true;

@@ -227,13 +227,6 @@ uint32_t dbr_store_feature_level(const struct dbr_store *store)
     return store->feature_level;
 }
 
-/* The leader removes expired keys by a write, and each write fills the indexes of another
- * SQLite again. So a namespace that is only read gets right indexes too. */
-static uint64_t write_due_ms(const struct dbr_namespace *ns)
-{
-    return ns->wants_reindex && ns->is_paged ? 1 : ns->db->kv.due_ms;
-}
-
 struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
 {
     struct dbr_expiry expiry = {0};
@@ -242,19 +235,19 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
          ns = ns->hh.next) {
         bool is_held = ns->hold != NULL; /* its keys expire afterwards */
         uint64_t newest_ms = is_held ? ns->hold->newest_ms : ns->db->kv.newest_ms;
-        uint64_t due_ms = is_held || ns->moving != 0 ? 0 : write_due_ms(ns);
+        uint64_t due_ms = is_held || ns->moving != 0 ? 0 : ns->db->kv.due_ms;
         if (newest_ms > expiry.clock_ms) {
             expiry.clock_ms = newest_ms;
         }
         bool is_stuck = ns->differs || (ns->checks.n_damaged > 0 &&
                                         ns->checks.n_repaired < ns->expires_after);
         if (ns->visible && !is_stuck && due_ms != 0 &&
-            (first == NULL || due_ms < write_due_ms(first))) {
+            (first == NULL || due_ms < first->db->kv.due_ms)) {
             first = ns;
         }
     }
     if (first != NULL) {
-        expiry.due_ms = write_due_ms(first);
+        expiry.due_ms = first->db->kv.due_ms;
         memcpy(expiry.ns, first->name, sizeof(expiry.ns));
     }
     return expiry;

@@ -137,7 +137,16 @@ static bool pin(struct dbr_store *store, struct dbr_tx_snapshot *s,
         (void)dbr_sql_reply_fail(job->reply, err, "%s", detail.text);
         return false;
     }
-    return dbr_store_begin_read(store, job, s->db, &s->pin, &s->index);
+    if (!dbr_store_begin_read(store, job, s->db, &s->pin, &s->index)) {
+        return false;
+    }
+    /* A later read could not wait for them: its snapshot would stay as it is. */
+    if (dbr_stale_load(s->db) == SQLITE_OK && dbr_stale_has_any(s->db)) {
+        (void)dbr_sql_reply_fail(job->reply, DEBROS_ESTATE, "the indexes are stale");
+        job->reply->reason = DBR_SQL_REASON_STALE_INDEX;
+        return false;
+    }
+    return true;
 }
 
 /* The reply has the result of the statement; the outcome goes in front of it. */

@@ -5,13 +5,13 @@
 #include "base/detail.h"
 #include "base/reader.h"
 #include "command/description.h"
-#include "db/build.h"
 #include "db/dedup.h"
 #include "db/pragma.h"
 #include "db/temp.h"
 #include "pages/leader_file.h"
 #include "store/budget.h"
 #include "store/hold.h"
+#include "store/refill.h"
 #include "store/reserve.h"
 
 /* An open trial with so many bytes of statements goes on in the long lane. The budget
@@ -201,9 +201,7 @@ static bool can_resume(const struct trial *t, const struct dbr_namespace *ns,
 static bool equals_replay(struct dbr_db *db)
 {
     bool is_same = false;
-    return dbr_dedup_is_filled_by(db, dbr_db_build_number(db->vfs), &is_same) ==
-               SQLITE_OK &&
-           is_same;
+    return dbr_dedup_is_filled_by(db, db->build, &is_same) == SQLITE_OK && is_same;
 }
 
 bool dbr_tx_can_commit(const struct dbr_namespace *ns, const struct dbr_apply_item *item)
@@ -242,7 +240,7 @@ static int begin(struct dbr_apply *a, struct dbr_namespace *ns,
     dbr_apply_use_item(a, item, ns->db);
     dbr_db_begin_transaction(ns->db, item->seed, item->index);
     dbr_script_begin(ns->db, item->transaction);
-    return 0;
+    return dbr_refill_admit(a, item, ns);
 }
 
 /* A request that was sent twice, or a call that the client has given up, leaves another

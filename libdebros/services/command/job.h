@@ -54,6 +54,8 @@ struct dbr_apply_request {
     struct dbr_excess excess; /* the applier's: it has passed one of them */
     const char *refusal; /* it does not run, and fails with this: a disk has no room */
     bool is_first;       /* no log can have a copy of it */
+    bool refills;        /* sql/refill.h */
+    bool awaits_refill;  /* out, with the next one: it needs that write first */
     bool is_long;        /* out: it needs the long lane */
     bool is_put_off;     /* out: it has not run, and needs the next batch */
     /* The one field that the node thread writes while the applier has the job. */
@@ -61,6 +63,9 @@ struct dbr_apply_request {
     /* The one that it reads: the statements run, and must end soon (sql/stuck.h). */
     atomic_bool is_in_budget;
 };
+
+/* Of a read that would use a stale index. It never leaves the member: sql/damaged.h. */
+enum { DBR_SQL_REASON_STALE_INDEX = 1001001 };
 
 /* An entry to be proposed. */
 struct dbr_apply_part {

@@ -19,7 +19,8 @@ void dbr_abandon_describe(struct dbr_sql *sql, struct dbr_apply_request *request
     request->limits = p->limits;
     request->excess = (struct dbr_excess){0};
     request->is_first = is_first_copy(sql, p);
-    request->is_long = request->is_put_off = false;
+    request->is_long = request->is_put_off = request->awaits_refill = false;
+    request->refills = p->refills;
     request->refusal = NULL;
     if (p->refusal != NULL) { /* without memory it runs again */
         request->refusal = dbr_arena_strdup(&sql->execution.refusals, p->refusal);

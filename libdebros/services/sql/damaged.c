@@ -5,6 +5,7 @@
 #include "access/partitions.h"
 #include "sql/internal.h"
 #include "sql/lease_notices.h"
+#include "sql/refill.h"
 
 #define PENDING_OF(item) DBR_LIST_ENTRY(item, struct dbr_pending, batch)
 
@@ -52,10 +53,27 @@ static void fail(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
     dbr_sql_finish(sql, p, reply, now);
 }
 
+/* False: it may have happened, which the caller must learn. */
+static bool time_out_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (p->sent && !p->is_query) {
+        return false;
+    }
+    dbr_sql_fail_for(sql, p, now, DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+                     "database is locked: another SQLite has filled indexes of the "
+                     "namespace %s, and no leader has filled them again in time: try "
+                     "again, or see `debros health`",
+                     p->transaction.ns);
+    return true;
+}
+
 bool dbr_damaged_time_out(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_damage *known = &sql->damaged.known;
     bool waits = p->fault == DBR_DAMAGED_WAITS || p->fault == DBR_DAMAGED_BEHIND;
+    if (p->fault == DBR_DAMAGED_STALE) {
+        return time_out_stale(sql, p, now);
+    }
     if (known->n_differing > 0 && (waits || concerns(known->ns, p)) &&
         sql->route == DBR_SQL_ROUTE_NONE && p->is_query && p->level == DEBROS_NONE &&
         !dbr_sql_is_watch(p)) {
@@ -105,6 +123,17 @@ void dbr_damaged_meet(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         await_repair(sql, p, now);
     } else if (p->is_query) {
         p->fault = DBR_DAMAGED_PASSED;
+    }
+}
+
+void dbr_damaged_meet_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
+{
+    if (sql->route == DBR_SQL_ROUTE_PEER) {
+        dbr_sql_wait(sql, p, now);
+        dbr_damaged_meet(sql, p, now);
+    } else {
+        hold(sql, p, DBR_DAMAGED_STALE, now);
+        dbr_refill_ask(sql, p->transaction.ns, now);
     }
 }
 
@@ -170,12 +199,14 @@ bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now
         await_repair(sql, p, now);
         return false;
     }
-    if (dbr_list_is_empty(held) || p->internal || dbr_sql_members_command(p) != NULL) {
+    if (dbr_list_is_empty(held) || p->internal || p->refills ||
+        dbr_sql_members_command(p) != NULL) {
         return true;
     }
     for (struct dbr_list *item = held->next; item != held; item = item->next) {
         if (must_follow(p, PENDING_OF(item))) {
-            hold(sql, p, DBR_DAMAGED_BEHIND, now);
+            bool is_stale = PENDING_OF(item)->fault == DBR_DAMAGED_STALE;
+            hold(sql, p, is_stale ? DBR_DAMAGED_STALE : DBR_DAMAGED_BEHIND, now);
             return false;
         }
     }
@@ -214,8 +245,8 @@ static void look(struct dbr_sql *sql, dbr_time now)
     {
         struct dbr_pending *p = PENDING_OF(item);
         dbr_sql_send_notice(sql, p, now);
-        if (p->fault == DBR_DAMAGED_BEHIND || !has_fault ||
-            (p->is_query && dbr_sql_is_watch(p))) {
+        if (p->fault == DBR_DAMAGED_BEHIND || p->fault == DBR_DAMAGED_STALE ||
+            !has_fault || (p->is_query && dbr_sql_is_watch(p))) {
             dbr_list_remove(item);
             dbr_list_push_back(&again, item);
         } else if (damaged->hopeless[0] != '\0') {

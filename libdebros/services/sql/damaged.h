@@ -26,6 +26,8 @@ void dbr_damaged_query(struct dbr_sql *sql, struct dbr_pending *p,
                        const struct dbr_query_job *job, dbr_time now);
 /* The same for the running batch and the namespace `ns`. The batch is empty then. */
 void dbr_damaged_batch(struct dbr_sql *sql, const char *ns, dbr_time now);
+/* `p` would use an index that another SQLite has filled. Its repair is refill.h. */
+void dbr_damaged_meet_stale(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* For a write that is about to run. False: it waits, or has ended. */
 bool dbr_damaged_admits(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now);
 /* The time of `p` is over. True: a fault is the cause, and `p` has ended. */

@@ -80,6 +80,16 @@ static void answer_peer(struct dbr_sql *sql, const struct dbr_pending *p,
     dbr_sql_answer(sql, p->stream, p->remote_id, reply, now);
 }
 
+static void end_own_write(struct dbr_sql *sql, const struct dbr_pending *p,
+                          const struct dbr_sql_reply *reply, dbr_time now)
+{
+    if (!p->refills) {
+        dbr_sql_expiry_done(sql, reply, now);
+    } else if (reply != NULL && reply->status == 0) {
+        sql->damaged.look_at = now;
+    }
+}
+
 void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
                     struct dbr_sql_reply *reply, dbr_time now)
 {
@@ -99,7 +109,7 @@ void dbr_sql_finish(struct dbr_sql *sql, struct dbr_pending *p,
     dbr_list_remove(&p->link);
     dbr_list_remove(&p->own);
     if (p->is_expiry) {
-        dbr_sql_expiry_done(sql, reply, now);
+        end_own_write(sql, p, reply, now);
         dbr_sql_reply_destroy(reply);
         dbr_pending_destroy(p);
         return;

@@ -309,7 +309,7 @@ static bool open_next(struct dbr_sql *sql, dbr_time now)
     if (p == NULL || !dbr_lane_is_wanted(&sql->lanes, p, now)) {
         return false;
     }
-    if (p->is_expiry) {
+    if (p->is_expiry && !p->refills) {
         sql->clock.is_running = false; /* the keys of other namespaces do not wait */
     }
     if (dbr_sql_may_join(sql, p, dbr_sql_clock(sql, now), now) &&

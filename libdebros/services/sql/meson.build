@@ -40,6 +40,7 @@ sql_sources = files(
   'queue.c',
   'read_lanes.c',
   'reads.c',
+  'refill.c',
   'refusals.c',
   'request_log.c',
   'room.c',

@@ -29,6 +29,7 @@ enum dbr_pending_fault {
     DBR_DAMAGED_SUSPECT, /* its batch has met one, so it runs alone */
     DBR_DAMAGED_PASSED,  /* a read that the leader answers for this follower */
     DBR_DAMAGED_WAITS,   /* it waits for the repair */
+    DBR_DAMAGED_STALE,   /* it waits for indexes: see refill.h */
     DBR_DAMAGED_BEHIND   /* it waits for an earlier write that does */
 };
 
@@ -59,6 +60,7 @@ struct dbr_pending {
     bool is_query;
     bool internal;
     bool is_expiry;    /* expiry.c's own: nobody waits for the answer */
+    bool refills;      /* with is_expiry: it is refill.c's instead */
     bool is_lookup;    /* router.c's own: the same */
     bool is_routed;    /* it has come through the home, and may change the sibling */
     bool is_homeless;  /* its group has sent it to group 0 */

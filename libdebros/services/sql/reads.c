@@ -316,6 +316,10 @@ void dbr_sql_query_done(struct dbr_sql *sql, struct dbr_query_job *job, dbr_time
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->is_damaged) {
         p->job = NULL;
         dbr_damaged_query(sql, p, job, now);
+    } else if (p != NULL && p->state == DBR_PENDING_QUERYING && job->reply != NULL &&
+               job->reply->reason == DBR_SQL_REASON_STALE_INDEX) {
+        p->job = NULL;
+        dbr_damaged_meet_stale(sql, p, now);
     } else if (p != NULL && p->state == DBR_PENDING_QUERYING &&
                missed_creation(sql, p, job) != 0) {
         p->job = NULL;

@@ -61,7 +61,11 @@ void dbr_turns_sort_out(struct dbr_sql *sql, const struct dbr_apply_job *job,
         item = item->next;
         p->is_long = request->is_long;
         p->is_put_off = request->is_put_off && !is_undone;
-        if (is_undone || p->is_long || p->is_put_off) {
+        if (request->awaits_refill && sql->route == DBR_SQL_ROUTE_SELF) {
+            p->sent = p->attempts > 0;
+            p->is_long = false;
+            dbr_damaged_meet_stale(sql, p, now);
+        } else if (is_undone || p->is_long || p->is_put_off) {
             p->sent = p->attempts > 0;
             dbr_list_remove(&p->batch);
             dbr_list_push_back(&back, &p->batch);

@@ -1,0 +1,45 @@
+#include "store/refill.h"
+
+#include "db/reindex.h"
+#include "store/budget.h"
+
+static bool has_sql(const struct dbr_sql_transaction *transaction)
+{
+    for (size_t i = 0; i < transaction->n_statements; i++) {
+        enum dbr_command_type type = dbr_command_type(transaction->statements[i].sql);
+        if (type == DBR_CMD_SQL || type == DBR_CMD_TX || type == DBR_CMD_RAW) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int dbr_refill_admit(struct dbr_apply *a, const struct dbr_apply_item *item,
+                     struct dbr_namespace *ns)
+{
+    bool is_due = false;
+    int rc = dbr_reindex_is_due(&is_due, ns->db);
+    if (is_due && !has_sql(item->transaction)) {
+        return 0;
+    }
+    if (is_due && a->is_inline) {
+        return DBR_APPLY_LATER;
+    }
+    if (is_due && dbr_budget_has_lanes(a, ns)) {
+        item->request->awaits_refill = !item->request->refills;
+        return DBR_APPLY_LATER;
+    }
+    /* A trial can be dropped at any time, and the connection would keep the mark. */
+    rc = rc == SQLITE_OK && ns->db->trial == 0 ? dbr_reindex(ns->db) : rc;
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
+}
+
+int dbr_refill_run(struct dbr_apply *a, const struct dbr_apply_item *item,
+                   struct dbr_namespace *ns)
+{
+    dbr_apply_use_item(a, item, ns->db);
+    ns->db->may_stop = true;
+    int rc = dbr_reindex(ns->db);
+    ns->db->may_stop = false;
+    return rc == SQLITE_OK ? 0 : dbr_apply_storage_error(a, ns, rc);
+}

@@ -1,0 +1,119 @@
+#include "db/stale.h"
+
+#include "base/check.h"
+#include "db/search_drift.h"
+#include "lib/test.h"
+
+#define OWN           (INT64_C(2) << 32)
+#define OTHER_MATH    (OWN + 1)
+#define OTHER_VERSION (INT64_C(1) << 32)
+
+static sqlite3 *open_with(char *text)
+{
+    sqlite3 *sql = NULL;
+    assert_int_equal(sqlite3_open(":memory:", &sql), SQLITE_OK);
+    if (sqlite3_exec(sql, text, NULL, NULL, NULL) != SQLITE_OK) {
+        fail_msg("%s: %s", text, sqlite3_errmsg(sql));
+    }
+    sqlite3_free(text);
+    return sql;
+}
+
+static void expect(const char *index, int64_t filled_by, bool is_stale)
+{
+    struct dbr_stale stale = {.filled_by = filled_by};
+    sqlite3 *sql = open_with(sqlite3_mprintf(
+        "CREATE TABLE T(s VARCHAR(9) UNIQUE, u TEXT, x REAL, \"desc\", v TEXT AS (x), "
+        "w AS (x || '') STORED); CREATE TABLE pragma_index_xinfo(a);"
+        "CREATE INDEX \"i(\" ON t%s",
+        index));
+    assert_int_equal(dbr_stale_list(&stale, sql, OWN, ""), SQLITE_OK);
+    if ((stale.list != NULL) != is_stale) {
+        fail_msg("%s", index);
+    }
+    dbr_stale_finish(&stale);
+    (void)sqlite3_close(sql);
+}
+
+static void only_indexes_that_can_differ_are_stale(void **state)
+{
+    (void)state;
+    static const char *const safe[] = {"(x, s)",
+                                       "(w)",
+                                       "(x, lower(\"s\") COLLATE NOCASE ASC)",
+                                       "(coalesce(s, u, ''))",
+                                       "(s) WHERE x IS NULL AND u IN ('new', 'it''s')",
+                                       "(ifnull(x, 0)) WHERE x > 10"};
+    static const char *const stale[] = {"(v)",
+                                        "('v')",
+                                        "(lower(v))",
+                                        "(lower(x))",
+                                        "(lower(desc))",
+                                        "(s + 0)",
+                                        "(round(x))",
+                                        "(coalesce(s, x) = u)",
+                                        "(CAST(s AS REAL))",
+                                        "(json_extract(s, '$'))",
+                                        "(s) WHERE x = s",
+                                        "(s) WHERE x > 0.1",
+                                        "(s) WHERE x > '0.1'",
+                                        "(s) WHERE x > 1e99",
+                                        "(s) WHERE x LIKE 'a'",
+                                        "(s) WHERE x BETWEEN 1 AND s",
+                                        "(s) WHERE x IN (1, s)",
+                                        "(s); CREATE TABLE g(a, b AS (a || '') UNIQUE)",
+                                        "(s); CREATE VIRTUAL TABLE f USING fts5(a)"};
+    for (size_t i = 0; i < DBR_COUNT(safe); i++) {
+        expect(safe[i], OTHER_VERSION, false);
+    }
+    for (size_t i = 0; i < DBR_COUNT(stale); i++) {
+        expect(stale[i], OTHER_VERSION, true);
+        expect(stale[i], OTHER_MATH, false);
+    }
+    expect("(\"Sin\" (x))", OTHER_MATH, true);
+    expect("(s); CREATE TABLE g(a, b AS (ln(a)) UNIQUE)", OTHER_MATH, true);
+    expect("(sin(x))", OWN, false);
+}
+
+/* The table c has the rows 1 and 2, and f gets the first `n_rows`. */
+static bool needs_rebuild(const char *module, const char *value, int n_rows)
+{
+    bool is_needed = false;
+    char *create = sqlite3_mprintf("CREATE VIRTUAL TABLE f USING %s", module);
+    sqlite3 *sql = open_with(
+        sqlite3_mprintf("CREATE TABLE c(a, b); INSERT INTO c(b) VALUES(%s), ('x'); %s;"
+                        "INSERT INTO f(rowid, b) SELECT rowid, b FROM c LIMIT %d",
+                        value, create, n_rows));
+    assert_int_equal(dbr_search_needs_rebuild(&is_needed, sql, "f", create), SQLITE_OK);
+    sqlite3_free(create);
+    (void)sqlite3_close(sql);
+    return is_needed;
+}
+
+static void a_rebuild_needs_a_reason_and_the_same_rows(void **state)
+{
+    (void)state;
+    static const char real[] = "1 / 7.0";
+    static const char zero[] = "'abc' || char(0) || 'def'";
+    assert_true(needs_rebuild("fts5(a UNINDEXED, b)", real, 1));
+    assert_true(needs_rebuild("fts3(a, b)", real, 1));
+    assert_true(needs_rebuild("fts5(b, tokenize = 'trigram')", zero, 1));
+    assert_true(needs_rebuild("fts5(b, content = c)", real, 2));
+    assert_true(needs_rebuild("fts4(b, content=c)", real, 2));
+    assert_false(needs_rebuild("fts5(b)", zero, 2));
+    assert_false(needs_rebuild("fts5(b)", "19.99", 2));
+    assert_false(needs_rebuild("fts5(a, prefix = 2, b UNINDEXED)", real, 2));
+    assert_false(needs_rebuild("fts5(b, content = c)", real, 1));
+    assert_false(needs_rebuild("fts4(b, content=c)", real, 1));
+    assert_false(needs_rebuild("fts5(b, content = '')", real, 2));
+    assert_false(needs_rebuild("fts4(b, content='')", real, 2));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_indexes_that_can_differ_are_stale),
+        cmocka_unit_test(a_rebuild_needs_a_reason_and_the_same_rows),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,157 @@
+/* The indexes of another build, with whole nodes in virtual time. */
+#include "sql/refill.h"
+
+#include "sim/transactions.h"
+#include "store/internal.h"
+
+#define BY_INDEX "SELECT count(*) FROM d WHERE abs(a) = 1"
+#define BY_TABLE "SELECT count(*) FROM d WHERE a = -1"
+
+static struct fixture f;
+static int leader;
+static int follower;
+
+static void other_abs(sqlite3_context *context, int n, sqlite3_value **values)
+{
+    (void)n;
+    sqlite3_result_value(context, values[0]);
+}
+
+static void must(const char *sql)
+{
+    assert_int_equal(tx_run(&f, f.client, 0, sql), 0);
+}
+
+static void run_as_another_build(const char *sql)
+{
+    struct dbr_db *db = dbr_namespace_find(f.world.nodes[leader].store, "shop")->db;
+    db->build = 1;
+    assert_int_equal(sqlite3_create_function(db->sql, "abs", 1,
+                                             SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
+                                             other_abs, NULL, NULL),
+                     SQLITE_OK);
+    must(sql);
+    db->is_outdated = true;
+    tenant_wait(&f, 1000);
+}
+
+static int up(void **state)
+{
+    (void)state;
+    leader = tx_up(&f);
+    follower = (leader + 1) % 3;
+    must("CREATE TABLE d AS SELECT -1 AS a UNION ALL SELECT 1");
+    return 0;
+}
+
+static int down(void **state)
+{
+    (void)state;
+    fixture_down(&f);
+    return 0;
+}
+
+static struct sim_op *start_read(int node, const char *sql, uint32_t timeout_ms)
+{
+    struct sim_op *op = tenant_op(&f, node, DBR_REQUEST_QUERY, "shop");
+    op->statements[0].sql = sql;
+    op->request.level = DEBROS_NONE;
+    return tx_submit(&f, op, timeout_ms);
+}
+
+static void only_those_wait_that_need_the_index(void **state)
+{
+    (void)state;
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    uint64_t n_long = f.result.seen[SIM_SEEN_LONG];
+    f.world.writers_busy_until = DBR_TIME_NEVER;
+    tx_fails(&f, start_read(leader, BY_INDEX, 900), DEBROS_EBUSY, DEBROS_REASON_LOCKED,
+             "another SQLite");
+    struct sim_op *read = start_read(follower, BY_INDEX, TX_TIMEOUT_MS);
+    assert_int_equal(tx_finish(&f, start_read(follower, BY_TABLE, 900)), 1);
+    struct sim_op *other = tx_op(&f, leader, 0, "CREATE TABLE other(a)");
+    other->request.ns = "default";
+    assert_int_equal(tx_finish(&f, tx_submit(&f, other, 900)), 0);
+    tenant_wait(&f, 15000);
+    assert_false(read->done);
+    f.world.writers_busy_until = 0;
+    assert_int_equal(tx_finish(&f, read), 2);
+    assert_int_equal(f.result.seen[SIM_SEEN_LONG], n_long + 1);
+}
+
+static void a_plan_can_depend_on_a_parameter(void **state)
+{
+    (void)state;
+    run_as_another_build("CREATE INDEX i ON d(a) WHERE abs(a) = 1");
+    struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_QUERY, "shop");
+    op->params[0] = (debros_value){.type = DEBROS_INTEGER, .as.integer = 1};
+    op->statements[0] = (debros_statement){BY_TABLE " AND abs(a) = ?", op->params, 1};
+    assert_int_equal(tx_finish(&f, tx_submit(&f, op, TX_TIMEOUT_MS)), 1);
+}
+
+static void writes_wait_and_keep_their_order(void **state)
+{
+    (void)state;
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    struct sim_op *first =
+        tx_start(&f, leader, 0, "UPDATE counter SET n = (" BY_INDEX ")");
+    struct sim_op *second = tx_start(&f, leader, 0, "UPDATE counter SET n = 10 * n");
+    assert_int_equal(tx_finish(&f, first), 0);
+    assert_int_equal(tx_finish(&f, second), 0);
+    assert_int_equal(tx_query(&f, leader, "SELECT n FROM counter"), 20);
+}
+
+static void transactions_wait_before_they_begin(void **state)
+{
+    (void)state;
+    for (debros_tx tx = 1; tx <= 2; tx++) {
+        run_as_another_build("CREATE INDEX i ON d(abs(a))");
+        tx_begin(&f, f.client, tx, tx == 1 ? DEBROS_TX_READ_ONLY : DEBROS_TX_IMMEDIATE);
+        assert_int_equal(tx_run(&f, f.client, tx, tx == 1 ? "SELECT 0" : "DELETE FROM t"),
+                         0);
+        assert_int_equal(tx_run(&f, f.client, tx, BY_INDEX), 2);
+        assert_int_equal(tx_commit(&f, f.client, tx), 0);
+        must("DROP INDEX i");
+    }
+}
+
+static void the_next_leader_begins_anew(void **state)
+{
+    (void)state;
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    f.world.writers_busy_until = DBR_TIME_NEVER;
+    struct sim_op *read = start_read(follower, BY_INDEX, TX_TIMEOUT_MS);
+    tenant_wait(&f, 500);
+    sim_crash_node(&f.world, leader, true);
+    f.world.writers_busy_until = 0;
+    assert_int_equal(tx_finish(&f, read), 2);
+}
+
+static void a_broken_index_is_refused_until_it_is_dropped(void **state)
+{
+    (void)state;
+    run_as_another_build("CREATE UNIQUE INDEX i ON d(abs(a))");
+    tx_fails(&f, start_read(follower, BY_INDEX, TX_TIMEOUT_MS), DEBROS_ESQL,
+             SQLITE_CORRUPT_INDEX, "index i again");
+    must("CREATE TABLE other(a)");
+    assert_int_equal(tx_run(&f, f.client, 0, "DELETE FROM d WHERE abs(a) = 1"),
+                     DEBROS_ESQL);
+    assert_int_equal(tx_query(&f, follower, BY_TABLE), 1);
+    must("DROP INDEX i");
+    must("CREATE INDEX i ON d(abs(a))");
+    assert_int_equal(tx_query(&f, follower, BY_INDEX), 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(only_those_wait_that_need_the_index, up, down),
+        cmocka_unit_test_setup_teardown(a_plan_can_depend_on_a_parameter, up, down),
+        cmocka_unit_test_setup_teardown(writes_wait_and_keep_their_order, up, down),
+        cmocka_unit_test_setup_teardown(transactions_wait_before_they_begin, up, down),
+        cmocka_unit_test_setup_teardown(the_next_leader_begins_anew, up, down),
+        cmocka_unit_test_setup_teardown(a_broken_index_is_refused_until_it_is_dropped, up,
+                                        down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
