@@ -1,5 +1,6 @@
 #include "gateway/sql/text.hpp"
 
+#include <algorithm>
 #include <cstring>
 
 namespace gateway::sql
@@ -15,6 +16,19 @@ void refuse_nul(std::string_view sql)
                                          std::to_string(at) +
                                          " bytes: send such a value as a parameter");
     }
+}
+
+// Also those in values and comments.
+std::size_t count_words(const Text &text, std::initializer_list<const char *> words)
+{
+    std::size_t n = 0;
+    for (const char *word : words) {
+        for (const char *at = ::strcasestr(text.sql.c_str(), word); at != nullptr;
+             at = ::strcasestr(at + 1, word)) {
+            n++;
+        }
+    }
+    return n;
 }
 
 } // namespace
@@ -41,18 +55,13 @@ std::vector<SharedText> split(std::string_view sql, Claim &memory)
 std::size_t rewritten_size(const Text &text)
 {
     constexpr std::size_t call_bytes = 256;
-    constexpr std::size_t copies = 5; // nested columns get their text as a name
+    constexpr std::size_t max_names = 4; // nested columns get their text as a name
     if (!text.reads_counters) {
         return text.sql.size();
     }
-    std::size_t size = copies * text.sql.size();
-    for (const char *name : {"changes", "last_insert_rowid"}) {
-        for (const char *at = ::strcasestr(text.sql.c_str(), name); at != nullptr;
-             at = ::strcasestr(at + 1, name)) {
-            size += call_bytes;
-        }
-    }
-    return size;
+    std::size_t n_names = std::min(count_words(text, {"select", "returning"}), max_names);
+    return (1 + n_names) * text.sql.size() +
+           call_bytes * count_words(text, {"changes", "last_insert_rowid"});
 }
 
 Refusal too_many_statements()

@@ -3,6 +3,7 @@
 #include "gateway/http/limits.hpp"
 #include "gateway/http/worker.hpp"
 #include "gateway/rqlite/request.hpp"
+#include "session/counters.hpp"
 
 #include "cmocka.hpp"
 
@@ -93,6 +94,18 @@ void a_full_body_of_short_texts_fits(void **)
     }
 }
 
+void only_named_columns_count_as_copies(void **)
+{
+    const std::string value = "last_insert_rowid() || '" + std::string(9999, 'a') + "'";
+    std::string nested = value;
+    for (int depth = 0; depth < 6; depth++) {
+        sql::SharedText text = sql::parse("INSERT INTO t VALUES(" + nested + ")");
+        std::size_t size = session::fill_counters(*text, {}, {}).size();
+        assert_in_range(sql::rewritten_size(*text), size, size + value.size() / 2);
+        nested.insert(0, "(Select ").append(")");
+    }
+}
+
 void statements_of_hrana_count(void **)
 {
     hrana::StoredSql stored;
@@ -168,6 +181,7 @@ int main()
         cmocka_unit_test(trees_count),
         cmocka_unit_test(statements_of_rqlite_count),
         cmocka_unit_test(a_full_body_of_short_texts_fits),
+        cmocka_unit_test(only_named_columns_count_as_copies),
         cmocka_unit_test(statements_of_hrana_count),
         cmocka_unit_test(a_namespace_gets_half_of_what_others_leave),
         cmocka_unit_test(a_tree_leaves_an_eighth),
