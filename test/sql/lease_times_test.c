@@ -1,8 +1,10 @@
 /* Pauses, heartbeats, keys and guests, in a simulated cluster. */
 #include "sql/lease_times.h"
 
+#include "group/status.h"
 #include "requests/tx_steps.h"
 #include "sim/activity.h"
+#include "sql/internal.h"
 
 #define GET    "SELECT n FROM counter"
 #define ADD    "UPDATE counter SET n = n + 1"
@@ -144,7 +146,7 @@ static void an_upload_keeps_it_from_a_late_writer(void **state)
     takes_about(0, write);
 }
 
-static void a_forwarded_upload_keeps_it_on_both_lines(void **state)
+static void cut_client_from_leader(void)
 {
     f.world.blocked[f.client][leader] = f.world.blocked[leader][f.client] = true;
     for (struct sim_link *link = f.world.links; link != NULL; link = link->next) {
@@ -153,7 +155,37 @@ static void a_forwarded_upload_keeps_it_on_both_lines(void **state)
         }
     }
     tenant_wait(&f, 5000);
+}
+
+static void a_forwarded_upload_keeps_it_on_both_lines(void **state)
+{
+    cut_client_from_leader();
     an_upload_keeps_it_from_a_late_writer(state);
+}
+
+static bool has_proxy(void)
+{
+    for (int i = 0; i < f.client; i++) {
+        if (dbr_group_sql_view(f.world.nodes[i].core->group)->proxies != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void a_proxy_ends_with_its_transaction(void **state)
+{
+    (void)state;
+    cut_client_from_leader();
+    hold(f.client, 1, 0);
+    assert_true(has_proxy());
+    assert_int_equal(tx_commit(&f, f.client, 1), 0);
+    assert_false(has_proxy());
+    hold(f.client, 2, 0);
+    assert_true(has_proxy());
+    tx_rollback(&f, f.client, 2);
+    tenant_wait(&f, MOMENT_MS);
+    assert_false(has_proxy());
 }
 
 static void an_upload_that_is_cut_off_loses_it_soon(void **state)
@@ -356,6 +388,7 @@ int main(void)
         TEST(a_cut_off_holder_loses_it_soon),
         TEST(an_upload_keeps_it_from_a_late_writer),
         TEST(a_forwarded_upload_keeps_it_on_both_lines),
+        TEST(a_proxy_ends_with_its_transaction),
         TEST(an_upload_that_is_cut_off_loses_it_soon),
         TEST(a_pause_outlasts_the_leader),
         TEST(keys_pass_a_holder_and_its_queue),

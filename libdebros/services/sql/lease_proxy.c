@@ -55,11 +55,19 @@ void dbr_lease_proxy_note(struct dbr_sql *sql, const struct dbr_pending *p,
 {
     const struct dbr_sql_transaction *t = &p->transaction;
     struct dbr_lease_proxy *proxy = NULL;
-    if (t->lease == DBR_LEASE_NONE || t->scope.tag == 0 || p->stream == 0) {
+    if (t->lease == DBR_LEASE_NONE || p->stream == 0) {
         return;
     }
     HASH_FIND_STR(sql->proxies, t->ns, proxy);
     uint64_t seed = dbr_lease_seed_of(p);
+    bool ends =
+        t->lease == DBR_LEASE_DONE || dbr_tx_step_of(t->statements) == DBR_TX_COMMIT;
+    if (ends && proxy != NULL && proxy->seed == seed) {
+        forget(sql, proxy); /* or any backlog of its stream would keep it */
+    }
+    if (ends || t->scope.tag == 0) {
+        return;
+    }
     /* Anybody's heartbeat succeeds, so only a call shows who holds the lease. */
     bool holds = t->lease <= DBR_LEASE_NEEDED &&
                  (reply->status == 0 || reply->status == DEBROS_ESQL);
