@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <dirent.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
 #include <signal.h>
@@ -197,6 +198,20 @@ static inline double rss_mib(void)
         pages += (double)resident;
     }
     return pages * (double)sysconf(_SC_PAGESIZE) / (1 << 20);
+}
+
+static inline size_t count_files(pid_t pid)
+{
+    char path[64];
+    size_t n = 0;
+    (void)snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+    DIR *dir = opendir(path);
+    dbr_assert(dir != NULL);
+    while (readdir(dir) != NULL) { /* NOLINT(concurrency-mt-unsafe) */
+        n++;
+    }
+    (void)closedir(dir);
+    return n - 2;
 }
 
 /* It knows the addresses of the first `n` nodes. `key_file` is below `folder`. */

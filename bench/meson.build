@@ -24,6 +24,9 @@ foreach nodes : ['1', '3']
   benchmark('kv-' + nodes, kv_bench, args: ['--nodes', nodes], timeout: 120)
   benchmark('partitions-' + nodes, partitions_bench, args: ['--nodes', nodes], timeout: 300)
 endforeach
+namespaces_bench = executable('namespaces_bench', 'namespaces_bench.c', dependencies: dep_inside)
+benchmark('namespaces', namespaces_bench, timeout: 1800)
+benchmark('namespaces-groups', namespaces_bench, args: ['10000', 'groups'], timeout: 1800)
 benchmark('tx', executable('tx_bench', 'tx_bench.c', dependencies: dep_inside), args: ['--nodes', '3'], timeout: 120)
 benchmark('roles', executable('roles_bench', 'roles_bench.c', dependencies: dep_inside), timeout: 120)
 benchmark('relay', executable('relay_bench', 'relay_bench.c', dependencies: dep_inside), timeout: 300)

@@ -6,7 +6,6 @@
  *   partitions_bench [--nodes N] [--flight F] [--seconds S] [--json]
  *
  * Without --flight: with 1 and 64. The variable KEY_COUNT sets another number of keys. */
-#include <dirent.h>
 
 #include "keys.h"
 
@@ -100,20 +99,6 @@ static void fill(debros_node *client)
             debros_release(client, &commits[i].base);
         }
     }
-}
-
-static size_t count_files(pid_t pid)
-{
-    char path[64];
-    size_t n = 0;
-    (void)snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-    DIR *dir = opendir(path);
-    dbr_assert(dir != NULL);
-    while (readdir(dir) != NULL) { /* NOLINT(concurrency-mt-unsafe) */
-        n++;
-    }
-    (void)closedir(dir);
-    return n - 2;
 }
 
 static void measure(debros_node *client, int flight)

@@ -152,14 +152,13 @@ static void a_partition_takes_no_sql(void **state)
 }
 
 /* A node looks at its limit when it starts, so this one gets its own. */
-static void partitions_need_room_for_their_files(void **state)
+static void partitions_need_no_open_file_each(void **state)
 {
     (void)state;
     struct harness_pair poor;
     struct rlimit before;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){1024, before.rlim_max}),
-                     0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){256, before.rlim_max}), 0);
     harness_pair_make(&poor);
     client = poor.client;
     int many = create("many", 256);
@@ -167,7 +166,7 @@ static void partitions_need_room_for_their_files(void **state)
     client = pair.client;
     harness_pair_end(&poor);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(many, DEBROS_ENOMEM);
+    assert_int_equal(many, 0);
     assert_int_equal(few, 0);
 }
 
@@ -179,7 +178,7 @@ int main(void)
         cmocka_unit_test(a_page_ends_where_its_values_are_too_large),
         cmocka_unit_test(a_key_expires_and_a_watch_tells_it),
         cmocka_unit_test(a_partition_takes_no_sql),
-        cmocka_unit_test(partitions_need_room_for_their_files),
+        cmocka_unit_test(partitions_need_no_open_file_each),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

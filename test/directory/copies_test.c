@@ -1,8 +1,11 @@
 /* The life of a namespace in a group. */
+#include <stdio.h>
+
 #include "shop.h"
 #include "sample.h"
 
 #include "runtime/ns_info.h"
+#include "sim/groups_cluster.h"
 
 static const debros_ns_info *info_of(struct sim_op *op)
 {
@@ -229,6 +232,40 @@ static void health_shows_the_groups(void **state)
     assert_int_equal(health_at(0), DEBROS_UNHEALTHY);
 }
 
+static void assert_copied(const char *ns, uint64_t read_only)
+{
+    uint32_t group = (uint32_t)group_of(ns);
+    const struct dbr_access_namespace *copy = dbr_access_namespace(
+        dbr_group_access(groups_at(&f, 0, group)), dbr_bytes_str(ns));
+    assert_true(group != 0 && copy != NULL && copy->created != 0);
+    assert_int_equal(copy->read_only, read_only);
+}
+
+/* Then a group copies only the news, unless they are more than new namespaces. */
+static void many_namespaces_are_spread_and_copied(void **state)
+{
+    char name[16];
+    size_t n_in_first = 0;
+    (void)state;
+    fixture_up(&f, 1);
+    sim_set_for_all(&f.world, "groups", 1);
+    for (size_t i = 0; i < DBR_NAMESPACES_MANY + 32; i++) {
+        (void)snprintf(name, sizeof(name), "n%zu", i);
+        assert_int_equal(create_in(0, name, DEBROS_ANY_GROUP), 0);
+        assert_copied(name, 0);
+        n_in_first += group_of(name) == 1;
+        if (i % 10 == 0) {
+            struct sim_op *op = tenant_op(&f, 0, DBR_REQUEST_NS_SET, name);
+            op->request.subject = "read_only";
+            op->request.number = 1;
+            assert_int_equal(tenant_run(&f, op), 0);
+            assert_copied(name, 1);
+        }
+    }
+    assert_int_equal(n_in_first, (DBR_NAMESPACES_MANY + 32) / directory_at(0)->n_groups);
+    fixture_down(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +277,7 @@ int main(void)
         TEST_SOAK(SHOP_TEST(a_write_waits_while_its_group_is_new)),
         SHOP_TEST(a_write_waits_for_the_copy_of_its_new_namespace),
         SHOP_TEST(a_grant_expires_in_the_group),
+        cmocka_unit_test(many_namespaces_are_spread_and_copied),
         TEST_SOAK(SHOP_TEST(a_group_works_while_group_0_has_no_leader)),
         SHOP_TEST(health_shows_the_groups)};
     return cmocka_run_group_tests(tests, NULL, NULL);

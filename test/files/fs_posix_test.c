@@ -201,9 +201,7 @@ static void files_are_counted_against_the_limit(void **state)
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     struct rlimit low = {.rlim_cur = 64, .rlim_max = before.rlim_max};
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
-    assert_true(dbr_fs_posix_may_open(fs, 10));
-    assert_false(dbr_fs_posix_may_open(fs, 63));
-    assert_false(dbr_fs_posix_may_open(fs, 1000));
+    assert_int_equal(dbr_fs_posix_max_files(), 64);
     low.rlim_cur = 3; /* all are in use */
     struct dbr_file *file = NULL;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);

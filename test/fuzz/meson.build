@@ -66,6 +66,7 @@ fuzz_targets = [
   'staging',
   'stream_head',
   'strict_names',
+  'idle_note',
   'sums',
   'supplied',
   'swarm',

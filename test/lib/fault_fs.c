@@ -36,8 +36,6 @@ int __wrap_dbr_fs_posix_create(struct dbr_fs **out, const char *root,
 void __wrap_dbr_fs_posix_destroy(struct dbr_fs *fs);
 int __real_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
 int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
-bool __real_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
-bool __wrap_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
 
 /* ---- Faults ---------------------------------------------------------------------- */
 
@@ -316,9 +314,4 @@ void __wrap_dbr_fs_posix_destroy(struct dbr_fs *fs)
 int __wrap_dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail)
 {
     return __real_dbr_fs_posix_explain(real(fs), err, detail);
-}
-
-bool __wrap_dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n)
-{
-    return __real_dbr_fs_posix_may_open(real(fs), n);
 }

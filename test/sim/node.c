@@ -135,6 +135,10 @@ void sim_store_config(struct dbr_store_config *out, struct sim_world *w, int i)
     if (w->config.seed % 4 == 0) {
         config.part_size = 600; /* most entries with pages come in parts */
     }
+    if (w->config.seed % 3 == 2) { /* databases are closed and opened all the time */
+        config.max_open = 1 + w->config.seed / 3 % 3;
+        config.journal_from = 0;
+    }
     if (w->config.is_shipped) { /* but for the segments, which are in memory here */
         dbr_store_config_default(&config);
         config.fs = sim_disk_fs(node->disk);

@@ -117,17 +117,18 @@ static void a_follower_does_not_lead_around_the_leaders_refusal(void **state)
     fixture_down(&f);
 }
 
-static void a_leader_without_files_refuses_namespaces_only(void **state)
+static void a_leader_at_the_limit_refuses_namespaces_only(void **state)
 {
     (void)state;
     fixture_up(&f, 1);
-    dbr_core_crowded(f.world.nodes[0].core, true);
+    assert_int_equal(f.world.nodes[0].core->access->n_listed, 1);
+    f.world.nodes[0].core->access->n_listed = DBR_NAMESPACES_MAX;
     assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_NS_CREATE, "one"),
-                     DEBROS_ENOMEM);
+                     DEBROS_ELIMIT);
     assert_int_equal(
         fixture_status(&f, f.client, DBR_REQUEST_EXEC, "INSERT INTO t(id) VALUES(NULL)"),
         0);
-    dbr_core_crowded(f.world.nodes[0].core, false);
+    f.world.nodes[0].core->access->n_listed--;
     assert_int_equal(fixture_status(&f, f.client, DBR_REQUEST_NS_CREATE, "one"), 0);
     fixture_down(&f);
 }
@@ -218,7 +219,7 @@ int main(void)
         cmocka_unit_test(reads_write_nothing_unless_they_are_strong),
         cmocka_unit_test(a_node_that_is_cut_off_says_how_old_its_state_is),
         cmocka_unit_test(a_follower_does_not_lead_around_the_leaders_refusal),
-        cmocka_unit_test(a_leader_without_files_refuses_namespaces_only),
+        cmocka_unit_test(a_leader_at_the_limit_refuses_namespaces_only),
         cmocka_unit_test(a_leader_without_room_refuses_or_hands_over),
         cmocka_unit_test(a_transaction_too_large_is_refused),
     };

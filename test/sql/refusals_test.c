@@ -122,13 +122,14 @@ static void a_short_leader_refuses_users(void **state)
     assert_taken(p);
 }
 
-static void without_files_there_are_no_new_namespaces(void **state)
+static void at_the_limit_there_are_no_new_namespaces(void **state)
 {
     static const char make[] = "INSERT INTO namespaces(name) VALUES('one')";
     (void)state;
-    dbr_sql_set_crowded(sql, true);
-    assert_refused(admit_many(DBR_SQL_SYSTEM_NAMESPACE, make, 1), DEBROS_ENOMEM, 0,
-                   "LimitNOFILE=");
+    static const struct dbr_access full = {.n_listed = DBR_NAMESPACES_MAX};
+    sql->config.access = &full;
+    assert_refused(admit_many(DBR_SQL_SYSTEM_NAMESPACE, make, 1), DEBROS_ELIMIT, 0,
+                   "has 50000 namespaces");
     assert_taken(admit(make)); /* a user's own table */
     assert_taken(admit(insert));
 }
@@ -251,7 +252,7 @@ int main(void)
         with_sql(a_calm_leader_refuses_nothing),
         with_sql(old_rules_take_short_transactions),
         with_sql(a_short_leader_refuses_users),
-        with_sql(without_files_there_are_no_new_namespaces),
+        with_sql(at_the_limit_there_are_no_new_namespaces),
         with_sql(a_full_database_refuses_what_grows),
         with_sql(unequal_functions_are_refused_by_old_rules),
         with_sql(what_needs_a_connection_of_its_own_is_refused),

@@ -190,6 +190,35 @@ static void checkpoint(struct fixture *f)
         dbr_apply_cut_wal(f->store, dbr_namespace_find(f->store, "default"), NULL), 0);
 }
 
+static void close_default(struct fixture *f)
+{
+    assert_true(dbr_idle_close(f->store, dbr_namespace_find(f->store, "default")));
+}
+
+static void a_view_keeps_its_pages_while_the_database_closes_and_opens(void **state)
+{
+    (void)state;
+    for (int is_idle = 0; is_idle < 2; is_idle++) {
+        leading_write(&leader, NULL, CHANGE_SOME);
+        uint32_t hash = hash_of(&leader);
+        close_default(&follower);
+        if (is_idle) {
+            close_default(&leader);
+        }
+        freeze();
+        assert_int_equal(begin(), 0);
+        for (int i = 0; i < 2; i++) {
+            assert_int_equal(fetch(2), 0);
+            leading_write(&leader, NULL, CHANGE_SOME);
+            close_default(&leader);
+        }
+        assert_int_equal(fetch_and_seal(), 0);
+        install();
+        assert_int_equal(hash_of(&follower), hash);
+    }
+    assert_true(n_fetched < N_FILLED);
+}
+
 static void only_the_changed_pages_are_fetched(void **state)
 {
     (void)state;
@@ -665,6 +694,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_both, finish_both)
     const struct CMUnitTest tests[] = {
         TEST(only_the_changed_pages_are_fetched),
+        TEST(a_view_keeps_its_pages_while_the_database_closes_and_opens),
         TEST(an_equal_database_costs_nothing_and_others_come_and_go),
         TEST(a_database_shrinks),
         TEST(another_history_falls_back_to_all_pages),

@@ -1,4 +1,5 @@
 #include "access/access.h"
+#include "access/journal.h"
 #include "builtin.h"
 
 #include <string.h>
@@ -59,6 +60,9 @@ static const char *const texts[DBR_BUILTIN_COUNT] = {
     [DBR_BUILTIN_SIZE_LIMITS] = DBR_QUERY_SIZE_LIMITS,
     [DBR_BUILTIN_IS_ERASING] = DBR_QUERY_IS_ERASING,
     [DBR_BUILTIN_MOVING] = DBR_QUERY_MOVING,
+    [DBR_BUILTIN_JOURNAL_LOOK] = DBR_JOURNAL_LOOK,
+    [DBR_BUILTIN_JOURNAL_ACCESS] = DBR_JOURNAL_ACCESS,
+    [DBR_BUILTIN_JOURNAL_REGISTRY] = DBR_JOURNAL_REGISTRY,
     [DBR_BUILTIN_ACCESS] = DBR_ACCESS_QUERY,
     [DBR_BUILTIN_SCHEMA_VERSION] = "PRAGMA schema_version",
     [DBR_BUILTIN_KV_CLOCK] = "UPDATE _debros_kv_clock SET ms = max(ms, ?1)",

@@ -83,8 +83,8 @@ void dbr_fs_posix_destroy(struct dbr_fs *fs);
  * the detail names the file and its owner. Call it once for each error, before other
  * threads use the fs. */
 int dbr_fs_posix_explain(struct dbr_fs *fs, int err, debros_detail *detail);
-/* Whether this process may open `n` more files. */
-bool dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n);
+/* The limit of this process for open files. */
+size_t dbr_fs_posix_max_files(void);
 
 /* ops->read(), and once more after EIO, because many errors of a disk pass. */
 int64_t dbr_fs_read(struct dbr_fs *fs, struct dbr_file *file, void *out, size_t len,

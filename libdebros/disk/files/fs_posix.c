@@ -437,34 +437,9 @@ void dbr_fs_posix_destroy(struct dbr_fs *fs)
     dbr_free(self(fs));
 }
 
-static size_t count_open(void)
-{
-    size_t n = 0;
-    DIR *dir = opendir("/proc/self/fd");
-    while (dir != NULL && readdir(dir) != NULL) {
-        n++;
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
-    }
-    return n;
-}
-
-bool dbr_fs_posix_may_open(struct dbr_fs *fs, size_t n)
+size_t dbr_fs_posix_max_files(void)
 {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur > INT_MAX) {
-        return true;
-    }
-    if (n >= limit.rlim_cur) {
-        return false;
-    }
-    /* The system assigns the lowest free number. So if this one is free, the higher ones
-     * are free too, and the open files need not be counted. */
-    int from = (int)(limit.rlim_cur - n);
-    int fd = fcntl(self(fs)->root_fd, F_DUPFD_CLOEXEC, from);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return fd == from || count_open() + n <= limit.rlim_cur;
+    bool has_limit = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT_MAX;
+    return has_limit ? (size_t)limit.rlim_cur : INT_MAX;
 }

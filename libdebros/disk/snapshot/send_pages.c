@@ -98,6 +98,9 @@ static int add_file(struct dbr_snapshot_view *view,
     view->n_uncounted[i] = source->has_sum ? 0 : source->n_pages;
     view->sources[i].n_pages = source->n_pages;
     int err = dbr_ranges_copy(&view->sources[i].ranges, source->ranges);
+    if (err == 0 && source->wal == NULL) {
+        return dbr_frozen_add_parked(view->frozen, source->checks, source->n_pages);
+    }
     err = err == 0 ? dbr_wal_list_frames(&frames, source->wal) : err;
     err = err == 0 ? dbr_frozen_add(view->frozen, &frames, source->n_pages) : err;
     dbr_free(frames.pages);

@@ -8,6 +8,7 @@
 
 #define DBR_SNAPSHOT_TAKES_MAX 4u
 
+struct dbr_checks;
 struct dbr_pages;
 struct dbr_ranges;
 struct dbr_wal;
@@ -18,7 +19,8 @@ struct dbr_snapshot_source {
     struct dbr_pages *pages; /* the applier's; NULL: another thread has them, */
     const uint8_t *first_page; /* and this is page 1, as committed */
     /* For a snapshot by ranges: send_pages.h. */
-    struct dbr_wal *wal;
+    struct dbr_wal *wal; /* NULL: it is closed, and its file has all pages */
+    struct dbr_checks *checks;
     const struct dbr_ranges *ranges;
     uint32_t n_pages;
     bool has_sum;

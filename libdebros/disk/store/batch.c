@@ -146,7 +146,7 @@ static int commit_one(struct dbr_apply *a, struct dbr_namespace *ns)
 int dbr_apply_commit(struct dbr_apply *a)
 {
     struct dbr_namespace *ns = NULL;
-    for (ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (ns = a->store->open; ns != NULL; ns = ns->next_open) {
         int err = ns->begun ? commit_one(a, ns) : 0;
         if (err != 0) {
             return err;
@@ -157,6 +157,9 @@ int dbr_apply_commit(struct dbr_apply *a)
 
 void dbr_apply_rollback(struct dbr_apply *a)
 {
+    if (a->store->system->begun) {
+        dbr_store_forget_journal(a->store);
+    }
     DBR_FOREACH_NOT_HELD(ns, a->store)
     {
         if (ns->db->trial == 0 && sqlite3_get_autocommit(ns->db->sql) == 0) {
@@ -182,7 +185,7 @@ void dbr_apply_rollback(struct dbr_apply *a)
 
 static int try_once(struct dbr_apply *a, int (*run)(struct dbr_apply *a))
 {
-    for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = a->store->open; ns != NULL; ns = ns->next_open) {
         dbr_assert(!ns->begun);
         ns->reached = ns->applied;
     }

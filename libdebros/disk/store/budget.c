@@ -31,6 +31,20 @@ static void begin_turn(struct dbr_apply *a, struct dbr_namespace *ns)
     a->turn_ms = now_ms;
 }
 
+/* The first request always runs. After a refusal none opens a database, so the requests
+ * of a namespace keep their order. */
+static bool lacks_room(struct dbr_apply *a, const struct dbr_apply_item *item,
+                       const struct dbr_namespace *ns)
+{
+    if (!ns->is_idle || item->request == a->job->requests) {
+        return false;
+    }
+    if (a->full_in != a->store->n_runs && !dbr_idle_make_room(a->store)) {
+        a->full_in = a->store->n_runs;
+    }
+    return a->full_in == a->store->n_runs;
+}
+
 bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
                          struct dbr_namespace *ns)
 {
@@ -40,7 +54,8 @@ bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
     begin_turn(a, ns);
     /* The batch may run again, and then the decision can be another one. */
     item->request->is_put_off =
-        ns != NULL && ns != a->store->system && ns->spent_ms >= DBR_LANE_SHARE_MS;
+        ns != NULL && ns != a->store->system &&
+        (ns->spent_ms >= DBR_LANE_SHARE_MS || lacks_room(a, item, ns));
     a->job->has_left_out = a->job->has_left_out || item->request->is_put_off;
     return item->request->is_put_off;
 }

@@ -1,7 +1,8 @@
 /* The short lane: how long the applier works for one namespace while the others wait.
  * It has two limits (command/job.h). A request that passes its budget stops, and the
  * leader runs it again in the long lane. A namespace that has used its share of a batch
- * gets no more of it, and its other requests are put off. */
+ * gets no more of it, and its other requests are put off. So are those whose database
+ * cannot be opened before the batch has ended (idle.h). */
 #ifndef DBR_STORE_BUDGET_H
 #define DBR_STORE_BUDGET_H
 

@@ -48,16 +48,17 @@ void dbr_catch_up_cancel(struct dbr_store *store)
 static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespace *ns,
                                     const struct dbr_descriptor_file *file)
 {
-    uint32_t n_pages = 0;
-    uint64_t sum = 0;
     if (ns == NULL || ns->hold != NULL || !ns->is_paged || ns->applied == 0 ||
         ns->applied > file->index || atomic_load(&ns->checks.is_lost) ||
         (ns->differs && (!ns->fault.is_behind || ns->applied == file->index))) {
         return DBR_SNAPSHOT_WHOLE;
     }
-    struct dbr_pages *pages = dbr_pages_of(ns->db);
-    if (dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages) != SQLITE_OK ||
-        dbr_page_sum(pages, DBR_PAGES_COMMITTED, &sum) != SQLITE_OK) {
+    uint32_t n_pages = ns->idle.n_pages;
+    uint64_t sum = ns->idle.sum;
+    struct dbr_pages *pages = ns->is_idle ? NULL : dbr_pages_of(ns->db);
+    if (pages != NULL &&
+        (dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages) != SQLITE_OK ||
+         dbr_page_sum(pages, DBR_PAGES_COMMITTED, &sum) != SQLITE_OK)) {
         return DBR_SNAPSHOT_WHOLE;
     }
     if (ns->applied == file->index) {
@@ -75,7 +76,7 @@ static enum dbr_snapshot_way choose(struct dbr_store *store, struct dbr_namespac
  * having a stage. */
 static void drop_stages_without_stamp(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         const struct dbr_stage_item *item = dbr_stage_list_find(store, ns->name);
         if (item != NULL && item->had_no_stamp) {
             dbr_stages_drop(store, ns);
@@ -100,8 +101,8 @@ static int close_if_lost(struct dbr_store *store, struct dbr_namespace *ns,
 static int write_bases(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
+         ns = ns->next_open) {
         err = close_if_lost(store, ns, detail);
         err = err == 0 ? dbr_moves_complete(store, ns, detail) : err;
     }
@@ -117,6 +118,10 @@ static int prepare_file(struct dbr_store *store, size_t i, debros_detail *detail
     const struct dbr_descriptor_file *file = &targets->descriptor.files[i];
     struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
     enum dbr_snapshot_way way = choose(store, ns, file);
+    if (way == DBR_SNAPSHOT_STAGED && ns->is_idle) { /* a stage keeps it open */
+        bool is_open = dbr_idle_make_room(store) && dbr_idle_use(store, ns, detail) == 0;
+        way = is_open ? choose(store, ns, file) : DBR_SNAPSHOT_WHOLE;
+    }
     (void)dbr_vfs_error(store->vfs, true);
     if (way != DBR_SNAPSHOT_STAGED || target->must_be_whole) {
         target->way = way == DBR_SNAPSHOT_SAME ? way : DBR_SNAPSHOT_WHOLE;
@@ -236,8 +241,10 @@ void dbr_catch_up_close(struct dbr_store *store, const struct dbr_descriptor *d)
     HASH_ITER(hh, store->namespaces, ns, next)
     {
         bool stays = dbr_snapshot_install_keeps(store->snapshots, d, ns->name);
-        dbr_tx_drop(ns);
-        dbr_replicate_forget(ns);
+        if (!ns->is_idle) {
+            dbr_tx_drop(ns);
+            dbr_replicate_forget(ns);
+        }
         if (!stays || !is_staged(store, ns, d)) {
             dbr_stages_drop(store, ns);
         }
@@ -278,7 +285,8 @@ static int find_loss(struct dbr_store *store, struct dbr_namespace *ns,
     dbr_reader_init(&r, dbr_bytes(content.data, content.len));
     uint64_t index = dbr_reader_le64(&r);
     dbr_buf_finish(&content);
-    if (err == 0 && ns->applied < index) {
+    if (err == 0 && ns->applied < index &&
+        (err = dbr_namespace_wake(store, ns, detail)) == 0) {
         dbr_replicate_differs(store, ns, index);
         dbr_fault_miss(ns, (struct dbr_committed){.index = index});
     }
@@ -295,6 +303,14 @@ static int commit_file(struct dbr_store *store, const struct dbr_descriptor *d,
     DBR_FAILPOINT("store.catch_up.commit");
     struct dbr_namespace *ns = dbr_namespace_find(store, file->name);
     uint64_t sum = 0;
+    if (ns->is_idle && ns->idle.sum == file->sum) {
+        dbr_fault_note_state(ns, ns->is_paged);
+        return 0;
+    }
+    int failed = dbr_namespace_wake(store, ns, detail);
+    if (failed != 0) {
+        return failed;
+    }
     if (is_staged(store, ns, d)) {
         note_pages(store, ns, d, file);
         int err = dbr_stages_commit(store, ns, detail);

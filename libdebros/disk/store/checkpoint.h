@@ -16,7 +16,7 @@
 #include "store/fault.h"
 
 #define DBR_CHECKPOINT_PATH "db/checkpoint"
-#define DBR_CHECKPOINT_MAX  (8u << 20) /* bytes of the file */
+#define DBR_CHECKPOINT_MAX  (1u << 30) /* bytes of the file */
 
 struct dbr_fs;
 struct dbr_snapshot_source;

@@ -43,9 +43,9 @@ int dbr_apply_checkpoint_grown(struct dbr_store *store, debros_detail *detail)
 
 bool dbr_apply_needs_checkpoint(const struct dbr_store *store)
 {
-    const struct dbr_namespace *ns = store->namespaces;
+    const struct dbr_namespace *ns = store->open;
     while (ns != NULL && (ns->hold != NULL || !dbr_wal_plan_is_due(store, ns))) {
-        ns = ns->hh.next;
+        ns = ns->next_open;
     }
     return ns != NULL || dbr_write_back_is_due(store);
 }
@@ -83,8 +83,8 @@ static int write_files(struct dbr_store *store, debros_detail *detail)
 static int make_checkpoint(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
+         ns = ns->next_open) {
         err = dbr_moves_complete(store, ns, detail); /* also of a held one */
         err = err == 0 ? dbr_apply_checkpoint_one(store, ns, detail) : err;
     }

@@ -12,7 +12,7 @@
 #include "store/proposed.h"
 #include "vfs/wal_waiting.h"
 
-#define MEASURE_MS    20  /* between two measurements: each visits all namespaces */
+#define MEASURE_MS    20  /* between two measurements: each visits all open ones */
 #define PAGE_OVERHEAD 32u /* bytes of its frame in the WAL, or of its head in the log */
 #define FRAME_SIZE    (DBR_PAGE_SIZE + 24u)
 #define MOVE_BYTES    (1280u << 10) /* that are in tmp/ and in the WAL at the same time */
@@ -96,7 +96,8 @@ static uint64_t excess_wal(const struct dbr_namespace *ns)
 static void count_databases(struct dbr_disk *disk, const struct dbr_store *store)
 {
     bool is_unpaged = store->feature_level < DBR_FEATURE_PAGES;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    disk->unpaged = is_unpaged ? store->idle.largest : 0;
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         uint32_t n = 0;
         if (ns->db != NULL) {
             dbr_pages_catch_up(dbr_pages_of(ns->db));
@@ -167,7 +168,7 @@ void dbr_disk_measure(struct dbr_store *store, bool must)
                           .owed = at_least(log, usual) - log,
                           .temporary = dbr_vfs_temporary_size(store->vfs),
                           .reserve = reserve,
-                          .databases = dbr_vfs_size(store->vfs),
+                          .databases = dbr_store_size(store),
                           .index = atomic_load(&store->applied),
                           .is_full = space.free < at_most(FULL_BYTES, reserve / 16)};
     count_databases(&store->disk, store);
@@ -196,8 +197,7 @@ struct dbr_room_need dbr_disk_need(const struct dbr_store *store, uint64_t index
     struct dbr_room_need need = {0};
     uint64_t pages = 0;
     uint64_t log = 0;
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
-         ns = ns->hh.next) {
+    for (const struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         struct dbr_pages *below = ns->proposed_at < index ? NULL : dbr_pages_of(ns->db);
         const struct dbr_proposal *p =
             below != NULL ? dbr_proposals_find(below, index) : NULL;
@@ -252,8 +252,7 @@ static uint64_t need_of_incoming(const struct dbr_namespace *ns)
 uint64_t dbr_disk_missing(const struct dbr_store *store)
 {
     uint64_t need = 0;
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
-         ns = ns->hh.next) {
+    for (const struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         need += ns->incoming.n_pages > 0 ? need_of_incoming(ns) : 0;
         need += ns->db != NULL ? dbr_wal_owed_bytes(&dbr_pages_of(ns->db)->wal) : 0;
     }
@@ -277,8 +276,7 @@ size_t dbr_store_log_bytes(const struct dbr_store *store)
 struct dbr_disk dbr_store_disk(const struct dbr_store *store)
 {
     struct dbr_disk disk = store->disk;
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
-         ns = ns->hh.next) {
+    for (const struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         disk.has_fault = disk.has_fault || dbr_namespace_has_fault(ns);
     }
     return disk;

@@ -27,7 +27,7 @@ static struct dbr_namespace *find_changed(const struct dbr_encoding *e,
     uint64_t index = e->proposed->index;
     while (ns != NULL && (ns->proposed_at < index ||
                           dbr_proposals_find(dbr_pages_of(ns->db), index) == NULL)) {
-        ns = ns->hh.next;
+        ns = ns->next_open;
     }
     return ns;
 }
@@ -40,7 +40,7 @@ int dbr_encode_begin(struct dbr_apply *a, struct dbr_proposed *proposed,
                                .time_ms = entry->time_ms,
                                .clock_ms = entry->clock_ms,
                                .feature_level = entry->feature_level};
-    e->ns = find_changed(e, a->store->namespaces);
+    e->ns = find_changed(e, a->store->open);
     return dbr_encode_run(a);
 }
 
@@ -137,7 +137,7 @@ static int add_pages(struct dbr_apply *a, struct dbr_buf *entry)
     }
     e->is_begun = !is_done;
     if (is_done) {
-        e->ns = find_changed(e, ns->hh.next);
+        e->ns = find_changed(e, ns->next_open);
     }
     return 0;
 }
@@ -146,8 +146,8 @@ static void add_last_parts(struct dbr_store *store, struct dbr_buf *entry)
 {
     struct dbr_encoding *e = &store->encoding;
     uint64_t index = e->proposed->index;
-    for (struct dbr_namespace *ns = find_changed(e, store->namespaces); ns != NULL;
-         ns = find_changed(e, ns->hh.next)) {
+    for (struct dbr_namespace *ns = find_changed(e, store->open); ns != NULL;
+         ns = find_changed(e, ns->next_open)) {
         const struct dbr_proposal *p = dbr_proposals_find(dbr_pages_of(ns->db), index);
         const struct dbr_sql_pages pages = {.ns = ns->name,
                                             .is_last = true,
@@ -191,7 +191,7 @@ static int add_first_part(struct dbr_apply *a, struct dbr_apply_part *part)
     struct dbr_encoding *e = &a->store->encoding;
     struct dbr_namespace *first = e->ns;
     int err = add_part(a, part);
-    if (err != 0 || e->ns == NULL || find_changed(e, first->hh.next) == NULL) {
+    if (err != 0 || e->ns == NULL || find_changed(e, first->next_open) == NULL) {
         return err;
     }
     e->ns = first;

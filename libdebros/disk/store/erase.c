@@ -42,6 +42,7 @@ int dbr_erase_find(struct dbr_apply *a, const char *name, struct dbr_namespace *
     }
     int err = a->is_inline ? DBR_APPLY_LATER
                            : dbr_namespace_open(store, name, 0, out, &a->job->detail);
+    err = err == 0 ? dbr_idle_use(store, *out, &a->job->detail) : err;
     return err == 0 ? give_up(store, *out, &a->job->detail) : err;
 }
 

@@ -144,7 +144,8 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
     if (err != 0 || dbr_budget_puts_off(a, item, ns)) {
         return err;
     }
-    err = dbr_apply_skip_item(a, item, ns, &is_answered);
+    err = dbr_apply_use(a, ns);
+    err = err == 0 ? dbr_apply_skip_item(a, item, ns, &is_answered) : err;
     if (err != 0 || is_answered) {
         return err;
     }
@@ -194,6 +195,9 @@ static int begun(struct dbr_apply *a, struct dbr_namespace *ns)
     bool was_replayed = false;
     ns->proposed_at = a->proposes;
     int rc = dbr_dedup_set_paged(ns->db, true, &was_replayed);
+    if (rc == SQLITE_OK && ns == a->store->system) {
+        rc = dbr_namespaces_add_journal(a->store);
+    }
     if (rc == SQLITE_OK) {
         ns->is_paged = true;
         ns->image_at = was_replayed || owes_image(ns) ? a->proposes : ns->image_at;
@@ -231,7 +235,7 @@ static const struct dbr_apply_mode execute = {.run = run,
 static void renew_undone(struct dbr_store *store, uint64_t index)
 {
     debros_detail unused;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         if (ns->proposed_at == index - 1) { /* as dbr_proposed_undo() leaves it */
             ns->is_stale = true;
             dbr_tx_drop(ns);
@@ -265,7 +269,7 @@ static int drop_lost(struct dbr_apply *a)
  * relied on. */
 static void distrust(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         ns->is_stale = ns->is_stale || ns->begun;
     }
 }
@@ -325,6 +329,7 @@ static int execute_batch(struct dbr_apply *a)
         if (a->hold == NULL) {
             return DEBROS_EAGAIN; /* the applier has needed its namespace */
         }
+        store->idle.spared = a->hold->home;
     }
     int err = drop_lost(a);
     if (err == 0 && store->proposed == NULL) {
@@ -341,6 +346,7 @@ static int execute_batch(struct dbr_apply *a)
         a->hold->is_staged = false; /* the stage stays */
     }
     dbr_hold_destroy(a->hold);
+    store->idle.spared = NULL;
     return err;
 }
 

@@ -26,6 +26,9 @@ void dbr_fault_begin(struct dbr_store *store, struct dbr_namespace *ns,
     memcpy(ns->fault.why, why, strlen(why) + 1);
     ns->differs = true;
     (void)pthread_mutex_unlock(&store->lock);
+    if (ns == store->system) {
+        dbr_store_forget_journal(store);
+    }
     ns->fault.is_replaying = false;
     ns->fault.n_repaired = ns->checks.n_repaired;
 }
@@ -81,8 +84,10 @@ struct dbr_committed dbr_fault_committed(const struct dbr_namespace *ns)
 void dbr_fault_note_state(struct dbr_namespace *ns, bool is_paged)
 {
     ns->logged.index = ns->applied;
+    ns->logged.sum = ns->idle.sum;
     ns->logged.has_sum =
-        dbr_page_sum_get(dbr_pages_of(ns->db), &ns->logged.sum) && is_paged;
+        (ns->is_idle || dbr_page_sum_get(dbr_pages_of(ns->db), &ns->logged.sum)) &&
+        is_paged;
     atomic_store(&ns->is_unconfirmed, ns->applied < ns->durable);
 }
 

@@ -20,7 +20,7 @@ struct dbr_fault {
     char why[DBR_DIFFERS];          /* changed under the store's lock */
     struct dbr_committed committed; /* the newest state that it has missed */
     /* Its files are not open, and stay as they are. The applier has a connection to an
-     * empty stand-in in tmp/. */
+     * empty stand-in in tmp/, which all such namespaces share. */
     bool is_closed;
     /* If so: the entry that its database file is taken to have. It is the one with the
      * sum of its checksums, or else the oldest one known. A snapshot checks the guess. */

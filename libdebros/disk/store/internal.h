@@ -18,9 +18,11 @@
 #include "slots.h"
 #include "store.h"
 #include "store/fault.h"
+#include "store/idle.h"
 #include "store/moves.h"
 #include "store/lost_stage.h"
 #include "store/stage_list.h"
+#include "store/turn.h"
 #include "store/wal_plan.h"
 #include "vfs/checks.h"
 
@@ -37,14 +39,21 @@ struct dbr_namespace {
     UT_hash_handle hh;
     char name[DBR_SQL_MAX_NAME + 1];
     bool is_partition;
-    struct dbr_db *db;       /* the applier's; NULL while `hold` has it */
+    struct dbr_db *db;       /* the applier's; NULL: it is idle, or `hold` has it */
     struct dbr_hold *hold;   /* hold.h; NULL: it is not held */
     struct dbr_db **readers; /* each its own thread's; NULL until it is used, and when
                                 others were since */
     bool visible;            /* to readers; guarded by the store's lock */
     uint64_t last_index;     /* the same: `moving`, for readers */
+    /* idle.h. The applier changes these two with `opening` and the store's lock. */
+    bool is_idle;
+    struct dbr_namespace *next_open;
+    size_t n_reading; /* queries under way; guarded by the store's lock */
+    struct dbr_use use;
+    struct dbr_idle_state idle;
     /* the applier's */
     uint64_t created; /* log index that made it; 0: _system does not know it */
+    struct dbr_list unpublished; /* its link in that list of the store */
     uint64_t moving;  /* it moves, and no entry behind this one changes it; or 0 */
     uint64_t applied; /* index up to which the file holds everything, committed */
     uint64_t size;    /* bytes of its pages in use, committed; 0: without a limit nobody
@@ -134,6 +143,8 @@ struct dbr_store {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     struct dbr_namespace *namespaces; /* hash; the applier alone changes it, under lock */
+    struct dbr_namespace *open;       /* the same: those that are not idle */
+    struct dbr_buf sorted;            /* pointers to all, by name; guarded by `opening` */
     size_t n_reading;                 /* queries under way; guarded by lock */
     bool swapping;                    /* no query may begin; guarded by lock */
     atomic_bool ends_queries;         /* the same, for those that run */
@@ -141,11 +152,14 @@ struct dbr_store {
     int64_t rested_ms;                /* when that was last */
     int64_t rest_pause_ms;            /* until it may be again */
     bool ready;                       /* the databases are open; changes while swapping */
-    _Atomic bool has_spare_files;
     _Atomic uint64_t n_queries;
     atomic_bool has_moving; /* a namespace has a `last_index` */
+    struct dbr_turn turn;
     /* the applier's */
     atomic_bool is_applying; /* a thread works as the applier now */
+    struct dbr_idle idle;
+    struct dbr_db *stand_in; /* fault.h; NULL: no namespace needs it */
+    size_t n_stood_in;
     uint64_t failed_at; /* first entry of the job that failed last, or its snapshot; 0:
                                none did */
     bool failed_restore;
@@ -163,6 +177,15 @@ struct dbr_store {
     uint64_t changes_from; /* changes of keys up to this entry are known to nobody */
     bool registry_stale;   /* _system was written since `created` and `feature_level` were
                               read */
+    struct dbr_list unpublished; /* namespaces whose rows readers may not know yet */
+    size_t n_moving;             /* namespaces with a `last_index` */
+    struct {
+        bool is_wanted;
+        /* Rows up to these ids are in the namespaces, and in the access table of the last
+         * job. 0: all must be read. */
+        uint64_t registry;
+        uint64_t access;
+    } journal; /* access/journal.h */
     uint32_t feature_level;         /* that the cluster uses */
     uint64_t gap_from, gap_to;      /* the indexes that the log of an heir has skipped */
     _Atomic int64_t clock_ahead_ms; /* of config.now_ms: the cluster's clock, about */
@@ -188,15 +211,15 @@ struct dbr_store {
 static inline struct dbr_namespace *dbr_namespace_not_held(struct dbr_namespace *ns)
 {
     while (ns != NULL && ns->hold != NULL) {
-        ns = ns->hh.next;
+        ns = ns->next_open;
     }
     return ns;
 }
 
 /* The namespaces whose connection the applier has. */
 #define DBR_FOREACH_NOT_HELD(ns, store)                                                  \
-    for (struct dbr_namespace *ns = dbr_namespace_not_held((store)->namespaces);         \
-         (ns) != NULL; (ns) = dbr_namespace_not_held((ns)->hh.next))
+    for (struct dbr_namespace *ns = dbr_namespace_not_held((store)->open);               \
+         (ns) != NULL; (ns) = dbr_namespace_not_held((ns)->next_open))
 
 /* Reader connections of a namespace: the readers' own, then the others'. */
 static inline size_t dbr_store_connections(const struct dbr_store *store)
@@ -214,6 +237,18 @@ static inline bool dbr_namespace_is_staged(const struct dbr_namespace *ns)
     return dbr_stage_of(dbr_pages_of(ns->db)) != NULL;
 }
 
+/* _system goes back to an earlier state, or is replaced. So ids can come again. */
+static inline void dbr_store_forget_journal(struct dbr_store *store)
+{
+    store->journal.registry = store->journal.access = 0;
+}
+
+/* Bytes of all databases and WALs. */
+static inline uint64_t dbr_store_size(const struct dbr_store *store)
+{
+    return dbr_vfs_size(store->vfs) + store->idle.bytes;
+}
+
 /* The size at which `ns` is full; 0: it has no limit. */
 static inline uint64_t dbr_namespace_limit(const struct dbr_store *store,
                                            const struct dbr_namespace *ns)
@@ -227,13 +262,25 @@ static inline uint64_t dbr_namespace_limit(const struct dbr_store *store,
 void dbr_namespace_limit_cache(const struct dbr_namespace *ns, struct dbr_db *db,
                                uint32_t pages);
 struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *name);
-/* Finds or opens; a file that is not there is created, holding everything up to
- * `applied`. */
+/* The first one whose name sorts behind `name`. With `opening`. */
+struct dbr_namespace *dbr_namespace_after(const struct dbr_store *store,
+                                          const char *name);
+/* A new one that is idle, and has no state yet. With `opening`. NULL: out of memory. */
+struct dbr_namespace *dbr_namespace_add(struct dbr_store *store, const char *name);
+/* Finds one, which may be idle, or opens it. A file that is not there is created, holding
+ * everything up to `applied`. */
 int dbr_namespace_open(struct dbr_store *store, const char *name, uint64_t applied,
                        struct dbr_namespace **out, debros_detail *detail);
 /* The same for one that must have a file. Without it, it differs. */
 int dbr_namespace_require(struct dbr_store *store, const char *name,
                           debros_detail *detail);
+/* Opens `ns`, if it is idle. If its files are not what they were, it differs, which is no
+ * error. After an error it is still idle. */
+int dbr_namespace_wake(struct dbr_store *store, struct dbr_namespace *ns,
+                       debros_detail *detail);
+/* `ns` becomes idle, with the state in ns->idle. Its files stay as they are. False: a
+ * reader uses it, or it has a fault. */
+bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *ns);
 /* For one that differs, and that nobody uses: see `is_closed` in fault.h. If its files
  * are damaged, it stays closed without an error. */
 int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
@@ -252,14 +299,17 @@ int dbr_namespace_renew(struct dbr_store *store, struct dbr_namespace *ns,
 void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns);
 /* Closes all connections and forgets all namespaces. */
 void dbr_namespaces_close(struct dbr_store *store);
-/* Opens _system and all files of the folder. */
-int dbr_namespaces_open(struct dbr_store *store, debros_detail *detail);
 /* The databases are as files say: nobody has noted how their keys came there. */
 void dbr_namespaces_forget_changes(struct dbr_store *store);
 /* Whether _system knows it, as committed: the leader's transactions may be ahead. */
 bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namespace *ns);
 /* False: the next change reads all its pages first, and not on the node thread. */
 bool dbr_namespace_has_sum(const struct dbr_namespace *ns);
+/* These three are also for one that is idle, but not for a held one. The last two return
+ * SQLite's code. Blank is a new or erased database. */
+bool dbr_namespace_sum(const struct dbr_namespace *ns, uint64_t *out);
+int dbr_namespace_used(const struct dbr_namespace *ns, uint64_t *out);
+int dbr_namespace_is_blank(const struct dbr_namespace *ns, bool *out);
 /* Makes durable what is in the files of all databases. */
 int dbr_store_sync(struct dbr_store *store, debros_detail *detail);
 /* The lowest applied index of all files. */
@@ -276,10 +326,15 @@ int dbr_namespaces_follow(struct dbr_store *store, debros_detail *detail);
 int dbr_namespaces_resume(struct dbr_store *store, debros_detail *detail);
 /* The access table, as _system has it now. NULL: it cannot be read. */
 struct dbr_access *dbr_namespaces_access(struct dbr_store *store);
+/* The same for a job. It may be a patch for the table of the job before. */
+struct dbr_access *dbr_namespaces_next_access(struct dbr_store *store);
+/* In a transaction of the leader on _system: adds the journal if it is wanted. SQLite's
+ * code. */
+int dbr_namespaces_add_journal(struct dbr_store *store);
 /* Shows readers what _system knows, after a commit. */
 void dbr_namespaces_publish(struct dbr_store *store);
 /* The namespace that a transaction of the entry at `index` writes to; *out is NULL when
- * there is none. */
+ * there is none. It may be idle. */
 int dbr_namespace_for(struct dbr_store *store, const char *name, uint64_t index,
                       struct dbr_namespace **out, debros_detail *detail);
 

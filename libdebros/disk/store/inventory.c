@@ -1,6 +1,7 @@
 #include "store/inventory.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/detail.h"
@@ -12,7 +13,9 @@
 #include "snapshot/install.h"
 #include "store/checkpoint.h"
 #include "store/history.h"
+#include "store/idle_notes.h"
 #include "store/internal.h"
+#include "store/stages.h"
 #include "store/sums.h"
 
 #define LAST_ENTRIES 16U /* before the snapshot of the log, for is_outdated() */
@@ -168,22 +171,93 @@ static int examine(struct dbr_store *store, struct dbr_namespace *ns,
 }
 
 /* SQLite takes a damaged WAL for one that has ended there. */
-static void check_index(struct dbr_store *store, const struct dbr_checkpoint_item *item)
+static int check_index(struct dbr_store *store, const struct dbr_checkpoint_item *item,
+                       debros_detail *detail)
 {
     struct dbr_namespace *ns = dbr_namespace_find(store, item->name);
-    if (!ns->differs && ns->applied < item->state.index) {
+    bool is_old = ns->applied < item->state.index;
+    /* Without room for its files, it waits for a snapshot. */
+    bool is_surplus =
+        ns->is_idle && dbr_idle_is_at_bound(store) && store->idle.n_open >= DBR_IDLE_KEPT;
+    int err = is_old ? dbr_namespace_wake(store, ns, detail) : 0;
+    if (err == 0 && is_old && !ns->differs) {
         dbr_fault_begin(store, ns,
                         "%s is old, or its WAL is damaged: it ends at entry %" PRIu64
                         ", and entry %" PRIu64 " was durable (check the disk)",
                         ns->checks.checksums.database, ns->applied, item->state.index);
-        ns->fault.is_behind = ns->fault.is_due = true;
+        ns->fault.is_behind = ns->fault.is_due = !is_surplus;
+        err = is_surplus ? dbr_namespace_close_files(store, ns, detail) : 0;
     }
     if (ns->differs) {
         dbr_fault_miss(ns, item->state);
     }
+    return err;
 }
 
 /* ---- All ---- */
+
+static bool has_many_open(const struct dbr_store *store)
+{
+    return dbr_idle_is_at_bound(store) ||
+           store->idle.n_open > dbr_idle_max_newcomers(store);
+}
+
+/* The log is read once for all databases, and needs their indexes. If there are many, a
+ * database is closed again until it is examined. */
+static int find_index(struct dbr_store *store, const char *name, bool must_exist,
+                      debros_detail *detail)
+{
+    struct dbr_namespace *ns = dbr_namespace_find(store, name);
+    if (ns != NULL) {
+        return 0;
+    }
+    int err = must_exist ? dbr_namespace_require(store, name, detail)
+                         : dbr_namespace_open(store, name, 0, &ns, detail);
+    ns = dbr_namespace_find(store, name);
+    if (err == 0 && has_many_open(store) && strcmp(name, DBR_SQL_SYSTEM_NAMESPACE) != 0 &&
+        is_new(ns)) {
+        (void)dbr_namespace_put_to_sleep(store, ns);
+    }
+    return err;
+}
+
+struct listing {
+    struct dbr_store *store;
+    debros_detail *detail;
+    int err;
+};
+
+static void take_file(void *data, const char *file)
+{
+    struct listing *all = data;
+    char name[DBR_SQL_MAX_NAME + 1];
+    size_t len = strlen(file);
+    if (all->err != 0 || len < 4 || len - 3 > DBR_SQL_MAX_NAME ||
+        strcmp(file + len - 3, ".db") != 0) {
+        return;
+    }
+    (void)snprintf(name, sizeof(name), "%.*s", (int)(len - 3), file);
+    if (dbr_namespace_name_ok(name)) {
+        all->err = find_index(all->store, name, false, all->detail);
+    }
+}
+
+static int take_folder(struct dbr_store *store, debros_detail *detail)
+{
+    struct listing all = {.store = store, .detail = detail};
+    int err =
+        dbr_namespace_open(store, DBR_SQL_SYSTEM_NAMESPACE, 0, &store->system, detail);
+    if (err != 0) {
+        return err;
+    }
+    store->last_unknown = store->system->applied;
+    err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, take_file, &all);
+    if (err != 0) {
+        return dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s", store->fs->root,
+                              DBR_DB_FOLDER, debros_strerror(err));
+    }
+    return all.err;
+}
 
 static int open_all(struct dbr_store *store, const struct inventory *inv,
                     debros_detail *detail)
@@ -194,9 +268,37 @@ static int open_all(struct dbr_store *store, const struct inventory *inv,
                   ? dbr_namespace_require(store, DBR_SQL_SYSTEM_NAMESPACE, detail)
                   : 0;
     for (struct cursor at = {inv->checkpoint, 0}; err == 0 && next(inv, &at, &item);) {
-        err = dbr_namespace_require(store, item.name, detail);
+        err = find_index(store, item.name, true, detail);
     }
-    return err == 0 ? dbr_namespaces_open(store, detail) : err;
+    return err == 0 ? take_folder(store, detail) : err;
+}
+
+/* Its checksums give the sum of its note. That is enough if this state was committed. */
+static bool is_proved_by_note(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    if (ns->idle.n_pages == 0 || learn_from_log(store, ns) != 0) {
+        return false;
+    }
+    return ns->logged.index == ns->applied && ns->logged.has_sum
+               ? ns->logged.sum == ns->idle.sum
+               : !ns->is_paged && is_committed(store, ns);
+}
+
+static int examine_idle(struct dbr_store *store, struct dbr_namespace *ns,
+                        debros_detail *detail)
+{
+    if (is_proved_by_note(store, ns)) {
+        ns->checks.is_trusted = true;
+        dbr_fault_note_state(ns, ns->is_paged);
+        return 0;
+    }
+    int err = dbr_namespace_wake(store, ns, detail);
+    err = err == 0 && is_new(ns) ? examine(store, ns, detail) : err;
+    err = err == 0 && !ns->differs ? dbr_stages_recover_one(store, ns, detail) : err;
+    if (err == 0 && has_many_open(store)) {
+        (void)dbr_idle_close(store, ns);
+    }
+    return err;
 }
 
 /* For the founder of a group, and after a snapshot of whole files. Without room, the next
@@ -244,7 +346,10 @@ static int check_indexes(struct dbr_store *store, const struct inventory *inv,
 {
     struct dbr_checkpoint_item item;
     for (struct cursor at = {inv->checkpoint, 0}; next(inv, &at, &item);) {
-        check_index(store, &item);
+        int err = check_index(store, &item, detail);
+        if (err != 0) {
+            return err;
+        }
     }
     if ((inv->status == DEBROS_EIO && store->durable != 0) || is_outdated(store)) {
         /* Each database may be old. A snapshot compares all of them. */
@@ -265,6 +370,9 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
     struct inventory inv;
     (void)pthread_mutex_lock(&store->opening);
     int err = read_inventory(&inv, store, detail);
+    if (err == 0 && is_start) {
+        dbr_idle_notes_load(store);
+    }
     err = err == 0 ? open_all(store, &inv, detail) : err;
     if (err == 0 && is_start) {
         dbr_sums_load(store);
@@ -274,7 +382,10 @@ int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *de
     }
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
          ns = ns->hh.next) {
-        err = is_new(ns) ? examine(store, ns, detail) : 0;
+        if (is_new(ns)) {
+            err = ns->is_idle ? examine_idle(store, ns, detail)
+                              : examine(store, ns, detail);
+        }
     }
     if (err == 0 && inv.snapshot.n_files == 0) { /* else catch_up.h compares them */
         err = check_indexes(store, &inv, detail);

@@ -9,7 +9,8 @@
 struct dbr_namespace;
 struct dbr_store;
 
-/* Opens and checks all that are not open: at a start, and after a swap. */
+/* Checks all that the store does not have yet: at a start, and after a swap. Beyond a
+ * bound they are idle afterwards. */
 int dbr_inventory_open(struct dbr_store *store, bool is_start, debros_detail *detail);
 /* The same for one that is closed. If it is still wrong, it stays closed. */
 int dbr_inventory_open_again(struct dbr_store *store, struct dbr_namespace *ns,

@@ -41,11 +41,16 @@ static int run(struct dbr_apply *a, const struct dbr_apply_item *item)
 {
     struct dbr_namespace *ns = NULL;
     bool is_answered = false;
-    if (leaves_out(a->store, item)) {
+    int err = dbr_apply_use(a, dbr_namespace_find(a->store, item->transaction->ns));
+    if (err != 0 || leaves_out(a->store, item)) {
+        return err;
+    }
+    err = dbr_namespace_for(a->store, item->transaction->ns, item->index, &ns,
+                            &a->job->detail);
+    err = err == 0 ? dbr_apply_use(a, ns) : err; /* new namespaces may have closed it */
+    if (err == 0 && leaves_out(a->store, item)) {
         return 0;
     }
-    int err = dbr_namespace_for(a->store, item->transaction->ns, item->index, &ns,
-                                &a->job->detail);
     if (err == 0) {
         err = dbr_apply_skip_item(a, item, ns, &is_answered);
     }

@@ -63,6 +63,7 @@ int dbr_long_write_hold(struct dbr_apply *a)
     struct dbr_namespace *ns = NULL;
     int err = dbr_namespace_for(a->store, item.transaction->ns, item.index, &ns,
                                 &a->job->detail);
+    err = err == 0 ? dbr_apply_use(a, ns) : err;
     if (err != 0 || ns == NULL || ns == a->store->system || !dbr_hold_is_possible(ns)) {
         return DEBROS_EAGAIN;
     }

@@ -5,7 +5,7 @@
 
 void dbr_lost_stage_skip(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         if (ns->lost != DBR_LOST_STAMP || !ns->differs || ns->fault.is_closed) {
             continue;
         }

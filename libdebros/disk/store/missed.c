@@ -168,7 +168,7 @@ static int save(struct dbr_store *store, const struct dbr_namespace *ns)
 
 int dbr_missed_save(struct dbr_store *store, debros_detail *detail)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         if (ns->differs && save(store, ns) != 0) {
             return dbr_detail_set(detail, DEBROS_EBUSY, "%s: its repair needs the log",
                                   ns->fault.why);
@@ -193,7 +193,7 @@ int dbr_missed_tidy(struct dbr_store *store, debros_detail *detail)
             is_left = true;
             continue;
         }
-        int err = dbr_write_back_one(store, ns, detail);
+        int err = ns->is_idle ? 0 : dbr_write_back_one(store, ns, detail);
         err = err == 0 ? dbr_store_sync(store, detail) : err;
         if (err != 0) {
             return err;

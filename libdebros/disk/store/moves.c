@@ -254,6 +254,33 @@ int dbr_moves_complete(struct dbr_store *store, struct dbr_namespace *ns,
     return err;
 }
 
+/* With the lock, and while `move` does not run. */
+static void forget_flush(struct dbr_move *move, const struct vfs_node *node)
+{
+    struct checkpoint *c = move->ns == NULL ? checkpoint_of(move) : NULL;
+    for (size_t i = c != NULL ? c->n_flushes : 0; c != NULL && i > c->at; i--) {
+        if (c->flushes[i - 1].node == node) {
+            c->flushes[i - 1] = c->flushes[--c->n_flushes];
+        }
+    }
+}
+
+void dbr_moves_forget_flushes(struct dbr_store *store, const struct vfs_node *node)
+{
+    struct dbr_moves *moves = &store->moves;
+    struct dbr_list *link = NULL;
+    struct dbr_list *next = NULL;
+    (void)pthread_mutex_lock(&moves->lock);
+    while (moves->running != NULL && moves->running->ns == NULL) {
+        (void)pthread_cond_wait(&moves->changed, &moves->lock);
+    }
+    DBR_LIST_FOREACH(link, next, &moves->waiting)
+    {
+        forget_flush(move_of(link), node);
+    }
+    (void)pthread_mutex_unlock(&moves->lock);
+}
+
 void dbr_moves_cancel(struct dbr_store *store)
 {
     struct dbr_moves *moves = &store->moves;

@@ -54,6 +54,8 @@ struct dbr_namespace *dbr_moves_take_done(struct dbr_store *store, int *status,
 /* If `ns` has a move, the applier runs the rest of it. A shortage only ends it. */
 int dbr_moves_complete(struct dbr_store *store, struct dbr_namespace *ns,
                        debros_detail *detail);
+/* This database is durable, and is about to be closed. */
+void dbr_moves_forget_flushes(struct dbr_store *store, const struct vfs_node *node);
 /* Waits for the step that runs, and drops all moves. The checkpoint fails with EBUSY. */
 void dbr_moves_cancel(struct dbr_store *store);
 

@@ -13,16 +13,20 @@
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "pages/proposals.h"
+#include "snapshot/send_pages.h"
 #include "store/hold.h"
 #include "store/internal.h"
 #include "store/proposed.h"
+#include "vfs/frozen.h"
 #include "vfs/leftovers.h"
+#include "vfs/vfs_file.h"
 #include "vfs/wal_waiting.h"
 
-#define FILES_OF_ONE 2u  /* of a connection: database and WAL */
-#define CACHE_PAGES  500u /* SQLite's default */
-#define FILES_SPARE  64u /* for peers, the log, sorts */
+#define CACHE_PAGES    500u /* SQLite's default */
+#define STAND_IN       DBR_VFS_TEMPORARY "/stand-in.db"
 #define STAND_IN_TRIES 3
+#define CELL_COUNT     103 /* in page 1: be16, the rows of its schema if they fit there */
+#define BLANK_CELLS    3
 
 struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *name)
 {
@@ -31,45 +35,114 @@ struct dbr_namespace *dbr_namespace_find(struct dbr_store *store, const char *na
     return ns;
 }
 
-static void path_of(char out[DBR_PATH_MAX], const struct dbr_namespace *ns,
-                    bool is_stand_in)
+/* ---- The lists ---- */
+
+static struct dbr_namespace **sorted_of(const struct dbr_store *store, size_t *n)
 {
-    dbr_path_format(out, "%s/%s.db", is_stand_in ? DBR_VFS_TEMPORARY : DBR_DB_FOLDER,
-                    ns->name);
+    *n = store->sorted.len / sizeof(struct dbr_namespace *);
+    return (struct dbr_namespace **)(void *)store->sorted.data;
 }
 
-static void remove_files(struct dbr_fs *fs, const struct dbr_namespace *ns,
-                         bool is_stand_in)
+static size_t place_after(const struct dbr_store *store, const char *name)
 {
-    char path[DBR_PATH_MAX];
+    size_t low = 0;
+    size_t high = 0;
+    struct dbr_namespace **all = sorted_of(store, &high);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(all[middle]->name, name) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct dbr_namespace *dbr_namespace_after(const struct dbr_store *store, const char *name)
+{
+    size_t n = 0;
+    struct dbr_namespace **all = sorted_of(store, &n);
+    size_t at = place_after(store, name);
+    return at < n ? all[at] : NULL;
+}
+
+/* The room is reserved. */
+static void sort_in(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    size_t n = 0;
+    struct dbr_namespace **all = sorted_of(store, &n);
+    size_t at = place_after(store, ns->name);
+    memmove(&all[at + 1], &all[at], (n - at) * sizeof(struct dbr_namespace *));
+    all[at] = ns;
+    store->sorted.len += sizeof(struct dbr_namespace *);
+}
+
+static void sort_out(struct dbr_store *store, const struct dbr_namespace *ns)
+{
+    size_t n = 0;
+    struct dbr_namespace **all = sorted_of(store, &n);
+    size_t at = place_after(store, ns->name);
+    memmove(&all[at - 1], &all[at], (n - at) * sizeof(struct dbr_namespace *));
+    store->sorted.len -= sizeof(struct dbr_namespace *);
+}
+
+/* With the lock. The others keep their order, because encode.c may be among them. */
+static void set_idle(struct dbr_store *store, struct dbr_namespace *ns, bool is_idle)
+{
+    struct dbr_namespace **at = &store->open;
+    while (*at != NULL && *at != ns) {
+        at = &(*at)->next_open;
+    }
+    dbr_assert(ns->is_idle != is_idle && (*at == ns) == is_idle);
+    *at = is_idle ? ns->next_open : ns;
+    ns->next_open = NULL;
+    ns->is_idle = is_idle;
+}
+
+/* ---- Opening and closing ---- */
+
+static void remove_files(struct dbr_fs *fs, const char *path)
+{
     char wal[DBR_PATH_MAX];
-    path_of(path, ns, is_stand_in);
     dbr_path_format(wal, "%s-wal", path);
     (void)fs->ops->remove(fs, path);
     (void)fs->ops->remove(fs, wal);
 }
 
+/* No query uses it. But a reader may close its own connection to make room. */
+static void close_readers(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    for (size_t i = 0; i < dbr_store_connections(store); i++) {
+        (void)pthread_mutex_lock(&store->lock);
+        struct dbr_db *db = ns->readers[i];
+        ns->readers[i] = NULL;
+        (void)pthread_mutex_unlock(&store->lock);
+        dbr_db_close(db);
+    }
+}
+
 static void close_connections(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    if (ns->db != NULL) {
+    if (ns->db == NULL) {
+        return;
+    }
+    if (ns->db != store->stand_in) {
         (void)dbr_proposals_drop(dbr_pages_of(ns->db), 0);
         dbr_incoming_drop(dbr_pages_of(ns->db));
         dbr_stage_list_keep(store, ns);
         (void)dbr_leftovers_cut_pages(dbr_pages_of(ns->db)->wal.database, UINT64_MAX);
         (void)dbr_wal_write_waiting(&dbr_pages_of(ns->db)->wal); /* the log has them */
+        /* The applier's connection is the last: it alone may checkpoint. */
+        close_readers(store, ns);
+        dbr_db_close(ns->db);
+        dbr_idle_count_open(store, -1);
+    } else if (--store->n_stood_in == 0) {
+        dbr_db_close(store->stand_in);
+        store->stand_in = NULL;
+        remove_files(store->fs, STAND_IN);
     }
-    /* The applier's connection is the last: it alone may checkpoint. */
-    for (size_t i = 0; ns->readers != NULL && i < dbr_store_connections(store); i++) {
-        if (ns->readers[i] != NULL) {
-            dbr_db_close(ns->readers[i]);
-            ns->readers[i] = NULL;
-        }
-    }
-    dbr_db_close(ns->db);
     ns->db = NULL;
-    if (ns->fault.is_closed) {
-        remove_files(store->fs, ns, true);
-    }
 }
 
 static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
@@ -84,7 +157,7 @@ static void namespace_close(struct dbr_store *store, struct dbr_namespace *ns)
     dbr_free(ns);
 }
 
-static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *name)
+struct dbr_namespace *dbr_namespace_add(struct dbr_store *store, const char *name)
 {
     struct dbr_namespace *ns = dbr_calloc(1, sizeof(*ns));
     if (ns == NULL) {
@@ -93,14 +166,19 @@ static struct dbr_namespace *namespace_add(struct dbr_store *store, const char *
     (void)snprintf(ns->name, sizeof(ns->name), "%s", name);
     char path[DBR_PATH_MAX];
     dbr_namespace_path(path, name);
-    dbr_checks_init(&ns->checks, store->vfs, path);
+    bool has_checks = dbr_checks_init(&ns->checks, store->vfs, path);
+    ns->is_idle = true;
+    dbr_list_init(&ns->unpublished);
     ns->is_partition = strchr(name, DBR_PARTITION_MARK) != NULL;
     ns->readers = dbr_calloc(dbr_store_connections(store), sizeof(struct dbr_db *));
-    if (ns->readers != NULL) {
+    store->sorted.failed = false;
+    if (has_checks && ns->readers != NULL &&
+        dbr_buf_reserve(&store->sorted, sizeof(struct dbr_namespace *)) != NULL) {
         (void)pthread_mutex_lock(&store->lock);
         HASH_ADD_STR(store->namespaces, name, ns);
         (void)pthread_mutex_unlock(&store->lock);
         if (dbr_hash_added(ns)) {
+            sort_in(store, ns);
             return ns;
         }
     }
@@ -113,7 +191,15 @@ void dbr_namespace_remove(struct dbr_store *store, struct dbr_namespace *ns)
     (void)pthread_mutex_lock(&store->opening);
     (void)pthread_mutex_lock(&store->lock);
     HASH_DEL(store->namespaces, ns);
+    if (ns->is_idle) {
+        dbr_idle_remove(store, ns);
+    } else {
+        set_idle(store, ns, true);
+    }
     (void)pthread_mutex_unlock(&store->lock);
+    sort_out(store, ns);
+    dbr_list_remove(&ns->unpublished);
+    store->n_moving -= ns->last_index != 0;
     store->system = store->system == ns ? NULL : store->system;
     namespace_close(store, ns);
     (void)pthread_mutex_unlock(&store->opening);
@@ -147,13 +233,12 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
                         struct dbr_dates_set dates, struct opened *out,
                         debros_detail *detail)
 {
-    char path[DBR_PATH_MAX];
-    path_of(path, ns, out->is_stand_in);
+    const char *path = out->is_stand_in ? STAND_IN : ns->checks.checksums.database;
     bool system = strcmp(ns->name, DBR_SQL_SYSTEM_NAMESPACE) == 0;
     int err = dbr_db_open_applier(&out->db, store->vfs, path, system, dates, detail);
     if (err == 0) {
         out->db->max_steps = store->config.max_steps;
-        out->db->ns = ns->name;
+        out->db->ns = out->is_stand_in ? "" : ns->name;
         dbr_namespace_limit_cache(ns, out->db, store->config.stage_pages);
         err = dbr_dedup_open(out->db, out->applied, &out->applied, detail);
     }
@@ -169,10 +254,11 @@ static int open_applier(struct dbr_store *store, struct dbr_namespace *ns,
 /* It takes the place of all connections. */
 static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct opened *o)
 {
-    if (ns->db != NULL) {
-        close_connections(store, ns);
-    }
+    close_connections(store, ns);
     ns->db = o->db;
+    store->n_stood_in += o->is_stand_in;
+    dbr_idle_count_open(store, !o->is_stand_in);
+    dbr_idle_touch(store, ns);
     ns->applied = ns->reached = o->applied;
     ns->is_paged = o->is_paged;
     ns->logged = (struct dbr_committed){0};
@@ -185,17 +271,27 @@ static void use(struct dbr_store *store, struct dbr_namespace *ns, const struct 
     }
 }
 
+/* It has got its connection, and readers may come. */
+static void end_idle(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    dbr_idle_remove(store, ns);
+    (void)pthread_mutex_lock(&store->lock);
+    set_idle(store, ns, false);
+    (void)pthread_mutex_unlock(&store->lock);
+}
+
 /* It lies on the same bad disk. */
 static int open_stand_in(struct dbr_store *store, struct dbr_namespace *ns,
-                         struct opened *out, debros_detail *detail)
+                         debros_detail *detail)
 {
-    int err = DEBROS_EIO;
+    int err = store->stand_in != NULL ? 0 : DEBROS_EIO;
     for (int i = 0; i < STAND_IN_TRIES && err != 0 && !dbr_is_exhaustion(err); i++) {
-        dbr_db_close(out->db);
-        *out = (struct opened){.is_stand_in = true};
-        remove_files(store->fs, ns, true);
+        struct opened o = {.is_stand_in = true};
+        remove_files(store->fs, STAND_IN);
         (void)dbr_vfs_error(store->vfs, true);
-        err = open_applier(store, ns, DBR_DATES_FIRST_SET, out, detail);
+        err = open_applier(store, ns, DBR_DATES_FIRST_SET, &o, detail);
+        store->stand_in = err == 0 ? o.db : NULL;
+        dbr_db_close(err == 0 ? NULL : o.db);
     }
     return err;
 }
@@ -203,16 +299,14 @@ static int open_stand_in(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_namespace_close_files(struct dbr_store *store, struct dbr_namespace *ns,
                               debros_detail *detail)
 {
-    struct opened o = {.is_stand_in = true};
     dbr_assert(ns->differs);
-    int err = ns->fault.is_closed ? 0 : open_stand_in(store, ns, &o, detail);
+    int err = open_stand_in(store, ns, detail);
     if (err != 0) {
-        dbr_db_close(o.db);
         return err;
     }
     (void)pthread_mutex_lock(&store->opening);
-    if (o.db != NULL) {
-        use(store, ns, &o);
+    if (!ns->fault.is_closed) {
+        use(store, ns, &(struct opened){.is_stand_in = true, .db = store->stand_in});
     }
     ns->fault.is_behind = false;
     ns->fault.sum_of_file = dbr_examine_sum_of_file(&ns->checks);
@@ -256,7 +350,7 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
     if (is_new && dbr_fault_met(err) == ns) { /* other files get other sectors */
         dbr_db_close(o.db);
         o = (struct opened){.applied = applied};
-        remove_files(store->fs, ns, false);
+        remove_files(store->fs, path);
         (void)dbr_vfs_error(store->vfs, true);
         dbr_checks_set_met(NULL);
         err = dbr_checks_load(&ns->checks);
@@ -275,10 +369,38 @@ static int open_files(struct dbr_store *store, struct dbr_namespace *ns, bool cr
     return dbr_namespace_close_files(store, ns, detail);
 }
 
+/* EBUSY: another program has opened the database while it was closed. SQLite would wait
+ * for seconds, and all namespaces with it. */
+static int look_at_file(struct dbr_fs *fs, const char *path, uint64_t *size,
+                        debros_detail *detail)
+{
+    char holder[DBR_FS_HOLDER] = "";
+    struct dbr_file *file = NULL;
+    int err = fs->ops->open(fs, &file, path, 0);
+    if (err == 0) {
+        err = fs->ops->size(fs, file, size);
+        err = err == 0 ? fs->ops->hold(fs, file, holder) : err;
+        fs->ops->close(fs, file);
+    }
+    if (err == DEBROS_EBUSY) {
+        return dbr_detail_set(detail, err, "%s: %s has it open: close it there", path,
+                              holder);
+    }
+    return err == 0 ? 0
+                    : dbr_detail_set(detail, err, "%s: cannot be opened: %s", path,
+                                     dbr_exhaustion_text(err));
+}
+
 int dbr_namespace_open_files(struct dbr_store *store, struct dbr_namespace *ns,
                              bool creates, debros_detail *detail)
 {
+    const char *path = ns->checks.checksums.database;
+    uint64_t size = 0;
     dbr_assert(ns->fault.is_closed);
+    if (look_at_file(store->fs, path, &size, detail) == DEBROS_EBUSY) {
+        ns->fault.is_due = true;
+        return DEBROS_EBUSY;
+    }
     (void)pthread_mutex_lock(&store->opening);
     int err = open_files(store, ns, creates, 0, detail);
     (void)pthread_mutex_unlock(&store->opening);
@@ -296,14 +418,16 @@ static int find_or_open(struct dbr_store *store, const char *name, bool creates,
         return 0;
     }
     (void)pthread_mutex_lock(&store->opening);
-    struct dbr_namespace *ns = namespace_add(store, name);
+    struct dbr_namespace *ns = dbr_namespace_add(store, name);
     int err = ns != NULL ? open_files(store, ns, creates, applied, detail)
                          : dbr_detail_set(detail, DEBROS_ENOMEM,
                                           "namespace %s: out of memory", name);
     if (err != 0 && ns != NULL) {
         dbr_namespace_remove(store, ns);
-    } else if (err == 0 && store->ready) { /* an earlier attempt has made its file */
-        ns->checks.is_trusted = true;
+    } else if (err == 0) {
+        /* An earlier attempt may have made its file. */
+        ns->checks.is_trusted = ns->checks.is_trusted || store->ready;
+        end_idle(store, ns);
     }
     (void)pthread_mutex_unlock(&store->opening);
     *out = err == 0 ? ns : NULL;
@@ -326,7 +450,10 @@ int dbr_namespace_require(struct dbr_store *store, const char *name,
 int dbr_namespace_open_again(struct dbr_store *store, struct dbr_namespace *ns,
                              struct dbr_dates_set dates, debros_detail *detail)
 {
-    struct opened o = {.is_stand_in = ns->fault.is_closed};
+    struct opened o = {0};
+    if (ns->fault.is_closed) {
+        return 0;
+    }
     int err = open_applier(store, ns, dates, &o, detail);
     if (err != 0) {
         dbr_db_close(o.db);
@@ -370,54 +497,158 @@ void dbr_namespaces_close(struct dbr_store *store)
     }
 }
 
-size_t dbr_store_files_for_another(struct dbr_store *store)
+/* ---- Idle ones: idle.h ---- */
+
+/* Those that come from now on wait for the applier's turn. */
+static bool keep_readers_out(struct dbr_store *store, struct dbr_namespace *ns)
 {
     (void)pthread_mutex_lock(&store->lock);
-    size_t n = HASH_COUNT(store->namespaces);
+    bool is_unread = ns->n_reading == 0;
+    if (is_unread) {
+        set_idle(store, ns, true);
+    }
     (void)pthread_mutex_unlock(&store->lock);
-    return FILES_SPARE + FILES_OF_ONE * (n + 2);
+    if (!is_unread) {
+        return false;
+    }
+    close_readers(store, ns);
+    /* Cursors, transactions and backups have connections of their own. */
+    if (dbr_vfs_is_only_connection(dbr_pages_of(ns->db)->wal.database)) {
+        return true;
+    }
+    (void)pthread_mutex_lock(&store->lock);
+    set_idle(store, ns, false);
+    (void)pthread_mutex_unlock(&store->lock);
+    return false;
 }
 
-/* ---- At open ----------------------------------------------------------------------- */
-
-struct open_all {
-    struct dbr_store *store;
-    debros_detail *detail;
-    int err;
-};
-
-static void open_file(void *data, const char *file)
+bool dbr_namespace_put_to_sleep(struct dbr_store *store, struct dbr_namespace *ns)
 {
-    struct open_all *all = data;
-    char name[DBR_SQL_MAX_NAME + 1];
-    size_t len = strlen(file);
-    if (all->err != 0 || len < 4 || len - 3 > DBR_SQL_MAX_NAME ||
-        strcmp(file + len - 3, ".db") != 0) {
-        return;
+    dbr_assert(ns->hold == NULL && ns->wal.move == NULL && !ns->begun && !ns->differs);
+    (void)pthread_mutex_lock(&store->opening);
+    bool is_checked = ns->checks.is_trusted;
+    bool sleeps =
+        (!is_checked || !dbr_namespace_has_fault(ns)) && keep_readers_out(store, ns);
+    if (sleeps) {
+        (void)sqlite3_db_config(ns->db->checkpointer, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE,
+                                (int)!is_checked, NULL);
+        dbr_frozen_park(&ns->checks);
+        close_connections(store, ns);
+        dbr_checksums_release(&ns->checks.checksums);
+        ns->wal = (struct dbr_wal_plan){0};
+        ns->proposed_at = ns->noted.wal = 0;
+        dbr_idle_add(store, ns);
     }
-    (void)snprintf(name, sizeof(name), "%.*s", (int)(len - 3), file);
-    struct dbr_namespace *ns = NULL;
-    if (dbr_namespace_name_ok(name)) {
-        all->err = dbr_namespace_open(all->store, name, 0, &ns, all->detail);
-    }
+    (void)pthread_mutex_unlock(&store->opening);
+    return sleeps;
 }
 
-int dbr_namespaces_open(struct dbr_store *store, debros_detail *detail)
+/* The expected checksums check each page of the database. They do not cover a WAL, and
+ * SQLite would make a missing file anew. */
+static int open_unchanged(struct dbr_store *store, struct dbr_namespace *ns,
+                          struct opened *out, debros_detail *why)
 {
-    struct open_all all = {.store = store, .detail = detail};
-    int err =
-        dbr_namespace_open(store, DBR_SQL_SYSTEM_NAMESPACE, 0, &store->system, detail);
+    const char *path = ns->checks.checksums.database;
+    char wal[DBR_PATH_MAX];
+    uint64_t size = 0;
+    uint64_t wal_size = 0;
+    dbr_path_format(wal, "%s-wal", path);
+    int err = look_at_file(store->fs, path, &size, why);
     if (err != 0) {
         return err;
     }
-    store->last_unknown = store->system->applied;
-    err = store->fs->ops->list(store->fs, DBR_DB_FOLDER, open_file, &all);
+    err = dbr_fs_size_of(store->fs, wal, &wal_size);
     if (err != 0) {
-        return dbr_detail_set(detail, err, "%s/%s: cannot be listed: %s", store->fs->root,
-                              DBR_DB_FOLDER, debros_strerror(err));
+        return dbr_detail_set(why, err, "%s: %s", wal, dbr_exhaustion_text(err));
     }
-    return all.err;
+    bool is_same = wal_size == 0 && size / DBR_PAGE_SIZE >= ns->checks.checksums.n_pages;
+    err = is_same ? open_applier(store, ns, DBR_DATES_FIRST_SET, out, why) : 0;
+    if (!is_same || dbr_checks_met() != NULL) {
+        return dbr_detail_set(why, DEBROS_EIO,
+                              "%s was damaged or replaced while it was closed (check the "
+                              "disk)",
+                              path);
+    }
+    return err;
 }
+
+/* From here on it is like one that a start has found: resume.h examines its files. */
+static int wake_with_fault(struct dbr_store *store, struct dbr_namespace *ns,
+                           const char *why, debros_detail *detail)
+{
+    struct dbr_committed committed = dbr_fault_committed(ns);
+    int err = open_stand_in(store, ns, detail);
+    if (err != 0) {
+        return err;
+    }
+    dbr_snapshot_view_cancel(store->snapshots);
+    dbr_checks_forget_all(&ns->checks);
+    (void)dbr_checks_load(&ns->checks); /* or when its files are opened */
+    dbr_fault_begin(store, ns, "%s", why);
+    dbr_fault_miss(ns, committed);
+    ns->durable = committed.index;
+    ns->fault.is_due = true;
+    return dbr_namespace_close_files(store, ns, detail);
+}
+
+static int wake_trusted(struct dbr_store *store, struct dbr_namespace *ns,
+                        debros_detail *detail)
+{
+    struct opened o = {0};
+    struct dbr_committed logged = ns->logged;
+    debros_detail why = {.text = ""};
+    int err = open_unchanged(store, ns, &o, &why);
+    if (err != 0) {
+        dbr_db_close(o.db);
+        return dbr_is_exhaustion(err) ? dbr_detail_set(detail, err, "%s", why.text)
+                                      : wake_with_fault(store, ns, why.text, detail);
+    }
+    o.applied = ns->applied;
+    use(store, ns, &o);
+    ns->logged = logged;
+    dbr_page_sum_set(dbr_pages_of(ns->db), ns->idle.sum);
+    dbr_frozen_unpark(&ns->checks);
+    return 0;
+}
+
+/* inventory.h has yet to examine it. What it has learned so far still counts. */
+static int wake_untrusted(struct dbr_store *store, struct dbr_namespace *ns,
+                          debros_detail *detail)
+{
+    struct dbr_committed logged = ns->logged;
+    uint64_t applied = ns->applied;
+    dbr_checks_forget_all(&ns->checks);
+    int err = open_files(store, ns, false, 0, detail);
+    if (err != 0) {
+        ns->checks.is_trusted = false;
+    } else if (!ns->fault.is_closed) {
+        dbr_fault_learn(ns, logged);
+        if (ns->idle.has_sum && ns->is_paged && ns->applied == applied) {
+            dbr_page_sum_set(dbr_pages_of(ns->db), ns->idle.sum);
+        }
+    }
+    return err;
+}
+
+int dbr_namespace_wake(struct dbr_store *store, struct dbr_namespace *ns,
+                       debros_detail *detail)
+{
+    if (!ns->is_idle) {
+        return 0;
+    }
+    (void)pthread_mutex_lock(&store->opening);
+    (void)dbr_vfs_error(store->vfs, true);
+    dbr_checks_set_met(NULL);
+    int err = ns->checks.is_trusted ? wake_trusted(store, ns, detail)
+                                    : wake_untrusted(store, ns, detail);
+    if (err == 0) {
+        end_idle(store, ns);
+    }
+    (void)pthread_mutex_unlock(&store->opening);
+    return err;
+}
+
+/* ---- Questions ---- */
 
 bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
@@ -428,7 +659,37 @@ bool dbr_namespace_exists(const struct dbr_store *store, const struct dbr_namesp
 bool dbr_namespace_has_sum(const struct dbr_namespace *ns)
 {
     uint64_t sum = 0;
-    return dbr_page_sum_get(dbr_pages_of(ns->db), &sum);
+    return dbr_namespace_sum(ns, &sum);
+}
+
+bool dbr_namespace_sum(const struct dbr_namespace *ns, uint64_t *out)
+{
+    *out = ns->idle.sum;
+    return ns->is_idle ? ns->idle.has_sum : dbr_page_sum_get(dbr_pages_of(ns->db), out);
+}
+
+int dbr_namespace_used(const struct dbr_namespace *ns, uint64_t *out)
+{
+    *out = ns->idle.used;
+    return ns->is_idle ? SQLITE_OK : dbr_pages_used(dbr_pages_of(ns->db), out);
+}
+
+int dbr_namespace_is_blank(const struct dbr_namespace *ns, bool *out)
+{
+    uint8_t cells[2] = {0};
+    uint32_t n_pages = 0;
+    if (ns->is_idle) {
+        *out = ns->idle.is_blank;
+        return SQLITE_OK;
+    }
+    struct dbr_pages *pages = dbr_pages_of(ns->db);
+    int rc = dbr_pages_count(pages, DBR_PAGES_COMMITTED, &n_pages);
+    if (rc == SQLITE_OK && n_pages > 0 && n_pages <= DBR_STORE_BLANK_PAGES) {
+        rc = dbr_pages_read(pages, DBR_PAGES_COMMITTED, 1, cells, CELL_COUNT,
+                            sizeof(cells));
+    }
+    *out = n_pages <= DBR_STORE_BLANK_PAGES && cells[0] == 0 && cells[1] <= BLANK_CELLS;
+    return rc;
 }
 
 uint64_t dbr_namespaces_applied(const struct dbr_store *store)

@@ -20,7 +20,7 @@ static void destroy(struct dbr_proposed *p)
 
 void dbr_proposed_undo(struct dbr_store *store, uint64_t from)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         if (ns->proposed_at < from) {
             continue;
         }
@@ -28,7 +28,10 @@ void dbr_proposed_undo(struct dbr_store *store, uint64_t from)
         ns->image_at = ns->image_at < from ? ns->image_at : 0;
         if (dbr_proposals_drop(dbr_pages_of(ns->db), from)) {
             ns->is_stale = true;
-            store->registry_stale = store->registry_stale || ns == store->system;
+            if (ns == store->system) {
+                store->registry_stale = true;
+                dbr_store_forget_journal(store);
+            }
         }
     }
 }
@@ -77,7 +80,7 @@ struct dbr_proposed *dbr_proposed_add(struct dbr_apply *a)
 
 static int show(struct dbr_apply *a, const struct dbr_proposed *p)
 {
-    for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = a->store->open; ns != NULL; ns = ns->next_open) {
         struct dbr_pages *pages =
             ns->proposed_at < p->index ? NULL : dbr_pages_of(ns->db);
         const struct dbr_proposal *proposal =

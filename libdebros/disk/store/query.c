@@ -15,6 +15,7 @@
  * that allocates more than this, and does not begin one with larger parameters. */
 #define QUICK_BYTES       (64 << 10)
 #define QUICK_PARAM_BYTES 4096u
+#define READERS_SHARE     4u /* a reader connects to this part of `max_open`, at most */
 
 static int64_t now_ms(void)
 {
@@ -64,12 +65,13 @@ void dbr_store_rest_queries(struct dbr_store *store, bool wanted)
     (void)pthread_mutex_unlock(&store->lock);
 }
 
-/* Queries wait while an image is swapped in, or are not let in: false. *out is NULL where
- * there is no such namespace for them. */
-static bool enter(struct dbr_store *store, const struct dbr_query_job *job, bool wait,
-                  struct dbr_namespace **out)
+enum entry { KEPT_OUT, IS_IDLE, ENTERED };
+
+/* Queries wait while an image is swapped in, or are kept out. *out is NULL where there is
+ * no such namespace for them. Until leave(), its database stays open. */
+static enum entry enter(struct dbr_store *store, const struct dbr_query_job *job,
+                        bool wait, struct dbr_namespace **out)
 {
-    struct dbr_namespace *ns = NULL;
     (void)pthread_mutex_lock(&store->lock);
     if (wait && must_rest(store, job)) {
         rest(store);
@@ -78,30 +80,53 @@ static bool enter(struct dbr_store *store, const struct dbr_query_job *job, bool
         (void)pthread_cond_wait(&store->changed, &store->lock);
     }
     bool is_in = !store->swapping && (wait || !must_rest(store, job));
-    if (is_in) {
-        store->n_reading++;
-        HASH_FIND_STR(store->namespaces, job->ns, ns);
-    }
+    struct dbr_namespace *ns = is_in ? dbr_namespace_find(store, job->ns) : NULL;
     bool system = strcmp(job->ns, DBR_SQL_SYSTEM_NAMESPACE) == 0;
-    if (ns != NULL && (!ns->visible || (system && !job->internal))) {
+    if (ns != NULL &&
+        (!ns->visible || (system && !job->internal) || (ns->is_idle && !store->ready))) {
         ns = NULL;
+    }
+    enum entry entry = !is_in ? KEPT_OUT : ns != NULL && ns->is_idle ? IS_IDLE : ENTERED;
+    store->n_reading += entry == ENTERED;
+    if (entry == ENTERED && ns != NULL) {
+        ns->n_reading++;
+        dbr_idle_touch(store, ns);
     }
     (void)pthread_mutex_unlock(&store->lock);
     dbr_checks_set_met(NULL);
     *out = ns;
-    return is_in;
+    return entry;
+}
+
+/* Only the applier opens and closes databases, so the reader becomes it for a moment. It
+ * must not wait for that as a query: the applier may wait for all queries to end. */
+static int wake_and_enter(struct dbr_store *store, const struct dbr_query_job *job,
+                          struct dbr_namespace **out, debros_detail *detail)
+{
+    int err = 0;
+    dbr_turn_take(store);
+    if (enter(store, job, true, out) == IS_IDLE &&
+        (err = dbr_idle_use(store, *out, detail)) == 0) {
+        enum entry entry = enter(store, job, true, out);
+        dbr_assert(entry == ENTERED);
+    }
+    dbr_turn_end(store);
+    return err;
 }
 
 /* The file of a namespace that has gone meanwhile may have been erased. Then the query
  * loses its reply. So does a local one if the namespace moves: only the node thread knows
  * whether it may be read here. False: it has none now. */
 static bool leave(struct dbr_store *store, struct dbr_query_job *job,
-                  const struct dbr_namespace *ns, bool is_local)
+                  struct dbr_namespace *ns, bool is_local)
 {
     (void)pthread_mutex_lock(&store->lock);
     bool is_stale = ns != NULL && (!ns->visible || (is_local && ns->last_index != 0));
     dbr_assert(store->n_reading > 0);
     store->n_reading--;
+    if (ns != NULL) {
+        ns->n_reading--;
+    }
     if (store->n_reading == 0) {
         (void)pthread_cond_broadcast(&store->changed);
     }
@@ -114,46 +139,45 @@ static bool leave(struct dbr_store *store, struct dbr_query_job *job,
 }
 
 /* The first two readers answer most queries. The others stand in for them. */
-static size_t connections_kept(const struct dbr_store *store, size_t reader)
+static size_t connections_kept(const struct dbr_store *store, size_t reader, size_t max)
 {
     if (reader < 2 || reader >= store->config.n_readers) {
-        return DBR_STORE_READERS_KEPT;
+        return max;
     }
-    return reader < 4 ? DBR_STORE_READERS_KEPT / 4 : DBR_STORE_READERS_KEPT / 32;
+    return reader < 4 ? max / 4 : max / 32;
 }
 
 /* Each connection takes two files: a reader keeps those that it has used last. True:
  * it may have to close more. */
-static bool close_idle(struct dbr_store *store, size_t reader)
+static bool close_oldest(struct dbr_store *store, size_t reader)
 {
     /* Requests go to all partitions alike, and their connections have small caches. */
     const size_t whole = DBR_STORE_PARTITION_READERS;
-    size_t of_partition = atomic_load(&store->has_spare_files) ? 1 : whole;
+    size_t max_weight = whole * connections_kept(store, reader, DBR_STORE_READERS_KEPT);
+    size_t max = connections_kept(store, reader, dbr_idle_share(store) / READERS_SHARE);
+    size_t weight = 0;
     struct dbr_namespace *oldest = NULL;
     size_t n = 0;
     (void)pthread_mutex_lock(&store->lock);
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         const struct dbr_db *db = ns->readers[reader];
         if (db == NULL) {
             continue;
         }
-        n += ns->is_partition ? of_partition : whole;
+        n++;
+        weight += ns->is_partition ? 1 : whole;
         if (oldest == NULL || db->used_at < oldest->readers[reader]->used_at) {
             oldest = ns;
         }
     }
-    (void)pthread_mutex_unlock(&store->lock);
-    if (oldest == NULL || n < whole * connections_kept(store, reader)) {
-        return false;
+    struct dbr_db *db = NULL;
+    if (oldest != NULL && (n >= max || weight >= max_weight)) {
+        db = oldest->readers[reader];
+        oldest->readers[reader] = NULL;
     }
-    dbr_db_close(oldest->readers[reader]);
-    oldest->readers[reader] = NULL;
-    return n > whole * connections_kept(store, reader);
-}
-
-void dbr_store_set_spare_files(struct dbr_store *store, bool has_them)
-{
-    atomic_store(&store->has_spare_files, has_them);
+    (void)pthread_mutex_unlock(&store->lock);
+    dbr_db_close(db);
+    return n > max || weight > max_weight;
 }
 
 static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t reader,
@@ -164,7 +188,7 @@ static int open_reader(struct dbr_store *store, struct dbr_namespace *ns, size_t
         return 0;
     }
     dbr_namespace_path(path, ns->name);
-    while (close_idle(store, reader)) {
+    while (close_oldest(store, reader)) {
     }
     int err =
         dbr_db_open(&ns->readers[reader], store->vfs, DBR_DB_READER, path, false, detail);
@@ -250,9 +274,13 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
         return;
     }
     struct dbr_namespace *ns = NULL;
-    (void)enter(store, job, true, &ns);
     debros_detail detail = {{0}};
-    int err = 0;
+    bool is_idle = enter(store, job, true, &ns) == IS_IDLE;
+    int err = is_idle ? wake_and_enter(store, job, &ns, &detail) : 0;
+    if (err != 0) {
+        (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
+        return;
+    }
     job->is_damaged = differs(store, ns);
     if (ns == NULL && !job->is_damaged) {
         /* _system is missing only after a swap that failed. */
@@ -336,7 +364,7 @@ static bool has_small_params(const debros_statement *statement)
 bool dbr_store_query_quick(struct dbr_store *store, struct dbr_query_job *job)
 {
     struct dbr_namespace *ns = NULL;
-    if (!enter(store, job, false, &ns)) {
+    if (enter(store, job, false, &ns) != ENTERED) {
         return false;
     }
     struct dbr_db *db = ns == NULL ? NULL : find_quick(store, ns, job->statement.sql);
@@ -357,7 +385,7 @@ void dbr_store_query_local(struct dbr_store *store, struct dbr_query_job *job,
     debros_detail detail;
     size_t i = store->config.n_readers + reader;
     if (dbr_command_type(job->statement.sql) != DBR_CMD_SQL ||
-        !enter(store, job, false, &ns)) {
+        enter(store, job, false, &ns) != ENTERED) {
         return;
     }
     if (ns != NULL && !differs(store, ns) && open_reader(store, ns, i, &detail) == 0 &&

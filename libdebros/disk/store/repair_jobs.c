@@ -11,14 +11,12 @@
 
 #define GOOD_RUN 16U /* pages that end the search beside a damaged one */
 
-/* The first one behind `name`. */
-static struct dbr_namespace *find_next(struct dbr_store *store, const char *name,
-                                       bool must_be_damaged)
+/* The first one behind `name`. The applier opens an idle one before its repair. */
+static struct dbr_namespace *find_damaged(struct dbr_store *store, const char *name)
 {
     struct dbr_namespace *found = NULL;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        if ((!must_be_damaged || ns->checks.n_damaged > 0) &&
-            strcmp(ns->name, name) > 0 &&
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
+        if (ns->checks.n_damaged > 0 && strcmp(ns->name, name) > 0 &&
             (found == NULL || strcmp(ns->name, found->name) < 0)) {
             found = ns;
         }
@@ -82,31 +80,37 @@ static int want_damaged(struct dbr_store *store, struct dbr_bulk_job *job)
     int err = 0;
     dbr_buf_clear(&job->data);
     do {
-        struct dbr_namespace *ns = find_next(store, job->ns, true);
+        struct dbr_namespace *ns = find_damaged(store, job->ns);
         name_of(job->ns, ns);
         err = ns != NULL ? want_of(ns, &job->data) : 0;
     } while (err == 0 && job->ns[0] != '\0' && job->data.len == 0);
     return err;
 }
 
+/* Whether they are in use, and their checksums count. */
+static bool has_files(const struct dbr_namespace *ns)
+{
+    return ns->checks.node != NULL || (ns->is_idle && ns->checks.is_trusted);
+}
+
 /* If it is damaged here too, this replica must not pass for the better leader. */
-static void check_own(struct dbr_page_repair *r, uint32_t number)
+static void check_own(const struct dbr_namespace *ns, struct dbr_page_repair *r,
+                      uint32_t number)
 {
     uint32_t checksum = 0;
-    if (r != NULL && r->checks->node != NULL && number != 0 &&
-        number <= dbr_page_repair_count(r)) {
+    if (r != NULL && has_files(ns) && number != 0 && number <= dbr_page_repair_count(r)) {
         (void)dbr_page_repair_check(r, number, &checksum);
     }
 }
 
 /* `r` is NULL without files. */
-static void add_record(struct dbr_buf *out, struct dbr_page_repair *r,
-                       struct dbr_named_page page)
+static void add_record(struct dbr_buf *out, const struct dbr_namespace *ns,
+                       struct dbr_page_repair *r, struct dbr_named_page page)
 {
     uint8_t data[DBR_PAGE_SIZE];
     if (r == NULL || !dbr_page_repair_find(r, page.number, page.checksum, data)) {
         memset(data, 0, sizeof(data));
-        check_own(r, page.number);
+        check_own(ns, r, page.number);
     }
     dbr_buf_le32(out, 0);
     dbr_buf_le32(out, page.number);
@@ -127,7 +131,7 @@ static int read_named(struct dbr_store *store, struct dbr_bulk_job *job)
     struct dbr_namespace *ns = dbr_namespace_find(store, want.ns);
     bool is_open = ns != NULL && dbr_page_repair_open(&r, &ns->checks) == 0;
     for (uint64_t i = first; i < end; i++) {
-        add_record(&records, is_open ? &r : NULL,
+        add_record(&records, ns, is_open ? &r : NULL,
                    dbr_named_want_page(&want, (uint32_t)i));
     }
     if (ns != NULL) {
@@ -168,7 +172,7 @@ static int write_named(struct dbr_store *store, struct dbr_bulk_job *job)
     struct dbr_namespace *ns = dbr_namespace_find(store, job->ns);
     struct dbr_page_repair r;
     struct dbr_reader records;
-    if (ns == NULL) {
+    if (ns == NULL || ns->is_idle) {
         return 0;
     }
     uint64_t n_before = ns->checks.n_repaired;
@@ -208,11 +212,27 @@ static int scrub_pages(struct dbr_namespace *ns, struct dbr_bulk_job *job)
     return err;
 }
 
+/* It has no WAL of its own. */
+static int scrub_idle(struct dbr_fs *fs, struct dbr_namespace *ns,
+                      struct dbr_bulk_job *job)
+{
+    char wal[DBR_PATH_MAX];
+    uint64_t size = 0;
+    dbr_path_format(wal, "%s-wal", ns->checks.checksums.database);
+    int err = dbr_fs_size_of(fs, wal, &size);
+    err = err != 0 ? err : size > 0 ? DEBROS_EIO : scrub_pages(ns, job);
+    dbr_checksums_release(&ns->checks.checksums);
+    if (err == DEBROS_EIO) {
+        dbr_checks_lose(&ns->checks);
+    }
+    return err;
+}
+
 static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
 {
     struct dbr_namespace *ns = dbr_namespace_find(store, job->ns);
     if (ns == NULL) {
-        ns = find_next(store, job->ns, false);
+        ns = dbr_namespace_after(store, job->ns);
         job->offset = 0;
     }
     if (ns == NULL) {
@@ -220,7 +240,9 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
     }
     name_of(job->ns, ns);
     job->n_total = 0;
-    int err = ns->checks.node != NULL ? scrub_pages(ns, job) : 0;
+    int err = !has_files(ns) ? 0
+              : ns->is_idle  ? scrub_idle(store->fs, ns, job)
+                             : scrub_pages(ns, job);
     (void)pthread_mutex_lock(&store->lock);
     job->differs = ns->differs || err == DEBROS_EIO;
     if (ns->differs) {
@@ -232,7 +254,7 @@ static int scrub(struct dbr_store *store, struct dbr_bulk_job *job)
     (void)pthread_mutex_unlock(&store->lock);
     job->done = err == DEBROS_EIO || (err == 0 && job->offset >= job->n_total);
     bool may_skip = job->done || job->differs || err != 0;
-    name_of(job->next_ns, may_skip ? find_next(store, ns->name, false) : NULL);
+    name_of(job->next_ns, may_skip ? dbr_namespace_after(store, ns->name) : NULL);
     return job->done ? 0 : err;
 }
 

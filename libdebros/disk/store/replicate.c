@@ -82,6 +82,8 @@ static void hide_before_image(const struct dbr_apply *a, struct dbr_namespace *n
         (void)pthread_mutex_lock(&a->store->lock);
         ns->visible = false;
         (void)pthread_mutex_unlock(&a->store->lock);
+        dbr_list_remove(&ns->unpublished);
+        dbr_list_push_back(&a->store->unpublished, &ns->unpublished);
     }
 }
 
@@ -142,6 +144,9 @@ static int show(struct dbr_apply *a, struct dbr_namespace *ns)
     if (ns == a->store->system) {
         a->job->system_changed = true;
         a->store->registry_stale = true;
+        if (in->has_image) {
+            dbr_store_forget_journal(a->store);
+        }
     }
     dbr_replicate_forget(ns);
     if (has_new_schema) {
@@ -359,12 +364,35 @@ int dbr_replicate_again(struct dbr_apply *a, struct dbr_namespace *ns, uint64_t 
 /* Its leader was lost before the last part was in the log. */
 static void drop_partial(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         if (ns->incoming.taken != 0 && is_partial(ns)) {
             dbr_replicate_forget(ns);
         }
     }
     store->partial = 0;
+}
+
+/* *out stays idle only if it has the part already. */
+static int find(struct dbr_apply *a, const struct dbr_sql_pages *part,
+                struct dbr_namespace **out)
+{
+    struct dbr_store *store = a->store;
+    struct dbr_namespace *ns = *out = dbr_namespace_find(store, part->ns);
+    int err = 0;
+    if (ns != NULL && ns->is_idle && part->number <= ns->applied) {
+        return 0;
+    }
+    if ((ns == NULL || ns->is_idle) && a->is_inline) {
+        return DBR_APPLY_LATER;
+    }
+    /* What has gathered keeps its databases open. */
+    if ((ns == NULL || ns->is_idle) && !dbr_idle_make_room(store)) {
+        err = dbr_replicate_show(a);
+    }
+    if (err == 0 && ns == NULL) {
+        err = dbr_namespace_open(store, part->ns, 0, out, &a->job->detail);
+    }
+    return err == 0 ? dbr_idle_use(store, *out, &a->job->detail) : err;
 }
 
 int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry,
@@ -387,10 +415,13 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
         const struct dbr_sql_pages *part = &decoded->pages[i];
         struct dbr_namespace *ns = NULL;
         int err = dbr_namespace_name_ok(part->ns)
-                      ? dbr_namespace_open(store, part->ns, 0, &ns, &a->job->detail)
+                      ? find(a, part, &ns)
                       : dbr_detail_set(&a->job->detail, DEBROS_EPROTO,
                                        "entry %llu names no namespace",
                                        (unsigned long long)entry->index);
+        if (err == 0 && ns->is_idle) {
+            continue;
+        }
         if (err == 0 && a->is_inline && ns == store->system) {
             return DBR_APPLY_LATER; /* the registry has to be read */
         }
@@ -399,7 +430,8 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
             return DBR_APPLY_LATER;
         }
         if (err == 0 && part->is_image && part->is_first && ns->is_paged) {
-            err = show_system_before(a, ns);
+            err = show_system_before(a, ns); /* which may close others */
+            err = err == 0 ? dbr_idle_use(store, ns, &a->job->detail) : err;
         }
         if (err == 0) {
             err = take_part(a, ns, entry->index, part);
@@ -414,7 +446,7 @@ int dbr_replicate_entry(struct dbr_apply *a, const struct dbr_apply_entry *entry
 
 int dbr_replicate_show(struct dbr_apply *a)
 {
-    for (struct dbr_namespace *ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = a->store->open; ns != NULL; ns = ns->next_open) {
         bool is_whole = ns->incoming.taken != 0 && !is_partial(ns);
         int err = is_whole ? survive(a->store, ns, show(a, ns)) : 0;
         if (err != 0) {
@@ -434,9 +466,9 @@ int dbr_replicate_settle(struct dbr_apply *a)
 
 int dbr_replicate_check(const struct dbr_store *store, struct dbr_apply_job *job)
 {
-    const struct dbr_namespace *ns = store->namespaces;
+    const struct dbr_namespace *ns = store->open;
     while (ns != NULL && !ns->differs) {
-        ns = ns->hh.next;
+        ns = ns->next_open;
     }
     return ns == NULL
                ? 0

@@ -117,8 +117,8 @@ static int resume(struct dbr_apply *a, struct dbr_namespace *ns)
 void dbr_resume_all(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_apply a = {.store = store, .job = job};
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && job->status == 0;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && job->status == 0;
+         ns = ns->next_open) {
         (void)dbr_vfs_error(store->vfs, true);
         int err = can_resume(store, ns) ? resume(&a, ns) : 0;
         ns->fault.is_due = ns->fault.is_due || dbr_is_exhaustion(err);
@@ -172,9 +172,10 @@ static void describe(struct dbr_damage *out, struct dbr_namespace *ns)
 void dbr_resume_tell(struct dbr_store *store, struct dbr_apply_job *job)
 {
     struct dbr_damage *out = &job->damage;
+    dbr_idle_wake_damaged(store);
     *out = (struct dbr_damage){.n_repaired = store->n_repaired,
                                .has_fork = dbr_fork_exists(store)};
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         look_for_loss(store, ns);
         struct dbr_checks_counts counts = dbr_checks_count(&ns->checks);
         if (ns->differs ? out->n_differing == 0 || ns == store->system

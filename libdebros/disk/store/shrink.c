@@ -26,7 +26,7 @@ static bool has_long_wal(const struct dbr_namespace *ns)
 /* A version that ran out of room may have filled the disk with them. */
 void dbr_shrink_tails(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
         struct dbr_wal *wal = &dbr_pages_of(ns->db)->wal;
         if (!dbr_namespace_is_staged(ns)) {
             (void)dbr_wal_cut_tail(wal, DBR_DISK_IDLE_WAL);
@@ -53,8 +53,8 @@ int dbr_shrink_for_room(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
     bool lacks_room = true;
-    for (struct dbr_namespace *ns = store->namespaces;
-         ns != NULL && err == 0 && lacks_room; ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0 && lacks_room;
+         ns = ns->next_open) {
         if (ns->hold == NULL && dbr_pages_wal_bytes(dbr_pages_of(ns->db)) > 0 &&
             !ns->differs && !may_be_moving(store, ns)) {
             lacks_room = dbr_disk_is_short(&store->config, store->log) ||
@@ -80,8 +80,8 @@ void dbr_apply_shrink(struct dbr_store *store, struct dbr_apply_job *job)
     struct dbr_waiting_pool *pool = dbr_vfs_waiting_pool(store->vfs);
     size_t n = 0;
     job->has_more = false;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && job->status == 0;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && job->status == 0;
+         ns = ns->next_open) {
         if (ns->hold != NULL || dbr_namespace_is_staged(ns)) {
             job->has_more = true;
             continue;

@@ -33,6 +33,8 @@ struct dbr_slots {
     size_t n_left[DBR_STORE_POOLS];
     struct dbr_list taken;
     atomic_uint n_stores; /* that use them: all of one node */
+    atomic_size_t n_open; /* their open databases, and the bound of these: idle.h */
+    atomic_size_t max_open;
 };
 
 int dbr_slots_init(struct dbr_slots *slots);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "db/run.h"
+#include "pages/examine.h"
 #include "pages/page_sum.h"
 #include "pages/pages.h"
 #include "snapshot/install.h"
@@ -16,6 +17,7 @@
 #include "store/catch_up.h"
 #include "store/checkpoint.h"
 #include "store/hold.h"
+#include "store/idle_notes.h"
 #include "store/proposed.h"
 #include "store/write_back.h"
 #include "vfs/wal_waiting.h"
@@ -23,9 +25,7 @@
 #include "store/inventory.h"
 #include "store/quarantine.h"
 
-#define PAGE_COUNT  28  /* in page 1: be32, the size of the database */
-#define CELL_COUNT  103 /* the same: be16, the rows of its schema if they fit there */
-#define BLANK_CELLS 3   /* of a new or erased database */
+#define PAGE_COUNT 28 /* in page 1: be32, the size of the database */
 
 static int compare_names(const void *a, const void *b)
 {
@@ -54,6 +54,12 @@ static int describe(struct dbr_snapshot_source *out, struct dbr_namespace *ns)
         describe_held(out, ns->hold);
         return SQLITE_OK;
     }
+    if (ns->is_idle) {
+        out->checks = &ns->checks;
+        out->n_pages = ns->idle.n_pages;
+        out->has_sum = dbr_namespace_sum(ns, &out->sum);
+        return SQLITE_OK;
+    }
     out->pages = dbr_pages_of(ns->db);
     out->wal = &out->pages->wal;
     out->has_sum = dbr_page_sum_get(out->pages, &out->sum);
@@ -64,8 +70,8 @@ static int describe(struct dbr_snapshot_source *out, struct dbr_namespace *ns)
 static int write_waiting(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
-         ns = ns->hh.next) {
+    for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
+         ns = ns->next_open) {
         if (ns->hold == NULL) {
             err = dbr_write_back_one(store, ns, detail);
         } else if (dbr_wal_has_waiting(&dbr_pages_of(ns->hold->ns.db)->wal)) {
@@ -75,30 +81,18 @@ static int write_waiting(struct dbr_store *store, debros_detail *detail)
     return err;
 }
 
-/* SQLite's code. */
-static int find_content(bool *out, const struct dbr_snapshot_source *source)
-{
-    uint8_t cells[2] = {0};
-    *out = source->pages == NULL || source->n_pages > DBR_STORE_BLANK_PAGES;
-    if (*out || source->n_pages == 0) {
-        return SQLITE_OK;
-    }
-    int rc = dbr_pages_read(source->pages, DBR_PAGES_COMMITTED, 1, cells, CELL_COUNT,
-                            sizeof(cells));
-    *out = cells[0] != 0 || cells[1] > BLANK_CELLS;
-    return rc;
-}
-
 /* By name: _system, the namespaces that it lists, and other files with content. They can
  * be listed again, after a drop or a move, and then each replica needs them. */
 static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *list,
                         size_t *count, debros_detail *detail)
 {
     for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        bool is_needed = dbr_namespace_exists(store, ns);
+        bool is_left_out = !dbr_namespace_exists(store, ns) && ns->hold == NULL;
         int rc = describe(&list[*count], ns);
-        rc = rc != SQLITE_OK || is_needed ? rc : find_content(&is_needed, &list[*count]);
-        *count += is_needed;
+        if (rc == SQLITE_OK && is_left_out) {
+            rc = dbr_namespace_is_blank(ns, &is_left_out);
+        }
+        *count += !is_left_out;
         if (rc != SQLITE_OK) {
             int err = dbr_run_trouble(rc, dbr_vfs_error(store->vfs, true));
             return dbr_detail_set(detail, err == 0 ? DEBROS_EIO : err,
@@ -111,26 +105,49 @@ static int list_sources(struct dbr_store *store, struct dbr_snapshot_source *lis
 }
 
 /* The pages of an old WAL have no checksums. */
-static bool can_use_ranges(const struct dbr_store *store,
-                           const struct dbr_snapshot_source *sources, size_t count)
+static bool can_use_ranges(const struct dbr_store *store)
 {
-    size_t i = 0;
-    while (i < count && !dbr_wal_is_old(sources[i].wal)) {
-        i++;
+    for (const struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
+        const struct dbr_db *db = ns->hold != NULL ? ns->hold->ns.db : ns->db;
+        if (dbr_wal_is_old(&dbr_pages_of(db)->wal)) {
+            return false;
+        }
     }
-    return i == count && store->feature_level >= DBR_FEATURE_STAGED;
+    return store->feature_level >= DBR_FEATURE_STAGED;
+}
+
+/* A snapshot of whole files needs a connection to each database. */
+static int wake_all(struct dbr_store *store, debros_detail *detail)
+{
+    int err = 0;
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
+         ns = ns->hh.next) {
+        err = dbr_namespace_wake(store, ns, detail);
+    }
+    return err;
+}
+
+/* A receiver has got a wrong sum. */
+static void check_sums(struct dbr_store *store, debros_detail *detail)
+{
+    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
+        if (ns->is_idle && dbr_examine_sum_of_file(&ns->checks) == ns->idle.sum) {
+            dbr_checksums_release(&ns->checks.checksums);
+        } else if (ns->hold == NULL && dbr_idle_use(store, ns, detail) == 0) {
+            (void)dbr_fault_look(store, ns, detail);
+        }
+    }
 }
 
 void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
 {
     dbr_assert(job->type == DBR_APPLY_FREEZE && store->ready);
     if (dbr_snapshot_view_take_doubts(store->snapshots)) {
-        DBR_FOREACH_NOT_HELD(ns, store)
-        {
-            (void)dbr_fault_look(store, ns, &job->detail);
-        }
+        check_sums(store, &job->detail);
     }
-    job->status = dbr_replicate_check(store, job);
+    bool by_ranges = can_use_ranges(store);
+    job->status = by_ranges ? 0 : wake_all(store, &job->detail);
+    job->status = job->status == 0 ? dbr_replicate_check(store, job) : job->status;
     if (job->status != 0) {
         return;
     }
@@ -161,8 +178,9 @@ void dbr_snapshot_job_take(struct dbr_store *store, struct dbr_apply_job *job)
     uint64_t index = job->index > applied ? job->index : applied;
     (void)dbr_vfs_error(store->vfs, true);
     job->status = list_sources(store, sources, &count, &job->detail);
-    bool by_ranges = job->status == 0 && can_use_ranges(store, sources, count);
-    job->status = by_ranges ? write_waiting(store, &job->detail) : job->status;
+    if (job->status == 0 && by_ranges) {
+        job->status = write_waiting(store, &job->detail);
+    }
     if (job->status == 0 && by_ranges) {
         job->status = dbr_snapshot_view_begin(store->snapshots, job->freeze, index,
                                               sources, count, &job->detail);
@@ -197,7 +215,7 @@ static int list_exports(struct dbr_store *store, struct dbr_apply_job *job,
             return dbr_detail_set(&job->detail, DEBROS_EAGAIN, "the replica is behind");
         }
         int rc = ns->differs ? SQLITE_CORRUPT : describe(&list[*count], ns);
-        if (rc != SQLITE_OK || dbr_wal_is_old(list[*count].wal)) {
+        if (rc != SQLITE_OK || (!ns->is_idle && dbr_wal_is_old(list[*count].wal))) {
             return dbr_detail_set(&job->detail, DEBROS_EIO,
                                   "the namespace %s cannot be copied: %s", ns->name,
                                   rc == SQLITE_OK ? "its files have an old format"
@@ -283,12 +301,14 @@ void dbr_snapshot_job_install(struct dbr_store *store, struct dbr_apply_job *job
     dbr_proposed_drop(store, 1);
     store->partial = 0;
     store->durable = index;
+    dbr_store_forget_journal(store);
     dbr_quarantine_begin(store);
     int err = swap_files(store, &index, &job->detail);
     if (err == 0) {
         err = open_again(store, &job->detail);
     }
     if (err == 0) {
+        dbr_idle_notes_write_all(store);
         store->ready = true;
         atomic_store(&store->applied, index);
         dbr_namespaces_forget_changes(store);

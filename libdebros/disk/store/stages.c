@@ -54,9 +54,10 @@ int dbr_stages_recover_one(struct dbr_store *store, struct dbr_namespace *ns,
 int dbr_stages_recover(struct dbr_store *store, debros_detail *detail)
 {
     int err = 0;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL && err == 0;
-         ns = ns->hh.next) {
-        err = dbr_stages_recover_one(store, ns, detail);
+    for (struct dbr_namespace *ns = store->open; ns != NULL && err == 0;
+         ns = ns->next_open) {
+        /* inventory.h has done it for those that it would have closed. */
+        err = dbr_namespace_is_staged(ns) ? 0 : dbr_stages_recover_one(store, ns, detail);
     }
     return err;
 }
@@ -111,6 +112,9 @@ void dbr_stages_look_for_stamps(struct dbr_store *store)
 
 void dbr_stages_drop(struct dbr_store *store, struct dbr_namespace *ns)
 {
+    if (ns->is_idle) {
+        return;
+    }
     dbr_hold_end(store, ns);
     struct dbr_pages *pages = dbr_pages_of(ns->db);
     if (dbr_stage_of(pages) == NULL) {
@@ -271,7 +275,8 @@ static int stage(struct dbr_store *store, struct dbr_apply_job *job)
         *staged = *sealed;
         return DEBROS_EBUSY;
     }
-    int err = check_base(store, ns, staged, &job->detail);
+    int err = dbr_idle_use(store, ns, &job->detail);
+    err = err == 0 ? check_base(store, ns, staged, &job->detail) : err;
     if (err == 0 && ns->fault.is_closed) {
         err = dbr_keep_and_empty(store, ns, &job->detail);
     }

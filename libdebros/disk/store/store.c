@@ -12,6 +12,7 @@
 #include "snapshot/install.h"
 #include "snapshot/send_pages.h"
 #include "store/catch_up.h"
+#include "store/idle_notes.h"
 #include "store/long_write.h"
 #include "store/proposed.h"
 #include "reserve.h"
@@ -41,6 +42,8 @@ void dbr_store_config_default(struct dbr_store_config *config)
         (struct dbr_store_config){.segment_size = DEFAULT_SEGMENT_SIZE,
                                   .log_bytes = DEFAULT_LOG_BYTES,
                                   .n_readers = DEFAULT_READERS,
+                                        .max_open = DBR_STORE_MAX_OPEN,
+                                        .journal_from = DBR_NAMESPACES_MANY,
                                   .request_horizon = DEFAULT_HORIZON,
                                   .max_steps = DEFAULT_STEPS,
                                   .wal_pages = DEFAULT_WAL_PAGES,
@@ -73,6 +76,7 @@ static int open_databases(struct dbr_store *store, debros_detail *detail)
         dbr_namespaces_publish(store);
         dbr_store_set_clock(store, dbr_store_expiry(store).clock_ms);
         dbr_namespaces_forget_changes(store);
+        dbr_idle_notes_write_all(store);
         store->ready = true;
     }
     return err;
@@ -140,6 +144,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
     store->config = *config;
     store->fs = config->fs;
     store->log = log;
+    dbr_list_init(&store->unpublished);
     if (!init_lock(store) || dbr_backups_init(&store->backups) != 0 ||
         dbr_cursors_init(&store->cursors) != 0 ||
         dbr_slots_init(&store->own_slots) != 0 || dbr_moves_init(&store->moves) != 0) {
@@ -147,6 +152,7 @@ int dbr_store_open(struct dbr_store **out, const struct dbr_store_config *config
         return dbr_detail_set(detail, DEBROS_ENOMEM, "store: out of memory");
     }
     store->slots = config->neighbor != NULL ? config->neighbor->slots : &store->own_slots;
+    store->own_slots.max_open = config->max_open;
     atomic_fetch_add(&store->slots->n_stores, 1);
     int err = create_parts(store, detail);
     if (err == 0) {
@@ -199,6 +205,7 @@ void dbr_store_close(struct dbr_store *store)
     atomic_fetch_sub(&store->slots->n_stores, 1);
     dbr_slots_finish(&store->own_slots);
     dbr_namespaces_close(store);
+    dbr_buf_finish(&store->sorted);
     dbr_staged_list_destroy(store->stages.ended);
     dbr_vfs_destroy(store->vfs);
     (void)pthread_cond_destroy(&store->changed);
@@ -227,12 +234,12 @@ uint32_t dbr_store_feature_level(const struct dbr_store *store)
     return store->feature_level;
 }
 
-struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
+struct dbr_expiry dbr_store_expiry(struct dbr_store *store)
 {
-    struct dbr_expiry expiry = {0};
+    struct dbr_expiry expiry = {.clock_ms = store->idle.newest_ms};
     const struct dbr_namespace *first = NULL;
-    for (const struct dbr_namespace *ns = store->namespaces; ns != NULL;
-         ns = ns->hh.next) {
+    for (const struct dbr_namespace *ns = store->open; ns != NULL;
+         ns = ns->next_open) {
         bool is_held = ns->hold != NULL; /* its keys expire afterwards */
         uint64_t newest_ms = is_held ? ns->hold->newest_ms : ns->db->kv.newest_ms;
         uint64_t due_ms = is_held || ns->moving != 0 ? 0 : ns->db->kv.due_ms;
@@ -250,12 +257,22 @@ struct dbr_expiry dbr_store_expiry(const struct dbr_store *store)
         expiry.due_ms = first->db->kv.due_ms;
         memcpy(expiry.ns, first->name, sizeof(expiry.ns));
     }
+    first = dbr_idle_summary(store)->first_due;
+    if (first != NULL && (expiry.due_ms == 0 || first->idle.due_ms < expiry.due_ms)) {
+        expiry.due_ms = first->idle.due_ms;
+        memcpy(expiry.ns, first->name, sizeof(expiry.ns));
+    }
     return expiry;
 }
 
-struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store)
+struct dbr_unreadable_schemas dbr_store_unreadable(struct dbr_store *store)
 {
-    struct dbr_unreadable_schemas all = {0};
+    const struct dbr_idle_summary *idle = dbr_idle_summary(store);
+    struct dbr_unreadable_schemas all = {.n = idle->n_unreadable};
+    if (all.n > 0) {
+        memcpy(all.ns, idle->unreadable->name, sizeof(all.ns));
+        memcpy(all.why, idle->unreadable->idle.unreadable, sizeof(all.why));
+    }
     DBR_FOREACH_NOT_HELD(ns, store)
     {
         if (ns->visible && dbr_db_is_unreadable(ns->db) && all.n++ == 0) {
@@ -276,30 +293,32 @@ bool dbr_store_counts_memory(void)
     return dbr_meter_counts_memory();
 }
 
+static void add_if_full(struct dbr_full **list, const struct dbr_store *store,
+                        struct dbr_namespace *ns)
+{
+    uint64_t limit = dbr_namespace_limit(store, ns);
+    dbr_reserve_update(ns);
+    /* If there is no memory for an item, the next job reports it. */
+    if (limit != 0 && ns != store->system && ns->visible && ns->size >= limit &&
+        dbr_full_add(list, ns->name, ns->size, limit)) {
+        (*list)->is_own = ns->max_size != 0;
+    }
+}
+
 struct dbr_full *dbr_store_full(struct dbr_store *store)
 {
     struct dbr_full *list = NULL;
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        uint64_t limit = dbr_namespace_limit(store, ns);
-        dbr_reserve_update(ns);
-        /* If there is no memory for an item, the next job reports it. */
-        if (limit != 0 && ns != store->system && ns->visible && ns->size >= limit &&
-            dbr_full_add(&list, ns->name, ns->size, limit)) {
-            list->is_own = ns->max_size != 0;
-        }
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
+        add_if_full(&list, store, ns);
+    }
+    for (struct dbr_namespace *ns = dbr_idle_summary(store)->full; ns != NULL;
+         ns = ns->idle.next_full) {
+        add_if_full(&list, store, ns);
     }
     return list;
 }
 
 /* ---- Work ------------------------------------------------------------------------ */
-
-/* The apply thread and the node thread take turns as the applier, without a lock. */
-static void set_applying(struct dbr_store *store, bool is_applying)
-{
-    bool was_applying = atomic_exchange(&store->is_applying, is_applying);
-    dbr_assert(was_applying != is_applying);
-    dbr_checks_set_met(NULL);
-}
 
 int dbr_store_write_log(struct dbr_store *store, struct dbr_log_op *ops,
                         debros_detail *detail)
@@ -428,13 +447,13 @@ static void note_failure(struct dbr_store *store, const struct dbr_apply_job *jo
 /* One that is not equal everywhere, as far as is known here. */
 static void tell_resync(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    const struct dbr_namespace *ns = store->namespaces;
-    const struct dbr_namespace *other = NULL;
+    const struct dbr_namespace *ns = store->open;
+    const struct dbr_namespace *other = dbr_idle_summary(store)->unpaged;
     job->resync[0] = job->differs[0] = '\0';
     bool takes_turns = job->type == DBR_APPLY_MEASURE && job->damage.n_differing > 0 &&
                        !store->system->differs;
     uint64_t skip = takes_turns ? job->index % job->damage.n_differing : 0;
-    for (; ns != NULL; ns = ns->hh.next) {
+    for (; ns != NULL; ns = ns->next_open) {
         job->disk.has_fault = job->disk.has_fault || dbr_namespace_has_fault(ns);
         if (ns->differs && skip-- == 0) {
             break;
@@ -479,7 +498,7 @@ static void end_job(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_resume_tell(store, job);
     }
     dbr_stage_list_tell(store, job);
-    job->database_size = dbr_vfs_size(store->vfs);
+    job->database_size = dbr_store_size(store);
     dbr_disk_measure(store, job->type != DBR_APPLY_ENTRIES &&
                                 job->type != DBR_APPLY_EXECUTE && job->lane == 0);
     tell_disk(store, job);
@@ -503,20 +522,22 @@ static bool apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 
 bool dbr_store_apply_inline(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    set_applying(store, true);
+    if (!dbr_turn_try(store)) {
+        return false;
+    }
     bool done = store->ready && store->failed_at == 0 && !store->expects_snapshot &&
                 apply_inline(store, job);
     if (done) {
         job->status = 0;
         end_job(store, job);
     }
-    set_applying(store, false);
+    dbr_turn_end(store);
     return done;
 }
 
 void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
 {
-    set_applying(store, true);
+    dbr_turn_take(store);
     job->status = 0;
     job->detail.text[0] = '\0';
     if (job->type == DBR_APPLY_MEASURE) {
@@ -525,7 +546,8 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
         dbr_resume_tell(store, job);
         job->expiry = dbr_store_expiry(store);
         tell_resync(store, job);
-        set_applying(store, false);
+        dbr_idle_tidy(store, job);
+        dbr_turn_end(store);
         return;
     }
     if (!store->ready && job->type != DBR_APPLY_RESTORE) {
@@ -546,8 +568,9 @@ void dbr_store_apply(struct dbr_store *store, struct dbr_apply_job *job)
                                                    job->type == DBR_APPLY_RESUME));
     if (job->status == 0 && has_new_system) {
         dbr_access_destroy(job->access);
-        job->access = dbr_namespaces_access(store);
+        job->access = dbr_namespaces_next_access(store);
     }
+    dbr_idle_tidy(store, job);
     end_job(store, job);
-    set_applying(store, false);
+    dbr_turn_end(store);
 }

@@ -1,7 +1,8 @@
 /* The databases of a raft group: one SQLite file for each namespace, over file operations
  * that are handed in. Its owner also holds the log, and lends it to the store. Functions
  * block; in life these threads call them: one log thread, one applier, a few readers, one
- * for bulk jobs. They never wait for each other but for SQLite's own file of a namespace.
+ * for bulk jobs. They wait for each other only for SQLite's own file of a namespace, and
+ * to open an idle one (idle.h).
  *
  *   log/    segments: records with CRC-32C, preallocated, one sync for each batch
  *   db/     NAME.db (SQLite, WAL) for each namespace, _system.db for the cluster's
@@ -23,6 +24,7 @@
 #define DBR_STORE_WAITING_BYTES (40u << 20) /* of a node: see write_back.h */
 #define DBR_STORE_WAITING_PAGES (DBR_STORE_WAITING_BYTES / 4096)
 
+#define DBR_STORE_MAX_OPEN 2048u /* databases of a node: see idle.h */
 /* A larger change is staged. */
 #define DBR_STORE_STAGE_BYTES (16U << 20U)
 
@@ -39,6 +41,8 @@ struct dbr_store_config {
     uint64_t disk_reserve;    /* bytes; 0, the default: by the size of the disk */
     size_t n_readers;         /* reader connections per namespace, default 2 */
     size_t n_local;           /* the same for threads of others, default 0 */
+    size_t max_open;          /* databases, with those of the neighbors; default 2,048 */
+    uint32_t journal_from;    /* namespaces: access/journal.h; default 64 */
     uint64_t request_horizon; /* a request id is remembered for so many log indexes;
                                  default 100,000 */
     unsigned max_steps; /* a transaction that takes more million steps of SQLite's virtual
@@ -95,9 +99,9 @@ const char *dbr_store_system_fault(const struct dbr_store *store);
  * command/types.h. */
 uint32_t dbr_store_feature_level(const struct dbr_store *store);
 /* What expires next, as the databases said at open. */
-struct dbr_expiry dbr_store_expiry(const struct dbr_store *store);
+struct dbr_expiry dbr_store_expiry(struct dbr_store *store);
 /* The namespaces whose schema SQLite could not read at open. */
-struct dbr_unreadable_schemas dbr_store_unreadable(const struct dbr_store *store);
+struct dbr_unreadable_schemas dbr_store_unreadable(struct dbr_store *store);
 /* The namespaces that have reached max_database_size, at open; the caller's. */
 struct dbr_full *dbr_store_full(struct dbr_store *store);
 /* The access table, at open; the caller's. NULL: _system is empty, or memory is short. */
@@ -127,12 +131,10 @@ void dbr_store_write_long(struct dbr_store *store, struct dbr_apply_job *job);
  * were short before, done in a moment, without a sync. False: it would take longer,
  * nothing was done, the job is the applier's. */
 bool dbr_store_apply_inline(struct dbr_store *store, struct dbr_apply_job *job);
-/* Any thread: files that must still be free for one more namespace: its own, and those
- * that a snapshot opens of each. */
-size_t dbr_store_files_for_another(struct dbr_store *store);
-/* While the process can open so many more files, readers keep more partitions open. */
-#define DBR_STORE_SPARE_FILES 2048u
-void dbr_store_set_spare_files(struct dbr_store *store, bool has_them);
+/* The `max_open` for a process with this limit of open files. */
+size_t dbr_store_max_open(size_t max_files);
+/* Any thread. It counts for the neighbors too. */
+void dbr_store_set_max_open(struct dbr_store *store, size_t max_open);
 /* Reader thread number `reader` < n_readers: fills job->reply. */
 void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t reader);
 /* Any thread, while the readers have nothing to do: a query that was short before, done

@@ -65,8 +65,7 @@ static void encode_namespace(struct dbr_buf *out, struct dbr_namespace *ns)
     if (ns->fault.is_closed) {
         return;
     }
-    if (ns->hold != NULL ? ns->hold->has_sum
-                         : dbr_page_sum_get(dbr_pages_of(ns->db), &item.sum)) {
+    if (ns->hold != NULL ? ns->hold->has_sum : dbr_namespace_sum(ns, &item.sum)) {
         memcpy(item.name, ns->name, sizeof(item.name));
         dbr_ranges_check(&ns->ranges, ns->applied);
         dbr_ranges_encode(&ranges, &ns->ranges);
@@ -133,8 +132,14 @@ static void take(struct dbr_store *store, const char *name, uint64_t applied,
                  uint64_t sum)
 {
     struct dbr_namespace *ns = dbr_namespace_find(store, name);
-    if (ns != NULL && ns->is_paged && ns->applied == applied) {
+    if (ns == NULL || !ns->is_paged || ns->applied != applied) {
+        return;
+    }
+    if (!ns->is_idle) {
         dbr_page_sum_set(dbr_pages_of(ns->db), sum);
+    } else if (ns->idle.n_pages == 0) { /* else its checksums have given the sum */
+        ns->idle.has_sum = true;
+        ns->idle.sum = sum;
     }
 }
 

@@ -149,6 +149,14 @@ bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_ite
             is_new(a, item, a->store->system, ns->created));
 }
 
+int dbr_apply_use(struct dbr_apply *a, struct dbr_namespace *ns)
+{
+    if (ns != NULL && ns->is_idle && a->is_inline) {
+        return DBR_APPLY_LATER;
+    }
+    return ns != NULL ? dbr_idle_use(a->store, ns, &a->job->detail) : 0;
+}
+
 int dbr_apply_skip_item(struct dbr_apply *a, const struct dbr_apply_item *item,
                         struct dbr_namespace *ns, bool *is_answered)
 {
@@ -184,7 +192,7 @@ static int end_entry(struct dbr_apply *a, uint64_t index)
 {
     DBR_FAILPOINT("store.apply.end_entry");
     struct dbr_namespace *ns = NULL;
-    for (ns = a->store->namespaces; ns != NULL; ns = ns->hh.next) {
+    for (ns = a->store->open; ns != NULL; ns = ns->next_open) {
         if (!ns->in_entry) {
             continue;
         }

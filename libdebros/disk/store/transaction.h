@@ -19,5 +19,7 @@ int dbr_apply_begin_item(struct dbr_apply *a, const struct dbr_apply_item *item,
 /* Whether it is certain that the request has not run before. It begins nothing. */
 bool dbr_apply_is_new_item(const struct dbr_apply *a, const struct dbr_apply_item *item,
                            struct dbr_namespace *ns);
+/* Before an item uses its database: dbr_idle_use() for `ns`, which may be NULL. */
+int dbr_apply_use(struct dbr_apply *a, struct dbr_namespace *ns);
 
 #endif

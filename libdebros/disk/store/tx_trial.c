@@ -425,7 +425,8 @@ int dbr_tx_try(struct dbr_apply *a, const struct dbr_sql_entry *entry)
                                     &a->job->detail);
         ns = ns == a->store->system ? NULL : ns;
         if (err == 0 && !dbr_budget_puts_off(a, &item, ns)) {
-            err = try_item(a, ns, &item);
+            err = ns != NULL ? dbr_idle_use(a->store, ns, &a->job->detail) : 0;
+            err = err == 0 ? try_item(a, ns, &item) : err;
         }
         if (err == DBR_APPLY_LATER) {
             dbr_budget_move(a, &item);

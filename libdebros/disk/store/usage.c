@@ -6,27 +6,35 @@
 #include "pages/pages.h"
 #include "store/internal.h"
 
+void dbr_store_note_usage_of(struct dbr_store *store, struct dbr_namespace *ns)
+{
+    uint64_t size = ns->noted.size;
+    uint64_t limit = dbr_namespace_limit(store, ns);
+    if (ns->created == 0 && ns != store->system) {
+        size = 0; /* it is dropped, and another group may have the name by now */
+    } else if (ns->hold == NULL && (size == 0 || ns->noted.applied != ns->applied)) {
+        if (dbr_namespace_used(ns, &size) != SQLITE_OK) {
+            return; /* the next call tries again */
+        }
+        ns->noted.applied = ns->applied;
+    }
+    if (size != ns->noted.size || limit != ns->noted.limit) {
+        pthread_mutex_lock(&store->lock);
+        ns->noted.size = size;
+        ns->noted.limit = limit;
+        pthread_mutex_unlock(&store->lock);
+    }
+}
+
 void dbr_store_note_usage(struct dbr_store *store)
 {
-    for (struct dbr_namespace *ns = store->namespaces; ns != NULL; ns = ns->hh.next) {
-        uint64_t size = ns->noted.size;
-        uint64_t limit = dbr_namespace_limit(store, ns);
-        if (ns->created == 0 && ns != store->system) {
-            size = 0; /* it is dropped, and another group may have the name by now */
-        } else if (ns->db != NULL && (size == 0 || ns->noted.applied != ns->applied)) {
-            /* Without `db`, another thread has the namespace. */
-            if (dbr_pages_used(dbr_pages_of(ns->db), &size) != SQLITE_OK) {
-                continue; /* the next call tries again */
-            }
-            ns->noted.applied = ns->applied;
-        }
-        if (size != ns->noted.size || limit != ns->noted.limit) {
-            pthread_mutex_lock(&store->lock);
-            ns->noted.size = size;
-            ns->noted.limit = limit;
-            pthread_mutex_unlock(&store->lock);
-        }
+    if (!dbr_turn_try(store)) {
+        return;
     }
+    for (struct dbr_namespace *ns = store->open; ns != NULL; ns = ns->next_open) {
+        dbr_store_note_usage_of(store, ns);
+    }
+    dbr_turn_end(store);
 }
 
 void dbr_store_list_usage(struct dbr_buf *out, struct dbr_store *store)

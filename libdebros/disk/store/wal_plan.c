@@ -43,7 +43,8 @@ bool dbr_wal_plan_is_due(const struct dbr_store *store, const struct dbr_namespa
 {
     const struct dbr_wal_plan *plan = &ns->wal;
     uint32_t n_frames = (uint32_t)ns->db->wal_pages;
-    if (dbr_namespace_is_staged(ns) || ns->fault.is_closed) {
+    if (dbr_namespace_is_staged(ns) || ns->fault.is_closed ||
+        dbr_idle_is_leaving(&ns->use)) {
         return false;
     }
     if (unit_of(store) == 0) {
@@ -310,7 +311,7 @@ void dbr_wal_plan_moved(struct dbr_store *store, struct dbr_apply_job *job)
            (ns = dbr_moves_take_done(store, &err, &job->detail)) != NULL) {
         if (err != 0) { /* after a shortage, later writes try again */
             job->status = dbr_wal_move_is_put_off(err) ? 0 : err;
-        } else if (ns->hold != NULL) {
+        } else if (ns->hold != NULL || dbr_idle_is_leaving(&ns->use)) {
             ns->wal.look_at = 0;
         } else {
             job->status = dbr_wal_plan(store, ns, false, &job->detail);

@@ -45,26 +45,24 @@ static uint64_t offset_of(uint32_t page)
 
 /* ---- Life ---- */
 
-void dbr_checks_init(struct dbr_checks *c, struct dbr_vfs *vfs, const char *database)
+bool dbr_checks_init(struct dbr_checks *c, struct dbr_vfs *vfs, const char *database)
 {
     *c = (struct dbr_checks){.vfs = vfs};
     dbr_checksums_init(&c->checksums, vfs->fs, database, &vfs->n_cached_checksums);
     (void)pthread_mutex_init(&c->writing, NULL);
     (void)pthread_mutex_lock(&vfs->lock);
-    c->next = vfs->checks;
-    vfs->checks = c;
+    HASH_ADD_STR(vfs->checks, checksums.database, c);
     (void)pthread_mutex_unlock(&vfs->lock);
+    return dbr_hash_added(c);
 }
 
 void dbr_checks_finish(struct dbr_checks *c)
 {
-    dbr_assert(c->node == NULL);
+    dbr_assert(c->node == NULL && c->parked == NULL);
     (void)pthread_mutex_lock(&c->vfs->lock);
-    struct dbr_checks **at = &c->vfs->checks;
-    while (*at != c) {
-        at = &(*at)->next;
+    if (dbr_hash_added(c)) {
+        HASH_DEL(c->vfs->checks, c);
     }
-    *at = c->next;
     (void)pthread_mutex_unlock(&c->vfs->lock);
     met = met == c ? NULL : met;
     dbr_checksums_finish(&c->checksums);
@@ -112,6 +110,7 @@ void dbr_checks_note(struct dbr_checks *c, uint32_t page)
         dbr_buf_add(&c->damaged, &page, sizeof(page));
         c->damaged.failed = false;
         c->n_damaged = (uint32_t)(c->damaged.len / sizeof(page));
+        atomic_store(&c->vfs->has_new_damage, true);
     }
     (void)pthread_mutex_unlock(&c->vfs->lock);
 }
@@ -156,10 +155,16 @@ void dbr_checks_lose(struct dbr_checks *c)
 {
     met = c;
     atomic_store(&c->is_lost, true);
+    atomic_store(&c->vfs->has_new_damage, true);
     (void)pthread_mutex_lock(&c->vfs->lock);
     (void)snprintf(c->vfs->damage, sizeof(c->vfs->damage),
                    "%s or its WAL was removed or cut", c->checksums.database);
     (void)pthread_mutex_unlock(&c->vfs->lock);
+}
+
+bool dbr_checks_take_news(struct dbr_vfs *vfs)
+{
+    return atomic_exchange(&vfs->has_new_damage, false);
 }
 
 static bool has_open(const struct dbr_checks *c, const char *path)
@@ -174,7 +179,7 @@ void dbr_vfs_note_missing(struct dbr_vfs *vfs, const char *path)
     (void)pthread_mutex_lock(&vfs->lock);
     struct dbr_checks *c = vfs->checks;
     while (c != NULL && !has_open(c, path)) {
-        c = c->next;
+        c = c->hh.next;
     }
     (void)pthread_mutex_unlock(&vfs->lock);
     if (c != NULL) {

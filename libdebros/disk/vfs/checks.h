@@ -8,18 +8,21 @@
 #define DBR_VFS_CHECKS_H
 
 #include "base/buf.h"
+#include "base/hash.h"
 #include "vfs/checksums.h"
 #include "vfs/page.h"
 
 #define DBR_CHECKS_DAMAGED 4096U /* pages are noted, at most */
 
 struct dbr_vfs;
+struct frozen_file;
 struct vfs_node;
 
 struct dbr_checks {
-    struct dbr_checks *next;
+    UT_hash_handle hh; /* by the path of the database */
     struct dbr_vfs *vfs;
-    struct vfs_node *node; /* NULL: the database is not open */
+    struct vfs_node *node;      /* NULL: the database is not open */
+    struct frozen_file *parked; /* frozen.h; guarded by the `frozen_lock` of the VFS */
     struct dbr_checksums checksums;
     /* False: the checksums may be wrong, so a page that differs is only noted. */
     bool is_trusted;
@@ -34,7 +37,8 @@ struct dbr_checks {
 
 /* ---- The applier, while the database is not open ---- */
 
-void dbr_checks_init(struct dbr_checks *c, struct dbr_vfs *vfs, const char *database);
+/* False: out of memory. Finish it also then. */
+bool dbr_checks_init(struct dbr_checks *c, struct dbr_vfs *vfs, const char *database);
 void dbr_checks_finish(struct dbr_checks *c);
 /* Begins anew with the files as they are. Only an empty database is trusted. */
 int dbr_checks_load(struct dbr_checks *c);
@@ -54,6 +58,8 @@ struct dbr_checks_counts {
 };
 struct dbr_checks_counts dbr_checks_count(struct dbr_checks *c); /* at one moment */
 void dbr_checks_lose(struct dbr_checks *c);
+/* Whether a page or a loss of any database was noted since the last call. */
+bool dbr_checks_take_news(struct dbr_vfs *vfs);
 
 /* The database whose damage has last made a read of this thread fail, or NULL. This tells
  * damage from other errors, through all layers of SQLite. */

@@ -283,6 +283,17 @@ void dbr_checksums_flush(struct dbr_checksums *c)
     }
 }
 
+void dbr_checksums_release(struct dbr_checksums *c)
+{
+    (void)pthread_mutex_lock(&c->lock);
+    for (uint32_t i = 0; i < c->n_blocks && c->n_cached > 0; i++) {
+        if (!c->blocks[i].is_dirty) {
+            uncache(c, &c->blocks[i]);
+        }
+    }
+    (void)pthread_mutex_unlock(&c->lock);
+}
+
 /* ---- Life ---- */
 
 void dbr_checksums_init(struct dbr_checksums *c, struct dbr_fs *fs, const char *database,

@@ -52,5 +52,7 @@ int dbr_checksums_set(struct dbr_checksums *c, uint32_t page, uint32_t checksum)
 void dbr_checksums_cut(struct dbr_checksums *c, uint32_t n_pages);
 /* Makes the file durable. After an error, the next start has to read all pages. */
 void dbr_checksums_flush(struct dbr_checksums *c);
+/* Frees the cached blocks that the file has too. */
+void dbr_checksums_release(struct dbr_checksums *c);
 
 #endif

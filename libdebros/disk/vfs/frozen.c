@@ -21,7 +21,9 @@
 struct frozen_file {
     struct frozen_file *next; /* of the same database */
     struct dbr_frozen *owner;
+    /* At most one of these two is set. None: it has ended. */
     struct vfs_node *node;
+    struct dbr_checks *parked_at;
     uint32_t n_pages;
     uint32_t n_in_wal;
     uint64_t wal_end;  /* of their frames */
@@ -141,19 +143,45 @@ static int set_frames(struct frozen_file *f, const struct dbr_wal_frames *frames
     return err;
 }
 
+/* NULL: out of memory. Otherwise the caller has the lock. */
+static struct frozen_file *add_file(struct dbr_frozen *frozen, uint32_t n_pages)
+{
+    dbr_assert(frozen->n_files < frozen->config.n_files);
+    uint32_t **blocks = dbr_calloc(n_pages / BLOCK_PAGES + 1, sizeof(*blocks));
+    if (blocks == NULL) {
+        return NULL;
+    }
+    dbr_frozen_lock(frozen);
+    struct frozen_file *f = &frozen->files[frozen->n_files++];
+    *f = (struct frozen_file){.owner = frozen, .n_pages = n_pages, .blocks = blocks};
+    return f;
+}
+
+int dbr_frozen_add_parked(struct dbr_frozen *frozen, struct dbr_checks *checks,
+                          uint32_t n_pages)
+{
+    struct frozen_file *f = add_file(frozen, n_pages);
+    if (f == NULL) {
+        return DEBROS_ENOMEM;
+    }
+    if (frozen->status == 0) {
+        f->parked_at = checks;
+        f->next = checks->parked;
+        checks->parked = f;
+    }
+    dbr_frozen_unlock(frozen);
+    return 0;
+}
+
 /* A move that runs now writes only pages of these frames. The WAL cannot begin anew,
  * because only this thread lets it. */
 int dbr_frozen_add(struct dbr_frozen *frozen, const struct dbr_wal_frames *frames,
                    uint32_t n_pages)
 {
-    dbr_assert(frozen->n_files < frozen->config.n_files);
-    uint32_t **blocks = dbr_calloc(n_pages / BLOCK_PAGES + 1, sizeof(*blocks));
-    if (blocks == NULL) {
+    struct frozen_file *f = add_file(frozen, n_pages);
+    if (f == NULL) {
         return DEBROS_ENOMEM;
     }
-    dbr_frozen_lock(frozen);
-    struct frozen_file *f = &frozen->files[frozen->n_files++];
-    *f = (struct frozen_file){.owner = frozen, .n_pages = n_pages, .blocks = blocks};
     int err = 0;
     if (frozen->status == 0) {
         f->node = frames->node;
@@ -178,6 +206,17 @@ static void close_files(struct dbr_fs *fs, struct open_files *files)
 {
     close_file(fs, &files->database);
     close_file(fs, &files->wal);
+    if (files->of != NULL && files->of->parked_at != NULL) {
+        dbr_checksums_release(&files->of->parked_at->checksums);
+    }
+}
+
+static void unlink_file(struct frozen_file **at, const struct frozen_file *f)
+{
+    while (*at != f) {
+        at = &(*at)->next;
+    }
+    *at = f->next;
 }
 
 /* A file keeps its `next`, because a writer may be in this list. */
@@ -185,20 +224,19 @@ static void end(struct dbr_frozen *frozen, int status)
 {
     struct dbr_fs *fs = frozen->vfs->fs;
     frozen->status = frozen->status == 0 ? status : frozen->status;
+    close_files(fs, &frozen->reading);
+    close_files(fs, &frozen->saving);
     for (size_t i = 0; i < frozen->n_files; i++) {
         struct frozen_file *f = &frozen->files[i];
         if (f->node != NULL) {
-            struct frozen_file **at = &f->node->frozen;
-            while (*at != f) {
-                at = &(*at)->next;
-            }
-            *at = f->next;
+            unlink_file(&f->node->frozen, f);
             protect(f->node);
             f->node = NULL;
+        } else if (f->parked_at != NULL) {
+            unlink_file(&f->parked_at->parked, f);
+            f->parked_at = NULL;
         }
     }
-    close_files(fs, &frozen->reading);
-    close_files(fs, &frozen->saving);
     close_file(fs, &frozen->saved);
 }
 
@@ -257,11 +295,28 @@ static int open_place(struct dbr_file **out, struct open_files *files,
     }
     if (*file == NULL) {
         char path[DBR_PATH_MAX];
-        dbr_path_format(path, "%s%s", f->node->path, is_wal ? "-wal" : "");
+        dbr_path_format(path, "%s%s",
+                        f->node != NULL ? f->node->path
+                                        : f->parked_at->checksums.database,
+                        is_wal ? "-wal" : "");
         err = fs->ops->open(fs, file, path, DBR_FS_READONLY);
         *file = err == 0 ? *file : NULL;
     }
+    if (err == DEBROS_ENOTFOUND && f->parked_at != NULL) {
+        dbr_checks_lose(f->parked_at);
+        err = DEBROS_EIO;
+    }
     *out = *file;
+    return err;
+}
+
+static int read_parked(struct dbr_checks *checks, struct dbr_file *file, uint32_t page,
+                       uint8_t out[DBR_PAGE_SIZE])
+{
+    int err = dbr_checks_read(checks, file, page, out);
+    if (err == DEBROS_EIO) {
+        dbr_checks_note(checks, page);
+    }
     return err;
 }
 
@@ -285,8 +340,9 @@ static int read_page(struct open_files *files, const struct frozen_file *f, uint
                : got == DBR_PAGE_SIZE && dbr_page_ok(out, page) ? 0
                                                                 : DEBROS_EIO;
     }
-    err = kind == IN_WAL ? dbr_vfs_read_frame(f->node, file, (uint32_t)number, out)
-                         : dbr_vfs_read_page(f->node, file, page, out);
+    err = f->node == NULL  ? read_parked(f->parked_at, file, page, out)
+          : kind == IN_WAL ? dbr_vfs_read_frame(f->node, file, (uint32_t)number, out)
+                           : dbr_vfs_read_page(f->node, file, page, out);
     if (err == DEBROS_ENOTFOUND) { /* it was never written */
         dbr_page_seal(out, page);
         return 0;
@@ -374,6 +430,34 @@ static void save_wal(struct frozen_file *f, uint64_t from)
            (page = next_of_kind(f, page, IN_WAL)) != 0) {
         save(f, page);
     }
+}
+
+void dbr_frozen_park(struct dbr_checks *checks)
+{
+    struct vfs_node *node = checks->node;
+    (void)pthread_mutex_lock(&checks->vfs->frozen_lock);
+    for (struct frozen_file *f = node->frozen; f != NULL; f = f->next) {
+        dbr_assert(f->n_in_wal == 0);
+        f->node = NULL;
+        f->parked_at = checks;
+    }
+    checks->parked = node->frozen;
+    node->frozen = NULL;
+    protect(node);
+    (void)pthread_mutex_unlock(&checks->vfs->frozen_lock);
+}
+
+void dbr_frozen_unpark(struct dbr_checks *checks)
+{
+    (void)pthread_mutex_lock(&checks->vfs->frozen_lock);
+    for (struct frozen_file *f = checks->parked; f != NULL; f = f->next) {
+        f->node = checks->node;
+        f->parked_at = NULL;
+    }
+    checks->node->frozen = checks->parked;
+    checks->parked = NULL;
+    protect(checks->node);
+    (void)pthread_mutex_unlock(&checks->vfs->frozen_lock);
 }
 
 /* Such pages fill the gaps of a database, until a checkpoint brings the real ones. */

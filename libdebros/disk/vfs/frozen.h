@@ -9,6 +9,7 @@
 
 #include "vfs/page.h"
 
+struct dbr_checks;
 struct dbr_frozen;
 struct dbr_vfs;
 struct dbr_wal_frames;
@@ -28,6 +29,14 @@ int dbr_frozen_create(struct dbr_frozen **out, struct dbr_vfs *vfs,
 /* Adds the next file. No committed page of it waits in memory. 0 or ENOMEM. */
 int dbr_frozen_add(struct dbr_frozen *frozen, const struct dbr_wal_frames *frames,
                    uint32_t n_pages);
+
+/* The same for a database that is closed, and whose file has all its pages. */
+int dbr_frozen_add_parked(struct dbr_frozen *frozen, struct dbr_checks *checks,
+                          uint32_t n_pages);
+/* Before a database with an empty WAL is closed: its frozen states go on without it. */
+void dbr_frozen_park(struct dbr_checks *checks);
+/* It is open again, and has not been written yet. */
+void dbr_frozen_unpark(struct dbr_checks *checks);
 
 /* Any thread: */
 

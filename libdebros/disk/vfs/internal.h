@@ -21,6 +21,7 @@ struct dbr_vfs {
     pthread_mutex_t frozen_lock; /* frozen.c */
     struct vfs_node *nodes;
     struct dbr_checks *checks;
+    atomic_bool has_new_damage;
     _Atomic size_t n_cached_checksums;
     sqlite3_vfs applier;
     sqlite3_vfs overlay; /* zName is NULL until it is registered */

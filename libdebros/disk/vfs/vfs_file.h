@@ -165,6 +165,8 @@ int dbr_vfs_open_file(sqlite3_vfs *base, const char *name, sqlite3_file *out, in
 /* The database at `path`, or its WAL, as the applier has opened it last. NULL: none. */
 struct vfs_file *dbr_vfs_find_file(const struct dbr_vfs *vfs, enum vfs_kind kind,
                                    const char *path);
+/* Whether no other connection has this database open. */
+bool dbr_vfs_is_only_connection(struct vfs_file *database);
 struct dbr_fs *dbr_vfs_fs(const struct dbr_vfs *vfs);
 /* While this file exists, the database has pages behind its ends (tail.h). Then SQLite
  * makes no checkpoint when it opens or closes the database. */

@@ -55,10 +55,8 @@ bool dbr_vfs_is_staged(const struct vfs_file *database)
 
 static void join_checks(struct dbr_vfs *vfs, struct vfs_node *node)
 {
-    struct dbr_checks *checks = vfs->checks;
-    while (checks != NULL && strcmp(checks->checksums.database, node->path) != 0) {
-        checks = checks->next;
-    }
+    struct dbr_checks *checks = NULL;
+    HASH_FIND_STR(vfs->checks, node->path, checks);
     if (checks != NULL) {
         checks->node = node;
     }
@@ -92,6 +90,14 @@ int dbr_vfs_node_acquire(struct vfs_file *file)
     node->refs++;
     file->node = node;
     return leave(file, SQLITE_OK);
+}
+
+bool dbr_vfs_is_only_connection(struct vfs_file *database)
+{
+    enter(database);
+    bool is_only = database->node->refs == 2; /* the other one is its WAL */
+    (void)leave(database, SQLITE_OK);
+    return is_only;
 }
 
 static void free_regions(struct vfs_node *node)

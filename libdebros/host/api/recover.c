@@ -195,6 +195,7 @@ static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
         .node_key = identity.public_key, .rng = &rng, .wall_ms = dbr_loop_wall_ms()};
     dbr_rng_system(&rng);
     dbr_store_config_default(&c.store);
+    c.store.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     c.store.fs = fs;
     (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
     /* Without cluster.json, the error names that file. */

@@ -6,15 +6,12 @@
 #include "base/check.h"
 #include "base/detail.h"
 #include "base/failpoint.h"
-#include "directory/own_files.h"
 #include "driver/multicast.h"
 #include "driver/tcp.h"
-#include "requests/ns_partitions.h"
 #include "runtime/addresses.h"
 #include "runtime/datagrams.h"
 #include "runtime/effects.h"
 #include "runtime/node.h"
-#include "runtime/process_usage.h"
 #include "runtime/replicas.h"
 #include "runtime/start.h"
 #include "tls/tls.h"
@@ -271,63 +268,14 @@ static void tell_short(debros_node *node, dbr_time now)
 
 #define LOOK_MS 500
 
-/* The least count whose files do not fit beside `needed` others; 0: all counts fit. */
-static uint32_t too_many_partitions(const debros_node *node, size_t needed)
-{
-    uint32_t n = DBR_PARTITIONS_MAX;
-    while (n > 1 &&
-           !dbr_fs_posix_may_open(node->fs, needed + (size_t)n * DBR_PARTITION_FILES)) {
-        n /= 2;
-    }
-    return n == DBR_PARTITIONS_MAX ? 0 : 2 * n;
-}
-
-/* Tells how many more namespaces fit beside `needed` other files, if that is known. */
-static void tell_room_for_files(debros_node *node, size_t needed, dbr_time now)
-{
-    struct dbr_process_usage usage;
-    if (dbr_fs_posix_may_open(node->fs, needed + (size_t)DBR_OWN_FILES_PLENTY *
-                                                     DBR_PARTITION_FILES)) {
-        dbr_own_files_look(node->core, DBR_OWN_FILES_PLENTY, now);
-        return;
-    }
-    dbr_process_usage_read(&usage);
-    if (usage.open_fds != UINT64_MAX) {
-        uint64_t used = usage.open_fds + needed;
-        uint64_t left = usage.max_fds > used ? usage.max_fds - used : 0;
-        dbr_own_files_look(node->core, left / DBR_PARTITION_FILES, now);
-    }
-}
-
 /* For what changes seldom, and costs too much for each turn. */
 static void look_around(debros_node *node, dbr_time now)
 {
-    size_t needed = 0;
     if (node->store == NULL || node->look_at > now) {
         return;
     }
     node->look_at = dbr_time_add(now, LOOK_MS);
-    for (size_t i = 0; i < dbr_workers_count(node); i++) {
-        struct dbr_store *store = dbr_workers_at(node, i)->store;
-        needed += store != NULL ? dbr_store_files_for_another(store) : 0;
-    }
-    uint32_t too_many = too_many_partitions(node, needed);
-    dbr_ns_partitions_set_too_many(node->core, too_many);
-    dbr_core_crowded(node->core,
-                     too_many == 2 && !dbr_fs_posix_may_open(node->fs, needed));
-    if (dbr_core_access(node->core)->has_groups) {
-        tell_room_for_files(node, needed, now);
-    }
-    bool has_spare_files =
-        dbr_core_access(node->core)->has_partitions &&
-        dbr_fs_posix_may_open(node->fs,
-                              needed + dbr_workers_count(node) * DBR_STORE_SPARE_FILES);
-    for (size_t i = 0; i < dbr_workers_count(node); i++) {
-        struct dbr_store *store = dbr_workers_at(node, i)->store;
-        if (store != NULL) {
-            dbr_store_set_spare_files(store, has_spare_files);
-        }
-    }
+    dbr_store_set_max_open(node->store, dbr_store_max_open(dbr_fs_posix_max_files()));
     dbr_host_replicas_look(node);
     dbr_backup_schedule_look(node);
 }

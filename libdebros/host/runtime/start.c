@@ -126,6 +126,7 @@ static int open_store(debros_node *node, debros_detail *detail)
     config.move_pages = DBR_STORE_MOVE_PAGES;
     config.waiting_pages = DBR_STORE_WAITING_PAGES;
     config.n_local = DBR_LOCAL_READERS;
+    config.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     config.wall_ms = store_wall_ms;
     config.now_ms = config.budget_ms = store_now_ms;
     config.max_database_size = node->config.c.max_database_size;

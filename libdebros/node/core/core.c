@@ -234,18 +234,6 @@ void dbr_core_cancel(struct dbr_core *core, struct dbr_request *request, dbr_tim
     }
 }
 
-void dbr_core_crowded(struct dbr_core *core, bool is_crowded)
-{
-    if (core->group == NULL || is_crowded == core->is_crowded) {
-        return;
-    }
-    core->is_crowded = is_crowded;
-    DBR_FOREACH_GROUP(group, core)
-    {
-        dbr_sql_set_crowded(dbr_group_sql(group), is_crowded);
-    }
-}
-
 const struct dbr_members *dbr_core_members(const struct dbr_core *core)
 {
     return &core->membership->members;

@@ -187,8 +187,6 @@ void dbr_core_job_done(struct dbr_core *core, enum dbr_job_kind kind, void *job,
  * wait. A leader transfers leadership to another voter if there is one, and refuses
  * writes until then. */
 void dbr_core_short(struct dbr_core *core, int of, dbr_time now);
-/* The files of another namespace cannot be opened; or, with false, they can again. */
-void dbr_core_crowded(struct dbr_core *core, bool is_crowded);
 /* MEMBER, at the start: the databases that have reached their limit (the core takes
  * ownership). Later, the jobs of the applier report this. */
 void dbr_core_full(struct dbr_core *core, struct dbr_full *full);

@@ -55,7 +55,6 @@ struct dbr_core {
     debros_detail detail; /* of FATAL */
     int short_of;         /* the resource that writes wait for (base/exhaustion.h); 0:
                              none */
-    bool is_crowded;      /* the files of another namespace cannot be opened */
 
     /* membership/ */
     struct dbr_membership *membership;

@@ -170,7 +170,6 @@ int dbr_group_part_start(struct dbr_core *core, struct dbr_replica_job *job, dbr
     dbr_sql_set_full(dbr_group_sql(slot->group), content->full);
     content->access = NULL;
     content->full = NULL;
-    dbr_sql_set_crowded(dbr_group_sql(slot->group), core->is_crowded);
     dbr_group_set_short(slot->group, core->short_of, now);
     dbr_membership_keep(core, now); /* its leader may be a member that was removed */
     return 0;

@@ -38,8 +38,8 @@ void dbr_groups_end_slot(struct dbr_core *core, struct dbr_group_slot *slot);
 void dbr_groups_free_slot(struct dbr_group_slot *slot);
 /* Also of a group that has ended. NULL: none. */
 struct dbr_group_slot *dbr_groups_slot(const struct dbr_core *core, uint32_t id);
-/* Replaces the access table of the slot with `table` (taken). */
-void dbr_groups_set_access(struct dbr_group_slot *slot, struct dbr_access *table,
+/* Replaces the access table of the slot with `table` (taken). False: out of memory. */
+bool dbr_groups_set_access(struct dbr_group_slot *slot, struct dbr_access *table,
                            dbr_time now);
 /* The time of the access table of group 0 has changed. */
 void dbr_groups_tell_time(struct dbr_core *core);

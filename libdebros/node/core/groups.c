@@ -144,15 +144,20 @@ void dbr_groups_free_slot(struct dbr_group_slot *slot)
     *slot = (struct dbr_group_slot){0};
 }
 
-void dbr_groups_set_access(struct dbr_group_slot *slot, struct dbr_access *table,
+bool dbr_groups_set_access(struct dbr_group_slot *slot, struct dbr_access *table,
                            dbr_time now)
 {
     struct dbr_access old = slot->access;
-    slot->access = *table;
-    slot->access.time = old.time;
-    *table = old;
+    if (table->is_patch) {
+        (void)dbr_access_patch(&slot->access, table);
+    } else {
+        slot->access = *table;
+        slot->access.time = old.time;
+        *table = old;
+    }
     dbr_access_destroy(table);
     dbr_sql_access_changed(dbr_group_sql(slot->group), now);
+    return slot->access.is_current;
 }
 
 void dbr_groups_tell_time(struct dbr_core *core)

@@ -45,15 +45,20 @@ static void log_read_done(struct dbr_core *core, void *job, dbr_time now)
 /* Only group 0 has a part that reads its table again. */
 static void take_access(struct dbr_core *core, struct dbr_apply_job *job, dbr_time now)
 {
+    bool goes_on = true;
     if (job->group == 0) {
         dbr_tenants_take(core, job->access, job->applied, now);
         dbr_membership_changed(core, now);
     } else if (job->access != NULL) {
-        dbr_groups_set_access(dbr_groups_slot(core, job->group), job->access, now);
+        goes_on =
+            dbr_groups_set_access(dbr_groups_slot(core, job->group), job->access, now);
     } else if (job->differs[0] != '\0' &&
                strcmp(job->resync, DBR_SQL_SYSTEM_NAMESPACE) == 0) {
         dbr_groups_slot(core, job->group)->access.is_current = false; /* until a repair */
     } else {
+        goes_on = false;
+    }
+    if (!goes_on) {
         dbr_core_fatal(core, DEBROS_ENOMEM,
                        "group %" PRIu32 ": its roles cannot be read; restart the node",
                        job->group);

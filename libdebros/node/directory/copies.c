@@ -15,6 +15,12 @@
 
 #define AGAIN_MS 50 /* after a step that has failed, or has found nothing new */
 
+/* The copy `copied` has all changes of group 0 up to this id of its journal. */
+struct position {
+    uint64_t copied;
+    uint64_t journal; /* 0: not known */
+};
+
 /* Of a replica that leads. */
 struct dbr_copier {
     UT_hash_handle hh;
@@ -22,7 +28,11 @@ struct dbr_copier {
     uint32_t group;
     struct dbr_sql_reply *own_rows; /* NULL: `own` is not read yet */
     struct dbr_copy own;
-    bool is_copying; /* one of the three steps is on its way */
+    struct position at;
+    struct position next; /* of the steps that are on their way */
+    bool has_added;       /* namespaces that `own_rows` lacks */
+    bool needs_all;       /* the news were not enough: the next step compares all rows */
+    bool is_copying;      /* one of the steps is on its way */
     bool is_reporting;
     bool is_wanted; /* by a request, before this member's directory may know why */
     dbr_time again_at;
@@ -119,6 +129,7 @@ static void own_read(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(copier->own_rows);
     copier->own_rows = reply;
     copier->own = own;
+    copier->has_added = false;
     dbr_group_members_changed(group, now);
     step(core, copier, now);
 }
@@ -133,9 +144,15 @@ static void committed(struct dbr_core *core, const struct dbr_operation *op,
                 "group %u could not copy the roles, and tries again: %s", copier->group,
                 reply->detail);
     }
+    bool is_done = reply != NULL && reply->status == 0;
     dbr_sql_reply_destroy(reply);
-    dbr_sql_reply_destroy(copier->own_rows);
-    copier->own_rows = NULL;
+    copier->at = is_done ? copier->next : (struct position){0};
+    if (is_done && copier->has_added) {
+        copier->own.copied = copier->at.copied;
+    } else {
+        dbr_sql_reply_destroy(copier->own_rows);
+        copier->own_rows = NULL;
+    }
     step(core, copier, now);
 }
 
@@ -149,9 +166,12 @@ static void commit(struct dbr_core *core, struct dbr_copier *copier,
     dbr_arena_init(&arena, 0);
     dbr_assert(!copier->is_copying && copier->own_rows != NULL);
     dbr_assert(source->copied > copier->own.copied);
+    copier->next.copied = source->copied;
     copier->is_copying =
         op != NULL &&
-        dbr_copy_difference(&t, &arena, copier->group, &copier->own, source) &&
+        (copier->has_added
+             ? dbr_copy_additions(&t, &arena, &copier->own, source)
+             : dbr_copy_difference(&t, &arena, copier->group, &copier->own, source)) &&
         dbr_sql_exec(dbr_group_sql(group), op->token, t.ns, t.statements, t.n_statements,
                      t.expect, DBR_SQL_OF_NODE,
                      dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS), now) == 0;
@@ -191,29 +211,72 @@ static void source_read(struct dbr_core *core, const struct dbr_operation *op,
     dbr_sql_reply_destroy(reply);
 }
 
+/* A move has rows that depend on the seats of other groups, which no journal has. */
+static void news_read(struct dbr_core *core, const struct dbr_operation *op,
+                      struct dbr_sql_reply *reply, dbr_time now)
+{
+    const debros_result *rows = dbr_question_rows(reply);
+    struct dbr_copy news;
+    bool is_good = rows != NULL && dbr_copy_read(&news, rows);
+    bool is_new = !is_good || news.copied > find(core, op->id)->own.copied;
+    struct dbr_copier *copier = end_step(core, op, is_new, now);
+    struct dbr_group *group = group_of(core, copier);
+    copier->next.journal = is_good ? news.journal : 0;
+    if (is_new && is_good && group != NULL && !dbr_group_access(group)->has_moves &&
+        dbr_copy_lacks_only(&copier->own, &news)) {
+        copier->has_added = true;
+        commit(core, copier, group, &news, now);
+    } else if (is_new) {
+        copier->needs_all = copier->is_wanted = true;
+        step(core, copier, now);
+    }
+    dbr_sql_reply_destroy(reply);
+}
+
+/* With many namespaces, a new one must not cost a comparison of all. */
+static bool asks_for_news(const struct dbr_core *core, const struct dbr_copier *copier)
+{
+    return !copier->needs_all && dbr_access_is_large(core->access);
+}
+
+static void ask_source(struct dbr_core *core, struct dbr_copier *copier,
+                       dbr_time deadline, dbr_time now)
+{
+    bool is_news = asks_for_news(core, copier);
+    const debros_value params[] = {
+        dbr_sql_integer(copier->at.copied == copier->own.copied ? copier->at.journal : 0),
+        dbr_sql_integer(copier->group)};
+    const struct dbr_sql_read read = {
+        .statement = is_news ? (debros_statement){dbr_copy_news_query, params, 2}
+                             : (debros_statement){dbr_copy_source_query, &params[1], 1}};
+    dbr_assert(is_news || !copier->has_added);
+    copier->next.journal = copier->needs_all ? copier->next.journal : 0;
+    copier->is_wanted = copier->needs_all = false;
+    copier->is_copying =
+        dbr_question_ask(core, dbr_group_sql(core->group), read, copier->replica,
+                         deadline, is_news ? news_read : source_read, now);
+}
+
 static void step(struct dbr_core *core, struct dbr_copier *copier, dbr_time now)
 {
     struct dbr_group *group = group_of(core, copier);
     const struct dbr_directory_group *row =
         dbr_directory_find(&core->directory->table, copier->group);
-    const debros_value id = dbr_sql_integer(copier->group);
     dbr_time deadline = dbr_time_add(now, DBR_INTERNAL_TIMEOUT_MS);
     if (group == NULL || copier->is_copying || copier->again_at > now ||
         core->is_stopping) {
         return;
     }
-    if (!knows_own(copier, group)) {
+    if (!knows_own(copier, group) ||
+        (copier->has_added && !asks_for_news(core, copier))) {
         const struct dbr_sql_read read = {.statement.sql = dbr_copy_own_query};
         copier->is_copying = dbr_question_ask(core, dbr_group_sql(group), read,
                                               copier->replica, deadline, own_read, now);
     } else if (row != NULL && row->is_away) {
         copier->is_wanted = false; /* its report comes first */
+        copier->at = copier->next = (struct position){0};
     } else if (copier->is_wanted || (row != NULL && row->changed > copier->own.copied)) {
-        const struct dbr_sql_read read = {.statement = {dbr_copy_source_query, &id, 1}};
-        copier->is_wanted = false;
-        copier->is_copying =
-            dbr_question_ask(core, dbr_group_sql(core->group), read, copier->replica,
-                             deadline, source_read, now);
+        ask_source(core, copier, deadline, now);
     }
 }
 

@@ -8,7 +8,7 @@
 #include "directory/move_founder.h"
 #include "directory/move_list.h"
 #include "directory/move_steps.h"
-#include "directory/own_files.h"
+#include "directory/loads.h"
 #include "directory/own_replicas.h"
 #include "directory/questions.h"
 #include "directory/recovery.h"
@@ -130,7 +130,7 @@ void dbr_directory_part_expire(struct dbr_core *core, dbr_time now)
         dbr_copies_look(core, now);
         dbr_group_limits_look(core, now);
         dbr_own_disk_look(core, now);
-        dbr_own_files_count_groups(core);
+        dbr_loads_count_groups(core);
         dbr_placer_place(core, now);
         dbr_move_steps_look(core, now);
     }

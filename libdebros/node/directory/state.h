@@ -16,10 +16,9 @@ struct dbr_directory_state {
     uint64_t access_index; /* of the access table, when the last read began */
     dbr_time read_at;      /* when the last read began; 0: none has */
     bool is_reading;
-    bool is_doubted;              /* a forwarder has found no replica */
-    bool is_reporting;            /* about a replica of this member */
-    bool has_removed;             /* a live seat is that of a removed member */
-    uint32_t too_many_partitions; /* see requests/ns_partitions.h */
+    bool is_doubted;   /* a forwarder has found no replica */
+    bool is_reporting; /* about a replica of this member */
+    bool has_removed;  /* a live seat is that of a removed member */
     dbr_time look_at;
     struct dbr_placer placer;
     struct dbr_own_disk disk;

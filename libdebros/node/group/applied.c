@@ -164,6 +164,9 @@ void dbr_applied_take(struct dbr_group *group, struct dbr_apply_job *job, dbr_ti
             dbr_transfer_prepared(group->transfer, job->status, &job->detail, now);
         }
     } else if (job->type == DBR_APPLY_MEASURE) {
+        if (job->has_more) {
+            dbr_applier_plan_shrink(group, now);
+        }
         if (job->damage.n_found > 0) { /* damage must not hold up the keys of others */
             dbr_sql_set_expiry(group->sql, &job->expiry);
         }

@@ -19,7 +19,7 @@ struct dbr_advertised_addrs {
     struct dbr_own_reach reach;
     bool lacks_room; /* see directory/own_disk.h */
     bool has_slow_disk;
-    uint32_t max_namespaces; /* see directory/own_files.h */
+    uint32_t max_namespaces; /* only as an old member: directory/loads.h */
 };
 
 /* The addresses that others can dial, with /p2p. Returns their number. */

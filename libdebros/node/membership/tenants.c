@@ -24,6 +24,7 @@
 #define MODULE   "access"
 #define AGAIN_MS 50
 #define PROVE_MAX_MS 3600000
+#define TELL_MS  1000
 #define SWEEP_MS 10000 /* the request that erases a namespace needs no help before this  \
                         */
 
@@ -31,7 +32,7 @@ int dbr_tenants_create(struct dbr_core *core, dbr_time now)
 {
     (void)now;
     core->tenants->classify_at = core->tenants->sweep_at = DBR_TIME_NEVER;
-    core->tenants->expiry_at = DBR_TIME_NEVER;
+    core->tenants->expiry_at = core->tenants->tell_at = DBR_TIME_NEVER;
     return 0;
 }
 
@@ -223,7 +224,14 @@ static void look_for_expiry(struct dbr_core *core, dbr_time now)
 
 dbr_time dbr_tenants_deadline(const struct dbr_core *core)
 {
-    return dbr_time_min(core->tenants->classify_at, core->tenants->expiry_at);
+    return dbr_time_min(dbr_time_min(core->tenants->classify_at, core->tenants->tell_at),
+                        core->tenants->expiry_at);
+}
+
+static void tell_host(struct dbr_core *core)
+{
+    core->tenants->tell_at = DBR_TIME_NEVER;
+    dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_SETTINGS});
 }
 
 void dbr_tenants_expire(struct dbr_core *core, dbr_time now)
@@ -233,6 +241,9 @@ void dbr_tenants_expire(struct dbr_core *core, dbr_time now)
     }
     if (core->tenants->expiry_at <= now) {
         look_for_expiry(core, now);
+    }
+    if (core->tenants->tell_at <= now) {
+        tell_host(core);
     }
 }
 
@@ -293,6 +304,27 @@ static void notice_drops(struct dbr_core *core, const struct dbr_access *old)
     }
 }
 
+/* The host looks at all namespaces for its backups. A new one is still empty, and can
+ * wait for that. */
+static void take_patch(struct dbr_core *core, struct dbr_access *patch, dbr_time now)
+{
+    bool is_urgent = false;
+    for (const struct dbr_access_namespace *ns = patch->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        is_urgent = is_urgent || ns->backup != 0 ||
+                    dbr_access_namespace(core->access, dbr_bytes_str(ns->name)) != NULL;
+    }
+    (void)dbr_access_patch(core->access, patch); /* or membership.c reads the table */
+    dbr_access_destroy(patch);
+    act_on_losses(core, *core->access, now);
+    dbr_clients_members_changed(core, now);
+    core->tenants->tell_at =
+        dbr_time_min(core->tenants->tell_at, dbr_time_add(now, TELL_MS));
+    if (is_urgent) {
+        tell_host(core);
+    }
+}
+
 void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t index,
                       dbr_time now)
 {
@@ -303,6 +335,10 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
     if (table == NULL) {
         core->access->index = index;
         core->access->is_current = false;
+        return;
+    }
+    if (table->is_patch) {
+        take_patch(core, table, now);
         return;
     }
     struct dbr_access old = *core->access;
@@ -319,5 +355,5 @@ void dbr_tenants_take(struct dbr_core *core, struct dbr_access *table, uint64_t 
     dbr_access_destroy(table);
     core->tenants->sweep_at =
         dbr_time_min(core->tenants->sweep_at, dbr_time_add(now, SWEEP_MS));
-    dbr_core_effect(core, &(struct dbr_effect){.type = DBR_CORE_SETTINGS});
+    tell_host(core);
 }

@@ -11,6 +11,7 @@
 struct dbr_core;
 
 struct dbr_tenants {
+    dbr_time tell_at; /* the host hears of new namespaces */
     dbr_time classify_at; /* when to check the class of all connected tenants */
     dbr_time sweep_at;    /* when to look for dropped namespaces whose time is over */
     dbr_time expiry_at;   /* when to look for grants that have expired */

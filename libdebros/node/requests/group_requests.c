@@ -6,6 +6,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "directory/loads.h"
 #include "membership/membership.h"
 #include "requests/ns_partitions.h"
 #include "requests/system_requests.h"
@@ -60,6 +61,9 @@ void dbr_group_request_create(struct dbr_core *core, struct dbr_operation *op,
     if (r->partitions != 0) {
         dbr_partitions_create(&commands, r->target, r->partitions, r->number, max);
     } else {
+        if (r->number == DEBROS_ANY_GROUP) {
+            dbr_loads_suggest(&commands, core, op);
+        }
         dbr_groups_place_namespace(&commands, r->target, r->number, max);
         dbr_system_request_add_namespace(&commands, core, r->target);
     }

@@ -6,36 +6,23 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
-#include "directory/state.h"
 #include "requests/fan_out.h"
 
 enum { SIZE, TABLES, KEYS, N_USAGE }; /* the columns of DBR_CMD_KV_USAGE */
-
-void dbr_ns_partitions_set_too_many(struct dbr_core *core, uint32_t count)
-{
-    core->directory->too_many_partitions = count;
-}
 
 bool dbr_ns_partitions_are_possible(struct dbr_core *core, struct dbr_operation *op,
                                     dbr_time now)
 {
     const struct dbr_request *r = op->request;
-    uint32_t too_many = core->directory->too_many_partitions;
     const char *wrong = NULL;
-    int err = DEBROS_EINVAL;
     if (r->partitions != 0 && !dbr_partitions_are_valid(r->partitions)) {
         wrong = "the number of partitions must be 2, 4, 8, 16, 32, 64, 128 or 256";
     } else if (r->partitions != 0 && strlen(r->target) > DBR_PARENT_NAME_MAX) {
         wrong = "the name of a namespace with partitions has at most 59 characters: use "
                 "a shorter one";
-    } else if (too_many != 0 && r->partitions >= too_many) {
-        wrong =
-            "this member has no room for the files of so many partitions: use fewer, "
-            "or raise the limit of open files (ulimit -n, LimitNOFILE=) on all members";
-        err = DEBROS_ENOMEM;
     }
     if (wrong != NULL) {
-        dbr_operation_done(core, op, err, wrong, now);
+        dbr_operation_done(core, op, DEBROS_EINVAL, wrong, now);
     }
     return wrong == NULL;
 }

@@ -11,12 +11,6 @@ struct dbr_core;
 struct dbr_operation;
 struct dbr_request;
 
-/* Files that a member needs for a partition: its own, and those of a snapshot. */
-#define DBR_PARTITION_FILES 4U
-
-/* This member could not open the files of `count` or more new partitions. 0: it has room
- * for any count. */
-void dbr_ns_partitions_set_too_many(struct dbr_core *core, uint32_t count);
 /* Checks `partitions` of CREATE_IN. False: the request has ended. */
 bool dbr_ns_partitions_are_possible(struct dbr_core *core, struct dbr_operation *op,
                                     dbr_time now);

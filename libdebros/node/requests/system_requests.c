@@ -13,6 +13,7 @@
 #include "core/frame.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "directory/loads.h"
 #include "membership/advertised.h"
 #include "membership/membership.h"
 #include "membership/wall_clocks.h"
@@ -50,6 +51,7 @@ void dbr_system_request_ns_create(struct dbr_core *core, struct dbr_operation *o
         return;
     }
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_loads_suggest(&commands, core, op);
     dbr_groups_place_anywhere(&commands, op->request->target);
     dbr_system_request_add_namespace(&commands, core, op->request->target);
     (void)dbr_operation_propose(core, op, &commands, now);

@@ -234,6 +234,12 @@ static void pass_on_settings(struct dbr_access *access)
     }
 }
 
+/* The partitions of a dropped namespace are not listed, and still have their files. */
+static uint32_t count_listed(const struct dbr_access_namespace *ns)
+{
+    return ns->created != 0 ? 1 : ns->dropped != 0 ? 1 + ns->partitions : 0;
+}
+
 struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
 {
     struct dbr_access *access = dbr_calloc(1, sizeof(*access));
@@ -252,7 +258,31 @@ struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index)
     if (access->has_partitions) {
         pass_on_settings(access);
     }
+    for (const struct dbr_access_namespace *ns = access->namespaces; ns != NULL;
+         ns = ns->hh.next) {
+        access->n_listed += count_listed(ns);
+    }
     return access;
+}
+
+bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch)
+{
+    access->index = patch->index;
+    for (const struct dbr_access_namespace *from = patch->namespaces;
+         from != NULL && access->is_current; from = from->hh.next) {
+        struct dbr_access_namespace *ns =
+            add_namespace(access, dbr_bytes_str(from->name));
+        access->is_current = ns != NULL;
+        if (ns != NULL) {
+            struct dbr_access_namespace changed = *from;
+            changed.hh = ns->hh;
+            changed.name = ns->name;
+            access->n_listed += count_listed(from) - count_listed(ns);
+            *ns = changed;
+        }
+    }
+    access->copied = access->is_current ? patch->copied : access->copied;
+    return access->is_current;
 }
 
 void dbr_access_finish(struct dbr_access *access)

@@ -21,6 +21,10 @@
 
 #define DBR_GRANTS_MAX 32768 /* the size of their pool: see pools.h */
 
+/* With partitions and dropped ones. A snapshot must be able to name all of a group. */
+#define DBR_NAMESPACES_MAX 50000U
+#define DBR_NAMESPACES_MANY 64U /* then _system gets a journal */
+
 /* The first column of a row of DBR_ACCESS_QUERY. Rows with other numbers are skipped. */
 enum dbr_access_row {
     DBR_ACCESS_OPERATOR = 1,
@@ -99,6 +103,11 @@ struct dbr_access {
     uint64_t clock_ms;     /* the target of a move: its clock begins here */
     uint64_t copied;       /* another group: the change of group 0 that it has copied */
     uint32_t feature_level;
+    uint32_t n_listed; /* namespaces, for DBR_NAMESPACES_MAX */
+    bool has_journal;  /* journal.h; only a replica knows it */
+    /* It has only `copied`, and the namespaces with a plain change (journal.h) since the
+     * table before. */
+    bool is_patch;
     struct dbr_arena arena;
 };
 
@@ -107,6 +116,14 @@ struct dbr_access {
 struct dbr_access *dbr_access_create(const debros_result *rows, uint64_t index);
 void dbr_access_destroy(struct dbr_access *access);
 void dbr_access_finish(struct dbr_access *access);
+/* False: out of memory, or `access` was not current. Then it is not current. */
+bool dbr_access_patch(struct dbr_access *access, const struct dbr_access *patch);
+
+/* Whether work for each namespace should be avoided. Then it usually has a journal. */
+static inline bool dbr_access_is_large(const struct dbr_access *access)
+{
+    return access->has_journal || access->n_listed > DBR_NAMESPACES_MANY;
+}
 
 /* The time in the ROLES of a row; 0: there is none. */
 uint64_t dbr_access_expiry_of(debros_bytes roles);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "access/journal.h"
 #include "base/check.h"
 #include "base/reader.h"
 #include "cluster/ns_move_sql.h"
@@ -44,6 +45,19 @@ const char dbr_copy_source_query[] =
     SEATS "group_id = ?1 AND state NOT IN ('left', 'lost') UNION ALL "
     "SELECT 4, '', changed FROM groups WHERE id = ?1 AND state <> 'away' "
     "ORDER BY 1, 2";
+
+const char dbr_copy_news_query[] =
+    "SELECT 0, 'journal', max(id) FROM journal UNION ALL "
+    "SELECT 0, 'open', 1 FROM groups WHERE id = ?2 AND state = 'open' "
+    "AND " DBR_JOURNAL_ONLY_ADDS " AND NOT EXISTS(SELECT 1 FROM " DBR_JOURNAL_NAMES " "
+    "WHERE EXISTS(SELECT 1 FROM cluster WHERE " IS_GRANT_IN("name") ") "
+    "OR EXISTS(SELECT 1 FROM cluster WHERE " IS_SETTING_IN("name") ")) UNION ALL "
+    "SELECT 1, name, 0 FROM " DBR_JOURNAL_NAMES " WHERE " PLACE_OF("name") " = ?2 "
+    "UNION ALL " SEATS "group_id = ?2 AND " IS_LIVE " UNION ALL "
+    "SELECT 4, '', changed FROM groups WHERE id = ?2 AND state <> 'away' ORDER BY 1, 2";
+
+static const char require_copied[] =
+    "UPDATE cluster SET value = ?2 WHERE key = 'copied' AND value = ?1";
 
 const char dbr_copy_own_query[] =
     "SELECT 0, key, " COMPARED " FROM cluster "
@@ -116,6 +130,10 @@ static bool read_row(struct dbr_copy *out, const debros_value *row, bool is_last
         dbr_bytes_equal(row[KEY].as.bytes, dbr_bytes_str("open"))) {
         out->is_open = true;
     }
+    if (table == OF_CLUSTER && row[VALUE].type == DEBROS_INTEGER &&
+        dbr_bytes_equal(row[KEY].as.bytes, dbr_bytes_str("journal"))) {
+        out->journal = (uint64_t)row[VALUE].as.integer;
+    }
     return table == OF_REPLICAS ? read_seat(out, row) : table >= 0 && table < OF_COPIED;
 }
 
@@ -174,9 +192,8 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
         return false;
     }
     size_t n = 0;
-    all[n++] = (debros_statement){
-        "UPDATE cluster SET value = ?2 WHERE key = 'copied' AND value = ?1",
-        dbr_arena_memdup(arena, numbers, sizeof(numbers)), 2};
+    all[n++] = (debros_statement){require_copied,
+                                  dbr_arena_memdup(arena, numbers, sizeof(numbers)), 2};
     const debros_value *a = own->rows->cells;
     const debros_value *b = source->rows->cells;
     while (a[TABLE].as.integer != OF_COPIED || b[TABLE].as.integer != OF_COPIED) {
@@ -189,7 +206,7 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
         a += order <= 0 ? N_COLUMNS : 0;
         b += order >= 0 ? N_COLUMNS : 0;
     }
-    /* A leader that is short of files refuses a transaction that ends with a new
+    /* A leader with too many namespaces refuses a transaction that ends with a new
      * namespace. A revocation must not fail with it. */
     all[n++] = (debros_statement){"UPDATE cluster SET value = ?2 WHERE key = 'copied'",
                                   all[0].params, 2};
@@ -203,4 +220,49 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
                                         .n_statements = n,
                                         .expect = expect};
     return has_memory;
+}
+
+bool dbr_copy_lacks_only(const struct dbr_copy *own, const struct dbr_copy *news)
+{
+    bool is_same = own->is_open && news->is_open && own->n_seats == news->n_seats;
+    for (size_t i = 0; is_same && i < own->n_seats; i++) {
+        is_same = own->seats[i].number == news->seats[i].number &&
+                  own->seats[i].state == news->seats[i].state;
+    }
+    return is_same;
+}
+
+/* A name may be there already: the last copy can be newer than its id of the journal. */
+bool dbr_copy_additions(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                        const struct dbr_copy *own, const struct dbr_copy *news)
+{
+    const debros_value numbers[] = {dbr_sql_integer(own->copied),
+                                    dbr_sql_integer(news->copied)};
+    size_t max = 2 * news->rows->n_rows;
+    debros_statement *all = dbr_arena_calloc(arena, max, sizeof(*all));
+    int32_t *expect = dbr_arena_calloc(arena, max, sizeof(*expect));
+    const debros_value *params = dbr_arena_memdup(arena, numbers, sizeof(numbers));
+    if (all == NULL || expect == NULL || params == NULL) {
+        return false;
+    }
+    size_t n = 0;
+    all[n++] = (debros_statement){require_copied, params, 2};
+    for (const debros_value *row = news->rows->cells; row[TABLE].as.integer != OF_COPIED;
+         row += N_COLUMNS) {
+        if (row[TABLE].as.integer == OF_NAMESPACES) {
+            all[n++] = (debros_statement){
+                "INSERT OR IGNORE INTO namespaces VALUES(?1, debros_index())", &row[KEY],
+                1};
+            all[n++] = (debros_statement){
+                "DELETE FROM cluster WHERE key = " KEY_KEPT("?1"), &row[KEY], 1};
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        expect[i] = i == 0 ? 1 : -1;
+    }
+    *out = (struct dbr_sql_transaction){.ns = DBR_SQL_SYSTEM_NAMESPACE,
+                                        .statements = all,
+                                        .n_statements = n,
+                                        .expect = expect};
+    return true;
 }

@@ -20,10 +20,16 @@
 extern const char dbr_copy_source_query[];
 extern const char dbr_copy_own_query[];
 
+/* For group 0, with an id of its journal (access/journal.h) as ?1 and the group as ?2:
+ * the seats, and the namespaces that are new since then. The rows count as open only if
+ * nothing else has changed. */
+extern const char dbr_copy_news_query[];
+
 /* The rows of one of them. */
 struct dbr_copy {
     const debros_result *rows; /* borrowed */
     uint64_t copied;
+    uint64_t journal; /* of the news: the last id */
     bool is_open;
     struct dbr_seat seats[DBR_COPY_SEATS_MAX];
     size_t n_seats;
@@ -39,6 +45,11 @@ bool dbr_copy_difference(struct dbr_sql_transaction *out, struct dbr_arena *aren
                          uint32_t group, const struct dbr_copy *own,
                          const struct dbr_copy *source);
 
+/* Whether the new namespaces of `news` are all that `own` lacks. */
+bool dbr_copy_lacks_only(const struct dbr_copy *own, const struct dbr_copy *news);
+/* The transaction for that case. It does not read the rows of `own`. */
+bool dbr_copy_additions(struct dbr_sql_transaction *out, struct dbr_arena *arena,
+                        const struct dbr_copy *own, const struct dbr_copy *news);
 /* The first transaction of a group: its tables, with the empty copy 0. */
 void dbr_copy_found(struct dbr_commands *c);
 

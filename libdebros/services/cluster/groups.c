@@ -56,6 +56,10 @@ static const char *const for_partitions[] = {
 static const char add_group[] =
     "INSERT INTO groups(state, changed) SELECT 'new', debros_index() "
     "WHERE NOT EXISTS(" EMPTY_GROUPS ") AND " PLACE_OF("?1") " IS NULL";
+static const char take_suggested[] =
+    "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("?1") ", id "
+    "FROM (" USABLE_GROUPS ") WHERE id = ?2 AND " IS_AUTO;
+
 static const char take_empty_group[] =
     "INSERT OR IGNORE INTO cluster SELECT " KEY_PLACE("?1") ", id "
     "FROM (" EMPTY_GROUPS ") "
@@ -166,6 +170,12 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
     }
     dbr_assert(voters > 0);
     return n > voters ? n * DBR_SEATS_MAX / voters : DBR_SEATS_MAX;
+}
+
+void dbr_groups_suggest(struct dbr_commands *c, const char *ns, uint32_t group)
+{
+    debros_value params[] = {dbr_sql_text(ns), dbr_sql_integer(group)};
+    dbr_commands_add(c, NULL, take_suggested, params, 2);
 }
 
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns)

@@ -18,6 +18,8 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
 /* Comes before the creation of a namespace. If the setting `groups` is auto, its name
  * gets the group with the fewest namespaces, unless it has a group. */
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
+/* Before that: it gets this group, if that takes namespaces. Then nothing is counted. */
+void dbr_groups_suggest(struct dbr_commands *c, const char *ns, uint32_t group);
 /* Comes after a new group. */
 void dbr_groups_need_room(struct dbr_commands *c, uint32_t max_groups);
 /* Comes before the creation of a namespace in `group`. With DEBROS_NEW_GROUP that is a

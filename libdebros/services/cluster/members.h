@@ -26,7 +26,7 @@ struct dbr_member_marks {
     /* Only in a cluster with groups: see directory/own_disk.h. */
     bool lacks_room;
     bool has_slow_disk;
-    /* Of all its groups above 0: see directory/own_files.h. 0: it has no low limit. */
+    /* Of all its groups above 0: see directory/loads.h. 0: it has no low limit. */
     uint32_t max_namespaces;
     /* See names.h. "": it has none. */
     char name[DBR_MEMBER_NAME_SIZE];

@@ -98,7 +98,8 @@ enum dbr_apply_job_type {
      * The outputs are those of ENTRIES. */
     DBR_APPLY_RESUME,
     DBR_APPLY_SHRINK, /* cut files that are too long; `has_more`: do it again later */
-    /* Only `disk`, `damage` and `resync`. `index` picks among databases that differ. */
+    /* Only `disk`, `damage` and `resync`. `index` picks among databases that differ.
+     * `has_more`: a SHRINK is needed. */
     DBR_APPLY_MEASURE
 };
 

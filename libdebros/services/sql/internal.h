@@ -115,7 +115,6 @@ struct dbr_sql {
     int short_of;
     uint32_t reachable; /* voters, of so many: */
     uint32_t voters;
-    bool is_crowded;
     struct dbr_full *full;
     struct dbr_room_debts debts;
     dbr_time room_told_at;        /* the next warning of a refusal, not before */

@@ -125,11 +125,13 @@ bool dbr_sql_refuse_write(struct dbr_sql *sql, struct dbr_pending *p, dbr_time n
     if (refuse_exhausted(sql, p, now)) {
         return true;
     }
-    if (sql->is_crowded && makes_namespace(&p->transaction)) {
-        dbr_sql_fail(sql, p, now, DEBROS_ENOMEM,
-                     "the leader has no room for the files of another namespace: raise "
-                     "the limit of its open files (ulimit -n, LimitNOFILE=) and start it "
-                     "again");
+    const struct dbr_access *access = sql->config.access;
+    if (access != NULL && access->n_listed >= DBR_NAMESPACES_MAX &&
+        makes_namespace(&p->transaction)) {
+        dbr_sql_fail(sql, p, now, DEBROS_ELIMIT,
+                     "the cluster has %u namespaces and partitions, which is the most: "
+                     "erase some (debros ns drop NAME --now)",
+                     DBR_NAMESPACES_MAX);
         return true;
     }
     return finds_no_room(sql, p, now) || dbr_sql_refuse_connection_state(sql, p, now);

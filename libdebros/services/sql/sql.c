@@ -446,11 +446,6 @@ bool dbr_sql_has_replica(const struct dbr_sql *sql)
     return sql->has_replica;
 }
 
-void dbr_sql_set_crowded(struct dbr_sql *sql, bool is_crowded)
-{
-    sql->is_crowded = is_crowded;
-}
-
 void dbr_sql_set_short(struct dbr_sql *sql, int of)
 {
     sql->short_of = of;

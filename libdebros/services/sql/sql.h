@@ -114,8 +114,6 @@ void dbr_sql_set_short(struct dbr_sql *sql, int of);
 /* The leader's: whether an ordinary write may use `bytes` of the voters' disks. */
 bool dbr_sql_has_room(struct dbr_sql *sql, struct dbr_room_refusal *refusal,
                       uint64_t bytes);
-/* As the leader it refuses new namespaces meanwhile: their files could not be opened. */
-void dbr_sql_set_crowded(struct dbr_sql *sql, bool is_crowded);
 /* The databases that have reached their limit (taken). As the leader it refuses what can
  * make them grow. */
 void dbr_sql_set_full(struct dbr_sql *sql, struct dbr_full *full);

@@ -1,15 +1,19 @@
-/* Members with a low limit for open files get no more namespaces than they can open. */
+/* Old members with a low limit for open files get no more namespaces than their mark. */
 #include "shop.h"
 
-#include "directory/own_files.h"
+#include "core/wake.h"
+#include "membership/advertised.h"
 #include "membership/membership.h"
 #include "sample.h"
 #include "sim/groups_cluster.h"
 
-/* As its host does. Returns the mark that the leader of group 0 has then. */
-static uint32_t tell_room(int node, uint64_t room)
+/* As version 0.9.5 does. Returns the mark that the leader of group 0 has then. */
+static uint32_t set_mark(int node, uint32_t max)
 {
-    dbr_own_files_look(f.world.nodes[node].core, room, f.world.now);
+    struct dbr_core *core = f.world.nodes[node].core;
+    core->advertised->max_namespaces = max;
+    core->advertised->announce_at = f.world.now;
+    dbr_wake_all(core);
     sim_drain(&f.world, node);
     groups_pass(&f, 600);
     const struct dbr_core *leader = f.world.nodes[groups_leader(&f, 0)].core;
@@ -24,22 +28,17 @@ static int create_partitions(const char *ns, uint64_t group, uint32_t count)
     return tenant_run(&f, op);
 }
 
-static void the_mark_is_a_total_that_falls_at_once_and_rises_late(void **state)
+static void a_member_of_this_version_removes_its_mark(void **state)
 {
     (void)state;
-    assert_int_equal(tell_room(1, DBR_OWN_FILES_PLENTY - 1), 0);
-    assert_int_equal(tell_room(1, 103), 104); /* with "shop" */
-    assert_int_equal(tell_room(1, 130), 104);
-    assert_int_equal(tell_room(1, 102), 96);
-    assert_int_equal(tell_room(1, 0), 1);
-    assert_int_equal(tell_room(1, 999), 1000);
-    assert_int_equal(tell_room(1, DBR_OWN_FILES_PLENTY), 0);
+    assert_int_equal(set_mark(1, 104), 104);
+    assert_int_equal(set_mark(1, 0), 0);
 }
 
 static void a_follower_bounds_the_namespaces_of_its_groups(void **state)
 {
     (void)state;
-    assert_int_equal(tell_room((groups_leader(&f, 1) + 1) % 3, 7), 8);
+    assert_int_equal(set_mark((groups_leader(&f, 1) + 1) % 3, 8), 8);
     assert_int_equal(create_partitions("many", 1, 8), DEBROS_ENOMEM);
     assert_int_equal(create_partitions("few", 1, 4), 0);
     assert_int_equal(create_in(0, "seventh", DEBROS_NEW_GROUP), 0);
@@ -56,13 +55,13 @@ static void a_replica_waits_until_a_member_can_open_its_files(void **state)
 {
     (void)state;
     assert_int_equal(shop_up_with(4), 0);
-    assert_int_equal(tell_room(3, 0), 1);
+    assert_int_equal(set_mark(3, 1), 1);
     assert_int_equal(create_in(0, "second", 1), 0);
     sim_set_for_all(&f.world, "replace_after", 1000);
     sim_crash_node(&f.world, (groups_leader(&f, 0) + 1) % 3, true);
     groups_pass(&f, 10000);
     assert_null(groups_at(&f, 3, 1));
-    assert_int_equal(tell_room(3, 40), 40);
+    assert_int_equal(set_mark(3, 40), 40);
     groups_pass(&f, 4000);
     assert_non_null(groups_at(&f, 3, 1));
 }
@@ -72,7 +71,7 @@ static void a_move_without_room_for_the_files_is_canceled(void **state)
 {
     (void)state;
     for (int node = 0; node < 3; node++) {
-        assert_int_equal(tell_room(node, 0), 1);
+        assert_int_equal(set_mark(node, 1), 1);
     }
     struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_NS_MOVE, "");
     op->request.subject = "shop";
@@ -84,7 +83,7 @@ static void a_move_without_room_for_the_files_is_canceled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        SHOP_TEST(the_mark_is_a_total_that_falls_at_once_and_rises_late),
+        SHOP_TEST(a_member_of_this_version_removes_its_mark),
         SHOP_TEST(a_follower_bounds_the_namespaces_of_its_groups),
         TEST_SOAK(cmocka_unit_test_teardown(
             a_replica_waits_until_a_member_can_open_its_files, shop_down)),
