@@ -101,6 +101,26 @@ static void a_running_cluster_spreads_when_it_gets_a_third_zone(void **state)
                      0);
 }
 
+/* Its connections stay open. Each voter leads once, also the learner's first host. */
+static void a_learner_writes_soon_after_the_leader_falls_silent(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    fixture_up(&f, 6);
+    for (int leader = 0; leader < 3; leader++) {
+        dbr_peer_id_text(&f.world.nodes[leader].id, id);
+        assert_int_equal(fixture_status(&f, 0, DBR_REQUEST_TRANSFER, id), 0);
+        groups_pass(&f, 3000);
+        assert_false(dbr_group_is_in_group(groups_at(&f, 5, 0)));
+        dbr_time end = f.world.nodes[leader].paused_until = f.world.now + 5000;
+        assert_int_equal(tenant_sql(&f, 5, DBR_REQUEST_EXEC, "default",
+                                    "CREATE TABLE IF NOT EXISTS z(n)"),
+                         0);
+        assert_true(f.world.now < end);
+        sim_step_until(&f.world, end + 2000);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, shop_down)
 
 int main(void)
@@ -108,6 +128,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(only_a_unique_name_stands_for_a_member),
         TEST(group_0_keeps_its_leader_zone_after_a_restart_of_all),
+        TEST(a_learner_writes_soon_after_the_leader_falls_silent),
         TEST(a_running_cluster_spreads_when_it_gets_a_third_zone)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

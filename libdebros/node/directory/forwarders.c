@@ -342,6 +342,10 @@ static void probe(struct dbr_core *core, struct dbr_forwarder *f, dbr_time now)
         .ns = DBR_SQL_SYSTEM_NAMESPACE, .statement.sql = "SELECT 1", .group = f->group};
     dbr_assert(f->is_active && !f->is_probing);
     f->probed_at = now;
+    /* The requests wait for that one already. */
+    if (peer != NULL && !f->is_in_doubt && dbr_peer_id_equal(peer, &f->peer)) {
+        peer = replica_at(core, f->group, f->n_probes++);
+    }
     if (peer == NULL) {
         doubt_directory(core);
         return;
@@ -368,8 +372,8 @@ static dbr_time probe_deadline(const struct dbr_core *core, const struct dbr_for
         return DBR_TIME_NEVER;
     }
     dbr_time pause = core->config.election_ms / 2;
-    dbr_time at = dbr_time_min(f->trusted_until,
-                               dbr_time_add(dbr_sql_silent_since(f->sql), 2 * pause));
+    dbr_time at =
+        dbr_time_min(f->trusted_until, dbr_time_add(dbr_sql_silent_since(f->sql), pause));
     at = f->is_lost || dbr_sql_is_sent_back(f->sql) ? 0 : at;
     dbr_time earliest = f->n_probes == 0 ? 0 : dbr_time_add(f->probed_at, pause);
     return at > earliest ? at : earliest;

@@ -10,6 +10,7 @@
 
 #include "base/failpoint.h"
 #include "cluster/message.h"
+#include "cluster/zones.h"
 #include "consensus/consensus.h"
 #include "core/frame.h"
 #include "core/parts.h"
@@ -26,6 +27,7 @@
 /* Time until the members' table is read, at most twice as long: so that the nodes do
  * not all read it at once, nor after each of many joins. */
 #define LOOK_MS 2000
+#define CHANGES_MAX 3
 
 /* The time from which a member of the group asks; NEVER: it is the leader. */
 static dbr_time asks_from(const struct dbr_core *core)
@@ -43,20 +45,54 @@ static bool is_learner(const struct dbr_core *core, dbr_time now)
     return !dbr_group_is_in_group(core->group) || asks_from(core) <= now;
 }
 
-/* Prefers a connected voter, because other members outside the group know only what they
- * were told. */
+static const char *zone_of(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    const struct dbr_member *member = dbr_members_find(&core->membership->members, peer);
+    return member != NULL ? member->marks.zone : "";
+}
+
+/* Members outside the group know only what they were told. And a voter that falls silent
+ * together with the leader cannot tell of the next one. */
+static unsigned worth_as_host(const struct dbr_core *core, const struct dbr_peer_id *peer)
+{
+    const struct dbr_peer_id *leader = &core->learner->leader;
+    if (!dbr_group_knows_voter(core, peer)) {
+        return 0;
+    }
+    if (dbr_peer_id_equal(peer, leader)) {
+        return 1;
+    }
+    return dbr_zone_is_shared(zone_of(core, peer), zone_of(core, leader)) ? 2 : 3;
+}
+
+/* One that is not connected yet is dialed meanwhile. */
+static bool has_better_host(const struct dbr_core *core)
+{
+    const struct dbr_learner *learner = core->learner;
+    bool has_one = false;
+    for (size_t i = 0; i < learner->n_voters && !has_one; i++) {
+        has_one = !dbr_peer_id_equal(&learner->voters[i], &core->self) &&
+                  worth_as_host(core, &learner->voters[i]) >
+                      worth_as_host(core, &learner->host);
+    }
+    return has_one;
+}
+
+/* Any one of the best connected members. */
 static bool choose(struct dbr_core *core, struct dbr_peer_id *peer)
 {
     struct dbr_peer_info info;
-    bool found_voter = false;
+    unsigned best = 0;
     uint32_t n = 0;
     for (size_t i = 0; dbr_swarm_peer_at(core->swarm, i, &info) && info.connected; i++) {
-        bool votes = dbr_group_knows_voter(core, &info.id);
-        if (info.cls != DBR_PEER_MEMBER || (found_voter && !votes)) {
+        unsigned worth = worth_as_host(core, &info.id);
+        /* The best ones may be those that do not answer, or know nothing. */
+        worth = core->learner->is_informed ? worth : worth > 0;
+        if (info.cls != DBR_PEER_MEMBER || worth < best) {
             continue;
         }
-        n = votes && !found_voter ? 1 : n + 1;
-        found_voter = votes;
+        n = worth > best ? 1 : n + 1;
+        best = worth;
         if (dbr_rng_below(core->rng, n) == 0) {
             *peer = info.id;
         }
@@ -79,6 +115,8 @@ static void ask(struct dbr_core *core, dbr_time now)
         learner->host = peer;
         (void)dbr_cluster_frame_send(core->swarm, learner->stream, &hello, now);
     }
+    learner->n_changes += learner->is_informed;
+    learner->is_informed = false;
 }
 
 /* The node is in the group now, so the information from others is not needed. */
@@ -125,6 +163,7 @@ void dbr_learner_expire(struct dbr_core *core, dbr_time now)
 
 static void take_group(struct dbr_learner *learner, const struct dbr_cluster_frame *frame)
 {
+    learner->n_changes = frame->term == learner->term ? learner->n_changes : 0;
     learner->term = frame->term;
     learner->leader = frame->leader;
     learner->n_voters = 0;
@@ -156,6 +195,18 @@ static void note_replaced(struct dbr_core *core)
     dbr_group_set_replaced(core->group, is_replaced);
 }
 
+/* A few tries in each term, because the better ones may be out of reach. */
+static void plan_change_of_host(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_learner *learner = core->learner;
+    if (learner->n_changes >= CHANGES_MAX || !has_better_host(core)) {
+        learner->ask_at = DBR_TIME_NEVER;
+    } else {
+        learner->ask_at = dbr_time_min(learner->ask_at, dbr_time_add(now, ASK_MS));
+    }
+    learner->is_informed = true;
+}
+
 bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event,
                       const struct dbr_cluster_frame *frame, dbr_time now)
 {
@@ -180,7 +231,7 @@ bool dbr_learner_recv(struct dbr_core *core, const struct dbr_swarm_event *event
     /* Two removed members may take each other for voters, and their groups wait. */
     bool may_be_removed = core->access->has_groups && dbr_peer_id_is_none(&frame->leader);
     if (dbr_group_knows_voter(core, &learner->host) && !may_be_removed) {
-        learner->ask_at = DBR_TIME_NEVER;
+        plan_change_of_host(core, now);
     }
     uint64_t look = LOOK_MS + dbr_rng_below(core->rng, LOOK_MS);
     core->membership->look_at =

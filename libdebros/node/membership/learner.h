@@ -20,6 +20,8 @@ struct dbr_learner {
     dbr_time unlisted_at; /* since when members do not list this node; 0: they list it */
     uint64_t stream;  /* to the member that answers; 0: none */
     struct dbr_peer_id host;
+    bool is_informed;   /* the host is a voter, and has answered */
+    uint32_t n_changes; /* of such a host, in this term */
     dbr_time ask_at; /* NEVER: a voter sends updates */
     struct dbr_peer_id voters[DBR_LEARNER_VOTERS];
     size_t n_voters;

@@ -14,7 +14,7 @@ static unsigned distance_of(const struct dbr_map_seat *seat)
     return (unsigned)seat->member->place.is_far << 8 | dbr_map_reach(seat->member);
 }
 
-/* No other replica that can lead is nearer: by the leaders' zone, or else by its reach. */
+/* No other replica that can lead is nearer: by the leaders' zone, or else by reach. */
 static bool is_fit(const struct dbr_map_seat *seat)
 {
     bool has_better = false;
