@@ -12,6 +12,7 @@ from nodes import Nodes, eventually, main
 ZONES = {"a": (1, 2), "b": (3, 4), "c": (5, 6)}
 ZONE_OF = {f"db{n}": zone for zone, members in ZONES.items() for n in members}
 NAMES = ["default"] + [f"n{i}" for i in range(6)]  # one in each group
+NOW = "(julianday('now') - 2440587.5) * 86400"
 
 
 class Writer(threading.Thread):
@@ -20,7 +21,7 @@ class Writer(threading.Thread):
     def __init__(self, cluster: Nodes, members: list[int], ns: str, first: int) -> None:
         super().__init__(daemon=True)
         self.cluster, self.members, self.ns, self.number = cluster, members, ns, first
-        self.acknowledged: list[tuple[int, float, float]] = []  # number, start, end
+        self.acknowledged: list[tuple[int, float]] = []  # number, start
         self.ends = threading.Event()
         self.start()
 
@@ -28,16 +29,13 @@ class Writer(threading.Thread):
         while not self.ends.wait(0.1):
             self.number += 1
             member = self.members[self.number % len(self.members)]
-            start = time.monotonic()
-            insert = f"INSERT INTO t VALUES({self.number})"
+            start = time.time()
+            insert = f"INSERT INTO t VALUES({self.number}, {NOW})"
             if self.cluster.run(member, "query", "-n", self.ns, insert).returncode == 0:
-                self.acknowledged.append((self.number, start, time.monotonic()))
-
-    def ends_since(self, moment: float) -> list[float]:
-        return [end for _, start, end in self.acknowledged if start > moment]
+                self.acknowledged.append((self.number, start))
 
     def has_used_all_since(self, moment: float) -> bool:
-        return len(self.ends_since(moment)) >= len(self.members)
+        return sum(start > moment for _, start in self.acknowledged) >= len(self.members)
 
 
 class Zones(FolderCase):
@@ -78,15 +76,16 @@ class Zones(FolderCase):
             self.addCleanup(writer.ends.set)
             eventually(writer.has_used_all_since, 0)
         self.cluster.signal(how, *ZONES[zone])
-        lost_at = time.monotonic()
+        lost_at = time.time()
         for writer in writers:
             eventually(writer.has_used_all_since, lost_at)
             writer.ends.set()
             writer.join()
-        pauses = [writer.ends_since(lost_at)[0] - lost_at for writer in writers]
-        longest = max(end - start for w in writers for _, start, end in w.acknowledged)
-        print(f"zone {zone}, {how.name}: new writes after {min(pauses):.1f} to "
-              f"{max(pauses):.1f} s; the longest write took {longest:.1f} s", flush=True)
+        # Not by the end of a command: that waits a second for a frozen member to close.
+        first = f"SELECT min(at) - {lost_at} AS pause FROM t WHERE at > {lost_at + 0.1}"
+        pauses = [self.cluster.query(others[0], first, "-n", ns)[0]["pause"] for ns in NAMES]
+        print(f"zone {zone}, {how.name}: seconds until the next write of each namespace:",
+              *(f"{pause:.1f}" for pause in sorted(pauses)), flush=True)
         self.check_rows(others[0])
         self.cluster.kill(*ZONES[zone])
         self.cluster.start(*ZONES[zone])
@@ -95,7 +94,7 @@ class Zones(FolderCase):
         for ns in NAMES:
             rows = self.cluster.query(member, "SELECT n FROM t", "-n", ns)
             found = Counter(row["n"] for row in rows)
-            numbers = {n for w in self.writers if w.ns == ns for n, _, _ in w.acknowledged}
+            numbers = {n for w in self.writers if w.ns == ns for n, _ in w.acknowledged}
             self.assertEqual((numbers - set(found), set(found.values())), (set(), {1}), ns)
 
     def test_any_zone_can_be_lost(self) -> None:
@@ -103,7 +102,7 @@ class Zones(FolderCase):
         for ns in NAMES:
             if ns != "default":
                 self.ok("ns", "create", ns)
-            self.ok("query", "-n", ns, "CREATE TABLE t(n)")
+            self.ok("query", "-n", ns, "CREATE TABLE t(n, at)")
         for command in (["cluster", "members"], ["cluster", "verify"], ["peers"]):
             names = {row["name"] for row in eventually(self.cluster.json, 1, *command)}
             self.assertEqual(names | {"db1"}, set(ZONE_OF))

@@ -89,6 +89,7 @@ class Machine:
         self.node = Process(
             *map(self.with_own_paths, words),
             inside=self.inside,
+            DEBROS_NODE_NAME=self.root.name,  # the name of its host
             DEBROS_DATABASE_REPLACE_AFTER="1h",  # a slow restart must not change the roles
         )
         self.node.wait_ready()
