@@ -23,7 +23,8 @@ test('two nodes in one program are a cluster', async () => {
   await assert.rejects(debros.init(first), debros.ExistsError);
   const lines = [];
   const one = await debros.startNode(first,
-    { listen, httpUrl: 'http://one', logLevel: 'info', log: (line) => lines.push(line) });
+    { listen, httpUrl: 'http://one', nodeName: 'one', zone: 'west',
+      logLevel: 'info', log: (line) => lines.push(line) });
   const two = await debros.startNode(path.join(top, 'second'),
     { listen, invite: await one.invite({ ttl: 60 }) });
   await assert.rejects(debros.startNode(first), debros.BusyError);
@@ -34,6 +35,8 @@ test('two nodes in one program are a cluster', async () => {
     [one.peerId, two.peerId].sort());
   assert.deepEqual((await one.members()).map((member) => member.httpUrl), ['http://one', '']);
   assert.deepEqual((await one.members()).map((member) => member.needsRelay), [false, false]);
+  const [{ name, zone }] = await one.members();
+  assert.deepEqual([name, zone], ['one', 'west']);
   assert.deepEqual((await one.members()).map((member) => member.route), ['', 'tcp']);
   assert((await one.peers()).some((peer) => peer.route === 'tcp'));
   assert((await two.ping(one.addresses[0])) > 0);

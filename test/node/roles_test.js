@@ -121,4 +121,8 @@ test('a namespace is set, copied and dropped', async () => {
   await assert.rejects(db.cancelMove('spread2'), debros.StateError);
   assert.equal((await db.showNamespace('spread2')).movesTo, 0);
   assert.equal((await db.showNamespace('*')).autoGroups, false);
+  for (const leaderZone of ['west', '']) {
+    await db.setNamespace('*', { leaderZone });
+    assert.equal((await db.showNamespace('*')).leaderZone, leaderZone);
+  }
 });

@@ -477,6 +477,8 @@ class Blocking(unittest.TestCase):
             self.assertEqual([m.id for m in db.members()], [node.peer_id])
             self.assertEqual([(len(m), m.http_url, m.rtt) for m in db.members()], [(6, "", 0.0)])
             self.assertEqual([(m.route, m.needs_relay) for m in db.members()], [("", False)])
+            self.assertEqual([(m.name, m.zone) for m in db.members()],
+                             [(os.uname().nodename[:63], "")])
             self.assertEqual({(len(p), p.route) for p in db.peers() if p.connected}, {(12, "tcp")})
             self.assertIn("quorum", [c.name for c in db.health().checks])
             self.assertIn(db.peer_id, [peer.id for peer in db.peers()])

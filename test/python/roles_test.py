@@ -102,6 +102,9 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             self.assertFalse(db.show_namespace('*').auto_groups)
             db.set_namespace('*', auto_groups=True)
             self.assertTrue(db.show_namespace('*').auto_groups)
+            for zone in 'west', '':
+                db.set_namespace('*', leader_zone=zone)
+                self.assertEqual(db.show_namespace('*').leader_zone, zone)
 
     async def test_requests_are_listed_and_canceled(self):
         async with debros.Node(f'{self.folder}/other', create=True, slow_request=0.001,

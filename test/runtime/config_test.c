@@ -388,6 +388,25 @@ static void three_five_or_seven_members_vote(void **state)
     }
 }
 
+static void names_need_no_quotes_and_are_no_ids(void **state)
+{
+    static const char *const bad[] = {
+        "a b", "a\ndisk", "-a", "/ip4",
+        "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN",
+        "a123456789012345678901234567890123456789012345678901234567890123"};
+    (void)state;
+    for (size_t i = 0; i < 2 * (sizeof(bad) / sizeof(*bad)); i++) {
+        debros_config config;
+        debros_detail detail;
+        struct dbr_config checked;
+        debros_config_default(&config);
+        config.data_dir = "data";
+        *(i % 2 == 0 ? &config.node_name : &config.zone) = bad[i / 2];
+        assert_int_equal(dbr_config_init(&checked, &config, &detail), DEBROS_EINVAL);
+        assert_non_null(strstr(detail.text, i % 2 == 0 ? "node_name" : "zone"));
+    }
+}
+
 static void the_http_url_is_a_plain_url(void **state)
 {
     (void)state;
@@ -418,6 +437,7 @@ int main(void)
         cmocka_unit_test(discovery_has_bounds),
         cmocka_unit_test(what_is_advertised_can_be_dialed),
         cmocka_unit_test(the_kademlia_protocol_has_an_id),
+        cmocka_unit_test(names_need_no_quotes_and_are_no_ids),
         cmocka_unit_test(the_http_url_is_a_plain_url),
         cmocka_unit_test(bytes_have_bounds),
         cmocka_unit_test(three_five_or_seven_members_vote),
