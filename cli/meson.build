@@ -17,12 +17,13 @@ cli_deps = [dep_cli11, dep_smartcols, dep_jansson, dep_iconv, dep_edit, dep_yaml
 
 cli_groups = {
   'parser': ['command.cpp', 'command_line.cpp', 'words.cpp'],
-  'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'lines.cpp',
+  'top': ['byte_text.cpp', 'completion.cpp', 'encoding.cpp', 'errors.cpp', 'files.cpp', 'folder_owner.cpp', 'lines.cpp',
     'log.cpp', 'manual.cpp', 'member_names.cpp', 'nearest.cpp',
     'options.cpp', 'params.cpp', 'schema.cpp', 'secrets.cpp',
     'session.cpp', 'sqlite.cpp', 'stdin_lines.cpp', 'target.cpp'],
   'commands': ['commands/cmd_backup.cpp', 'commands/cmd_cluster.cpp', 'commands/cmd_completion.cpp',
     'commands/cmd_config.cpp', 'commands/cmd_dev.cpp', 'commands/cmd_dht.cpp', 'commands/cmd_health.cpp',
+    'commands/cmd_doctor.cpp', 'commands/cmd_recover.cpp',
     'commands/cmd_identity.cpp', 'commands/cmd_kv.cpp', 'commands/cmd_load.cpp', 'commands/cmd_lock.cpp',
     'commands/cmd_group.cpp', 'commands/cmd_members.cpp', 'commands/cmd_metrics.cpp',
     'commands/cmd_migrate.cpp', 'commands/cmd_move.cpp', 'commands/cmd_net.cpp', 'commands/cmd_node.cpp',
@@ -38,6 +39,7 @@ cli_groups = {
     'shell/run_sql.cpp', 'shell/shell.cpp', 'shell/sql_connection.cpp'],
   'config': ['config/config.cpp', 'config/config_args.cpp', 'config/config_keys.cpp',
     'config/config_scan.cpp', 'config/config_value.cpp'],
+  'doctor': ['doctor/diagnosis.cpp', 'doctor/facts.cpp', 'doctor/outage.cpp', 'doctor/steps.cpp'],
   'migrations': ['migrations/migrate.cpp', 'migrations/migration.cpp', 'migrations/migration_folder.cpp',
     'migrations/migration_parts.cpp'],
   'output': ['output/output.cpp', 'output/output_csv.cpp', 'output/output_grid.cpp', 'output/output_json.cpp',
@@ -56,7 +58,7 @@ foreach unit, groups : {
   'load': ['load'],
   'sqltext': ['sqltext'],
   'parser': ['parser'],
-  'commands': ['commands'],
+  'commands': ['commands', 'doctor'],
   'control': ['shell', 'config', 'migrations', 'process'],
 }
   sources = []

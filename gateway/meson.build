@@ -19,7 +19,7 @@ gateway_groups += {'sql': files('sql/errors.cpp', 'sql/foreign_keys.cpp', 'sql/s
 gateway_groups += {'hrana': files('hrana/answers.cpp', 'hrana/batch_run.cpp', 'hrana/baton.cpp',
   'hrana/condition.cpp', 'hrana/cursor.cpp', 'hrana/fields.cpp', 'hrana/pipeline.cpp',
   'hrana/plan.cpp', 'hrana/queue.cpp', 'hrana/routes.cpp', 'hrana/stored_sql.cpp', 'hrana/streams.cpp')}
-gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
+gateway_groups += {'rest': files('admin/answers.cpp', 'admin/bodies.cpp', 'admin/lists.cpp', 'admin/routes.cpp', 'http/parameters.cpp',
   'rest/condition.cpp', 'rest/event_stream.cpp', 'rest/event_writer.cpp', 'rest/keys.cpp', 'rest/query.cpp',
   'rest/routes.cpp', 'rest/topics.cpp', 'rest/version.cpp', 'rest/watch.cpp')}
 gateway_groups += {'rqlite': files('rqlite/backup.cpp', 'rqlite/cluster.cpp', 'rqlite/dates.cpp',

@@ -289,6 +289,52 @@ export interface BackupOptions extends RestoreOptions {
   replace?: boolean;
 }
 
+export interface SurveyMember {
+  id: string;
+  name: string;
+  zone: string;
+  state: 'answers' | 'silent' | 'stalled' | 'old' | 'foreign';
+  addresses: string[];
+  dataDir: string;
+  /** False: it has a replica, but is not in the table of members. */
+  isListed: boolean;
+}
+
+export interface SurveyReplica {
+  member: string;
+  number: number;
+  seat: string;
+  state: 'running' | 'starting' | 'stopped' | 'missing' | 'unknown';
+  role: string;
+  term: number;
+  index: number;
+  isDamaged: boolean;
+}
+
+export interface SurveyGroup {
+  id: number;
+  state: string;
+  leader: string;
+  namespaces: number;
+  /** Of the first few namespaces. */
+  names: string;
+  voters: number;
+  votersUp: number;
+  /** The best first: by term, then by index. */
+  replicas: SurveyReplica[];
+}
+
+export interface Survey {
+  member: string;
+  clusterId: string;
+  /** Milliseconds since it has heard a leader of group 0. */
+  age: number;
+  /** It has heard none since its start, which was `age` ago. */
+  isOlder: boolean;
+  members: SurveyMember[];
+  groups: SurveyGroup[];
+}
+
 /** What verify() has found on one replica. */
 export interface VerifiedReplica {
   group: number;
@@ -829,6 +875,8 @@ export class Connection extends Namespace {
   /** The metrics of the node. A client gets those of its member. */
   metrics(options?: CallOptions): Promise<Metrics>;
   peers(options?: CallOptions & { service?: 'database' | 'dht' }): Promise<Peer[]>;
+  /** What one member last knew, and who answers it now. It needs no majority. */
+  survey(options?: CallOptions): Promise<Survey>;
   members(options?: CallOptions): Promise<Member[]>;
   /** Creates a one-time join token for a new node, valid for `ttl` seconds. */
   invite(options?: CallOptions & { ttl?: number }): Promise<string>;

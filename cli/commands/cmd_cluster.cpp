@@ -3,6 +3,7 @@
 #include "config/config_args.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "folder_owner.hpp"
 #include "output/output.hpp"
 #include "secrets.hpp"
 #include "session.hpp"
@@ -147,6 +148,7 @@ int join(const Args &args)
     config.connect_timeout = settings.connect_timeout;
     config.retry_delay = settings.retry_delay;
     config.mdns = settings.mdns;
+    OwnerKeeper keeper(config.data_dir);
     if (args.keep_groups) {
         debros::keep_groups(config);
     }

@@ -1,9 +1,12 @@
 // group list, move: the Raft groups of a cluster.
 #include "commands/commands.hpp"
+#include "doctor/outage.hpp"
 #include "errors.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
 
+#include <map>
 #include <memory>
 
 namespace cli::cmd_group
@@ -17,37 +20,65 @@ struct Args : Options {
     std::string to;
 };
 
+std::vector<Cell> cells_of(const debros::Group &group, const debros::Replica &replica)
+{
+    auto text = [](const std::string &value) {
+        return value.empty() ? debros::Value() : debros::Value(value);
+    };
+    return {integer(group.id),
+            text(group.state),
+            integer(group.namespaces),
+            text(replica.peer),
+            text(replica.role != DEBROS_ROLE_NONE ? debros_role_name(replica.role) : ""),
+            replica.number != 0 ? integer(replica.number) : debros::Value(),
+            text(replica.state),
+            replica.number != 0 ? debros::Value(replica.should_lead) : debros::Value(),
+            text(group.waits)};
+}
+
+Sheet groups_sheet(Format format, const std::vector<debros::Group> &groups,
+                   const std::vector<debros::Member> &members)
+{
+    Sheet sheet{{"group", "state", "namespaces", "member", "role", "replica", "seat",
+                 "should_lead", "waits", "name"},
+                {}};
+    MemberNames names(members);
+    std::map<std::string, Cell> connected; // NULL for a removed member
+    bool shows_connected = format != Format::table;
+    for (const debros::Member &member : members) {
+        connected[member.id] = member.connected;
+        shows_connected |= !member.connected;
+    }
+    if (shows_connected) {
+        sheet.columns.insert(sheet.columns.end() - 1, "connected");
+    }
+    const std::vector<debros::Replica> unplaced(1);
+    for (const debros::Group &group : groups) {
+        for (const auto &replica : group.replicas.empty() ? unplaced : group.replicas) {
+            std::vector<Cell> cells = cells_of(group, replica);
+            sheet.cells.insert(sheet.cells.end(), cells.begin(), cells.end());
+            if (shows_connected) {
+                sheet.cells.push_back(connected[replica.peer]);
+            }
+            sheet.cells.emplace_back(debros::Value(names.name_of(replica.peer)));
+        }
+    }
+    return sheet;
+}
+
 int list(const Args &options)
 {
     Format format = parse_format(options.format);
-    Sheet sheet{{"group", "state", "namespaces", "member", "role", "replica", "seat",
-                 "should_lead", "waits"},
-                {}};
-    for (const debros::Group &group : Session(options).node().groups().get()) {
-        std::vector<debros::Value> head{integer(group.id), debros::Value(group.state),
-                                        integer(group.namespaces)};
-        debros::Value waits =
-            group.waits.empty() ? debros::Value() : debros::Value(group.waits);
-        if (group.replicas.empty()) { // the leader has not placed it yet
-            sheet.cells.insert(sheet.cells.end(), head.begin(), head.end());
-            sheet.cells.resize(sheet.cells.size() + sheet.columns.size() - head.size());
-            sheet.cells.back() = waits;
+    Session session(options);
+    auto current = [&](std::vector<debros::Member> members) {
+        std::vector<debros::Group> groups = session.node().groups().get();
+        if (members.empty()) {
+            auto again = session.node().members().wait();
+            members = again ? *again : members;
         }
-        for (const debros::Replica &replica : group.replicas) {
-            sheet.cells.insert(sheet.cells.end(), head.begin(), head.end());
-            sheet.cells.insert(
-                sheet.cells.end(),
-                {debros::Value(replica.peer),
-                 replica.role != DEBROS_ROLE_NONE
-                     ? debros::Value(debros_role_name(replica.role))
-                     : debros::Value(),
-                 replica.number != 0 ? integer(replica.number) : debros::Value(),
-                 debros::Value(replica.state),
-                 group.id != 0 ? debros::Value(replica.should_lead) : debros::Value(),
-                 waits});
-        }
-    }
-    write_stdout(render(format, sheet));
+        return groups_sheet(format, groups, members);
+    };
+    doctor::print_list(session.node(), format, current, doctor::last_known_groups);
     return exit_done;
 }
 

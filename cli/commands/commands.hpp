@@ -35,6 +35,14 @@ namespace cmd_move
 {
 void add_commands(Command ns);
 } // namespace cmd_move
+namespace cmd_doctor
+{
+void add_commands(Command cluster);
+} // namespace cmd_doctor
+namespace cmd_recover
+{
+void add_commands(Command cluster);
+} // namespace cmd_recover
 namespace cmd_verify { void add_commands(Command cluster); } // cluster verify
 namespace cmd_roles { void add_commands(Command ns); }       // ns role ...
 namespace cmd_seal { void add_commands(Command app); }       // seal create, add, ...

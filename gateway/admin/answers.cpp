@@ -108,6 +108,41 @@ void put_member(JsonWriter &json, const debros_member &member)
     put_text(json, "zone", debros_member_zone(&member));
 }
 
+void put_surveyed_member(JsonWriter &json, const debros_survey_member &member)
+{
+    put_text(json, "id", member.id);
+    put_text(json, "name", member.name);
+    put_text(json, "zone", member.zone);
+    put_text(json, "state", member.state);
+    put_texts(json, "addrs", member.addrs, member.n_addrs);
+    put_text(json, "data_dir", member.data_dir);
+    json.key("is_listed").boolean(member.is_listed);
+}
+
+void put_surveyed_replica(JsonWriter &json, const debros_survey_replica &replica)
+{
+    put_text(json, "member", replica.member);
+    json.key("number").natural(replica.number);
+    put_text(json, "seat", replica.seat);
+    put_text(json, "state", replica.state);
+    put_text(json, "role", debros_role_name(replica.role));
+    json.key("term").natural(replica.term);
+    json.key("index").natural(replica.index);
+    json.key("is_damaged").boolean(replica.is_damaged);
+}
+
+void put_surveyed_group(JsonWriter &json, const debros_survey_group &group)
+{
+    json.key("id").natural(group.id);
+    put_text(json, "state", group.state);
+    put_text(json, "leader", group.leader);
+    json.key("n_namespaces").natural(group.n_namespaces);
+    put_text(json, "names", group.names);
+    json.key("voters").natural(group.voters);
+    json.key("voters_up").natural(group.voters_up);
+    put_objects(json, "replicas", group.replicas, group.n_replicas, put_surveyed_replica);
+}
+
 void put_grant(JsonWriter &json, const debros_grant &grant)
 {
     put_text(json, "ns", grant.ns);
@@ -215,6 +250,17 @@ void write_health(JsonWriter &json, const debros_net &req)
 void write_members(JsonWriter &json, const debros_cluster &req)
 {
     put_objects(json, "members", req.members, req.n_members, put_member);
+}
+
+void write_survey(JsonWriter &json, const debros_cluster &req)
+{
+    const debros_survey &survey = *req.survey;
+    put_text(json, "member", survey.member);
+    put_text(json, "cluster_id", survey.cluster_id);
+    json.key("age_ms").natural(survey.age_ms);
+    json.key("is_older").boolean(survey.is_older);
+    put_objects(json, "members", survey.members, survey.n_members, put_surveyed_member);
+    put_objects(json, "groups", survey.groups, survey.n_groups, put_surveyed_group);
 }
 
 void write_groups(JsonWriter &json, const debros_ns &req)

@@ -11,6 +11,7 @@ namespace gateway::admin
 void write_status(JsonWriter &json, const debros_net &req);
 void write_health(JsonWriter &json, const debros_net &req);
 void write_members(JsonWriter &json, const debros_cluster &req);
+void write_survey(JsonWriter &json, const debros_cluster &req);
 void write_groups(JsonWriter &json, const debros_ns &req);
 void write_namespaces(JsonWriter &json, const debros_net &req);
 void write_namespace(JsonWriter &json, const debros_ns &req);

@@ -2,6 +2,7 @@
 
 #include "gateway/admin/answers.hpp"
 #include "gateway/admin/bodies.hpp"
+#include "gateway/admin/lists.hpp"
 #include "gateway/http/parameters.hpp"
 
 namespace gateway::admin
@@ -75,19 +76,14 @@ void get_health(Exchange &exchange)
     ask(exchange, debros_health_get, debros_net{}, {200, write_health});
 }
 
-void get_members(Exchange &exchange)
+void get_survey(Exchange &exchange)
 {
-    ask(exchange, debros_cluster_members, debros_cluster{}, {200, write_members});
+    ask(exchange, debros_cluster_survey, debros_cluster{}, {200, write_survey});
 }
 
 void get_namespaces(Exchange &exchange)
 {
     ask(exchange, debros_ns_list, debros_net{}, {200, write_namespaces});
-}
-
-void get_groups(Exchange &exchange)
-{
-    ask(exchange, debros_group_list, debros_ns{}, {200, write_groups});
 }
 
 void create_in_group(Exchange &exchange, const std::shared_ptr<NewNamespace> &wish)
@@ -233,6 +229,7 @@ void add_routes(Router &router, Context & /*context*/)
     add("GET", "/admin/health", without_query(get_health));
     add("GET", "/admin/members", without_query(get_members));
     add("GET", "/admin/groups", without_query(get_groups));
+    add("GET", "/admin/survey", without_query(get_survey));
     add("GET", "/admin/namespaces", without_query(get_namespaces));
     add("POST", "/admin/namespaces", without_query(post_namespace));
     add("GET", "/admin/namespace", without_query(get_namespace));

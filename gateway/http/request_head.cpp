@@ -130,7 +130,15 @@ void Request::keep_pages_out()
     }
     bool is_link_to_console = route_ != nullptr && !route_->needs_token &&
                               header_text("Sec-Fetch-Mode") == "navigate";
-    if (!is_link_to_console) {
+    // A proxy may have replaced Host. No page can forge Sec-Fetch-Site, but a foreign
+    // name can lead to this address, so such a page gets no default token. Without TLS
+    // there is no such header: then the console loads, and can show the message below.
+    bool is_console = target_.path.rfind("/console/", 0) == 0;
+    bool is_behind_proxy =
+        headers.fetch_site == "same-origin"
+            ? is_console || !parse_credentials(header_text("Authorization")).token.empty()
+            : is_console && headers.fetch_site.empty();
+    if (!is_link_to_console && !is_behind_proxy) {
         answer_.reset();
         std::string origin =
             headers.origin.empty() ? "another site" : in_quotes(headers.origin);

@@ -446,7 +446,10 @@ typedef struct debros_recovery {
     /* in: above 0, the folder groups/GROUP-REPLICA founds it. That replica may have
      * stopped, and may be of a group from which `group` was recovered. */
     uint64_t replica;
-    uint64_t reserved[5];
+    uint64_t term; /* of the last log entry. Compare folders by it, then by `index` */
+    bool may_lose_writes; /* in: also those that a member has which answers */
+    bool asks_members;    /* in: `only_look` fails with ECONFLICT as a recovery would */
+    uint64_t reserved[3];
 } debros_recovery;
 
 /* Disaster recovery: use it if a majority of the voters is lost for ever, so that no
@@ -454,8 +457,9 @@ typedef struct debros_recovery {
  * id. It has all entries of its log, also those that no other member had confirmed. Other
  * members join again with debros_keep_groups(); the groups above 0 wait for that. Their
  * admin keys end, unless no other admin is left. Join tokens and access codes end too.
- * Synchronous. Keep a copy of the folder, and make sure that no other member runs,
- * because its writes would be lost. Errors: EBUSY the node runs; ENOTFOUND no cluster;
+ * Synchronous. Keep a copy of the folder. Without `may_lose_writes` it fails with
+ * ECONFLICT if another member answers; with `group`, if that has a better replica, or the
+ * group has a majority. Other errors: EBUSY the node runs; ENOTFOUND no cluster;
  * ESTATE the folder has no replica; EIO; EINVAL. */
 DEBROS_API int debros_recover(const debros_config *config, debros_recovery *recovery,
                               debros_detail *detail);
@@ -1637,6 +1641,60 @@ typedef struct debros_obstacle {
     uint64_t reserved[2];
 } debros_obstacle;
 
+typedef struct debros_survey_member {
+    const char *id; /* peer id */
+    const char *name;
+    const char *zone;
+    /* "answers"; "silent": it cannot be reached; "stalled": it is connected, but has not
+     * answered; "old": it runs a version before 0.9.6, which tells no more; "foreign": it
+     * runs in another cluster, or refuses the member that asks. */
+    const char *state;
+    const char *const *addrs;
+    size_t n_addrs;
+    const char *data_dir; /* its folder; "": not known, or its key is somewhere else */
+    bool is_listed; /* false: it has a replica, but is not in the table of members */
+    uint64_t reserved[3];
+} debros_survey_member;
+
+typedef struct debros_survey_replica {
+    const char *member; /* peer id */
+    uint64_t number;    /* 0 in group 0 */
+    const char *seat;   /* as debros_replica.state; "": it has none, as in group 0 */
+    /* "running", "starting"; "stopped": only a folder, maybe from before a recovery;
+     * "missing": its member does not have it; "unknown": its member has not told. */
+    const char *state;
+    enum debros_role role; /* by the best log. A leader and followers are the voters */
+    bool is_damaged;
+    uint64_t term; /* of its last log entry. Both are 0 unless it is "running" */
+    uint64_t index;
+    uint64_t reserved[3];
+} debros_survey_replica;
+
+typedef struct debros_survey_group {
+    uint64_t id;
+    const char *state;  /* as in debros_group; "unlisted": only its replicas know of it */
+    const char *leader; /* peer id; "": no replica that answers hears one */
+    uint64_t n_namespaces;
+    const char *names; /* of the first few namespaces, with a space between two */
+    uint32_t voters;
+    uint32_t voters_up; /* those that run on a member that answers, or is "old" */
+    const debros_survey_replica *replicas; /* the best first: by term, then by index */
+    size_t n_replicas;
+    uint64_t reserved[3];
+} debros_survey_group;
+
+/* No text in it is NULL. Later versions can add members at the end. */
+typedef struct debros_survey {
+    const char *member; /* the peer id of the member that has made it */
+    const char *cluster_id;
+    uint64_t age_ms; /* of its lists: since it has heard a leader of group 0 */
+    bool is_older;   /* it has heard none since its start, which was `age_ms` ago */
+    const debros_survey_member *members;
+    size_t n_members;
+    const debros_survey_group *groups; /* group 0 first */
+    size_t n_groups;
+} debros_survey;
+
 typedef struct debros_cluster debros_cluster;
 typedef void (*debros_cluster_cb)(debros_cluster *req, int status);
 
@@ -1649,12 +1707,18 @@ struct debros_cluster {
     debros_cluster_cb cb; /* for the library */
     const debros_obstacle *obstacles; /* out: can_stop */
     size_t n_obstacles;
-    void *reserved[6];
+    const debros_survey *survey; /* out: survey */
+    void *reserved[5];
 };
 
 /* Lists all members, as the leader sees them. EQUORUM: there is no known leader. */
 DEBROS_API int debros_cluster_members(debros_node *node, debros_cluster *req,
                                       debros_cluster_cb cb);
+/* Fills `survey` with the members and groups that one member last knew, and with what
+ * each member tells it now. It needs no leader and no majority, and takes a few seconds
+ * if a member is silent. EBUSY: the member has just started. */
+DEBROS_API int debros_cluster_survey(debros_node *node, debros_cluster *req,
+                                     debros_cluster_cb cb);
 /* Removes a member. target: its peer id or name, or an address that ends in /p2p/ID. Its
  * rights end at once. So does the admin key that was created with the node, unless the
  * caller uses it: then it stays until debros_ns_revoke(). Its replicas leave when their

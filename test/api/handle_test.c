@@ -153,6 +153,7 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
                debros_group_move, debros_ns_move, debros_ns_move_cancel);
     REFUSE_ALL(debros_requests, {.id = "0123456789abcdef"}, debros_requests_list,
                debros_requests_slow, debros_requests_cancel);
+    REFUSE_ALL(debros_cluster, {0}, debros_cluster_survey);
     REFUSE_ALL(debros_verify, {0}, debros_cluster_verify);
     REFUSE_ALL(debros_rpc, {.member = peer}, debros_rpc_call, debros_rpc_accept,
                debros_rpc_reply);

@@ -1,4 +1,4 @@
-test_programs += {'cluster_tests': {'files': ['builder', 'commands', 'drops', 'duplicate_identity', 'encode',
+test_programs += {'cluster_tests': {'files': ['builder', 'census', 'commands', 'drops', 'duplicate_identity', 'encode',
             'expired', 'invite',
             'leap', 'listings', 'member_list', 'members', 'message', 'placement', 'revocation', 'schema', 'server_id', 'tenancy', 'voters'],
   'dependencies': [dep_inside, dep_test]}}

@@ -54,7 +54,7 @@ static void give_up_the_group(void)
     assert_int_equal(sim_recover(w, BARE, 1, true), 0);
     sim_turn_on(w, BARE);
     groups_pass(&f, 1500);
-    assert_true(has_mark(BARE, "groups/1.empty"));
+    assert_true(has_mark(BARE, "groups/1.empty.anyway"));
 }
 
 static void the_group_returns(void)
@@ -69,7 +69,7 @@ static void the_group_has_stayed(void)
     groups_pass(&f, 12000);
     assert_int_equal(sim_group_of(w, "shop"), 1);
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 2);
-    assert_false(has_mark(BARE, "groups/1.empty"));
+    assert_false(has_mark(BARE, "groups/1.empty.anyway"));
 }
 
 static void a_group_that_returns_while_group_0_is_down_stays(void **state)
@@ -105,7 +105,7 @@ static void a_wish_ends_also_without_group_0(void **state)
     assert_int_equal(sim_recover(w, FIRST, 1, false), 0);
     sim_turn_on(w, FIRST);
     groups_pass(&f, 6000);
-    assert_false(has_mark(FIRST, "groups/1.recover"));
+    assert_false(has_mark(FIRST, "groups/1.recover.anyway"));
 }
 
 /* Together with SECOND, which has a later write, it is a majority. */
@@ -146,8 +146,8 @@ static void a_wish_that_is_decided_does_not_wait_for_the_others(void **state)
     assert_int_equal(sim_recover(w, node, 7, true), 0);
     sim_turn_on(w, node);
     groups_pass(&f, 2400);
-    assert_false(has_mark(node, "groups/1.recover"));
-    assert_true(has_mark(node, "groups/7.empty"));
+    assert_false(has_mark(node, "groups/1.recover.anyway"));
+    assert_true(has_mark(node, "groups/7.empty.anyway"));
 }
 
 /* The operator has found the other members after all, and they have a later write. */
@@ -166,6 +166,22 @@ static void a_recovery_of_group_0_ends_the_earlier_wishes(void **state)
     sim_rejoin(w, 1, 0);
     sim_rejoin(w, 2, 0);
     groups_pass(&f, 8000);
+    assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
+}
+
+static void only_the_last_replica_recovers_its_group(void **state)
+{
+    (void)state;
+    turn_off(SECOND, BARE + 1);
+    assert_int_equal(sim_recover_guarded(w, BARE, 1, true), 0);
+    sim_turn_on(w, BARE);
+    groups_pass(&f, 9000);
+    assert_false(has_mark(BARE, "groups/1.empty"));
+    assert_int_equal(sim_group_of(w, "shop"), 1);
+    sim_turn_off(w, FIRST);
+    assert_int_equal(sim_recover_guarded(w, FIRST, 1, false), 0);
+    sim_turn_on(w, FIRST);
+    groups_pass(&f, 9000);
     assert_int_equal(shop_rows(0, DEBROS_LINEARIZABLE), 1);
 }
 
@@ -349,6 +365,7 @@ int main(void)
         TEST_SOAK(NINE_TEST(an_old_wish_does_not_count)),
         SHOP_TEST(a_wish_that_is_decided_does_not_wait_for_the_others),
         TEST_SOAK(SHOP_TEST(a_recovery_of_group_0_ends_the_earlier_wishes)),
+        NINE_TEST(only_the_last_replica_recovers_its_group),
         NINE_TEST(a_stopped_folder_founds_the_heir_of_a_lost_heir),
         TEST_SOAK(NINE_TEST(only_the_first_of_two_old_folders_counts)),
         TEST_SOAK(NINE_TEST(the_folder_of_another_group_founds_no_heir)),

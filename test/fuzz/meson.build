@@ -74,6 +74,7 @@ fuzz_targets = [
   'transfer',
   'tx',
   'uvarint',
+  'census',
   'verify',
   'vote',
   'yamux',

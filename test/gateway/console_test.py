@@ -93,6 +93,20 @@ class Console(GatewayCase):
             again = self.request("GET", "/console/", headers={"If-None-Match": sent})
             self.assertEqual((again.status, again.headers["ETag"]), (status, tag))
 
+    def test_behind_a_proxy_that_replaces_the_host(self) -> None:
+        token = self.debros("ns", "token", "default", "reader")
+        page = {"Host": "localhost", "Origin": "https://db.example.org"}
+        for path, site, sent, status in (
+            ("/console/main.js", "same-origin", "", 200),
+            ("/console/main.js", "", "", 200),
+            ("/console/main.js", "cross-site", "", 403),
+            ("/whoami", "same-origin", f"Bearer {token}", 200),
+            ("/whoami", "same-origin", "", 403),
+            ("/whoami", "", f"Bearer {token}", 403),
+        ):
+            headers = {**page, "Sec-Fetch-Site": site, "Authorization": sent}
+            self.assertEqual(self.request("GET", path, headers=headers).status, status, headers)
+
     def test_other_paths(self) -> None:
         for path in ("/", "/console", "/ns/shop/console"):
             answer = self.request("GET", path)

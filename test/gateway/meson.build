@@ -32,6 +32,8 @@ stalled_disk = shared_module('stalled_disk', 'stalled_disk.c', name_prefix: '',
 test('gateway_costs', python, args: files('costs_test.py'), depends: [debros, stalled_disk],
   env: gateway_env + {'STALLED_DISK_LIBRARY': stalled_disk.full_path()}, suite: 'gateway', timeout: 600)
 
+test('gateway_outage', python, args: files('outage_test.py'), depends: debros,
+  env: gateway_env, suite: ['gateway', 'soak'], timeout: 600)
 test('gateway_moves', python, args: files('moves_test.py'), depends: debros,
   env: gateway_env, suite: ['gateway', 'soak'], timeout: 1800)
 

@@ -118,6 +118,7 @@ class OpenApi(GatewayCase):
         for name in ("health", "members", "groups", "namespaces", "schema", "topics"):
             self.assertNotIn([], self.ask(f"GET /admin/{name}").values(), name)
         self.assertTrue(self.ask("GET /admin/namespace")["grants"])
+        self.assertTrue(self.ask("GET /admin/survey")["groups"][0]["replicas"])
         self.ask("POST /admin/namespaces", 201, {"name": "own", "group": "new"})
         for name in ("status", "groups", "grants", "requests", "requests/slow"):
             self.ask(f"GET /admin/{name}")

@@ -51,6 +51,7 @@ static const struct {
     [DBR_REQUEST_INVITE] = {"", "a"},
     [DBR_REQUEST_REMOVE] = {"", "a"},
     [DBR_REQUEST_TRANSFER] = {"", "a"},
+    [DBR_REQUEST_SURVEY] = {"", "rwa"},
     [DBR_REQUEST_VERIFY] = {"", "a"},
     [DBR_REQUEST_NS_SHOW] = {"rwa", "rwa"},
     [DBR_REQUEST_NS_GRANT] = {"a", "a"},

@@ -103,6 +103,11 @@ test('a node in the program', async (t) => {
     assert.equal(await orders.receive({ timeout: 0 }), undefined);
   });
 
+  await t.test('a survey has the own replica', async () => {
+    const { member, members: [{ id, state }], groups: [{ votersUp }] } = await node.survey();
+    assert.deepEqual([id, state, votersUp], [member, 'answers', 1]);
+  });
+
   await t.test('verify waits for the end', async () => {
     const [{ member, state, pages }] = await node.verify();
     assert.deepEqual([member, state, pages > 0], [node.peerId, 'ok', true]);

@@ -45,6 +45,8 @@ test('process_network', python, args: files('network_test.py'), depends: [debros
   env: process_env, suite: 'process', timeout: 600)
 test('process_health', python, args: files('health_test.py'), depends: debros,
   env: process_env, suite: 'process', timeout: 600)
+test('process_doctor', python, args: files('doctor_test.py'), depends: debros,
+  env: process_env, suite: 'process', timeout: 1200)
 test('process_homes', python, args: files('homes_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
 test('process_hundred', python, args: files('hundred_test.py'), depends: debros,

@@ -52,6 +52,7 @@ HAVE = {
     'kv_get_many': 'Kv.get_many', 'kv_exists': 'Kv.exists', 'kv_commit': 'Kv.transaction',
     'kv_watch': 'Kv.watch', 'backup_make': 'Connection.backup',
     'backup_restore': 'Connection.restore',
+    'cluster_survey': 'Connection.survey',
     'cluster_members': 'Connection.members', 'cluster_remove': 'Connection.remove_member',
     'cluster_transfer': 'Connection.transfer_leadership', 'cluster_verify': 'Connection.verify',
     'seal': 'Sealed.seal', 'open': 'Sealed.open', 'seal_create': 'Sealed.create',

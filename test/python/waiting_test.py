@@ -59,6 +59,12 @@ class Blocking(unittest.TestCase):
             self.db.publish_all(("jobs", bytes([n])) for n in range(100))
             self.assertEqual(sorted(job.payload[0] for job in taken), list(range(100)))
 
+    def test_a_survey_has_the_own_replica(self) -> None:
+        survey = self.db.survey()
+        [member], [replica] = survey.members, survey.groups[0].replicas
+        self.assertEqual((member.id, member.state), (survey.member, "answers"))
+        self.assertEqual((replica.member, replica.state), (member.id, "running"))
+
     def test_verify_waits_for_the_end(self) -> None:
         [replica] = self.db.verify()
         self.assertEqual((replica.member, replica.state), (package_test.node.peer_id, "ok"))

@@ -28,7 +28,7 @@ SHOWN_OF_A_TOKEN = 56
 
 # These change nothing. A reader repeats them until the cluster has settled, and so do we.
 ONLY_LOOKS = re.compile(
-    r"(debros (health|status|metrics|peers|cluster members|ns show|query .*SELECT)|ls)\b"
+    r"(debros (health|status|metrics|peers|cluster (members|doctor)|ns show|query .*SELECT)|ls)\b"
 )
 
 VARIES = [
@@ -42,6 +42,7 @@ VARIES = [
     (r"^(\w{52}|role) (leader|follower)\b", r"\1 VOTER"),
     (r"^(leader) \w{52}$", r"\1 ID"),
     (r"\b(term|commit_index|applied_index|last_index|log index) \d+", r"\1 NUMBER"),
+    (r"(last_term|and index|after index|--replica|heard a leader) \d+", r"\1 NUMBER"),
     (r"^(version) [0-9a-f]{24}$", r"\1 NUMBER"),
     # The machine of the test, and what depends on random ids or on the moment of a checkpoint.
     (r"^(loop_lag|disk_flush|disk_free) healthy [\d.]+ \w+", r"\1 healthy VALUE"),

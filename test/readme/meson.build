@@ -21,6 +21,10 @@ if with_cli and get_option('b_sanitize') == 'none'
       env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
             'PYTHONPATH': meson.project_source_root() / 'test/process'})
   endforeach
+  test('recover_test', find_program('recover_test.py'), suite: ['process', 'soak'], timeout: 1200,
+    args: meson.project_source_root(), depends: debros,
+    env: {'DEBROS': debros.full_path(), 'PYTHONDONTWRITEBYTECODE': '1',
+          'PYTHONPATH': meson.project_source_root() / 'test/process'})
   test('install_test', find_program('install_test.py'), suite: 'process',
     args: [find_program('meson').full_path(), meson.project_build_root()], depends: [debros, libdebros, completions], timeout: 180)
   # The package is made from Debian's libraft.

@@ -34,6 +34,7 @@ STORY = ["deploy", "size", "monitor", "upgrade", "replace", "backup"]
 # docs_test.py, lost_keys_test.py and troubleshooting_test.py run these.
 OTHERS = ["groups", "security", "tenants", "lost-keys", "troubleshooting"]
 OTHERS += ["partitions"]  # docs_test.py
+OTHERS += ["recover"]  # recover_test.py
 OTHERS += ["homes"]  # homes_test.py
 OTHERS += ["http", "console"]  # test/gateway/
 MACHINES = ["db1", "db2", "db3", "db4", "app"]  # the first one has the address 10.77.0.1

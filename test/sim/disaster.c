@@ -85,12 +85,22 @@ static int recover(struct sim_world *w, int node, debros_recovery recovery)
 int sim_recover(struct sim_world *w, int node, uint32_t group, bool may_lose_groups)
 {
     return recover(w, node,
-                   (debros_recovery){.group = group, .may_lose_groups = may_lose_groups});
+                   (debros_recovery){.group = group,
+                                     .may_lose_groups = may_lose_groups,
+                                     .may_lose_writes = true});
 }
 
 int sim_recover_from(struct sim_world *w, int node, uint32_t group, uint64_t replica)
 {
-    return recover(w, node, (debros_recovery){.group = group, .replica = replica});
+    return recover(
+        w, node,
+        (debros_recovery){.group = group, .replica = replica, .may_lose_writes = true});
+}
+
+int sim_recover_guarded(struct sim_world *w, int node, uint32_t group, bool is_empty)
+{
+    return recover(w, node,
+                   (debros_recovery){.group = group, .may_lose_groups = is_empty});
 }
 
 void sim_rejoin(struct sim_world *w, int node, int at)

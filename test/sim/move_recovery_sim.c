@@ -1,5 +1,5 @@
 /* A disaster strikes at a step of `ns move`, and an operator recovers the cluster as
- * docs/operate/backup.md says. One writer adds keys all the time. The checks:
+ * docs/operate/recover.md says. One writer adds keys all the time. The checks:
  *
  *   - the namespace takes writes again, with higher versions, and the move ends
  *   - it has each acknowledged key that a recovered folder had, and each later one. So no

@@ -212,6 +212,10 @@ class Connection extends Namespace {
     return this.#link.request('peers', [service], options);
   }
 
+  survey(options) {
+    return this.#link.request('survey', [], options);
+  }
+
   members(options) {
     return this.#link.request('members', [], options);
   }

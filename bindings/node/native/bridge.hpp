@@ -511,6 +511,10 @@ class Connection
     {
         return begin(node().peers(service), ms);
     }
+    std::uint32_t survey(std::uint32_t ms)
+    {
+        return begin(node().survey(), ms);
+    }
     std::uint32_t members(std::uint32_t ms)
     {
         return begin(node().members(), ms);

@@ -101,6 +101,9 @@ Napi::Value to_js(Napi::Env env, const debros::Metric &metric);
 Napi::Value to_js(Napi::Env env, const debros::Peer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Member &member);
 Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica);
+Napi::Value to_js(Napi::Env env, const debros::SurveyMember &member);
+Napi::Value to_js(Napi::Env env, const debros::SurveyReplica &replica);
+Napi::Value to_js(Napi::Env env, const debros::SurveyGroup &group);
 Napi::Value to_js(Napi::Env env, const debros::TablePeer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
 Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
@@ -521,6 +524,40 @@ inline Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica)
     object("group", replica.group)("member", replica.member)("pages", replica.pages);
     object("damaged", replica.damaged)("repaired", replica.repaired);
     return object("state", states.at(replica.state))("detail", replica.detail);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::SurveyMember &member)
+{
+    Object object(env);
+    object("id", member.id)("name", member.name)("zone", member.zone);
+    object("state", member.state)("addresses", member.addrs);
+    return object("dataDir", member.data_dir)("isListed", member.is_listed);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::SurveyReplica &replica)
+{
+    Object object(env);
+    object("member", replica.member)("number", replica.number)("seat", replica.seat);
+    object("state", replica.state)("role", debros_role_name(replica.role));
+    object("term", replica.term)("index", replica.index);
+    return object("isDamaged", replica.is_damaged);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::SurveyGroup &group)
+{
+    Object object(env);
+    object("id", group.id)("state", group.state)("leader", group.leader);
+    object("namespaces", group.namespaces)("names", group.names);
+    object("voters", group.voters)("votersUp", group.voters_up);
+    return object("replicas", group.replicas);
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Survey &survey)
+{
+    Object object(env);
+    object("member", survey.member)("clusterId", survey.cluster_id);
+    object("age", survey.age)("isOlder", survey.is_older);
+    return object("members", survey.members)("groups", survey.groups);
 }
 
 inline Napi::Value to_js(Napi::Env env, const debros::Verification &found)

@@ -35,6 +35,7 @@ from ._values import (
     SealInfo,
     Status,
     Stored,
+    Survey,
     Table,
     Topic,
 )
@@ -414,6 +415,10 @@ class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests, AsyncVerify):
     def invite(self, ttl: float = 0.0) -> Reply[str]:
         """Creates a join token for one node, valid for `ttl` seconds or an hour."""
         return self._native.invite(ttl)
+
+    def survey(self) -> Reply[Survey]:
+        """Tells what one member last knew, and who answers it now. It needs no majority."""
+        return self._native.survey()
 
     def members(self) -> Reply[list[Member]]:
         """Lists all nodes of the cluster, as the leader sees them."""

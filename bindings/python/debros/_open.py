@@ -230,15 +230,19 @@ def recover(
     may_lose_groups: bool = False,
     group: int = 0,
     replica: int = 0,
+    may_lose_writes: bool = False,
 ) -> Recovery:
     """Starts a new cluster from the data of one member, when most voters are lost for ever.
 
     With `group`, only this group is recovered. With `may_lose_groups`, no other member is
     awaited, and the namespaces of a group without a replica in the folder begin empty.
     With `replica`, it is recovered from the folder of this replica, which may have stopped.
+    Without `may_lose_writes`, it raises ConflictError if a member that answers may have more.
     """
     settings = {"data_dir": os.fspath(folder)}
-    found: Recovery = _native.recover(settings, only_look, may_lose_groups, group, replica)
+    found: Recovery = _native.recover(
+        settings, only_look, may_lose_groups, group, replica, may_lose_writes
+    )
     return found
 
 

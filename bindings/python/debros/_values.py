@@ -378,6 +378,62 @@ class Member(_Member):
         return f"{items[:-1]}, http_url={self.http_url!r})" if self.http_url else items
 
 
+class SurveyMember(NamedTuple):
+    """A member in a Survey."""
+
+    id: str
+    name: str
+    zone: str
+    state: str
+    """One of "answers", "silent", "stalled", "old" and "foreign"."""
+    addrs: list[str]
+    data_dir: str
+    is_listed: bool
+    """False: it has a replica, but is not in the table of members."""
+
+
+class SurveyReplica(NamedTuple):
+    """A replica in a Survey."""
+
+    member: str
+    number: int
+    seat: str
+    state: str
+    """One of "running", "starting", "stopped", "missing" and "unknown"."""
+    role: str
+    term: int
+    log_index: int
+    is_damaged: bool
+
+
+class SurveyGroup(NamedTuple):
+    """A Raft group in a Survey."""
+
+    id: int
+    state: str
+    leader: str
+    namespaces: int
+    names: str
+    """Of the first few namespaces."""
+    voters: int
+    voters_up: int
+    replicas: list[SurveyReplica]
+    """The best first: by term, then by index."""
+
+
+class Survey(NamedTuple):
+    """What one member last knew, and who answers it now."""
+
+    member: str
+    cluster_id: str
+    age: float
+    """Since it has heard a leader of group 0."""
+    is_older: bool
+    """It has heard none since its start, `age` seconds ago."""
+    members: list[SurveyMember]
+    groups: list[SurveyGroup]
+
+
 class VerifiedReplica(NamedTuple):
     """What verify() has found on one replica."""
 
@@ -618,12 +674,17 @@ class Backup(_Backup):
     `debros init --for-restore`. It is no item of the tuple."""
 
 
-class Recovery(NamedTuple):
-    """What recover() has found in a folder."""
-
+class _Recovery(NamedTuple):
     log_index: int
     """Of the last entry of its log."""
     time: float
     """Of the last write; 0.0: not known."""
     members: list[str]
     """Addresses of the other members."""
+
+
+class Recovery(_Recovery):
+    """What recover() has found in a folder."""
+
+    term: int = 0
+    """Of the last entry. Compare folders by it, then by `log_index`. It is no item of the tuple."""

@@ -499,6 +499,28 @@ py::object to_python(const std::chrono::microseconds &time)
     return item(time);
 }
 
+py::object to_python(const debros::Survey &survey)
+{
+    static const py::handle type = type_named("Survey");
+    static const py::handle member = type_named("SurveyMember");
+    static const py::handle group = type_named("SurveyGroup");
+    static const py::handle replica = type_named("SurveyReplica");
+    py::object members = list_of(survey.members, [](const debros::SurveyMember &m) {
+        return record(member, m.id, m.name, m.zone, m.state, to_python(m.addrs),
+                      m.data_dir, m.is_listed);
+    });
+    py::object groups = list_of(survey.groups, [](const debros::SurveyGroup &g) {
+        py::object replicas = list_of(g.replicas, [](const debros::SurveyReplica &r) {
+            return record(replica, r.member, r.number, r.seat, r.state,
+                          debros_role_name(r.role), r.term, r.index, r.is_damaged);
+        });
+        return record(group, g.id, g.state, g.leader, g.namespaces, g.names, g.voters,
+                      g.voters_up, replicas);
+    });
+    return record(type, survey.member, survey.cluster_id, survey.age, survey.is_older,
+                  members, groups);
+}
+
 py::object to_python(const debros::Verification &found)
 {
     static const py::handle type = type_named("VerifiedReplica");
@@ -540,8 +562,10 @@ py::object to_python(const debros_recovery &recovery)
 {
     static const py::handle type = type_named("Recovery");
     py::object members = py::str(recovery.members).attr("split")();
-    return record(type, recovery.index, std::chrono::milliseconds(recovery.time_ms),
-                  std::move(members));
+    py::object found = record(type, recovery.index,
+                              std::chrono::milliseconds(recovery.time_ms), members);
+    found.attr("term") = recovery.term;
+    return found;
 }
 
 py::object to_python(const debros::BackupResult &result)

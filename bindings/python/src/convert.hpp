@@ -54,6 +54,7 @@ py::object to_python(const std::vector<debros::Peer> &peers);
 py::object to_python(const std::vector<debros::Member> &members);
 py::object to_python(const std::vector<std::string> &names);
 py::object to_python(const std::chrono::microseconds &time); // seconds
+py::object to_python(const debros::Survey &survey);
 py::object to_python(const debros::Verification &found);
 py::object to_python(const debros::Record &record);
 py::object to_python(const debros::Stored &stored);

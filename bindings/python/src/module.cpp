@@ -370,6 +370,8 @@ void bind_network(py::class_<Connection, Shared> &c)
             return self.run(self.node()->invite(time_from<std::chrono::seconds>(ttl)));
         });
     c.def(
+        "survey", +[](Connection &self) { return self.run(self.node()->survey()); });
+    c.def(
         "members", +[](Connection &self) { return self.run(self.node()->members()); });
     c.def(
         "remove_member", +[](Connection &self, Text peer) {
@@ -495,12 +497,14 @@ void bind_module(py::module_ &m)
         debros::init(config);
     });
     m.def("recover", [](const py::dict &settings, bool only_look, bool may_lose_groups,
-                        std::uint64_t group, std::uint64_t replica) {
+                        std::uint64_t group, std::uint64_t replica,
+                        bool may_lose_writes) {
         debros::Config config = config_from(settings);
         debros_recovery found;
         {
             py::gil_scoped_release release;
-            found = debros::recover(config, only_look, may_lose_groups, group, replica);
+            found = debros::recover(config, only_look, may_lose_groups, group, replica,
+                                    may_lose_writes);
         }
         return to_python(found);
     });

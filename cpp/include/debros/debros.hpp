@@ -24,6 +24,7 @@
 #include "detail/pubsub.hpp"
 #include "detail/requests.hpp"
 #include "detail/roles.hpp"
+#include "detail/survey.hpp"
 #include "detail/seal.hpp"
 #include "detail/secret.hpp"
 #include "detail/sql.hpp"
@@ -388,6 +389,11 @@ class Node
     {
         return cluster<std::vector<Member>, detail::read_members>(debros_cluster_members);
     }
+    // What one member last knew, and who answers it now. It needs no majority.
+    Operation<Survey> survey()
+    {
+        return cluster<Survey, detail::read_survey>(debros_cluster_survey);
+    }
     // Removes the member with this peer id from the cluster.
     Operation<Done> remove_member(std::string peer)
     {
@@ -563,7 +569,7 @@ inline void init_for_restore(const Config &config)
 // see debros_recover(). Throws Error.
 inline debros_recovery recover(const Config &config, bool only_look,
                                bool may_lose_groups = false, std::uint64_t group = 0,
-                               std::uint64_t replica = 0)
+                               std::uint64_t replica = 0, bool may_lose_writes = false)
 {
     debros_detail detail{};
     debros_recovery recovery{};
@@ -571,6 +577,7 @@ inline debros_recovery recover(const Config &config, bool only_look,
     recovery.may_lose_groups = may_lose_groups;
     recovery.group = group;
     recovery.replica = replica;
+    recovery.may_lose_writes = may_lose_writes;
     detail::ConfigView view(config, nullptr);
     if (int err = debros_recover(view.get(), &recovery, &detail)) {
         throw Error(err, detail);

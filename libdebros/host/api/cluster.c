@@ -42,6 +42,11 @@ int debros_cluster_remove(debros_node *node, debros_cluster *req, debros_cluster
     return submit(node, req, cb, DBR_REQUEST_REMOVE);
 }
 
+int debros_cluster_survey(debros_node *node, debros_cluster *req, debros_cluster_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_SURVEY);
+}
+
 int debros_cluster_transfer(debros_node *node, debros_cluster *req, debros_cluster_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_TRANSFER);

@@ -17,6 +17,7 @@ lib_api = static_library('dbr_api', files(
   'pubsub.c',
   'recover.c',
   'recover_groups.c',
+  'recover_guard.c',
   'requests.c',
   'restore.c',
   'restore_checks.c',

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/recover_groups.h"
+#include "api/recover_guard.h"
 #include "base/check.h"
 #include "base/detail.h"
 #include "crypto/system.h"
@@ -29,6 +30,7 @@ struct folder {
     struct dbr_peer_cache_db peer_cache;
     struct dbr_recovered_groups groups;
     struct dbr_cluster_file file;
+    struct dbr_buf addresses; /* debros_recovery has no room for all */
 };
 
 /* ---- What is there --------------------------------------------------------------- */
@@ -73,7 +75,10 @@ static int read_members(struct folder *f, debros_recovery *out, debros_detail *d
                        f->fs->root, job->reply == NULL ? "" : job->reply->detail);
     }
     for (size_t i = 0; err == 0 && i < job->reply->results[0].n_rows; i++) {
-        add_lines(out, job->reply->results[0].cells[i].as.bytes);
+        debros_bytes lines = job->reply->results[0].cells[i].as.bytes;
+        add_lines(out, lines);
+        dbr_buf_add(&f->addresses, lines.data, lines.len);
+        dbr_buf_u8(&f->addresses, '\n');
     }
     dbr_query_job_destroy(job);
     return err;
@@ -101,6 +106,19 @@ static int look(struct folder *f, debros_recovery *out, debros_detail *detail)
     return err != 0
                ? err
                : dbr_recovered_groups_look(&f->groups, config, f->store, out, detail);
+}
+
+static int guard(struct folder *f, const debros_recovery *recovery, debros_detail *detail)
+{
+    if (f->config->guard == NULL || recovery->may_lose_writes ||
+        (recovery->only_look && !recovery->asks_members)) {
+        return 0;
+    }
+    dbr_buf_u8(&f->addresses, 0);
+    return f->addresses.failed
+               ? dbr_detail_set(detail, DEBROS_ENOMEM, "out of memory")
+               : f->config->guard(f->config, recovery, (const char *)f->addresses.data,
+                                  detail);
 }
 
 /* ---- The new beginning ----------------------------------------------------------- */
@@ -162,21 +180,25 @@ int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recove
     int err = dbr_cluster_file_read(&f.file, f.fs, detail);
     if (err == 0 && recovery->group == 0) {
         err = look(&f, recovery, detail);
+        err = err != 0 ? err : guard(&f, recovery, detail);
         err = err != 0 || recovery->only_look ? err : begin_anew(&f, detail);
     } else if (err == 0) {
         err = dbr_folder_lock(f.fs, detail);
         err = err != 0 ? err
                        : dbr_recovered_groups_look_at_one(&f.groups, &config->store,
                                                           recovery, detail);
+        err = err != 0 ? err : guard(&f, recovery, detail);
     }
     if (err == 0 && !recovery->only_look) {
         /* No group of a new cluster can return before this member runs. */
         int64_t wall_ms = recovery->group != 0 ? config->wall_ms : 0;
+        f.groups.may_lose_writes = recovery->may_lose_writes;
         err = dbr_recovered_groups_wish(&f.groups, f.fs, wall_ms, detail);
     }
     if (err == 0 && !recovery->only_look && recovery->group == 0) {
         err = dbr_log_leap_mark(f.fs, false, detail);
     }
+    dbr_buf_finish(&f.addresses);
     dbr_recovered_groups_finish(&f.groups);
     dbr_storage_close(&f.log, &f.store, &f.peer_cache);
     return err;
@@ -197,6 +219,7 @@ static int recover_with_keys(struct dbr_fs *fs, const struct dbr_config *config,
     dbr_store_config_default(&c.store);
     c.store.max_open = dbr_store_max_open(dbr_fs_posix_max_files());
     c.store.fs = fs;
+    c.guard = dbr_recover_guard;
     (void)snprintf(path, sizeof(path), "%s/operator.key", config->c.data_dir);
     /* Without cluster.json, the error names that file. */
     int err = fs->ops->exists(fs, DBR_CLUSTER_FILE)

@@ -12,6 +12,10 @@ struct dbr_recover_config {
     const uint8_t *operator_key; /* NULL: there is none */
     struct dbr_rng *rng;
     int64_t wall_ms;
+    /* See recover_guard.h; can be NULL. `addresses` are lines from the table of members,
+     * for group 0. */
+    int (*guard)(const struct dbr_recover_config *config, const debros_recovery *recovery,
+                 const char *addresses, debros_detail *detail);
 };
 
 int dbr_recover(const struct dbr_recover_config *config, debros_recovery *recovery,

@@ -38,6 +38,8 @@ void dbr_recover_describe_log(debros_recovery *out, const struct dbr_log_state *
 {
     out->index =
         log->n_entries > 0 ? log->first_index + log->n_entries - 1 : log->snapshot_index;
+    out->term =
+        log->n_entries > 0 ? log->entries[log->n_entries - 1].term : log->snapshot_term;
     out->time_ms = last_time(log);
 }
 
@@ -54,6 +56,7 @@ static int look_at(debros_recovery *out, const struct dbr_store_config *config,
                    const struct dbr_replica_info *info, debros_detail *detail)
 {
     struct dbr_replica_storage storage = {0};
+    out->term = 0;
     out->index = 0;
     out->time_ms = 0;
     if (!has_folder(config->fs, info)) {
@@ -138,6 +141,7 @@ int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
     for (size_t i = 0; err == 0 && wish_at(groups, i) != NULL; i++) {
         struct dbr_heir_wish wish = *wish_at(groups, i);
         wish.wall_ms = wall_ms;
+        wish.may_lose_writes = groups->may_lose_writes;
         err = dbr_replica_wish_set(fs, &wish);
     }
     return explain(fs, err, detail);
@@ -215,6 +219,7 @@ int dbr_recovered_groups_look_at_one(struct dbr_recovered_groups *groups,
         return dbr_detail_set(detail, DEBROS_EINVAL, "there is no group %" PRIu64,
                               recovery->group);
     }
+    recovery->term = 0;
     recovery->index = 0;
     recovery->time_ms = 0;
     int err = recovery->replica != 0

@@ -10,6 +10,7 @@
 struct dbr_recovered_groups {
     struct dbr_buf wishes; /* struct dbr_heir_wish */
     struct dbr_buf sure;   /* a text for dbr_recovery_send_away() */
+    bool may_lose_writes;  /* for all wishes */
 };
 
 /* For a recovery of group 0, whose store this is. Fills `n_lost_groups`. */
@@ -28,7 +29,7 @@ int dbr_recovered_groups_wish(const struct dbr_recovered_groups *groups,
                               struct dbr_fs *fs, int64_t wall_ms, debros_detail *detail);
 void dbr_recovered_groups_finish(struct dbr_recovered_groups *groups);
 
-/* Fills `index` and `time_ms`. */
+/* Fills `term`, `index` and `time_ms`. */
 void dbr_recover_describe_log(debros_recovery *out, const struct dbr_log_state *log);
 
 #endif

@@ -237,6 +237,16 @@ static bool name_by_host(struct dbr_config *out)
     return out->c.node_name != NULL;
 }
 
+/* NULL: it is not known. */
+static const char *absolute(struct dbr_arena *arena, const char *path)
+{
+    char here[4096];
+    if (path[0] == '/') {
+        return path;
+    }
+    return getcwd(here, sizeof(here)) != NULL ? dbr_config_path(arena, here, path) : NULL;
+}
+
 static bool copy_all(struct dbr_config *out)
 {
     debros_config *c = &out->c;
@@ -246,6 +256,7 @@ static bool copy_all(struct dbr_config *out)
     out->identity_path = c->identity_path;
     if (out->identity_path == NULL && c->data_dir != NULL) {
         out->identity_path = dbr_config_path(&out->arena, c->data_dir, "identity.key");
+        out->whole_folder = absolute(&out->arena, c->data_dir);
     }
     if (c->backup_dir == NULL && c->data_dir != NULL) {
         c->backup_dir = dbr_config_path(&out->arena, c->data_dir, "backups");

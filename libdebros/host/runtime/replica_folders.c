@@ -17,6 +17,7 @@
 #define RECOVER   ".recover"
 #define EMPTY     ".empty"
 #define FROM      ".from-"
+#define ANYWAY    ".anyway"
 #define LINE_SIZE 24 /* 20 digits, the end of the line and the NUL */
 
 /* ---- Names ----------------------------------------------------------------------- */
@@ -54,26 +55,37 @@ void dbr_replica_folder_path(char out[DBR_PATH_MAX], uint32_t group, uint64_t nu
     dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "-%" PRIu64, group, number);
 }
 
+static bool take_word(const char **text, const char *word)
+{
+    bool is_there = strncmp(*text, word, strlen(word)) == 0;
+    *text += is_there ? strlen(word) : 0;
+    return is_there;
+}
+
 bool dbr_replica_wish_parse(struct dbr_heir_wish *out, const char *name)
 {
+    bool is_known = false;
     *out = (struct dbr_heir_wish){.group = (uint32_t)take_number(&name, UINT32_MAX)};
-    if (strncmp(name, FROM, strlen(FROM)) == 0) {
-        name += strlen(FROM);
+    if (take_word(&name, FROM)) {
         out->replica = take_number(&name, INT64_MAX);
-        return out->group != 0 && out->replica != 0 && *name == '\0';
+        is_known = out->replica != 0;
+    } else {
+        out->is_empty = take_word(&name, EMPTY);
+        is_known = out->is_empty || take_word(&name, RECOVER);
     }
-    out->is_empty = strcmp(name, EMPTY) == 0;
-    return out->group != 0 && (out->is_empty || strcmp(name, RECOVER) == 0);
+    out->may_lose_writes = take_word(&name, ANYWAY);
+    return out->group != 0 && is_known && *name == '\0';
 }
 
 void dbr_replica_wish_path(char out[DBR_PATH_MAX], const struct dbr_heir_wish *wish)
 {
+    const char *end = wish->may_lose_writes ? ANYWAY : "";
     if (wish->replica != 0) {
-        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 FROM "%" PRIu64, wish->group,
-                        wish->replica);
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 FROM "%" PRIu64 "%s",
+                        wish->group, wish->replica, end);
     } else {
-        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s", wish->group,
-                        wish->is_empty ? EMPTY : RECOVER);
+        dbr_path_format(out, DBR_GROUPS_FOLDER "/%" PRIu32 "%s%s", wish->group,
+                        wish->is_empty ? EMPTY : RECOVER, end);
     }
 }
 

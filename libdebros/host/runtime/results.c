@@ -80,6 +80,9 @@ static void show_cluster(debros_cluster *out, const struct dbr_request *from)
 {
     out->members = from->members;
     out->n_members = from->n_members;
+    if (from->type == DBR_REQUEST_SURVEY) {
+        out->survey = from->census;
+    }
 }
 
 static void show_verify(debros_verify *out, const struct dbr_call *call)

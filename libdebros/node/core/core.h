@@ -108,6 +108,7 @@ struct dbr_core_config {
     uint64_t replicas_made;
     const struct dbr_heir_wish *wishes; /* from the same folder; borrowed for create */
     size_t n_wishes;
+    const char *data_dir; /* MEMBER: for debros_survey_member; borrowed, may be NULL */
     const char *http_url; /* MEMBER: cluster/http_url.h; borrowed; NULL: none */
     const char *name;     /* MEMBER: cluster/names.h; the same */
     const char *zone;

@@ -48,6 +48,7 @@ struct dbr_replica_seed {
 struct dbr_heir_wish {
     uint32_t group;
     bool is_empty;
+    bool may_lose_writes; /* see cluster/heir_guard.h */
     uint64_t replica; /* the folder that the operator has named; 0: the one that runs */
     int64_t wall_ms;  /* when it was made; 0: it does not grow old */
 };

@@ -77,6 +77,7 @@ enum dbr_request_type {
     DBR_REQUEST_RPC_CALL,
     DBR_REQUEST_RPC_ACCEPT,
     DBR_REQUEST_RPC_REPLY,
+    DBR_REQUEST_SURVEY,
     DBR_REQUEST_KINDS /* number of kinds */
 };
 
@@ -174,6 +175,7 @@ struct dbr_request {
     uint32_t rtt_us;
     debros_member *members;
     size_t n_members;
+    const debros_survey *census;
     debros_obstacle *obstacles;
     size_t n_obstacles;
     const debros_record *record;

@@ -7,6 +7,7 @@
 #include "messaging/gossip_peers.h"
 #include "messaging/pubsub_link.h"
 #include "requests/activity_requests.h"
+#include "requests/census.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
 #include "requests/group_list.h"
@@ -84,6 +85,11 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN, COPIED},
     [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true,
                                    .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_SURVEY]        = {.run = dbr_census_run, .is_remote = true,
+                                   .may_repeat = true, .needs = DBR_RIGHT_READ,
+                                   .read_arguments = dbr_census_read_arguments,
+                                   .write_result = dbr_census_write_result,
+                                   .read_result = dbr_census_read_result},
     [DBR_REQUEST_VERIFY]        = {.run = dbr_verify_run, .is_remote = true,
                                    .may_repeat = true, .needs = DBR_RIGHT_ADMIN,
                                    .write_arguments = dbr_verify_write_arguments,

@@ -157,6 +157,9 @@ static void set_fed(struct dbr_core *core, bool is_fed, dbr_time now)
         bool is_urgent = !membership->is_known || dbr_group_has_replica(core->group);
         dbr_time at = is_urgent ? now : now + READ_MS + dbr_rng_below(core->rng, READ_MS);
         membership->look_at = dbr_time_min(membership->look_at, at);
+        if (core->directory->tables->follower.has_answered) {
+            membership->fed_until = now;
+        }
     }
     membership->is_fed = is_fed;
 }

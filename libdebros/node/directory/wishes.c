@@ -1,17 +1,21 @@
 #include "directory/wishes.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "cluster/groups.h"
+#include "cluster/heir_guard.h"
 #include "cluster/recovery.h"
 #include "core/effects.h"
 #include "core/frame.h"
 #include "core/replicas.h"
+#include "core/request.h"
 #include "directory/questions.h"
 #include "directory/state.h"
 #include "group/group.h"
+#include "requests/census.h"
 
 #define SILENT_ELECTIONS 5    /* timeouts in which the lost group has not answered */
 #define ANSWER_ELECTIONS 2    /* timeouts for each answer of group 0, */
@@ -22,6 +26,7 @@ struct wish {
     bool is_probing;
     bool is_proposing;
     bool is_decided;
+    bool is_unborn; /* its leader has said that it has never taken a request */
 };
 
 struct dbr_wishes {
@@ -29,6 +34,7 @@ struct dbr_wishes {
     dbr_time heard_since;
     dbr_time heard_at; /* 0: the time begins with its next answer */
     bool is_asking;
+    bool is_surveying;
     size_t n;
     struct wish items[];
 };
@@ -169,6 +175,71 @@ static void propose(struct dbr_core *core, size_t i, dbr_time now)
 
 /* ---- Who answers ------------------------------------------------------------------- */
 
+static bool is_due(const struct dbr_core *core, const struct wish *wish, dbr_time now)
+{
+    const struct dbr_wishes *all = core->directory->wishes;
+    return is_open(wish) && all->heard_at != 0 &&
+           now <= answer_deadline(core, all->heard_at) + DBR_WISHES_LOOK_MS &&
+           now >= after_elections(core, all->heard_since, SILENT_ELECTIONS);
+}
+
+static void guard(struct dbr_core *core, size_t i, const debros_survey *survey,
+                  dbr_time now)
+{
+    struct wish *wish = &core->directory->wishes->items[i];
+    const struct dbr_heir_source source = {.group = wish->what.group,
+                                           .member = survey->member,
+                                           .is_empty = wish->what.is_empty,
+                                           .replica = wish->what.replica};
+    debros_detail why = {0};
+    char how[sizeof(why.text) + 32];
+    int err = dbr_heir_guard(survey, &source, &why);
+    if (err == 0) {
+        propose(core, i, now);
+    } else if (err == DEBROS_ECONFLICT) {
+        (void)snprintf(how, sizeof(how), "is not recovered: %s", why.text);
+        decide(core, wish, how);
+    } else {
+        dbr_log(core->config.logger, DEBROS_LOG_WARN, "groups",
+                "the recovery of group %" PRIu32 " waits: %s", wish->what.group,
+                why.text);
+    }
+}
+
+static void surveyed(struct dbr_core *core, struct dbr_operation *op, int status,
+                     dbr_time now)
+{
+    struct dbr_wishes *all = core->directory->wishes;
+    all->is_surveying = false;
+    for (size_t i = 0; status == 0 && !core->is_stopping && i < all->n; i++) {
+        if (is_due(core, &all->items[i], now) && !all->items[i].what.may_lose_writes) {
+            guard(core, i, op->request->census, now);
+        }
+    }
+    dbr_operation_destroy(core, op);
+}
+
+static void act(struct dbr_core *core, dbr_time now)
+{
+    struct dbr_wishes *all = core->directory->wishes;
+    bool needs_survey = false;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct wish *wish = &all->items[i];
+        if (is_due(core, wish, now) && (wish->what.may_lose_writes || wish->is_unborn)) {
+            propose(core, i, now);
+        } else if (is_due(core, wish, now)) {
+            needs_survey = !all->is_surveying;
+        }
+    }
+    struct dbr_operation *op =
+        needs_survey ? dbr_operation_create(core, DBR_OPERATION_DIRECTORY, DBR_TIME_NEVER)
+                     : NULL;
+    if (op != NULL) {
+        all->is_surveying = true;
+        dbr_census_begin(core, op, surveyed, now);
+    }
+}
+
 /* A member that was cut off, or has stood still, knows nothing of the lost group. */
 static void group_0_answered(struct dbr_core *core, const struct dbr_operation *op,
                              struct dbr_sql_reply *reply, dbr_time now)
@@ -187,12 +258,7 @@ static void group_0_answered(struct dbr_core *core, const struct dbr_operation *
         all->heard_since = now;
     }
     all->heard_at = now;
-    for (size_t i = 0; i < all->n; i++) {
-        if (is_open(&all->items[i]) &&
-            now >= after_elections(core, all->heard_since, SILENT_ELECTIONS)) {
-            propose(core, i, now);
-        }
-    }
+    act(core, now);
 }
 
 static void probed(struct dbr_core *core, const struct dbr_operation *op,
@@ -203,6 +269,7 @@ static void probed(struct dbr_core *core, const struct dbr_operation *op,
     (void)now;
     dbr_assert(wish->is_probing);
     wish->is_probing = false;
+    wish->is_unborn = rows != NULL && rows->n_rows == 0;
     if (is_open(wish) && rows != NULL && rows->n_rows > 0) {
         decide(core, wish, "has a majority, so it needs no recovery, and stays as it is");
     }

@@ -19,6 +19,7 @@ struct dbr_membership {
     /* The leader of group 0 sends the tables and their changes. Then `look_at` is for
      * directory/tables_follower.h. */
     bool is_fed;
+    dbr_time fed_until; /* when that has last ended; 0: never */
     uint64_t fed_index; /* of the last tables that came this way */
     dbr_time look_at; /* when to read the table again; NEVER: not needed */
 };

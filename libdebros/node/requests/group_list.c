@@ -133,10 +133,7 @@ static void add_group(struct rows *rows, const struct dbr_directory_group *group
 {
     char value[VALUE_SIZE];
     (void)snprintf(value, sizeof(value), "%s %" PRIu64 " %s",
-                   group->is_away   ? "away"
-                   : group->is_open ? "open"
-                                    : "new",
-                   group->n_namespaces, waits);
+                   dbr_directory_state_name(group), group->n_namespaces, waits);
     add_text(rows, "group", group->id, value);
 }
 

@@ -1,6 +1,8 @@
 requests_sources = files(
   'activity_requests.c',
   'ask_leader.c',
+  'census.c',
+  'census_facts.c',
   'cluster_requests.c',
   'dht_requests.c',
   'dht_views.c',

@@ -49,6 +49,7 @@ static void end(struct dbr_core *core, struct dbr_operation *question,
         return;
     }
     struct dbr_survey *survey = op->request->survey;
+    survey->from = peer;
     if (result == NULL || !survey->take(op, result)) {
         miss(survey, &peer);
     }
@@ -66,9 +67,11 @@ static void time_out(struct dbr_core *core, struct dbr_operation *question, dbr_
 static bool send_question(struct dbr_core *core, struct dbr_operation *question,
                           const struct dbr_operation *op, dbr_time now)
 {
+    uint32_t call = op->request->survey->call;
     struct dbr_cluster_frame frame = {.id = question->token,
                                       .kind = DBR_CLUSTER_REQUEST,
-                                      .call = (uint32_t)op->request->type,
+                                      .call =
+                                          call != 0 ? call : (uint32_t)op->request->type,
                                       .target = op->request->target,
                                       .payload = op->request->survey->arguments};
     uint64_t stream = 0;
@@ -157,6 +160,12 @@ void dbr_survey_ask_one(struct dbr_core *core, struct dbr_operation *op,
     op->request->survey->arguments = arguments;
     op->request->survey->n_open += ask(core, op, peer, false, now);
     op->request->survey->arguments = (debros_bytes){0};
+}
+
+void dbr_survey_reach(struct dbr_core *core, struct dbr_operation *op,
+                      const struct dbr_peer_id *peer, dbr_time now)
+{
+    op->request->survey->n_open += ask(core, op, peer, true, now);
 }
 
 void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,

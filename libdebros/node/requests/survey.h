@@ -29,6 +29,8 @@ struct dbr_survey {
     /* All have answered, or their time is over. */
     void (*then)(struct dbr_core *core, struct dbr_operation *op, dbr_time now);
     debros_bytes arguments;
+    uint32_t call;           /* the kind of the question; 0: that of the request */
+    struct dbr_peer_id from; /* for `take`: who has answered */
     uint32_t n_open;
     uint32_t n_missing;
     struct dbr_peer_id missing; /* one of them */
@@ -43,6 +45,10 @@ void dbr_survey_ask(struct dbr_core *core, struct dbr_operation *op,
 void dbr_survey_ask_one(struct dbr_core *core, struct dbr_operation *op,
                         const struct dbr_peer_id *peer, debros_bytes arguments,
                         dbr_time now);
+/* The same with the `arguments` of the survey. It dials the member if it must, and gives
+ * it the longer time. */
+void dbr_survey_reach(struct dbr_core *core, struct dbr_operation *op,
+                      const struct dbr_peer_id *peer, dbr_time now);
 
 /* The dial for a question has ended. */
 void dbr_survey_dialed(struct dbr_core *core, struct dbr_operation *question,

@@ -92,6 +92,13 @@ static inline bool dbr_seat_is_live(const struct dbr_seat *seat)
     return seat->state <= DBR_SEAT_LEAVING;
 }
 
+/* As users see it. */
+static inline const char *
+dbr_directory_state_name(const struct dbr_directory_group *group)
+{
+    return group->is_away ? "away" : group->is_open ? "open" : "new";
+}
+
 const char *dbr_seat_state_name(enum dbr_seat_state state);
 /* Reads "STATE PEER", and the words that follow. False: it is malformed. */
 bool dbr_seat_parse(struct dbr_seat *seat, debros_bytes text);

@@ -1,5 +1,7 @@
 cluster_sources = files(
   'builder.c',
+  'census.c',
+  'census_codec.c',
   'clocks.c',
   'commands.c',
   'copy.c',
@@ -10,6 +12,7 @@ cluster_sources = files(
   'expired.c',
   'group_report.c',
   'groups.c',
+  'heir_guard.c',
   'http_url.c',
   'invariants.c',
   'invite.c',
@@ -38,6 +41,6 @@ cluster_sources = files(
   'tenancy.c',
   'voters.c',
 )
-lib_cluster = static_library('dbr_cluster', cluster_sources, proto_gen.process('cluster.proto'),
+lib_cluster = static_library('dbr_cluster', cluster_sources, proto_gen.process('census.proto', 'cluster.proto'),
   include_directories: inc, dependencies: [dep_proto], pic: true)
 layers += lib_cluster

@@ -263,6 +263,7 @@ struct dbr_consensus_status {
     uint64_t leader_commit; /* as last heard from a leader; 0: never */
     uint64_t first_index;
     uint64_t last_index;
+    uint64_t last_term; /* of that entry */
     uint64_t stored_index; /* the last one that is durable here */
     uint64_t snapshot_index;
     uint64_t last_command; /* index of the newest one that the databases were given */

@@ -42,6 +42,7 @@ void dbr_consensus_status(const struct dbr_consensus *c, struct dbr_consensus_st
         .first_index = dbr_consensus_first_index(c),
         .stored_index = v->stored,
         .last_index = dbr_entries_last(&c->entries),
+        .last_term = dbr_consensus_term_of(c, dbr_entries_last(&c->entries)),
         .snapshot_index = c->snapshot.index,
         .last_command = c->last_command,
         .fresh_at = c->reads.fresh_at,

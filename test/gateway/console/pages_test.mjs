@@ -384,6 +384,8 @@ test('without a majority, the cluster page says so', async () => {
   await page.goto(`${url}/console/`);
   await see('.verdict', 'The cluster has no majority');
   await see('.checks .unhealthy', 'quorum');
+  await see('section[aria-label=Members]', /this member knew .* ago/);
+  await see('[aria-label=Members] tr:nth-child(2)', /Not connected/);
   await press('2');
   await see('.outage', 'no leader');
 });

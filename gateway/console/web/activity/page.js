@@ -3,6 +3,7 @@
 import { get, request } from '../core/api.js';
 import { capital, clock, count, duration, oneLine, plural, sentence } from '../core/format.js';
 import { poll } from '../core/poll.js';
+import { nameOf } from '../core/roster.js';
 import { can, session } from '../core/session.js';
 import { badge, button, card, figure, light, pageHeader, peer } from '../ui/controls.js';
 import { ask, inspect } from '../ui/dialog.js';
@@ -24,7 +25,7 @@ const SHARED = [
   { title: 'Kind', cell: (info) => badge(capital(info.kind)) },
   { title: 'Namespace', cell: (info) => oneLine(info.ns) || '–' },
   { title: 'Caller', cell: (info) => (info.caller === session.peer ? 'You' : peer(info.caller)) },
-  { title: 'Member', cell: (info) => peer(info.member) },
+  { title: 'Member', cell: (info) => peer(info.member, nameOf(info.member)) },
 ];
 
 /** @param {RequestInfo} info */

@@ -1,9 +1,9 @@
 // The Raft groups of a cluster that has several.
 /** @import { Group, Replica } from '../core/types.js' */
-import { get } from '../core/api.js';
 import { capital, count, sentence } from '../core/format.js';
 import { monitor, onReading } from '../core/monitor.js';
 import { poll } from '../core/poll.js';
+import { isSilent, learnNames, loadRoster, nameOf } from '../core/roster.js';
 import { can } from '../core/session.js';
 import { card, light, peer } from '../ui/controls.js';
 import { h } from '../ui/dom.js';
@@ -11,7 +11,8 @@ import { empty, needsRole } from '../ui/states.js';
 import { table } from '../ui/table.js';
 
 /** @param {Replica} replica Why it is not an ordinary voter; '' if it is one. */
-function remark({ state, role }) {
+function remark({ peer: id, state, role }) {
+  if (isSilent(id)) return 'silent';
   if (state === 'leaving' || state === 'lost') return state;
   return role === 'standby' ? role : '';
 }
@@ -21,6 +22,7 @@ function condition({ state, leader, waits, replicas }) {
   if (state !== 'open') return ['degraded', capital(state)];
   // The member that has made the list may know nothing of the roles.
   if (!leader && replicas.some((r) => r.role !== 'none')) return ['unhealthy', 'No leader'];
+  if (leader && replicas.some((r) => isSilent(r.peer))) return ['degraded', 'Degraded'];
   if (waits) return ['degraded', 'Waits'];
   if (replicas.some((r) => r.state === 'leaving')) return ['degraded', 'Moves'];
   return leader ? ['healthy', 'Open'] : ['degraded', 'Leader not known'];
@@ -39,10 +41,11 @@ function groupList(signal) {
     columns: [
       { title: 'Group', cell: (g) => `${g.id}` },
       { title: 'State', cell: (g) => light(...condition(g)) },
-      { title: 'Leader', cell: (g) => (g.leader ? peer(g.leader) : '–') },
+      { title: 'Leader', cell: (g) => (g.leader ? peer(g.leader, nameOf(g.leader)) : '–') },
       { title: 'Other replicas', kind: 'grow replicas', cell: (g) => [
         ...g.replicas.filter((r) => r.peer !== g.leader || remark(r)).map((r) =>
-          h('span', 'replica', peer(r.peer), remark(r) && h('span', 'aside', remark(r)))),
+          h('span', 'replica', peer(r.peer, nameOf(r.peer)),
+            remark(r) && h('span', 'aside', remark(r)))),
         g.waits && h('p', 'hint', sentence(g.waits))] },
       { title: 'Namespaces', kind: 'number', cell: (g) => count(g.n_namespaces) },
     ],
@@ -51,11 +54,11 @@ function groupList(signal) {
     ms: 5000,
     signal,
     async load() {
-      if (monitor.last?.status.leader === '') throw new Error('Group 0 has no leader');
-      return (await get('admin/groups', { signal })).groups;
+      await learnNames(signal);
+      return loadRoster('groups', signal);
     },
-    show: (/** @type {Group[]} */ all) =>
-      list.show(all.sort((a, b) => +isWell(a) - +isWell(b) || a.id - b.id)),
+    show: ({ groups: all, note }) =>
+      list.show(all.sort((a, b) => +isWell(a) - +isWell(b) || a.id - b.id), note),
     fail: list.fail,
   });
   return list.element;

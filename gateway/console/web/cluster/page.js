@@ -1,10 +1,11 @@
 // The page "Cluster".
 /** @import { Check, State, Visit } from '../core/types.js' */
 /** @import { Reading } from '../core/monitor.js' */
-import { capital, clock, count, duration, measure, messageOf, plural, sentence, shortId, size }
+import { capital, clock, count, duration, measure, messageOf, plural, sentence, size }
   from '../core/format.js';
 import { sum } from '../core/metrics.js';
 import { monitor, onReading } from '../core/monitor.js';
+import { nameOf } from '../core/roster.js';
 import { card, figure, pageHeader } from '../ui/controls.js';
 import { h, update } from '../ui/dom.js';
 import { icon } from '../ui/icons.js';
@@ -35,7 +36,7 @@ function figures({ status, metrics }) {
   return [
     status.groups ? figure('Healthy groups', `${well?.value ?? '–'} of ${status.groups + 1}`, inAll)
       : figure('Voters in reach', `${reached?.value ?? '–'} of ${status.voters}`, inAll),
-    figure(status.groups ? 'Leader of group 0' : 'Leader', shortId(status.leader) || 'None',
+    figure(status.groups ? 'Leader of group 0' : 'Leader', nameOf(status.leader) || 'None',
       status.term > 0 && `Term ${count(status.term)} · entry ${count(status.commit_index)}`),
     figure(status.groups ? 'Data on this member' : 'Data', size(status.database_size),
       free && `${size(free.value)} free on the disk`),
@@ -70,7 +71,7 @@ export function clusterPage({ signal }) {
     if (!last) return;
     const all = last.health.checks;
     const version = last.metrics.get('debros_build_info')?.[0].labels.version;
-    update(subtitle, `Seen from member ${shortId(last.status.node_id)}`,
+    update(subtitle, `Seen from member ${nameOf(last.status.node_id)}`,
       version && ` · debros ${version}`);
     update(numbers, figures(last));
     update(checks, worstFirst(all).map(checkItem));

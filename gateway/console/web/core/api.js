@@ -11,11 +11,13 @@ export const base = location.origin + root;
 export const namespaceOfPath = addressed;
 
 export class ApiError extends Error {
-  /** @param {string} message @param {string} code @param {number} status 0: no answer */
-  constructor(message, code, status) {
+  /** @param {string} message @param {string} code @param {number} status 0: no answer
+   * @param {any} [body] */
+  constructor(message, code, status, body) {
     super(message);
     this.code = code;
     this.status = status;
+    this.body = body;
   }
 }
 
@@ -40,7 +42,7 @@ export function onUnknownToken(handler) {
 async function errorOf(response) {
   const body = await response.json().catch(() => null);
   return new ApiError(body?.message ?? `The answer has the status ${response.status}.`,
-    body?.error?.split(':')[0] ?? body?.code ?? '', response.status);
+    body?.error?.split(':')[0] ?? body?.code ?? '', response.status, body);
 }
 
 /** Throws ApiError unless the status is 2xx. @param {string} path @param {Options} options */

@@ -8,12 +8,17 @@
  * @typedef {{node_id: string, cluster_id: string, leader: string, role: string, term: number,
  *   commit_index: number, database_size: number, uptime_ms: number, members: number,
  *   voters: number, standbys: number, groups: number}} Status
- * @typedef {{id: string, addrs: string[], role: string, connected: boolean, lag: number,
+ * @typedef {{id: string, addrs: string[], role: string, connected: boolean, lag: number | null,
  *   silent_ms: number | null, http_url: string, rtt_us: number, replicas: number,
- *   leads: number}} Member
+ *   leads: number, name: string, zone: string}} Member
  * @typedef {{peer: string, state: string, role: string}} Replica
  * @typedef {{id: number, state: string, leader: string, n_namespaces: number,
  *   replicas: Replica[], waits: string}} Group
+ * @typedef {{age_ms: number, is_older: boolean,
+ *   members: {id: string, name: string, zone: string, state: string, addrs: string[]}[],
+ *   groups: {id: number, state: string, leader: string, n_namespaces: number, voters: number,
+ *     voters_up: number, replicas: {member: string, seat: string, state: string, role: string,
+ *     index: number}[]}[]}} Survey
  * @typedef {{ns: string, peer: string, roles: string, since: number, by: string, note: string,
  *   expires: number}} Grant
  * @typedef {{size: number, tables: number, keys: number, max_size: number, read_only: boolean,

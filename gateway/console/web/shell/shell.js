@@ -3,7 +3,8 @@ import { get } from '../core/api.js';
 import { monitor, onReading, startMonitor } from '../core/monitor.js';
 import { forgetNamespaces, loadNamespaces } from '../core/namespaces.js';
 import { poll } from '../core/poll.js';
-import { rolesIn, session } from '../core/session.js';
+import { learnNames } from '../core/roster.js';
+import { can, rolesIn, session } from '../core/session.js';
 import { askToDiscard, closeDialogs } from '../ui/dialog.js';
 import { fill, h, update } from '../ui/dom.js';
 import { loading, notice } from '../ui/states.js';
@@ -85,6 +86,7 @@ export function shell(signal, leave) {
       Object.assign(session, { peer, grants });
       ready();
       await loadNamespaces(signal);
+      if (can('reader', '*')) await learnNames(signal);
     },
     show() {},
     fail: () => isReady || ready(),

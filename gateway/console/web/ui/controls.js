@@ -86,8 +86,8 @@ export async function copy(text) {
 }
 
 /** A peer id: short, and copied whole with a click. @param {string} id */
-export const peer = (id) => h('button',
-  { type: 'button', class: 'peer', title: `Copy ${id}`, onclick: () => copy(id) }, shortId(id));
+export const peer = (id, label = shortId(id)) => h('button',
+  { type: 'button', class: 'peer', title: `Copy ${id}`, onclick: () => copy(id) }, label);
 
 /** @param {string} title @param {Child} subtitle @param {Child[]} actions */
 export function pageHeader(title, subtitle, ...actions) {

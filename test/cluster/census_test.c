@@ -1,0 +1,148 @@
+/* Group 2 has the voters a to e, with the replicas 1 to 5. The member f has none. */
+#include "cluster/census.h"
+
+#include "cluster/heir_guard.h"
+#include "test.h"
+
+enum { A, B, C, D, E, F, N_MEMBERS };
+
+static const char *const ids[] = {"a", "b", "c", "d", "e", "f"};
+static debros_survey_member members[N_MEMBERS];
+static struct dbr_census census;
+static struct dbr_arena arena;
+
+static debros_survey_replica voter(int i)
+{
+    return (debros_survey_replica){.member = ids[i],
+                                   .number = (uint64_t)i + 1,
+                                   .seat = "wanted",
+                                   .state = "running",
+                                   .role = DEBROS_ROLE_FOLLOWER};
+}
+
+static int up(void **state)
+{
+    static const debros_survey_group group = {.id = 2, .state = "open"};
+    (void)state;
+    dbr_arena_init(&arena, 0);
+    census = (struct dbr_census){.survey = {.members = members, .n_members = N_MEMBERS}};
+    dbr_census_add_group(&census, &group);
+    for (int i = A; i <= F; i++) {
+        members[i] = (debros_survey_member){.id = ids[i], .name = "", .state = "silent"};
+        if (i != F) {
+            dbr_census_add_seat(&census, 2, voter(i));
+        }
+    }
+    return 0;
+}
+
+static int down(void **state)
+{
+    (void)state;
+    dbr_census_finish(&census);
+    dbr_arena_finish(&arena);
+    return 0;
+}
+
+/* Its log lists the voters from A to `last`. */
+static void report(int member, uint64_t id, uint64_t term, uint64_t index, int last)
+{
+    debros_survey_replica *rows = dbr_arena_calloc(&arena, N_MEMBERS, sizeof(*rows));
+    debros_survey_group *group = dbr_arena_alloc(&arena, sizeof(*group));
+    *group =
+        (debros_survey_group){.id = id, .leader = "", .replicas = rows, .n_replicas = 1};
+    rows[0] = voter(member);
+    rows[0].term = term;
+    rows[0].index = index;
+    for (int i = A; i <= last; i++) {
+        if (i != member) {
+            rows[group->n_replicas++] = voter(i);
+        }
+    }
+    members[member].state = "answers";
+    dbr_census_add_report(&census, &(debros_survey){.groups = group, .n_groups = 1});
+}
+
+static int guard(int member, struct dbr_heir_source source)
+{
+    debros_detail why;
+    source.group = 2;
+    source.member = ids[member];
+    assert_int_equal(dbr_census_complete(&census, &arena), 0);
+    return dbr_heir_guard(&census.survey, &source, &why);
+}
+
+static const struct dbr_heir_source own = {0};
+static const struct dbr_heir_source empty = {.is_empty = true};
+
+static void the_term_counts_before_the_index(void **state)
+{
+    (void)state;
+    report(A, 2, 3, 90, E);
+    assert_int_equal(guard(B, (struct dbr_heir_source){.term = 3, .index = 90}), 0);
+    assert_int_equal(guard(B, (struct dbr_heir_source){.term = 3, .index = 89}),
+                     DEBROS_ECONFLICT);
+    report(B, 2, 4, 80, E);
+    assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
+    assert_int_equal(guard(F, empty), DEBROS_ECONFLICT);
+    assert_int_equal(guard(B, own), 0);
+    assert_string_equal(census.survey.groups->replicas->member, "b");
+}
+
+static void the_best_log_says_what_a_majority_is(void **state)
+{
+    (void)state;
+    report(B, 2, 3, 11, C);
+    report(E, 2, 3, 10, E);
+    assert_int_equal(guard(B, own), 0);
+    assert_int_equal(census.survey.groups->voters, 3);
+    assert_int_equal(guard(A, (struct dbr_heir_source){.term = 9}), DEBROS_ECONFLICT);
+    members[A].state = "answers"; /* and has lost its folder */
+    assert_int_equal(guard(B, own), 0);
+    report(C, 2, 3, 10, E);
+    assert_int_equal(guard(B, own), DEBROS_ECONFLICT);
+}
+
+static void a_member_that_does_not_tell_may_have_more(void **state)
+{
+    (void)state;
+    report(A, 2, 3, 10, E);
+    members[F].state = "old";
+    assert_int_equal(guard(A, own), 0);
+    members[B].state = "stalled";
+    assert_int_equal(guard(A, own), DEBROS_EBUSY);
+    members[C].state = "old";
+    assert_int_equal(guard(A, own), DEBROS_ECONFLICT);
+}
+
+static void the_folder_of_a_lost_group_counts_for_its_heir(void **state)
+{
+    const debros_value cells[] = {{.type = DEBROS_INTEGER, .as.integer = 1},
+                                  {.type = DEBROS_INTEGER, .as.integer = 2}};
+    const struct dbr_heir_source folder = {.replica = F + 1, .term = 7, .index = 99};
+    (void)state;
+    report(F, 1, 7, 99, B);
+    assert_true(dbr_census_has_unlisted(&census));
+    dbr_census_add_heirs(&census,
+                         &(debros_result){.cells = cells, .n_columns = 2, .n_rows = 1});
+    assert_false(dbr_census_has_unlisted(&census));
+    assert_int_equal(guard(A, empty), DEBROS_ECONFLICT);
+    assert_int_equal(guard(F, folder), 0);
+    assert_int_equal(guard(A, (struct dbr_heir_source){.replica = 9}), DEBROS_ECONFLICT);
+    report(A, 2, 1, 5, E);
+    assert_int_equal(guard(F, folder), DEBROS_ECONFLICT);
+    assert_int_equal(guard(A, own), 0);
+}
+
+#define CENSUS_TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CENSUS_TEST(the_term_counts_before_the_index),
+        CENSUS_TEST(the_best_log_says_what_a_majority_is),
+        CENSUS_TEST(a_member_that_does_not_tell_may_have_more),
+        CENSUS_TEST(the_folder_of_a_lost_group_counts_for_its_heir),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
