@@ -83,7 +83,7 @@ u32 nSteps = 0;
 if( ++nSteps%4096==0 && dbrMustStop(4096) ){ rc = SQLITE_NOMEM; break; }
 }
 
-# The planner compares expressions, windows and terms with each other, also after an interrupt.
+# The planner compares names, expressions, windows and terms, also after an interrupt.
 /^  unsigned nProgressOps; /a\
 u32 nDbrSteps;
 /^SQLITE_PRIVATE void \*sqlite3OomFault(sqlite3\*);/a\
@@ -108,4 +108,10 @@ if( dbrPlanStops(db) ){ rc = SQLITE_NOMEM; break; }
 /^static Expr \*substExpr($/,/^}/{
 /^  if( pExpr==0 ) return 0;/i\
 (void)dbrPlanStops(pSubst->pParse->db);
+}
+/^static int lookupName($/,/^}/{
+/^  pExpr->iTable = -1;/a\
+if( dbrPlanStops(db) ) return WRC_Abort;
+/^            if( !sqlite3MatchEName(/i\
+(void)dbrPlanStops(db);
 }

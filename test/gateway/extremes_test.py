@@ -186,6 +186,8 @@ class Extremes(NodeCase):
             texts = extremes.GRAMMAR[name](1000)
             low, high = 1, 800 * SIZE // sum(map(len, texts))
             high = min(high, MOST_OBJECTS) if len(texts) > 1 else high
+            while sum(map(len, extremes.GRAMMAR[name](high))) > SIZE:  # numbers get longer
+                high = high * 4 // 5
             with self.subTest(form=name):
                 self.is_too_deep(name, high, "execute")
                 if not PART:
