@@ -335,6 +335,16 @@ export interface Survey {
   groups: SurveyGroup[];
 }
 
+/** Why a Raft group needs a member: see stopObstacles(). */
+export interface Obstacle {
+  group: number;
+  detail: string;
+  /** The replica of a removed member has not left yet. */
+  isRemoval: boolean;
+  /** And it cannot until a member returns, or an operator acts. */
+  isStuck: boolean;
+}
+
 /** What verify() has found on one replica. */
 export interface VerifiedReplica {
   group: number;
@@ -893,8 +903,20 @@ export class Connection extends Namespace {
   /** Dials an address from this program. Returns the round-trip time in milliseconds. */
   ping(address: string, options?: CallOptions): Promise<number>;
   identify(address: string, options?: CallOptions): Promise<Peer>;
-  /** Removes a member from the cluster. */
-  removeMember(peer: string, options?: CallOptions): Promise<void>;
+  /**
+   * Removes a member from the cluster. Stop it when stopObstacles() finds none. With `force`, its
+   * rights end although its replicas cannot leave yet.
+   */
+  removeMember(peer: string, options?: CallOptions & { force?: boolean }): Promise<void>;
+  /** Takes a removal back, while the member still has a replica. */
+  cancelRemoval(peer: string, options?: CallOptions): Promise<void>;
+  /** What speaks against stopping these members together now; empty: nothing. */
+  stopObstacles(members: string[], options?: CallOptions): Promise<Obstacle[]>;
+  /**
+   * Ends a group without namespaces. With `forgetNames`, the names of its erased namespaces may get
+   * old versions again.
+   */
+  endGroup(group: number, options?: CallOptions & { forgetNames?: boolean }): Promise<void>;
   /**
    * Makes all replicas check and repair their pages; by default of all namespaces. It completes when
    * they are done, also if damage remains: look at each `state`. `timeout` is for each request.

@@ -18,6 +18,7 @@ struct Args : Options {
     std::string group;
     std::string from;
     std::string to;
+    bool forget_names = false;
 };
 
 std::vector<Cell> cells_of(const debros::Group &group, const debros::Replica &replica)
@@ -82,15 +83,30 @@ int list(const Args &options)
     return exit_done;
 }
 
-int move(const Args &args)
+std::uint64_t named_group(const Args &args)
 {
-    Format format = parse_format(args.format);
     if (args.group.empty() || args.group.size() > 9 ||
         args.group.find_first_not_of("0123456789") != std::string::npos) {
         throw UsageError("GROUP cannot be " + args.group +
                          ": use a number from `debros group list`");
     }
-    std::uint64_t group = std::stoull(args.group);
+    return std::stoull(args.group);
+}
+
+int end(const Args &args)
+{
+    Format format = parse_format(args.format);
+    std::uint64_t group = named_group(args);
+    Session(args).node().end_group(group, args.forget_names).get();
+    report_done(format, "group " + args.group + " has ended",
+                {{"group"}, {integer(group)}});
+    return exit_done;
+}
+
+int move(const Args &args)
+{
+    Format format = parse_format(args.format);
+    std::uint64_t group = named_group(args);
     Session(args).node().move_replica(group, args.from, args.to).get();
     report_done(format,
                 "the replica of group " + args.group + " moves to " + args.to +
@@ -117,6 +133,13 @@ void add_commands(Command app)
     command.option("TO", options->to, "the member that gets it: name or id").required();
     add_client_options(command, *options);
     command.run(move, options);
+
+    command = group.command("end", "end a group without namespaces");
+    command.option("GROUP", options->group, "the number of the group").required();
+    command.flag("--forget-names", options->forget_names,
+                 "the names of its erased namespaces may get old versions again");
+    add_client_options(command, *options);
+    command.run(end, options);
 }
 
 } // namespace cli::cmd_group

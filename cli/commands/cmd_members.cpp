@@ -1,4 +1,4 @@
-// cluster members, remove, transfer, add-admin: manage the members of a cluster.
+// cluster members, transfer, add-admin: manage the members of a cluster.
 #include "commands/commands.hpp"
 #include "config/config_args.hpp"
 #include "doctor/outage.hpp"
@@ -11,7 +11,6 @@
 #include <iostream>
 #include <memory>
 
-#include <thread>
 
 namespace cli::cmd_members
 {
@@ -21,7 +20,6 @@ namespace
 struct Args : Options {
     ConfigArgs folder; // for add-admin
     std::string peer;
-    bool wait = false;
 };
 
 debros::Value seconds(std::optional<std::chrono::milliseconds> time)
@@ -98,76 +96,6 @@ int members(const Args &args)
     return exit_done;
 }
 
-// Whether the key of this client is the operator.key of `member`, an id or an address.
-bool has_key_of(debros::Node &client, const std::string &member)
-{
-    auto keys = client.show_namespace("*").wait();
-    if (!keys && keys.error().err() != DEBROS_ESTATE) { // an old member lists no keys
-        throw keys.error();
-    }
-    return keys && std::any_of(keys->grants.begin(), keys->grants.end(), [&](auto &key) {
-               return key.peer == client.peer_id() && key.note == "operator.key" &&
-                      member.find(key.by) != member.npos;
-           });
-}
-
-// Whether `member` has a replica of a group above 0.
-bool is_in_other_group(const std::vector<debros::Group> &groups,
-                       const std::string &member)
-{
-    auto is_its = [&](const debros::Replica &replica) {
-        return replica.number != 0 && member.find(replica.peer) != member.npos;
-    };
-    return std::any_of(groups.begin(), groups.end(), [&](auto &group) {
-        return std::any_of(group.replicas.begin(), group.replicas.end(), is_its);
-    });
-}
-
-// The removed member may have led group 0, so the list can fail for a moment.
-void wait_for_replicas(debros::Node &client, const std::string &member)
-{
-    constexpr int max_failures = 30;
-    for (int failures = 0; failures < max_failures;) {
-        auto groups = client.groups().wait();
-        if (groups && !is_in_other_group(*groups, member)) {
-            return;
-        }
-        failures = groups ? 0 : failures + 1;
-        std::this_thread::sleep_for(std::chrono::milliseconds(500));
-    }
-    throw Failure(exit_failed, "removed " + member +
-                                   ", but its replicas are not known: stop its node when "
-                                   "`debros group list` no longer shows it");
-}
-
-int remove(const Args &args)
-{
-    Session session(args);
-    bool key_stays = has_key_of(session.node(), args.peer);
-    auto groups = session.node().groups().wait();
-    bool is_old = !groups && (groups.error().err() == DEBROS_EINVAL ||
-                              groups.error().reason() == DEBROS_REASON_OLD_VERSION);
-    // An old member has no groups. After another error, they are not known.
-    bool is_needed = groups ? is_in_other_group(*groups, args.peer) : !is_old;
-    bool had_replicas = is_needed;
-    session.node().remove_member(args.peer).get();
-    if (args.wait && !is_old) {
-        wait_for_replicas(session.node(), args.peer);
-        is_needed = false;
-    }
-    std::cerr << "removed " << args.peer
-              << (is_needed ? ": stop its node when `debros group list` no longer shows "
-                              "it, because its groups may need its vote until then\n"
-                  : had_replicas ? ": its replicas have left, so stop its node now\n"
-                                 : ": stop its node now; its folder does not change\n");
-    if (key_stays) {
-        std::cerr << "Its operator.key is still an admin, because this command used it. "
-                     "To end it, run with another admin key: debros ns revoke '*' "
-                  << session.node().peer_id() << "\n";
-    }
-    return exit_done;
-}
-
 int transfer(const Args &args)
 {
     Format format = parse_format(args.format);
@@ -224,12 +152,7 @@ void add_commands(Command app)
     add_client_options(command, *args);
     command.run(members, args);
 
-    command = group.command("remove", "remove a member from the cluster");
-    command.option("PEER", args->peer, "the peer id of the member").required();
-    command.flag("--wait", args->wait,
-                 "end only when its replicas have left their groups, and it may stop");
-    add_client_options(command, *args);
-    command.run(remove, args);
+    cmd_removal::add_commands(group);
 
     command = group.command("transfer", "make another voter the leader");
     command.option("PEER", args->peer,

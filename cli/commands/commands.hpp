@@ -45,6 +45,10 @@ void add_commands(Command cluster);
 } // namespace cmd_recover
 namespace cmd_verify { void add_commands(Command cluster); } // cluster verify
 namespace cmd_roles { void add_commands(Command ns); }       // ns role ...
+namespace cmd_removal
+{
+void add_commands(Command cluster);
+} // namespace cmd_removal
 namespace cmd_seal { void add_commands(Command app); }       // seal create, add, ...
 namespace cmd_identity { void add_commands(Command app); }   // identity show
 

@@ -150,7 +150,8 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
                debros_ns_set, debros_ns_drop, debros_ns_undrop, debros_whoami,
                debros_ns_grants, debros_ns_list_dropped, debros_invite_list,
                debros_invite_cancel, debros_ns_create_in, debros_group_list,
-               debros_group_move, debros_ns_move, debros_ns_move_cancel);
+               debros_group_move, debros_group_end, debros_ns_move,
+               debros_ns_move_cancel);
     REFUSE_ALL(debros_requests, {.id = "0123456789abcdef"}, debros_requests_list,
                debros_requests_slow, debros_requests_cancel);
     REFUSE_ALL(debros_cluster, {0}, debros_cluster_survey);
@@ -159,7 +160,9 @@ static void an_unknown_key_gets_nothing_about_the_cluster(void **state)
                debros_rpc_reply);
     REFUSE_ALL(debros_metrics, {0}, debros_metrics_get);
     REFUSE_ALL(debros_cluster, {.target = peer}, debros_cluster_members,
-               debros_cluster_remove, debros_cluster_transfer);
+               debros_cluster_remove, debros_cluster_force_remove,
+               debros_cluster_cancel_remove, debros_cluster_can_stop,
+               debros_cluster_transfer);
     REFUSE_ALL(debros_dht, {.key = "k"}, debros_dht_put, debros_dht_get,
                debros_dht_remove, debros_dht_provide, debros_dht_unprovide,
                debros_dht_providers, debros_dht_table);

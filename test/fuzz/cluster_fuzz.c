@@ -6,6 +6,7 @@
 #include "cluster/http_url.h"
 #include "cluster/member_list.h"
 #include "cluster/message.h"
+#include "cluster/obstacles.h"
 #include "fuzz.h"
 
 #define ARENA_CAP (16u << 20)
@@ -76,10 +77,29 @@ static void check_clock(debros_bytes bytes)
     dbr_buf_finish(&out);
 }
 
+static void check_obstacles(debros_bytes bytes)
+{
+    struct dbr_arena arena;
+    struct dbr_buf out = {0};
+    debros_obstacle *all = NULL;
+    size_t n = 0;
+    size_t again = 0;
+    dbr_arena_init(&arena, 0);
+    if (dbr_obstacles_decode(&all, &n, &arena, bytes) == 0) {
+        dbr_obstacles_encode(&out, all, n);
+        int err =
+            dbr_obstacles_decode(&all, &again, &arena, dbr_bytes(out.data, out.len));
+        dbr_assert(err == 0 && again == n);
+    }
+    dbr_buf_finish(&out);
+    dbr_arena_finish(&arena);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_members(dbr_bytes(data, size));
     check_clock(dbr_bytes(data, size));
+    check_obstacles(dbr_bytes(data, size));
     check_invite(data, size);
     check_frame(dbr_bytes(data, size));
     return 0;

@@ -55,5 +55,7 @@ test('process_six', python, args: files('six_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
 test('process_zones', python, args: files('zones_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
+test('process_shrink', python, args: files('shrink_test.py'), depends: debros,
+  env: process_env, suite: ['process', 'soak'], timeout: 1800)
 test('process_stuck', python, args: files('stuck_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)

@@ -30,8 +30,14 @@ class Placement(ClusterCase):
         eventually(lambda: self.members() == set(peers.values()) - {old})
 
         gone = min(self.members() - {peers[1]})
+        eventually(lambda: self.cluster.json(1, "cluster", "can-stop", gone) == [])
+        done = self.cluster.run(1, "cluster", "can-stop", gone, min(self.members() - {gone}))
+        self.assertEqual(done.returncode, 6, done.stderr)
+        self.assertIn("of 3 voters would be left", done.stdout)
+        self.fails(self.cluster.run(1, "group", "end", "1"), 5, "has a namespace")
         done = self.cluster.run(1, "cluster", "remove", "--wait", gone)
         self.assertIn("its replicas have left", done.stderr)
+        self.fails(self.cluster.run(1, "cluster", "remove", "--cancel", gone), 5, "join again")
         self.assertEqual(self.members(), set(peers.values()) - {gone})
         self.assertEqual(self.cluster.json(1, "kv", "get", "k", "-n", "shop")["value"], "v")
 

@@ -128,6 +128,15 @@ static bool votes(const struct sim_world *w, const struct dbr_seat *seat)
     return status.id == seat->number && self != NULL && self->role == DBR_SERVER_VOTER;
 }
 
+static size_t count_members(const struct sim_world *w)
+{
+    size_t n = 0;
+    for (int i = 0; i < w->config.n_nodes; i++) {
+        n += !w->nodes[i].is_removed;
+    }
+    return n;
+}
+
 static const char *unsettled_group(const struct sim_world *w,
                                    const struct dbr_directory *directory, uint32_t id)
 {
@@ -151,7 +160,7 @@ static const char *unsettled_group(const struct sim_world *w,
         return "has no leader";
     }
     dbr_group_raft_status(group_at(w, leader, id), &status);
-    if (n_seats < VOTERS && n_seats < (size_t)w->config.n_nodes) {
+    if (n_seats < VOTERS && n_seats < count_members(w)) {
         return "has too few replicas";
     }
     return status.n_servers != n_seats ? "has a server without a seat" : NULL;

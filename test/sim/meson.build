@@ -107,6 +107,14 @@ foreach nodes : ['3', '5', '8', '12']
       timeout: 1800, args: ['--nodes', nodes, '--first', first, '--count', '10'])
   endforeach
 endforeach
+# A careless operator. `operator_sim --first S --verbose 1` replays one run.
+operator_sim = executable('operator_sim', 'operator_sim.c', 'operator_commands.c', 'operator_judge.c',
+  dependencies: dep_sim)
+test('sim-operator', operator_sim, suite: 'sim', timeout: 300, args: ['--first', '3', '--count', few == '1' ? '1' : '6'])
+foreach first : ['1', '251', '501', '751', '1001', '1251', '1501', '1751']
+  test('sim-operator-from-' + first, operator_sim, suite: ['sim', 'soak'], timeout: 1800,
+    args: ['--first', first, '--count', '250'])
+endforeach
 # All members but the first ones are behind routers, and need relays.
 foreach homes : [['4', '1'], ['7', '2']]
   home_args = ['--nodes', homes[0], '--public', homes[1]]

@@ -93,7 +93,8 @@ MAY_ALSO_INCLUDE = {
 
 # Folders that hide their state -> the only headers that other folders may include.
 ENTRANCES = {
-    'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h', 'export.h', 'scrub.h'],
+    'group': ['group.h', 'status.h', 'quorum.h', 'sqlite_builds.h', 'export.h', 'scrub.h',
+              'voters.h'],
     'conn': ['session.h', 'limits.h', 'quic.h'],
     'quic': ['transport.h'],
     'tls': ['tls.h'],

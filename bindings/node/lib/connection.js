@@ -250,7 +250,19 @@ class Connection extends Namespace {
 
   /** Removes the member with this peer id from the cluster. */
   removeMember(peer, options) {
-    return this.#link.request('removeMember', [peer], options);
+    return this.#link.request(options?.force ? 'forceRemoveMember' : 'removeMember', [peer], options);
+  }
+
+  cancelRemoval(peer, options) {
+    return this.#link.request('cancelRemoval', [peer], options);
+  }
+
+  stopObstacles(members, options) {
+    return this.#link.request('stopObstacles', [members], options);
+  }
+
+  endGroup(group, options) {
+    return this.#link.request('endGroup', [group, Boolean(options?.forgetNames)], options);
   }
 
   /** Makes another voter the leader; without `peer`, the best one. */

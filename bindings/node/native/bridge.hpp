@@ -548,6 +548,22 @@ class Connection
     {
         return begin(node().remove_member(peer), ms);
     }
+    std::uint32_t force_remove_member(std::uint32_t ms, const std::string &peer)
+    {
+        return begin(node().force_remove_member(peer), ms);
+    }
+    std::uint32_t cancel_removal(std::uint32_t ms, const std::string &peer)
+    {
+        return begin(node().cancel_removal(peer), ms);
+    }
+    std::uint32_t stop_obstacles(std::uint32_t ms, std::vector<std::string> members)
+    {
+        return begin(node().stop_obstacles(members), ms);
+    }
+    std::uint32_t end_group(std::uint32_t ms, std::uint32_t group, bool forget_names)
+    {
+        return begin(node().end_group(group, forget_names), ms);
+    }
     std::uint32_t transfer_leadership(std::uint32_t ms, const std::string &peer)
     {
         return begin(node().transfer_leadership(peer), ms);

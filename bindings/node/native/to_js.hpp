@@ -104,6 +104,7 @@ Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica);
 Napi::Value to_js(Napi::Env env, const debros::SurveyMember &member);
 Napi::Value to_js(Napi::Env env, const debros::SurveyReplica &replica);
 Napi::Value to_js(Napi::Env env, const debros::SurveyGroup &group);
+Napi::Value to_js(Napi::Env env, const debros::Obstacle &obstacle);
 Napi::Value to_js(Napi::Env env, const debros::TablePeer &peer);
 Napi::Value to_js(Napi::Env env, const debros::Bucket &bucket);
 Napi::Value to_js(Napi::Env env, const debros::Grant &grant);
@@ -515,6 +516,13 @@ inline Napi::Value to_js(Napi::Env env, const debros::Member &member)
     object("name", member.name)("zone", member.zone);
     return object("lag", member.lag)("silent", member.silent ? to_js(env, *member.silent)
                                                              : env.Null());
+}
+
+inline Napi::Value to_js(Napi::Env env, const debros::Obstacle &obstacle)
+{
+    Object object(env);
+    object("group", obstacle.group)("detail", obstacle.detail);
+    return object("isRemoval", obstacle.is_removal)("isStuck", obstacle.is_stuck);
 }
 
 inline Napi::Value to_js(Napi::Env env, const debros::VerifiedReplica &replica)

@@ -27,6 +27,7 @@ from ._values import (
     Member,
     Message,
     Metrics,
+    Obstacle,
     Peer,
     Reached,
     Record,
@@ -424,9 +425,27 @@ class AsyncConnection(AsyncNamespace, AsyncRoles, AsyncRequests, AsyncVerify):
         """Lists all nodes of the cluster, as the leader sees them."""
         return self._native.members()
 
-    def remove_member(self, peer: str) -> Reply[None]:
-        """Removes a node from the cluster."""
-        return self._native.remove_member(peer)
+    def remove_member(self, peer: str, *, force: bool = False) -> Reply[None]:
+        """Removes a node from the cluster. Stop it when stop_obstacles() finds none.
+
+        With `force`, its rights end although its replicas cannot leave yet.
+        """
+        return self._native.remove_member(peer, force)
+
+    def cancel_removal(self, peer: str) -> Reply[None]:
+        """Takes a removal back, while the member still has a replica."""
+        return self._native.cancel_removal(peer)
+
+    def stop_obstacles(self, member: str, *more: str) -> Reply[list[Obstacle]]:
+        """What speaks against stopping these members together now; empty: nothing."""
+        return self._native.stop_obstacles(" ".join([member, *more]))
+
+    def end_group(self, group: int, *, forget_names: bool = False) -> Reply[None]:
+        """Ends a group without namespaces.
+
+        With `forget_names`, the names of its erased namespaces may get old versions again.
+        """
+        return self._native.end_group(group, forget_names)
 
     def transfer_leadership(self, peer: str = "") -> Reply[None]:
         """Makes another voter the leader; "": the best one."""

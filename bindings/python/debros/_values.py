@@ -434,6 +434,17 @@ class Survey(NamedTuple):
     groups: list[SurveyGroup]
 
 
+class Obstacle(NamedTuple):
+    """Why a Raft group needs a member: see stop_obstacles()."""
+
+    group: int
+    detail: str
+    is_removal: bool
+    """The replica of a removed member has not left yet."""
+    is_stuck: bool
+    """And it cannot until a member returns, or an operator acts."""
+
+
 class VerifiedReplica(NamedTuple):
     """What verify() has found on one replica."""
 

@@ -470,6 +470,14 @@ py::object to_python(const std::vector<debros::Peer> &peers)
     return list_of(peers, [](const debros::Peer &peer) { return to_python(peer); });
 }
 
+py::object to_python(const std::vector<debros::Obstacle> &obstacles)
+{
+    static const py::handle type = type_named("Obstacle");
+    return list_of(obstacles, [](const debros::Obstacle &o) {
+        return record(type, o.group, o.detail, o.is_removal, o.is_stuck);
+    });
+}
+
 py::object to_python(const std::vector<debros::Member> &members)
 {
     static const py::handle type = type_named("Member");

@@ -51,6 +51,7 @@ py::object to_python(const debros::Health &health);
 py::object to_python(const debros::Metrics &all);
 py::object to_python(const debros::Peer &peer);
 py::object to_python(const std::vector<debros::Peer> &peers);
+py::object to_python(const std::vector<debros::Obstacle> &obstacles);
 py::object to_python(const std::vector<debros::Member> &members);
 py::object to_python(const std::vector<std::string> &names);
 py::object to_python(const std::chrono::microseconds &time); // seconds

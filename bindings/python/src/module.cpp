@@ -369,13 +369,31 @@ void bind_network(py::class_<Connection, Shared> &c)
         "invite", +[](Connection &self, double ttl) {
             return self.run(self.node()->invite(time_from<std::chrono::seconds>(ttl)));
         });
+}
+
+void bind_members(py::class_<Connection, Shared> &c)
+{
+    using Text = const std::string &;
     c.def(
         "survey", +[](Connection &self) { return self.run(self.node()->survey()); });
     c.def(
         "members", +[](Connection &self) { return self.run(self.node()->members()); });
     c.def(
-        "remove_member", +[](Connection &self, Text peer) {
-            return self.run(self.node()->remove_member(peer));
+        "remove_member", +[](Connection &self, Text peer, bool force) {
+            return self.run(force ? self.node()->force_remove_member(peer)
+                                  : self.node()->remove_member(peer));
+        });
+    c.def(
+        "cancel_removal", +[](Connection &self, Text peer) {
+            return self.run(self.node()->cancel_removal(peer));
+        });
+    c.def(
+        "stop_obstacles", +[](Connection &self, Text members) {
+            return self.run(self.node()->stop_obstacles({members}));
+        });
+    c.def(
+        "end_group", +[](Connection &self, std::uint64_t group, bool forget_names) {
+            return self.run(self.node()->end_group(group, forget_names));
         });
     c.def(
         "transfer_leadership", +[](Connection &self, Text peer) {
@@ -551,6 +569,7 @@ PYBIND11_MODULE(_native, m)
     bind_requests(connection);
     bind_seals(connection);
     bind_network(connection);
+    bind_members(connection);
     bind_verify(connection);
     bind_dht(connection);
     bind_blocking(m, connection);

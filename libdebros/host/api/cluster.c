@@ -9,7 +9,9 @@ static int submit(debros_node *node, debros_cluster *req, debros_cluster_cb cb,
 {
     dbr_assert(node != NULL && req != NULL);
     bool is_named = req->target != NULL && req->target[0] != '\0';
-    if (type == DBR_REQUEST_REMOVE && !is_named) {
+    bool needs_name = type == DBR_REQUEST_REMOVE || type == DBR_REQUEST_FORCE_REMOVE ||
+                      type == DBR_REQUEST_CANCEL_REMOVE || type == DBR_REQUEST_CAN_STOP;
+    if (needs_name && !is_named) {
         return dbr_call_refuse(&req->base, DEBROS_EINVAL, "the peer id is missing");
     }
     struct dbr_call *call =
@@ -45,6 +47,23 @@ int debros_cluster_remove(debros_node *node, debros_cluster *req, debros_cluster
 int debros_cluster_survey(debros_node *node, debros_cluster *req, debros_cluster_cb cb)
 {
     return submit(node, req, cb, DBR_REQUEST_SURVEY);
+}
+
+int debros_cluster_force_remove(debros_node *node, debros_cluster *req,
+                                debros_cluster_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_FORCE_REMOVE);
+}
+
+int debros_cluster_cancel_remove(debros_node *node, debros_cluster *req,
+                                 debros_cluster_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_CANCEL_REMOVE);
+}
+
+int debros_cluster_can_stop(debros_node *node, debros_cluster *req, debros_cluster_cb cb)
+{
+    return submit(node, req, cb, DBR_REQUEST_CAN_STOP);
 }
 
 int debros_cluster_transfer(debros_node *node, debros_cluster *req, debros_cluster_cb cb)

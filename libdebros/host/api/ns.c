@@ -284,6 +284,18 @@ int debros_invite_cancel(debros_node *node, debros_ns *req, debros_ns_cb cb)
     return submit(node, req, cb, DBR_REQUEST_INVITE_CANCEL, req->peer, 0);
 }
 
+int debros_group_end(debros_node *node, debros_ns *req, debros_ns_cb cb)
+{
+    struct dbr_call *call = NULL;
+    dbr_assert(node != NULL);
+    int err = prepare(&call, req, cb, DBR_REQUEST_GROUP_END, NULL, req->group);
+    if (call == NULL) {
+        return err;
+    }
+    call->request.want = req->now;
+    return dbr_call_submit(node, call);
+}
+
 int debros_group_move(debros_node *node, debros_ns *req, debros_ns_cb cb)
 {
     struct dbr_call *call = NULL;

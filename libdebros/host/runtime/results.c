@@ -83,6 +83,8 @@ static void show_cluster(debros_cluster *out, const struct dbr_request *from)
     if (from->type == DBR_REQUEST_SURVEY) {
         out->survey = from->census;
     }
+    out->obstacles = from->obstacles;
+    out->n_obstacles = from->n_obstacles;
 }
 
 static void show_verify(debros_verify *out, const struct dbr_call *call)

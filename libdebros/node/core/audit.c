@@ -64,7 +64,9 @@ static bool tell_access(char line[LINE_SIZE], const struct dbr_operation *op)
         (void)snprintf(line, LINE_SIZE, "made the invite %s", new_id(id, op));
     } else if (r->type == DBR_REQUEST_INVITE_CANCEL) {
         (void)snprintf(line, LINE_SIZE, "canceled the invite %s", id_of(id, r->subject));
-    } else if (r->type == DBR_REQUEST_REMOVE) {
+    } else if (r->type == DBR_REQUEST_CANCEL_REMOVE) {
+        (void)snprintf(line, LINE_SIZE, "canceled the removal of %s", r->target);
+    } else if (r->type == DBR_REQUEST_REMOVE || r->type == DBR_REQUEST_FORCE_REMOVE) {
         (void)snprintf(line, LINE_SIZE, "removed %s from the cluster", r->target);
     } else {
         return false;
@@ -86,6 +88,10 @@ static bool tell_namespace(char line[LINE_SIZE], const struct dbr_operation *op)
                        r->number, r->target);
         return op->caller.kind != DBR_CALLER_MEMBER ||
                strcmp(r->subject, "last_backup") != 0;
+    }
+    if (r->type == DBR_REQUEST_GROUP_END) {
+        (void)snprintf(line, LINE_SIZE, "ended group %" PRIu64, r->number);
+        return true;
     }
     if (r->type == DBR_REQUEST_NS_MOVE) {
         (void)snprintf(line, LINE_SIZE, "moved '%.300s' to a new group", r->subject);

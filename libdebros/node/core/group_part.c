@@ -308,6 +308,9 @@ static void rare_event(struct dbr_core *core, const struct dbr_group *group,
                               event->sql->n_addrs, now);
         break;
     case DBR_GROUP_CHANGED:
+        if (core->membership->removed_voters.n > 0) { /* one may have handed over */
+            dbr_membership_keep(core, now);
+        }
         dbr_clients_changed(core, now);
         break;
     case DBR_GROUP_SERVERS:

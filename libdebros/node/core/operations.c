@@ -69,6 +69,19 @@ struct dbr_operation *dbr_operation_find(const struct dbr_core *core, uint64_t t
     return op;
 }
 
+bool dbr_operations_has_write_of(const struct dbr_core *core,
+                                 const struct dbr_peer_id *peer)
+{
+    for (const struct dbr_operation *op = core->operations->table; op != NULL;
+         op = op->hh.next) {
+        if (op->row != NULL && op->row->writes &&
+            dbr_peer_id_equal(&op->caller.peer, peer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op)
 {
     if (op == NULL) {

@@ -133,6 +133,9 @@ struct dbr_operation *dbr_operation_create(struct dbr_core *core,
 void dbr_operation_set_deadline(struct dbr_core *core, struct dbr_operation *op,
                                 dbr_time deadline);
 struct dbr_operation *dbr_operation_find(const struct dbr_core *core, uint64_t token);
+/* Whether `peer` waits for a request that changes the tables of the cluster. */
+bool dbr_operations_has_write_of(const struct dbr_core *core,
+                                 const struct dbr_peer_id *peer);
 void dbr_operation_destroy(struct dbr_core *core, struct dbr_operation *op);
 /* Ends a REQUEST: returns it to the API, or answers the peer that has sent it. */
 void dbr_operation_done(struct dbr_core *core, struct dbr_operation *op, int status,

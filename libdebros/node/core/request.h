@@ -78,7 +78,12 @@ enum dbr_request_type {
     DBR_REQUEST_RPC_ACCEPT,
     DBR_REQUEST_RPC_REPLY,
     DBR_REQUEST_SURVEY,
-    DBR_REQUEST_KINDS /* number of kinds */
+    DBR_REQUEST_FORCE_REMOVE,
+    DBR_REQUEST_CANCEL_REMOVE,
+    DBR_REQUEST_CHECK_REMOVAL,
+    DBR_REQUEST_CAN_STOP,
+    DBR_REQUEST_GROUP_END, /* with `want`, it forgets names */
+    DBR_REQUEST_KINDS      /* number of kinds */
 };
 
 enum dbr_drop {
@@ -157,6 +162,7 @@ struct dbr_request {
     struct dbr_survey *survey;          /* ACTIVITY_*; in `arena` */
     struct dbr_activity_call *activity; /* the same; it has their results too */
     struct dbr_verify_call *verify;     /* VERIFY: the same */
+    struct dbr_roster *roster;          /* removals and CAN_STOP; in `arena` */
     /* Out. Everything is in `arena` or in `sql`. api/ frees both after the callback. */
     int status;
     int reason;                /* the reason of `status`: DEBROS_REASON_*, a code of

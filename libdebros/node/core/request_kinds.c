@@ -7,6 +7,7 @@
 #include "messaging/gossip_peers.h"
 #include "messaging/pubsub_link.h"
 #include "requests/activity_requests.h"
+#include "requests/can_stop.h"
 #include "requests/census.h"
 #include "requests/cluster_requests.h"
 #include "requests/dht_requests.h"
@@ -19,6 +20,8 @@
 #include "requests/ns_requests.h"
 #include "requests/peer_requests.h"
 #include "requests/placement_requests.h"
+#include "requests/removal_check.h"
+#include "requests/removal_requests.h"
 #include "requests/rpc.h"
 #include "requests/sql_requests.h"
 #include "requests/status.h"
@@ -43,6 +46,9 @@
     .read_arguments = dbr_activity_request_read_arguments,                               \
     .write_result = dbr_activity_request_write_result,                                   \
     .read_result = dbr_activity_request_read_result
+#define REMOVAL                                                                          \
+    .run = dbr_removal_request_run, .is_remote = true, .writes = true,                   \
+    .needs = DBR_RIGHT_ADMIN, COPIED
 #define FREQUENT .wakes_exactly = true
 #define TOPICS   .run = dbr_pubsub_request_run, FREQUENT
 
@@ -81,8 +87,15 @@ static const struct dbr_request_kind kinds[] = {
                                    .read_result = dbr_cluster_request_read_members,
                                    .amend_result = dbr_cluster_request_amend_members,
                                    .needs = DBR_RIGHT_READ},
-    [DBR_REQUEST_REMOVE]        = {.run = dbr_cluster_request_remove, .is_remote = true,
-                                   .writes = true, .needs = DBR_RIGHT_ADMIN, COPIED},
+    [DBR_REQUEST_REMOVE]        = {REMOVAL},
+    [DBR_REQUEST_FORCE_REMOVE]  = {REMOVAL},
+    [DBR_REQUEST_CANCEL_REMOVE] = {REMOVAL},
+    [DBR_REQUEST_CHECK_REMOVAL] = {.run = dbr_removal_check_run, NS_CALL,
+                                   .needs = DBR_RIGHT_ADMIN},
+    [DBR_REQUEST_CAN_STOP]      = {.run = dbr_can_stop_run, .is_remote = true,
+                                   .may_repeat = true, .needs = DBR_RIGHT_READ,
+                                   .write_result = dbr_can_stop_write_result,
+                                   .read_result = dbr_can_stop_read_result},
     [DBR_REQUEST_TRANSFER]      = {.run = dbr_cluster_request_run, .is_remote = true,
                                    .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_SURVEY]        = {.run = dbr_census_run, .is_remote = true,
@@ -164,6 +177,8 @@ static const struct dbr_request_kind kinds[] = {
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_GROUP_LIST]    = {.run = dbr_group_list_run, NS_QUERY,
                                    .needs = DBR_RIGHT_READ},
+    [DBR_REQUEST_GROUP_END]     = {.run = dbr_placement_request_end, NS_CALL,
+                                   .writes = true, .needs = DBR_RIGHT_ADMIN},
     [DBR_REQUEST_GROUP_MOVE]    = {.run = dbr_placement_request_move, NS_CALL,
                                    .writes = true, .needs = DBR_RIGHT_ADMIN},
 

@@ -29,6 +29,7 @@ static bool is_connected(const void *data, const struct dbr_peer_id *peer)
 
 size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
 {
+    static const unsigned with_reserve[] = {0, 9, 6};
     const struct dbr_members *members = &core->membership->members;
     struct dbr_consensus_status status;
     size_t n = 0;
@@ -36,14 +37,39 @@ size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core)
     for (size_t i = 0; i < members->n && !members->items[i].is_client; i++) {
         const struct dbr_peer_id *peer = &members->items[i].peer;
         const struct dbr_server *server = dbr_group_find(&status, dbr_server_id(peer));
-        out[n++] = (struct dbr_place){.peer = *peer,
-                                      .marks = members->items[i].marks,
-                                      .has_group_0 = server != NULL &&
-                                                     server->role != DBR_SERVER_SPARE,
-                                      .is_online = is_connected(core, peer)};
+        out[n++] = (struct dbr_place){
+            .peer = *peer,
+            .marks = members->items[i].marks,
+            .has_group_0 = server != NULL && server->role != DBR_SERVER_SPARE,
+            .has_reserve = dbr_group_peer_runs(core->group, peer, with_reserve),
+            .is_online = is_connected(core, peer)};
         out[n - 1].is_far = dbr_zone_is_far(out[n - 1].marks.zone, members->leader_zone);
     }
     return n;
+}
+
+int dbr_placer_show(struct dbr_placement *placement, const struct dbr_core *core,
+                    const struct dbr_directory *table, const struct dbr_peer_id *without,
+                    dbr_time now)
+{
+    struct dbr_place *places =
+        dbr_calloc(core->membership->members.n + 1, sizeof(*places));
+    size_t n_all = places != NULL ? dbr_placer_list(places, core) : 0;
+    size_t n = 0;
+    for (size_t i = 0; i < n_all; i++) {
+        if (without == NULL || !dbr_peer_id_equal(&places[i].peer, without)) {
+            places[n++] = places[i];
+        }
+    }
+    const struct dbr_placement_view view = {.directory = table,
+                                            .places = places,
+                                            .n_places = n,
+                                            .voters = core->config.voters,
+                                            .is_connected = is_connected,
+                                            .data = core};
+    int err = places != NULL ? dbr_placement_look(placement, &view, now) : DEBROS_ENOMEM;
+    dbr_free(places);
+    return err;
 }
 
 /* A new leader has not listened before, and one that was suspended has heard nobody in
@@ -66,18 +92,7 @@ struct dbr_placement *dbr_placer_look(struct dbr_core *core,
         placer->ready_index = status.last_command;
     }
     placer->looked_at = now;
-    struct dbr_place *places =
-        dbr_calloc(core->membership->members.n + 1, sizeof(*places));
-    const struct dbr_placement_view view = {
-        .directory = table,
-        .places = places,
-        .n_places = places != NULL ? dbr_placer_list(places, core) : 0,
-        .voters = core->config.voters,
-        .is_connected = is_connected,
-        .data = core};
-    int err = places != NULL ? dbr_placement_look(&placer->placement, &view, now)
-                             : DEBROS_ENOMEM;
-    dbr_free(places);
+    int err = dbr_placer_show(&placer->placement, core, table, NULL, now);
     return err == 0 ? &placer->placement : NULL;
 }
 

@@ -17,6 +17,10 @@ struct dbr_placer {
 
 /* Returns their number. `out` has room for the table of members. */
 size_t dbr_placer_list(struct dbr_place *out, const struct dbr_core *core);
+/* Any machine looks at the members, but for `without`, which can be NULL. 0 or ENOMEM. */
+int dbr_placer_show(struct dbr_placement *placement, const struct dbr_core *core,
+                    const struct dbr_directory *table, const struct dbr_peer_id *without,
+                    dbr_time now);
 /* Returns the machine after its look at `table`. NULL: this node does not lead group 0,
  * or is out of memory. */
 struct dbr_placement *dbr_placer_look(struct dbr_core *core,

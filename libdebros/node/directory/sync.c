@@ -135,8 +135,7 @@ static const char *scope_of(const struct dbr_operation *op,
         strcmp(op->request->target, DBR_ALL_NAMESPACES) == 0) {
         return NULL; /* only placement reads these settings */
     }
-    return op->request->type == DBR_REQUEST_REMOVE ? DBR_ALL_NAMESPACES
-                                                   : op->request->target;
+    return op->request->roster != NULL ? DBR_ALL_NAMESPACES : op->request->target;
 }
 
 bool dbr_sync_begin(struct dbr_core *core, struct dbr_operation *op,

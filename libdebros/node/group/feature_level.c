@@ -77,6 +77,27 @@ static bool find_known(const struct dbr_group *group, const struct dbr_peer_id *
     return true;
 }
 
+bool dbr_feature_level_peer_runs(const struct dbr_group *group,
+                                 const struct dbr_peer_id *peer,
+                                 const unsigned version[3])
+{
+    struct dbr_peer_info info = {.agent = group->config.agent};
+    if (!dbr_feature_level_peer_knows(group, peer, DBR_FEATURE_DATES)) {
+        return false;
+    }
+    if (!dbr_peer_id_equal(peer, &group->config.self)) {
+        (void)dbr_swarm_peer_info(group->config.swarm, peer, &info);
+    }
+    const char *at = info.agent + strlen("debros/");
+    for (size_t i = 0; i < 3; i++) {
+        unsigned number = take_number(&at);
+        if (number != version[i]) {
+            return number > version[i];
+        }
+    }
+    return true;
+}
+
 bool dbr_feature_level_peer_knows(const struct dbr_group *group,
                                   const struct dbr_peer_id *peer, uint32_t feature_level)
 {

@@ -42,6 +42,26 @@ bool dbr_quorum_reaches(const struct dbr_group *group,
                         patience(group, status, now)) >= now;
 }
 
+bool dbr_quorum_is_current(const struct dbr_group *group,
+                           const struct dbr_consensus_status *status, uint64_t server)
+{
+    uint64_t match = dbr_consensus_match_index(group->consensus, server);
+    return server == group->server ||
+           (match != 0 && match + DBR_VOTERS_LAG_MAX >= status->last_index);
+}
+
+bool dbr_quorum_is_proven(const struct dbr_group *group,
+                          const struct dbr_consensus_status *status,
+                          const struct dbr_server *server, dbr_time now)
+{
+    uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
+    return server->id == group->server ||
+           (dbr_quorum_reaches(group, status, server, now) &&
+            dbr_quorum_is_current(group, status, server->id) &&
+            match >= group->config.access->index &&
+            !dbr_repair_is_worse(group, server->id));
+}
+
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
                       uint32_t *voters, dbr_time now)
 {

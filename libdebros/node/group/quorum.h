@@ -14,6 +14,15 @@ struct dbr_server;
 bool dbr_quorum_reaches(const struct dbr_group *group,
                         const struct dbr_consensus_status *status,
                         const struct dbr_server *server, dbr_time now);
+/* For a leader: the server holds nearly all of the log. A new one holds no entry. */
+bool dbr_quorum_is_current(const struct dbr_group *group,
+                           const struct dbr_consensus_status *status, uint64_t server);
+/* For a leader: the group may depend on this server. It answers, is current, and has no
+ * more damage than the leader. It also holds the last change of _system, so it has run
+ * after the command that asks for a change of the voters. */
+bool dbr_quorum_is_proven(const struct dbr_group *group,
+                          const struct dbr_consensus_status *status,
+                          const struct dbr_server *server, dbr_time now);
 /* Includes this node. 0 of 0: this node is not in the group. */
 void dbr_quorum_count(const struct dbr_group *group, uint32_t *reachable,
                       uint32_t *voters, dbr_time now);

@@ -36,8 +36,7 @@ static bool tell(const struct view *v, uint64_t server, const char *what, int er
 /* A member that has not created its replica yet is connected, but holds no entry. */
 static bool can_vote(const struct view *v, const struct dbr_server *server)
 {
-    uint64_t match = dbr_consensus_match_index(v->group->consensus, server->id);
-    return match != 0 && match + DBR_VOTERS_LAG_MAX >= v->status.last_index &&
+    return dbr_quorum_is_current(v->group, &v->status, server->id) &&
            dbr_quorum_reaches(v->group, &v->status, server, v->now);
 }
 
@@ -100,14 +99,18 @@ static bool do_all_seats_vote(const struct view *v)
     return true;
 }
 
-/* Whether a majority of the other voters answers. */
 static bool can_do_without(const struct view *v, const struct dbr_server *voter)
 {
-    uint32_t reachable = 0;
-    uint32_t voters = 0;
-    dbr_quorum_count(v->group, &reachable, &voters, v->now);
-    reachable -= dbr_quorum_reaches(v->group, &v->status, voter, v->now);
-    return reachable > (voters - 1) / 2;
+    size_t proven = 0;
+    size_t others = 0;
+    for (size_t i = 0; i < v->status.n_servers; i++) {
+        const struct dbr_server *server = &v->status.servers[i];
+        if (server != voter && server->role == DBR_SERVER_VOTER) {
+            others++;
+            proven += dbr_quorum_is_proven(v->group, &v->status, server, v->now);
+        }
+    }
+    return 2 * proven > others;
 }
 
 static bool must_go(const struct view *v, const struct dbr_server *server)

@@ -184,6 +184,12 @@ bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_i
     return dbr_feature_level_peer_knows(group, peer, feature_level);
 }
 
+bool dbr_group_peer_runs(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                         const unsigned version[3])
+{
+    return dbr_feature_level_peer_runs(group, peer, version);
+}
+
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server)
 {
     const struct dbr_raft_link *link = NULL;

@@ -94,6 +94,9 @@ bool dbr_group_has_replica(const struct dbr_group *group);
 /* Whether `peer` is this node or connected, and has told a version with this level. */
 bool dbr_group_peer_knows(const struct dbr_group *group, const struct dbr_peer_id *peer,
                           uint32_t feature_level);
+/* The same for a version or a later one: major, minor and patch. */
+bool dbr_group_peer_runs(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                         const unsigned version[3]);
 
 /* When the last message of a server came; 0: none has. */
 dbr_time dbr_group_heard_at(const struct dbr_group *group, uint64_t server);

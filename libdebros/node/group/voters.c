@@ -68,7 +68,6 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         if (dbr_peer_id_parse(&c->peer, server->address, strlen(server->address)) != 0) {
             continue;
         }
-        uint64_t match = dbr_consensus_match_index(group->consensus, server->id);
         const struct dbr_member *member = dbr_members_find(members, &c->peer);
         c->suffrage = place_of(server);
         c->reach = member != NULL ? member->marks.reach : DBR_REACH_DIRECT;
@@ -81,7 +80,8 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->is_lost = is_lost(group, server, now);
         c->is_online =
             !c->is_removed && dbr_feature_level_is_supported(group, &c->peer, now);
-        c->is_current = match + DBR_VOTERS_LAG_MAX >= status->last_index;
+        c->is_current = dbr_quorum_is_current(group, status, server->id);
+        c->is_unproven = !dbr_quorum_is_proven(group, status, server, now);
         n++;
     }
     for (size_t i = 0; i < members->n && n < CANDIDATES_MAX; i++) {
@@ -122,6 +122,8 @@ static int change_place(struct dbr_group *group, enum dbr_voter_change change,
         return dbr_consensus_assign(group->consensus, id, DBR_SERVER_VOTER, now);
     case DBR_CHANGE_DEMOTE:
         return dbr_consensus_assign(group->consensus, id, DBR_SERVER_SPARE, now);
+    case DBR_CHANGE_RELIEVE:
+        return dbr_consensus_transfer(group->consensus, id, now);
     case DBR_CHANGE_REMOVE:
         return dbr_consensus_remove(group->consensus, id, now);
     case DBR_CHANGE_NOTHING:
@@ -159,6 +161,8 @@ static void tell_change(const struct dbr_group *group, const struct dbr_members 
                                         [DBR_CHANGE_VOTER] = "becomes a voter",
                                         [DBR_CHANGE_RETIRE] = "loses its vote",
                                         [DBR_CHANGE_DEMOTE] = "loses its vote",
+                                        [DBR_CHANGE_RELIEVE] =
+                                            "takes over the leadership",
                                         [DBR_CHANGE_REMOVE] = "leaves the raft group"};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     const char *word = change < DBR_COUNT(words) ? words[change] : "";
@@ -219,7 +223,7 @@ static void lead_from_zone(struct dbr_group *group, const struct dbr_group_membe
             return;
         }
         if (m->suffrage == DBR_SUFFRAGE_VOTER && !m->is_far && !m->is_silent &&
-            m->is_current && (best == NULL || m->reach < best->reach)) {
+            !m->is_removed && m->is_current && (best == NULL || m->reach < best->reach)) {
             best = m;
         }
     }
@@ -251,12 +255,74 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     }
 }
 
+enum dbr_voter_need dbr_voters_need_of(struct dbr_group *group,
+                                       const struct dbr_members *members,
+                                       const struct dbr_peer_id *peer, bool is_forced,
+                                       dbr_time now)
+{
+    struct dbr_consensus_status status;
+    struct dbr_group_member all[CANDIDATES_MAX];
+    dbr_consensus_status(group->consensus, &status);
+    size_t n = candidates(group, members, &status, all, now);
+    for (size_t i = 0; i < n; i++) {
+        if (all[i].suffrage == DBR_SUFFRAGE_VOTER &&
+            dbr_peer_id_equal(&all[i].peer, peer)) {
+            all[i].is_removed = true;
+            return dbr_voters_need(all, n, group->config.voters, is_forced);
+        }
+    }
+    return DBR_NEED_NONE;
+}
+
+/* A new leader has not listened long enough. */
+bool dbr_voters_is_silent(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                          dbr_time now)
+{
+    struct dbr_consensus_status status;
+    dbr_consensus_status(group->consensus, &status);
+    const struct dbr_server *server = dbr_group_find(&status, dbr_server_id(peer));
+    if (server != NULL && server->role != DBR_SERVER_SPARE &&
+        group->voters.led_term == status.term &&
+        dbr_time_add(group->voters.led_at, group->config.election_ms) <= now) {
+        return !dbr_quorum_reaches(group, &status, server, now);
+    }
+    return !dbr_peer_id_equal(peer, &group->config.self) &&
+           !dbr_swarm_is_connected(group->config.swarm, peer);
+}
+
 static bool has_passing_voters(const struct dbr_group *group, dbr_time now)
 {
     uint32_t reachable;
     uint32_t voters;
     dbr_quorum_count(group, &reachable, &voters, now);
     return dbr_voters_are_passing(voters, group->config.voters);
+}
+
+static void note_progress(struct dbr_group *group,
+                          const struct dbr_consensus_status *status, dbr_time now)
+{
+    struct dbr_transfer_progress snapshot;
+    bool is_any_behind = false;
+    dbr_transfer_progress(group->transfer, &snapshot);
+    uint64_t fetched = status->term + snapshot.out_done;
+    for (size_t i = 0; i < status->n_servers; i++) {
+        const struct dbr_server *server = &status->servers[i];
+        if (server->role == DBR_SERVER_STANDBY &&
+            !dbr_quorum_is_current(group, status, server->id)) {
+            is_any_behind = true;
+            fetched +=
+                server->id + dbr_consensus_match_index(group->consensus, server->id);
+        }
+    }
+    if (!is_any_behind || fetched != group->voters.fetched) {
+        group->voters.fetched = fetched;
+        group->voters.fetched_at = now;
+    }
+}
+
+bool dbr_voters_have_stalled(const struct dbr_group *group, dbr_time now)
+{
+    return dbr_time_add(group->voters.fetched_at, DBR_VOTERS_STALL_MS) <= now;
 }
 
 static void look(struct dbr_group *group, dbr_time now)
@@ -275,6 +341,7 @@ static void look(struct dbr_group *group, dbr_time now)
         voters->led_at = now;
     }
     voters->looked_at = now;
+    note_progress(group, &status, now);
     voters->look_at = dbr_time_add(now, LOOK_MS);
     if (!status.ready || group->is_stopping || dbr_group_lacks_system(group)) {
         return;

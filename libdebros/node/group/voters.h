@@ -6,9 +6,11 @@
 #include <stdint.h>
 
 #include "base/clock.h"
+#include "cluster/voters.h"
 
 /* The number of entries that a standby may lack and still become a voter at once. */
 #define DBR_VOTERS_LAG_MAX 1000
+#define DBR_VOTERS_STALL_MS 30000
 
 struct dbr_consensus_status;
 struct dbr_group;
@@ -20,6 +22,8 @@ struct dbr_voters {
     uint64_t led_term; /* at the last check */
     dbr_time led_at;   /* since when this node is the leader and can receive messages */
     dbr_time added_at; /* when it last added a server */
+    uint64_t fetched;  /* a sum that changes while standbys catch up, */
+    dbr_time fetched_at; /* and when it has, or none was behind */
     dbr_time
         hand_over_at;     /* no leadership transfer to an older SQLite before this time */
     uint64_t warned_term; /* the last one with a warning about the settings */
@@ -33,6 +37,15 @@ bool dbr_voters_may_change(struct dbr_group *group,
 /* A leader makes the next change that these members need, if there is one. */
 void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *members,
                        dbr_time now);
+/* For the leader of group 0: for what it would need `peer` after its removal. */
+enum dbr_voter_need dbr_voters_need_of(struct dbr_group *group,
+                                       const struct dbr_members *members,
+                                       const struct dbr_peer_id *peer, bool is_forced,
+                                       dbr_time now);
+/* Whether a standby is behind, and none has got any data for a while. */
+bool dbr_voters_have_stalled(const struct dbr_group *group, dbr_time now);
+bool dbr_voters_is_silent(const struct dbr_group *group, const struct dbr_peer_id *peer,
+                          dbr_time now);
 dbr_time dbr_voters_deadline(const struct dbr_group *group);
 void dbr_voters_expire(struct dbr_group *group, dbr_time now);
 

@@ -189,7 +189,10 @@ void dbr_clients_expire(struct dbr_core *core, dbr_time now)
     {
         struct dbr_peer_info info = {0};
         dbr_swarm_peer_info(core->swarm, &client->peer, &info);
-        if (info.cls != DBR_PEER_STRANGER) {
+        if (dbr_group_is_unlisted(core) &&
+            dbr_operations_has_write_of(core, &client->peer)) {
+            dbr_clients_changed(core, now); /* it may wait for the removal of this node */
+        } else if (info.cls != DBR_PEER_STRANGER) {
             answer_hello(core, client->stream, 0, info.cls, now);
         }
     }

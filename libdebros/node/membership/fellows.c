@@ -86,6 +86,9 @@ void dbr_fellows_list(struct dbr_fellows *out, const struct dbr_core *core)
         add_servers(out, core, group);
     }
     add_seats(out, core);
+    for (size_t i = 0; i < core->membership->removed_voters.n; i++) {
+        add(out, core, &core->membership->removed_voters.items[i].peer);
+    }
 }
 
 void dbr_fellows_keep(struct dbr_core *core, const struct dbr_fellows *fellows,

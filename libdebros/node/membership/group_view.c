@@ -4,6 +4,7 @@
 #include "core/group_table.h"
 #include "group/status.h"
 #include "membership/learner.h"
+#include "membership/removed_voters.h"
 #include "swarm/swarm.h"
 
 #define UNLISTED_MS 5000 /* for so long others may not know a new member */
@@ -22,6 +23,7 @@ bool dbr_group_is_unlisted(const struct dbr_core *core)
 {
     dbr_time since = core->learner->unlisted_at;
     return core->groups->commons.is_removed ||
+           dbr_removed_voters_has(core, &core->self) ||
            (since != 0 && dbr_time_add(since, UNLISTED_MS) <= core->now);
 }
 

@@ -221,6 +221,7 @@ void dbr_membership_keep(struct dbr_core *core, dbr_time now)
     struct dbr_consensus_status status;
     struct dbr_fellows fellows;
     dbr_group_raft_status(core->group, &status);
+    dbr_removed_voters_look(core, NULL);
     dbr_fellows_list(&fellows, core);
     size_t n_hubs = dbr_hubs_is_leaf(core, &core->self) ? 0 : dbr_hubs_count(core);
     keep_servers(core, &status, now);
@@ -236,7 +237,8 @@ void dbr_membership_keep(struct dbr_core *core, dbr_time now)
     dbr_discovery_soon(core, now);
 }
 
-static void take_members(struct dbr_core *core, const debros_result *rows, dbr_time now)
+static void take_members(struct dbr_core *core, const debros_result *rows, uint64_t index,
+                         dbr_time now)
 {
     DBR_FAILPOINT("core.membership.take_members");
     struct dbr_members old = core->membership->members;
@@ -247,6 +249,9 @@ static void take_members(struct dbr_core *core, const debros_result *rows, dbr_t
         core->membership->members = old;
         return;
     }
+    /* A new replica replays tables that are older than the one that it has fetched. */
+    dbr_removed_voters_look(core, index >= core->membership->index ? &old : NULL);
+    core->membership->index = index;
     dbr_event_log_members(core, &old);
     for (size_t i = 0; i < core->membership->members.n; i++) {
         welcome(core, &core->membership->members.items[i], now);
@@ -290,7 +295,7 @@ void dbr_membership_take(struct dbr_core *core, const debros_result *rows, uint6
                          dbr_time now)
 {
     dbr_tenants_take(core, dbr_access_create(rows, index), index, now);
-    take_members(core, rows, now);
+    take_members(core, rows, index, now);
 }
 
 void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *reply,
@@ -306,7 +311,7 @@ void dbr_membership_loaded(struct dbr_core *core, const struct dbr_sql_reply *re
     if (core->membership->reads_access) {
         dbr_membership_take(core, reply->results, reply->index, now);
     } else {
-        take_members(core, reply->results, now);
+        take_members(core, reply->results, reply->index, now);
     }
     if (!changed_meanwhile && !core->access->is_current) {
         core->membership->look_at = dbr_time_add(now, RETRY_MS);

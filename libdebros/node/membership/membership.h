@@ -7,12 +7,15 @@
 
 #include "base/clock.h"
 #include "cluster/members.h"
+#include "membership/removed_voters.h"
 
 struct dbr_core;
 struct dbr_sql_reply;
 
 struct dbr_membership {
     struct dbr_members members;
+    uint64_t index; /* of group 0, which `members` has */
+    struct dbr_removed_voters removed_voters;
     bool is_known;
     bool is_looking;
     bool reads_access; /* that query reads the access table too */

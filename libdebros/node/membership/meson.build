@@ -16,6 +16,7 @@ membership_sources = files(
   'pool_health.c',
   'reach.c',
   'relay_health.c',
+  'removed_voters.c',
   'replica_health.c',
   'tenants.c',
   'wall_clocks.c',

@@ -7,7 +7,6 @@
 #include "core/groups.h"
 #include "core/operations.h"
 #include "core/parts.h"
-#include "core/request_kinds.h"
 #include "directory/state.h"
 #include "group/group.h"
 #include "group/status.h"
@@ -52,6 +51,9 @@ static bool is_tenant(const struct dbr_core *core, const struct dbr_peer_id *pee
 bool dbr_tenants_only_leaves(const struct dbr_core *core, const struct dbr_peer_id *peer)
 {
     struct dbr_consensus_status status;
+    if (dbr_removed_voters_has(core, peer)) {
+        return true;
+    }
     if (!core->directory->has_removed || !core->membership->is_known ||
         dbr_members_find(&core->membership->members, peer) != NULL) {
         return false;
@@ -73,18 +75,6 @@ struct dbr_caller dbr_tenants_caller(const struct dbr_core *core,
     return caller;
 }
 
-static bool waits_for_write(const struct dbr_core *core, const struct dbr_peer_id *peer)
-{
-    for (const struct dbr_operation *op = core->operations->table; op != NULL;
-         op = op->hh.next) {
-        if (op->row != NULL && op->row->writes &&
-            dbr_peer_id_equal(&op->caller.peer, peer)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void dbr_tenants_classify(struct dbr_core *core, const struct dbr_peer_id *peer,
                           dbr_time now)
 {
@@ -103,7 +93,7 @@ void dbr_tenants_classify(struct dbr_core *core, const struct dbr_peer_id *peer,
             (all & DBR_RIGHT_WRITE) != 0 ? DBR_PEER_CLIENT : DBR_PEER_TENANT, now);
     } else if (info.cls == DBR_PEER_STRANGER) {
         return;
-    } else if (info.connected && waits_for_write(core, peer)) {
+    } else if (info.connected && dbr_operations_has_write_of(core, peer)) {
         /* It may have removed its own last role, and must get the answer. */
         dbr_swarm_set_class(core->swarm, peer, DBR_PEER_TENANT, now);
         core->tenants->classify_at = dbr_time_add(now, AGAIN_MS);

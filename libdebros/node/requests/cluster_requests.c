@@ -1,10 +1,9 @@
 /* Requests of operators about the members: the list with what the leader knows of each,
- * removal, and change of the leader. */
+ * and change of the leader. */
 #include "requests/cluster_requests.h"
 
 #include "base/detail.h"
 #include "base/hash.h"
-#include "cluster/commands.h"
 #include "cluster/member_list.h"
 #include "cluster/names.h"
 #include "cluster/server_id.h"
@@ -227,22 +226,6 @@ void dbr_cluster_transferred(struct dbr_core *core, int status, dbr_time now)
 }
 
 /* ---- All ------------------------------------------------------------------------- */
-
-void dbr_cluster_request_remove(struct dbr_core *core, struct dbr_operation *op,
-                                dbr_time now)
-{
-    struct dbr_peer_id peer;
-    debros_detail detail;
-    struct dbr_commands commands;
-    int err = dbr_peer_request_member(&peer, core, op->request->target, &detail);
-    if (err != 0) {
-        dbr_operation_done(core, op, err, detail.text, now);
-        return;
-    }
-    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
-    dbr_commands_remove(&commands, &peer, &op->caller.peer);
-    (void)dbr_operation_propose(core, op, &commands, now);
-}
 
 /* A leader of an older version knows no names. */
 static void replace_name(const struct dbr_core *core, struct dbr_request *request)

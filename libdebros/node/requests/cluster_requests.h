@@ -1,5 +1,4 @@
-/* Requests about the members of the cluster: list them, remove one, transfer
- * leadership. */
+/* Requests about the members of the cluster: list them, transfer leadership. */
 #ifndef DBR_REQUESTS_CLUSTER_REQUESTS_H
 #define DBR_REQUESTS_CLUSTER_REQUESTS_H
 
@@ -14,8 +13,6 @@ struct dbr_operation;
 /* Runs the requests that only the leader can answer. */
 void dbr_cluster_request_run(struct dbr_core *core, struct dbr_operation *op,
                              dbr_time now);
-void dbr_cluster_request_remove(struct dbr_core *core, struct dbr_operation *op,
-                                dbr_time now);
 /* The payload of the answer: the list of members from the leader. */
 void dbr_cluster_request_write_members(struct dbr_buf *out,
                                        const struct dbr_request *request);

@@ -15,12 +15,12 @@
 #include "requests/group_survey.h"
 
 #define KEY_SIZE   32
-#define WAITS_SIZE 240
-#define VALUE_SIZE (WAITS_SIZE + 40)
+#define VALUE_SIZE (DBR_WAITS_SIZE + 40)
 
 /* ---- Why a move waits -------------------------------------------------------------- */
 
-static void explain_placement(char out[WAITS_SIZE], const struct dbr_placement_wait *wait)
+static void explain_placement(char out[DBR_WAITS_SIZE],
+                              const struct dbr_placement_wait *wait)
 {
     static const char *const texts[] = {
         [DBR_WAIT_NONE] = "",
@@ -32,23 +32,24 @@ static void explain_placement(char out[WAITS_SIZE], const struct dbr_placement_w
         [DBR_WAIT_TURN] = "other moves run first"};
     char peer[DBR_PEER_ID_TEXT_SIZE];
     if (wait->type == DBR_WAIT_SILENT) {
-        (void)snprintf(out, WAITS_SIZE, "%s is silent, and is replaced in %" PRIu64 " s",
+        (void)snprintf(out, DBR_WAITS_SIZE,
+                       "%s is silent, and is replaced in %" PRIu64 " s",
                        dbr_peer_id_text(&wait->peer, peer), (wait->ms + 999) / 1000);
     } else if (wait->type == DBR_WAIT_TARGET) {
-        (void)snprintf(out, WAITS_SIZE,
+        (void)snprintf(out, DBR_WAITS_SIZE,
                        "%s is silent, has no room on its disk or for open files, or is "
                        "older than 0.9",
                        dbr_peer_id_text(&wait->peer, peer));
     } else {
-        (void)snprintf(out, WAITS_SIZE, "%s", texts[wait->type]);
+        (void)snprintf(out, DBR_WAITS_SIZE, "%s", texts[wait->type]);
     }
 }
 
-static void explain_seat(char out[WAITS_SIZE], const struct dbr_seat *seat,
+static void explain_seat(char out[DBR_WAITS_SIZE], const struct dbr_seat *seat,
                          const struct dbr_seat_news *news)
 {
-    int at = snprintf(out, WAITS_SIZE, "replica %" PRIu64 " ", seat->number);
-    size_t left = WAITS_SIZE - (size_t)at;
+    int at = snprintf(out, DBR_WAITS_SIZE, "replica %" PRIu64 " ", seat->number);
+    size_t left = DBR_WAITS_SIZE - (size_t)at;
     if (seat->state == DBR_SEAT_LEAVING) {
         (void)snprintf(out + at, left,
                        "leaves when the others are a majority without it");
@@ -63,7 +64,7 @@ static void explain_seat(char out[WAITS_SIZE], const struct dbr_seat *seat,
 }
 
 /* A seat that does not vote yet comes before one that leaves. */
-static void explain_move(char out[WAITS_SIZE], const struct dbr_group_survey *s,
+static void explain_move(char out[DBR_WAITS_SIZE], const struct dbr_group_survey *s,
                          uint32_t id)
 {
     const struct dbr_seat *found = NULL;
@@ -84,20 +85,36 @@ static void explain_move(char out[WAITS_SIZE], const struct dbr_group_survey *s,
     if (found != NULL && has_leader) {
         explain_seat(out, found, &s->seats[found - s->table.seats]);
     } else if (found != NULL) {
-        (void)snprintf(out, WAITS_SIZE, "the group has no leader");
+        (void)snprintf(out, DBR_WAITS_SIZE, "the group has no leader");
     }
 }
 
 /* For the target of `ns move`. */
-static void explain_ns_move(char out[WAITS_SIZE], const struct dbr_ns_move *move)
+static void explain_ns_move(char out[DBR_WAITS_SIZE], const struct dbr_ns_move *move)
 {
     const char *why = move->state == DBR_NS_MOVE_MOVED
                           ? "its source must confirm the end of its reads"
                       : move->note[0] != '\0' ? move->note
                       : move->attempts == 0 ? "it waits for a founder, or for other moves"
                                             : "its founder copies the files";
-    (void)snprintf(out, WAITS_SIZE, "takes %.63s%s from group %u: %.130s", move->names,
-                   strlen(move->names) > 63 ? "..." : "", move->source, why);
+    (void)snprintf(out, DBR_WAITS_SIZE, "takes %.63s%s from group %u: %.130s",
+                   move->names, strlen(move->names) > 63 ? "..." : "", move->source, why);
+}
+
+void dbr_group_list_waits(char waits[DBR_WAITS_SIZE], const struct dbr_group_survey *s,
+                          uint32_t id, struct dbr_placement *placement,
+                          const struct dbr_ns_move *move)
+{
+    waits[0] = '\0';
+    if (move != NULL && move->state < DBR_NS_MOVE_SWITCHED) {
+        explain_ns_move(waits, move);
+    } else if (placement != NULL) {
+        struct dbr_placement_wait wait = dbr_placement_waits(placement, id);
+        explain_placement(waits, &wait);
+    }
+    if (waits[0] == '\0') {
+        explain_move(waits, s, id);
+    }
 }
 
 /* ---- The rows ---------------------------------------------------------------------- */
@@ -151,17 +168,9 @@ static void add_other(struct rows *rows, const struct dbr_group_survey *s,
                       const struct dbr_directory_group *group,
                       struct dbr_placement *placement, const struct dbr_ns_move *move)
 {
-    char waits[WAITS_SIZE] = "";
+    char waits[DBR_WAITS_SIZE] = "";
     char peer[DBR_PEER_ID_TEXT_SIZE];
-    if (move != NULL && move->state < DBR_NS_MOVE_SWITCHED) {
-        explain_ns_move(waits, move);
-    } else if (placement != NULL) {
-        struct dbr_placement_wait wait = dbr_placement_waits(placement, group->id);
-        explain_placement(waits, &wait);
-    }
-    if (waits[0] == '\0') {
-        explain_move(waits, s, group->id);
-    }
+    dbr_group_list_waits(waits, s, group->id, placement, move);
     add_group(rows, group, waits);
     for (size_t i = 0; i < s->table.n_seats; i++) {
         const struct dbr_seat *seat = &s->table.seats[i];
@@ -232,7 +241,7 @@ static void take_directory(struct dbr_core *core, struct dbr_operation *op, dbr_
     if (rows == NULL) {
         dbr_operation_sql_done(core, op, now);
     } else {
-        dbr_group_survey_begin(core, op, rows, answer, now);
+        dbr_group_survey_begin(core, op, rows, false, answer, now);
     }
 }
 

@@ -6,12 +6,14 @@
 #include "core/groups.h"
 #include "core/operations.h"
 #include "core/request.h"
+#include "group/quorum.h"
 #include "group/status.h"
 #include "requests/ns_requests.h"
 #include "swarm/swarm.h"
 
 /* An answer has a row for each server that a replica knows, and one with the rank 0 about
- * the replica itself. The rank is twice the term, plus one at the leader. */
+ * the replica itself. The rank is twice the term, plus one at the leader. In the
+ * rows of a leader, MISSING is 1 if the group cannot depend on that server. */
 enum { REPLICA, RANK, ROLE, PERCENT, MISSING, N_COLUMNS };
 
 enum debros_role dbr_group_survey_role(const struct dbr_consensus_status *status,
@@ -27,6 +29,14 @@ enum debros_role dbr_group_survey_role(const struct dbr_consensus_status *status
     return server == status->leader ? DEBROS_ROLE_LEADER : DEBROS_ROLE_FOLLOWER;
 }
 
+bool dbr_group_survey_is_fit(const struct dbr_group *group,
+                             const struct dbr_consensus_status *status,
+                             const struct dbr_server *server, dbr_time now)
+{
+    return dbr_quorum_is_proven(group, status, server, now) &&
+           !dbr_group_server_status(group, server->id).lags;
+}
+
 /* ---- The replicas of this member --------------------------------------------------- */
 
 static void add_row(debros_value *cells, size_t *n, const uint64_t row[N_COLUMNS])
@@ -37,7 +47,8 @@ static void add_row(debros_value *cells, size_t *n, const uint64_t row[N_COLUMNS
     ++*n;
 }
 
-static void add_replica(debros_value *cells, size_t *n, const struct dbr_group *group)
+static void add_replica(debros_value *cells, size_t *n, const struct dbr_group *group,
+                        dbr_time now)
 {
     struct dbr_consensus_status status;
     struct dbr_replica_status replica;
@@ -49,8 +60,11 @@ static void add_replica(debros_value *cells, size_t *n, const struct dbr_group *
             (uint64_t[]){status.id, 0, 0, percent, replica.snapshot.in_missing});
     for (size_t i = 0; i < status.n_servers && rank > 0; i++) {
         uint64_t id = status.servers[i].id;
+        bool is_behind =
+            status.role == DBR_CONSENSUS_LEADER &&
+            !dbr_group_survey_is_fit(group, &status, &status.servers[i], now);
         add_row(cells, n,
-                (uint64_t[]){id, rank, dbr_group_survey_role(&status, id), 0, 0});
+                (uint64_t[]){id, rank, dbr_group_survey_role(&status, id), 0, is_behind});
     }
 }
 
@@ -74,7 +88,7 @@ static bool describe(debros_result *out, struct dbr_arena *arena,
     DBR_FOREACH_GROUP(group, core)
     {
         if (group != core->group && cells != NULL) {
-            add_replica(cells, &out->n_rows, group);
+            add_replica(cells, &out->n_rows, group, core->now);
         }
     }
     return cells != NULL;
@@ -127,6 +141,7 @@ static void take_row(struct dbr_group_survey *s, const uint64_t row[N_COLUMNS])
     if (row[RANK] >= *rank && row[ROLE] <= DEBROS_ROLE_STANDBY) {
         *rank = row[RANK];
         news->role = (enum debros_role)row[ROLE];
+        news->is_behind = row[MISSING] != 0;
     }
 }
 
@@ -167,7 +182,7 @@ static bool is_of_interest(const struct dbr_group_survey *s, size_t i, bool is_f
         return false;
     }
     bool lacks_leader = *rank_of(s, seat->group) % 2 == 0;
-    return seat->number > group->voted ||
+    return s->asks_all || seat->number > group->voted ||
            (lacks_leader && (!is_first || seat->number == group->leader));
 }
 
@@ -220,7 +235,7 @@ static void finish(struct dbr_core *core, struct dbr_operation *op)
 }
 
 void dbr_group_survey_begin(struct dbr_core *core, struct dbr_operation *op,
-                            const debros_result *rows,
+                            const debros_result *rows, bool asks_all,
                             void (*then)(struct dbr_core *core, struct dbr_operation *op,
                                          dbr_time now),
                             dbr_time now)
@@ -244,7 +259,9 @@ void dbr_group_survey_begin(struct dbr_core *core, struct dbr_operation *op,
         dbr_operation_done(core, op, err != 0 ? err : DEBROS_ENOMEM, NULL, now);
         return;
     }
-    s->survey = (struct dbr_survey){.take = take, .then = ask_more};
+    s->survey = (struct dbr_survey){
+        .take = take, .then = ask_more, .call = DBR_REQUEST_GROUP_LIST};
+    s->asks_all = asks_all;
     s->then = then;
     op->request->survey = &s->survey;
     op->state = DBR_OPERATION_RUNNING;

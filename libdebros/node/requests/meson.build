@@ -1,6 +1,7 @@
 requests_sources = files(
   'activity_requests.c',
   'ask_leader.c',
+  'can_stop.c',
   'census.c',
   'census_facts.c',
   'cluster_requests.c',
@@ -26,7 +27,10 @@ requests_sources = files(
   'partitions.c',
   'peer_requests.c',
   'placement_requests.c',
+  'removal_check.c',
+  'removal_requests.c',
   'result_cursor.c',
+  'roster.c',
   'rpc.c',
   'rpc_frame.c',
   'sql_requests.c',

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/detail.h"
+#include "cluster/group_end.h"
 #include "cluster/names.h"
 #include "cluster/placement_rows.h"
 #include "core/frame.h"
@@ -85,5 +86,14 @@ void dbr_placement_request_move(struct dbr_core *core, struct dbr_operation *op,
     dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
     dbr_placement_wish(&commands, r->number, dbr_peer_id_text(&from, ids[0]),
                        dbr_peer_id_text(&to, ids[1]));
+    (void)dbr_operation_propose(core, op, &commands, now);
+}
+
+void dbr_placement_request_end(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now)
+{
+    struct dbr_commands commands;
+    dbr_operation_commands(&commands, op, DBR_ALL_NAMESPACES);
+    dbr_group_end_named(&commands, op->request->number, op->request->want != 0);
     (void)dbr_operation_propose(core, op, &commands, now);
 }

@@ -14,5 +14,7 @@ void dbr_placement_request_set(struct dbr_core *core, struct dbr_operation *op,
  * next. */
 void dbr_placement_request_move(struct dbr_core *core, struct dbr_operation *op,
                                 dbr_time now);
+void dbr_placement_request_end(struct dbr_core *core, struct dbr_operation *op,
+                               dbr_time now);
 
 #endif

@@ -183,10 +183,6 @@ void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
                                  "(debros ns undrop), or erase it (debros ns drop --now)"
                                : "the namespace already exists",
                            now);
-    } else if (reply->status == DEBROS_ECONFLICT && type == DBR_REQUEST_REMOVE) {
-        dbr_operation_done(core, op, DEBROS_ENOTFOUND,
-                           "it is not a member of this cluster, or it is the last one",
-                           now);
     } else if (reply->status != 0) {
         op->request->reason = reply->reason;
         dbr_operation_done(core, op, reply->status, reply->detail, now);

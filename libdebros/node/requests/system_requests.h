@@ -27,7 +27,7 @@ void dbr_system_request_ns_list(struct dbr_core *core, struct dbr_operation *op,
                                 dbr_time now);
 void dbr_system_request_invite(struct dbr_core *core, struct dbr_operation *op,
                                dbr_time now);
-/* The answer to any of these requests, and to REMOVE. */
+/* The answer to any of these requests. */
 void dbr_system_request_done(struct dbr_core *core, struct dbr_operation *op,
                              const struct dbr_sql_reply *reply, dbr_time now);
 

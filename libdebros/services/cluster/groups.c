@@ -46,8 +46,6 @@ static const char *const for_partitions[] = {
     ON_PARENT("parent_row_changed", "UPDATE", "NEW.key"),
     ON_PARENT("parent_row_deleted", "DELETE", "OLD.key")};
 
-#define IS_TAKEN(ns) \
-    "(" ns " IN (SELECT name FROM namespaces) OR " IS_DROPPED(PARENT_OF(ns)) ")"
 #define USABLE_GROUPS "SELECT id FROM groups WHERE state IN ('new', 'open')"
 #define EMPTY_GROUPS \
     USABLE_GROUPS " AND id NOT IN (SELECT place FROM " PLACES " " \
@@ -168,6 +166,11 @@ uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters)
     for (size_t i = 0; i < members->n; i++) {
         n += !members->items[i].is_client;
     }
+    return dbr_groups_max_of(n, voters);
+}
+
+uint32_t dbr_groups_max_of(uint32_t n, uint32_t voters)
+{
     dbr_assert(voters > 0);
     return n > voters ? n * DBR_SEATS_MAX / voters : DBR_SEATS_MAX;
 }
@@ -295,4 +298,26 @@ void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number)
         &param, 1);
     dbr_commands_add(c, NULL, "DELETE FROM cluster WHERE key = " KEY_REPLICA_MOVE("?1"),
                      &param, 1);
+}
+
+/* clang-format off */
+#define HAS_VOTED "number <= ifnull(" VALUE_OF(KEY_VOTED("group_id")) ", 0)"
+#define IS_KEPT \
+    "peer = ?1 AND state = 'leaving' AND " HAS_VOTED " " \
+    "AND group_id IN (SELECT id FROM groups WHERE state = 'open')"
+#define KEEPING_GROUPS "(SELECT group_id FROM replicas WHERE " IS_KEPT ")"
+
+static const char dismiss_successors[] =
+    "UPDATE replicas SET state = 'leaving' WHERE NOT " HAS_VOTED " AND number IN ("
+    "SELECT max(number) FROM replicas WHERE state = 'wanted' "
+    "AND group_id IN " KEEPING_GROUPS " GROUP BY group_id HAVING count(*) >= ?2)";
+/* clang-format on */
+
+void dbr_groups_keep_seats(struct dbr_commands *c, const char *peer, uint32_t voters)
+{
+    const debros_value params[] = {dbr_sql_text(peer), dbr_sql_integer(voters)};
+    dbr_commands_add(c, NULL, RAISE " WHERE id IN " KEEPING_GROUPS, params, 1);
+    dbr_commands_add(c, NULL, dismiss_successors, params, 2);
+    dbr_commands_add(c, NULL, "UPDATE replicas SET state = 'wanted' WHERE " IS_KEPT,
+                     params, 1);
 }

@@ -15,6 +15,7 @@ void dbr_groups_need_level(struct dbr_commands *c);
 void dbr_groups_make_tables(struct dbr_commands *c);
 /* How many groups above 0 these members have room for. */
 uint32_t dbr_groups_max(const struct dbr_members *members, uint32_t voters);
+uint32_t dbr_groups_max_of(uint32_t n, uint32_t voters);
 /* Comes before the creation of a namespace. If the setting `groups` is auto, its name
  * gets the group with the fewest namespaces, unless it has a group. */
 void dbr_groups_place_anywhere(struct dbr_commands *c, const char *ns);
@@ -48,6 +49,9 @@ void dbr_groups_set_seat(struct dbr_commands *c, uint64_t number,
                          enum dbr_seat_state state);
 /* Deletes the row of a seat that is not live. It needs no dbr_groups_begin(). */
 void dbr_groups_forget_seat(struct dbr_commands *c, uint64_t number);
+/* The seats of `peer`, a text, that have voted and have not left yet stay. Their
+ * successors leave, unless they vote already. It needs no dbr_groups_begin(). */
+void dbr_groups_keep_seats(struct dbr_commands *c, const char *peer, uint32_t voters);
 
 /* The id of each group, and whether it has a name. */
 extern const char dbr_groups_in_use[];

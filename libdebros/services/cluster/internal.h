@@ -38,6 +38,10 @@
 /* Changes one row if the condition that follows is true. */
 #define REQUIRE "UPDATE cluster SET value = value WHERE key = 'id' AND "
 
+/* A namespace has the name, or can come back. */
+#define IS_TAKEN(ns) \
+    "(" ns " IN (SELECT name FROM namespaces) OR " IS_DROPPED(PARENT_OF(ns)) ")"
+
 /* About the namespace ?1. */
 #define IS_LISTED     "EXISTS(SELECT 1 FROM namespaces WHERE name = ?1)"
 #define SETTING(word) KEY_SETTING("?1", word)

@@ -6,7 +6,8 @@
 /* clang-format off */
 const char dbr_invariant_scopes_query[] =
     "WITH t AS (SELECT name FROM sqlite_master) SELECT iif('members' IN t, "
-    "1 + 2 * ('groups' IN t) + 4 * ('moves' IN t), 8 * ('replicas' IN t))";
+    "1 + 2 * ('groups' IN t) + 4 * ('moves' IN t) + 16 * ('removals' IN t), "
+    "8 * ('replicas' IN t))";
 
 #define GROUPS            "(SELECT id FROM groups)"
 #define GROUPS_IN(states) "(SELECT id FROM groups WHERE state IN (" states "))"
@@ -20,6 +21,8 @@ static const struct dbr_invariant invariants[] = {
      " WHERE admin NOT IN (SELECT peer FROM clients)"},
     {DBR_SCOPE_MEMBERS, "a member counts as absent",
      "SELECT peer FROM " ABSENT_PEERS " JOIN members USING(peer)"},
+    {DBR_SCOPE_REMOVALS, "a member counts as removed",
+     "SELECT peer FROM removals JOIN members USING(peer)"},
 
     {DBR_SCOPE_GROUPS, "the group of a name does not exist",
      "SELECT name FROM " PLACES " WHERE place NOT IN " GROUPS},

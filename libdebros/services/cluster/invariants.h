@@ -10,7 +10,8 @@ enum dbr_invariant_scope {
     DBR_SCOPE_MEMBERS = 1, /* group 0 */
     DBR_SCOPE_GROUPS = 2,
     DBR_SCOPE_MOVES = 4,
-    DBR_SCOPE_COPY = 8 /* another group */
+    DBR_SCOPE_COPY = 8, /* another group */
+    DBR_SCOPE_REMOVALS = 16
 };
 
 struct dbr_invariant {

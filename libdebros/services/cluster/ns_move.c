@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/reader.h"
+#include "cluster/group_end.h"
 #include "cluster/groups.h"
 #include "cluster/ns_move_sql.h"
 
@@ -46,14 +47,6 @@ enum {
 #define LEAVE_SEATS \
     "UPDATE replicas SET state = 'left' WHERE group_id = ?1 AND " \
     TARGET_IS("'moving', 'ready'")
-
-/* The name of an erased namespace keeps its group: its versions must go on rising. A
- * source may have the only files until its move is done. */
-#define IDLE_GROUP \
-    "(SELECT min(id) FROM groups WHERE state IN ('new', 'open') " \
-    "AND id NOT IN (SELECT place FROM " PLACES ") " \
-    "AND id NOT IN (SELECT giver FROM " GONE "))"
-#define WITHOUT_GROUP " WHERE id NOT IN (SELECT id FROM groups)"
 
 static const char require_no_move[] =
     REQUIRE "NOT " HAS("moves_to") " AND NOT EXISTS(SELECT 1 FROM cluster WHERE "
@@ -178,19 +171,6 @@ size_t dbr_ns_move_count_names(const char *names)
 
 /* ---- Before the writes wait -------------------------------------------------------- */
 
-/* The target cannot be an empty group: its log has other indexes. It ends one instead. */
-static void end_idle_group(struct dbr_commands *c)
-{
-    dbr_commands_add(c, NULL,
-                     "UPDATE replicas SET state = 'left' WHERE state <> 'lost' "
-                     "AND group_id = " IDLE_GROUP,
-                     NULL, 0);
-    dbr_commands_add(c, NULL, "DELETE FROM groups WHERE id = " IDLE_GROUP, NULL, 0);
-    /* Also the rows of targets that were canceled. */
-    dbr_commands_add(c, NULL, DELETE_ALL(VOTED_GROUPS WITHOUT_GROUP), NULL, 0);
-    dbr_commands_add(c, NULL, DELETE_ALL(PINNED_GROUPS WITHOUT_GROUP), NULL, 0);
-}
-
 size_t dbr_ns_move_plan(struct dbr_commands *c, const char *names, uint32_t max_groups)
 {
     static const struct dbr_refusal too_many = {
@@ -210,7 +190,8 @@ size_t dbr_ns_move_plan(struct dbr_commands *c, const char *names, uint32_t max_
                      "DELETE FROM moves WHERE target IN (SELECT target FROM moves "
                      "WHERE " HAS_ENDED " ORDER BY target DESC LIMIT -1 OFFSET ?1)",
                      &kept, 1);
-    end_idle_group(c);
+    /* The target cannot be an empty group: its log has other indexes. */
+    dbr_group_end_one_idle(c);
     size_t at = c->n;
     dbr_commands_add(
         c, NULL, "INSERT INTO groups(state, changed) VALUES('moving', debros_index())",

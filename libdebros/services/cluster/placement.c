@@ -87,7 +87,8 @@ static bool founds_better(const struct dbr_map_member *a, const struct dbr_map_m
  * open has no data, so it begins again if its founder is away. */
 static bool found(struct plan *p)
 {
-    struct dbr_map_team team = {.group = p->group, .begins_again = true};
+    struct dbr_map_team team = {
+        .group = p->group, .begins_again = true, .uses_reserve = true};
     size_t founder = 0;
     if (!fill_team(p->map, &team)) {
         return wait_for(p, DBR_WAIT_NO_MEMBER, NULL, 0);
@@ -189,6 +190,7 @@ static bool replace(struct plan *p, enum dbr_placement_cause cause,
 {
     struct dbr_map_team team = dbr_map_team(p->group, seat);
     team.heals = seat == NULL;
+    team.uses_reserve = true;
     if (team.n >= p->group->n_wanted) {
         return team.n > 0 && change_seats(p, cause, seat);
     }

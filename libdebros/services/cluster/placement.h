@@ -23,6 +23,7 @@
 struct dbr_place {
     struct dbr_peer_id peer;
     struct dbr_member_marks marks;
+    bool has_reserve; /* its program runs DBR_SEATS_WITH_RESERVE replicas */
     bool has_group_0;
     bool is_online; /* connected, and its program has groups */
     bool is_far;    /* see dbr_zone_is_far() */
@@ -105,6 +106,18 @@ bool dbr_placement_next(struct dbr_placement_step *out, struct dbr_placement *pl
 /* Why a step that the group needs does not begin. */
 struct dbr_placement_wait dbr_placement_waits(struct dbr_placement *placement,
                                               uint32_t group);
+
+/* Why the seats of removed members cannot leave the group, however long placement waits:
+ * NO_MAJORITY, NO_MEMBER or NONE. */
+enum dbr_placement_wait_type dbr_placement_blocks(struct dbr_placement *placement,
+                                                  uint32_t group);
+/* The same for the first group of `peer`, if all seats of removed members need room at
+ * once. The last look had no place for `peer`, and is used up. `ends` tells for each
+ * group of the directory whether it ends with the removal. */
+enum dbr_placement_wait_type dbr_placement_try_removal(uint32_t *group,
+                                                       struct dbr_placement *placement,
+                                                       const struct dbr_peer_id *peer,
+                                                       const bool *ends);
 
 /* Adds all seats of a group whose founder, one of `places`, begins with data. False: the
  * founder has no room, or the seats would be no majority of the usual voters. */

@@ -102,7 +102,8 @@ static bool is_candidate(const struct dbr_map_member *member,
         return team->begins_again && !member->search.is_mate && member->place.is_online &&
                !member->place.marks.lacks_room;
     }
-    return !member->search.is_mate && dbr_map_has_room(member);
+    return !member->search.is_mate &&
+           (team->uses_reserve ? dbr_map_has_reserve(member) : dbr_map_has_room(member));
 }
 
 /* Members that share groups share connections, and fewer pairs of lost members stop a

@@ -80,6 +80,7 @@ struct dbr_map_team {
     const struct dbr_map_group *group; /* NULL: it has no row yet */
     bool begins_again;                 /* its present seats do not count */
     bool heals;                        /* a member that has lost its folder comes first */
+    bool uses_reserve;                 /* the group would else lack a voter */
     struct dbr_map_member *members[DBR_VOTERS_MAX];
     size_t n;
 };
@@ -104,10 +105,17 @@ static inline enum dbr_reach dbr_map_reach(const struct dbr_map_member *member)
     return told > member->lasting_reach ? told : member->lasting_reach;
 }
 
-static inline bool dbr_map_has_room(const struct dbr_map_member *member)
+static inline bool dbr_map_has_reserve(const struct dbr_map_member *member)
 {
     return member->place.is_online && !member->is_removed &&
-           !member->place.marks.lacks_room && member->n_live < DBR_SEATS_MAX;
+           !member->place.marks.lacks_room &&
+           member->n_live <
+               (member->place.has_reserve ? DBR_SEATS_WITH_RESERVE : DBR_SEATS_MAX);
+}
+
+static inline bool dbr_map_has_room(const struct dbr_map_member *member)
+{
+    return dbr_map_has_reserve(member) && member->n_live < DBR_SEATS_MAX;
 }
 
 /* `old` can be NULL. NULL: out of memory. */

@@ -9,7 +9,8 @@ struct view {
     const struct dbr_group_member *members;
     size_t n;
     size_t wanted;
-    size_t voters;
+    size_t voters;  /* that are listed, as in all counts and searches */
+    size_t removed; /* voters */
     size_t places; /* voters and standbys */
     size_t max_places;
     size_t end_of_voters; /* no member from here on votes */
@@ -26,11 +27,6 @@ static bool any(const struct dbr_group_member *member)
 {
     (void)member;
     return true;
-}
-
-static bool is_removed(const struct dbr_group_member *member)
-{
-    return member->is_removed;
 }
 
 static bool is_lost(const struct dbr_group_member *member)
@@ -72,6 +68,17 @@ static bool answers(const struct dbr_group_member *member)
 static bool is_successor(const struct dbr_group_member *member)
 {
     return answers(member) && member->is_current;
+}
+
+/* The group may depend on it. */
+static bool is_proven(const struct dbr_group_member *member)
+{
+    return !member->is_silent && member->is_current && !member->is_unproven;
+}
+
+static bool is_proven_successor(const struct dbr_group_member *member)
+{
+    return is_online(member) && is_proven(member);
 }
 
 static bool is_settled_successor(const struct dbr_group_member *member)
@@ -126,7 +133,8 @@ static size_t count(const struct view *v, enum dbr_suffrage suffrage, member_tes
 {
     size_t found = 0;
     for (size_t i = 0; i < v->n; i++) {
-        found += v->members[i].suffrage == suffrage && test(&v->members[i]);
+        found += v->members[i].suffrage == suffrage && !v->members[i].is_removed &&
+                 test(&v->members[i]);
     }
     return found;
 }
@@ -138,7 +146,7 @@ static bool choose(struct view *v, enum dbr_suffrage suffrage, member_test test,
     v->chosen = NULL;
     for (size_t i = 0; i < v->n; i++) {
         const struct dbr_group_member *member = &v->members[i];
-        if (member->suffrage == suffrage && test(member) &&
+        if (member->suffrage == suffrage && !member->is_removed && test(member) &&
             (v->chosen == NULL || score(v, member) > score(v, v->chosen))) {
             v->chosen = member;
         }
@@ -200,27 +208,75 @@ static bool choose_better(struct view *v, const struct dbr_group_member *worst,
             (!has_next_voter && should_vote(v, v->chosen)));
 }
 
+/* ---- Removed members ------------------------------------------------------------- */
+
+/* Four voters survive no more than three, and each write waits for one more. So the way
+ * to the next odd number begins only if it can end. */
+static size_t count_new_votes(const struct view *v, size_t candidates)
+{
+    size_t n = v->voters + candidates < v->wanted ? v->voters + candidates : v->wanted;
+    n -= n > FEW_VOTERS && n % 2 == 0;
+    return n > v->voters ? n - v->voters : 0;
+}
+
+static size_t count_coming(const struct view *v)
+{
+    return count_new_votes(v, count(v, DBR_SUFFRAGE_STANDBY, is_online) +
+                                  count(v, DBR_SUFFRAGE_SPARE, is_online) +
+                                  count(v, DBR_SUFFRAGE_NONE, is_online));
+}
+
+static size_t count_ready(const struct view *v)
+{
+    return count_new_votes(v, count(v, DBR_SUFFRAGE_STANDBY, is_successor));
+}
+
+/* A new member takes data only from a listed leader. And programs before 0.9.6 stop a
+ * removed member at once. So a long wait needs a majority of listed voters. */
+static bool can_wait(const struct view *v)
+{
+    return 2 * count(v, DBR_SUFFRAGE_VOTER, is_successor) > v->voters + v->removed;
+}
+
+/* Other removed voters count: the last one of them stays if the listed ones need it. */
+static bool can_do_without(const struct view *v, const struct dbr_group_member *voter)
+{
+    size_t proven = 0;
+    for (const struct dbr_group_member *m = v->members; m < v->members + v->n; m++) {
+        proven += m != voter && m->suffrage == DBR_SUFFRAGE_VOTER && is_proven(m);
+    }
+    return 2 * proven > v->voters + v->removed - 1;
+}
+
 /* ---- Steps, in the order of their urgency ---------------------------------------- */
 
 static enum dbr_voter_change drop_removed(struct view *v)
 {
-    if (choose(v, DBR_SUFFRAGE_SPARE, is_removed, oldest_first) ||
-        choose(v, DBR_SUFFRAGE_STANDBY, is_removed, oldest_first)) {
-        return DBR_CHANGE_REMOVE;
+    bool waits = count_ready(v) > 0 || (count_coming(v) > 0 && can_wait(v));
+    for (const struct dbr_group_member *m = v->members; m < v->members + v->n; m++) {
+        if (!m->is_removed) {
+            continue;
+        }
+        if (m->is_leader && choose(v, DBR_SUFFRAGE_VOTER, is_proven, worth)) {
+            return DBR_CHANGE_RELIEVE;
+        }
+        v->chosen = m;
+        if (m->suffrage != DBR_SUFFRAGE_VOTER) {
+            return DBR_CHANGE_REMOVE;
+        }
+        if (!m->is_leader && (m->is_silent || !waits) && can_do_without(v, m)) {
+            return DBR_CHANGE_DEMOTE;
+        }
     }
-    return v->voters > 1 && choose(v, DBR_SUFFRAGE_VOTER, is_removed, oldest_first)
-               ? DBR_CHANGE_DEMOTE
-               : DBR_CHANGE_NOTHING;
+    return DBR_CHANGE_NOTHING;
 }
 
-/* Four voters survive no more than three, and each write waits for one more. So the way
- * to the next odd number begins only if it can end. */
+/* No other change can begin while a new voter catches up. A removal must not wait so. */
 static enum dbr_voter_change add_voter(struct view *v)
 {
-    bool may_grow = v->voters < FEW_VOTERS || v->voters % 2 == 0 ||
-                    count(v, DBR_SUFFRAGE_STANDBY, is_successor) > 1;
-    return v->voters < v->wanted && may_grow &&
-                   choose(v, DBR_SUFFRAGE_STANDBY, answers, worth)
+    return (count_new_votes(v, 1) > 0 || count_ready(v) > 0) &&
+                   choose(v, DBR_SUFFRAGE_STANDBY,
+                          v->removed > 0 ? is_proven_successor : answers, worth)
                ? DBR_CHANGE_VOTER
                : DBR_CHANGE_NOTHING;
 }
@@ -300,20 +356,44 @@ bool dbr_voters_are_passing(size_t voters, size_t wanted)
     return voters > wanted || (voters > FEW_VOTERS && voters % 2 == 0);
 }
 
+static struct view view_of(const struct dbr_group_member *members, size_t n,
+                           size_t wanted)
+{
+    struct view v = {.members = members, .n = n, .wanted = wanted};
+    for (size_t i = 0; i < n; i++) {
+        v.end_of_voters = keeps_vote(&members[i]) ? i + 1 : v.end_of_voters;
+        v.removed += members[i].is_removed && members[i].suffrage == DBR_SUFFRAGE_VOTER;
+    }
+    v.voters = count(&v, DBR_SUFFRAGE_VOTER, any);
+    v.places = v.voters + count(&v, DBR_SUFFRAGE_STANDBY, any);
+    /* The place of a lost voter is free for any member, and is filled later. */
+    v.max_places = wanted + DBR_STANDBYS_WANTED + count(&v, DBR_SUFFRAGE_VOTER, is_lost);
+    return v;
+}
+
+enum dbr_voter_need dbr_voters_need(const struct dbr_group_member *members, size_t n,
+                                    size_t wanted, bool is_forced)
+{
+    const struct view v = view_of(members, n, wanted);
+    size_t up = count(&v, DBR_SUFFRAGE_VOTER, is_successor);
+    size_t ready = count_ready(&v);
+    size_t coming = count_coming(&v);
+    bool ends_soon = ready == coming && 2 * (up + ready) > v.voters + ready;
+    if (up > 0 && (is_forced || ends_soon || can_wait(&v))) {
+        return DBR_NEED_NONE;
+    }
+    return 2 * (count(&v, DBR_SUFFRAGE_VOTER, answers) + coming) > v.voters + coming
+               ? DBR_NEED_SUCCESSOR
+               : DBR_NEED_MAJORITY;
+}
+
 enum dbr_voter_change dbr_voters_next(const struct dbr_group_member *members, size_t n,
                                       size_t wanted, size_t *which)
 {
     enum dbr_voter_change (*const steps[])(struct view *) = {
         drop_removed, add_voter,      drop_lost_or_surplus, add_standby,
         make_odd,     improve_voters, improve_standbys};
-    struct view v = {.members = members, .n = n, .wanted = wanted};
-    v.voters = count(&v, DBR_SUFFRAGE_VOTER, any);
-    for (size_t i = 0; i < n; i++) {
-        v.end_of_voters = keeps_vote(&members[i]) ? i + 1 : v.end_of_voters;
-    }
-    v.places = v.voters + count(&v, DBR_SUFFRAGE_STANDBY, any);
-    /* The place of a lost voter is free for any member, and is filled later. */
-    v.max_places = wanted + DBR_STANDBYS_WANTED + count(&v, DBR_SUFFRAGE_VOTER, is_lost);
+    struct view v = view_of(members, n, wanted);
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         enum dbr_voter_change change = steps[i](&v);
         if (change != DBR_CHANGE_NOTHING) {

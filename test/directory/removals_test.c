@@ -1,0 +1,254 @@
+/* Removals, their cancels, can-stop, and the end of groups. */
+#include "shop.h"
+
+#include <stdio.h>
+
+#include "cluster/server_id.h"
+#include "group/voters.h"
+#include "membership/membership.h"
+#include "sample.h"
+#include "sim/groups_cluster.h"
+
+static struct sim_world *const w = &f.world;
+
+static int ask(int at, enum dbr_request_type type, int node)
+{
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    return fixture_status(&f, at, type, dbr_peer_id_text(&w->nodes[node].id, id));
+}
+
+static size_t count_obstacles(int a, int b)
+{
+    char ids[2][DBR_PEER_ID_TEXT_SIZE];
+    char both[sizeof(ids)];
+    (void)snprintf(both, sizeof(both), "%.52s %.52s",
+                   dbr_peer_id_text(&w->nodes[a].id, ids[0]),
+                   dbr_peer_id_text(&w->nodes[b].id, ids[1]));
+    struct sim_op *op = fixture_ask(&f, f.client, DBR_REQUEST_CAN_STOP, both, 10000);
+    assert_int_equal(op->request.status, 0);
+    size_t n = op->request.n_obstacles;
+    sim_op_free(op);
+    return n;
+}
+
+static bool votes(int node)
+{
+    struct dbr_consensus_status status;
+    dbr_group_raft_status(w->nodes[sim_group_leader(w, 0)].core->group, &status);
+    const struct dbr_server *server =
+        dbr_group_find(&status, dbr_server_id(&w->nodes[node].id));
+    return server != NULL && server->role == DBR_SERVER_VOTER;
+}
+
+static int write_at(int node)
+{
+    return fixture_status(&f, node, DBR_REQUEST_EXEC, "UPDATE c SET n = n + 1");
+}
+
+/* Node 3 has joined, and does not get its snapshot. */
+static void up_with_slow_successor(void)
+{
+    sim_init(w, &(struct sim_config){.seed = 42, .n_nodes = 4, .n_late = 1}, &f.result);
+    sim_bring_up(w);
+    f.client = 4;
+    for (int i = 0; i < 100; i++) {
+        assert_int_equal(write_at(0), 0);
+    }
+    w->nodes[3].is_bulk_held = true;
+    sim_submit(w, 0, SIM_OP_INVITE, 1000);
+    groups_pass(&f, 2000);
+}
+
+static void the_wrong_member_stays_until_the_lost_one_has_left(void **state)
+{
+    (void)state;
+    fixture_up(&f, 3);
+    assert_int_equal(count_obstacles(2, 2), 0);
+    assert_int_equal(count_obstacles(1, 2), 1);
+    w->group[1] = 1; /* its connections stay open */
+    assert_int_equal(count_obstacles(2, 2), 1);
+    assert_int_equal(count_obstacles(1, 1), 0);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 2), DEBROS_ESTATE);
+    assert_int_equal(ask(0, DBR_REQUEST_FORCE_REMOVE, 2), 0);
+    groups_pass(&f, 2000);
+    assert_int_equal(write_at(0), 0);
+    assert_int_not_equal(write_at(2), 0);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 1), 0);
+    groups_pass(&f, 3000);
+    assert_int_equal(count_obstacles(1, 2), 0);
+    assert_int_equal(count_obstacles(0, 0), 1);
+    assert_int_equal(write_at(0), 0);
+}
+
+static void a_voter_that_has_just_fallen_silent_does_not_count(void **state)
+{
+    shop_up(state);
+    w->group[1] = 1;
+    (void)ask(0, DBR_REQUEST_REMOVE, 2);
+    groups_pass(&f, 2000);
+    assert_int_equal(write_at(0), 0);
+    assert_int_equal(shop_exec(0, INSERT), 0);
+}
+
+static void a_voter_waits_for_its_successor_without_rights(void **state)
+{
+    (void)state;
+    up_with_slow_successor();
+    assert_int_equal(ask(f.client, DBR_REQUEST_REMOVE, 0), 0); /* the leader */
+    groups_pass(&f, 2000);
+    assert_int_equal(ask(1, DBR_REQUEST_REMOVE, 2), DEBROS_EBUSY);
+    assert_true(votes(0));
+    assert_int_equal(count_obstacles(0, 0), 1);
+    assert_int_equal(write_at(f.client), 0);
+    groups_pass(&f, DBR_VOTERS_STALL_MS);
+    assert_int_equal(ask(1, DBR_REQUEST_REMOVE, 2), DEBROS_ESTATE);
+    for (int i = 1; i <= 2; i++) {
+        sim_crash_node(w, i, false);
+        sim_start_node(w, i);
+    }
+    groups_pass(&f, 4000);
+    assert_int_not_equal(write_at(0), 0);
+    assert_int_not_equal(ask(0, DBR_REQUEST_CANCEL_REMOVE, 0), 0);
+    w->nodes[3].is_bulk_held = false;
+    sim_bulk_start(w, 3);
+    groups_pass(&f, 6000);
+    assert_true(votes(3));
+    assert_int_equal(count_obstacles(0, 0), 0);
+    assert_int_equal(ask(1, DBR_REQUEST_CANCEL_REMOVE, 0), DEBROS_ESTATE);
+    assert_int_equal(ask(1, DBR_REQUEST_CANCEL_REMOVE, 2), DEBROS_ENOTFOUND);
+    assert_int_equal(ask(1, DBR_REQUEST_CAN_STOP, f.client), DEBROS_ENOTFOUND);
+}
+
+static void a_cancel_brings_back_the_member_and_its_key(void **state)
+{
+    (void)state;
+    char id[DBR_PEER_ID_TEXT_SIZE];
+    struct dbr_peer_id admin;
+    up_with_slow_successor();
+    const struct dbr_members *members = &w->nodes[1].core->membership->members;
+    struct sim_op *op = sim_ns_op(w, 1, DBR_REQUEST_NS_GRANT, "*");
+    dbr_peer_id_from_key(&admin, (uint8_t[32]){7});
+    op->request.subject = dbr_peer_id_text(&admin, id);
+    op->request.rights = DBR_RIGHTS_ALL;
+    sim_op_must(w, op);
+    assert_int_equal(ask(1, DBR_REQUEST_REMOVE, 0), 0);
+    groups_pass(&f, 2000);
+    assert_null(dbr_members_find(members, &w->nodes[f.client].id));
+    assert_int_equal(ask(1, DBR_REQUEST_CANCEL_REMOVE, 0), 0);
+    groups_pass(&f, 1000);
+    assert_non_null(dbr_members_find(members, &w->nodes[f.client].id));
+    assert_ptr_equal(dbr_members_find(members, &w->nodes[0].id), members->items);
+    assert_true(votes(0));
+    assert_int_equal(write_at(0), 0);
+}
+
+static void a_cancel_keeps_the_replica_of_a_group(void **state)
+{
+    (void)state;
+    assert_int_equal(shop_up_with(4), 0);
+    uint64_t replica = dbr_group_server(groups_at(&f, 2, 1));
+    w->nodes[3].hanging_group = 1;
+    w->nodes[3].group_hangs_until = w->now + 5000;
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 2), 0);
+    groups_pass(&f, 3000);
+    assert_int_equal(count_obstacles(2, 2), 1);
+    assert_int_equal(ask(0, DBR_REQUEST_CANCEL_REMOVE, 2), 0);
+    groups_pass(&f, 5000);
+    sim_settle(w, 20000);
+    assert_int_equal(dbr_group_server(groups_at(&f, 2, 1)), replica);
+    assert_null(groups_at(&f, 3, 1));
+    assert_int_equal(shop_exec(2, INSERT), 0);
+}
+
+static void a_voter_that_is_behind_in_a_group_does_not_count(void **state)
+{
+    shop_up(state);
+    int leader = groups_leader(&f, 1);
+    assert_int_equal(count_obstacles(leader, leader), 0);
+    w->nodes[(leader + 1) % 3].hanging_group = 1;
+    w->nodes[(leader + 1) % 3].group_hangs_until = w->now + 9000;
+    assert_int_equal(shop_exec(leader, INSERT), 0);
+    groups_pass(&f, 2000);
+    assert_int_equal(count_obstacles(leader, leader), 1);
+}
+
+static int end_group(uint64_t group, bool forgets)
+{
+    struct sim_op *op = tenant_op(&f, f.client, DBR_REQUEST_GROUP_END, "");
+    op->request.number = group;
+    op->request.want = forgets;
+    return tenant_run(&f, op);
+}
+
+static void only_a_group_without_namespaces_ends(void **state)
+{
+    shop_up(state);
+    assert_int_equal(shop_exec(f.client, INSERT), 0);
+    assert_int_equal(end_group(0, true), DEBROS_ENOTFOUND);
+    assert_int_equal(end_group(1, true), DEBROS_ESTATE);
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_KEEP), 0);
+    assert_int_equal(end_group(1, true), DEBROS_ESTATE);
+    assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_ERASE), 0);
+    assert_int_equal(end_group(1, false), DEBROS_ECONFLICT);
+    assert_int_equal(end_group(1, true), 0);
+    groups_pass(&f, 3000);
+    assert_int_equal(directory_at(0)->n_seats, 0);
+    assert_int_equal(shop_exec(f.client, INSERT), DEBROS_ENOTFOUND);
+    assert_int_equal(create_in(0, "shop", 0), 0);
+    assert_int_equal(shop_exec(f.client, "CREATE TABLE again(x)"), 0);
+}
+
+static void idle_groups_end_when_the_cluster_shrinks(void **state)
+{
+    (void)state;
+    fixture_up(&f, 7);
+    sim_set_for_all(w, "groups", 1);
+    sim_rest(w, 2000, 60000);
+    assert_int_equal(create_in(0, "shop", 7), 0);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 6), 0);
+    groups_pass(&f, 1000);
+    assert_int_equal(directory_at(0)->n_groups, 6);
+    assert_null(dbr_directory_find(directory_at(0), 6));
+}
+
+static void restart_as(int node, const char *agent)
+{
+    w->nodes[node].agent = agent;
+    sim_close_node(w, node);
+    sim_start_node(w, node);
+    groups_pass(&f, 4000);
+}
+
+static void a_removal_needs_room_for_all_replicas(void **state)
+{
+    (void)state;
+    fixture_up(&f, 4);
+    for (char name[] = "a"; name[0] <= 'a' + DBR_SEATS_MAX; name[0]++) {
+        assert_int_equal(create_in(0, name, DEBROS_NEW_GROUP), 0);
+    }
+    restart_as(2, "debros/0.9.5"); /* it has no reserve */
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 3), DEBROS_ELIMIT);
+    restart_as(2, NULL);
+    assert_int_equal(ask(0, DBR_REQUEST_REMOVE, 3), 0);
+    for (int s = 0; count_obstacles(3, 3) > 0; s++) {
+        assert_true(s < 120);
+        groups_pass(&f, 1000);
+    }
+}
+
+#define CASE(name) cmocka_unit_test_teardown(name, shop_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(the_wrong_member_stays_until_the_lost_one_has_left),
+        CASE(a_voter_that_has_just_fallen_silent_does_not_count),
+        CASE(a_voter_waits_for_its_successor_without_rights),
+        CASE(a_cancel_brings_back_the_member_and_its_key),
+        CASE(a_cancel_keeps_the_replica_of_a_group),
+        CASE(a_voter_that_is_behind_in_a_group_does_not_count),
+        CASE(only_a_group_without_namespaces_ends),
+        CASE(idle_groups_end_when_the_cluster_shrinks),
+        TEST_SOAK(CASE(a_removal_needs_room_for_all_replicas))};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
