@@ -198,6 +198,21 @@ void warn_of_clock()
     }
 }
 
+// No other member is left to ask, but the log has the clock of the last leader.
+void compare_clock(std::int64_t last_write_ms)
+{
+    constexpr std::int64_t minute_s = 60;
+    constexpr std::int64_t week_s = 604800;
+    std::int64_t now_s = std::time(nullptr);
+    std::int64_t age_s = now_s - last_write_ms / 1000;
+    if (last_write_ms != 0 && (age_s < -minute_s || age_s > week_s)) {
+        std::cerr << "debros: warning: the clock says " << time_text(now_s * 1000)
+                  << ", and the last write was at " << time_text(last_write_ms)
+                  << ". New versions and lock numbers come from the clock. If it is "
+                     "wrong, set it, and recover from the folder as it was before\n";
+    }
+}
+
 // Returns what is wrong with a database of the folder, or nothing.
 std::string recover_folder(debros_recovery &found, const debros::Config &config)
 {
@@ -248,6 +263,7 @@ int recover(const Args &args)
     found.may_lose_writes = args.lose_data;
     found.may_lose_groups = args.alone;
     recover_folder(found, config);
+    compare_clock(found.time_ms);
     if (args.dry_run) {
         write_stdout(render_record(format, describe(found)));
         return exit_done;

@@ -55,6 +55,9 @@ class HardRecovery(FolderCase):
         for day in ("2024-12-30", "2090-01-03"):
             said = self.recover("--dry-run", inside=(*env, "faketime", day))
             self.assertIn("2025 to 2089", said)
+        for shift in ("-1d", "+1d", "+30d"):
+            said = self.recover("--dry-run", inside=(*env, "faketime", "-f", shift))
+            self.assertEqual("the last write was at" in said, shift != "+1d", said)
 
 
 if __name__ == "__main__":

@@ -30,7 +30,7 @@ from harness import DEBROS, Process, environment, run
 from nodes import eventually
 
 SOURCE = pathlib.Path(sys.argv[1])
-STORY = ["deploy", "size", "monitor", "upgrade", "replace", "backup"]
+STORY = ["deploy", "zones", "size", "monitor", "upgrade", "replace", "backup"]
 # docs_test.py, lost_keys_test.py and troubleshooting_test.py run these.
 OTHERS = ["groups", "security", "tenants", "lost-keys", "troubleshooting"]
 OTHERS += ["partitions"]  # docs_test.py

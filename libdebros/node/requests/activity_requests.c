@@ -6,7 +6,9 @@
 #include "core/operations.h"
 #include "core/request.h"
 #include "cluster/message.h"
+#include "cluster/names.h"
 #include "group/group.h"
+#include "membership/membership.h"
 #include "requests/survey.h"
 #include "sql/running.h"
 
@@ -107,9 +109,10 @@ int dbr_activity_request_read_result(struct dbr_request *request, debros_bytes p
 /* ---- Both -------------------------------------------------------------------------- */
 
 /* "": all have answered. */
-static const char *name_missing(char text[TEXT_SIZE], const struct dbr_survey *survey)
+static const char *name_missing(char text[TEXT_SIZE], const struct dbr_core *core,
+                                const struct dbr_survey *survey)
 {
-    char id[DBR_PEER_ID_TEXT_SIZE];
+    char id[DBR_LABEL_SIZE];
     char others[32] = "";
     if (survey == NULL || survey->n_missing == 0) {
         return "";
@@ -120,7 +123,8 @@ static const char *name_missing(char text[TEXT_SIZE], const struct dbr_survey *s
     (void)snprintf(text, TEXT_SIZE,
                    "the requests of the member %s%s are not known: it did not answer, or "
                    "is older than libdebros 0.8",
-                   dbr_peer_id_text(&survey->missing, id), others);
+                   dbr_member_label(id, &core->membership->members, &survey->missing),
+                   others);
     return text;
 }
 
@@ -157,7 +161,7 @@ static void listed(struct dbr_core *core, struct dbr_operation *op, dbr_time now
     } else {
         dbr_activities_order_running(&request->activity->list);
     }
-    dbr_operation_done(core, op, 0, name_missing(text, request->survey), now);
+    dbr_operation_done(core, op, 0, name_missing(text, core, request->survey), now);
 }
 
 static void run_list(struct dbr_core *core, struct dbr_operation *op, dbr_time now)
@@ -222,7 +226,7 @@ static void canceled(struct dbr_core *core, struct dbr_operation *op, dbr_time n
     char text[2 * TEXT_SIZE] = "";
     dbr_activity_id_text(request->number, id);
     if (status == DEBROS_ENOTFOUND) {
-        const char *more = name_missing(missing, request->survey);
+        const char *more = name_missing(missing, core, request->survey);
         (void)snprintf(text, sizeof(text),
                        "there is no request %s: it has ended, or this key may not see "
                        "it%s%s",
