@@ -27,6 +27,7 @@ HAVE = {
     'metrics_get': 'Connection.metrics',
     'peers': 'Connection.peers', 'find_peer': 'Connection.find_peer',
     'peer_route': 'Connection.peers',
+    'member_name': 'Connection.members', 'member_zone': 'Connection.members',
     'connect': 'Connection.dial', 'disconnect': 'Connection.disconnect',
     'ping': 'Connection.ping', 'identify': 'Connection.identify',
     'ns_create': 'Connection.create_namespace', 'ns_list': 'Connection.namespaces',
@@ -86,7 +87,7 @@ WITHOUT = {
     'sql_is_write': 'execute() takes reads and writes',
     'sql_message': 'Error.statement has the number',
     'tx_is_open': 'a call of a transaction that has failed raises an Error',
-    'node_as': 'a matter for the HTTP gateway',
+    'node_as': 'a matter for the HTTP gateway', 'node_payer': 'the same',
     'rpc_call': 'the same', 'rpc_accept': 'the same', 'rpc_reply': 'the same',
     'sql_exec_now': 'calls block', 'sql_query_now': 'calls block',
 }
