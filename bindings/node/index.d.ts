@@ -329,7 +329,7 @@ export interface Survey {
   clusterId: string;
   /** Milliseconds since it has heard a leader of group 0. */
   age: number;
-  /** It has heard none since its start, which was `age` ago. */
+  /** The lists are older than that: they are from before a restart. */
   isOlder: boolean;
   members: SurveyMember[];
   groups: SurveyGroup[];

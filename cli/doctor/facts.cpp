@@ -65,7 +65,7 @@ std::string age_text(const debros::Survey &survey)
     std::string time = s < 120    ? std::to_string(s) + " s"
                        : s < 7200 ? std::to_string(s / 60) + " min"
                                   : std::to_string(s / 3600) + " h";
-    return (survey.is_older ? "before its start " : "") + time + " ago";
+    return (survey.is_older ? "more than " : "") + time + " ago";
 }
 
 } // namespace cli::doctor

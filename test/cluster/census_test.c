@@ -134,11 +134,26 @@ static void the_folder_of_a_lost_group_counts_for_its_heir(void **state)
     assert_int_equal(guard(A, own), 0);
 }
 
+static void no_list_is_newer_than_the_last_leader(void **state)
+{
+    const debros_survey_group first = {0};
+    const debros_survey reports[] = {{.age_ms = 9000, .groups = &first, .n_groups = 1},
+                                     {.age_ms = 7000, .groups = &first, .n_groups = 1},
+                                     {.age_ms = 10}};
+    (void)state;
+    for (size_t i = 0; i < sizeof(reports) / sizeof(*reports); i++) {
+        dbr_census_add_report(&census, &reports[i]);
+    }
+    assert_int_equal(dbr_census_complete(&census, &arena), 0);
+    assert_int_equal(census.survey.age_ms, 7000);
+}
+
 #define CENSUS_TEST(name) cmocka_unit_test_setup_teardown(name, up, down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        CENSUS_TEST(no_list_is_newer_than_the_last_leader),
         CENSUS_TEST(the_term_counts_before_the_index),
         CENSUS_TEST(the_best_log_says_what_a_majority_is),
         CENSUS_TEST(a_member_that_does_not_tell_may_have_more),

@@ -29,8 +29,7 @@ class Outage(NodeCase):
         debros("kv", "put", "k", "v", "-n", "shop", "--node", nodes[5].dir)
         nodes[1].process.kill()
         nodes[2].process.kill()
-        nodes[5].process.stop()
-        last = self.single(settings[5], nodes[5].dir)
+        last = nodes[5]
 
         def tells(path: str) -> bool:
             answer = last.request("GET", path, token=token)
@@ -38,6 +37,9 @@ class Outage(NodeCase):
             members = answer.json.get("members", []) if is_old else []
             return [m["name"] for m in members if m["state"] != "answers"] == ["db2", "db3"]
 
+        until(lambda: tells("/admin/members") and tells("/admin/groups"))
+        nodes[5].process.stop()
+        last = self.single(settings[5], nodes[5].dir)
         until(lambda: tells("/admin/members") and tells("/admin/groups"))
         cluster = json.dumps({"url": last.url, "token": token})
         node("test/gateway/console/outage_test.mjs", DEBROS_CLUSTER=cluster)

@@ -17,6 +17,7 @@ from nodes import eventually
 from operate_test import SOURCE, Machine, have_all_writes
 
 NAMES = [f"db{n}" for n in range(1, 7)]
+FILL = "CREATE TABLE orders AS SELECT 'teapot' AS item"
 FOLDER = "--data-dir /var/lib/debros"
 
 
@@ -57,10 +58,10 @@ class Story:
                 eventually(lambda: self.machines["db1"].status()["voters"] == len(holders))
         self.must("db1", "debros ns create shop --group new")
         self.move(1, set(holders))
-        self.must("db1", "debros kv put -n shop order teapot")
+        self.must("db1", f'debros query -n shop "{FILL}"')
         self.must("db1", f"debros backup -n shop --replace {self.folder}/shop.db")
         for name in holders:
-            self.must(name, "debros kv get -n shop order")
+            self.must(name, "debros query -n shop 'SELECT * FROM orders'")
 
     def move(self, group, places):
         def holders():
@@ -85,13 +86,13 @@ class Story:
         self.move(2, {"db3", founder, returning[0]})
 
     def lose(self, *names):
-        eventually(have_all_writes, self.machines)
+        eventually(have_all_writes, {name: self.machines[name] for name in NAMES[:3]})
         for name in names:
             self.machines[name].lose()
 
     def follow(self, part):
         prescription.follow(
-            self.advice, lambda name, command: self.machines[name].run(command), part == "second"
+            self.advice, lambda name, line: self.machines[name].run(line), part == "second"
         )
 
     def run(self, step, command):
@@ -101,6 +102,8 @@ class Story:
             return 0, ""
         code, text = self.machines[step.machine].run(command)
         if command == "debros cluster doctor":
+            for machine in self.machines.values():
+                text = text.replace(str(machine.root), "")
             self.advice = text
         return code, text
 

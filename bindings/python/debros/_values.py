@@ -429,7 +429,7 @@ class Survey(NamedTuple):
     age: float
     """Since it has heard a leader of group 0."""
     is_older: bool
-    """It has heard none since its start, `age` seconds ago."""
+    """The lists are older than that: they are from before a restart."""
     members: list[SurveyMember]
     groups: list[SurveyGroup]
 
@@ -698,4 +698,4 @@ class Recovery(_Recovery):
     """What recover() has found in a folder."""
 
     term: int = 0
-    """Of the last entry. Compare folders by it, then by `log_index`. It is no item of the tuple."""
+    """Of the last entry; it counts before `log_index`. It is no item of the tuple."""

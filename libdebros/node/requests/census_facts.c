@@ -38,21 +38,24 @@ static const char *id_of(struct facts *f, const struct dbr_peer_id *peer)
     return copy(f, dbr_peer_id_text(peer, id));
 }
 
-/* When a leader of group 0 last confirmed the tables. */
-static dbr_time confirmed_at(const struct dbr_core *core)
+/* When the own replica of group 0 last heard a leader; else the start of the node. */
+static dbr_time heard_at(const struct dbr_core *core)
 {
-    dbr_time heard_at = dbr_group_leader_heard_at(core->group);
-    if (core->membership->is_fed || dbr_group_leads(core->group)) {
-        return core->now;
-    }
-    return heard_at > core->membership->fed_until ? heard_at
-                                                  : core->membership->fed_until;
+    return dbr_group_leads(core->group) ? core->now
+                                        : dbr_group_leader_heard_at(core->group);
 }
 
-static debros_survey head(struct facts *f)
+/* The same for the tables, which a member without a replica gets from the leader. */
+static dbr_time confirmed_at(const struct dbr_core *core)
+{
+    dbr_time fed_at = core->membership->is_fed ? core->now : core->membership->fed_until;
+    return fed_at > heard_at(core) ? fed_at : heard_at(core);
+}
+
+static debros_survey head(struct facts *f, dbr_time at)
 {
     char cluster[2 * DBR_CLUSTER_ID_SIZE + 1];
-    dbr_time at = dbr_time_min(confirmed_at(f->core), f->core->now);
+    at = dbr_time_min(at, f->core->now);
     dbr_hex_encode(cluster, dbr_core_cluster(f->core));
     return (debros_survey){.member = id_of(f, &f->core->self),
                            .cluster_id = copy(f, cluster),
@@ -125,7 +128,7 @@ const debros_survey *dbr_census_report(const struct dbr_core *core,
 {
     struct facts f = {.core = core, .arena = arena};
     struct dbr_consensus_status raft;
-    debros_survey report = head(&f);
+    debros_survey report = head(&f, heard_at(core));
     size_t n = 0;
     while (dbr_replicas_at(core, n) != NULL) {
         n++;
@@ -266,7 +269,7 @@ debros_survey_member *dbr_census_add_tables(struct dbr_census *c,
     list_members(&list, &f);
     debros_survey_member *members =
         list.failed ? NULL : dbr_arena_memdup(arena, list.data, list.len);
-    c->survey = head(&f);
+    c->survey = head(&f, confirmed_at(core));
     c->survey.members = members;
     c->survey.n_members = list.len / sizeof(*members);
     dbr_buf_finish(&list);

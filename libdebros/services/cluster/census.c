@@ -47,6 +47,10 @@ void dbr_census_add_seat(struct dbr_census *c, uint64_t group, debros_survey_rep
 
 void dbr_census_add_report(struct dbr_census *c, const debros_survey *report)
 {
+    if (dbr_census_group(report, 0) != NULL &&
+        (c->freshest == NULL || report->age_ms < c->freshest->age_ms)) {
+        c->freshest = report;
+    }
     for (size_t i = 0; i < report->n_groups; i++) {
         const debros_survey_group *group = &report->groups[i];
         for (size_t k = 0; k < group->n_replicas; k++) {
@@ -271,6 +275,11 @@ int dbr_census_complete(struct dbr_census *c, struct dbr_arena *arena)
         dbr_arena_calloc(arena, count(c) + 1, sizeof(*replicas));
     if (c->rows.failed || groups == NULL || replicas == NULL) {
         return DEBROS_ENOMEM;
+    }
+    /* A member without a replica can follow one that leads no more. */
+    if (c->freshest != NULL && c->freshest->age_ms > c->survey.age_ms) {
+        c->survey.age_ms = c->freshest->age_ms;
+        c->survey.is_older = c->survey.is_older || c->freshest->is_older;
     }
     c->survey.groups = groups;
     c->survey.n_groups = n;

@@ -1,5 +1,5 @@
 /* Makes one debros_survey of the tables of a member, which may be old, and of what all
- * members say now. It borrows all texts.
+ * members say now. It borrows all texts and reports.
  *
  * The *report* of a member is a debros_survey too. It has a group for each of its
  * folders: the own replica first, then the other servers that its log lists. The best log
@@ -17,6 +17,7 @@
 struct dbr_census {
     debros_survey survey; /* its owner fills all but the groups */
     struct dbr_buf rows;
+    const debros_survey *freshest; /* the report that has last heard group 0's leader */
 };
 
 /* Its rows are a group that was lost, and its heir (recovery.h). */

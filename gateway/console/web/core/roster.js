@@ -39,7 +39,8 @@ function membersOf({ members, groups: [{ replicas }] }) {
 /** @param {Survey} survey @returns {Group[]} */
 const groupsOf = ({ groups }) => groups.map((group) => ({
   ...group,
-  waits: group.voters_up < group.voters ? `${group.voters_up} of ${group.voters} voters answer` : '',
+  waits: group.voters_up < group.voters
+    ? `${group.voters_up} of ${group.voters} voters answer` : '',
   replicas: group.replicas.map((r) =>
     ({ peer: r.member, role: r.role, state: r.state === 'stopped' ? 'lost' : r.seat })),
 }));
@@ -57,8 +58,8 @@ export async function loadRoster(list, signal) {
     /** @type {Survey} */
     const survey = error.body;
     const note = 'No leader answers. This is what this member knew ' +
-      `${survey.is_older ? 'before its start ' : ''}${duration(survey.age_ms)} ago, and who ` +
-      'answers it now. The command “debros cluster doctor” says what to do.';
+      `${survey.is_older ? 'more than ' : ''}${duration(survey.age_ms)} ago, and who ` +
+      'answers it now. Run “debros cluster doctor”.';
     roster = { members: membersOf(survey), groups: groupsOf(survey), note };
   }
   if (roster.members) remember(roster.members);

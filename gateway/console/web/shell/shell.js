@@ -75,7 +75,7 @@ export function shell(signal, leave) {
   onReading(signal, () => {
     const warning = outageNotice();
     update(outage, warning);
-    if (warning && !isReady) ready();
+    if ((warning || monitor.last?.health.state === 'unhealthy') && !isReady) ready();
   });
   forgetNamespaces();
   poll({
