@@ -53,7 +53,7 @@ bool has_key_of(debros::Node &client, const std::string &member)
 {
     auto keys = client.show_namespace("*").wait();
     if (!keys && keys.error().err() != DEBROS_ESTATE) { // an old member lists no keys
-        throw keys.error();
+        throw debros::Error(keys.error());
     }
     return keys && std::any_of(keys->grants.begin(), keys->grants.end(), [&](auto &key) {
                return key.peer == client.peer_id() && key.note == "operator.key" &&

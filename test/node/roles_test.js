@@ -111,6 +111,11 @@ test('a namespace is set, copied and dropped', async () => {
   assert.deepEqual(replica, { ...replica, group: 1, role: 'leader', leader: nodeId });
   assert(replica.appliedIndex > 0 && replica.appliedIndex <= replica.commitIndex);
   assert.deepEqual((await db.members()).map((m) => [m.replicas, m.leads]), [[1, 1]]);
+  assert.deepEqual((await db.stopObstacles([nodeId])).map((o) => [o.group, o.isRemoval]),
+    [[0, false], [1, false]]);
+  await assert.rejects(db.removeMember(nodeId, { force: true }), debros.NotFoundError);
+  await assert.rejects(db.cancelRemoval(nodeId), debros.NotFoundError);
+  await assert.rejects(db.endGroup(1, { forgetNames: true }), /has a namespace/);
   await assert.rejects(db.createNamespace('nowhere', { group: 2 }), debros.NotFoundError);
   await db.createNamespace('spread', { partitions: 4 });
   assert.deepEqual((await db.showNamespace('spread')).partitionGroups, [1, 1, 1, 1]);

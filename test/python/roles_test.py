@@ -85,6 +85,10 @@ class Roles(unittest.IsolatedAsyncioTestCase):
             status, [member] = db.status(), db.members()
             [replica] = status.replicas
             self.assertEqual((status.groups, member.replicas, member.leads), (1, 1, 1))
+            self.assertEqual([o.group for o in db.stop_obstacles(member.id)], [0, 1])
+            self.assertRaises(debros.NotFoundError, db.remove_member, member.id, force=True)
+            self.assertRaises(debros.NotFoundError, db.cancel_removal, member.id)
+            self.assertRaisesRegex(debros.Error, 'has a namespace', db.end_group, 1)
             self.assertEqual(replica[:3], (1, 'leader', self.node.peer_id))
             self.assertTrue(0 < replica.applied_index <= replica.commit_index)
             self.assertEqual((len(status), len(member)), (26, 6))

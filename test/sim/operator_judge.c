@@ -73,8 +73,13 @@ void sim_judge_majorities(struct sim_trial *t, const char *cause)
             !sim_is_usable(&t->w, leader)) {
             continue;
         }
-        struct servers s = servers_of(o, dbr_groups_find(t->w.nodes[leader].core, id));
-        if (!has_majority(s.voters, gone)) {
+        const struct dbr_group *group = dbr_groups_find(t->w.nodes[leader].core, id);
+        const struct dbr_seat *seat =
+            dbr_directory_find_seat(directory, dbr_group_server(group));
+        struct servers s = servers_of(o, group);
+        /* A founder that was replaced still leads a log that serves nothing. */
+        bool serves = id == 0 || (seat != NULL && dbr_seat_is_live(seat));
+        if (serves && !has_majority(s.voters, gone)) {
             sim_fail(&t->w, "%s has cost group %u its majority: voters %#x, gone %#x",
                      cause, id, s.voters, gone);
         }

@@ -31,7 +31,11 @@ static bool is_needed(const struct dbr_core *core, const struct dbr_peer_id *pee
     dbr_group_raft_status(core->group, &status);
     dbr_quorum_count(core->group, &reachable, &voters, now);
     const struct dbr_server *server = dbr_group_find(&status, dbr_server_id(peer));
-    return voters > 0 && server != NULL && server->role == DBR_SERVER_VOTER &&
+    /* A voter that has left may not have heard of that. */
+    bool is_informed = dbr_time_add(dbr_group_leader_heard_at(core->group),
+                                    core->config.election_ms) > now;
+    return is_informed && voters > 0 && server != NULL &&
+           server->role == DBR_SERVER_VOTER &&
            dbr_quorum_reaches(core->group, &status, server, now) &&
            2 * reachable <= voters + 2;
 }

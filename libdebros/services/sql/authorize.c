@@ -108,6 +108,18 @@ static bool is_always_allowed(const struct dbr_pending *p)
             dbr_sql_members_command(p) != NULL);
 }
 
+/* A member that does not know an admin key takes it for a tenant, and binds its request
+ * key. If the key has come back, a repetition through another member would run again. */
+static bool is_wrongly_bound(const struct dbr_access *access, const struct dbr_pending *p)
+{
+    const struct dbr_caller *caller = &p->transaction.caller;
+    if (p->is_query || p->is_local || caller->kind != DBR_CALLER_TENANT) {
+        return false;
+    }
+    const struct dbr_access_key *key = dbr_access_key(access, &caller->peer);
+    return key != NULL && key->is_operator && key->grants == NULL;
+}
+
 static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
 {
     const struct dbr_access *access = sql->config.access;
@@ -126,6 +138,11 @@ static bool has_role(struct dbr_sql *sql, struct dbr_pending *p, dbr_time now)
         return false;
     }
     if (dbr_sql_refuse_caller(sql, p, now)) {
+        return false;
+    }
+    if (is_wrongly_bound(access, p)) {
+        dbr_sql_fail(sql, p, now, DEBROS_EBUSY,
+                     "a member does not know this admin key yet: try again");
         return false;
     }
     bool may_need_admin =
