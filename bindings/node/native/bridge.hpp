@@ -556,9 +556,9 @@ class Connection
     {
         return begin(node().cancel_removal(peer), ms);
     }
-    std::uint32_t stop_obstacles(std::uint32_t ms, std::vector<std::string> members)
+    std::uint32_t stop_obstacles(std::uint32_t ms, std::vector<std::string> names)
     {
-        return begin(node().stop_obstacles(members), ms);
+        return begin(node().stop_obstacles(names), ms);
     }
     std::uint32_t end_group(std::uint32_t ms, std::uint32_t group, bool forget_names)
     {
