@@ -24,7 +24,7 @@ foreach name : ['abandon', 'admin_keys', 'advertise', 'backup', 'cluster', 'comp
   test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: process_env, suite: 'process', timeout: 600)
 endforeach
-foreach name : ['deadline', 'dump', 'encodings', 'group_backup', 'group_files', 'group_members', 'hard_recovery', 'load_json', 'local_node', 'numbers', 'partition_tools', 'partitions', 'recovery', 'restore', 'terminal', 'times']
+foreach name : ['deadline', 'dump', 'encodings', 'group_backup', 'group_members', 'hard_recovery', 'idle', 'load_json', 'local_node', 'numbers', 'partition_tools', 'partitions', 'recovery', 'restore', 'terminal', 'times']
   test('process_' + name, python, args: files(name + '_test.py'), depends: debros,
     env: process_env, suite: 'process', timeout: 600)
 endforeach

@@ -190,6 +190,8 @@ static int try_once(struct dbr_apply *a, int (*run)(struct dbr_apply *a))
         ns->reached = ns->applied;
     }
     a->store->n_runs++;
+    a->n_namespaces = 0;
+    a->lacks_room = false;
     int err = run(a);
     if (err == 0) {
         dbr_apply_keep_outcomes(a, NULL);

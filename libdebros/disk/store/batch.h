@@ -64,7 +64,8 @@ struct dbr_apply {
     uint64_t proposes;    /* the entry that the log is to get; 0: it has them */
     struct dbr_apply_pending *pending; /* the newest first */
     struct dbr_hold *hold;             /* of a long write; else NULL */
-    uint64_t full_in;                  /* budget.c: this run opens no more databases */
+    size_t n_namespaces;               /* budget.c: that this run has met */
+    bool lacks_room;                   /* budget.c: this run opens no more databases */
     struct dbr_namespace *turn_of;     /* budget.c: the time counts for it, */
     int64_t turn_ms;                   /* since then */
 };

@@ -25,7 +25,7 @@ static void begin_turn(struct dbr_apply *a, struct dbr_namespace *ns)
     }
     if (ns != NULL && ns->spent_in != a->store->n_runs) {
         ns->spent_in = a->store->n_runs;
-        ns->spent_ms = 0;
+        ns->spent_ms = a->n_namespaces++ < DBR_BUDGET_NAMESPACES ? 0 : DBR_LANE_SHARE_MS;
     }
     a->turn_of = ns;
     a->turn_ms = now_ms;
@@ -39,10 +39,8 @@ static bool lacks_room(struct dbr_apply *a, const struct dbr_apply_item *item,
     if (!ns->is_idle || item->request == a->job->requests) {
         return false;
     }
-    if (a->full_in != a->store->n_runs && !dbr_idle_make_room(a->store)) {
-        a->full_in = a->store->n_runs;
-    }
-    return a->full_in == a->store->n_runs;
+    a->lacks_room = a->lacks_room || !dbr_idle_make_room(a->store);
+    return a->lacks_room;
 }
 
 bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,

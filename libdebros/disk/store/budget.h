@@ -8,6 +8,9 @@
 
 #include "store/batch.h"
 
+/* Of one batch. If it takes several entries, a follower needs all of them open. */
+#define DBR_BUDGET_NAMESPACES 256u
+
 /* True: the item does not run now, and its request says so. */
 bool dbr_budget_puts_off(struct dbr_apply *a, const struct dbr_apply_item *item,
                          struct dbr_namespace *ns);

@@ -13,6 +13,7 @@
 #include "store/idle_notes.h"
 #include "store/internal.h"
 #include "store/proposed.h"
+#include "store/tx_snapshot.h"
 #include "store/usage.h"
 #include "store/write_back.h"
 #include "vfs/vfs_file.h"
@@ -35,11 +36,13 @@ static bool has_change(const struct dbr_store *store, const struct dbr_namespace
            dbr_namespace_is_staged(ns) || dbr_wal_plan_has_leftovers(ns);
 }
 
+/* The move of a staged change can be too long for the applier. */
 static bool is_needed(const struct dbr_store *store, const struct dbr_namespace *ns)
 {
     return ns == store->system || ns == store->idle.spared || ns->hold != NULL ||
            dbr_namespace_has_fault(ns) || !ns->checks.is_trusted ||
-           ns->lost != DBR_LOST_NOTHING || has_change(store, ns);
+           ns->lost != DBR_LOST_NOTHING || has_change(store, ns) ||
+           (ns->wal.move != NULL && ns->wal.staged_end != 0);
 }
 
 /* Whether closing it needs no flush. */
@@ -97,6 +100,7 @@ static bool note_state(struct dbr_store *store, struct dbr_namespace *ns)
 static bool try_close(struct dbr_store *store, struct dbr_namespace *ns)
 {
     dbr_tx_drop(ns);
+    dbr_tx_snapshots_close_free(store, ns->name);
     if (!empty_wal(store, ns) || !note_state(store, ns)) {
         return false;
     }
@@ -295,7 +299,8 @@ void dbr_idle_tidy(struct dbr_store *store, struct dbr_apply_job *job)
     }
     store->idle.n_looks += is_look;
     if (job->status == 0 &&
-        (is_look || job->type == DBR_APPLY_MOVED || job->type == DBR_APPLY_ENTRIES)) {
+        (is_look || job->type == DBR_APPLY_MOVED || job->type == DBR_APPLY_ENTRIES ||
+         job->type == DBR_APPLY_EXECUTE)) {
         leave_some(store, is_look ? AT_A_LOOK : AT_A_TIME);
     }
     if (is_look || job->type == DBR_APPLY_MEASURE) {

@@ -69,6 +69,17 @@ void dbr_tx_snapshots_end(struct dbr_store *store, const char *ns)
     (void)dbr_tx_snapshots_expire(store);
 }
 
+void dbr_tx_snapshots_close_free(struct dbr_store *store, const char *ns)
+{
+    (void)pthread_mutex_lock(&store->cursors.lock);
+    for (struct dbr_tx_snapshot *s = store->cursors.snapshots; s != NULL; s = s->next) {
+        s->is_ended =
+            s->is_ended || (!s->is_busy && s->seed == 0 && strcmp(s->ns, ns) == 0);
+    }
+    (void)dbr_tx_snapshots_expire(store);
+    (void)pthread_mutex_unlock(&store->cursors.lock);
+}
+
 /* A `seed` of 0 finds a free connection. */
 static struct dbr_tx_snapshot *find(struct dbr_store *store,
                                     const struct dbr_query_job *job, uint64_t seed)

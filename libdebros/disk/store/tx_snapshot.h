@@ -19,4 +19,7 @@ size_t dbr_tx_snapshots_expire(struct dbr_store *store);
 /* With the same lock. Closes those of a namespace; NULL: all. */
 void dbr_tx_snapshots_end(struct dbr_store *store, const char *ns);
 
+/* Without that lock: closes the connections to `ns` that no transaction has. */
+void dbr_tx_snapshots_close_free(struct dbr_store *store, const char *ns);
+
 #endif
