@@ -53,7 +53,7 @@ class Idle(FolderCase):
         self.cluster.kill()
         self.cluster.start()
         for ns in ("shop", "keys"):
-            self.assertEqual(self.must("kv", "get", "-n", ns, "k"), "v")
+            self.assertRegex(self.must("kv", "get", "-n", ns, "k"), r"value +v\n")
 
     def test_a_key_of_an_idle_database_expires_after_a_restart(self) -> None:
         self.must("kv", "put", "-n", "shop", "brief", "v", "--ttl", "30s")

@@ -107,7 +107,7 @@ struct dbr_operation {
     size_t needs_grant;        /* JOIN: this statement fails if the pool has no room */
     struct dbr_call_share share; /* REQUEST of a tenant */
     struct dbr_list held;        /* HELD; or in a list of requests/rpc.c */
-    uint32_t group;              /* DIRECTORY: that is asked; REQUEST: directory/loads.h */
+    uint32_t group;              /* that is asked; REQUEST: see directory/loads.h */
     uint32_t partitions;         /* REQUEST: see requests/partitions.h */
     uint32_t missing_partitions; /* the same */
     uint32_t reroutes;           /* the same */

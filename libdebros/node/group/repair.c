@@ -410,7 +410,8 @@ static bool has_hope(const struct dbr_group *group,
     bool may_get_image =
         group->repair.damage.n_differing > 0 &&
         (dbr_staging_has_image(group->staging) || dbr_sql_has_long_image(group->sql));
-    return dbr_repair_is_trying(group) ||
+    /* A database that may go on has no damage: another program may only have it open. */
+    return dbr_repair_is_trying(group) || group->repair.damage.can_resume ||
            (!group->repair.is_hopeless && (!has_leader || may_get_image));
 }
 
