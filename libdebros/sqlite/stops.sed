@@ -22,6 +22,22 @@ for(i=0; i<pCtx->argc; i++){\
   if( (pCtx->argv[i]->flags & (MEM_Str|MEM_Blob)) && dbrMustStop(pCtx->argv[i]->n/16) ) goto no_mem;\
 }
 
+# The same for operators, which convert or compare. SQLite uses no value after sqlite3OomFault().
+/^static SQLITE_NOINLINE i64 memIntValue(/{
+i\
+static int dbrValueStops(const Mem *p){\
+  if( (p->flags & (MEM_Str|MEM_Blob))==0 || p->n<16384 || p->db==0 ) return 0;\
+  if( !p->db->mallocFailed && dbrAsk(p->n/16) ) sqlite3OomFault(p->db);\
+  return p->db->mallocFailed;\
+}
+a\
+if( dbrValueStops(pMem) ) return 0;
+}
+/^SQLITE_PRIVATE int sqlite3MemRealValueRC(.*{/a\
+if( dbrValueStops(pMem) ){ *pValue = 0.0; return -1; }
+/^SQLITE_PRIVATE int sqlite3MemCompare(.*{/a\
+if( dbrValueStops(pMem1) || dbrValueStops(pMem2) ) return 0;
+
 # JSON: keys of a patch or paths, times the document.
 /^static int jsonMergePatch($/,/^}/{
 /^    iTCursor = iTStart;/a\

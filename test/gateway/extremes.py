@@ -215,7 +215,8 @@ def searches(module: str, size: int) -> Iterator[Case]:
 def products(size: int) -> Iterator[Case]:
     """Many steps, each with the same large value."""
     value = "WITH v(x) AS MATERIALIZED(SELECT ?) SELECT "
-    for name, unit in {"calls": ",length(x)", "sums": ",x+0"}.items():
+    units = {"calls": ",length(x)", "sums": ",x+0", "bits": ",x|0"}
+    for name, unit in (units | {"comparisons": ",x<x COLLATE NOCASE"}).items():
         sql = f"{value} 2 IN(1{unit * 20000})FROM v"
         yield Case(f"many {name}", sql, ("1" * size,), may_last=True)
     sql = "SELECT length(json_extract(?" + ",'$[#-1]'" * 999 + "))"

@@ -170,6 +170,9 @@ class Extremes(NodeCase):
         cases = [c for c in extremes.searches("fts5", 400000) if "snippet" in c.name]
         cases.append(next(extremes.calls("json_patch", "s", 2, 4000000)))
         cases.append(Case("plan", extremes.GRAMMAR["constants"](200000)[0]))
+        for unit in ",x+0", ",x|0", ",x<x COLLATE NOCASE":  # too few steps for SQLite to look
+            sql = f"WITH v(x) AS MATERIALIZED(SELECT ?) SELECT 1{unit * 200} FROM v"
+            cases += [] if PART else [Case(unit, sql, ("0" * 10000000,))]
         for case in cases:
             self.assertIn("max_time", self.send(case, [case.sql, *case.values], "query"))
 
