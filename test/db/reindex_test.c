@@ -127,6 +127,32 @@ static void a_unique_index_that_cannot_be_made_stays(void **state)
     db_close(&r.f);
 }
 
+static int count_lookups(struct dbr_db *reader)
+{
+    sqlite3_stmt *meta = NULL;
+    uint64_t index = 0;
+    assert_int_equal(dbr_dedup_applied(reader, &meta, &index), SQLITE_OK);
+    assert_int_equal(dbr_stale_load(reader), SQLITE_OK);
+    (void)sqlite3_reset(meta);
+    return sqlite3_stmt_status(reader->internal[DBR_BUILTIN_INDEX_MARKS],
+                               SQLITE_STMTSTATUS_RUN, 1);
+}
+
+static void a_reader_looks_at_the_marks_only_after_a_commit(void **state)
+{
+    (void)state;
+    struct reindex_fixture r;
+    begin(&r, "CREATE TABLE t(a); CREATE INDEX i ON t(abs(a))");
+    db_open_reader(&r.f);
+    assert_int_equal(count_lookups(r.f.reader), 1);
+    assert_int_equal(count_lookups(r.f.reader), 0);
+    assert_true(dbr_stale_has_any(r.f.reader));
+    reindex(&r);
+    assert_int_equal(count_lookups(r.f.reader), 1);
+    assert_false(dbr_stale_has_any(r.f.reader));
+    db_close(&r.f);
+}
+
 static void plain_indexes_need_nothing(void **state)
 {
     (void)state;
@@ -163,6 +189,7 @@ int main(void)
         cmocka_unit_test(a_unique_index_that_cannot_be_made_stays),
         cmocka_unit_test(plain_indexes_need_nothing),
         cmocka_unit_test(the_text_of_a_real_is_the_same_in_each_sqlite),
+        cmocka_unit_test(a_reader_looks_at_the_marks_only_after_a_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,6 +100,8 @@ static void a_rebuild_needs_a_reason_and_the_same_rows(void **state)
     assert_true(needs_rebuild("fts5(b, tokenize = 'trigram')", zero, 1));
     assert_true(needs_rebuild("fts5(b, content = c)", real, 2));
     assert_true(needs_rebuild("fts4(b, content=c)", real, 2));
+    assert_true(needs_rebuild("fts4(a, b, notindexed=a)", real, 2));
+    assert_false(needs_rebuild("fts4(content=c, notindexed='B')", real, 2));
     assert_false(needs_rebuild("fts5(b)", zero, 2));
     assert_false(needs_rebuild("fts5(b)", "19.99", 2));
     assert_false(needs_rebuild("fts5(a, prefix = 2, b UNINDEXED)", real, 2));
@@ -109,11 +111,31 @@ static void a_rebuild_needs_a_reason_and_the_same_rows(void **state)
     assert_false(needs_rebuild("fts4(b, content='')", real, 2));
 }
 
+static void a_rebuild_that_fails_keeps_the_words(void **state)
+{
+    (void)state;
+    sqlite3_stmt *found = NULL;
+    sqlite3 *sql = open_with(sqlite3_mprintf(
+        "CREATE TABLE c(a); INSERT INTO c VALUES('1'), ('word');"
+        "CREATE VIEW v AS SELECT rowid AS id, json(a) AS a FROM c;"
+        "CREATE VIRTUAL TABLE f USING fts5(a, content=v, content_rowid=id);"
+        "INSERT INTO f(rowid, a) SELECT rowid, a FROM c; BEGIN"));
+    char *rebuild = sqlite3_mprintf(DBR_SEARCH_REBUILD, "f", "f");
+    int rc = sqlite3_exec(sql, rebuild, NULL, NULL, NULL);
+    sqlite3_free(rebuild);
+    (void)sqlite3_prepare_v2(sql, "SELECT rowid FROM f('word')", -1, &found, NULL);
+    assert_int_equal(rc, SQLITE_ERROR);
+    assert_int_equal(sqlite3_step(found), SQLITE_ROW);
+    (void)sqlite3_finalize(found);
+    (void)sqlite3_close(sql);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_indexes_that_can_differ_are_stale),
         cmocka_unit_test(a_rebuild_needs_a_reason_and_the_same_rows),
+        cmocka_unit_test(a_rebuild_that_fails_keeps_the_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,6 +142,35 @@ static void a_broken_index_is_refused_until_it_is_dropped(void **state)
     assert_int_equal(tx_query(&f, follower, BY_INDEX), 2);
 }
 
+static void set(const char *name, uint64_t value)
+{
+    struct sim_op *op = tenant_op(&f, leader, DBR_REQUEST_NS_SET, "shop");
+    op->request.subject = name;
+    op->request.number = value;
+    assert_int_equal(tenant_run(&f, op), 0);
+}
+
+static void a_full_and_read_only_namespace_is_filled_too(void **state)
+{
+    (void)state;
+    must("CREATE TABLE large AS SELECT zeroblob(1200000)");
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    set("max_size", 1 << 20);
+    set("read_only", 1);
+    assert_int_equal(tx_query(&f, follower, BY_INDEX), 2);
+}
+
+static void an_index_is_dropped_without_being_filled(void **state)
+{
+    (void)state;
+    must("CREATE INDEX j ON d(a)");
+    run_as_another_build("CREATE INDEX i ON d(abs(a))");
+    f.world.writers_busy_until = DBR_TIME_NEVER;
+    must("DROP INDEX j");
+    f.world.writers_busy_until = 0;
+    assert_int_equal(tx_query(&f, follower, BY_INDEX), 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -151,6 +180,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(transactions_wait_before_they_begin, up, down),
         cmocka_unit_test_setup_teardown(the_next_leader_begins_anew, up, down),
         cmocka_unit_test_setup_teardown(a_broken_index_is_refused_until_it_is_dropped, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(a_full_and_read_only_namespace_is_filled_too, up,
+                                        down),
+        cmocka_unit_test_setup_teardown(an_index_is_dropped_without_being_filled, up,
                                         down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

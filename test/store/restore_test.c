@@ -5,6 +5,7 @@
 
 #include "db/backup_file.h"
 #include "staging.h"
+#include "store/internal.h"
 
 static struct fixture f;
 static struct fixture follower;
@@ -373,6 +374,32 @@ static void expressions_of_another_sqlite_are_indexed_anew(void **state)
     assert_tables(DBR_SCRIPT_RESTORING ",t"); /* with integrity_check */
 }
 
+static void other_abs(sqlite3_context *context, int n, sqlite3_value **values)
+{
+    (void)n;
+    sqlite3_result_value(context, values[0]);
+}
+
+static void a_broken_index_does_not_come_back_as_a_good_one(void **state)
+{
+    (void)state;
+    f.store->config.budget_ms = NULL; /* so each write fills the indexes itself */
+    write_to("default", "CREATE TABLE d AS SELECT -1 AS a UNION ALL SELECT 1");
+    struct dbr_db *db = dbr_namespace_find(f.store, "default")->db;
+    db->build = 1;
+    (void)sqlite3_create_function(db->sql, "abs", 1, SQLITE_UTF8 | SQLITE_DETERMINISTIC,
+                                  NULL, other_abs, NULL, NULL);
+    write_to("default", "CREATE UNIQUE INDEX i ON d(abs(a))");
+    db->is_outdated = true;
+    write_to("default", "CREATE TABLE other(a)");
+    f.store->config.budget_ms = staging_clock;
+    back_up();
+    assert_refused(upload());
+    write_to("default", "DROP INDEX i");
+    back_up();
+    assert_int_equal(restore_to("copy", upload()), 0);
+}
+
 static void it_keeps_the_limits(void **state)
 {
     (void)state;
@@ -419,6 +446,8 @@ int main(void)
                                         up, down),
         cmocka_unit_test_setup_teardown(it_keeps_the_limits, up, down),
         cmocka_unit_test_setup_teardown(an_abandoned_upload_ends, up, down),
+        cmocka_unit_test_setup_teardown(a_broken_index_does_not_come_back_as_a_good_one,
+                                        up, down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -56,6 +56,28 @@ static void read_options(struct options *out, struct dbr_sql_token module)
     }
 }
 
+/* FTS4 names such columns in options. `row` has all columns. */
+static void read_not_indexed(struct options *out, struct dbr_sql_token module,
+                             sqlite3_stmt *row)
+{
+    for (struct dbr_sql_token token = module; token.type != DBR_TOKEN_END;
+         token = dbr_sql_token_after(token)) {
+        struct dbr_sql_token sign = dbr_sql_token_after(token);
+        if (!dbr_sql_token_is(token, "NOTINDEXED") || !dbr_sql_token_is_sign(sign, '=')) {
+            continue;
+        }
+        struct dbr_sql_token name = dbr_sql_token_after(sign);
+        size_t quotes = name.type == DBR_TOKEN_QUOTED && name.len > 1;
+        size_t len = name.len - 2 * quotes;
+        for (int i = 0; i < sqlite3_column_count(row) && i < MAX_COLUMNS; i++) {
+            const char *own = sqlite3_column_name(row, i);
+            out->is_unindexed[i] |=
+                own != NULL && strlen(own) == len &&
+                sqlite3_strnicmp(own, name.at + quotes, (int)len) == 0;
+        }
+    }
+}
+
 static bool may_drift(sqlite3_stmt *row, int column, bool has_trigrams)
 {
     if (sqlite3_column_type(row, column) == SQLITE_FLOAT) {
@@ -78,11 +100,15 @@ static int query(sqlite3_stmt **out, sqlite3 *sql, char *text)
 }
 
 /* SQLITE_ROW: there is one. */
-static int find_value(sqlite3 *sql, const char *table, const struct options *options)
+static int find_value(sqlite3 *sql, const char *table, struct dbr_sql_token module,
+                      struct options *options)
 {
     sqlite3_stmt *row = NULL;
     bool is_found = false;
     int rc = query(&row, sql, sqlite3_mprintf("SELECT * FROM main.\"%w\"", table));
+    if (dbr_sql_token_names(module, "FTS4")) {
+        read_not_indexed(options, module, row);
+    }
     while (rc == SQLITE_ROW && !is_found) {
         for (int i = 0; i < sqlite3_column_count(row) && i < MAX_COLUMNS; i++) {
             is_found |=
@@ -114,7 +140,7 @@ int dbr_search_needs_rebuild(bool *out, sqlite3 *sql, const char *table,
     struct options options;
     struct dbr_sql_token module = module_of(create);
     read_options(&options, module);
-    int rc = has_index(module) ? find_value(sql, table, &options) : SQLITE_DONE;
+    int rc = has_index(module) ? find_value(sql, table, module, &options) : SQLITE_DONE;
     rc = rc == SQLITE_ROW && options.has_content ? compare_rows(sql, table) : rc;
     *out = rc == SQLITE_ROW;
     bool lacks_texts = rc == SQLITE_ERROR || rc == SQLITE_CORRUPT_VTAB;

@@ -7,8 +7,9 @@
 #include <sqlite3.h>
 #include <stdbool.h>
 
-/* For sqlite3_mprintf(), with the name twice. */
-#define DBR_SEARCH_REBUILD "INSERT INTO \"%w\"(\"%w\") VALUES ('rebuild')"
+/* For sqlite3_mprintf(), with the name twice. With VALUES, SQLite would not undo a
+ * rebuild that fails. */
+#define DBR_SEARCH_REBUILD "INSERT INTO \"%w\"(\"%w\") SELECT 'rebuild'"
 
 /* Whether the statement makes a virtual table of full-text search. */
 bool dbr_search_is_made_by(const char *create);

@@ -98,27 +98,53 @@ static int use_marks(struct dbr_db *db, int64_t filled_by, const char *broken)
     db->trusted = true;
     int rc = dbr_stale_list(stale, db->sql, db->build, broken);
     db->trusted = false;
-    stale->is_known = rc == SQLITE_OK;
     return rc;
+}
+
+/* SQLITE_ROW: *marks is at the row of the broken ones. The caller resets it. */
+static int read_marks(struct dbr_db *db, sqlite3_stmt **marks, int64_t *filled_by)
+{
+    *filled_by = 0;
+    int rc = dbr_builtin_get(db, DBR_BUILTIN_INDEX_MARKS, marks);
+    rc = rc == SQLITE_OK ? dbr_builtin_step(db, *marks) : rc;
+    for (int i = 0; rc == SQLITE_ROW && sqlite3_column_type(*marks, 0) == SQLITE_INTEGER;
+         i++) {
+        *filled_by = i == 0 ? sqlite3_column_int64(*marks, 0) : *filled_by;
+        rc = dbr_builtin_step(db, *marks);
+    }
+    return rc;
+}
+
+int dbr_stale_all_filled_by(int64_t *out, struct dbr_db *db)
+{
+    sqlite3_stmt *marks = NULL;
+    int rc = read_marks(db, &marks, out);
+    if (rc == SQLITE_ROW && sqlite3_column_bytes(marks, 0) > 0) {
+        *out = 0;
+    }
+    (void)sqlite3_reset(marks);
+    return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
 int dbr_stale_load(struct dbr_db *db)
 {
     sqlite3_stmt *marks = NULL;
     int64_t filled_by = 0;
-    int rc = dbr_builtin_get(db, DBR_BUILTIN_INDEX_MARKS, &marks);
-    rc = rc == SQLITE_OK ? dbr_builtin_step(db, marks) : rc;
-    for (int i = 0; rc == SQLITE_ROW && sqlite3_column_type(marks, 0) == SQLITE_INTEGER;
-         i++) {
-        filled_by = i == 0 ? sqlite3_column_int64(marks, 0) : filled_by;
-        rc = dbr_builtin_step(db, marks);
+    unsigned version = 0;
+    (void)sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_DATA_VERSION, &version);
+    if (db->stale.is_known && db->stale.data_version == version &&
+        sqlite3_txn_state(db->sql, NULL) == SQLITE_TXN_READ) {
+        return SQLITE_OK;
     }
+    int rc = read_marks(db, &marks, &filled_by);
     if (rc == SQLITE_ROW || rc == SQLITE_DONE) {
         rc = use_marks(db, filled_by,
                        rc == SQLITE_ROW ? (const char *)sqlite3_column_text(marks, 0)
                                         : "");
     }
     (void)sqlite3_reset(marks);
+    db->stale.data_version = version;
+    db->stale.is_known = rc == SQLITE_OK;
     return rc;
 }
 

@@ -33,7 +33,8 @@ struct dbr_stale {
     bool is_checked; /* it runs the statements of a store */
     bool is_known;   /* the list fits the schema, and the next two */
     int64_t filled_by;
-    uint32_t broken; /* a checksum of that row; 0: there is none */
+    uint32_t broken;       /* a checksum of that row; 0: there is none */
+    unsigned data_version; /* SQLite's, when those were read */
     struct dbr_arena arena;
     struct dbr_stale_index *list;
     const struct dbr_stale_index *seen; /* by the authorizer */
@@ -44,6 +45,8 @@ int dbr_stale_list(struct dbr_stale *stale, sqlite3 *sql, int64_t build,
                    const char *broken);
 void dbr_stale_finish(struct dbr_stale *stale);
 
+/* The build that has filled all indexes; 0 if one is broken. SQLite's code. */
+int dbr_stale_all_filled_by(int64_t *out, struct dbr_db *db);
 /* Makes db->stale fit what the open transaction sees. SQLite's code. */
 int dbr_stale_load(struct dbr_db *db);
 /* After that: whether reindex.h has work. */

@@ -1,13 +1,24 @@
 #include "store/refill.h"
 
+#include "command/token.h"
 #include "db/reindex.h"
 #include "store/budget.h"
 
-static bool has_sql(const struct dbr_sql_transaction *transaction)
+/* The way out if a disk has no room to fill it. */
+static bool drops_index(const char *sql)
+{
+    struct dbr_sql_token verb = dbr_sql_token(sql);
+    return dbr_sql_token_is(verb, "DROP") &&
+           dbr_sql_token_is(dbr_sql_token_after(verb), "INDEX");
+}
+
+static bool may_use_index(const struct dbr_sql_transaction *transaction)
 {
     for (size_t i = 0; i < transaction->n_statements; i++) {
-        enum dbr_command_type type = dbr_command_type(transaction->statements[i].sql);
-        if (type == DBR_CMD_SQL || type == DBR_CMD_TX || type == DBR_CMD_RAW) {
+        const char *sql = transaction->statements[i].sql;
+        enum dbr_command_type type = dbr_command_type(sql);
+        if ((type == DBR_CMD_SQL && !drops_index(sql)) || type == DBR_CMD_TX ||
+            type == DBR_CMD_RAW) {
             return true;
         }
     }
@@ -19,7 +30,7 @@ int dbr_refill_admit(struct dbr_apply *a, const struct dbr_apply_item *item,
 {
     bool is_due = false;
     int rc = dbr_reindex_is_due(&is_due, ns->db);
-    if (is_due && !has_sql(item->transaction)) {
+    if (is_due && !may_use_index(item->transaction)) {
         return 0;
     }
     if (is_due && a->is_inline) {

@@ -9,13 +9,8 @@
 int dbr_signer_init(struct dbr_signer *signer, const struct dbr_store *store,
                     struct dbr_db *pin)
 {
-    sqlite3_stmt *stmt = NULL;
     *signer = (struct dbr_signer){.fs = store->fs, .key = store->config.identity};
-    int rc = dbr_builtin_get(pin, DBR_BUILTIN_PAGED_GET, &stmt);
-    rc = rc == SQLITE_OK ? dbr_builtin_step(pin, stmt) : rc;
-    signer->filled_by = rc == SQLITE_ROW ? sqlite3_column_int64(stmt, 0) : 0;
-    (void)sqlite3_reset(stmt);
-    return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
+    return dbr_stale_all_filled_by(&signer->filled_by, pin);
 }
 
 void dbr_signer_finish(struct dbr_signer *signer)
