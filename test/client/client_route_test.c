@@ -160,6 +160,9 @@ static void a_client_that_is_removed_hears_of_it(void **state)
     open_feed(RESULT, DBR_REQUEST_STREAM,
               "WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c WHERE n < "
               "100000) SELECT n, printf('%050d', n) FROM c");
+    snprintf(sql, sizeof(sql),
+             "DELETE FROM cluster WHERE key GLOB 'operator:*' AND value = '%s'", self);
+    change_system(sql);
     snprintf(sql, sizeof(sql), "DELETE FROM clients WHERE peer = '%s'", self);
     change_system(sql);
     sim_step_until(&f.world, f.world.now + 5000);
