@@ -5,10 +5,25 @@ namespace cli
 namespace
 {
 
-std::vector<debros::Member> members_or_none(debros::Node &client)
+constexpr std::chrono::seconds names_patience{1};
+
+std::vector<debros::Member> members_or_none(debros::Node &client, bool may_have_leader)
 {
-    auto members = client.members().wait();
-    return members ? *members : std::vector<debros::Member>{};
+    std::vector<debros::Member> members;
+    if (may_have_leader) {
+        auto listed = client.members().timeout(names_patience).wait();
+        if (listed || listed.error().err() == DEBROS_EACCES) {
+            return listed ? *listed : members;
+        }
+    }
+    if (auto survey = client.survey().timeout(names_patience).wait()) {
+        for (const auto &known : survey->members) {
+            debros::Member &member = members.emplace_back();
+            member.id = known.id;
+            member.name = known.name;
+        }
+    }
+    return members;
 }
 
 } // namespace
@@ -23,7 +38,8 @@ MemberNames::MemberNames(const std::vector<debros::Member> &members)
     }
 }
 
-MemberNames::MemberNames(debros::Node &client) : MemberNames(members_or_none(client))
+MemberNames::MemberNames(debros::Node &client, bool may_have_leader)
+    : MemberNames(members_or_none(client, may_have_leader))
 {
 }
 
@@ -53,12 +69,8 @@ std::string MemberNames::label(const std::string &id) const
 Sheet with_names(const Sheet &sheet, const std::vector<std::string> &ids,
                  debros::Node &client)
 {
-    std::vector<debros::Member> members;
-    if (!ids.empty()) {
-        auto listed = client.members().timeout(std::chrono::seconds(1)).wait();
-        members = listed ? *listed : members;
-    }
-    MemberNames names(members);
+    MemberNames names =
+        ids.empty() ? MemberNames(std::vector<debros::Member>()) : MemberNames(client);
     Sheet named{sheet.columns, {}};
     named.columns.emplace_back("name");
     for (size_t row = 0; row < sheet.rows(); row++) {

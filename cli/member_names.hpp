@@ -15,8 +15,9 @@ class MemberNames
 {
   public:
     explicit MemberNames(const std::vector<debros::Member> &members);
-    // Asks for the members. If that fails, nobody has a name.
-    explicit MemberNames(debros::Node &client);
+    // Asks the leader, or else the member itself, each for a second. If that fails,
+    // nobody has a name.
+    explicit MemberNames(debros::Node &client, bool may_have_leader = true);
 
     // "": it has none.
     std::string name_of(const std::string &id) const;
@@ -32,8 +33,7 @@ class MemberNames
     std::multimap<std::string, std::string> ids_;
 };
 
-// Adds the last column `name`, for the peer id of each row. The list does not wait long
-// for a leader.
+// Adds the last column `name`, for the peer id of each row.
 Sheet with_names(const Sheet &sheet, const std::vector<std::string> &ids,
                  debros::Node &client);
 

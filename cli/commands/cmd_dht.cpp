@@ -2,6 +2,7 @@
 #include "commands/commands.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
 
@@ -30,10 +31,11 @@ int find(const Args &args)
 {
     Format format = parse_format(args.format);
     Session session(args);
-    debros::Peer p = session.node().find_peer(args.key).get();
-    Sheet record{
-        {"id", "connected", "member", "agent", "addrs"},
-        {debros::Value(p.id), p.connected, p.member, debros::Value(p.agent), p.addrs}};
+    MemberNames names(session.node());
+    debros::Peer p = session.node().find_peer(names.id_of(args.key)).get();
+    Sheet record{{"id", "connected", "member", "agent", "addrs", "name"},
+                 {debros::Value(p.id), p.connected, p.member, debros::Value(p.agent),
+                  p.addrs, debros::Value(names.name_of(p.id))}};
     write_stdout(render_record(format, record));
     return exit_done;
 }
@@ -83,11 +85,13 @@ int providers(const Args &args)
     Format format = parse_format(args.format);
     Session session(args);
     Sheet sheet{{"id", "connected", "member", "addrs"}, {}};
+    std::vector<std::string> ids;
     for (const auto &p : session.node().dht().providers(args.key, args.want).get()) {
         sheet.cells.insert(sheet.cells.end(),
                            {debros::Value(p.id), p.connected, p.member, p.addrs});
+        ids.push_back(p.id);
     }
-    write_stdout(render(format, sheet));
+    write_stdout(render(format, with_names(sheet, ids, session.node())));
     return exit_done;
 }
 
@@ -127,6 +131,7 @@ int table(const Args &args)
     Session session = Session::with_this_node(args);
     debros::Table t = session.node().dht().table().get();
     Sheet sheet{{"bucket", "id", "connected", "dialed", "failures", "idle_s"}, {}};
+    std::vector<std::string> ids;
     for (const auto &bucket : t.buckets) {
         for (const auto &p : bucket.peers) {
             sheet.cells.insert(
@@ -134,9 +139,10 @@ int table(const Args &args)
                 {integer(bucket.prefix), debros::Value(p.id), p.connected, p.outbound,
                  integer(p.failures),
                  debros::Value(static_cast<double>(p.idle.count()) / 1000.0)});
+            ids.push_back(p.id);
         }
     }
-    write_stdout(render(format, sheet));
+    write_stdout(render(format, with_names(sheet, ids, session.node())));
     if (format == Format::table) {
         std::cerr << plural(sheet.rows(), "peer") << " in "
                   << plural(t.buckets.size(), "bucket") << "; holds "

@@ -4,6 +4,7 @@
 #include "doctor/outage.hpp"
 #include "errors.hpp"
 #include "files.hpp"
+#include "member_names.hpp"
 #include "output/output.hpp"
 #include "session.hpp"
 
@@ -102,7 +103,9 @@ int transfer(const Args &args)
     Session session(args);
     session.node().transfer_leadership(args.peer).get();
     debros::Status status = session.node().status().get();
-    write_stdout(render_record(format, {{"leader"}, {debros::Value(status.leader)}}));
+    Sheet record{{"leader"}, {debros::Value(status.leader)}};
+    write_stdout(
+        render_record(format, with_names(record, {status.leader}, session.node())));
     return exit_done;
 }
 

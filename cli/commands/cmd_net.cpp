@@ -159,6 +159,12 @@ int status(const Args &args)
     add("sqlite_version", s.sqlite_version);
     add("leases_lost_idle", integer(s.leases_lost_idle));
     add("leases_lost_disconnected", integer(s.leases_lost_disconnected));
+    // Programs poll the status, and must not wait for another member.
+    if (format == Format::table) {
+        MemberNames names(session.node(), !s.leader.empty());
+        add("name", names.name_of(s.node_id));
+        add("leader_name", names.name_of(s.leader));
+    }
     write_stdout(render_with_leases(format, std::move(record), s.leases));
     return exit_done;
 }

@@ -555,12 +555,12 @@ class Shell
 
     void nodes(const Words &)
     {
-        Sheet sheet{{"id", "role", "connected"}, {}};
+        Sheet sheet{{"id", "role", "connected", "name"}, {}};
         for (const auto &member : session_.node().members().get()) {
             sheet.cells.insert(sheet.cells.end(),
                                {debros::Value(member.id),
                                 debros::Value(debros_role_name(member.role)),
-                                member.connected});
+                                member.connected, debros::Value(member.name)});
         }
         write_stdout(render(fits_ ? Format::box : format_, sheet));
     }

@@ -101,7 +101,7 @@ class HashTable(ClusterCase):
             others = [peer for peer in self.ids if peer != self.ids[n - 1]]
             self.assertEqual(sorted(row["id"] for row in rows), sorted(others))
             self.assertEqual(list(rows[0]), ["bucket", "id", "connected", "dialed",
-                                             "failures", "idle_s"])
+                                             "failures", "idle_s", "name"])
             status = self.cluster.status(n)
             for b, size in enumerate(status["buckets"]):
                 self.assertEqual(size, sum(row["bucket"] == b for row in rows))

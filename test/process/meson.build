@@ -53,6 +53,8 @@ test('process_hundred', python, args: files('hundred_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 900, is_parallel: false, priority: -1)
 test('process_six', python, args: files('six_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
+test('process_names', python, args: files('names_test.py'), depends: debros,
+  env: process_env, suite: 'process', timeout: 600)
 test('process_zones', python, args: files('zones_test.py'), depends: debros,
   env: process_env, suite: ['process', 'soak'], timeout: 1800)
 test('process_shrink', python, args: files('shrink_test.py'), depends: debros,
