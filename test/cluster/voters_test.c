@@ -275,6 +275,27 @@ static void any_group_spreads_over_its_zones(void **state)
     }
 }
 
+/* The standby may be dead, and the removed voter is: two of four would be left. */
+static void a_better_zone_gives_no_vote_during_a_removal(void **state)
+{
+    struct dbr_group_member all[4];
+    size_t which = 0;
+    (void)state;
+    for (size_t i = 0; i < DBR_COUNT(all); i++) {
+        all[i] = (struct dbr_group_member){
+            .suffrage = i < 3 ? DBR_SUFFRAGE_VOTER : DBR_SUFFRAGE_STANDBY,
+            .zone = i < 3 ? "a" : "b",
+            .is_leader = i == 0,
+            .is_unproven = i > 0,
+            .is_removed = i == 2,
+            .is_silent = i == 2,
+            .is_online = i != 2,
+            .is_settled = true,
+            .is_current = true};
+    }
+    assert_int_equal(dbr_voters_next(all, DBR_COUNT(all), 3, &which), DBR_CHANGE_NOTHING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +310,7 @@ int main(void)
         cmocka_unit_test(who_needs_no_relay_is_preferred),
         cmocka_unit_test(no_vote_moves_without_need),
         cmocka_unit_test(any_group_keeps_its_majority_and_comes_to_rest),
+        cmocka_unit_test(a_better_zone_gives_no_vote_during_a_removal),
         cmocka_unit_test(any_group_spreads_over_its_zones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,9 @@
 #include "shop.h"
 
 #include "cluster/member_list.h"
+#include "cluster/server_id.h"
 #include "group/status.h"
+#include "group/voters.h"
 #include "sim/groups_cluster.h"
 
 static void restart_as(int node, const char *name, const char *zone)
@@ -121,6 +123,28 @@ static void a_learner_writes_soon_after_the_leader_falls_silent(void **state)
     }
 }
 
+static void the_last_of_1000_members_can_bring_a_zone(void **state)
+{
+    static struct dbr_member rows[1000];
+    const struct dbr_members members = {.items = rows, .n = 1000};
+    struct dbr_consensus_status status;
+    (void)state;
+    fixture_up(&f, 6);
+    groups_pass(&f, 22000);
+    for (size_t i = 0; i < members.n; i++) {
+        const uint8_t key[DBR_PUBLIC_KEY_SIZE] = {(uint8_t)i, (uint8_t)(i >> 8U)};
+        dbr_peer_id_from_key(&rows[i].peer, key);
+        rows[i].peer = i < 5 ? f.world.nodes[i].id : rows[i].peer;
+        rows[i].marks.zone[0] = 'a';
+    }
+    rows[999] = (struct dbr_member){.peer = f.world.nodes[5].id, .marks.zone = "b"};
+    struct dbr_group *group = groups_at(&f, fixture_leader(&f), 0);
+    assert_false(dbr_group_is_in_group(groups_at(&f, 5, 0)));
+    dbr_voters_choose(group, &members, f.world.now);
+    dbr_group_raft_status(group, &status);
+    assert_non_null(dbr_group_find(&status, dbr_server_id(&rows[999].peer)));
+}
+
 #define TEST(name) cmocka_unit_test_teardown(name, shop_down)
 
 int main(void)
@@ -128,6 +152,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(only_a_unique_name_stands_for_a_member),
         TEST(group_0_keeps_its_leader_zone_after_a_restart_of_all),
+        TEST(the_last_of_1000_members_can_bring_a_zone),
         TEST(a_learner_writes_soon_after_the_leader_falls_silent),
         TEST(a_running_cluster_spreads_when_it_gets_a_third_zone)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
  * table of members and the time since each was heard. */
 #include "group/voters.h"
 
+#include "base/alloc.h"
 #include "base/failpoint.h"
 #include "cluster/names.h"
 #include "cluster/server_id.h"
@@ -16,7 +17,6 @@
 #include "group/sqlite_builds.h"
 #include "group/status.h"
 
-#define CANDIDATES_MAX 256
 #define LOOK_MS        500
 #define STANDSTILL_MS  2000 /* between two checks */
 /* By then a new member that needs a relay has said so: see membership/reach.h. */
@@ -57,12 +57,13 @@ static bool is_settled(const struct dbr_group *group, const struct dbr_peer_id *
            dbr_time_add(info.since, SETTLE_MS) <= now;
 }
 
+/* `out` has room for all servers and members: the youngest may be alone in its zone. */
 static size_t candidates(struct dbr_group *group, const struct dbr_members *members,
                          const struct dbr_consensus_status *status,
                          struct dbr_group_member *out, dbr_time now)
 {
     size_t n = 0;
-    for (size_t i = 0; i < status->n_servers && n < CANDIDATES_MAX; i++) {
+    for (size_t i = 0; i < status->n_servers; i++) {
         const struct dbr_server *server = &status->servers[i];
         struct dbr_group_member *c = &out[n];
         if (dbr_peer_id_parse(&c->peer, server->address, strlen(server->address)) != 0) {
@@ -84,7 +85,7 @@ static size_t candidates(struct dbr_group *group, const struct dbr_members *memb
         c->is_unproven = !dbr_quorum_is_proven(group, status, server, now);
         n++;
     }
-    for (size_t i = 0; i < members->n && n < CANDIDATES_MAX; i++) {
+    for (size_t i = 0; i < members->n; i++) {
         const struct dbr_member *member = &members->items[i];
         if (!member->is_client &&
             dbr_group_find(status, dbr_server_id(&member->peer)) == NULL) {
@@ -238,13 +239,17 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
                        dbr_time now)
 {
     struct dbr_consensus_status status;
-    struct dbr_group_member all[CANDIDATES_MAX];
     size_t which = 0;
     dbr_consensus_status(group->consensus, &status);
     if (!dbr_voters_may_change(group, &status)) {
         return;
     }
     warn_of_settings(group, members, status.term);
+    struct dbr_group_member *all =
+        dbr_calloc(status.n_servers + members->n + 1, sizeof(*all));
+    if (all == NULL) {
+        return;
+    }
     size_t n = candidates(group, members, &status, all, now);
     enum dbr_voter_change change = dbr_voters_next(all, n, group->config.voters, &which);
     if (change != DBR_CHANGE_NOTHING) {
@@ -253,6 +258,7 @@ void dbr_voters_choose(struct dbr_group *group, const struct dbr_members *member
     } else {
         lead_from_zone(group, all, n, now);
     }
+    dbr_free(all);
 }
 
 enum dbr_voter_need dbr_voters_need_of(struct dbr_group *group,
@@ -261,17 +267,23 @@ enum dbr_voter_need dbr_voters_need_of(struct dbr_group *group,
                                        dbr_time now)
 {
     struct dbr_consensus_status status;
-    struct dbr_group_member all[CANDIDATES_MAX];
+    enum dbr_voter_need need = DBR_NEED_NONE;
     dbr_consensus_status(group->consensus, &status);
+    struct dbr_group_member *all =
+        dbr_calloc(status.n_servers + members->n + 1, sizeof(*all));
+    if (all == NULL) {
+        return DBR_NEED_SUCCESSOR; /* the caller asks again */
+    }
     size_t n = candidates(group, members, &status, all, now);
     for (size_t i = 0; i < n; i++) {
         if (all[i].suffrage == DBR_SUFFRAGE_VOTER &&
             dbr_peer_id_equal(&all[i].peer, peer)) {
             all[i].is_removed = true;
-            return dbr_voters_need(all, n, group->config.voters, is_forced);
+            need = dbr_voters_need(all, n, group->config.voters, is_forced);
         }
     }
-    return DBR_NEED_NONE;
+    dbr_free(all);
+    return need;
 }
 
 /* A new leader has not listened long enough. */

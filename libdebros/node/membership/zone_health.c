@@ -1,7 +1,9 @@
 #include "membership/zone_health.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "base/alloc.h"
 #include "cluster/zones.h"
 #include "core/frame.h"
 #include "directory/state.h"
@@ -13,16 +15,40 @@
 #define ENOUGH_ZONES 3U
 
 struct votes {
-    const struct dbr_members *members;
     const char *zones[VOTES_MAX];
     size_t n;
 };
 
-static void add_vote(struct votes *votes, const struct dbr_peer_id *peer)
+struct site {
+    struct dbr_peer_id peer; /* first: it is the key */
+    const char *zone;
+};
+
+/* The members by peer id. Each `status` looks up all seats of the cluster. */
+struct sites {
+    struct site *items;
+    size_t n;
+};
+
+/* The groups that the loss of one zone would stop, and the first of them. */
+struct risk {
+    uint64_t n;
+    uint32_t group;
+    const char *zone;
+};
+
+static int compare_peers(const void *a, const void *b)
 {
-    const struct dbr_member *member = dbr_members_find(votes->members, peer);
+    return memcmp(a, b, sizeof(struct dbr_peer_id));
+}
+
+static void add_vote(struct votes *votes, struct sites sites,
+                     const struct dbr_peer_id *peer)
+{
+    const struct site *site =
+        bsearch(peer, sites.items, sites.n, sizeof(*site), compare_peers);
     if (votes->n < VOTES_MAX) {
-        votes->zones[votes->n++] = member != NULL ? member->marks.zone : "";
+        votes->zones[votes->n++] = site != NULL ? site->zone : "";
     }
 }
 
@@ -46,36 +72,64 @@ static const char *find_vital(const struct votes *votes)
     return NULL;
 }
 
-static const char *vital_for_group_0(const struct dbr_checks *v)
+static void list_group_0(struct votes *votes, struct sites sites,
+                         const struct dbr_checks *v)
 {
-    struct votes votes = {.members = &v->core->membership->members};
     for (size_t i = 0; v->has_place && i < v->raft.n_servers; i++) {
         const struct dbr_server *server = &v->raft.servers[i];
         struct dbr_peer_id peer;
         if (server->role == DBR_SERVER_VOTER &&
             dbr_peer_id_parse(&peer, server->address, strlen(server->address)) == 0) {
-            add_vote(&votes, &peer);
+            add_vote(votes, sites, &peer);
         }
     }
     for (size_t i = 0; !v->has_place && i < v->core->learner->n_voters; i++) {
-        add_vote(&votes, &v->core->learner->voters[i]);
+        add_vote(votes, sites, &v->core->learner->voters[i]);
     }
-    return find_vital(&votes);
 }
 
-static const char *vital_for(const struct dbr_core *core,
-                             const struct dbr_directory_group *group)
+/* `votes` has one item for each group of `table`. */
+static void list_groups(struct votes *votes, struct sites sites,
+                        const struct dbr_directory *table)
 {
-    const struct dbr_directory *table = &core->directory->table;
-    struct votes votes = {.members = &core->membership->members};
-    for (size_t i = 0; i < table->n_seats && group->is_open; i++) {
+    for (size_t i = 0; i < table->n_seats; i++) {
         const struct dbr_seat *seat = &table->seats[i];
-        if (seat->group == group->id && dbr_seat_is_live(seat) &&
+        const struct dbr_directory_group *group = dbr_directory_find(table, seat->group);
+        if (group != NULL && group->is_open && dbr_seat_is_live(seat) &&
             seat->number <= group->voted) {
-            add_vote(&votes, &seat->peer);
+            add_vote(&votes[group - table->groups], sites, &seat->peer);
         }
     }
-    return find_vital(&votes);
+}
+
+static struct risk find_risk(struct dbr_checks *v)
+{
+    const struct dbr_members *members = &v->core->membership->members;
+    const struct dbr_directory *table = &v->core->directory->table;
+    struct sites sites = {dbr_calloc(members->n, sizeof(struct site)), members->n};
+    struct votes *votes = dbr_calloc(1 + table->n_groups, sizeof(*votes));
+    struct risk risk = {0};
+    if (sites.items == NULL || votes == NULL) {
+        v->failed = true;
+    } else {
+        for (size_t i = 0; i < sites.n; i++) {
+            sites.items[i] =
+                (struct site){members->items[i].peer, members->items[i].marks.zone};
+        }
+        qsort(sites.items, sites.n, sizeof(struct site), compare_peers);
+        list_group_0(votes, sites, v);
+        list_groups(votes + 1, sites, table);
+        for (size_t i = 0; i <= table->n_groups; i++) {
+            const char *vital = find_vital(&votes[i]);
+            if (vital != NULL && risk.n++ == 0) {
+                risk.zone = vital;
+                risk.group = i > 0 ? table->groups[i - 1].id : 0;
+            }
+        }
+    }
+    dbr_free(votes);
+    dbr_free(sites.items);
+    return risk;
 }
 
 /* Up to ENOUGH_ZONES. 0: no member has told one. */
@@ -105,27 +159,18 @@ static bool lacks_leader_zone(const struct dbr_members *members)
 void dbr_health_check_zones(struct dbr_checks *v)
 {
     const struct dbr_members *members = &v->core->membership->members;
-    const struct dbr_directory *table = &v->core->directory->table;
     size_t n_zones = count_zones(members);
     if (n_zones == 0 && !lacks_leader_zone(members)) {
         return;
     }
-    const char *zone = vital_for_group_0(v);
-    uint32_t group = 0;
-    uint64_t n = zone != NULL;
-    for (size_t i = 0; i < table->n_groups; i++) {
-        const char *vital = vital_for(v->core, &table->groups[i]);
-        if (vital != NULL && n++ == 0) {
-            zone = vital;
-            group = table->groups[i].id;
-        }
-    }
+    const struct risk risk = find_risk(v);
     /* Nobody expects a cluster in one zone to survive it. */
-    dbr_checks_add(v, "zones", "groups", n, n_zones == 1 ? n : 0);
-    if (zone != NULL) {
+    dbr_checks_add(v, "zones", "groups", risk.n, n_zones == 1 ? risk.n : 0);
+    if (risk.zone != NULL) {
         dbr_checks_judge(
             v, n_zones == 1 ? DEBROS_HEALTHY : DEBROS_DEGRADED,
-            "the loss of the zone %s would stop group %" PRIu32 ": %s", zone, group,
+            "the loss of the zone %s would stop group %" PRIu32 ": %s", risk.zone,
+            risk.group,
             n_zones < ENOUGH_ZONES
                 ? "a cluster needs members in three zones to survive that"
                 : "if its voters do not move by themselves, start or add members in the "

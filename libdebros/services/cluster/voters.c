@@ -323,10 +323,10 @@ static enum dbr_voter_change make_odd(struct view *v)
 }
 
 /* The better member votes first, and then the surplus voter goes. With a silent voter
- * that would be the wrong one. */
+ * that would be the wrong one. During a removal only add_voter() gives votes. */
 static enum dbr_voter_change improve_voters(struct view *v)
 {
-    return count(v, DBR_SUFFRAGE_VOTER, is_silent) == 0 &&
+    return v->removed == 0 && count(v, DBR_SUFFRAGE_VOTER, is_silent) == 0 &&
                    choose_better_voter(v, DBR_SUFFRAGE_STANDBY, is_settled_successor)
                ? DBR_CHANGE_VOTER
                : DBR_CHANGE_NOTHING;
