@@ -86,9 +86,34 @@ static void a_lone_member_erases_after_a_week_of_its_monotonic_clock(void **stat
     assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_KEEP), 0);
     set_clock(0, 0);
     assert_true(is_kept());
-    f.world.now += 7 * DAY_MS;
+    for (int hour = 0; hour < 7 * 24; hour++) {
+        f.world.now += DAY_MS / 24;
+        tenant_wait(&f, 200);
+    }
     assert_false(is_kept());
     fixture_down(&f);
+}
+
+/* All simulated nodes have one monotonic clock. Only the leader's wall clock follows. */
+static void a_jump_of_the_monotonic_clock_deletes_nothing(void **state)
+{
+    struct dbr_peer_id key;
+    (void)state;
+    dbr_peer_id_from_key(&key, (const uint8_t[DBR_PUBLIC_KEY_SIZE]){1});
+    for (int members = 1; members <= 3; members += 2) {
+        begin(members);
+        int leader = fixture_leader(&f);
+        grant_for(&key, 9000);
+        assert_int_equal(tenant_drop(&f, 0, "shop", DBR_DROP_KEEP), 0);
+        assert_true(is_kept());
+        f.world.now += 30 * DAY_MS;
+        for (int node = 0; node < members; node++) {
+            set_clock(node, node == leader ? 0 : -30 * DAY_MS);
+        }
+        assert_true(is_kept());
+        assert_non_null(dbr_access_key(f.world.nodes[0].core->access, &key));
+        fixture_down(&f);
+    }
 }
 
 /* Whether the health of `node` names the clock of the member "late". */
@@ -131,6 +156,7 @@ int main(void)
         cmocka_unit_test(a_clock_that_is_ahead_deletes_nothing),
         cmocka_unit_test(a_wrong_stamp_neither_shortens_nor_lengthens_the_week),
         cmocka_unit_test(a_lone_member_erases_after_a_week_of_its_monotonic_clock),
+        cmocka_unit_test(a_jump_of_the_monotonic_clock_deletes_nothing),
         cmocka_unit_test(each_member_tells_whose_clock_differs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,11 +86,14 @@ static void count(struct dbr_core *core, uint64_t seen, uint64_t agreed_s, dbr_t
     if (seen == sweep->seen && now < sweep->count_at) {
         return;
     }
+    /* A new run skips the gap, in which the monotonic clock may have jumped. */
+    if (sweep->run == 0 || now > dbr_time_add(sweep->count_at, COUNT_MAX_MS)) {
+        sweep->run = dbr_rng_u64(core->rng) >> 1 | 1;
+    }
     sweep->pause_ms =
         seen == sweep->seen ? dbr_time_min(2 * sweep->pause_ms, COUNT_MAX_MS) : LOOK_MS;
     sweep->count_at = dbr_time_add(now, sweep->pause_ms);
     sweep->seen = seen;
-    sweep->run = sweep->run != 0 ? sweep->run : dbr_rng_u64(core->rng) >> 1 | 1;
     dbr_arena_init(&arena, 0);
     dbr_commands_init(&commands, &arena);
     dbr_drops_count(&commands, agreed_s, sweep->run, now / 1000);

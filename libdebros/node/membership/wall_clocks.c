@@ -15,6 +15,7 @@
 #define PAUSE_MS       60000U
 #define PER_MEMBER_MS  500U
 #define JUMP_MS        2000U
+#define GAP_MS         60000U
 #define CANDIDATES_MAX 64U /* the hubs: each member is connected with one */
 
 static int64_t own_base(const struct dbr_core *core, dbr_time now)
@@ -22,9 +23,16 @@ static int64_t own_base(const struct dbr_core *core, dbr_time now)
     return core->wall_ms - (int64_t)now;
 }
 
+/* The monotonic clock may have jumped, and all readings rest on it. */
+static bool has_gap(const struct dbr_core *core, dbr_time now)
+{
+    return now > dbr_time_add(core->clocks->look_at, GAP_MS);
+}
+
 static bool has_jumped(const struct dbr_core *core, dbr_time now)
 {
-    return dbr_clocks_distance(own_base(core, now), core->clocks->own_base) > JUMP_MS;
+    return has_gap(core, now) ||
+           dbr_clocks_distance(own_base(core, now), core->clocks->own_base) > JUMP_MS;
 }
 
 /* ---- What the readings say --------------------------------------------------------- */
@@ -36,7 +44,7 @@ static bool find_agreed(int64_t *out, const struct dbr_core *core, dbr_time now)
     int64_t bases[DBR_CLOCKS_MAX] = {own_base(core, now)};
     size_t n = 1;
     for (size_t i = 0; i < clocks->n; i++) {
-        if (clocks->peers[i].is_known) {
+        if (clocks->peers[i].is_known && !has_gap(core, now)) {
             bases[n++] = clocks->peers[i].base;
         }
     }
@@ -235,6 +243,9 @@ void dbr_wall_clocks_expire(struct dbr_core *core, dbr_time now)
 {
     struct dbr_wall_clocks *clocks = core->clocks;
     bool is_new = has_jumped(core, now);
+    for (size_t i = 0; i < clocks->n && has_gap(core, now); i++) {
+        clocks->peers[i].is_known = false;
+    }
     clocks->look_at = dbr_time_add(now, LOOK_MS);
     clocks->own_base = is_new ? own_base(core, now) : clocks->own_base;
     if (is_new || !dbr_group_leads(core->group)) {

@@ -1,6 +1,7 @@
 /* No single wall clock decides on what cannot be undone. Time counts for a deletion only
  * if it is *proven*: most clocks agree on it, and at least two; or the monotonic clock of
- * the leader has measured it. drops.h and expired.h apply this rule.
+ * the leader has measured it. drops.h and expired.h apply this rule. That clock can jump
+ * too, as in a virtual machine. So a long gap between two looks at it proves nothing.
  *
  * This file compares wall clocks. Each one is kept as its *base*, what it shows less the
  * monotonic time of this node. So a reading stays right when the own clock jumps. */
