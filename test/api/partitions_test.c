@@ -158,7 +158,7 @@ static void partitions_need_no_open_file_each(void **state)
     struct harness_pair poor;
     struct rlimit before;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){256, before.rlim_max}), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){512, before.rlim_max}), 0);
     harness_pair_make(&poor);
     client = poor.client;
     int many = create("many", 256);

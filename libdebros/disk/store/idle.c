@@ -188,8 +188,7 @@ static uint64_t count_looks(const struct dbr_store *store, const struct dbr_name
     return store->idle.n_looks - ns->use.look;
 }
 
-/* Other parts of the process may have taken the files that the bound has counted on. */
-static void give_files_back(struct dbr_store *store)
+void dbr_idle_give_files_back(struct dbr_store *store)
 {
     struct dbr_namespace *oldest = NULL;
     for (unsigned i = 0; i < TRIES && (oldest = find_oldest(store, false)) != NULL; i++) {
@@ -209,7 +208,7 @@ int dbr_idle_use(struct dbr_store *store, struct dbr_namespace *ns, debros_detai
     (void)dbr_idle_make_room(store);
     int err = dbr_namespace_wake(store, ns, detail);
     if (err == DEBROS_ELIMIT) {
-        give_files_back(store);
+        dbr_idle_give_files_back(store);
         err = dbr_namespace_wake(store, ns, detail);
     }
     return err;
@@ -295,7 +294,7 @@ void dbr_idle_tidy(struct dbr_store *store, struct dbr_apply_job *job)
         return;
     }
     if (job->status == DEBROS_ELIMIT) {
-        give_files_back(store);
+        dbr_idle_give_files_back(store);
     }
     store->idle.n_looks += is_look;
     if (job->status == 0 &&

@@ -87,6 +87,8 @@ bool dbr_idle_make_room(struct dbr_store *store);
  * each database that has no work under way. See dbr_namespace_wake(). */
 int dbr_idle_use(struct dbr_store *store, struct dbr_namespace *ns,
                  debros_detail *detail);
+/* Closes a few: other parts of the process have taken files that the bound counts on. */
+void dbr_idle_give_files_back(struct dbr_store *store);
 /* After a job of the apply thread: closes what is due, or prepares that. */
 void dbr_idle_tidy(struct dbr_store *store, struct dbr_apply_job *job);
 /* Opens those in which other threads have found damage, so that they are repaired. */

@@ -15,6 +15,7 @@
  * that allocates more than this, and does not begin one with larger parameters. */
 #define QUICK_BYTES       (64 << 10)
 #define QUICK_PARAM_BYTES 4096u
+#define OPEN_TRIES        3u
 #define READERS_SHARE     4u /* a reader connects to this part of `max_open`, at most */
 
 static int64_t now_ms(void)
@@ -262,16 +263,17 @@ static void fail_by_damage(struct dbr_store *store, struct dbr_query_job *job,
     job->reply->failed = 0;
 }
 
-void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t reader)
+/* True: the process had no files for its connection. */
+static bool query(struct dbr_store *store, struct dbr_query_job *job, size_t reader)
 {
     dbr_assert(reader < store->config.n_readers);
     if (atomic_load(&job->canceled)) {
-        return;
+        return false;
     }
     struct dbr_sql_reply *reply = dbr_sql_reply_create();
     job->reply = reply;
     if (reply == NULL) {
-        return;
+        return false;
     }
     struct dbr_namespace *ns = NULL;
     debros_detail detail = {{0}};
@@ -279,7 +281,7 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
     int err = is_idle ? wake_and_enter(store, job, &ns, &detail) : 0;
     if (err != 0) {
         (void)dbr_sql_reply_fail(reply, err, "%s", detail.text);
-        return;
+        return err == DEBROS_ELIMIT;
     }
     job->is_damaged = differs(store, ns);
     if (ns == NULL && !job->is_damaged) {
@@ -313,6 +315,20 @@ void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t 
         (void)dbr_sql_reply_fail(job->reply, DEBROS_ENOTFOUND,
                                  "there is no namespace '%s'", job->ns);
         job->reply->reason = DEBROS_REASON_NO_SUCH_NAMESPACE;
+    }
+    return err == DEBROS_ELIMIT;
+}
+
+void dbr_store_query(struct dbr_store *store, struct dbr_query_job *job, size_t reader)
+{
+    for (unsigned i = 1; query(store, job, reader) && i < OPEN_TRIES; i++) {
+        dbr_sql_reply_destroy(job->reply);
+        job->reply = NULL;
+        dbr_turn_take(store);
+        if (store->ready) {
+            dbr_idle_give_files_back(store);
+        }
+        dbr_turn_end(store);
     }
 }
 
